@@ -1,5 +1,6 @@
 #include "replication/bucket/rule_rights.h"
 
+#include "common/base/storage_class.h"
 #include "gateway/access/access_actions.h"
 #include "gateway/events/account_use.h"
 #include "gateway/request/access/access_check.h"
@@ -114,6 +115,26 @@ static enum reason destination_check(struct lane *lane, struct slice owner)
     return reason;
 }
 
+/* Denies the rule if its remote leads to the same service as the remote `name`. */
+static enum reason same_service_refuse(struct lane *lane, struct slice name, const char *why)
+{
+    META_CALL(call);
+    struct target_list remotes;
+    char service[REMOTE_SERVICE_BYTES];
+    const enum reason reason = lane_ask(lane, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) });
+    if (reason != REASON_NONE) {
+        return reason;
+    }
+    if (target_list_decode(call.op.setting.value, &call.arena, &remotes) != ERRC_OK) {
+        return lane_fail(lane, REASON_SOURCE, "the list of remotes cannot be read");
+    }
+    const struct target *remote = target_list_find(&remotes, name);
+    if (remote != NULL && slice_equal_str(remote_service(remote, service), lane->partner->service)) {
+        return lane_fail(lane, REASON_DENIED, "%s", why);
+    }
+    return REASON_NONE;
+}
+
 /* The source of a migration is only read, whoever put the rule and whichever remote leads there. A migrating bucket keeps its name. */
 static enum reason migration_source_refuse(struct lane *lane)
 {
@@ -121,27 +142,37 @@ static enum reason migration_source_refuse(struct lane *lane)
                                       .bucket = lane->errand->far_bucket,
                                       .from = META_DOC_BIT(META_DOC_MIGRATION) };
     META_CALL(bucket);
-    META_CALL(setting);
-    enum reason reason = lane_ask(lane, &bucket, &query);
+    const enum reason reason = lane_ask(lane, &bucket, &query);
     if (reason != REASON_NONE || bucket.op.documents.outcome != META_OK || !meta_bucket_is_migrating(&bucket.op.documents.bucket)) {
         return reason;
     }
-    reason = lane_ask(lane, &setting, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) });
-    if (reason != REASON_NONE) {
+    struct meta_migration migration;
+    if (meta_migration_decode(job_document_found(&bucket.op.documents, META_DOC_MIGRATION), &migration) != ERRC_OK) {
+        return lane_fail(lane, REASON_SOURCE, "a migration's record cannot be read");
+    }
+    return same_service_refuse(lane, migration.remote, "the destination is the source of a migration: see 'cairn migrate status'");
+}
+
+/* A replica or a delete marker with a bundle's name would replace the only copy of somebody else's data. */
+static enum reason tier_refuse(struct lane *lane)
+{
+    META_CALL(call);
+    struct storage_classes list;
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(STORAGE_CLASSES_SETTING) };
+    enum reason reason = lane_ask(lane, &call, &query);
+    if (reason != REASON_NONE || call.op.setting.value.len == 0) {
         return reason;
     }
-    struct meta_migration migration;
-    struct target_list remotes;
-    char service[REMOTE_SERVICE_BYTES];
-    if (meta_migration_decode(job_document_found(&bucket.op.documents, META_DOC_MIGRATION), &migration) != ERRC_OK ||
-        target_list_decode(setting.op.setting.value, &setting.arena, &remotes) != ERRC_OK) {
-        return lane_fail(lane, REASON_SOURCE, "a migration's record or the list of remotes cannot be read");
+    if (storage_classes_decode(call.op.setting.value, &list) != ERRC_OK) {
+        return lane_fail(lane, REASON_SOURCE, "the list of storage classes cannot be read");
     }
-    const struct target *source = target_list_find(&remotes, migration.remote);
-    if (source != NULL && slice_equal_str(remote_service(source, service), lane->partner->service)) {
-        return lane_fail(lane, REASON_DENIED, "the destination is the source of a migration: see 'cairn migrate status'");
+    for (unsigned i = 0; reason == REASON_NONE && i < list.count; i++) {
+        const struct storage_tier *tier = &list.classes[i].tier;
+        if (storage_class_is_remote(&list.classes[i]) && slice_equal_str(lane->errand->far_bucket, tier->bucket)) {
+            reason = same_service_refuse(lane, slice_str(tier->remote), "the destination holds a storage class: choose another bucket");
+        }
     }
-    return REASON_NONE;
+    return reason;
 }
 
 /* Its keys are root's at the standby. After a promotion, a tenant's rule could write into any bucket there. */
@@ -222,6 +253,9 @@ enum reason rule_rights_open(struct rule_rights *rights, struct lane *lane, uint
     reason = destination_check(lane, reply->bucket.owner);
     if (reason == REASON_NONE) {
         reason = migration_source_refuse(lane);
+    }
+    if (reason == REASON_NONE) {
+        reason = tier_refuse(lane);
     }
     if (reason == REASON_NONE) {
         reason = principals_read(rights, lane, author);

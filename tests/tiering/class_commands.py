@@ -133,10 +133,35 @@ def tenants_cannot_reach_the_tier(world):
     refused(store, ["COLD", *PLACE], "another account's bucket theirs")
     tenant.delete_bucket_replication(Bucket="theirs")
     store.connect(remote, name="alias")
-    has(store.define()["warnings"][0], "the remote alias", "an open remote with the same URL")
+    store.define()
     refused(store, ["OTHER", "--remote", "alias", "--bucket", "tier"], "COLD already uses")
     true(rules_put(raw, rule("far", "tier"), bucket="theirs").status in (400, 403), "a tenant's rule into the tier")
     has(remote_replace(store, remote, "--accounts", "*", status=1), "class COLD uses this remote", "opening the remote")
+
+
+def no_rule_writes_into_the_tier(world):
+    """A tenant can use a second remote for the same service, and a user of root's account even the class's own."""
+    store, remote = tiered(world)
+    remote.s3.put_bucket_versioning(Bucket="tier", VersioningConfiguration={"Status": "Enabled"})
+    versioned(remote.s3, "spare")
+    body = store.put("key", MIB)
+    store.move()
+    bundle, = remote.bundles()
+    store.connect(remote, name="alias")
+    for bucket in ("tier", "spare"):
+        store.verb("remote", "share", "far", bucket, "--accounts", "*")
+    for name, through, account in (("tenant", "alias", []), ("backup", "far", ["--account", "root"])):
+        user = store.verb("user", "create", name, "--policy", "readwrite", *account)
+        keys = user["access_key"], user["secret_key"]
+        s3 = client(store.port, *keys)
+        versioned(s3, name)
+        replicate(S3("127.0.0.1", store.port, *keys), rule(through, "tier"), rule(through, "spare", priority=2), bucket=name)
+        s3.put_object(Bucket=name, Key=bundle, Body=b"overwritten")
+        until("the rule is held", lambda name=name: "holds a storage class" in store.text("replication", "status", name))
+        until("another bucket there gets its replica", lambda: remote.bundles("spare"))
+        refused(store, ["OTHER", "--remote", "far", "--bucket", "spare"], "replicates into that bucket")
+    store.define()
+    true(store.get("key") == body, "the tiered object")
 
 
 def a_class_with_data_stays(world):
@@ -278,4 +303,4 @@ if __name__ == "__main__":
     run_cases("tiering_classes", {case.__name__: case for case in (
         bad_input_is_refused, the_place_is_probed, the_settings_of_a_minio_bucket_are_checked, tenants_cannot_reach_the_tier,
         a_class_with_data_stays, the_status_names_the_fix, usage_has_the_price_of_each_class, apply_defines_a_class,
-        an_unfinished_upgrade_refuses, the_page_is_typed)})
+        an_unfinished_upgrade_refuses, the_page_is_typed, no_rule_writes_into_the_tier)})

@@ -14,6 +14,7 @@
 #include "server/admin/migration/source_guard.h"
 #include "server/cluster/class_codes.h"
 #include "server/server.h"
+#include "service/job_call.h"
 #include "tiering/tier_probe.h"
 
 #define KEEP_DELETED_S_MAX (INT64_C(3650) * 86400)
@@ -25,6 +26,7 @@ struct definition {
     const char *name;
     struct storage_classes list;
     struct storage_tier tier;
+    bool is_new_place;
     json_t *warnings;
 };
 
@@ -114,6 +116,7 @@ static unsigned definition_read(struct definition *definition, struct error *e)
     if (old != NULL && storage_tier_same_place(&old->tier, tier)) {
         return 200;
     }
+    definition->is_new_place = true;
     do {
         env_random(query->server->env, &tier->id, sizeof(tier->id));
     } while (tier->id == 0);
@@ -122,30 +125,58 @@ static unsigned definition_read(struct definition *definition, struct error *e)
 
 /* ---- the remote ---- */
 
+struct bucket_search {
+    const struct definition *definition;
+    const struct target_list *remotes;
+    struct slice service; /* of the class's remote */
+};
+
 /* Two remotes may be names for one service. */
-static unsigned sharing_check(const struct definition *definition, const struct target_list *remotes, struct slice url, struct error *e)
+static bool is_class_bucket(const struct bucket_search *search, struct slice remote_name, struct slice bucket)
 {
+    char room[REMOTE_SERVICE_BYTES];
+    const struct target *remote = target_list_find(search->remotes, remote_name);
+    return remote != NULL && slice_equal(remote_service(remote, room), search->service) &&
+           slice_equal_str(bucket, search->definition->tier.bucket);
+}
+
+/* Replication never writes into a class's bucket, so the class would stop this rule. */
+static enum errc rule_refuse(void *data, const struct meta_reader_row *row, struct error *e)
+{
+    const struct bucket_search *search = data;
+    struct slice remote;
+    unsigned slot;
+    if (row->reader.closed || row->reader.kind != META_READER_REPLICA || !meta_replica_reader_parse(row->reader.name, &remote, &slot) ||
+        slot >= META_SLOT_MIRROR) {
+        return ERRC_OK;
+    }
+    META_CALL(call);
+    struct meta_plan plan;
+    const struct meta_query query = { .type = META_QRY_DOCUMENTS,
+                                      .bucket_id = row->journal.bucket_id,
+                                      .from = META_DOC_BIT(META_DOC_REPLICATION_PLAN) };
+    const enum errc rc = meta_call_query(&search->definition->query->server->context, &call, &query, e);
+    if (rc == ERRC_OK && meta_plan_decode(job_document_found(&call.op.documents, META_DOC_REPLICATION_PLAN), &plan) &&
+        is_class_bucket(search, remote, plan.slots[slot].bucket)) {
+        return error_set(e, ERRC_CONFLICT, "the bucket %.*s replicates into that bucket: choose another --bucket, or delete its rules",
+                         S3_SHOWN(row->journal.bucket));
+    }
+    return rc;
+}
+
+static unsigned sharing_check(const struct definition *definition, const struct target_list *remotes, const struct target *remote,
+                              struct error *e)
+{
+    char room[REMOTE_SERVICE_BYTES];
+    struct bucket_search search = { definition, remotes, remote_service(remote, room) };
     for (unsigned i = 0; i < definition->list.count; i++) {
         const struct storage_class *other = &definition->list.classes[i];
-        const struct target *remote = target_list_find(remotes, slice_str(other->tier.remote));
-        if (remote != NULL && slice_equal(remote->place, url) && strcmp(other->name, definition->name) != 0 &&
-            strcmp(other->tier.bucket, definition->tier.bucket) == 0 && strcmp(other->tier.prefix, definition->tier.prefix) == 0) {
+        if (is_class_bucket(&search, slice_str(other->tier.remote), slice_str(other->tier.bucket)) &&
+            strcmp(other->name, definition->name) != 0 && strcmp(other->tier.prefix, definition->tier.prefix) == 0) {
             return identity_fail(e, 409, "the class %s already uses this bucket and prefix: choose another --prefix", other->name);
         }
     }
-    return 200;
-}
-
-static void open_remotes_warn(const struct definition *definition, const struct target_list *remotes, const struct target *used)
-{
-    for (const struct target *other = remotes->targets; other < remotes->targets + remotes->count; other++) {
-        if (other != used && slice_equal(other->place, used->place) && !source_guard_is_restricted(definition->query->server, other)) {
-            (void)json_array_append_new(definition->warnings,
-                                        json_sprintf("Other accounts can use the remote %.*s, which has the same URL. "
-                                                     "Make sure that its keys cannot reach the bucket %s.",
-                                                     S3_SHOWN(other->name), definition->tier.bucket));
-        }
-    }
+    return http_status_of(journal_rows_visit(&definition->query->server->context, rule_refuse, &search, e));
 }
 
 static unsigned remote_check(const struct definition *definition, struct error *e)
@@ -163,8 +194,7 @@ static unsigned remote_check(const struct definition *definition, struct error *
     if (remote == NULL) {
         return identity_fail(e, 400, "there is no remote named '%s': see 'cairn remote list'", definition->tier.remote);
     }
-    open_remotes_warn(definition, &remotes, remote);
-    const unsigned status = sharing_check(definition, &remotes, remote->place, e);
+    const unsigned status = definition->is_new_place ? sharing_check(definition, &remotes, remote, e) : 200;
     if (status != 200) {
         return status;
     }
