@@ -27,6 +27,7 @@ from tier_world import (
 # isort: split
 from cluster import BINARY
 from from_minio import blocks_of, path_with, type_in
+from move_checks import delete_all, put_many
 from past_program import program_of
 from quotas import metrics_of
 from replica_world import replicate, rule, rules_put, versioned
@@ -193,6 +194,30 @@ def a_class_with_data_stays(world):
     equal((store.get("key") == body, remote.bundles()), (True, {}), "at the end")
 
 
+def a_class_without_its_remote_is_removed(world):
+    store, remote = tiered(world)
+    store.define("--prefix", "other", name="OTHER")
+    store.put("other", MIB)
+    store.move(to="OTHER")
+    delete_all(store, ["other"])
+    last, *keys = put_many(store, 101, MIB)  # one request forgets 100 bundles
+    store.move()
+    remote.link.cut()
+    delete_all(store, keys)
+    until("the status names the way out", lambda: "cairn class remove COLD --force" in store.run("status").stdout)
+    has(store.text("class", "remove", "COLD", "--force", status=1), "delete its versions", "while a version is left")
+    delete_all(store, [last])
+    until("all bundles are dead", lambda: store.tier()["deleted_bundles"] == 101)
+    has(store.text("class", "remove", "COLD", status=1), "--force", "without force")
+    has(store.text("class", "remove", "COLD", "--force"), "stays at the remote", "with force")
+    equal((class_names(store), store.tier("OTHER")["bundles"]), (["STANDARD", "OTHER"], 1), "what is left")
+    store.verb("class", "set", "OTHER", "--keep-deleted", "0")
+    until("the bundle is condemned", lambda: "not confirmed" in store.tier("OTHER")["kept_because"])
+    store.verb("class", "remove", "OTHER", "--force")
+    store.verb("remote", "remove", "far")
+    true(store.verb("fsck")["clean"], "fsck")
+
+
 def the_status_names_the_fix(world):
     store, remote = tiered(world)
     store.put("key", MIB)
@@ -303,4 +328,4 @@ if __name__ == "__main__":
     run_cases("tiering_classes", {case.__name__: case for case in (
         bad_input_is_refused, the_place_is_probed, the_settings_of_a_minio_bucket_are_checked, tenants_cannot_reach_the_tier,
         a_class_with_data_stays, the_status_names_the_fix, usage_has_the_price_of_each_class, apply_defines_a_class,
-        an_unfinished_upgrade_refuses, the_page_is_typed, no_rule_writes_into_the_tier)})
+        an_unfinished_upgrade_refuses, the_page_is_typed, no_rule_writes_into_the_tier, a_class_without_its_remote_is_removed)})

@@ -229,10 +229,12 @@ static enum errc bundle_condemn(struct apply *a, const struct meta_bundle_put *c
     return a->result.detail == META_KEPT_BY_NOTHING ? ERRC_OK : apply_refuse(a, META_PRECONDITION);
 }
 
+/* With is_unsure, the remote object is left where it is, so what keeps a dead bundle from being deleted does not apply. */
 static enum errc bundle_forget(struct apply *a, const struct meta_bundle_put *cmd, struct meta_bundle *bundle)
 {
-    (void)a;
-    (void)cmd;
+    if (bundle->state == META_BUNDLE_DEAD && !cmd->is_unsure) {
+        return apply_refuse(a, META_STALE);
+    }
     bundle->state = 0;
     return ERRC_OK;
 }
@@ -247,7 +249,7 @@ static const struct {
     [META_BUNDLE_ABANDON] = { META_BUNDLE_OPEN, META_BUNDLE_OPEN, bundle_close },
     [META_BUNDLE_DATE] = { META_BUNDLE_DEAD, META_BUNDLE_DEAD, bundle_date },
     [META_BUNDLE_CONDEMN] = { META_BUNDLE_DEAD, META_BUNDLE_CONDEMNED, bundle_condemn },
-    [META_BUNDLE_FORGET] = { META_BUNDLE_CONDEMNED, META_BUNDLE_CONDEMNED, bundle_forget },
+    [META_BUNDLE_FORGET] = { META_BUNDLE_DEAD, META_BUNDLE_CONDEMNED, bundle_forget },
 };
 
 enum errc apply_bundle_put(struct apply *a, const struct meta_bundle_put *cmd)

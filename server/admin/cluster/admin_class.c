@@ -9,6 +9,7 @@
 #include "common/io/log.h"
 #include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/cluster/tier_forget.h"
 #include "server/admin/cluster/tier_view.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
@@ -46,14 +47,26 @@ unsigned admin_class_empty_check(struct server *server, const struct storage_cla
         return 503;
     }
     const struct tier_figures figures = tier_figures_of(&call.op.tiers, class);
-    if (figures.usage.versions > 0 || figures.total.bundles > figures.total.dead_bundles) {
+    if (figures.total.bundles > 0 && call.op.tiers.awaits_salvage) {
+        return server_fail(e, 409, "the metadata was restored, so the remote may hold newer data: first run 'cairn metadata salvage'");
+    }
+    if (figures.usage.versions > 0) {
         return identity_fail(e, 409,
-                             "the class %s holds data at its remote: first move that with "
+                             "the class %s holds data at its remote: first delete its versions, or move them with "
                              "'cairn batch change-class s3://BUCKET --class STANDARD --all-versions'. 'cairn usage' shows the buckets",
                              class->name);
     }
+    if (figures.total.bundles > figures.total.dead_bundles) {
+        return identity_fail(e, 409,
+                             "the class %s has no versions, but a deletion or move of its data has not ended: try again later, "
+                             "or finish an interrupted move with 'cairn batch change-class'",
+                             class->name);
+    }
     if (figures.total.bundles > 0) {
-        return identity_fail(e, 409, "the class %s still keeps deleted data at its remote: 'cairn class list' shows why", class->name);
+        return identity_fail(e, 409,
+                             "the class %s still keeps deleted data at its remote: 'cairn class list' shows why. "
+                             "To leave that data there, run 'cairn class remove %s --force'",
+                             class->name, class->name);
     }
     return 200;
 }
@@ -174,6 +187,15 @@ unsigned admin_class_remove(const struct admin_query *query, json_t **ret_json, 
         return server_fail(e, 404, "there is no such storage class: see 'cairn class list'");
     }
     const struct storage_class class = *found;
+    const bool is_forced = storage_class_is_remote(&class) && json_is_true(json_object_get(query->body, "force"));
+    bool has_more = false;
+    if (is_forced && tier_forget_some(&server->context, &class, &has_more, e) != ERRC_OK) {
+        return http_status_of(e->code);
+    }
+    if (has_more) {
+        *ret_json = json_pack("{s:s,s:b}", "name", name, "unfinished", true);
+        return 200;
+    }
     unsigned status = admin_class_empty_check(server, &class, e);
     if (status == 200) {
         (void)storage_classes_remove(&list, slice_str(name));

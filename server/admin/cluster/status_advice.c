@@ -244,16 +244,18 @@ static void tier_advise(const struct advice *advice, const json_t *tier)
     const char *name = text_of(tier, "name"), *state = text_of(tier, "state"), *error = text_of(tier, "error");
     json_t *list = number_of(tier, "live_bytes") > 0 ? advice->problems : advice->notices;
     char *test = mem_format("cairn class set %s --remote %s", name, text_of(tier, "remote"));
+    char *way_out = mem_format("Only if its data is gone for good, %srun 'cairn class remove %s --force'.",
+                               number_of(tier, "versions") > 0 ? "delete the versions in the class and " : "", name);
     if (strcmp(state, "unreadable") == 0) {
         advise(list, "tier_unreadable", test,
-               "Objects in the class %s cannot be read (%s). Bring its remote back, or correct it with "
-               "'cairn remote add --replace'. Then test it.",
-               name, error);
+               "The class %s cannot be read (%s). Bring its remote back, or correct it with "
+               "'cairn remote add --replace', and test it with the command below. %s",
+               name, error, way_out);
     } else if (strcmp(state, "unmarked") == 0) {
         advise(list, "tier_unmarked", "cairn fsck",
                "The remote of the class %s lacks the object cairn-probe: it is another store, or data "
-               "was deleted there. If a check finds nothing missing, run '%s'.",
-               name, test);
+               "was deleted there. If a check finds nothing missing, run '%s'. %s",
+               name, test, way_out);
     } else if (strcmp(state, "endangered") == 0) {
         advise(list, "tier_endangered", test, "The class %s is at risk, because %s. Then test it.", name, error);
     } else if (strcmp(state, "unwritable") == 0) {
@@ -262,6 +264,7 @@ static void tier_advise(const struct advice *advice, const json_t *tier)
                "Check the remote's free space and permissions. Then test it.",
                name, error);
     }
+    mem_free(way_out);
     mem_free(test);
 }
 

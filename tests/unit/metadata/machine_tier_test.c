@@ -310,6 +310,7 @@ static void each_keeper_prevents_the_deletion(void **state)
     (void)state;
     upload("a", 1);
     const struct extent_id id = archive("a");
+    EXPECT(APPLY(BUNDLE_PUT, bundle_put, .step = META_BUNDLE_FORGET, .id = id, .is_unsure = true), STALE);
     erase("a");
     const uint64_t died = bundle_get(id).dead_index;
     EXPECT(bundle_step(id, META_BUNDLE_FORGET), STALE);

@@ -5,6 +5,7 @@
 #include "tools/cli/tier_options.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define DAY_S 86400
 
@@ -99,6 +100,14 @@ static void format_removed(const json_t *json)
                  json_string_value(json_object_get(json, "name")));
 }
 
+static void format_forced(const json_t *json)
+{
+    format_removed(json);
+    if (json_object_get(json, "remote") != NULL) {
+        (void)printf("Its deleted data stays at the remote. Delete it there once no older backup of this store needs it.\n");
+    }
+}
+
 int class_list_command(const struct command_call *call)
 {
     return admin_request_print(call, "GET", "/admin/v1/classes", NULL, format_classes);
@@ -147,5 +156,23 @@ int class_set_command(const struct command_call *call)
 
 int class_remove_command(const struct command_call *call)
 {
-    return admin_post_print(call, "/admin/v1/classes/remove", json_pack("{s:s}", "name", call->arguments[0]), format_removed);
+    const bool is_forced = command_has(call, "--force");
+    json_auto_t *body = json_pack("{s:s,s:b}", "name", call->arguments[0], "force", is_forced);
+    if (body == NULL) {
+        return admin_usage_fail("a name is not valid UTF-8");
+    }
+    char *text = json_dumps(body, JSON_COMPACT);
+    struct error e = ERROR_INIT;
+    json_t *answer = NULL;
+    enum errc rc;
+    do {
+        json_decref(answer);
+        answer = NULL;
+        rc = admin_request(&call->connection, "POST", "/admin/v1/classes/remove", text, &answer, &e);
+    } while (rc == ERRC_OK && format_flag(answer, "unfinished"));
+    free(text);
+    if (rc != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    return admin_answer_print(call, answer, is_forced ? format_forced : format_removed);
 }
