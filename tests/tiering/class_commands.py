@@ -70,7 +70,7 @@ def bad_input_is_refused(world):
     for prefix in ("/a", "a//b", "..", "a b", "a" * 256):
         refused(store, ["COLD", *PLACE, "--prefix", prefix], "the prefix must")
     refused(store, ["COLD", "--remote", "far"], "--bucket")
-    refused(store, ["COLD", "--archive"], "--remote")
+    refused(store, ["COLD", "--archive"], "there is no class COLD", "--remote")
     refused(store, ["COLD", "--remote", "absent", "--bucket", "tier"], "cairn remote list")
     refused(store, ["STANDARD", *PLACE], "bucket's own")
     has(store.text("class", "set", "GLACIER", "2+1"), ["without a restore", "Uploads cannot"], "a local class with an archival name")
@@ -239,9 +239,10 @@ def the_status_names_the_fix(world):
     has(remote_replace(store, stranger, status=1), "--moved", "a new URL")
     remote_replace(store, stranger, "--moved")
     equal(advised(store, "tier_unmarked")["command"], "cairn fsck", "another store")
+    has(store.text(*fix.split()[1:]), "data may be missing", "a test that writes the marker again")
     remote.link.heal()
     remote_replace(store, remote, "--moved")
-    store.verb(*fix.split()[1:])
+    equal(store.verb(*fix.split()[1:])["warnings"], [], "a test of the right store")
     has(store.text("status", "--wait", "120s"), "Tier          COLD", "after the fix")
 
     remote.link.hold(lambda *_: True)

@@ -61,7 +61,7 @@ static unsigned place_read(const json_t *body, struct storage_tier *tier, struct
         return server_fail(e, 400, "a remote class needs --remote, with a name from 'cairn remote list'");
     }
     if (!text_take(body, "bucket", tier->bucket, STORAGE_TIER_NAME_BYTES_MAX) || !s3_bucket_name_valid(slice_str(tier->bucket))) {
-        return server_fail(e, 400, "a remote class needs --bucket, with the name of a bucket at the remote");
+        return server_fail(e, 400, "a remote class needs --bucket, with only the name of a bucket there: a folder goes in --prefix");
     }
     if (!prefix_take(body, tier->prefix)) {
         return server_fail(e, 400, "the prefix must be a folder such as cairn/cold, with up to 255 letters, digits, '-', '_', '.' and '/'");
@@ -108,6 +108,10 @@ static unsigned definition_read(struct definition *definition, struct error *e)
         return identity_fail(
             e, 409, "%s is a local class, and uploads that name it would fail: choose another name, or run 'cairn class remove %s' first",
             old->name, old->name);
+    }
+    if (old == NULL && json_object_get(query->body, "remote") == NULL) {
+        return identity_fail(e, 400, "there is no class %s: see 'cairn class list', or create it with --remote and --bucket",
+                             definition->name);
     }
     *tier = old != NULL ? old->tier : (struct storage_tier){ .keep_deleted_ms = STORAGE_TIER_KEEP_DELETED_MS };
     if (place_read(query->body, tier, e) != 200 || options_read(query->body, tier, e) != 200) {
@@ -231,6 +235,7 @@ static enum errc place_question(const struct source_survey *survey, json_t *answ
         return e->code;
     }
     (void)json_object_set_new(answer, "warnings", warnings_json(&traits));
+    (void)json_object_set_new(answer, "lacked_marker", json_boolean(tier_probe_marker_read(&probe, NULL) == ERRC_NOT_FOUND));
     return tier_probe_marker_write(&probe, e);
 }
 
@@ -246,6 +251,10 @@ static unsigned place_prepare(const struct definition *definition, struct error 
         return status;
     }
     (void)json_array_extend(definition->warnings, json_object_get(found, "warnings"));
+    if (!definition->is_new_place && json_is_true(json_object_get(found, "lacked_marker"))) {
+        (void)json_array_append_new(definition->warnings,
+                                    json_string("The class's marker was missing, so its data may be missing too. Run 'cairn fsck'."));
+    }
     json_decref(found);
     return admin_remote_reserve(definition->query->server, tier->remote, e);
 }

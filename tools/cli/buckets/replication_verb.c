@@ -15,6 +15,7 @@ static void format_added(const json_t *json)
     (void)printf("In replication rules, refer to a bucket of the remote %s as %s\nTry it: cairn remote test %s\n",
                  format_text(json, "name"), format_text(json, "arn"), format_text(json, "name"));
     (void)printf("To move its buckets here: cairn migrate plan %s\n", format_text(json, "name"));
+    (void)printf("To tier old data to it: cairn class set COLD --remote %s --bucket BUCKET\n", format_text(json, "name"));
 }
 
 int remote_add_command(const struct command_call *call)

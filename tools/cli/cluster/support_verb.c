@@ -25,7 +25,9 @@
 extern char **environ;
 
 /* Of each address. `voters`: a gateway has no such path, and it is no fault. */
-static const struct { const char *target, *file; bool voters;
+static const struct {
+    const char *target, *file;
+    bool voters;
 } questions[] = {
     { "/admin/v1/config", "config.json", false },
     { "/metrics", "metrics.txt", false },
