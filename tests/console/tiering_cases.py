@@ -20,6 +20,8 @@ def add_classes(world, page):
 
     button(page, "Add remote class").click()
     form = dialog(page, "Add remote class")
+    form.get_by_label("Name", exact=True).fill("COPIES")
+    expect(form).to_contain_text("already exists")
     for label, value in (("Name", "COLD"), ("Bucket", "absent"), ("Price per GiB-month", "730000")):
         form.get_by_label(label, exact=True).fill(value)
     form.get_by_label("Remote", exact=True).select_option("far")

@@ -28,23 +28,35 @@ export interface RemoteClass {
 
 interface DialogProps<Class> {
   edited?: Class;
+  names: string[];
   onSaved: (answer: { warnings?: string[] }) => unknown;
   onClose: () => void;
 }
 
 const DAY_SECONDS = 86_400;
 
-function NameField(field: { value: string; onChange: (name: string) => void; disabled: boolean }) {
-  return <TextField label="Name" required maxLength={32} hint="Capital letters, digits, _ and -, such as COLD or GLACIER." {...field} />;
+/** The API would overwrite a class that exists with the form's defaults. */
+function NameField({ names, ...field }: { names: string[]; value: string; onChange: (name: string) => void; disabled: boolean }) {
+  const error = !field.disabled && names.includes(field.value) && "A class with this name already exists.";
+  return (
+    <TextField
+      label="Name"
+      required
+      maxLength={32}
+      hint="Capital letters, digits, _ and -, such as COLD or GLACIER."
+      error={error}
+      {...field}
+    />
+  );
 }
 
-export function LocalClassDialog({ edited, onSaved, onClose }: DialogProps<LocalClass>) {
+export function LocalClassDialog({ edited, names, onSaved, onClose }: DialogProps<LocalClass>) {
   const [name, setName] = useState(edited?.name ?? "");
   const [erasure, setErasure] = useState(edited?.erasure ?? "");
   const submit = async () => onSaved(await admin.post("classes", { name, erasure }));
   return (
     <FormDialog title={edited ? "Edit local class" : "Add local class"} submitLabel="Save class" onSubmit={submit} onClose={onClose}>
-      <NameField value={name} onChange={setName} disabled={Boolean(edited)} />
+      <NameField names={names} value={name} onChange={setName} disabled={Boolean(edited)} />
       <TextField
         label="Erasure scheme"
         required
@@ -56,7 +68,7 @@ export function LocalClassDialog({ edited, onSaved, onClose }: DialogProps<Local
   );
 }
 
-export function RemoteClassDialog({ edited, onSaved, onClose }: DialogProps<RemoteClass>) {
+export function RemoteClassDialog({ edited, names, onSaved, onClose }: DialogProps<RemoteClass>) {
   const [name, setName] = useState(edited?.name ?? "");
   const [remote, setRemote] = useState(edited?.remote ?? "");
   const [bucket, setBucket] = useState(edited?.bucket ?? "");
@@ -79,7 +91,7 @@ export function RemoteClassDialog({ edited, onSaved, onClose }: DialogProps<Remo
         onSubmit={submit}
         onClose={onClose}
       >
-        <NameField value={name} onChange={setName} disabled={Boolean(edited)} />
+        <NameField names={names} value={name} onChange={setName} disabled={Boolean(edited)} />
         {picker.field({ value: remote, onChange: setRemote })}
         <TextField label="Bucket" required value={bucket} onChange={setBucket} hint="It must exist at the remote." />
         <TextField label="Prefix" placeholder="Optional" value={prefix} onChange={setPrefix} />

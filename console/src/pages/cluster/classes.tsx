@@ -56,12 +56,13 @@ export function Classes() {
   const [editing, setEditing] = useState<Editing>();
   const [warnings, setWarnings] = useState<string[]>([]);
   const mayEdit = { local: can("cairn:SettingWrite"), remote: can("cairn:SiteWrite") };
+  const names = load.data?.map((row) => row.name) ?? [];
   const onClose = () => setEditing(undefined);
   const onSaved = async (answer: { warnings?: string[] }) => {
     setWarnings(answer.warnings ?? []);
+    onClose();
     await load.reload();
     toast("The class was saved.");
-    onClose();
   };
   const addButton = (kind: Editing["kind"]) =>
     mayEdit[kind] && (
@@ -119,8 +120,8 @@ export function Classes() {
               columns={REMOTE_COLUMNS}
             />
           </Card>
-          {editing?.kind === "local" && <LocalClassDialog edited={editing.edited} onSaved={onSaved} onClose={onClose} />}
-          {editing?.kind === "remote" && <RemoteClassDialog edited={editing.edited} onSaved={onSaved} onClose={onClose} />}
+          {editing?.kind === "local" && <LocalClassDialog edited={editing.edited} names={names} onSaved={onSaved} onClose={onClose} />}
+          {editing?.kind === "remote" && <RemoteClassDialog edited={editing.edited} names={names} onSaved={onSaved} onClose={onClose} />}
         </>
       )}
     </Loaded>

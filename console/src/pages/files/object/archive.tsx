@@ -30,7 +30,7 @@ function RestoreDialog({ object, onChanged, onClose }: ArchiveProps & { onClose:
         required
         value={days}
         onChange={setDays}
-        hint="Afterwards, the temporary copy is removed. The file stays in the archive."
+        hint="The days count from now. Afterwards, the temporary copy is removed. The file stays in the archive."
       />
     </FormDialog>
   );
@@ -46,7 +46,7 @@ export function Archive({ object, head, mayRestore, onChanged }: ArchiveProps & 
   const until = restoredUntil(head);
   const action = mayRestore && (
     <Button small onClick={() => setAsking(true)}>
-      {until ? "Keep longer" : "Restore"}
+      {until ? "Change period" : "Restore"}
     </Button>
   );
   if (head.get("x-amz-restore")?.includes('ongoing-request="true"')) return <Restoring onChanged={onChanged} />;
