@@ -44,6 +44,7 @@ struct tier_piece {
 };
 
 struct tier_traffic {
+    uint64_t counter_shift;
     struct list shipments;
     struct list unnamed; /* pieces that wait for an id */
     uint64_t failed_tiers[STORAGE_CLASSES_MAX];
@@ -57,6 +58,7 @@ static struct tier_traffic *traffic_of(struct job_run *job)
         run->traffic = mem_zalloc(sizeof(*run->traffic));
         list_init(&run->traffic->shipments);
         list_init(&run->traffic->unnamed);
+        env_random(job->shop->caller.env, &run->traffic->counter_shift, sizeof(run->traffic->counter_shift));
     }
     return run->traffic;
 }
@@ -280,11 +282,22 @@ static void piece_read(struct tier_piece *piece)
     job_bytes_read_stored(act, piece->from, large_take, piece_complete);
 }
 
+/*
+ * A copy of this store repeats its sessions and counters, but shares the remote. So each run shifts the counter by a random amount, which
+ * keeps its bundles next to each other for a salvage. The top bit keeps the result apart from the ids of local extents.
+ */
+static void id_shift(const struct tier_traffic *traffic, struct extent_id *id)
+{
+    uint8_t *counter = id->bytes + ID_BYTES / 2;
+    store_be64(counter, (load_be64(counter) + traffic->counter_shift) | UINT64_C(1) << 63);
+}
+
 static void piece_named(struct session_id_wait *wait)
 {
     struct tier_piece *piece = wait->data;
     list_remove(&piece->node);
     if (wait->status == ERRC_OK) {
+        id_shift(traffic_of(piece->act->run), &piece->name.id);
         piece_read(piece);
         return;
     }
