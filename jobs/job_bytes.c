@@ -27,6 +27,9 @@ struct job_bytes {
     bool finishes;
     const struct object_writer_result *written;
     struct enc footer;
+    job_step *after_ask; /* the arguments of the last job_bytes_ask() */
+    uint64_t asked_offset;
+    bool rewrites_twin;
 
     /* of a file */
     job_step *file_next;
@@ -37,6 +40,7 @@ static struct job_bytes *bytes_of(struct job_act *act, job_step *next)
 {
     act->bytes = act->bytes != NULL ? act->bytes : mem_zalloc(sizeof(*act->bytes));
     act->bytes->next = next;
+    act->bytes->rewrites_twin = false;
     return act->bytes;
 }
 
@@ -158,6 +162,21 @@ static bool held_pass(struct job_act *act)
     return bytes->held.len == 0;
 }
 
+/* The tier has the same bytes as a twin, so the act goes back to its question. */
+static void read_fail(struct job_act *act, enum errc status)
+{
+    struct job_bytes *bytes = act->bytes;
+    if (!bytes->rewrites_twin) {
+        bytes_fail(act, object_reader_found_tier_damage(bytes->reader) ? ERRC_CORRUPT : status, object_reader_error(bytes->reader));
+        return;
+    }
+    reader_end(bytes);
+    object_writer_discard(bytes->writer);
+    bytes->writer = NULL;
+    act->skips_twins = true;
+    job_bytes_ask(act, bytes->asked_offset, bytes->after_ask);
+}
+
 static void pump(void *data)
 {
     struct job_act *act = data;
@@ -174,7 +193,7 @@ static void pump(void *data)
         if (rc == ERRC_OK) {
             bytes_end(act);
         } else if (rc != ERRC_WOULD_BLOCK) {
-            bytes_fail(act, object_reader_found_tier_damage(bytes->reader) ? ERRC_CORRUPT : rc, object_reader_error(bytes->reader));
+            read_fail(act, rc);
         }
         return;
     }
@@ -244,6 +263,8 @@ void job_bytes_ask(struct job_act *act, uint64_t offset, job_step *next)
     pin_end(act);
     session_read_begin(act->run->shop->store->session, &bytes->pin);
     bytes->pinned = true;
+    bytes->after_ask = next;
+    bytes->asked_offset = offset;
     job_act_query(act, &query, asked);
 }
 
@@ -316,7 +337,7 @@ void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from,
         .never_inline = true,
         .owner = { .bucket_id = act->run->head.source.bucket_id, .key = act->row.entry->key, .object_offset = from->object_offset },
     };
-    (void)bytes_of(act, next);
+    bytes_of(act, next)->rewrites_twin = from->extent.is_twin;
     params.length = stored_open(act, from, &params.sealed_as);
     writer_open(act, params, record);
     pump(act);

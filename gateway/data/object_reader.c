@@ -667,8 +667,28 @@ static enum errc seal_fail(struct object_reader *reader)
     return reader->status;
 }
 
+/* The tier has the same bytes as a twin, so the rest of the range is planned again without twins. */
+static void twins_abandon(struct object_reader *reader)
+{
+    while (!list_empty(&reader->units)) {
+        unit_drop(reader, unit_head(reader));
+    }
+    reader->more.skips_twins = true;
+    reader->planned = reader->extents_until = reader->at;
+    page_add(reader, NULL, 0);
+    reader_plan(reader);
+    reader_look(reader);
+}
+
 static enum errc head_fail(struct object_reader *reader, const struct read_unit *head)
 {
+    if (head->extent->is_twin && reader->params.more != NULL && !reader->more.skips_twins) {
+        reader->waits = true;
+        if (!reader->more_busy) { /* otherwise its answer wakes the caller, who comes here again */
+            twins_abandon(reader);
+        }
+        return ERRC_WOULD_BLOCK;
+    }
     if (!extent_is_tiered(head->extent)) {
         reader_fail(reader, head->status, head->status == ERRC_UNAVAILABLE ? "too few disks answer" : "too few good shards");
         return reader->status;

@@ -9,6 +9,7 @@
 #include "common/base/bytes.h"
 #include "common/base/mem.h"
 #include "metadata/machine/audit_parts.h"
+#include "metadata/machine/tier_rows.h"
 
 #define UPLOAD_AT 1 /* bucket and upload id in keys of PART_LIST and PART */
 #define UPLOAD_BYTES (8 + 16)
@@ -21,6 +22,7 @@ struct id_list {
 struct search {
     const struct machine_users *users;
     struct id_list parts, uploads; /* uploads: with their buckets in front */
+    struct id_list tiered;         /* with are_twins */
     struct enc name, row;
 };
 
@@ -51,6 +53,22 @@ static bool list_has(const struct id_list *list, const uint8_t *id)
     return is_in(list->bytes, list->count, list->each, id);
 }
 
+static bool is_given(const struct search *search, struct extent_id id)
+{
+    return is_in(search->users->extents->bytes, search->users->extent_count, ID_BYTES, id.bytes);
+}
+
+static enum errc on_twin(struct audit *a, struct slice key, struct slice value, void *data)
+{
+    struct search *search = data;
+    struct twin_record twin;
+    const enum errc rc = tier_twin_decode(value, &twin, a->e);
+    if (rc == ERRC_OK && key.len == 1 + ID_BYTES && is_given(search, twin.local)) {
+        list_add(&search->tiered, key.data + 1);
+    }
+    return rc;
+}
+
 static bool refs_match(const struct search *search, struct slice bytes, uint32_t count)
 {
     struct dec refs = dec_of(bytes);
@@ -58,7 +76,7 @@ static bool refs_match(const struct search *search, struct slice bytes, uint32_t
     for (uint32_t i = 0; i < count && !match && !refs.failed; i++) {
         struct extent_ref ref;
         extent_ref_decode(&refs, &ref);
-        match = !refs.failed && is_in(search->users->extents->bytes, search->users->extent_count, ID_BYTES, ref.extent.bytes);
+        match = !refs.failed && (search->users->are_twins ? list_has(&search->tiered, ref.extent.bytes) : is_given(search, ref.extent));
     }
     return match;
 }
@@ -172,13 +190,20 @@ enum errc machine_users(struct kv *kv, const struct machine_audit *audit, const 
         { TABLE_MANIFEST, on_manifest }, { TABLE_PART_LIST, on_part_list }, { TABLE_PART, on_part }, { TABLE_BODY, on_body },
     };
     struct audit a = { .config = audit, .kv = kv, .e = e };
-    struct search search = { .users = users, .parts.each = 16, .uploads.each = UPLOAD_BYTES, .name = ENC_INIT, .row = ENC_INIT };
+    struct search search = {
+        .users = users, .parts.each = 16, .uploads.each = UPLOAD_BYTES, .tiered.each = ID_BYTES, .name = ENC_INIT, .row = ENC_INIT
+    };
     enum errc rc = ERRC_OK;
     a.it = kv->vt->iterate(kv, SLICE_EMPTY, SLICE_EMPTY);
-    for (size_t i = 0; rc == ERRC_OK && i < sizeof(walks) / sizeof(walks[0]); i++) {
+    if (users->are_twins) {
+        rc = audit_walk(&a, TABLE_TWIN, on_twin, &search);
+    }
+    const bool may_find = !users->are_twins || search.tiered.count > 0;
+    for (size_t i = 0; rc == ERRC_OK && may_find && i < sizeof(walks) / sizeof(walks[0]); i++) {
         rc = audit_walk(&a, walks[i].table, walks[i].row, &search);
     }
     kv->vt->iterator_destroy(a.it);
+    mem_free(search.tiered.bytes);
     mem_free(search.parts.bytes);
     mem_free(search.uploads.bytes);
     enc_free(&search.name);

@@ -20,6 +20,7 @@ struct machine_user {
 struct machine_users {
     const struct extent_id *extents; /* ascending */
     size_t extent_count;
+    bool are_twins;                                             /* finds the users of the tiered extents that they stand in for, instead */
     void (*found)(void *data, const struct machine_user *user); /* each version once; borrows until it returns */
     void *data;
 };

@@ -32,6 +32,8 @@ static const struct {
       "bring back any offline disks; if there are none, restore the object from a copy or delete it: 'cairn explain' shows its shards" },
     { "placement_crowded",
       "losing one failure domain would make it unreadable: see 'cairn durability', and add a domain or wait for repair" },
+    { "restored_copy_unreadable",
+      "the object is read from its remote instead: the copy goes when its restore expires, or with 'cairn batch change-class'" },
     { "tier_unreachable", "this does not mean that data is lost: bring the remote back, or correct its keys, then run fsck again" },
     { "bundle_missing", "put it back from a copy of the remote's bucket, and check that no rule there expires objects" },
     { "bundle_damaged", "put it back from a copy of the remote's bucket: 'cairn fsck --read-tiers' names all affected objects" },

@@ -92,14 +92,25 @@ static void on_user(void *data, const struct machine_user *user)
     mem_free(name);
 }
 
-static void on_tiered_user(void *data, const struct machine_user *user)
+static void version_report(const struct fsck_walk *walk, const struct machine_user *user, const char *kind, const char *problem)
 {
-    const struct fsck_walk *walk = data;
     char *name = version_name(walk, user);
-    char *text = mem_format("%s: its data is missing or damaged at the remote", name);
-    fsck_found(walk->fsck, "tiered_object_unreadable", text);
+    char *text = mem_format("%s: %s", name, problem);
+    fsck_found(walk->fsck, kind, text);
     mem_free(text);
     mem_free(name);
+}
+
+static void on_tiered_user(void *data, const struct machine_user *user)
+{
+    version_report(data, user, "tiered_object_unreadable", "its data is missing or damaged at the remote");
+}
+
+static void on_twin_user(void *data, const struct machine_user *user)
+{
+    if (user->row.is_restoring || user->row.restored_until_ms != 0) {
+        version_report(data, user, "restored_copy_unreadable", "too few shards of its temporary copy can be read");
+    }
 }
 
 enum errc fsck_tiered_objects(struct fsck_walk *walk, const struct extent_id *ascending, size_t count)
@@ -119,6 +130,12 @@ enum errc fsck_objects(struct fsck_walk *walk)
     }
     fsck_phase(fsck, "objects");
     const struct machine_audit audit = { .cancel = &fsck->cancel, .done_rows = &fsck->done };
-    const struct machine_users users = { .extents = walk->lost, .extent_count = walk->lost_count, .found = on_user, .data = walk };
+    struct machine_users users = { .extents = walk->lost, .extent_count = walk->lost_count, .found = on_user, .data = walk };
+    rc = voter_users(fsck->server->voter, &audit, &users, walk->e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    users.are_twins = true;
+    users.found = on_twin_user;
     return voter_users(fsck->server->voter, &audit, &users, walk->e);
 }

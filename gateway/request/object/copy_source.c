@@ -169,6 +169,20 @@ static void source_gathered(struct request *r, struct copy_source *source)
 
 static void source_asked_more(struct request *r);
 
+static struct meta_query extents_query(const struct copy_source *source, uint64_t first)
+{
+    return (struct meta_query){
+        .type = META_QRY_EXTENTS,
+        .bucket_id = source->reply.bucket.id,
+        .key = source->from.key,
+        .has_version = true,
+        .version = { .seq = source->reply.row.seq, .nonce = source->reply.row.nonce },
+        .want_data = true,
+        .range_first = first,
+        .range_length = source->range.offset + source->range.len - first,
+    };
+}
+
 /* Takes one answer; asks for the rest, or goes on. */
 static void source_take(struct request *r, struct copy_source *source, const struct meta_object_reply *reply)
 {
@@ -184,17 +198,7 @@ static void source_take(struct request *r, struct copy_source *source, const str
         source_gathered(r, source);
         return;
     }
-    const struct meta_row *row = &source->reply.row;
-    struct meta_query query = {
-        .type = META_QRY_EXTENTS,
-        .bucket_id = source->reply.bucket.id,
-        .key = source->from.key,
-        .has_version = true,
-        .version = { .seq = row->seq, .nonce = row->nonce },
-        .want_data = true,
-        .range_first = reply->extents_until,
-        .range_length = end - reply->extents_until,
-    };
+    const struct meta_query query = extents_query(source, reply->extents_until);
     (void)request_query(r, &query, source_asked_more); /* found again as r->calls */
 }
 
@@ -473,6 +477,7 @@ void copy_source_hash(struct request *r, struct copy_source *source, enum checks
         return;
     }
     const struct object_seal *seal = request_seal_of(&source->seal);
+    const struct meta_query more = extents_query(source, source->range.offset);
     struct object_reader_params params = {
         .session = source->pin.session,
         .executor = r->executor,
@@ -483,6 +488,7 @@ void copy_source_hash(struct request *r, struct copy_source *source, enum checks
         .extent_count = source->extent_count,
         .extents = source->extents,
         .extents_until = source->range.offset + source->range.len,
+        .more = source->reply.row.is_tiered ? &more : NULL, /* in case a twin cannot be read */
         .seal = seal,
         .is_for_client = true,
         .on_ready = hash_pump,
