@@ -6,10 +6,10 @@
 #include <stdlib.h>
 
 #define DESTINATIONS "/admin/v1/metadata/backup-destinations"
+#define HISTORY_SHIFT 32 /* a restore, or a recovery from one voter, adds 2^32 to the term */
 
 /* oldest_index 0: it is left out. */
-static enum errc destination_post(const struct backup_destination *destination, const char *target, uint64_t oldest_index,
-                                  json_t **ret_json, struct error *e)
+static enum errc destination_post(const struct backup_destination *destination, uint64_t oldest_index, json_t **ret_json, struct error *e)
 {
     const struct s3_client *client = destination->client;
     json_t *body = json_object();
@@ -18,31 +18,51 @@ static enum errc destination_post(const struct backup_destination *destination, 
         (void)json_object_set_new(body, "oldest_index", json_integer((json_int_t)oldest_index));
     }
     char *text = json_dumps(body, JSON_COMPACT);
-    const enum errc rc = admin_request(&destination->call->connection, "POST", target, text, ret_json, e);
+    const enum errc rc = admin_request(&destination->call->connection, "POST", DESTINATIONS, text, ret_json, e);
     free(text);
     json_decref(body);
     return rc;
 }
 
+static void key_ignore(void *data, const char *key)
+{
+    (void)data;
+    (void)key;
+}
+
+enum errc backup_destination_test(const struct backup_destination *destination, struct error *e)
+{
+    return s3_client_list(destination->client, "no-cluster/", key_ignore, NULL, e);
+}
+
 enum errc backup_destination_register(struct backup_destination *destination, struct error *e)
 {
     json_auto_t *json = NULL;
-    const enum errc rc = destination_post(destination, DESTINATIONS, 0, &json, e);
+    const enum errc rc = destination_post(destination, 0, &json, e);
     if (rc == ERRC_UNSUPPORTED || rc == ERRC_NOT_FOUND) { /* the leader is of an earlier release */
         error_clear(e);
         return ERRC_OK;
     }
     destination->is_tracked = format_flag(json, "tracked");
-    destination->is_new = format_flag(json, "new");
+    destination->is_new |= format_flag(json, "new");
     destination->has_tiered_data = format_flag(json, "has_tiered_data");
     destination->oldest_index = (uint64_t)format_number(json, "oldest_index");
     return rc;
 }
 
+enum errc backup_destination_confirm(struct backup_destination *destination, const struct backup *backup, struct error *e)
+{
+    const enum errc rc = destination->is_tracked ? backup_destination_register(destination, e) : ERRC_OK;
+    if (rc == ERRC_OK && destination->oldest_index > backup->index) {
+        return error_set(e, ERRC_CONFLICT, "a newer backup to this destination finished first: do not run several at a time");
+    }
+    return rc;
+}
+
 struct oldest_search {
     const struct backup_destination *destination;
-    const char *cluster;
-    uint64_t index;
+    const struct backup *made;
+    uint64_t index, reported_index;
     enum errc status;
     struct error error;
 };
@@ -57,9 +77,11 @@ static void backup_visit(void *data, const char *name)
         return;
     }
     uint64_t index = destination->oldest_index; /* a damaged list may be repaired, so it releases nothing */
-    search->status = backup_read(destination->client, search->cluster, name, &backup, &search->error);
+    search->status = backup_read(destination->client, search->made->cluster, name, &backup, &search->error);
     if (search->status == ERRC_OK) {
-        index = backup.index;
+        /* Neither does one of a lost history, whose index does not tell which of our deletions it has seen. */
+        const bool is_comparable = backup.term >> HISTORY_SHIFT == search->made->term >> HISTORY_SHIFT;
+        index = is_comparable || backup.index < index ? backup.index : index;
         backup_free(&backup);
     } else if (search->status == ERRC_CORRUPT || search->status == ERRC_NOT_FOUND) {
         search->status = ERRC_OK;
@@ -68,30 +90,34 @@ static void backup_visit(void *data, const char *name)
     search->index = index < search->index ? index : search->index;
 }
 
-enum errc backup_destination_report(const struct backup_destination *destination, const struct backup *made, struct error *e)
+static enum errc oldest_report(struct oldest_search *search, struct error *e)
 {
-    struct oldest_search search = { .destination = destination, .cluster = made->cluster, .index = made->index, .error = ERROR_INIT };
     json_auto_t *json = NULL;
-    if (!destination->is_tracked) {
-        return ERRC_OK;
-    }
-    const enum errc rc = backup_names(destination->client, made->cluster, backup_visit, &search, e);
+    const enum errc rc = backup_names(search->destination->client, search->made->cluster, backup_visit, search, e);
     if (rc != ERRC_OK) {
         return rc;
     }
-    if (search.status != ERRC_OK) {
-        return error_set(e, search.status, "%s", search.error.text);
+    if (search->status != ERRC_OK) {
+        return error_set(e, search->status, "%s", search->error.text);
     }
-    return destination_post(destination, DESTINATIONS, search.index, &json, e);
+    if (search->index == search->reported_index) {
+        return ERRC_OK;
+    }
+    search->reported_index = search->index;
+    return destination_post(search->destination, search->index, &json, e);
 }
 
-void backup_destination_withdraw(const struct backup_destination *destination)
+enum errc backup_destination_report(const struct backup_destination *destination, const struct backup *made, struct error *e)
 {
-    json_auto_t *json = NULL;
-    struct error ignored = ERROR_INIT; /* the backup's own error matters more, and the destination stays listed */
-    if (destination->is_new) {
-        (void)destination_post(destination, DESTINATIONS "/forget", 0, &json, &ignored);
+    struct oldest_search search = { .destination = destination, .made = made, .index = made->index, .error = ERROR_INIT };
+    if (!destination->is_tracked) {
+        return ERRC_OK;
     }
+    const enum errc rc = oldest_report(&search, e);
+    if (rc != ERRC_OK || search.index <= destination->oldest_index) {
+        return rc;
+    }
+    return oldest_report(&search, e); /* a slower run may have finished an older backup since the listing */
 }
 
 static void destinations_print(const json_t *json)

@@ -13,11 +13,13 @@ struct backup_destination {
     uint64_t oldest_index; /* as the cluster knows it */
 };
 
-/* Before the checkpoint is taken. The caller sets the first two fields. */
+/* Comes first, so that a mistyped destination does not keep deleted data for ever. The caller sets the first two fields. */
+MUST_CHECK enum errc backup_destination_test(const struct backup_destination *destination, struct error *e);
+/* Before the checkpoint is taken. */
 MUST_CHECK enum errc backup_destination_register(struct backup_destination *destination, struct error *e);
+/* Before the backup's list is written. CONFLICT: the cluster has stopped keeping data for it, so it needs a newer checkpoint. */
+MUST_CHECK enum errc backup_destination_confirm(struct backup_destination *destination, const struct backup *backup, struct error *e);
 /* After a backup was made and old ones were deleted: reports the oldest that is left. */
 MUST_CHECK enum errc backup_destination_report(const struct backup_destination *destination, const struct backup *made, struct error *e);
-/* After a failure that has left no backup. Otherwise a mistyped destination would keep deleted data for ever. */
-void backup_destination_withdraw(const struct backup_destination *destination);
 
 #endif

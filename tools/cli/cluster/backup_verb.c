@@ -208,6 +208,10 @@ static enum errc round_run(struct backup_run *run, bool first, struct error *e)
     for (size_t i = 0; i < run->backup.count && rc == ERRC_OK; i++) {
         rc = file_settle(run, &run->backup.files[i], e);
     }
+    if (rc == ERRC_OK) {
+        rc = backup_destination_confirm(&run->destination, &run->backup, e);
+        run->behind = rc != ERRC_OK;
+    }
     return rc;
 }
 
@@ -216,7 +220,10 @@ static enum errc round_run(struct backup_run *run, bool first, struct error *e)
 static enum errc backup_make(struct backup_run *run, char **ret_name, struct error *e)
 {
     run->destination = (struct backup_destination){ .call = run->call, .client = &run->client };
-    enum errc rc = backup_destination_register(&run->destination, e);
+    enum errc rc = backup_destination_test(&run->destination, e);
+    if (rc == ERRC_OK) {
+        rc = backup_destination_register(&run->destination, e);
+    }
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -228,8 +235,6 @@ static enum errc backup_make(struct backup_run *run, char **ret_name, struct err
     if (rc == ERRC_OK) {
         backup_stamp((time_t)(env_wall_ms(env_real()) / 1000), run->backup.made);
         rc = backup_write(&run->client, &run->backup, ret_name, e);
-    } else {
-        backup_destination_withdraw(&run->destination);
     }
     return rc;
 }
