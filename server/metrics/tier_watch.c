@@ -4,6 +4,7 @@
 #include "common/io/log.h"
 #include "gateway/data/tier_io.h"
 #include "gateway/s3/metric_text.h"
+#include "server/cluster/copy_guard.h"
 #include "server/server.h"
 #include "service/cluster_duty.h"
 #include "tiering/tier_probe.h"
@@ -29,6 +30,7 @@ struct watched_tiers {
 struct tier_watch {
     struct server *server;
     struct cluster_duty duty;
+    struct copy_guard copy_guard;
     atomic_bool stops;
     pthread_mutex_t lock;
     struct watched_tiers shown; /* written under the lock, and only by the watch's thread */
@@ -155,6 +157,9 @@ static void round_run(struct cluster_duty *duty)
     struct watched_tiers tiers = { .count = 0 };
     const bool is_due = atomic_load(&server->context.ready) && voter_leads(server->voter) && voter_level(server->voter) >= META_TIER_LEVEL;
     if (!is_due || tiers_read(watch, &tiers)) {
+        if (tiers.count > 0) {
+            copy_guard_run(&watch->copy_guard, &server->context);
+        }
         tiers_show(watch, &tiers);
     }
     for (unsigned i = 0; i < tiers.count && !atomic_load(&watch->stops); i++) {
@@ -171,6 +176,9 @@ struct tier_watch *tier_watch_start(struct server *server)
     }
     struct tier_watch *watch = mem_zalloc(sizeof(*watch));
     watch->server = server;
+    if (server->cluster == NULL) {
+        copy_guard_init(&watch->copy_guard, &server->dirs);
+    }
     (void)pthread_mutex_init(&watch->lock, NULL);
     cluster_duty_init(&watch->duty, server->env->vt->executor_create(server->env, "tier-watch", 1), round_run);
     cluster_duty_begin(&watch->duty);

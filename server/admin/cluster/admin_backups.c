@@ -5,7 +5,7 @@
 
 static bool tracks_backups(struct server *server)
 {
-    return server->cluster != NULL && voter_level(server->voter) >= META_TIER_LEVEL;
+    return voter_level(server->voter) >= META_TIER_LEVEL;
 }
 
 /* The answer is empty where backups are not tracked. */
@@ -90,7 +90,7 @@ unsigned admin_backup_destination_note(const struct admin_query *query, json_t *
     if (oldest != NULL && json_integer_value(oldest) <= 0) {
         return server_fail(e, 400, "'oldest_index' must be a positive integer");
     }
-    if (!tracks_backups(query->server)) {
+    if (query->server->cluster == NULL || !tracks_backups(query->server)) {
         *ret_json = json_pack("{s:b}", "tracked", false);
         return 200;
     }

@@ -2,6 +2,7 @@
 
 #include "gateway/s3/s3_time.h"
 #include "server/cluster/class_codes.h"
+#include "server/cluster/copy_guard.h"
 #include "server/cluster/roles/server_jobs.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
@@ -89,6 +90,10 @@ static enum errc oldest_find(struct server *server, const struct storage_classes
 
 static json_t *backup_json(const struct meta_backup *backup)
 {
+    if (slice_equal_str(backup->name, COPY_GUARD_DESTINATION)) {
+        return json_string("this server runs on copied directories, and the original may need it: if that is gone for good, "
+                           "run 'cairn metadata forget-backups " COPY_GUARD_DESTINATION "'");
+    }
     json_t *name = json_safe_text(backup->name);
     json_t *text = json_sprintf("a metadata backup in %s may need it: see 'cairn metadata backup-destinations'", json_string_value(name));
     json_decref(name);
