@@ -1,5 +1,6 @@
 #include "tiering/remote_tiers.h"
 
+#include "common/base/bytes.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "gateway/access/principal.h"
@@ -10,6 +11,7 @@
 
 #include <time.h>
 
+#define FULL_QUEUES        3 /* background work and one busy account leave a share for the others */
 #define QUEUE_THREADS      24
 #define QUEUE_CALLS_MAX    4096
 #define NS_PER_MS          UINT64_C(1000000)
@@ -149,9 +151,9 @@ static void on_turn(struct fair_call *turn)
 static struct tier_lane *lane_find_or_add(struct remote_tiers *tiers, uint64_t tier)
 {
     static const struct fair_lane_config config = { .name = "tier",
-                                                    .threads = 2 * QUEUE_THREADS,
+                                                    .threads = FULL_QUEUES * QUEUE_THREADS,
                                                     .account_threads = QUEUE_THREADS,
-                                                    .places = 2 * QUEUE_CALLS_MAX,
+                                                    .places = FULL_QUEUES * QUEUE_CALLS_MAX,
                                                     .account_places = QUEUE_CALLS_MAX };
     list_for_each(node, &tiers->lanes)
     {
@@ -168,7 +170,8 @@ static struct tier_lane *lane_find_or_add(struct remote_tiers *tiers, uint64_t t
 
 static enum errc call_queue(struct remote_tiers *tiers, struct tier_call *call)
 {
-    const uint8_t queue[ACCOUNT_NUMBER_BYTES] = { call->is_for_client };
+    uint8_t queue[ACCOUNT_NUMBER_BYTES] = { call->is_for_client };
+    store_be64(queue + 1, call->account_tag);
     struct queued_call *queued = mem_alloc(sizeof(*queued));
     *queued = (struct queued_call){ .turn = { .run = on_turn, .places = 1 },
                                     .tiers = tiers,

@@ -492,6 +492,7 @@ static bool plan_unit(struct object_reader *reader)
     reader->locate_retries = 0;
     unit->span = reader->params.span;
     unit->is_for_client = reader->params.is_for_client;
+    unit->account_tag = reader->params.account_tag;
     uint64_t in_ref = reader->planned - here->object_offset;
     uint64_t left = here->length - in_ref;
     left = left < reader->end - reader->planned ? left : reader->end - reader->planned;

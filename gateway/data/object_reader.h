@@ -38,6 +38,7 @@ struct object_reader_params {
     struct edge_cache *cache;         /* NULL: none. Only for bytes that go to a client, and are stored nowhere */
     uint64_t nonce;                   /* with a cache: of the version */
     bool is_for_client;               /* as in struct tier_call */
+    uint64_t account_tag;             /* likewise */
     void (*on_ready)(void *data);     /* once after WOULD_BLOCK, never inside a call */
     void *data;
 };

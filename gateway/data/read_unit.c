@@ -478,6 +478,7 @@ static void tier_ask(struct read_unit *unit)
                                              .first_block = unit->shards[0].want_first,
                                              .end_block = unit->shards[0].want_end,
                                              .is_for_client = unit->is_for_client,
+                                             .account_tag = unit->account_tag,
                                              .done = on_tier_read,
                                              .data = unit };
     ASSERT(unit->tier_read == NULL);

@@ -70,6 +70,7 @@ struct read_unit {
     struct edge_batch *lookup;     /* under way; no shard is asked meanwhile */
     uint64_t lookup_ns;
     bool is_for_client;          /* the owner's, before the start: as in struct tier_call */
+    uint64_t account_tag;        /* likewise */
     struct tier_read *tier_read; /* under way */
     void (*on_change)(void *data);
     void *data;

@@ -45,6 +45,7 @@ struct tier_call {
     uint8_t *target;
     struct tier_page *page;
     bool is_for_client; /* a client waits. Other calls keep to the remote's `bandwidth` and `parallel`, and have their own queue */
+    uint64_t account_tag;   /* tells that client's account from others, so that accounts take turns */
     unsigned process_count; /* that share the bandwidth for this work; 0 counts as 1 */
     struct executor *executor;
     void (*done)(struct tier_call *call); /* exactly once, on the executor, never inside tier_io_start() */

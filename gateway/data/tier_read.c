@@ -73,6 +73,7 @@ struct tier_read *tier_read_start(const struct extent *extent, const struct tier
                                      .length = bundle_framed_bytes(stored_bytes),
                                      .target = read->buffer->data,
                                      .is_for_client = params->is_for_client,
+                                     .account_tag = params->account_tag,
                                      .executor = params->executor,
                                      .done = on_answer,
                                      .data = read };

@@ -17,6 +17,7 @@ struct tier_read_params {
     struct executor *executor;
     uint32_t first_block, end_block;
     bool is_for_client;
+    uint64_t account_tag;
     /* Once, later; the read is gone then. OK gives the stored bytes. CORRUPT: the bundle is missing, short or damaged. UNAVAILABLE. */
     void (*done)(void *data, enum errc status, struct buffer *buffer);
     void *data;

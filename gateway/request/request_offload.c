@@ -48,6 +48,16 @@ static struct slice queue_name(const struct request *r)
     return account.len >= ACCOUNT_NUMBER_BYTES ? slice_of(account.data, ACCOUNT_NUMBER_BYTES) : SLICE_EMPTY;
 }
 
+uint64_t request_account_tag(const struct request *r)
+{
+    const struct slice name = queue_name(r);
+    uint64_t tag = 0;
+    for (size_t i = 0; i < name.len; i++) {
+        tag = tag * 131 + name.data[i];
+    }
+    return tag;
+}
+
 void request_offload(struct request *r, request_step *work, request_step *done, void *data)
 {
     struct fair_lane *lane = request_config(r)->costly_lane;

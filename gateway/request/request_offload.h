@@ -41,5 +41,7 @@ void request_compute(struct request *r, bool is_costly, void (*work)(struct requ
 /* request_compute() for parsing r->body.document. */
 void request_parse(struct request *r, void (*parse)(struct request *r), void (*next)(struct request *r));
 void request_offload_done(struct request *r); /* with the request */
+/* Stands for the account in whose queue the request waits, for other lanes. */
+uint64_t request_account_tag(const struct request *r);
 
 #endif

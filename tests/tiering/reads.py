@@ -4,6 +4,7 @@ import random
 import re
 from concurrent.futures import ThreadPoolExecutor
 
+from restore_world import user
 from tier_world import MIB, MinioRemote, client, equal, has, is_probe, run_cases, tiered, true, until
 
 # isort: split
@@ -103,12 +104,17 @@ def hanging_reads_hold_up_nothing_else(world):
     bodies = {key: store.put(key, 5 * MIB) for key in ("cold", "other", "local")}
     bundle = move_alone(store, remote, "cold")
     store.move("bucket/other", to="OTHER")
+    tenant = user(store, "tenant", "--policy", "readwrite")
+    tenant.create_bucket(Bucket="theirs")
+    tenant.put_object(Bucket="theirs", Key="key", Body=bodies["cold"])
+    store.move("theirs")
     remote.link.hold(lambda _, path: path.endswith(bundle))
     s3 = client(store.port, *store.keys)
     with ThreadPoolExecutor(40) as pool:
         for _ in range(40):
             pool.submit(status_of, s3, "cold")
-        until("all of the tier's threads for clients wait", lambda: len(remote.link.held) >= 24)
+        until("all of the tier's threads for one account wait", lambda: len(remote.link.held) >= 24)
+        true(tenant.get_object(Bucket="theirs", Key="key")["Body"].read() == bodies["cold"], "another account's bytes in the same class")
         for key in ("other", "local"):
             true(store.get(key) == bodies[key], f"the bytes of {key}")
         store.stop()

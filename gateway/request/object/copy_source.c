@@ -491,6 +491,7 @@ void copy_source_hash(struct request *r, struct copy_source *source, enum checks
         .more = source->reply.row.is_tiered ? &more : NULL, /* in case a twin cannot be read */
         .seal = seal,
         .is_for_client = true,
+        .account_tag = request_account_tag(r),
         .on_ready = hash_pump,
         .data = r,
     };

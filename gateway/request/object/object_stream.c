@@ -286,6 +286,7 @@ void object_stream_open(struct object_stream *stream, const struct meta_object_r
         .cache = request_config(r)->edge_cache,
         .nonce = reply->row.nonce,
         .is_for_client = true,
+        .account_tag = request_account_tag(r),
         .on_ready = on_ready,
         .data = data,
     };
