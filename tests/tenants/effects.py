@@ -111,7 +111,8 @@ def a_snapshot_is_read_only(world):
     equal(allowed,
           {f"s3:{name}" for name in ("DeleteBucket", "DeleteBucketPolicy", "DeleteBucketWebsite", "PutBucketCORS", "PutBucketLogging",
                                      "PutBucketPolicy", "PutBucketPublicAccessBlock", "PutBucketTagging", "PutBucketWebsite",
-                                     "PutInventoryConfiguration", "PutMetricsConfiguration")}, "the changes that remain")
+                                     "PutInventoryConfiguration", "PutMetricsConfiguration", "RestoreObject")},
+          "the changes that remain")
     for caller in (acme, root_of(up)):
         equal([outcome(caller.s3.delete_object, Bucket="frozen", Key="k"),
                outcome(caller.s3.put_bucket_acl, Bucket="frozen", ACL="public-read"),
