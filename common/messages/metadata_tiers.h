@@ -39,7 +39,7 @@ enum meta_bundle_step {
     META_BUNDLE_ABANDON, /* CLOSE with is_unsure, by anybody. PRECONDITION: its session is open, or it awaits salvage */
     META_BUNDLE_DATE,    /* starts the delay of a DEAD bundle at now_ms, unless it has begun: a delete carries no time */
     META_BUNDLE_CONDEMN, /* DEAD becomes CONDEMNED; may be repeated. PRECONDITION, with an enum meta_bundle_keeper in `detail` */
-    META_BUNDLE_FORGET,  /* removes a CONDEMNED row */
+    META_BUNDLE_FORGET,  /* removes a CONDEMNED row; with is_unsure also a DEAD one, whose remote object stays */
 };
 enum meta_bundle_keeper { META_KEPT_BY_NOTHING, META_KEPT_BY_READ, META_KEPT_BY_DELAY, META_KEPT_BY_BACKUP, META_KEPT_BY_SALVAGE };
 
@@ -47,7 +47,7 @@ struct meta_bundle_put {
     uint8_t step; /* enum meta_bundle_step */
     struct extent_id id;
     uint64_t tier, bucket_id, bytes; /* BEGIN, ADOPT */
-    bool is_unsure;                  /* CLOSE */
+    bool is_unsure;                  /* CLOSE, FORGET */
     uint64_t now_ms;                 /* DATE, CONDEMN: of a clock that one wrong reading cannot advance */
     uint64_t horizon;                /* CONDEMN: the oldest index that a read holds; it must be above dead_index */
 };
