@@ -8,6 +8,7 @@
 #ifndef COMMON_MESSAGES_NODE_MESSAGES_H
 #define COMMON_MESSAGES_NODE_MESSAGES_H
 
+#include "common/base/cluster_size.h"
 #include "common/base/error.h"
 #include "common/base/extent.h"
 
@@ -129,9 +130,7 @@ struct node_disk_status_entry {
     uint64_t fsync_count;
     uint64_t scrub_age_ms;     /* since the last complete pass; UINT64_MAX: none yet */
 };
-#define CLUSTER_DISKS_MAX 256 /* that are admitted; removed ones do not count */
-/* The size of tables of disks: also those that were removed and are still named by groups, or that an older release let in. */
-#define NODE_DISKS_MAX 512
+#define NODE_DISKS_MAX (2 * NODE_DIRS_MAX) /* of one node, including those that were replaced while it runs */
 struct node_disk_status_reply {
     uint32_t count;
     struct node_disk_status_entry entries[NODE_DISKS_MAX];

@@ -12,7 +12,6 @@
 #include "common/messages/node_messages.h"
 #include "server/datadir/process_identity.h"
 
-#define CLUSTER_NODES_MAX 64
 #define CLUSTER_SILENT_NS UINT64_C(3500000000) /* a node not heard of for so long counts as away: three heartbeats */
 
 struct cluster;
