@@ -15,7 +15,7 @@
 /* Which code a name stands for in a bucket. */
 struct class_codes {
     struct storage_classes own;
-    uint8_t bucket_k, bucket_m;
+    uint8_t bucket_k, bucket_m, bucket_medium;
 };
 /* In a kind's `open`. */
 void class_codes_load(struct job_run *run, uint64_t bucket_id, struct class_codes *codes);
@@ -27,7 +27,7 @@ struct class_move {
     struct slice name;  /* lives as long as the run */
     struct slice tags;  /* that the version must have when the move begins; empty: any */
     size_t place;       /* the caller's */
-    uint8_t k, m;       /* class_move's own, like the rest */
+    uint8_t k, m, medium;               /* class_move's own, like the rest */
     const struct storage_class *remote; /* NULL: the class is local */
     bool is_repacking;                  /* the last reference leaves a bundle that is mostly dead */
     uint64_t offset, length; /* of the reference that moves */

@@ -328,12 +328,13 @@ void job_bytes_read_stored(struct job_act *act, const struct meta_data_extent *f
     pump(act);
 }
 
-void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from, uint8_t class_k, uint8_t class_m,
+void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from, uint8_t class_k, uint8_t class_m, uint8_t class_medium,
                        const struct meta_command *record, job_step *next)
 {
     struct object_writer_params params = {
         .class_k = class_k,
         .class_m = class_m,
+        .class_medium = class_medium,
         .never_inline = true,
         .owner = { .bucket_id = act->run->head.source.bucket_id, .key = act->row.entry->key, .object_offset = from->object_offset },
     };
@@ -401,6 +402,7 @@ static void file_sealed(void *data)
                 (struct object_writer_params){ .length = put->row.size,
                                                .class_k = bucket->class_k,
                                                .class_m = bucket->class_m,
+                                               .class_medium = bucket->class_medium,
                                                .key = own_object_key(file),
                                                .owner = { .bucket_id = put->bucket_id, .key = put->key } },
                 &file->put);

@@ -24,7 +24,7 @@ void job_bytes_read_stored(struct job_act *act, const struct meta_data_extent *f
  * After job_bytes_ask(): the bytes of one reference of the answer are written again, as one extent in this code; `record` goes with its
  * shards. Of a sealed extent the whole units that hold them are. `next` has job_bytes_written().
  */
-void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from, uint8_t class_k, uint8_t class_m,
+void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from, uint8_t class_k, uint8_t class_m, uint8_t class_medium,
                        const struct meta_command *record, job_step *next);
 /* After job_bytes_ask(act, 0) of a plain version: all of its bytes are shown to `see`, and written as `params` say; behind the last one
  * `record` gives what goes with their shards. `next` as above. */

@@ -195,8 +195,12 @@ static void source_asked(struct job_act *act)
         own = NULL;
     }
     const struct object_writer_params params = {
-        .length = row->size, .class_k = own != NULL ? own->k : codes->bucket_k, .class_m = own != NULL ? own->m : codes->bucket_m,
-        .key = &job_key_task(act)->seal.key, .owner = { .bucket_id = put->bucket_id, .key = put->key },
+        .length = row->size,
+        .class_k = own != NULL ? own->k : codes->bucket_k,
+        .class_m = own != NULL ? own->m : codes->bucket_m,
+        .class_medium = own != NULL ? own->medium : codes->bucket_medium,
+        .key = &job_key_task(act)->seal.key,
+        .owner = { .bucket_id = put->bucket_id, .key = put->key },
     };
     job_bytes_copy(act, params, bytes_see, record_close, written);
 }

@@ -177,11 +177,18 @@ static void sealed(void *data)
     } else if (logs->file.status != KEY_OK) {
         turn_end(logs, logs->file.message);
     } else {
-        logs->writer = object_writer_open(logs->config.store, &(struct object_writer_params){
-            .executor = logs->config.caller.executor, .length = logs->unwritten.len, .class_k = target->class_k, .class_m = target->class_m,
-            .key = own_object_key(&logs->file), .on_ready = pump, .data = logs,
-            .owner = { .bucket_id = target->id, .key = logs->file.put.object_put.key,
-                       .proposer_wall_ms = env_wall_ms(logs->config.caller.env) } });
+        logs->writer = object_writer_open(
+            logs->config.store, &(struct object_writer_params){ .executor = logs->config.caller.executor,
+                                                                .length = logs->unwritten.len,
+                                                                .class_k = target->class_k,
+                                                                .class_m = target->class_m,
+                                                                .class_medium = target->class_medium,
+                                                                .key = own_object_key(&logs->file),
+                                                                .on_ready = pump,
+                                                                .data = logs,
+                                                                .owner = { .bucket_id = target->id,
+                                                                           .key = logs->file.put.object_put.key,
+                                                                           .proposer_wall_ms = env_wall_ms(logs->config.caller.env) } });
         pump(logs);
     }
 }

@@ -200,6 +200,7 @@ static void streams_open(struct restore_copy *copy, const struct meta_data_exten
         .length = reference->extent.stored_bytes,
         .class_k = copy->class_k,
         .class_m = copy->class_m,
+        .class_medium = copy->class_medium,
         .never_inline = true,
         .owner = { .bucket_id = copy->request.bucket_id,
                    .key = copy->request.key,

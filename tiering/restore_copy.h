@@ -34,7 +34,7 @@ struct restore_site {
 struct restore_copy {
     struct list link; /* the caller's, like the next two */
     void *data;
-    uint8_t class_k, class_m;
+    uint8_t class_k, class_m, class_medium;
 
     struct restore_site *site;
     struct meta_restore request; /* without its class */

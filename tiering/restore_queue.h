@@ -24,7 +24,7 @@ struct restore_queue {
     bool is_described; /* the next three are set */
     char bucket[BUCKET_NAME_BYTES_MAX + 1];
     uint64_t account; /* a hash of the owner's id */
-    uint8_t class_k, class_m;
+    uint8_t class_k, class_m, class_medium;
 
     struct list copies; /* those that have begun: struct restore_copy */
     unsigned copy_count, running_count;

@@ -84,6 +84,7 @@ static void copy_begin(struct restore_worker *worker, struct restore_queue *queu
     copy->data = queue;
     copy->class_k = queue->class_k;
     copy->class_m = queue->class_m;
+    copy->class_medium = queue->class_medium;
     list_init(&copy->link);
     queue->copy_count++;
     queue->copy_bytes += request->size;
@@ -259,6 +260,7 @@ static void on_bucket(struct meta_op *op)
         queue->account = load_le64(hash);
         queue->class_k = bucket->class_k;
         queue->class_m = bucket->class_m;
+        queue->class_medium = bucket->class_medium;
         (void)snprintf(queue->bucket, sizeof(queue->bucket), "%.*s", (int)bucket->name.len, (const char *)bucket->name.data);
     }
     answer_end(worker);

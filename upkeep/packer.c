@@ -329,8 +329,14 @@ static void pack_write(struct packer *packer)
 {
     const struct meta_inline_reply *page = &packer->page.inlined;
     const struct object_writer_params params = {
-        .executor = packer->config.executor, .length = packer->pack.bytes, .class_k = page->class_k, .class_m = page->class_m,
-        .never_inline = true, .on_ready = pack_push, .data = packer,
+        .executor = packer->config.executor,
+        .length = packer->pack.bytes,
+        .class_k = page->class_k,
+        .class_m = page->class_m,
+        .class_medium = page->class_medium,
+        .never_inline = true,
+        .on_ready = pack_push,
+        .data = packer,
         .owner = { .bucket_id = page->bucket_id, .key = slice_str(""), .proposer_wall_ms = env_wall_ms(packer->config.store->env) },
     };
     packer->bucket = page->bucket_id;

@@ -101,9 +101,9 @@ static enum errc class_put(struct storage_classes *list, struct slice name, cons
     return ERRC_OK;
 }
 
-enum errc storage_classes_set(struct storage_classes *list, struct slice name, uint8_t k, uint8_t m)
+enum errc storage_classes_set(struct storage_classes *list, struct slice name, uint8_t k, uint8_t m, uint8_t medium)
 {
-    return class_put(list, name, &(struct storage_class){ .k = k, .m = m });
+    return class_put(list, name, &(struct storage_class){ .k = k, .m = m, .medium = medium });
 }
 
 enum errc storage_classes_set_tier(struct storage_classes *list, struct slice name, const struct storage_tier *tier)
@@ -159,14 +159,27 @@ static bool tier_decode(struct dec *dec, struct storage_tier *tier)
     return tier->id != 0 && flags <= (TIER_ARCHIVAL | TIER_HAS_PRICE) && tier->remote[0] != '\0' && tier->bucket[0] != '\0';
 }
 
+/* The oldest version that can hold the list. */
+static uint8_t version_of(const struct storage_classes *list)
+{
+    bool has_medium = list->standard_medium != MEDIUM_ANY;
+    for (unsigned i = 0; i < list->count; i++) {
+        has_medium = has_medium || list->classes[i].medium != MEDIUM_ANY;
+    }
+    if (has_medium) {
+        return STORAGE_CLASSES_WITH_MEDIA;
+    }
+    return storage_classes_have_tier(list) ? STORAGE_CLASSES_WITH_TIERS : VERSION;
+}
+
 void storage_classes_encode(struct enc *enc, const struct storage_classes *in)
 {
-    enc_u8(enc, storage_classes_have_tier(in) ? STORAGE_CLASSES_WITH_TIERS : VERSION);
-    enc_uint(enc, in->count);
+    enc_u8(enc, version_of(in));
+    medium_encode_after(enc, (uint8_t)in->count, in->standard_medium);
     for (unsigned i = 0; i < in->count; i++) {
         enc_bytes(enc, slice_str(in->classes[i].name));
         enc_u8(enc, in->classes[i].k);
-        enc_u8(enc, in->classes[i].m);
+        medium_encode_after(enc, in->classes[i].m, in->classes[i].medium);
         if (storage_class_is_remote(&in->classes[i])) {
             tier_encode(enc, &in->classes[i].tier);
         }
@@ -183,11 +196,11 @@ enum errc storage_classes_decode(struct slice bytes, struct storage_classes *ret
     struct storage_classes list = { .count = 0 };
     struct dec dec = dec_of(bytes);
     uint8_t version = dec_u8(&dec);
-    if (!dec.failed && version > STORAGE_CLASSES_WITH_TIERS) {
+    if (!dec.failed && version > STORAGE_CLASSES_WITH_MEDIA) {
         return ERRC_FORMAT;
     }
-    uint64_t count = dec_uint(&dec);
-    bool valid = count <= STORAGE_CLASSES_MAX;
+    uint64_t count = medium_decode_after(&dec, 0, STORAGE_CLASSES_MAX, &list.standard_medium);
+    bool valid = !dec.failed;
     for (uint64_t i = 0; valid && i < count; i++) {
         struct storage_class *class = &list.classes[i];
         struct slice name = dec_bytes(&dec);
@@ -195,8 +208,8 @@ enum errc storage_classes_decode(struct slice bytes, struct storage_classes *ret
         if (valid) {
             memcpy(class->name, name.data, name.len);
             class->k = dec_u8(&dec);
-            class->m = dec_u8(&dec);
-            if (class->k == 0 && class->m == 0) {
+            class->m = medium_decode_after(&dec, 0, CODE_M_MAX, &class->medium);
+            if (class->k == 0 && class->m == 0 && class->medium == MEDIUM_ANY) {
                 valid = tier_decode(&dec, &class->tier) && storage_classes_find_tier(&list, class->tier.id) == NULL;
             } else {
                 valid = code_valid(class);
@@ -204,7 +217,7 @@ enum errc storage_classes_decode(struct slice bytes, struct storage_classes *ret
             list.count++;
         }
     }
-    if (!valid || !dec_done(&dec) || version != (storage_classes_have_tier(&list) ? STORAGE_CLASSES_WITH_TIERS : VERSION)) {
+    if (!valid || !dec_done(&dec) || version != version_of(&list)) {
         return ERRC_CORRUPT;
     }
     *ret = list;

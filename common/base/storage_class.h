@@ -5,7 +5,7 @@
  * class is written in that code, any other in its bucket's, which is what STANDARD means.
  *
  * Bytes of the setting: `u8` version (1), `uint` count, and for each class `bytes` name, `u8` k, `u8` m; names ascend.
- * A list with a tier has version 2 (docs/formats/tiering.md).
+ * A list with a tier has version 2 (docs/formats/tiering.md), and one with a medium version 3 (docs/formats/metadata.md).
  * Pure functions.
  */
 #ifndef COMMON_BASE_STORAGE_CLASS_H
@@ -13,6 +13,7 @@
 
 #include "common/base/codec.h"
 #include "common/base/error.h"
+#include "common/base/medium.h"
 #include "common/base/slice.h"
 
 #include <stdbool.h>
@@ -23,6 +24,7 @@
 #define STORAGE_CLASS_NAME_BYTES_MAX 32
 
 #define STORAGE_CLASSES_WITH_TIERS    2 /* the version */
+#define STORAGE_CLASSES_WITH_MEDIA    3
 #define STORAGE_TIER_NAME_BYTES_MAX   64
 #define STORAGE_TIER_PREFIX_BYTES_MAX 256
 #define STORAGE_TIER_KEEP_DELETED_MS  (UINT64_C(7) * 24 * 3600 * 1000) /* the default */
@@ -42,6 +44,7 @@ struct storage_tier {
 struct storage_class {
     char name[STORAGE_CLASS_NAME_BYTES_MAX + 1];
     uint8_t k, m; /* 0 with a tier */
+    uint8_t medium; /* enum medium; MEDIUM_ANY with a tier */
     struct storage_tier tier;
 };
 
@@ -54,6 +57,7 @@ static inline bool storage_class_is_remote(const struct storage_class *class)
 struct storage_classes {
     unsigned count;
     struct storage_class classes[STORAGE_CLASSES_MAX]; /* by name */
+    uint8_t standard_medium;                           /* of buckets without a medium of their own */
 };
 
 /* "K+M", k from 1 to 16, m to 6; without parity only 1+0. INVALID. */
@@ -62,8 +66,8 @@ MUST_CHECK enum errc storage_class_code_parse(const char *text, uint8_t *ret_k, 
 bool storage_class_name_valid(struct slice name);
 /* NULL: not in the list. */
 const struct storage_class *storage_classes_find(const struct storage_classes *list, struct slice name);
-/* Adds the class, or changes its code. `name` is valid. LIMIT: the list is full. */
-MUST_CHECK enum errc storage_classes_set(struct storage_classes *list, struct slice name, uint8_t k, uint8_t m);
+/* Adds the class, or changes its code and medium. `name` is valid. LIMIT: the list is full. */
+MUST_CHECK enum errc storage_classes_set(struct storage_classes *list, struct slice name, uint8_t k, uint8_t m, uint8_t medium);
 /* Likewise for a remote class. The tier has an id, a remote and a bucket. */
 MUST_CHECK enum errc storage_classes_set_tier(struct storage_classes *list, struct slice name, const struct storage_tier *tier);
 /* NULL: no class has this tier. */

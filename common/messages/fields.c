@@ -1,6 +1,7 @@
 #include "common/messages/fields.h"
 
 #include "common/base/assert.h"
+#include "common/base/medium.h"
 
 #include <string.h>
 
@@ -41,11 +42,14 @@ static void table_encode(struct enc *enc, const struct field *field, const uint8
 {
     for (; field->kind != FIELD_END; field++) {
         const void *at = in + field->at;
-        const uint32_t *count = (const void *)(in + field->count_at);
+        const void *count = in + field->count_at;
         switch ((enum field_kind)field->kind) {
         case FIELD_U8:
         case FIELD_BOOL:
             enc_u8(enc, *(const uint8_t *)at);
+            break;
+        case FIELD_U8_MEDIUM:
+            medium_encode_after(enc, *(const uint8_t *)at, in[field->count_at]);
             break;
         case FIELD_U64:
             enc_u64(enc, *(const uint64_t *)at);
@@ -72,13 +76,13 @@ static void table_encode(struct enc *enc, const struct field *field, const uint8
             fields_encode(enc, field->part, at);
             break;
         case FIELD_ARRAY:
-            items_encode(enc, field, *(const uint8_t *const *)at, *(const void *const *)at != NULL ? *count : 0);
+            items_encode(enc, field, *(const uint8_t *const *)at, *(const void *const *)at != NULL ? *(const uint32_t *)count : 0);
             break;
         case FIELD_LIST:
-            items_encode(enc, field, at, *count);
+            items_encode(enc, field, at, *(const uint32_t *)count);
             break;
         case FIELD_PACKED:
-            packed_encode(enc, field, *(const struct slice *)at, *count);
+            packed_encode(enc, field, *(const struct slice *)at, *(const uint32_t *)count);
             break;
         case FIELD_WHEN:
             field += counts(field, at) ? 0 : 1;
@@ -105,9 +109,9 @@ void fields_encode(struct enc *enc, const struct fields *fields, const void *in)
 static uint64_t least_bytes(const struct fields *fields)
 {
     static const uint8_t of_kind[] = {
-        [FIELD_U8] = 1, [FIELD_BOOL] = 1, [FIELD_U64] = 8, [FIELD_UINT16] = 1, [FIELD_UINT32] = 1,
-        [FIELD_UINT64] = 1, [FIELD_BYTES] = 1, [FIELD_FLAGS] = 1, [FIELD_ARRAY] = 1, [FIELD_LIST] = 1,
-        [FIELD_PACKED] = 1, [FIELD_CHECK] = 0,
+        [FIELD_U8] = 1,     [FIELD_BOOL] = 1,      [FIELD_U64] = 8,   [FIELD_UINT16] = 1, [FIELD_UINT32] = 1,
+        [FIELD_UINT64] = 1, [FIELD_BYTES] = 1,     [FIELD_FLAGS] = 1, [FIELD_ARRAY] = 1,  [FIELD_LIST] = 1,
+        [FIELD_PACKED] = 1, [FIELD_U8_MEDIUM] = 1, [FIELD_CHECK] = 0,
     };
     uint64_t bytes = fields->least_bytes;
     for (const struct field *field = fields->table; field != NULL && field->kind != FIELD_END; field++) {
@@ -169,6 +173,9 @@ static void table_decode(struct fields_input *in, const struct field *field, uin
             value = dec_u8(dec);
             *(uint8_t *)at = (uint8_t)value;
             dec->failed = dec->failed || value < field->least || value > field->most;
+            break;
+        case FIELD_U8_MEDIUM:
+            *(uint8_t *)at = medium_decode_after(dec, (uint8_t)field->least, (uint8_t)field->most, ret + field->count_at);
             break;
         case FIELD_BOOL:
             value = dec_u8(dec);

@@ -22,6 +22,7 @@
 enum field_kind {
     FIELD_END, /* of a table */
     FIELD_U8,
+    FIELD_U8_MEDIUM,
     FIELD_BOOL,
     FIELD_U64,
     FIELD_UINT16,
@@ -45,7 +46,7 @@ struct field {
     uint16_t at;               /* offset of the member */
     uint32_t least, most;      /* bounds of the value, of the length of BYTES, of a count; RAW: its length */
     const struct fields *part; /* PART; ARRAY, LIST: of each item */
-    uint16_t count_at;         /* ARRAY, LIST, PACKED: offset of the count */
+    uint16_t count_at;         /* ARRAY, LIST, PACKED: offset of the count; U8_MEDIUM: of the medium */
     uint16_t item_bytes;
     bool (*check)(const void *message);
 };
@@ -63,6 +64,12 @@ struct fields {
 /* One byte, a number between two others. */
 #define U8(message, member, least_, most_) \
     { .kind = FIELD_U8, .at = FIELD_AT(message, member, uint8_t), .least = (least_), .most = (most_) }
+/* Likewise, with a medium behind it if there is one (medium_encode_after). */
+#define U8_MEDIUM(message, member, least_, most_, medium)                                                                                  \
+    {                                                                                                                                      \
+        .kind = FIELD_U8_MEDIUM, .at = FIELD_AT(message, member, uint8_t), .least = (least_), .most = (most_),                             \
+        .count_at = FIELD_AT(message, medium, uint8_t)                                                                                     \
+    }
 #define BOOL(message, member) { .kind = FIELD_BOOL, .at = FIELD_AT(message, member, bool), .most = 1 }
 #define U64(message, member) { .kind = FIELD_U64, .at = FIELD_AT(message, member, uint64_t) } /* eight bytes */
 /* LEB128; it must fit the member. */

@@ -686,6 +686,8 @@ static const struct later_field {
     LATER_FIELD(DOCUMENT_PUT, 11, BYTES(meta_document_put, if_revision, REVISION_BYTES_MAX)),
     LATER_FIELD(NOTIFICATION_PUT, 11, BYTES(meta_notification_put, if_revision, REVISION_BYTES_MAX)),
     LATER_FIELD(REPLICATION_PUT, 11, BYTES(meta_replication_put, if_revision, REVISION_BYTES_MAX)),
+    LATER_FIELD(BUCKET_CLASS, 11, U8(meta_bucket_class, class_medium, 0, MEDIUM_COUNT - 1)),
+    LATER_FIELD(BUCKET_CLASS, 11, BOOL(meta_bucket_class, has_own_medium)),
     LATER_FIELD(VERSION_MOVE, 11, U64(meta_version_move, tier)),
     LATER_FIELD(OBJECT_ADOPT, 11, SAME(adopted_part_refs)),
     LATER_FIELD(VERSION_ADOPT, 11, SAME(adopted_part_refs)),
@@ -741,6 +743,23 @@ static bool uses_tiers(const struct meta_command *in)
     }
 }
 
+static bool uses_media(const struct meta_command *in)
+{
+    switch (in->type) {
+    case META_CMD_DISK_PUT:
+        return in->disk_put.disk.medium != MEDIUM_ANY;
+    case META_CMD_GROUP_PUT:
+        return in->group_put.group.medium != MEDIUM_ANY;
+    case META_CMD_BUCKET_CREATE:
+        return in->bucket_create.bucket.class_medium != MEDIUM_ANY || in->bucket_create.bucket.has_own_medium;
+    case META_CMD_SETTING_PUT:
+        return slice_equal_str(in->setting_put.name, STORAGE_CLASSES_SETTING) && in->setting_put.value.len > 0 &&
+               in->setting_put.value.data[0] == STORAGE_CLASSES_WITH_MEDIA;
+    default:
+        return false;
+    }
+}
+
 /* The highest level among the table rows that the command uses. From level 11 on, that includes the command inside a job step. */
 static unsigned level_of_rows(const struct meta_command *in)
 {
@@ -750,6 +769,9 @@ static unsigned level_of_rows(const struct meta_command *in)
     }
     if (level < META_TIER_LEVEL && uses_tiers(in)) {
         level = META_TIER_LEVEL;
+    }
+    if (level < LEVEL_MEDIA && uses_media(in)) {
+        level = LEVEL_MEDIA;
     }
     if (in->type == META_CMD_JOB_STEP && is_leveled(in->job_step.command)) {
         const unsigned nested = meta_command_level(in->job_step.command);

@@ -310,6 +310,7 @@ const struct fields meta_attributes_fields = { .encode = attributes_encode, .dec
 
 /* In the byte of the versioning: documents and lock follow the rest. Buckets without either are as level 1 writes them. */
 #define BUCKET_SETTINGS 0x80u
+#define BUCKET_OWN_MEDIUM 0x40u
 
 static FIELDS(bucket_names,
     UINT(meta_bucket, id),
@@ -319,7 +320,7 @@ static FIELDS(bucket_names,
     UINT(meta_bucket, created_ms));
 static FIELDS(bucket_numbers,
     U8(meta_bucket, class_k, 0, CODE_K_MAX),
-    U8(meta_bucket, class_m, 0, CODE_M_MAX),
+    U8_MEDIUM(meta_bucket, class_m, 0, CODE_M_MAX, class_medium),
     UINT(meta_bucket, objects),
     UINT(meta_bucket, bytes),
     UINT(meta_bucket, revision));
@@ -332,7 +333,7 @@ static void bucket_encode(struct enc *enc, const void *part)
     const struct meta_bucket *in = part;
     bool settings = in->documents != 0 || in->lock.enabled;
     fields_encode(enc, &bucket_names_fields, in);
-    enc_u8(enc, (uint8_t)(in->versioning | (settings ? BUCKET_SETTINGS : 0)));
+    enc_u8(enc, (uint8_t)(in->versioning | (settings ? BUCKET_SETTINGS : 0) | (in->has_own_medium ? BUCKET_OWN_MEDIUM : 0)));
     fields_encode(enc, &bucket_numbers_fields, in);
     if (settings) {
         fields_encode(enc, &bucket_settings_fields, in);
@@ -344,7 +345,8 @@ static void bucket_decode(struct dec *dec, void *part)
     struct meta_bucket *ret = part;
     fields_decode_part(dec, &bucket_names_fields, ret);
     uint8_t versioning = dec_u8(dec);
-    ret->versioning = versioning & (BUCKET_SETTINGS - 1);
+    ret->versioning = versioning & (BUCKET_OWN_MEDIUM - 1);
+    ret->has_own_medium = (versioning & BUCKET_OWN_MEDIUM) != 0;
     fields_decode_part(dec, &bucket_numbers_fields, ret);
     if ((versioning & BUCKET_SETTINGS) != 0) {
         fields_decode_part(dec, &bucket_settings_fields, ret);
@@ -376,7 +378,9 @@ FIELDS(meta_body,
 FIELDS(meta_disk,
     RAW(meta_disk, id.bytes),
     RAW(meta_disk, node.bytes),
-    U8(meta_disk, state, META_DISK_IN, META_DISK_DRAINING),
+    U8_MEDIUM(meta_disk, state, META_DISK_IN, META_DISK_DRAINING, medium),
+    WHEN(meta_disk, medium, MEDIUM_HDD, MEDIUM_COUNT),
+    U8(meta_disk, medium_source, 0, MEDIUM_FROM_COMMAND),
     UINT(meta_disk, bytes),
     BYTES(meta_disk, path, 4096),
     BYTES(meta_disk, zone, 256),
@@ -409,7 +413,7 @@ static FIELDS(group_begin,
     U8(meta_group, disk_count, 0, GROUP_DISKS_MAX));
 static FIELDS(group_class,
     U8(meta_group, class_k, 1, CODE_K_MAX),
-    U8(meta_group, class_m, 0, CODE_M_MAX),
+    U8_MEDIUM(meta_group, class_m, 0, CODE_M_MAX, medium),
     U64(meta_group, primary));
 
 static void group_encode(struct enc *enc, const void *part)

@@ -16,6 +16,7 @@
 #include "common/base/arena.h"
 #include "common/base/error.h"
 #include "common/base/extent.h"
+#include "common/base/medium.h"
 #include "common/messages/metadata_accounts.h"
 #include "common/messages/metadata_envelope.h"
 #include "common/messages/metadata_identities.h"
@@ -133,6 +134,8 @@ struct meta_bucket {
     uint64_t created_ms;     /* wall, by the proposer */
     uint8_t versioning;      /* enum meta_versioning */
     uint8_t class_k, class_m;/* code of new extents */
+    uint8_t class_medium;    /* enum medium of new extents */
+    bool has_own_medium;     /* it was given a class; otherwise class_medium follows that of STANDARD */
     uint64_t objects;        /* counters: current versions that are no delete markers */
     uint64_t bytes;          /* of all versions */
     uint64_t revision;       /* grows with every change of the record (not of the counters) and of a document */
@@ -407,7 +410,11 @@ struct meta_bucket_create {
 /* bucket_id: the one that is meant: NO_BUCKET where another has the name by now. 0: whichever has it, all that level 1 can say. */
 struct meta_bucket_delete { struct slice name; uint64_t bucket_id; };
 struct meta_bucket_versioning { struct slice name; uint8_t versioning; uint64_t bucket_id; };
-struct meta_bucket_class { struct slice name; uint8_t class_k, class_m; }; /* code of what is written from now on */
+struct meta_bucket_class { /* code and medium of what is written from now on */
+    struct slice name;
+    uint8_t class_k, class_m, class_medium;
+    bool has_own_medium;
+};
 /* Enables object lock, if it is not, and sets the default retention. BUCKET_STATE unless versioning is enabled; versioning
  * cannot be suspended after it (BUCKET_VERSIONING: BUCKET_STATE). INVALID: not enabled, not exactly one of days and years with a
  * mode, beyond 36,500 days or 100 years. */
@@ -652,6 +659,7 @@ struct meta_disk {
     struct slice path;             /* as given at the last start: shown, and matched by `disk replace` */
     struct slice zone, rack;       /* empty in cairn server */
     struct disk_id replaces;       /* zero: none. The disk whose places in groups it takes over */
+    uint8_t medium, medium_source; /* enum medium; enum medium_source, which is 0 without a medium */
 };
 struct meta_disk_put { struct meta_disk disk; };    /* insert or replace by id; `replaces` moves group places:
                                                        epoch + 1, and every extent of the place goes missing there */
@@ -665,6 +673,7 @@ struct meta_group {
     uint8_t class_k, class_m;      /* 0+0: takes extents of every class, and all positions are alike (cairn server) */
     uint64_t primary;              /* with a class: bits of the k+m positions that are written while all is well; the others
                                       are spares, or being emptied */
+    uint8_t medium;                /* with a class: the enum medium that its disks should have. It never changes */
 };
 struct meta_group_put { struct meta_group group; };  /* insert, or compare-and-set on epoch (given + 1 is stored); a class
                                                          that is set stays */
@@ -982,6 +991,7 @@ struct meta_inline_reply {
     uint64_t seq;
     bool more;                     /* there may be rows behind it */
     uint8_t class_k, class_m;      /* of the bucket, with objects */
+    uint8_t class_medium;          /* likewise */
     uint32_t count;                /* all of bucket_id */
     struct meta_inline_object *objects;
 };

@@ -194,7 +194,7 @@ static FIELDS(meta_inline_reply,
     UINT(meta_inline_reply, seq),
     BOOL(meta_inline_reply, more),
     U8(meta_inline_reply, class_k, 0, CODE_K_MAX),
-    U8(meta_inline_reply, class_m, 0, CODE_M_MAX),
+    U8_MEDIUM(meta_inline_reply, class_m, 0, CODE_M_MAX, class_medium),
     ARRAY(meta_inline_reply, count, objects, REPLY_ROWS_MAX, meta_inline_object));
 
 /* ---- about buckets ---- */

@@ -11,6 +11,7 @@
 #include "common/base/cluster_size.h"
 #include "common/base/error.h"
 #include "common/base/extent.h"
+#include "common/base/medium.h"
 
 /* Header of a shard, stored with it. */
 struct shard_header {
@@ -129,6 +130,7 @@ struct node_disk_status_entry {
     uint64_t write_queue_bytes;
     uint64_t fsync_count;
     uint64_t scrub_age_ms;     /* since the last complete pass; UINT64_MAX: none yet */
+    uint8_t medium, medium_source; /* only in heartbeats to voters of LEVEL_MEDIA */
 };
 #define NODE_DISKS_MAX (2 * NODE_DIRS_MAX) /* of one node, including those that were replaced while it runs */
 struct node_disk_status_reply {

@@ -36,6 +36,7 @@ struct extent_writer_params {
     const uint8_t *data_key;       /* of a sealed one: its logical bytes are pushed, and sealed here. NULL: the stored ones. Not kept */
     uint8_t k, m;                  /* wanted code; a smaller one is taken where disks are missing */
     uint8_t width;                 /* disks of the groups to use: k+m of the bucket's class */
+    uint8_t medium;                /* of those groups */
     bool whole_class;              /* UNAVAILABLE rather than a smaller code, or fewer than all shards (rebuild) */
     struct extent_owner owner;     /* key borrowed until the end */
     struct md5_feed *md5;          /* of the stream that this extent is some of; NULL: none. Borrowed until the end */

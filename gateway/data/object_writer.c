@@ -280,6 +280,7 @@ static void extent_begin(struct object_writer *writer)
         .transform = writer->params.sealed_as,
         .k = object_writer_k(writer->store, logical_bytes, writer->params.class_k, writer->params.class_m),
         .m = writer->params.class_m,
+        .medium = writer->params.class_medium,
         .width = (uint8_t)(writer->params.class_k + writer->params.class_m),
         .owner = writer->params.owner,
         .md5 = writer->params.md5,

@@ -35,6 +35,7 @@ struct object_writer_params {
                                          `length` itself: an open stream, of which only the limit is known; takes up to a quarter
                                          more room, of large objects an eighth */
     uint8_t class_k, class_m;         /* of the bucket, or of the object's storage class */
+    uint8_t class_medium;             /* likewise */
     struct md5_feed *md5;             /* gets the bytes of a stream without slack that is too large to be inline; NULL: none.
                                          Borrowed; its on_hashed must call object_writer_hashed() */
     const struct object_key *key;     /* extents are sealed; inline bytes are the caller's to seal. NULL: no. Borrowed */

@@ -95,10 +95,17 @@ static void piece_written(void *data, const struct object_writer_result *result)
 
 static struct object_writer *writer_open(struct request *r, const struct parcel_body *body, const struct parcel_piece *piece)
 {
-    struct object_writer_params params = {
-        .executor = r->executor, .span = r->span, .length = piece->stored_bytes, .class_k = r->class_k, .class_m = r->class_m,
-        .sealed_as = piece->transform, .never_inline = piece->transform.kind != TRANSFORM_NONE, .owner = body->owner,
-        .on_ready = upload_body_writer_ready, .data = r };
+    struct object_writer_params params = { .executor = r->executor,
+                                           .span = r->span,
+                                           .length = piece->stored_bytes,
+                                           .class_k = r->class_k,
+                                           .class_m = r->class_m,
+                                           .class_medium = r->class_medium,
+                                           .sealed_as = piece->transform,
+                                           .never_inline = piece->transform.kind != TRANSFORM_NONE,
+                                           .owner = body->owner,
+                                           .on_ready = upload_body_writer_ready,
+                                           .data = r };
     params.owner.bucket_id = r->bucket.id;
     params.owner.key = r->s3.key;
     params.owner.proposer_wall_ms = r->wall_ms;

@@ -102,6 +102,7 @@ struct request {
     enum s3_error body_error;           /* of a body where none belongs; answered after the authorisation */
 
     uint8_t class_k, class_m;      /* code of what is written: write_class_ask() sets it */
+    uint8_t class_medium;          /* likewise */
     struct slice class_name;       /* write_class's own, with the two below */
     bool class_must_exist;
     request_step *class_next;

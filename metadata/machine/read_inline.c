@@ -94,6 +94,7 @@ static enum errc bucket_take(struct inline_read *in)
     if (rc == ERRC_OK) {
         in->reply.class_k = bucket.class_k;
         in->reply.class_m = bucket.class_m;
+        in->reply.class_medium = bucket.class_medium;
     }
     return rc;
 }

@@ -111,6 +111,8 @@ struct server_options {
     uint32_t copies_bytes_max;       /* objects up to here are 1+m whole copies */
     const char *dirs[SERVER_DIRS_MAX]; /* of SERVER_ALL and SERVER_STORAGE_NODE */
     unsigned dir_count;
+    const char *media[SERVER_DIRS_MAX]; /* each MEDIUM or MEDIUM:DIR */
+    unsigned media_count;
     struct minio_options minio;
     bool given[OPTION_ROWS_MAX];     /* the rows that the command line, the file or a variable has */
     const char *config;              /* NULL: none */

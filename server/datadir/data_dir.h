@@ -38,6 +38,7 @@ struct data_dir {
     bool fenced;                  /* its disk was last told to be out of service */
     unsigned damage_unnamed;      /* reports of damage in its log whose shards cannot be named, since the start */
     struct disk_id refused;       /* another disk that was here and could not be taken in: said once */
+    uint8_t medium;               /* enum medium, as detected when the directory was looked at */
 };
 
 struct data_dirs {

@@ -91,6 +91,7 @@ static void class_asked(struct request *r)
     if (class != NULL) {
         r->class_k = class->k;
         r->class_m = class->m;
+        r->class_medium = class->medium;
     } else if (r->class_must_exist && !s3_storage_class_valid(r->class_name)) {
         refuse(r, NULL);
         return;
@@ -102,6 +103,7 @@ void write_class_ask(struct request *r, struct slice name, bool must_exist, requ
 {
     r->class_k = r->bucket.class_k;
     r->class_m = r->bucket.class_m;
+    r->class_medium = r->bucket.class_medium;
     r->class_name = name;
     r->class_must_exist = must_exist;
     r->class_next = next;

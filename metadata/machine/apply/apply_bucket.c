@@ -3,6 +3,7 @@
  */
 #include "common/base/assert.h"
 #include "common/base/level.h"
+#include "metadata/machine/apply/apply_tier.h"
 #include "metadata/machine/machine_state.h"
 
 static struct bucket_slot *slot_of(struct machine *m, uint64_t id)
@@ -150,6 +151,20 @@ static bool create_valid(const struct meta_bucket_create *cmd)
     return cmd->bucket.name.len > 0 && cmd->bucket.class_k > 0 && apply_bucket_lock_valid(&cmd->bucket.lock);
 }
 
+/* Decided here, so that it holds for every process that creates buckets. */
+static enum errc medium_inherit(struct apply *a, struct meta_bucket *bucket)
+{
+    if (bucket->has_own_medium || machine_level(a->m) < LEVEL_MEDIA) {
+        return ERRC_OK;
+    }
+    struct storage_classes classes;
+    const enum errc rc = apply_classes_get(a, &classes);
+    if (rc == ERRC_OK) {
+        bucket->class_medium = classes.standard_medium;
+    }
+    return rc;
+}
+
 enum errc apply_bucket_create(struct apply *a, const struct meta_bucket_create *cmd)
 {
     struct meta_bucket bucket = cmd->bucket;
@@ -165,6 +180,10 @@ enum errc apply_bucket_create(struct apply *a, const struct meta_bucket_create *
         return existing_result(a);
     }
     apply_outcome(a, META_OK);
+    rc = medium_inherit(a, &bucket);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
     bucket.id = a->m->counters.next_bucket++;
     bucket.objects = 0;
     bucket.bytes = 0;
@@ -338,6 +357,8 @@ enum errc apply_bucket_class(struct apply *a, const struct meta_bucket_class *cm
     struct meta_bucket bucket = a->bucket->bucket;
     bucket.class_k = cmd->class_k;
     bucket.class_m = cmd->class_m;
+    bucket.class_medium = cmd->class_medium;
+    bucket.has_own_medium = cmd->has_own_medium;
     bucket.revision++;
     a->result.value = bucket.id;
     apply_bucket_put(a, &bucket);

@@ -317,7 +317,7 @@ static bool group_valid(const struct meta_group *group)
 /* Extents of the old class may stand in it. */
 static bool class_changes(const struct meta_group *known, const struct meta_group *group)
 {
-    return known->class_k > 0 && (known->class_k != group->class_k || known->class_m != group->class_m);
+    return known->medium != group->medium || (known->class_k > 0 && (known->class_k != group->class_k || known->class_m != group->class_m));
 }
 
 enum errc apply_group_put(struct apply *a, const struct meta_group_put *cmd)

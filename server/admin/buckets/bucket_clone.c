@@ -41,8 +41,14 @@ static unsigned create(struct server *server, const struct meta_documents_reply 
         return status;
     }
     command.bucket_create.bucket = (struct meta_bucket){
-        .name = name, .owner = source->bucket.owner, .region = source->bucket.region, .created_ms = env_wall_ms(server->env),
-        .class_k = source->bucket.class_k, .class_m = source->bucket.class_m,
+        .name = name,
+        .owner = source->bucket.owner,
+        .region = source->bucket.region,
+        .created_ms = env_wall_ms(server->env),
+        .class_k = source->bucket.class_k,
+        .class_m = source->bucket.class_m,
+        .class_medium = source->bucket.class_medium,
+        .has_own_medium = source->bucket.has_own_medium,
     };
     for (uint32_t i = 0; i < source->count; i++) {
         if ((META_DOC_BIT(source->documents[i].kind) & COPIED_DOCUMENTS) != 0) {

@@ -146,7 +146,7 @@ static unsigned class_set(const struct admin_query *query, const struct meta_clu
                              "%s is a remote class, which has no erasure scheme: choose another name, or run 'cairn class remove %s' first",
                              name, name);
     }
-    if (storage_classes_set(&list, slice_str(name), class.k, class.m) != ERRC_OK) {
+    if (storage_classes_set(&list, slice_str(name), class.k, class.m, MEDIUM_ANY) != ERRC_OK) {
         return server_fail(e, 409, "there are 16 storage classes already: remove one");
     }
     enum errc rc = cluster_layout_class(server, map, class, e);
@@ -226,7 +226,8 @@ unsigned admin_bucket_class(const struct admin_query *query, json_t **ret_json, 
         return server_fail(e, 409, "uploads cannot go to a remote class: move objects there with a lifecycle transition");
     }
     struct meta_command command = { .type = META_CMD_BUCKET_CLASS,
-                                    .bucket_class = { slice_str(bucket), server->context.class_k, server->context.class_m } };
+                                    .bucket_class = { slice_str(bucket), server->context.class_k, server->context.class_m, MEDIUM_ANY,
+                                                      false } };
     if (class != NULL) {
         command.bucket_class.class_k = class->k;
         command.bucket_class.class_m = class->m;

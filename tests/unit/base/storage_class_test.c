@@ -48,10 +48,10 @@ static void classes_are_set_found_and_removed(void **state)
     (void)state;
     struct storage_classes list = { .count = 0 };
     assert_null(storage_classes_find(&list, slice_str("B")));
-    assert_int_equal(storage_classes_set(&list, slice_str("B"), 4, 2), ERRC_OK);
-    assert_int_equal(storage_classes_set(&list, slice_str("C"), 8, 4), ERRC_OK);
-    assert_int_equal(storage_classes_set(&list, slice_str("A"), 1, 2), ERRC_OK);
-    assert_int_equal(storage_classes_set(&list, slice_str("B"), 2, 1), ERRC_OK); /* changed, not added */
+    assert_int_equal(storage_classes_set(&list, slice_str("B"), 4, 2, MEDIUM_ANY), ERRC_OK);
+    assert_int_equal(storage_classes_set(&list, slice_str("C"), 8, 4, MEDIUM_ANY), ERRC_OK);
+    assert_int_equal(storage_classes_set(&list, slice_str("A"), 1, 2, MEDIUM_ANY), ERRC_OK);
+    assert_int_equal(storage_classes_set(&list, slice_str("B"), 2, 1, MEDIUM_ANY), ERRC_OK); /* changed, not added */
     assert_int_equal(list.count, 3);
     assert_string_equal(list.classes[0].name, "A");
     assert_int_equal(storage_classes_find(&list, slice_str("B"))->k, 2);
@@ -61,10 +61,10 @@ static void classes_are_set_found_and_removed(void **state)
     for (unsigned i = list.count; i < STORAGE_CLASSES_MAX; i++) {
         char name[8];
         (void)snprintf(name, sizeof(name), "N%u", i);
-        assert_int_equal(storage_classes_set(&list, slice_str(name), 3, 2), ERRC_OK);
+        assert_int_equal(storage_classes_set(&list, slice_str(name), 3, 2, MEDIUM_ANY), ERRC_OK);
     }
-    assert_int_equal(storage_classes_set(&list, slice_str("ONE-MORE"), 3, 2), ERRC_LIMIT);
-    assert_int_equal(storage_classes_set(&list, slice_str("B"), 3, 2), ERRC_OK);
+    assert_int_equal(storage_classes_set(&list, slice_str("ONE-MORE"), 3, 2, MEDIUM_ANY), ERRC_LIMIT);
+    assert_int_equal(storage_classes_set(&list, slice_str("B"), 3, 2, MEDIUM_ANY), ERRC_OK);
 }
 
 static void bytes_come_back(void **state)
@@ -73,8 +73,8 @@ static void bytes_come_back(void **state)
     struct storage_classes list = { .count = 0 };
     struct storage_classes back;
     struct enc enc = ENC_INIT;
-    assert_int_equal(storage_classes_set(&list, slice_str("WIDE"), 8, 4), ERRC_OK);
-    assert_int_equal(storage_classes_set(&list, slice_str("COPIES"), 1, 2), ERRC_OK);
+    assert_int_equal(storage_classes_set(&list, slice_str("WIDE"), 8, 4, MEDIUM_ANY), ERRC_OK);
+    assert_int_equal(storage_classes_set(&list, slice_str("COPIES"), 1, 2, MEDIUM_ANY), ERRC_OK);
     storage_classes_encode(&enc, &list);
     assert_int_equal(storage_classes_decode(enc_slice(&enc), &back), ERRC_OK);
     assert_int_equal(back.count, 2);
@@ -95,7 +95,7 @@ static void bytes_come_back(void **state)
         }
         enc.data[bit / 8] ^= (uint8_t)(1u << bit % 8);
     }
-    enc.data[0] = 3;
+    enc.data[0] = 4;
     assert_int_equal(storage_classes_decode(enc_slice(&enc), &back), ERRC_FORMAT);
     enc_free(&enc);
 }

@@ -187,7 +187,7 @@ static void storage_classes_are_looked_up(void **state)
 
     struct storage_classes list = { .count = 0 };
     struct enc value = ENC_INIT;
-    assert_int_equal(storage_classes_set(&list, slice_str("FAST"), 1, 1), ERRC_OK);
+    assert_int_equal(storage_classes_set(&list, slice_str("FAST"), 1, 1, MEDIUM_ANY), ERRC_OK);
     storage_classes_encode(&value, &list);
     struct meta_command put = { .type = META_CMD_SETTING_PUT };
     put.setting_put = (struct meta_setting_put){ slice_str(STORAGE_CLASSES_SETTING), enc_slice(&value) };

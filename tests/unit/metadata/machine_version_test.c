@@ -311,7 +311,7 @@ static void bucket_life(void **state)
     cmd.type = META_CMD_BUCKET_VERSIONING;
     cmd.bucket_versioning = (struct meta_bucket_versioning){ .name = slice_str("bucket"), .versioning = META_VERSIONING_UNSET };
     assert_int_equal(fixture_apply(&f, &cmd).outcome, META_INVALID);
-    cmd = (struct meta_command){ .type = META_CMD_BUCKET_CLASS, .bucket_class = { slice_str("bucket"), 0, 2 } };
+    cmd = (struct meta_command){ .type = META_CMD_BUCKET_CLASS, .bucket_class = { .name = slice_str("bucket"), .class_m = 2 } };
     assert_int_equal(fixture_apply(&f, &cmd).outcome, META_INVALID);
     cmd.bucket_class = (struct meta_bucket_class){ slice_str("nowhere"), 8, 4 };
     assert_int_equal(fixture_apply(&f, &cmd).outcome, META_NO_BUCKET);
