@@ -23,7 +23,20 @@ static struct meta_row row(void)
 
 static struct meta_bucket bucket(void)
 {
-    return (struct meta_bucket){ 9, text("bucket"), text("owner"), text("region"), 77, 1, 8, 4, 10, 20, 3, 6,
+    return (struct meta_bucket){ 9,
+                                 text("bucket"),
+                                 text("owner"),
+                                 text("region"),
+                                 77,
+                                 1,
+                                 8,
+                                 4,
+                                 MEDIUM_ANY,
+                                 false,
+                                 10,
+                                 20,
+                                 3,
+                                 6,
                                  { .enabled = true, .mode = 1, .days = 30 } };
 }
 

@@ -313,9 +313,9 @@ static void bucket_life(void **state)
     assert_int_equal(fixture_apply(&f, &cmd).outcome, META_INVALID);
     cmd = (struct meta_command){ .type = META_CMD_BUCKET_CLASS, .bucket_class = { .name = slice_str("bucket"), .class_m = 2 } };
     assert_int_equal(fixture_apply(&f, &cmd).outcome, META_INVALID);
-    cmd.bucket_class = (struct meta_bucket_class){ slice_str("nowhere"), 8, 4 };
+    cmd.bucket_class = (struct meta_bucket_class){ slice_str("nowhere"), 8, 4, MEDIUM_ANY, false };
     assert_int_equal(fixture_apply(&f, &cmd).outcome, META_NO_BUCKET);
-    cmd.bucket_class = (struct meta_bucket_class){ slice_str("bucket"), 8, 4 };
+    cmd.bucket_class = (struct meta_bucket_class){ slice_str("bucket"), 8, 4, MEDIUM_ANY, false };
     assert_int_equal(fixture_apply(&f, &cmd).outcome, META_OK);
     fixture_reopen(&f);
     struct meta_buckets_reply buckets;
