@@ -26,7 +26,7 @@
 
 #define SERVER_LOOPS_MAX 64
 #define SERVER_AGAIN_SIGNAL SIGUSR2 /* to the process: stop in order, and begin anew */
-#define SERVER_SCRUB_BYTES_PER_SECOND (8u << 20) /* by disk: 1 TB in a day and a half */
+#define SERVER_SCRUB_BYTES_PER_SECOND (8u << 20) /* by disk, at least: 1 TB in a day and a half */
 
 struct fair_lane;
 struct key_keeper;

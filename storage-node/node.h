@@ -25,6 +25,7 @@ struct node;
 struct node_disk_options {       /* a zero means the default */
     unsigned reserve_percent;    /* 5: kept free, so that deletes and compaction always work */
     uint64_t segment_bytes;      /* 64 MiB: length of a segment file, once some are there */
+    uint64_t data_segment_bytes; /* the same for large shards: segment_bytes if that is given, else up to 1 GiB by the disk's size */
     unsigned reader_threads;     /* 2 */
     uint64_t queue_bytes_max;    /* 64 MiB waiting writes, and as much of waiting reads; above: LIMIT */
     size_t index_cache_bytes;    /* 16 MiB block cache of the index */
@@ -33,6 +34,7 @@ struct node_disk_options {       /* a zero means the default */
     uint64_t hang_ms;            /* 30,000: a call of the disk or its index that takes longer fences it */
     uint64_t stall_ms;           /* 10,000: after so long in one call, what waits for the disk is answered UNAVAILABLE */
     unsigned segment_files_max;  /* 2,048: open files of segments that are only read; more for a second */
+    uint64_t scrub_period_ms;    /* none: the scrub speeds up to complete each pass within this time of the previous one */
     bool buffered_only;          /* never O_DIRECT, even where the probe says that it works */
 };
 
@@ -88,7 +90,8 @@ enum disk_state node_disk_state(struct node *node, struct disk_id disk);
 bool node_disk_gone(struct node *node, struct disk_id disk, bool *ret_displaced);
 
 /* Starts (or goes on with) scrubbing: every shard is read and checked, again and again, at about
- * `bytes_per_second`; 0 stops. A disk that is not open yet begins when it is. NOT_FOUND if the disk is not here. */
+ * `bytes_per_second`, or faster if scrub_period_ms requires it; 0 stops.
+ * A disk that is not open yet begins when it is. NOT_FOUND if the disk is not here. */
 MUST_CHECK enum errc node_scrub_start(struct node *node, struct disk_id disk, uint64_t bytes_per_second);
 /* The pass under way begins anew: what was damaged since it passed there is found in this one. NOT_FOUND: no such disk. */
 MUST_CHECK enum errc node_scrub_again(struct node *node, struct disk_id disk);
@@ -96,6 +99,9 @@ struct node_scrub_view {
     uint64_t pass_wall_ms;         /* when the last complete pass ended; 0: there was none */
     uint64_t shards, bytes;        /* looked at in the pass under way, since its beginning or the process's start */
     uint64_t shards_there;         /* on the disk */
+    uint64_t bytes_per_second;     /* that it aims at now */
+    uint64_t due_wall_ms;          /* when the pass under way should be complete; 0: there is no period */
+    uint64_t overdue_s;            /* how long ago that was; 0: it is on time */
     uint64_t damaged;              /* shards found damaged since the process's start, by scrub or a read */
 };
 MUST_CHECK enum errc node_scrub_view(struct node *node, struct disk_id disk, struct node_scrub_view *ret_view);
@@ -105,6 +111,8 @@ struct node_log_view {
     uint64_t opened_ms;            /* wall clock: tells one opening from another */
     uint64_t found;                /* the last frame that was there when it was opened */
     uint64_t written;              /* the last one that is durable now */
+    uint64_t segments;             /* files, with those of large shards */
+    uint64_t segment_visits;       /* how often maintenance has looked at one in memory, since the disk was opened */
 };
 /* UNAVAILABLE: the disk is not here, or not in service. */
 MUST_CHECK enum errc node_log_view(struct node *node, struct disk_id disk, struct node_log_view *ret_view);

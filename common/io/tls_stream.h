@@ -57,6 +57,9 @@ typedef void tls_accept_fn(void *data, struct tls_stream *stream);
 MUST_CHECK enum errc tls_listener_open(struct loop *loop, struct tls_context *context, const char *address,
                                        tls_accept_fn *accept, void *data, struct tls_listener **ret_listener,
                                        struct error *e);
+/* Another loop takes its turn at new connections: `accept` then runs there, with this `data`. Tasks that are posted to it after
+ * tls_listener_close() run after its last `accept`. */
+void tls_listener_share(struct tls_listener *listener, struct loop *loop, void *data);
 unsigned tls_listener_port(const struct tls_listener *listener);
 void tls_listener_close(struct tls_listener *listener); /* frees it; streams live on */
 

@@ -129,6 +129,7 @@ struct node_disk_status_entry {
     uint64_t shard_count;
     uint64_t write_queue_bytes;
     uint64_t fsync_count;
+    uint64_t scrub_overdue_s;  /* 0: on time. Never sent to processes below LEVEL_LARGE */
     uint64_t scrub_age_ms;     /* since the last complete pass; UINT64_MAX: none yet */
     uint8_t medium, medium_source; /* only in heartbeats to voters of LEVEL_MEDIA */
 };

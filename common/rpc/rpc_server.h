@@ -7,7 +7,8 @@
  * Replies leave in the order in which services finish. Limits: a connection with too many requests or bytes in
  * flight is not read from until some are answered; beyond the server's total a request is answered LIMIT.
  * Thread: rpc_server_open, rpc_server_route before the loop runs or on its thread; rpc_server_stop and
- * rpc_server_status from anywhere. Services are called on the loop's thread and finish calls from any.
+ * rpc_server_status from anywhere. Services are called on the thread of config.loop, unless their route is parallel, and finish
+ * calls from any. The calls of one connection reach a service in their order.
  * Memory: gives; rpc_server_destroy after stop has called back. Config's pointers are borrowed until then.
  */
 #ifndef COMMON_RPC_RPC_SERVER_H
@@ -41,14 +42,16 @@ struct rpc_server_limits { /* 0: the default in rpc_server.c */
 struct rpc_server_config {
     struct env *env;
     struct loop *loop;
+    struct loop *const *more_loops; /* they take connections in turn with `loop` */
+    unsigned more_loop_count;
     struct tls_context *tls;
     struct cluster_id cluster;
     struct node_id node;
     struct rpc_server_limits limits;
-    /* A peer or a call was refused; on the loop's thread. NULL: a line in the log. */
+    /* A peer or a call was refused; on the connection's loop. NULL: a line in the log. */
     void (*on_refused)(void *data, const char *peer_address, const struct error *reason);
     /* Peers whose program speaks less than this level (common/base/level.h) are refused FORMAT, connection by connection and call by
-     * call. On the loop's thread. NULL: none are. */
+     * call. On the connection's loop. NULL: none are. */
     unsigned (*level)(void *data);
     void *data;
 };
@@ -69,13 +72,15 @@ unsigned rpc_server_port(const struct rpc_server *server);
 /* Methods first..last go to the channel; a later route of the same methods replaces an earlier one. */
 void rpc_server_route(struct rpc_server *server, uint16_t method_first, uint16_t method_last,
                       struct rpc_channel *channel);
+/* The same for a thread-safe channel, which is called on each connection's own loop. */
+void rpc_server_route_parallel(struct rpc_server *server, uint16_t method_first, uint16_t method_last, struct rpc_channel *channel);
 
 /* Nodes that were removed from the cluster, beside those named before, for ever: their connections are refused DENIED. One that
  * stands takes no more calls and ends when those under way are answered. Any thread, not after rpc_server_stop. */
 void rpc_server_bar(struct rpc_server *server, const struct node_id *nodes, unsigned count);
 
 /* Takes no new connections and answers new requests UNAVAILABLE; those in flight finish and are answered, at most
- * `grace_ms` long, then connections are closed. `stopped` runs once, on the loop's thread, when the services have
+ * `grace_ms` long, then connections are closed. `stopped` runs once, on one of the loops, when the services have
  * finished every call. */
 void rpc_server_stop(struct rpc_server *server, uint32_t grace_ms, void (*stopped)(void *data), void *data);
 void rpc_server_status(struct rpc_server *server, struct rpc_server_status *ret);

@@ -48,6 +48,8 @@ struct cluster {
     struct loop *out_loop, *in_loop; /* out: to voters, and to where one joins; in: the port */
     struct loop *node_loops[SERVER_LOOPS_MAX]; /* to storage nodes, each on one of them */
     unsigned node_loop_count;
+    struct loop *port_loops[SERVER_LOOPS_MAX]; /* that share the port's connections with in_loop */
+    unsigned port_loop_count;
     struct rpc_server *port;
     struct rpc_channel service;    /* CLUSTER_*, NODE_HEARTBEAT */
     void (*on_admin_request)(struct server *server, struct rpc_call *call); /* of the same, on voters */

@@ -121,7 +121,7 @@ static enum errc lost_disk_leave(struct server *server, struct disk_id lost, boo
 /* An attempt that failed behind this may have left it in service. */
 static enum errc disk_into_service(struct server *server, const struct data_dir *dir, struct error *e)
 {
-    const struct node_disk_config config = server_disk_config(dir);
+    const struct node_disk_config config = server_disk_config(server, dir);
     enum errc rc = node_disk_state(server->node, dir->disk) == DISK_ABSENT ? node_disk_add(server->node, &config, e) : ERRC_OK;
     if (rc != ERRC_OK) {
         return rc;
@@ -237,6 +237,13 @@ static void former_place_empty(struct server *server, const struct data_dir *dir
     }
 }
 
+static enum errc dirs_limit_error(const struct server *server, struct error *e)
+{
+    const enum server_command command = server->options.command;
+    return error_set(e, ERRC_LIMIT, "a %s can have at most %u directories", command == SERVER_STORAGE_NODE ? "storage node" : "server",
+                     server_dirs_max(command));
+}
+
 /* The place in server->dirs for a DIR that was looked at by itself: path and lock move over. NULL: no place. Where the DIR is
  * refused only a lock that was lent goes back. */
 static struct data_dir *dir_take(struct server *server, struct data_dir *looked, bool adopted)
@@ -248,7 +255,7 @@ static struct data_dir *dir_take(struct server *server, struct data_dir *looked,
         looked->lock = NULL;
     } else if (dir != NULL) {
         mem_free(dir->path);
-    } else if (adopted && server->dirs.count < SERVER_DIRS_MAX) {
+    } else if (adopted && server->dirs.count < server_dirs_max(server->options.command)) {
         dir = &server->dirs.dirs[server->dirs.count++];
     }
     if (dir != NULL && adopted) {
@@ -311,7 +318,7 @@ static struct data_dir *dir_claim(struct server *server, const struct meta_clust
     struct data_dir *dir = dir_take(server, &looked.dirs[0], rc == ERRC_OK);
     data_dirs_close(&looked);
     if (rc == ERRC_OK && dir == NULL) {
-        (void)error_set(e, ERRC_LIMIT, "a server can have at most %d directories", SERVER_DIRS_MAX);
+        (void)dirs_limit_error(server, e);
     }
     return rc == ERRC_OK ? dir : NULL;
 }
@@ -381,7 +388,7 @@ static enum errc dir_return(struct server *server, const struct meta_cluster_rep
     struct data_dir *dir = dir_take(server, &looked.dirs[0], rc == ERRC_OK);
     data_dirs_close(&looked);
     if (rc != ERRC_OK || dir == NULL) {
-        return rc != ERRC_OK ? rc : error_set(e, ERRC_LIMIT, "a server can have at most %d directories", SERVER_DIRS_MAX);
+        return rc != ERRC_OK ? rc : dirs_limit_error(server, e);
     }
     rc = disk_into_service(server, dir, e);
     if (rc == ERRC_OK) {
@@ -559,7 +566,7 @@ enum errc server_dir_add(struct server *server, const char *path, const struct d
     struct data_dir *dir = dir_take(server, &looked.dirs[0], rc == ERRC_OK);
     data_dirs_close(&looked);
     if (rc != ERRC_OK || dir == NULL) {
-        return rc != ERRC_OK ? rc : error_set(e, ERRC_LIMIT, "a server can have at most %d directories", SERVER_DIRS_MAX);
+        return rc != ERRC_OK ? rc : dirs_limit_error(server, e);
     }
     if (dir->kind != DATA_DIR_KNOWN) {
         rc = dir_format(server, dir, e);

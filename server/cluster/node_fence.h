@@ -6,7 +6,7 @@
  * once a second whether it leads (the heartbeat), and refuses changes by the others; after a start, by all until one has said yes.
  * Gateways are not concerned: what they write is named by their session, and ends with it. Reading is free. Nor are those who work
  * for a leader: they can fill what it has opened for them, and nothing else (upkeep/README.md).
- * Thread: any.
+ * Thread: any. A change that was let through is queued at its disk before node_fence_heard() can name another leader.
  */
 #ifndef SERVER_CLUSTER_NODE_FENCE_H
 #define SERVER_CLUSTER_NODE_FENCE_H

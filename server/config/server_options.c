@@ -237,6 +237,10 @@ static enum errc options_check(const struct server_options *options, struct erro
     if (needs_dirs && options->dir_count == 0) {
         return error_set(e, ERRC_INVALID, "name at least one directory");
     }
+    if (takes_dirs && options->dir_count > server_dirs_max(options->command)) {
+        return error_set(e, ERRC_INVALID, "%u directories are too many: a server can have at most %d, and a storage node of a cluster %d",
+                         options->dir_count, SERVER_ALL_DIRS_MAX, SERVER_DIRS_MAX);
+    }
     if (!takes_dirs && options->dir_count > 0) {
         return error_set(e, ERRC_INVALID, "unexpected argument '%s'", options->dirs[0]);
     }
@@ -347,6 +351,11 @@ void server_options_close(struct server_options *options)
     }
     mem_free(options->token_text);
     options->token_text = NULL;
+}
+
+unsigned server_dirs_max(enum server_command command)
+{
+    return command == SERVER_STORAGE_NODE ? SERVER_DIRS_MAX : SERVER_ALL_DIRS_MAX;
 }
 
 void server_erasure_default(unsigned dir_count, uint8_t *ret_k, uint8_t *ret_m)

@@ -5,6 +5,7 @@
 #ifndef SERVER_CONFIG_SERVER_OPTIONS_H
 #define SERVER_CONFIG_SERVER_OPTIONS_H
 
+#include "common/base/cluster_size.h"
 #include "common/base/error.h"
 #include "common/io/option_file.h"
 #include "server/config/server_address.h"
@@ -12,7 +13,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SERVER_DIRS_MAX 64    /* disks of one process */
+#define SERVER_DIRS_MAX     NODE_DIRS_MAX /* disks of one process */
+#define SERVER_ALL_DIRS_MAX 64            /* of `cairn server`, where each also holds a copy of the metadata log and a key share */
 #define SERVER_DOMAINS_MAX 16
 
 enum server_command {
@@ -57,6 +59,7 @@ struct server_options {
     bool accepts_data_loss;          /* --i-accept-data-loss */
     const char *from, *endpoint, *backup; /* of a rebuild: s3://BUCKET/PREFIX (of an init: a DIR), URL, a name; NULL: not given */
     uint32_t fsck_every_s;           /* between the runs that a leading voter begins by itself */
+    uint32_t scrub_every_s;          /* each disk completes a scrub within this time */
     uint32_t lifecycle_day_s;        /* of lifecycle rules: 86400, or less in a test */
     double cost_per_gib_month;       /* 0: none */
     uint32_t repair_wait_s;          /* how long a voter waits for a disk before it gives it up */
@@ -93,7 +96,7 @@ struct server_options {
     bool tls_asks_clients;           /* for their certificates */
     const char *start_without[SERVER_DIRS_MAX];
     unsigned start_without_count;
-    unsigned threads;                /* S3 loops; 0: one per core */
+    unsigned threads;                /* network loops; 0: one per core */
     const char *cache;               /* a folder; NULL: none */
     uint64_t cache_bytes;
     const char *forbid_targets;      /* ranges of addresses; NULL: none */
@@ -134,6 +137,7 @@ MUST_CHECK enum errc server_options_keep(struct server_options *options, char *t
 void server_options_help(enum server_command command);
 /* What buckets begin with that this process makes: "classic" or "aws"; NULL: it makes none. */
 const char *server_bucket_defaults(const struct server_options *options);
+unsigned server_dirs_max(enum server_command command);
 const char *server_command_name(enum server_command command); /* "server", "storage-node", ... */
 
 /* The code for a number of DIRs where none is asked for: 1 -> 1+0, 2 -> 1+1, 3 -> 2+1, 4 -> 2+2, 5 -> 3+2,

@@ -149,13 +149,13 @@ static bool moved_any(struct server *server)
 enum errc cluster_from_look(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
-    const char *paths[SERVER_DIRS_MAX];
+    const char *paths[SERVER_ALL_DIRS_MAX];
     unsigned count = 0;
     if (options->from == NULL) {
         return ERRC_OK;
     }
-    if (options->dir_count == SERVER_DIRS_MAX) {
-        return error_set(e, ERRC_INVALID, "more than %d directories", SERVER_DIRS_MAX);
+    if (options->dir_count == SERVER_ALL_DIRS_MAX) {
+        return error_set(e, ERRC_INVALID, "more than %d directories", SERVER_ALL_DIRS_MAX);
     }
     paths[count++] = options->from;
     for (unsigned i = 0; i < options->dir_count; i++) {
@@ -174,7 +174,7 @@ enum errc cluster_from_look(struct server *server, struct error *e)
 
 static enum errc source_open(struct server *server, struct voter **ret_voter, struct error *e)
 {
-    struct voter_dir dirs[SERVER_DIRS_MAX];
+    struct voter_dir dirs[SERVER_ALL_DIRS_MAX];
     for (unsigned i = 0; i < server->dirs.count; i++) {
         dirs[i] = (struct voter_dir){ server->dirs.dirs[i].disk, server->dirs.dirs[i].path };
     }

@@ -274,7 +274,7 @@ static enum errc dir_join(struct server *server, struct data_dir *dir, struct er
 {
     enum errc rc = dir_format_new(server, dir, e);
     if (rc == ERRC_OK) {
-        const struct node_disk_config config = server_disk_config(dir);
+        const struct node_disk_config config = server_disk_config(server, dir);
         rc = node_disk_add(server->node, &config, e);
     }
     return rc;

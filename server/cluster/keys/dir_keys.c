@@ -14,7 +14,7 @@
 #define CHECK_NS UINT64_C(600000000000) /* a share may rot like any other bytes */
 #define RETRY_NS UINT64_C(10000000000)  /* after a write that failed */
 
-_Static_assert(SERVER_DIRS_MAX <= KEY_HOLDERS_MAX, "every DIR can be a holder");
+_Static_assert(SERVER_ALL_DIRS_MAX <= KEY_HOLDERS_MAX, "every DIR can be a holder");
 
 static unsigned least(unsigned a, unsigned b)
 {
@@ -237,7 +237,7 @@ static enum errc map_take(struct server *server, struct error *e)
     if (rc == ERRC_OK) {
         keeper->disk_count = 0;
         keeper->parity_max = server->context.class_m > stored_parity ? server->context.class_m : (uint8_t)stored_parity;
-        for (uint32_t i = 0; i < call.op.cluster.disk_count && keeper->disk_count < SERVER_DIRS_MAX; i++) {
+        for (uint32_t i = 0; i < call.op.cluster.disk_count && keeper->disk_count < SERVER_ALL_DIRS_MAX; i++) {
             if (call.op.cluster.disks[i].state != META_DISK_REMOVED) {
                 keeper->disks[keeper->disk_count++] = call.op.cluster.disks[i].id;
             }

@@ -27,7 +27,7 @@ struct key_keeper {
     uint64_t settled_for;         /* who was there then, as a sum of ids */
     /* `cairn server` */
     unsigned disk_count;          /* of the map */
-    struct disk_id disks[SERVER_DIRS_MAX];
+    struct disk_id disks[SERVER_ALL_DIRS_MAX];
     unsigned parity_max;          /* of its codes */
     bool has_settled;             /* the start has */
     atomic_bool lacks_dirs;       /* any thread */

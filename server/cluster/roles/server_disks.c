@@ -32,9 +32,13 @@ uint64_t server_uploads_bytes_max(void)
     return data_config_default().write_budget_bytes + UPLOADS_SPARE_BYTES;
 }
 
-struct node_disk_config server_disk_config(const struct data_dir *dir)
+struct node_disk_config server_disk_config(const struct server *server, const struct data_dir *dir)
 {
-    return (struct node_disk_config){ .id = dir->disk, .path = dir->path, .options.queue_bytes_max = server_uploads_bytes_max() };
+    const struct node_disk_options options = {
+        .queue_bytes_max = server_uploads_bytes_max(),
+        .scrub_period_ms = server->options.scrub_every_s * UINT64_C(1000),
+    };
+    return (struct node_disk_config){ .id = dir->disk, .path = dir->path, .options = options };
 }
 
 /* The code that an earlier start recorded; *ret_recorded: there is one. *ret_shown: and there are no keys to be shown. */

@@ -29,7 +29,7 @@ MUST_CHECK enum errc server_groups_plan(struct server *server, struct error *e);
 /* What all uploads of a gateway together may have waiting for one disk, or one node: copies of every byte, if it comes to that. */
 uint64_t server_uploads_bytes_max(void);
 /* How this server opens a DIR as a disk. Borrows the DIR's path. */
-struct node_disk_config server_disk_config(const struct data_dir *dir);
+struct node_disk_config server_disk_config(const struct server *server, const struct data_dir *dir);
 /* A DIR was formatted: warns where no file system is mounted there. */
 void server_dir_formatted(struct server *server, const struct data_dir *dir);
 /* The same for all directories of a first start. */

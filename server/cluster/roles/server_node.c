@@ -149,7 +149,7 @@ enum errc server_step_node(struct server *server, struct error *e)
     unsigned count = 0;
     for (unsigned i = 0; i < server->dirs.count; i++) {
         if (server->dirs.dirs[i].kind == DATA_DIR_KNOWN) {
-            disks[count++] = server_disk_config(&server->dirs.dirs[i]);
+            disks[count++] = server_disk_config(server, &server->dirs.dirs[i]);
         }
     }
     const struct node_config config = {
