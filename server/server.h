@@ -70,6 +70,8 @@ struct server_admin {
     struct site_watch *site;           /* likewise */
     struct tier_watch *tiers;          /* likewise */
     struct rights_watch *rights;
+    struct bucket_report *bucket_report; /* of a voter */
+    struct index_filler *index_filler;   /* likewise */
     atomic_uint verbs;                 /* begun and not yet ended there */
     atomic_uint runs;                  /* of admin_turn.h; the admin thread must outlive their timers */
     struct admin_turn *cleanup_owner;  /* on admin_jobs: the run whose wait.unfinished is set, or NULL */

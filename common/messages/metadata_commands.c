@@ -435,6 +435,7 @@ static FIELDS(session_reserve, UINT(meta_session_reserve, session));
 static FIELDS(session_close, UINT(meta_session_close, session));
 static FIELDS(session_settle, SAME(session_close));
 static FIELDS(history_resume, UINT(meta_history_resume, wall_ms));
+static FIELDS(index_fill, UINT(meta_index_fill, limit));
 
 static FIELDS(seq, { .kind = FIELD_UINT64 });
 static FIELDS(gc_done, ARRAY_AS(meta_gc_done, count, seqs, GC_DONE_MAX, uint64_t, seq));

@@ -25,6 +25,7 @@
 #include "common/messages/metadata_migration.h"
 #include "common/messages/metadata_quotas.h"
 #include "common/messages/metadata_replication.h"
+#include "common/messages/metadata_tallies.h"
 #include "common/messages/metadata_tiers.h"
 
 #define KEY_BYTES_MAX 1024
@@ -380,7 +381,8 @@ struct meta_body {
     X(MIGRATION_PUT,     53,    11,    meta_migration_put,     migration_put)     \
     X(BUNDLE_PUT,        54,    11,    meta_bundle_put,        bundle_put)        \
     X(BACKUP_PUT,        55,    11,    meta_backup_put,        backup_put)        \
-    X(VERSION_RESTORE,   56,    11,    meta_version_restore,   version_restore)
+    X(VERSION_RESTORE,   56,    11,    meta_version_restore,   version_restore)   \
+    X(INDEX_FILL,        63,    11,    meta_index_fill,        index_fill)
 /* clang-format on */
 
 enum meta_command_type {
@@ -840,6 +842,7 @@ enum meta_query_type {
     META_QRY_BUNDLES,       /* answer: meta_bundles_reply */
     META_QRY_TIERED_ROWS,   /* like EXTENT_ROWS, which has only the extents with shards, for the tiered ones */
     META_QRY_RESTORES,      /* answer: meta_restores_reply */
+    META_QRY_TALLIES,       /* answer: meta_tallies_reply. Voters of level 10 answer FORMAT */
 };
 
 struct meta_query {
@@ -1036,7 +1039,7 @@ uint64_t meta_extent_stripes(const struct extent *extent);
     X(meta_tokens_reply) X(meta_documents_reply) X(meta_inline_reply) X(meta_jobs_reply)        \
     X(meta_quotas_reply) X(meta_usage_reply) X(meta_changes_reply) X(meta_journals_reply)     \
     X(meta_identity_find_reply) X(meta_tiers_reply) X(meta_tier_usage_reply)                  \
-    X(meta_bundles_reply) X(meta_restores_reply)
+    X(meta_bundles_reply) X(meta_restores_reply) X(meta_tallies_reply)
 #define X(message)                                                    \
     void message##_encode(struct enc *enc, const struct message *in); \
     MUST_CHECK enum errc message##_decode(struct slice bytes, struct arena *arena, struct message *ret);

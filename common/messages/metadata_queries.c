@@ -239,6 +239,24 @@ static FIELDS(meta_gc_item,
 static FIELDS(meta_gc_reply, ARRAY(meta_gc_reply, count, items, REPLY_ROWS_MAX, meta_gc_item));
 static FIELDS(meta_repair_reply, ARRAY(meta_repair_reply, count, extents, REPLY_ROWS_MAX, extent));
 
+static FIELDS(meta_tally,
+    UINT(meta_tally, group),
+    UINT(meta_tally, present),
+    UINT(meta_tally, missing),
+    U8(meta_tally, matrix, MATRIX_COPIES, MATRIX_CAUCHY),
+    U8(meta_tally, k, 1, CODE_K_MAX),
+    U8(meta_tally, m, 0, CODE_M_MAX),
+    U8(meta_tally, class_k, 0, CODE_K_MAX),
+    U8(meta_tally, class_m, 0, CODE_M_MAX),
+    BOOL(meta_tally, is_stopgap),
+    UINT(meta_tally, amount.extents),
+    UINT(meta_tally, amount.stripes),
+    UINT(meta_tally, amount.shard_bytes));
+static FIELDS(meta_tallies_reply,
+    BOOL(meta_tallies_reply, is_counted),
+    UINT(meta_tallies_reply, next_group),
+    ARRAY(meta_tallies_reply, count, tallies, META_TALLIES_MAX, meta_tally));
+
 /* ---- about tiers ---- */
 
 static FIELDS(meta_tiers_reply,

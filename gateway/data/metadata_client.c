@@ -117,6 +117,7 @@ static enum errc query_decode(struct meta_op *op, struct slice r)
     case META_QRY_USAGE:         return meta_usage_reply_decode(r, op->arena, &op->usage);
     case META_QRY_CHANGES:       return meta_changes_reply_decode(r, op->arena, &op->changes);
     case META_QRY_JOURNALS:      return meta_journals_reply_decode(r, op->arena, &op->journals);
+    case META_QRY_TALLIES:       return meta_tallies_reply_decode(r, op->arena, &op->tallies);
     case META_QRY_STATUS:        return meta_status_decode(r, op->arena, &op->service_status);
     }
     return ERRC_INVALID;

@@ -10,6 +10,7 @@
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
 #include "common/base/mem.h"
+#include "metadata/machine/index_rows.h"
 #include "metadata/machine/machine_state.h"
 
 void machine_view_lock(struct machine *m)
@@ -148,6 +149,9 @@ enum errc machine_open(struct kv *kv, struct machine **ret_machine, struct error
         rc = machine_quotas_load(m, e);
     }
     if (rc == ERRC_OK) {
+        rc = index_fill_get(kv, false, &m->indexed_until, e);
+    }
+    if (rc == ERRC_OK) {
         rc = machine_groups_load(m, e);
     }
     if (rc == ERRC_OK) {
@@ -161,6 +165,7 @@ enum errc machine_open(struct kv *kv, struct machine **ret_machine, struct error
         return rc;
     }
     m->scratch_used = 0;
+    machine_bucket_caches_fit(m);
     atomic_store(&m->applied_index, m->position.index);
     journals_stamp(m);
     *ret_machine = m;
@@ -178,9 +183,9 @@ void machine_close(struct machine *m)
     for (unsigned i = 0; i < SCRATCH_MAX; i++) {
         enc_free(&m->scratch[i]);
     }
-    for (unsigned i = 0; i < BUCKET_SLOTS; i++) {
-        enc_free(&m->buckets[i].text);
-    }
+    machine_bucket_slots_free(m);
+    read_cache_done(&m->cache);
+    enc_free(&m->tally_changes);
     enc_free(&m->record);
     enc_free(&m->extents.value);
     mem_free(m->extents.changes);
@@ -375,6 +380,8 @@ static void command_begin(struct machine *m)
     m->journals_changed = false;
     extent_set_clear(&m->extents);
     m->staged.count = 0;
+    enc_reset(&m->tally_changes);
+    machine_bucket_caches_fit(m);
     m->kv->vt->batch_clear(m->batch);
     arena_done(&m->arena);
 }

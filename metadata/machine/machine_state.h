@@ -20,7 +20,8 @@
 
 #include <stdatomic.h>
 
-#define BUCKET_SLOTS 256
+#define BUCKET_SLOTS_MIN  64
+#define BUCKET_SLOTS_MAX  65536 /* the caches of buckets grow with their number, to about 1 KiB a slot */
 #define SESSION_SLOTS 64
 #define SCRATCH_MAX 40
 #define EXTENT_HASH_SLOTS 4096
@@ -38,6 +39,7 @@ struct bucket_slot {
     struct meta_bucket bucket; /* borrows text; id 0: empty slot. Its objects and bytes are not kept here */
     struct bucket_counts counts;
     struct enc text;
+    struct meta_journal journal; /* as the last change has left it, without the name; may be of another bucket with this slot */
 };
 
 struct session_slot {
@@ -82,8 +84,8 @@ struct machine {
     struct enc scratch[SCRATCH_MAX];
     unsigned scratch_used;
     struct enc record; /* built and put at once */
-    struct bucket_slot buckets[BUCKET_SLOTS];
-    struct meta_journal journals[BUCKET_SLOTS]; /* as the last change has left them, by bucket id; without names */
+    struct bucket_slot *buckets;
+    uint32_t bucket_slot_count; /* a power of two */
     struct session_slot sessions[SESSION_SLOTS];
     struct client_slot clients[CLIENTS_KEPT]; /* by number */
     unsigned client_count, client_last;
@@ -91,6 +93,8 @@ struct machine {
     unsigned open_count, open_capacity;
     struct extent_set extents;
     struct staged_rows staged;
+    struct enc tally_changes;                      /* of the command; apply_index.c */
+    struct key indexed_until;                      /* index_rows.h */
     struct meta_change changes[APPLY_CHANGES_MAX]; /* the command's, like the next */
     struct meta_reader readers[META_READERS_MAX];
     struct group_record *groups; /* all, by id */
@@ -186,6 +190,9 @@ static inline bool apply_ok(const struct apply *a)
 void machine_check(struct apply *a); /* its batch is written */
 
 /* ---- apply_bucket.c ---- */
+struct bucket_slot *machine_bucket_slot(struct machine *m, uint64_t id);
+void machine_bucket_caches_fit(struct machine *m); /* between commands */
+void machine_bucket_slots_free(struct machine *m);
 MUST_CHECK enum errc apply_bucket_create(struct apply *a, const struct meta_bucket_create *cmd);
 MUST_CHECK enum errc apply_bucket_delete(struct apply *a, const struct meta_bucket_delete *cmd);
 MUST_CHECK enum errc apply_buckets_rebuilt(struct apply *a); /* ids and revisions go on far above those given since */
@@ -322,6 +329,9 @@ MUST_CHECK enum errc apply_version_rewrap(struct apply *a, const struct meta_ver
 MUST_CHECK enum errc apply_bundle_put(struct apply *a, const struct meta_bundle_put *cmd);
 MUST_CHECK enum errc apply_backup_put(struct apply *a, const struct meta_backup_put *cmd);
 MUST_CHECK enum errc apply_version_restore(struct apply *a, const struct meta_version_restore *cmd);
+
+/* ---- apply_index_fill.c ---- */
+MUST_CHECK enum errc apply_index_fill(struct apply *a, const struct meta_index_fill *cmd);
 
 /* ---- apply_expire.c ---- */
 MUST_CHECK enum errc apply_version_expire(struct apply *a, const struct meta_version_expire *cmd);

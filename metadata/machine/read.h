@@ -84,6 +84,9 @@ MUST_CHECK enum errc read_identity_find_query(struct reader *r);
 MUST_CHECK enum errc read_identity_walk_query(struct reader *r);
 MUST_CHECK enum errc read_setting_query(struct reader *r);
 MUST_CHECK enum errc read_status_query(struct reader *r);
+MUST_CHECK enum errc read_tallies_query(struct reader *r);
+/* Whether INDEX_FILL has passed the whole table. Ask before reading an index of it. */
+MUST_CHECK enum errc read_index_is_filled(struct reader *r, enum key_table source, bool *ret_filled);
 MUST_CHECK enum errc read_tiers_query(struct reader *r);
 MUST_CHECK enum errc read_tier_usage_query(struct reader *r);
 MUST_CHECK enum errc read_bundles_query(struct reader *r);

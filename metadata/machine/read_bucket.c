@@ -2,6 +2,7 @@
  * Buckets with their counters, settings, and the counts of the whole state.
  */
 #include "common/base/assert.h"
+#include "metadata/machine/index_rows.h"
 #include "metadata/machine/read.h"
 
 #define BUCKETS_WALK_MAX 10000 /* of one owner's page: it ends with what is there, so that the next one can go on behind it */
@@ -91,7 +92,52 @@ static enum errc walk_base(struct reader *r, struct key *ret_base, bool *ret_is_
     return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
 }
 
-enum errc read_buckets_query(struct reader *r)
+/* The first bucket of each class. CONFLICT if one has left its class meanwhile, because others may remain in it. */
+static enum errc classes_take(struct reader *r, struct kv_iterator *it, uint32_t limit, struct meta_buckets_reply *reply)
+{
+    while (reply->count < limit && r->kv->vt->iterator_valid(it)) {
+        struct key next;
+        const struct slice key = r->kv->vt->iterator_key(it);
+        const uint32_t at = reply->count;
+        const enum errc rc =
+            key.len > CLASS_BUCKET_PREFIX_BYTES ? indexed_bucket_take(r, slice_skip(key, CLASS_BUCKET_PREFIX_BYTES), reply) : ERRC_OK;
+        if (rc != ERRC_OK) {
+            return rc;
+        }
+        class_bucket_key(&next, &reply->buckets[at]);
+        if (reply->count == at || !slice_equal(key_slice(&next), key)) {
+            return ERRC_CONFLICT;
+        }
+        key_table_raw(&next, TABLE_CLASS_BUCKET, key.data + 1, CLASS_BUCKET_PREFIX_BYTES - 1);
+        key_successor(&next);
+        r->kv->vt->iterator_seek(it, key_slice(&next));
+    }
+    return ERRC_OK;
+}
+
+static enum errc classes_read(struct reader *r)
+{
+    const uint32_t limit = CODE_K_MAX * (CODE_M_MAX + 1) * MEDIUM_COUNT;
+    struct key first, end;
+    struct kv_iterator *it;
+    struct meta_buckets_reply reply = { .buckets = arena_zalloc(r->arena, limit * sizeof(*reply.buckets)) };
+    if (reply.buckets == NULL) {
+        return error_set(r->e, ERRC_LIMIT, "metadata query: too large");
+    }
+    key_begin(&first, TABLE_CLASS_BUCKET);
+    key_begin(&end, TABLE_CLASS_BUCKET + 1);
+    enum errc rc = read_walk(r, &first, &end, &it);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    rc = read_walk_end(r, it, classes_take(r, it, limit, &reply));
+    if (rc == ERRC_OK) {
+        meta_buckets_reply_encode(r->reply, &reply);
+    }
+    return rc;
+}
+
+static enum errc page_read(struct reader *r)
 {
     struct key first, end, at;
     struct kv_iterator *it;
@@ -136,6 +182,18 @@ enum errc read_buckets_query(struct reader *r)
         meta_buckets_reply_encode(r->reply, &reply);
     }
     return rc;
+}
+
+enum errc read_buckets_query(struct reader *r)
+{
+    bool is_indexed = false;
+    if (r->query->from == META_BUCKETS_BY_CLASS && r->query->name.len == 0) {
+        const enum errc rc = read_index_is_filled(r, TABLE_BUCKET, &is_indexed);
+        if (rc != ERRC_OK) {
+            return rc;
+        }
+    }
+    return is_indexed ? classes_read(r) : page_read(r);
 }
 
 enum errc read_setting_query(struct reader *r)

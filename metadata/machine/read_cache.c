@@ -1,17 +1,32 @@
 #include "metadata/machine/read_cache.h"
 
+#include "common/base/mem.h"
+
 void read_cache_init(struct read_cache *cache)
 {
     spin_lock_init(&cache->lock);
+}
+
+void read_cache_resize(struct read_cache *cache, uint32_t slot_count)
+{
+    struct read_cache_slot *slots = mem_zalloc(slot_count * sizeof(*slots));
+    spin_lock_take(&cache->lock);
+    struct read_cache_slot *previous = cache->slots;
+    cache->slots = slots;
+    cache->slot_count = slot_count;
+    spin_lock_give(&cache->lock);
+    mem_free(previous);
+}
+
+void read_cache_done(struct read_cache *cache)
+{
+    mem_free(cache->slots);
 }
 
 void read_cache_clear(struct read_cache *cache)
 {
     spin_lock_take(&cache->lock);
     cache->generation++;
-    for (unsigned i = 0; i < READ_CACHE_SLOTS; i++) {
-        cache->slots[i].len = 0;
-    }
     spin_lock_give(&cache->lock);
 }
 
@@ -26,16 +41,16 @@ uint64_t read_cache_tag(struct slice name, uint64_t id)
 
 static struct read_cache_slot *slot_of(struct read_cache *cache, uint64_t tag)
 {
-    return &cache->slots[(tag ^ tag >> 32) % READ_CACHE_SLOTS];
+    return &cache->slots[(tag ^ tag >> 32) & (cache->slot_count - 1)];
 }
 
 bool read_cache_get(struct read_cache *cache, uint64_t tag, struct enc *ret_value, uint64_t *ret_generation)
 {
-    const struct read_cache_slot *slot = slot_of(cache, tag);
     uint8_t *copy = enc_reserve(ret_value, READ_CACHE_BYTES); /* no allocation while the lock is held */
     spin_lock_take(&cache->lock);
+    const struct read_cache_slot *slot = slot_of(cache, tag);
     *ret_generation = cache->generation;
-    size_t len = slot->tag == tag ? slot->len : 0;
+    size_t len = slot->tag == tag && slot->generation == cache->generation ? slot->len : 0;
     memcpy(copy, slot->bytes, len);
     spin_lock_give(&cache->lock);
     ret_value->len -= READ_CACHE_BYTES - len;
@@ -44,12 +59,13 @@ bool read_cache_get(struct read_cache *cache, uint64_t tag, struct enc *ret_valu
 
 void read_cache_put(struct read_cache *cache, uint64_t tag, uint64_t generation, struct slice value)
 {
-    struct read_cache_slot *slot = slot_of(cache, tag);
     if (value.len > READ_CACHE_BYTES) {
         return;
     }
     spin_lock_take(&cache->lock);
     if (cache->generation == generation) {
+        struct read_cache_slot *slot = slot_of(cache, tag);
+        slot->generation = generation;
         slot->tag = tag;
         slot->len = (uint16_t)value.len;
         memcpy(slot->bytes, value.data, value.len);

@@ -14,11 +14,11 @@
 
 #include <stdatomic.h>
 
-#define READ_CACHE_SLOTS 64
 #define READ_CACHE_BYTES 384 /* a longer record is not cached */
 
 struct read_cache_slot {
     uint64_t tag;  /* of the name or id that was asked for; the reader compares the record itself */
+    uint64_t generation; /* an older one than the cache's: empty */
     uint16_t len;  /* 0: empty */
     uint8_t bytes[READ_CACHE_BYTES];
 };
@@ -26,10 +26,14 @@ struct read_cache_slot {
 struct read_cache {
     struct spin_lock lock;
     uint64_t generation;
-    struct read_cache_slot slots[READ_CACHE_SLOTS];
+    struct read_cache_slot *slots;
+    uint32_t slot_count;
 };
 
 void read_cache_init(struct read_cache *cache);
+/* Empties it. `slot_count` is a power of two. Needed once before the first get or put. */
+void read_cache_resize(struct read_cache *cache, uint32_t slot_count);
+void read_cache_done(struct read_cache *cache);
 void read_cache_clear(struct read_cache *cache);
 uint64_t read_cache_tag(struct slice name, uint64_t id); /* the name, or the id when it is empty */
 /* Copies the record to ret_value. False: not there, and *ret_generation is what a later put must show. */

@@ -25,7 +25,7 @@ enum errc class_codes_walk(struct server *server, void (*add)(void *data, struct
             add(data, (struct layout_class){ list.classes[i].k, list.classes[i].m });
         }
     }
-    META_PAGES(pages, .type = META_QRY_BUCKETS, .limit = BUCKETS_PAGE);
+    META_PAGES(pages, .type = META_QRY_BUCKETS, .from = META_BUCKETS_BY_CLASS, .limit = BUCKETS_PAGE);
     const struct meta_buckets_reply *page = &pages.call.op.buckets;
     pages.status = rc;
     while (meta_pages_next(&server->context, &pages, e)) {

@@ -705,6 +705,11 @@ static void history_resume_draw(struct meta_history_resume *to)
     to->wall_ms = number();
 }
 
+static void index_fill_draw(struct meta_index_fill *to)
+{
+    to->limit = (uint32_t)number();
+}
+
 static void version_rewrap_draw(struct meta_version_rewrap *to)
 {
     to->bucket_id = number();
@@ -1371,6 +1376,18 @@ void random_meta_bundles_reply(struct meta_bundles_reply *to)
         bundle_draw(&to->bundles[i]);
     }
     to->truncated = flag();
+}
+
+void random_meta_tallies_reply(struct meta_tallies_reply *to)
+{
+    to->is_counted = flag();
+    to->next_group = number();
+    to->tallies = array(&to->count, sizeof(*to->tallies));
+    for (uint32_t i = 0; i < to->count; i++) {
+        struct extent extent = { .group = 0 };
+        extent_draw(&extent);
+        to->tallies[i] = meta_tally_of(&extent);
+    }
 }
 
 void random_meta_restores_reply(struct meta_restores_reply *to)

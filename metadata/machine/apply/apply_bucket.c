@@ -3,12 +3,37 @@
  */
 #include "common/base/assert.h"
 #include "common/base/level.h"
+#include "common/base/mem.h"
+#include "metadata/machine/apply/apply_index.h"
 #include "metadata/machine/apply/apply_tier.h"
 #include "metadata/machine/machine_state.h"
 
-static struct bucket_slot *slot_of(struct machine *m, uint64_t id)
+struct bucket_slot *machine_bucket_slot(struct machine *m, uint64_t id)
 {
-    return &m->buckets[id % BUCKET_SLOTS];
+    return &m->buckets[id & (m->bucket_slot_count - 1)];
+}
+
+void machine_bucket_slots_free(struct machine *m)
+{
+    for (uint32_t i = 0; i < m->bucket_slot_count; i++) {
+        enc_free(&m->buckets[i].text);
+    }
+    mem_free(m->buckets);
+}
+
+/* Queries cache a bucket by its name and by its id, and a slot holds one record. Four slots for each bucket keep collisions rare. */
+void machine_bucket_caches_fit(struct machine *m)
+{
+    uint32_t count = m->bucket_slot_count > 0 ? m->bucket_slot_count : BUCKET_SLOTS_MIN;
+    while (count < BUCKET_SLOTS_MAX && count / 4 < m->counters.status.buckets) {
+        count *= 2;
+    }
+    if (count != m->bucket_slot_count) {
+        machine_bucket_slots_free(m);
+        m->buckets = mem_zalloc(count * sizeof(*m->buckets));
+        m->bucket_slot_count = count;
+        read_cache_resize(&m->cache, count);
+    }
 }
 
 static enum errc slot_fill(struct apply *a, struct bucket_slot *slot, struct slice name)
@@ -48,7 +73,7 @@ static enum errc bucket_use(struct apply *a, struct bucket_slot *slot)
 
 enum errc apply_bucket_load(struct apply *a, uint64_t id)
 {
-    struct bucket_slot *slot = slot_of(a->m, id);
+    struct bucket_slot *slot = machine_bucket_slot(a->m, id);
     if (id != 0 && slot->bucket.id == id) {
         return bucket_use(a, slot);
     }
@@ -126,8 +151,8 @@ void apply_bucket_put(struct apply *a, const struct meta_bucket *bucket)
     record_bucket_encode(value, bucket);
     apply_put(a, &key, value);
     a->m->buckets_changed = true;
-    if (slot_of(a->m, bucket->id)->bucket.id == bucket->id) {
-        slot_of(a->m, bucket->id)->bucket.id = 0;
+    if (machine_bucket_slot(a->m, bucket->id)->bucket.id == bucket->id) {
+        machine_bucket_slot(a->m, bucket->id)->bucket.id = 0;
     }
 }
 
@@ -211,6 +236,7 @@ enum errc apply_bucket_create(struct apply *a, const struct meta_bucket_create *
         a->bucket_owner = bucket.owner;
         a->limit_changes[META_LIMIT_BUCKETS]++;
     }
+    apply_class_index(a, &bucket, true);
     a->m->counters.status.buckets++;
     a->result.value = bucket.id;
     a->result.bucket = bucket;
@@ -259,6 +285,7 @@ enum errc apply_bucket_delete(struct apply *a, const struct meta_bucket_delete *
         gc_add(a, &item);
         a->m->counters.status.uploads -= uploads;
     }
+    apply_class_index(a, &a->bucket->bucket, false);
     a->m->counters.status.buckets--;
     a->m->buckets_changed = true;
     a->result.value = id;
@@ -355,9 +382,11 @@ enum errc apply_bucket_class(struct apply *a, const struct meta_bucket_class *cm
         return rc;
     }
     struct meta_bucket bucket = a->bucket->bucket;
+    apply_class_index(a, &bucket, false);
     bucket.class_k = cmd->class_k;
     bucket.class_m = cmd->class_m;
     bucket.class_medium = cmd->class_medium;
+    apply_class_index(a, &bucket, true);
     bucket.has_own_medium = cmd->has_own_medium;
     bucket.revision++;
     a->result.value = bucket.id;

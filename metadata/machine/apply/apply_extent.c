@@ -9,6 +9,7 @@
 #include "common/base/assert.h"
 #include "common/base/level.h"
 #include "common/base/mem.h"
+#include "metadata/machine/apply/apply_index.h"
 #include "metadata/machine/apply/apply_tier.h"
 
 static uint32_t *head_of(struct extent_set *set, struct extent_id id)
@@ -196,6 +197,12 @@ static void change_flush(struct apply *a, const struct extent_change *change)
     struct key key;
     extent_key(&key, TABLE_EXTENT, change->id);
     sparse_flush(a, change);
+    if (change->existed) {
+        apply_tally_count(a, &change->before, false);
+    }
+    if (change->exists) {
+        apply_tally_count(a, &change->after, true);
+    }
     if (!change->exists) {
         struct gc_record item = { .kind = GC_EXTENT, .extent = change->before };
         item.extent.references = 0;
@@ -252,7 +259,7 @@ enum errc extent_set_flush(struct apply *a)
         }
         change_flush(a, change);
     }
-    return ERRC_OK;
+    return apply_tallies_flush(a);
 }
 
 static void row_check(struct machine *m, const struct key *key, bool there)

@@ -75,7 +75,7 @@ void apply_journal_put(struct apply *a, const struct meta_journal *journal)
         apply_put(a, &key, value);
     }
     a->m->journals_changed = true;
-    a->m->journals[journal->bucket_id % BUCKET_SLOTS].bucket_id = 0;
+    machine_bucket_slot(a->m, journal->bucket_id)->journal.bucket_id = 0;
 }
 
 /* A request that began before its bucket had a reader brings no time, nor does a salvage: the journal has just begun then, or was
@@ -101,7 +101,7 @@ enum errc apply_journal_flush(struct apply *a)
     if (a->change_count == 0) {
         return ERRC_OK;
     }
-    struct meta_journal *kept = &a->m->journals[a->bucket->bucket.id % BUCKET_SLOTS];
+    struct meta_journal *kept = &machine_bucket_slot(a->m, a->bucket->bucket.id)->journal;
     journal = *kept;
     journal.bucket = a->bucket->bucket.name;
     enum errc rc = kept->bucket_id == a->bucket->bucket.id ? ERRC_OK : apply_journal_get(a, a->bucket->bucket.id, &journal);

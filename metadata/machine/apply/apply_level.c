@@ -59,5 +59,9 @@ enum errc apply_level(struct apply *a, struct slice value)
     }
     const bool gains_owners = atomic_load(&a->m->level) < LEVEL_TENANTS && level >= LEVEL_TENANTS;
     atomic_store(&a->m->level, level);
-    return gains_owners ? apply_owners_upgrade(a) : ERRC_OK;
+    const enum errc rc = gains_owners ? apply_owners_upgrade(a) : ERRC_OK;
+    if (rc != ERRC_OK || level < META_INDEX_LEVEL) {
+        return rc;
+    }
+    return apply_index_fill(a, &(struct meta_index_fill){ META_INDEX_FILL_ROWS_MAX });
 }

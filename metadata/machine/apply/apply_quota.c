@@ -6,7 +6,10 @@
  */
 #include "metadata/machine/machine_state.h"
 
+#include "common/base/bytes.h"
 #include "common/base/level.h"
+#include "metadata/machine/apply/apply_index.h"
+#include "metadata/machine/apply/apply_tier.h"
 
 enum errc machine_quotas_load(struct machine *m, struct error *e)
 {
@@ -131,6 +134,12 @@ enum errc apply_quotas_charge(struct apply *a)
 enum errc apply_quotas_bucket_end(struct apply *a)
 {
     struct key key;
+    struct slice user;
+    const enum errc rc = user_get(a, a->bucket->bucket.id, machine_scratch(a->m), &user);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    apply_user_index(a, user, a->bucket->bucket.id, false);
     key_quota(&key, META_QUOTA_BUCKET, a->bucket->bucket.name);
     apply_delete(a, &key);
     key_table_u64(&key, TABLE_BUCKET_USER, a->bucket->bucket.id);
@@ -149,6 +158,8 @@ enum errc apply_bucket_user(struct apply *a, const struct meta_bucket_user *cmd)
     if (rc != ERRC_OK || !apply_ok(a) || slice_equal(before, cmd->user)) {
         return rc;
     }
+    apply_user_index(a, before, cmd->bucket_id, false);
+    apply_user_index(a, cmd->user, cmd->bucket_id, true);
     key_table_u64(&key, TABLE_BUCKET_USER, cmd->bucket_id);
     if (cmd->user.len > 0) {
         struct enc *record = machine_record(a->m);
@@ -164,24 +175,13 @@ enum errc apply_bucket_user(struct apply *a, const struct meta_bucket_user *cmd)
 
 /* ---- a new quota ---- */
 
-/* Adds what the bucket of this record holds, if it counts for the quota. */
-static enum errc bucket_add(struct apply *a, struct slice record, struct meta_quota *quota)
+static enum errc bucket_add(struct apply *a, uint64_t bucket, struct meta_quota *quota)
 {
     struct key key;
-    struct meta_bucket bucket;
     struct bucket_counts counts;
-    enum errc rc = record_bucket_decode(record, &bucket);
-    if (rc != ERRC_OK) {
-        return record_error(a->e, rc, "a bucket");
-    }
     struct enc *value = machine_record(a->m);
-    struct slice holder = quota->scope == META_QUOTA_BUCKET ? bucket.name : bucket.owner;
-    rc = quota->scope == META_QUOTA_USER ? user_get(a, bucket.id, value, &holder) : ERRC_OK;
-    if (rc != ERRC_OK || !slice_equal(holder, quota->name)) {
-        return rc;
-    }
-    key_table_u64(&key, TABLE_BUCKET_COUNTS, bucket.id);
-    rc = apply_get(a, &key, value);
+    key_table_u64(&key, TABLE_BUCKET_COUNTS, bucket);
+    const enum errc rc = apply_get(a, &key, value);
     if (rc != ERRC_OK && rc != ERRC_NOT_FOUND) {
         return rc;
     }
@@ -193,30 +193,67 @@ static enum errc bucket_add(struct apply *a, struct slice record, struct meta_qu
     return ERRC_OK;
 }
 
-/* Costs a look at every bucket, but for that of one. */
+static enum errc on_bucket(struct apply *a, struct slice key, struct slice record, void *data)
+{
+    struct meta_quota *quota = data;
+    struct meta_bucket bucket;
+    (void)key;
+    enum errc rc = record_bucket_decode(record, &bucket);
+    if (rc != ERRC_OK) {
+        return record_error(a->e, rc, "a bucket");
+    }
+    struct slice holder = quota->scope == META_QUOTA_BUCKET ? bucket.name : bucket.owner;
+    if (quota->scope == META_QUOTA_USER) {
+        rc = user_get(a, bucket.id, machine_record(a->m), &holder);
+    }
+    return rc == ERRC_OK && slice_equal(holder, quota->name) ? bucket_add(a, bucket.id, quota) : rc;
+}
+
+static enum errc on_owned_bucket(struct apply *a, struct slice key, struct slice record, void *quota)
+{
+    uint64_t bucket;
+    (void)key;
+    const enum errc rc = record_alias_decode(record, &bucket);
+    return rc == ERRC_OK ? bucket_add(a, bucket, quota) : record_error(a->e, rc, "an account's bucket");
+}
+
+static enum errc on_user_bucket(struct apply *a, struct slice key, struct slice record, void *quota)
+{
+    (void)record;
+    if (key.len <= sizeof(uint64_t)) {
+        return record_error(a->e, ERRC_CORRUPT, "a user's bucket");
+    }
+    return bucket_add(a, load_be64(key.data + key.len - sizeof(uint64_t)), quota);
+}
+
+static enum errc one_bucket_count(struct apply *a, struct meta_quota *quota)
+{
+    struct key key;
+    struct enc *record = machine_scratch(a->m);
+    key_table_raw(&key, TABLE_BUCKET, quota->name.data, quota->name.len);
+    const enum errc rc = apply_get(a, &key, record);
+    if (rc == ERRC_NOT_FOUND) {
+        return apply_refuse(a, META_NO_BUCKET);
+    }
+    return rc == ERRC_OK ? on_bucket(a, key_slice(&key), enc_slice(record), quota) : rc;
+}
+
+/* Reads only the buckets that count for the quota, except while the indexes of level 11 are incomplete. */
 static enum errc used_count(struct apply *a, struct meta_quota *quota)
 {
-    struct kv *kv = a->m->kv;
-    struct key first, end;
-    key_begin(&first, TABLE_BUCKET);
-    key_begin(&end, TABLE_BUCKET + 1);
+    struct key first;
     if (quota->scope == META_QUOTA_BUCKET) {
-        key_raw(&first, quota->name.data, quota->name.len);
-        end = first;
-        key_u8(&end, 0);
+        return one_bucket_count(a, quota);
     }
-    struct kv_iterator *it = kv->vt->iterate(kv, key_slice(&first), key_slice(&end));
-    enum errc rc = ERRC_OK;
-    kv->vt->iterator_seek(it, key_slice(&first));
-    if (quota->scope == META_QUOTA_BUCKET && !kv->vt->iterator_valid(it)) {
-        apply_outcome(a, META_NO_BUCKET);
+    if (quota->name.len == 0 || !index_fill_covers_table(&a->m->indexed_until, TABLE_BUCKET_USER)) {
+        return apply_table_walk(a, TABLE_BUCKET, on_bucket, quota);
     }
-    for (; rc == ERRC_OK && kv->vt->iterator_valid(it); kv->vt->iterator_next(it)) {
-        rc = bucket_add(a, kv->vt->iterator_value(it), quota);
+    if (quota->scope == META_QUOTA_ACCOUNT) {
+        key_owned_bucket(&first, quota->name, SLICE_EMPTY);
+        return apply_walk(a, &first, first.len, on_owned_bucket, quota);
     }
-    rc = rc == ERRC_OK ? kv->vt->iterator_error(it, a->e) : rc;
-    kv->vt->iterator_destroy(it);
-    return rc;
+    user_bucket_key(&first, quota->name, 0);
+    return apply_walk(a, &first, first.len - sizeof(uint64_t), on_user_bucket, quota);
 }
 
 enum errc apply_quota_put(struct apply *a, const struct meta_quota_put *cmd)
