@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define WALK_ROWS 1000
+#define QUERY_GROUPS_MAX 2048
 
 bool strength_disk_up(struct server *server, struct disk_id id)
 {
@@ -23,13 +24,26 @@ static bool all_disks_up(struct server *server, const struct meta_cluster_reply 
     return true;
 }
 
-/* The disk was replaced, and the sweep that marks what the lost one held has not come to this extent yet. */
+/* The index of the group's first sweep, or of the first one of a later group. */
+static uint32_t sweeps_find(const struct meta_cluster_reply *map, uint32_t group)
+{
+    uint32_t low = 0;
+    for (uint32_t high = map->sweep_count; low < high;) {
+        const uint32_t middle = low + (high - low) / 2;
+        if (map->sweeps[middle].group < group) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
 bool strength_awaits_sweep(const struct meta_cluster_reply *map, const struct extent *extent, unsigned shard)
 {
-    for (uint32_t i = 0; i < map->sweep_count; i++) {
+    for (uint32_t i = sweeps_find(map, extent->group); i < map->sweep_count && map->sweeps[i].group == extent->group; i++) {
         const struct meta_sweep *sweep = &map->sweeps[i];
-        if (sweep->group == extent->group && sweep->position == extent->position[shard] &&
-            memcmp(extent->id.bytes, sweep->from.bytes, ID_BYTES) > 0) {
+        if (sweep->position == extent->position[shard] && memcmp(extent->id.bytes, sweep->from.bytes, ID_BYTES) > 0) {
             return true;
         }
     }
@@ -46,16 +60,17 @@ uint64_t strength_group_up(struct server *server, const struct meta_group *group
     return up;
 }
 
-void strength_add(struct strength *strength, const struct meta_cluster_reply *map, uint64_t up, const struct extent *extent)
+void strength_add(struct strength *strength, const struct meta_cluster_reply *map, uint64_t up, const struct extent *extent,
+                  const struct meta_tally_amount *amount)
 {
-    uint64_t stripes = meta_extent_stripes(extent);
+    const uint64_t stripes = amount->stripes;
     unsigned away = 0;
     for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m; i++) {
         bool there = (extent->missing >> i & 1) == 0 && extent->position[i] < GROUP_DISKS_MAX &&
                      (up >> extent->position[i] & 1) != 0 && !strength_awaits_sweep(map, extent, i);
         away += there ? 0 : 1;
     }
-    strength->extents++;
+    strength->extents += amount->extents;
     strength->stripes += stripes;
     if (away > extent->code.m) {
         strength->stripes_unreadable += stripes;
@@ -64,7 +79,7 @@ void strength_add(struct strength *strength, const struct meta_cluster_reply *ma
     } else if (meta_extent_smaller(extent)) {
         strength->stripes_smaller += stripes;
     } else {
-        strength->extents_full++;
+        strength->extents_full += amount->extents;
         strength->stripes_full += stripes;
     }
 }
@@ -82,49 +97,144 @@ enum errc strength_walk(struct server *server, const struct meta_group *group, s
     return pages.status;
 }
 
-struct count_all {
-    const struct meta_cluster_reply *map;
-    struct strength *strength;
-};
+/* ---- tallies ---- */
 
-static void on_extent(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent)
+static bool survey_wants(const struct strength_survey *survey, const struct meta_group *group)
 {
-    const struct count_all *all = data;
-    (void)group;
-    strength_add(all->strength, all->map, up, extent);
+    return survey->wants_group == NULL || survey->wants_group(survey->data, group);
 }
 
-/* Of nothing but whole extents: no need to look at each of them. */
-static enum errc strength_of_whole(struct server *server, struct strength *strength, bool *ret_whole, struct error *e)
+static void on_walked_extent(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent)
 {
-    META_CALL(call);
-    const struct meta_query query = { .type = META_QRY_STATUS };
-    enum errc rc = meta_call_query(&server->context, &call, &query, e);
-    const struct meta_status *status = &call.op.service_status;
-    *ret_whole = rc == ERRC_OK && status->stripes_degraded == 0;
-    if (*ret_whole) {
-        *strength = (struct strength){ .extents = status->extents, .extents_full = status->extents,
-                                       .stripes = status->stripes, .stripes_full = status->stripes };
+    const struct strength_survey *survey = data;
+    const struct meta_tally tally = meta_tally_of(extent);
+    survey->see(survey->data, group, up, extent, &tally.amount);
+}
+
+/* Takes the place of tallies where the metadata has none. */
+static enum errc survey_walk(struct server *server, struct strength_survey survey, uint32_t first, struct error *e)
+{
+    enum errc rc = ERRC_OK;
+    for (uint32_t i = first; rc == ERRC_OK && i < survey.map->group_count; i++) {
+        if (survey.wants_degraded || survey_wants(&survey, &survey.map->groups[i])) {
+            rc = strength_walk(server, &survey.map->groups[i], on_walked_extent, &survey, e);
+        }
     }
     return rc;
+}
+
+/* Asks about the groups from the index `first` on. */
+static enum errc tallies_ask(struct server *server, const struct strength_survey *survey, uint32_t first, struct meta_call *call,
+                             struct error *e)
+{
+    const struct meta_group *groups = survey->map->groups;
+    struct meta_query query = { .type = META_QRY_TALLIES, .from = groups[first].id };
+    struct enc wanted = ENC_INIT;
+    for (uint32_t i = first; i < survey->map->group_count && i - first < QUERY_GROUPS_MAX; i++) {
+        query.marker_seq = groups[i].id;
+        if (survey_wants(survey, &groups[i])) {
+            enc_u32(&wanted, groups[i].id);
+        }
+    }
+    query.ids = enc_slice(&wanted);
+    const enum errc rc = meta_call_query(&server->context, call, &query, e);
+    enc_free(&wanted);
+    return rc;
+}
+
+/* Moves *at behind the page's tallies of this group. */
+static void group_show(struct server *server, const struct strength_survey *survey, const struct meta_group *group,
+                       const struct meta_tallies_reply *page, uint32_t *at)
+{
+    while (*at < page->count && page->tallies[*at].group < group->id) {
+        ++*at;
+    }
+    if (*at == page->count || page->tallies[*at].group != group->id || !(survey->wants_degraded || survey_wants(survey, group))) {
+        return;
+    }
+    const uint64_t up = strength_group_up(server, group);
+    for (; *at < page->count && page->tallies[*at].group == group->id; ++*at) {
+        const struct extent sample = meta_tally_sample(&page->tallies[*at]);
+        survey->see(survey->data, group, up, &sample, &page->tallies[*at].amount);
+    }
+}
+
+enum errc strength_tally(struct server *server, const struct strength_survey *survey, struct error *e)
+{
+    META_CALL(call);
+    const struct meta_cluster_reply *map = survey->map;
+    const struct meta_tallies_reply *page = &call.op.tallies;
+    for (uint32_t i = 0; i < map->group_count;) {
+        const enum errc rc = tallies_ask(server, survey, i, &call, e);
+        if (rc != ERRC_OK && rc != ERRC_FORMAT) {
+            return rc;
+        }
+        if (rc == ERRC_FORMAT || !page->is_counted || page->next_group <= map->groups[i].id) {
+            error_clear(e);
+            return survey_walk(server, *survey, i, e);
+        }
+        for (uint32_t at = 0; i < map->group_count && map->groups[i].id < page->next_group; i++) {
+            group_show(server, survey, &map->groups[i], page, &at);
+        }
+    }
+    return ERRC_OK;
+}
+
+/* ---- the whole cluster ---- */
+
+struct count_all {
+    struct server *server;
+    const struct meta_cluster_reply *map;
+    struct strength strength;
+};
+
+/* Whether the group may lack shards that no record calls missing. */
+static bool is_impaired(void *data, const struct meta_group *group)
+{
+    const struct count_all *all = data;
+    const uint32_t sweep = sweeps_find(all->map, group->id);
+    return (sweep < all->map->sweep_count && all->map->sweeps[sweep].group == group->id) ||
+           __builtin_popcountll(strength_group_up(all->server, group)) < group->disk_count;
+}
+
+static void on_tally(void *data, const struct meta_group *group, uint64_t up, const struct extent *sample,
+                     const struct meta_tally_amount *amount)
+{
+    struct count_all *all = data;
+    (void)group;
+    strength_add(&all->strength, all->map, up, sample, amount);
+}
+
+/* What was not seen is whole. Writes since the totals were read can make them smaller than what was seen. */
+static void rest_add(struct strength *strength, const struct meta_status *totals)
+{
+    if (totals->extents > strength->extents) {
+        strength->extents_full += totals->extents - strength->extents;
+        strength->extents = totals->extents;
+    }
+    if (totals->stripes > strength->stripes) {
+        strength->stripes_full += totals->stripes - strength->stripes;
+        strength->stripes = totals->stripes;
+    }
 }
 
 /* The map is asked first: a sweep that it does not show any more has marked what the counters are asked for next. */
 enum errc strength_count(struct server *server, struct strength *ret_strength, struct error *e)
 {
-    META_CALL(call);
-    struct strength strength = { .extents = 0 };
-    bool whole = false;
-    struct count_all all = { &call.op.cluster, &strength };
-    enum errc rc = meta_call_map(&server->context, &call, e);
-    if (rc == ERRC_OK && call.op.cluster.sweep_count == 0 && all_disks_up(server, &call.op.cluster)) {
-        rc = strength_of_whole(server, &strength, &whole, e);
-    }
-    for (uint32_t i = 0; rc == ERRC_OK && !whole && i < call.op.cluster.group_count; i++) {
-        rc = strength_walk(server, &call.op.cluster.groups[i], on_extent, &all, e);
-    }
+    META_CALL(map);
+    META_CALL(totals);
+    struct count_all all = { .server = server, .map = &map.op.cluster };
+    enum errc rc = meta_call_map(&server->context, &map, e);
     if (rc == ERRC_OK) {
-        *ret_strength = strength;
+        rc = meta_call_query(&server->context, &totals, &(struct meta_query){ .type = META_QRY_STATUS }, e);
     }
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (totals.op.service_status.stripes_degraded > 0 || all.map->sweep_count > 0 || !all_disks_up(server, all.map)) {
+        rc = strength_tally(server, &(struct strength_survey){ all.map, is_impaired, on_tally, &all, .wants_degraded = true }, e);
+    }
+    rest_add(&all.strength, &totals.op.service_status);
+    *ret_strength = all.strength;
     return rc;
 }

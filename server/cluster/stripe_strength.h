@@ -1,9 +1,9 @@
 /*
- * stripe_strength - how many stripes stand at which strength, counted exactly.
+ * stripe_strength - how many stripes stand at which strength.
  *
  * The metadata service counts what its records say is missing. A disk that is away at this moment is in no record (it
- * may come back whole), so while one is away, or anything is degraded, every extent is looked at.
- * Cost: one query when all is well, else a walk over the extent index (about a million extents a second).
+ * may come back whole), so the tallies of its groups are read (common/messages/metadata_tallies.h).
+ * Cost: it does not depend on the number of extents, except below level 11 and until the tallies have been built.
  */
 #ifndef SERVER_CLUSTER_STRIPE_STRENGTH_H
 #define SERVER_CLUSTER_STRIPE_STRENGTH_H
@@ -33,8 +33,23 @@ bool strength_disk_up(struct server *server, struct disk_id id);
 uint64_t strength_group_up(struct server *server, const struct meta_group *group);
 /* The disk at the shard's place was replaced, and the sweep that marks what the lost one held has not come to it yet. */
 bool strength_awaits_sweep(const struct meta_cluster_reply *map, const struct extent *extent, unsigned shard);
-/* up: of the extent's group */
-void strength_add(struct strength *strength, const struct meta_cluster_reply *map, uint64_t up, const struct extent *extent);
+/* Adds `amount` extents that are like this one. up: of its group. */
+void strength_add(struct strength *strength, const struct meta_cluster_reply *map, uint64_t up, const struct extent *extent,
+                  const struct meta_tally_amount *amount);
+
+struct strength_survey {
+    const struct meta_cluster_reply *map;
+    bool (*wants_group)(void *data, const struct meta_group *group); /* NULL: all */
+    /* `sample` has the code, the positions and the missing shards of `amount` extents. Groups come in ascending order. */
+    void (*see)(void *data, const struct meta_group *group, uint64_t up, const struct extent *sample,
+                const struct meta_tally_amount *amount);
+    void *data;
+    bool wants_degraded; /* of the other groups, also show at least the extents that need repair */
+};
+
+/* Shows the extents of the wanted groups in sums. During a sweep, every shard at its position may appear to await it. */
+MUST_CHECK enum errc strength_tally(struct server *server, const struct strength_survey *survey, struct error *e);
+
 typedef void strength_extent(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent);
 /* Shows every extent of the group. */
 MUST_CHECK enum errc strength_walk(struct server *server, const struct meta_group *group, strength_extent *see, void *data,

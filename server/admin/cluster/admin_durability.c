@@ -41,22 +41,23 @@ static struct class_count *class_find(struct durability *d, const struct extent 
 }
 
 static void class_add(struct class_count *count, const struct durability *d, uint64_t up, enum placement_verdict verdict,
-                      const struct extent *extent)
+                      const struct extent *extent, const struct meta_tally_amount *amount)
 {
-    uint64_t stripes = meta_extent_stripes(extent);
-    strength_add(&count->strength, d->map, up, extent);
+    const uint64_t stripes = amount->stripes;
+    strength_add(&count->strength, d->map, up, extent, amount);
     count->stripes_degraded_placement += verdict != PLACEMENT_GOOD ? stripes : 0;
     count->stripes_crowded += verdict == PLACEMENT_CROWDED ? stripes : 0;
 }
 
-static void on_extent(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent)
+static void on_tally(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent,
+                     const struct meta_tally_amount *amount)
 {
     struct durability *d = data;
     enum placement_verdict verdict = placement_judge_extent(&d->judge, group, extent);
     struct class_count *class = class_find(d, extent);
-    class_add(&d->all, d, up, verdict, extent);
+    class_add(&d->all, d, up, verdict, extent, amount);
     if (class != NULL) {
-        class_add(class, d, up, verdict, extent);
+        class_add(class, d, up, verdict, extent, amount);
     }
 }
 
@@ -72,9 +73,7 @@ static enum errc count_all(struct server *server, struct durability *d, struct e
     if (rc == ERRC_OK) {
         d->map = &call.op.cluster;
         placement_judge_init(&d->judge, &call.op.cluster, is_up, server);
-        for (uint32_t i = 0; rc == ERRC_OK && i < call.op.cluster.group_count; i++) {
-            rc = strength_walk(server, &call.op.cluster.groups[i], on_extent, d, e);
-        }
+        rc = strength_tally(server, &(struct strength_survey){ .map = d->map, .see = on_tally, .data = d }, e);
         placement_judge_done(&d->judge);
         d->map = NULL;
     }

@@ -201,7 +201,15 @@ struct misplaced {
     uint64_t extents, shards, bytes;
 };
 
-static void on_extent(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent)
+static bool may_move(void *data, const struct meta_group *group)
+{
+    const struct misplaced *misplaced = data;
+    const struct cluster_map_group_stand stand = cluster_map_group_stand(misplaced->server->map, group->id);
+    return stand.misplaced || stand.leaving;
+}
+
+static void on_tally(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent,
+                     const struct meta_tally_amount *amount)
 {
     struct misplaced *misplaced = data;
     (void)group;
@@ -209,9 +217,9 @@ static void on_extent(void *data, const struct meta_group *group, uint64_t up, c
     struct cluster_map_stand stand = cluster_map_stand(misplaced->server->map, extent);
     uint32_t bits = (stand.misplaced | stand.leaving) & ~stand.lost & ~extent->missing; /* those of a drained disk too */
     unsigned shards = (unsigned)__builtin_popcount(bits);
-    misplaced->extents += shards > 0;
-    misplaced->shards += shards;
-    misplaced->bytes += shards * ((extent->stored_bytes + extent->code.k - 1) / extent->code.k);
+    misplaced->extents += shards > 0 ? amount->extents : 0;
+    misplaced->shards += shards * amount->extents;
+    misplaced->bytes += shards * amount->shard_bytes;
 }
 
 static unsigned rebalance_show(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json, struct error *e)
@@ -223,12 +231,8 @@ static unsigned rebalance_show(const struct admin_query *query, const struct met
     if (upkeep_setting_get(server, &upkeep, e) != ERRC_OK) {
         return 503;
     }
-    for (uint32_t i = 0; i < map->group_count; i++) {
-        const struct cluster_map_group_stand stand = cluster_map_group_stand(server->map, map->groups[i].id);
-        if ((stand.misplaced || stand.leaving) &&
-            strength_walk(server, &map->groups[i], on_extent, &misplaced, e) != ERRC_OK) {
-            return 503;
-        }
+    if (strength_tally(server, &(struct strength_survey){ map, may_move, on_tally, .data = &misplaced }, e) != ERRC_OK) {
+        return 503;
     }
     background_progress(atomic_load(&server->background), &progress);
     json_t *json = json_object();

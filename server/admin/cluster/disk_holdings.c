@@ -1,18 +1,23 @@
 #include "server/admin/cluster/disk_holdings.h"
 
+#include "common/base/id_table.h"
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
 
-static bool is_of(const struct disk_holdings *held, struct disk_id id)
+static struct id_table disks_index(const struct disk_holdings *held)
 {
+    struct id_table disks = { .count = 0 };
     for (unsigned i = 0; i < held->disk_count; i++) {
-        if (disk_id_equal(held->disks[i], id)) {
-            return true;
-        }
+        (void)id_table_put(&disks, held->disks[i].bytes, ID_BYTES);
     }
-    return false;
+    return disks;
+}
+
+static bool is_of(const struct id_table *disks, struct disk_id id)
+{
+    return id_table_find(disks, id.bytes) != NULL;
 }
 
 /* Bits of the group's positions that can be counted on: a node in maintenance may be away in a moment, though it speaks. */
@@ -28,45 +33,56 @@ static uint64_t staying(struct server *server, const struct meta_cluster_reply *
 }
 
 struct look {
+    struct server *server;
     struct disk_holdings *held;
-    uint64_t stays; /* of the group that is looked at */
+    struct id_table disks;
+    const struct meta_group *group; /* the last one that was seen */
+    uint64_t stays;                 /* of that group */
 };
 
-static void on_extent(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent)
+static bool is_concerned(void *data, const struct meta_group *group)
 {
     const struct look *look = data;
+    for (unsigned i = 0; i < group->disk_count; i++) {
+        if (is_of(&look->disks, group->disks[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void on_tally(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent,
+                     const struct meta_tally_amount *amount)
+{
+    struct look *look = data;
     struct disk_holdings *held = look->held;
+    if (look->group != group) {
+        look->group = group;
+        look->stays = staying(look->server, held->map, group);
+    }
     unsigned here = 0;
     unsigned others = 0;
     for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m; i++) {
         unsigned at = extent->position[i];
         bool missing = (extent->missing >> i & 1) != 0 || at >= group->disk_count;
-        bool own = !missing && is_of(held, group->disks[at]);
+        bool own = !missing && is_of(&look->disks, group->disks[at]);
         here += own ? 1 : 0;
         bool there = !missing && (up & look->stays & UINT64_C(1) << at) != 0 && !strength_awaits_sweep(held->map, extent, i);
         others += !own && there ? 1 : 0;
     }
     unsigned wide = (unsigned)(extent->class_k > extent->code.k ? extent->class_k : extent->code.k) + extent->class_m;
     held->widest = here > 0 && wide > held->widest ? wide : held->widest;
-    held->extents += here > 0;
-    held->shards += here;
-    held->bytes += here * ((extent->stored_bytes + extent->code.k - 1) / extent->code.k);
-    held->unsafe += here > 0 && others < extent->code.k;
+    held->extents += here > 0 ? amount->extents : 0;
+    held->shards += here * amount->extents;
+    held->bytes += here * amount->shard_bytes;
+    held->unsafe += here > 0 && others < extent->code.k ? amount->extents : 0;
 }
 
 enum errc disk_holdings_count(struct server *server, struct disk_holdings *held, struct error *e)
 {
-    struct look look = { .held = held };
-    enum errc rc = ERRC_OK;
-    for (uint32_t i = 0; rc == ERRC_OK && i < held->map->group_count; i++) {
-        const struct meta_group *group = &held->map->groups[i];
-        bool concerned = false;
-        for (unsigned p = 0; p < group->disk_count; p++) {
-            concerned = concerned || is_of(held, group->disks[p]);
-        }
-        look.stays = concerned ? staying(server, held->map, group) : 0;
-        rc = concerned ? strength_walk(server, group, on_extent, &look, e) : ERRC_OK;
-    }
+    struct look look = { .server = server, .held = held, .disks = disks_index(held) };
+    const enum errc rc = strength_tally(server, &(struct strength_survey){ held->map, is_concerned, on_tally, .data = &look }, e);
+    id_table_free(&look.disks);
     return rc;
 }
 
@@ -74,12 +90,14 @@ unsigned places_suffice(struct server *server, const struct disk_holdings *held,
 {
     unsigned width = (unsigned)server->context.class_k + server->context.class_m;
     unsigned places = 0;
+    struct id_table disks = disks_index(held);
     width = held->widest > width ? held->widest : width;
     for (uint32_t i = 0; i < held->map->disk_count; i++) {
         const struct meta_disk *disk = &held->map->disks[i];
         bool takes = cluster_layout_standing(server, held->map, disk) == LAYOUT_TAKES;
-        places += takes && !is_of(held, disk->id) ? 1 : 0;
+        places += takes && !is_of(&disks, disk->id) ? 1 : 0;
     }
+    id_table_free(&disks);
     if (places < width) {
         (void)error_set(e, ERRC_CONFLICT,
                         "%u disks would be left, but the erasure scheme of existing data or of new buckets has %u shards: add disks first",

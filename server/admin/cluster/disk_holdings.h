@@ -17,7 +17,7 @@ struct disk_holdings {
     unsigned widest; /* shards of the widest extent that stands there */
 };
 
-/* Looks at every extent of the groups that have one of the disks. */
+/* Reads the tallies of the groups that have one of the disks. */
 MUST_CHECK enum errc disk_holdings_count(struct server *server, struct disk_holdings *held, struct error *e);
 /*
  * After disk_holdings_count(): would what stands on these disks find places without them, and new buckets disks enough? 200; 409 and
