@@ -150,6 +150,7 @@ static bool query_advance(struct meta_query *query, const struct meta_op *page)
     case META_QRY_IDENTITIES:
     case META_QRY_IDENTITY_WALK:
     case META_QRY_LIMITS:
+    case META_QRY_SETTINGS:
         if (page->identities.count > 0) {
             query->name = page->identities.identities[page->identities.count - 1].access_key;
         }

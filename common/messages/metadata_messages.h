@@ -726,6 +726,9 @@ struct meta_token_use {
 /* META_SETTING_SITE begins with a version and an enum meta_site_role, a byte each (docs/formats/sites.md). From level 8 on. */
 #define META_SETTING_SITE "site"
 enum meta_site_role { META_SITE_NONE, META_SITE_FIRST, META_SITE_STAND_BY, META_SITE_PROMOTED, META_SITE_LEAVING, META_SITE_ROLE_END };
+/* A node id follows these two. From LEVEL_LARGE, an empty value deletes the setting. */
+#define META_SETTING_RATE_WANTS "rate-wants/"
+#define META_SETTING_DISK_LOGS  "disk_logs/"
 #define META_SETTING_BLOCKS "public-access-block/" /* and an account's canonical id */
 struct meta_setting_put { struct slice name; struct slice value; };
 
@@ -843,6 +846,8 @@ enum meta_query_type {
     META_QRY_TIERED_ROWS,   /* like EXTENT_ROWS, which has only the extents with shards, for the tiered ones */
     META_QRY_RESTORES,      /* answer: meta_restores_reply */
     META_QRY_TALLIES,       /* answer: meta_tallies_reply. Voters of level 10 answer FORMAT */
+    META_QRY_SETTINGS,      /* those whose names are `prefix` and a rest that sorts after `name`; an empty page is the end; answer:
+                               meta_identities_reply, with that rest and the value. Voters of level 10 answer FORMAT */
 };
 
 struct meta_query {

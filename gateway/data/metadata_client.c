@@ -102,6 +102,7 @@ static enum errc query_decode(struct meta_op *op, struct slice r)
     case META_QRY_CLUSTER:       return meta_cluster_reply_decode(r, op->arena, &op->cluster);
     case META_QRY_IDENTITY_WALK:
     case META_QRY_LIMITS:
+    case META_QRY_SETTINGS:
     case META_QRY_IDENTITIES:    return meta_identities_reply_decode(r, op->arena, &op->identities);
     case META_QRY_IDENTITY_FIND: return meta_identity_find_reply_decode(r, op->arena, &op->identity_find);
     case META_QRY_SETTING:       return meta_setting_reply_decode(r, op->arena, &op->setting);

@@ -192,6 +192,8 @@ void machine_close(struct machine *m)
     mem_free(m->staged.rows);
     mem_free(m->groups);
     mem_free(m->open_sessions);
+    mem_free(m->clients);
+    id_table_free(&m->client_numbers);
     mem_free(m);
 }
 

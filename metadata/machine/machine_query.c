@@ -140,6 +140,7 @@ static read_fn read_of(uint8_t type)
         [META_QRY_IDENTITY_WALK] = read_identity_walk_query,
         [META_QRY_LIMITS] = read_limits_query,
         [META_QRY_TALLIES] = read_tallies_query,
+        [META_QRY_SETTINGS] = read_settings_query,
         [META_QRY_TIERS] = read_tiers_query,
         [META_QRY_TIER_USAGE] = read_tier_usage_query,
         [META_QRY_BUNDLES] = read_bundles_query,

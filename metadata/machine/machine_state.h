@@ -11,7 +11,9 @@
 #define METADATA_MACHINE_MACHINE_STATE_H
 
 #include "common/base/arena.h"
+#include "common/base/cluster_size.h"
 #include "common/base/digest.h"
+#include "common/base/id_table.h"
 #include "common/base/spin_lock.h"
 #include "metadata/machine/key.h"
 #include "metadata/machine/machine.h"
@@ -22,11 +24,12 @@
 
 #define BUCKET_SLOTS_MIN  64
 #define BUCKET_SLOTS_MAX  65536 /* the caches of buckets grow with their number, to about 1 KiB a slot */
-#define SESSION_SLOTS 64
+#define SESSION_SLOTS      2048
 #define SCRATCH_MAX 40
 #define EXTENT_HASH_SLOTS 4096
 #define REQUESTS_KEPT META_REQUESTS_KEPT
-#define CLIENTS_KEPT 128
+#define SMALL_CLIENTS_KEPT 128                                                     /* below LEVEL_LARGE */
+#define CLIENTS_KEPT       (4 * CLUSTER_RUNNING_GATEWAYS_MAX + SMALL_CLIENTS_KEPT) /* a gateway has up to four */
 #define COMPLETED_MAX 10000     /* completed uploads remembered */
 #define READ_EXTENTS_MAX 32     /* in one object reply: a version of more keeps its body for those who read it */
 #define DROP_REFS_AT_ONCE 64    /* more references of a part than that leave through the gc queue */
@@ -87,8 +90,9 @@ struct machine {
     struct bucket_slot *buckets;
     uint32_t bucket_slot_count; /* a power of two */
     struct session_slot sessions[SESSION_SLOTS];
-    struct client_slot clients[CLIENTS_KEPT]; /* by number */
-    unsigned client_count, client_last;
+    struct client_slot *clients; /* by number */
+    struct id_table client_numbers;
+    unsigned client_count;
     uint64_t *open_sessions; /* ascending */
     unsigned open_count, open_capacity;
     struct extent_set extents;

@@ -79,6 +79,7 @@ MUST_CHECK enum errc read_sessions_query(struct reader *r);
 MUST_CHECK enum errc read_tokens_query(struct reader *r); /* read_token.c */
 MUST_CHECK enum errc read_cluster_query(struct reader *r);
 MUST_CHECK enum errc read_identities_query(struct reader *r); /* read_identity.c */
+MUST_CHECK enum errc read_settings_query(struct reader *r);
 MUST_CHECK enum errc read_limits_query(struct reader *r);
 MUST_CHECK enum errc read_identity_find_query(struct reader *r);
 MUST_CHECK enum errc read_identity_walk_query(struct reader *r);

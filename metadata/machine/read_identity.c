@@ -3,6 +3,7 @@
 #include "metadata/machine/identity_index.h"
 #include "metadata/machine/read.h"
 
+#define SETTINGS_PREFIX_BYTES_MAX 16
 #define PAGE_BYTES (2u << 20) /* and one record more: half a frame */
 
 static enum errc too_large(struct reader *r)
@@ -65,6 +66,16 @@ enum errc read_identities_query(struct reader *r)
 {
     struct key prefix;
     key_begin(&prefix, TABLE_IDENTITY);
+    return named_rows_read(r, &prefix);
+}
+
+enum errc read_settings_query(struct reader *r)
+{
+    struct key prefix;
+    if (r->query->prefix.len == 0 || r->query->prefix.len > SETTINGS_PREFIX_BYTES_MAX) {
+        return error_set(r->e, ERRC_INVALID, "metadata query: a prefix of settings has 1 to %d bytes", SETTINGS_PREFIX_BYTES_MAX);
+    }
+    key_table_raw(&prefix, TABLE_SETTING, r->query->prefix.data, r->query->prefix.len);
     return named_rows_read(r, &prefix);
 }
 

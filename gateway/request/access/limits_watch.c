@@ -1,10 +1,11 @@
 /*
- *   SLEEPING -> RATES -> TRANSFORMS -> QUOTAS -(wants something, or did)-> TELLING -> WHO IS THERE (sessions) -> HEARING each -> SLEEPING
+ *   SLEEPING -> RATES -> TRANSFORMS -> QUOTAS -(wants something, or did)-> TELLING -> HEARING all -> DELETING one -> SLEEPING
  *
- * A question that fails ends the round.
+ * A question that fails ends the round. Voters of level 10 cannot list the wants, so those of each open session are read one by one.
  */
 #include "gateway/request/access/limits_watch.h"
 
+#include "common/base/id_table.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "gateway/request/gateway_state.h"
@@ -13,10 +14,10 @@
 
 #define CALL_NS UINT64_C(3000000000)
 #define ARENA_BYTES (1u << 20)
-#define WANTS_SETTING "rate-wants/"
+#define OTHERS_PER_ROUND 128 /* with more, wants are exchanged less often, or the work of the voters would be quadratic */
 #define WANTS_VERSION 1
 
-/* A process with a session. Voters have one too, and never a word. */
+/* Another process that may want a part of some rate. */
 struct other {
     struct node_id node;
     uint64_t word;          /* the number of its last one */
@@ -36,8 +37,10 @@ struct limits_watch {
     uint64_t began_ns;      /* the round */
     uint64_t word;          /* the number of our last one */
     bool wants, has_told;   /* something: in this round; as the others have it */
-    struct other others[RATE_GATEWAYS_MAX];
-    unsigned other_count, at;
+    struct id_table others; /* of struct other */
+    unsigned at;
+    unsigned rounds_to_skip;  /* before wants are exchanged again */
+    struct enc listed_last;   /* the name after which the next page of wants begins */
     uint64_t oldest_open;     /* the sessions before it are closed, and stay so */
     uint64_t next_session;    /* of the next page */
     void (*done)(void *data); /* of the first look, or of the stop */
@@ -53,9 +56,12 @@ static uint64_t now_ns(const struct limits_watch *watch)
 static void watch_free(struct limits_watch *watch)
 {
     timer_stop(watch->config.executor, &watch->timer);
-    for (unsigned i = 0; i < watch->other_count; i++) {
-        enc_free(&watch->others[i].wants);
+    for (uint32_t i = 0; i < watch->others.count; i++) {
+        struct other *other = id_table_at(&watch->others, i);
+        enc_free(&other->wants);
     }
+    id_table_free(&watch->others);
+    enc_free(&watch->listed_last);
     watch->gateway->watch = NULL;
     mem_free(watch);
 }
@@ -106,69 +112,112 @@ static void go_on(struct limits_watch *watch, void (*next)(struct limits_watch *
 
 /* ---- the other gateways ---- */
 
-static struct slice wants_setting(struct node_id node, char name[sizeof(WANTS_SETTING) + ID_HEX_BYTES])
+static struct slice wants_setting(struct node_id node, char name[sizeof(META_SETTING_RATE_WANTS) + ID_HEX_BYTES])
 {
     char id[ID_HEX_BYTES];
     id_hex(node.bytes, id);
-    (void)snprintf(name, sizeof(WANTS_SETTING) + ID_HEX_BYTES, WANTS_SETTING "%s", id);
+    (void)snprintf(name, sizeof(META_SETTING_RATE_WANTS) + ID_HEX_BYTES, META_SETTING_RATE_WANTS "%s", id);
     return slice_str(name);
+}
+
+static void wants_put(struct limits_watch *watch, struct node_id node, struct slice value, void (*done)(struct meta_op *op))
+{
+    char name[sizeof(META_SETTING_RATE_WANTS) + ID_HEX_BYTES];
+    const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { wants_setting(node, name), value } };
+    op_begin(watch, done);
+    meta_propose(watch->gateway->config.store->meta, &watch->op, &command);
+}
+
+static void on_deleted(struct meta_op *op)
+{
+    go_on(op->data, round_end);
+}
+
+/* Deletes the wants of one gateway that has ended. If it still runs, it writes them again in its next round. */
+static void ended_delete(struct limits_watch *watch)
+{
+    for (uint32_t i = 0; watch->wants && i < watch->others.count; i++) {
+        const struct other *other = id_table_at(&watch->others, i);
+        if (other->silent_rounds >= LIMITS_SILENT_ROUNDS && other->word != 0) {
+            wants_put(watch, other->node, SLICE_EMPTY, on_deleted);
+            return;
+        }
+    }
+    round_end(watch);
 }
 
 static void shares_take(struct limits_watch *watch)
 {
-    struct slice wants[RATE_GATEWAYS_MAX];
-    size_t count = 0;
-    for (unsigned i = 0; watch->wants && i < watch->other_count; i++) {
-        if (watch->others[i].silent_rounds < LIMITS_SILENT_ROUNDS) {
-            wants[count++] = enc_slice(&watch->others[i].wants);
+    struct slice *wants = mem_alloc((watch->others.count + 1) * sizeof(*wants));
+    unsigned count = 0;
+    for (uint32_t i = 0; watch->wants && i < watch->others.count; i++) {
+        const struct other *other = id_table_at(&watch->others, i);
+        if (other->silent_rounds < LIMITS_SILENT_ROUNDS && other->wants.len > 0) {
+            wants[count++] = enc_slice(&other->wants);
         }
     }
     rate_meters_share(watch->gateway->rates, wants, count, now_ns(watch));
-    round_end(watch);
+    mem_free(wants);
+    watch->rounds_to_skip = count / OTHERS_PER_ROUND;
+    ended_delete(watch);
 }
+
+static void other_hear(struct other *other, struct slice value)
+{
+    struct dec dec = dec_of(value);
+    bool is_known = dec_u8(&dec) == WANTS_VERSION;
+    uint64_t word = dec_u64(&dec);
+    struct slice wants = dec_raw(&dec, is_known ? dec_left(&dec) : 0);
+    other->silent_rounds = word != other->word ? 0 : other->silent_rounds + (other->silent_rounds < LIMITS_SILENT_ROUNDS);
+    other->word = word;
+    enc_reset(&other->wants);
+    enc_raw(&other->wants, wants.data, wants.len);
+}
+
+static struct other *other_note(struct limits_watch *watch, struct node_id node)
+{
+    struct other *other = id_table_put(&watch->others, node.bytes, sizeof(*other));
+    other->is_there = true;
+    return other;
+}
+
+/* Forgets those that were not noted in this round. */
+static void others_prune(struct limits_watch *watch)
+{
+    for (uint32_t i = watch->others.count; i > 0; i--) {
+        struct other *other = id_table_at(&watch->others, i - 1);
+        if (other->is_there) {
+            other->is_there = false;
+        } else {
+            enc_free(&other->wants);
+            id_table_remove(&watch->others, other->node.bytes);
+        }
+    }
+}
+
+/* ---- hearing them through voters of level 10 ---- */
 
 static void other_ask(struct limits_watch *watch);
 
 static void on_other(struct meta_op *op)
 {
     struct limits_watch *watch = op->data;
-    struct other *other = &watch->others[watch->at++];
     if (op->status == ERRC_OK) {
-        struct dec dec = dec_of(setting_of(op));
-        bool is_known = dec_u8(&dec) == WANTS_VERSION;
-        uint64_t word = dec_u64(&dec);
-        struct slice wants = dec_raw(&dec, is_known ? dec_left(&dec) : 0);
-        other->silent_rounds = word != other->word ? 0 : other->silent_rounds + (other->silent_rounds < LIMITS_SILENT_ROUNDS);
-        other->word = word;
-        enc_reset(&other->wants);
-        enc_raw(&other->wants, wants.data, wants.len);
+        other_hear(id_table_at(&watch->others, watch->at++), setting_of(op));
     }
     go_on(watch, other_ask);
 }
 
 static void other_ask(struct limits_watch *watch)
 {
-    char name[sizeof(WANTS_SETTING) + ID_HEX_BYTES];
-    if (watch->at == watch->other_count) {
+    char name[sizeof(META_SETTING_RATE_WANTS) + ID_HEX_BYTES];
+    if (watch->at == watch->others.count) {
         shares_take(watch);
         return;
     }
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = wants_setting(watch->others[watch->at].node, name) };
+    const struct other *other = id_table_at(&watch->others, watch->at);
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = wants_setting(other->node, name) };
     ask(watch, &query, on_other);
-}
-
-static void other_note(struct limits_watch *watch, struct node_id node)
-{
-    unsigned i = 0;
-    while (i < watch->other_count && !node_id_equal(watch->others[i].node, node)) {
-        i++;
-    }
-    if (i == watch->other_count && i < RATE_GATEWAYS_MAX) {
-        watch->others[watch->other_count++] = (struct other){ .node = node };
-    }
-    if (i < watch->other_count) {
-        watch->others[i].is_there = true;
-    }
 }
 
 static void sessions_take(struct limits_watch *watch, const struct meta_sessions_reply *reply)
@@ -180,23 +229,14 @@ static void sessions_take(struct limits_watch *watch, const struct meta_sessions
         }
         watch->next_session = session->id + 1;
         if (session->open && !node_id_equal(session->node, watch->config.node)) {
-            other_note(watch, session->node);
+            (void)other_note(watch, session->node);
         }
     }
 }
 
 static void others_settle(struct limits_watch *watch)
 {
-    unsigned kept = 0;
-    for (unsigned i = 0; i < watch->other_count; i++) {
-        if (watch->others[i].is_there) {
-            watch->others[kept] = watch->others[i];
-            watch->others[kept++].is_there = false;
-        } else {
-            enc_free(&watch->others[i].wants);
-        }
-    }
-    watch->other_count = kept;
+    others_prune(watch);
     watch->at = 0;
     other_ask(watch);
 }
@@ -223,17 +263,67 @@ static void sessions_ask(struct limits_watch *watch)
     sessions_page_ask(watch);
 }
 
+/* ---- telling and hearing ---- */
+
+static void wants_page_ask(struct limits_watch *watch);
+
+static void wants_page_take(struct limits_watch *watch, const struct meta_identities_reply *page)
+{
+    for (uint32_t i = 0; i < page->count; i++) {
+        const struct slice name = page->identities[i].access_key;
+        struct node_id node;
+        if (id_from_hex((const char *)name.data, name.len, node.bytes) && !node_id_equal(node, watch->config.node)) {
+            other_hear(other_note(watch, node), page->identities[i].record);
+        }
+        enc_reset(&watch->listed_last);
+        enc_raw(&watch->listed_last, name.data, name.len);
+    }
+}
+
+static void wants_settle(struct limits_watch *watch)
+{
+    others_prune(watch);
+    shares_take(watch);
+}
+
+static void on_wants_page(struct meta_op *op)
+{
+    struct limits_watch *watch = op->data;
+    if (op->status == ERRC_FORMAT) {
+        op->status = ERRC_OK; /* an older voter: the round goes on */
+        go_on(watch, sessions_ask);
+    } else if (op->status == ERRC_OK && op->identities.count > 0) {
+        wants_page_take(watch, &op->identities);
+        go_on(watch, wants_page_ask);
+    } else {
+        go_on(watch, wants_settle);
+    }
+}
+
+static void wants_page_ask(struct limits_watch *watch)
+{
+    const struct meta_query query = { .type = META_QRY_SETTINGS,
+                                      .prefix = slice_str(META_SETTING_RATE_WANTS),
+                                      .name = enc_slice(&watch->listed_last) };
+    ask(watch, &query, on_wants_page);
+}
+
 static void on_told(struct meta_op *op)
 {
     struct limits_watch *watch = op->data;
     watch->has_told = watch->wants || op->status != ERRC_OK;
-    go_on(watch, watch->wants ? sessions_ask : shares_take);
+    enc_reset(&watch->listed_last);
+    go_on(watch, watch->wants ? wants_page_ask : shares_take);
 }
 
 static void wants_tell(struct limits_watch *watch)
 {
-    char name[sizeof(WANTS_SETTING) + ID_HEX_BYTES];
     struct enc value = ENC_INIT;
+    if (watch->rounds_to_skip > 0) {
+        watch->rounds_to_skip--;
+        round_end(watch);
+        return;
+    }
     if (node_id_is_zero(watch->config.node) || (!rate_meters_any(watch->gateway->rates) && !watch->has_told)) {
         round_end(watch);
         return;
@@ -244,10 +334,7 @@ static void wants_tell(struct limits_watch *watch)
     rate_meters_wants(watch->gateway->rates, now_ns(watch), &value);
     watch->wants = value.len > head_bytes;
     if (watch->wants || watch->has_told) {
-        const struct meta_command command = { .type = META_CMD_SETTING_PUT,
-                                              .setting_put = { wants_setting(watch->config.node, name), enc_slice(&value) } };
-        op_begin(watch, on_told);
-        meta_propose(watch->gateway->config.store->meta, &watch->op, &command);
+        wants_put(watch, watch->config.node, watch->wants ? enc_slice(&value) : SLICE_EMPTY, on_told);
     } else {
         round_end(watch);
     }

@@ -7,14 +7,17 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#define WHOLE 1000u /* shares and wants are thousandths of a rate */
+#define WHOLE           1000u /* wants are thousandths of a rate */
+#define SHARES_PER_WANT 1000u /* shares are finer, because more than a thousand gateways can have one */
+#define WHOLE_SHARE     (WHOLE * SHARES_PER_WANT)
 #define NS_PER_S 1e9
 #define CALLER_METERS 2 /* his account's, his key's */
 
 struct meter {
     double tokens;       /* below 0: a debt */
     uint64_t filled_ns;
-    uint16_t share, want;
+    uint32_t share;
+    uint16_t want;
     bool held_back;      /* somebody, in this round */
     uint64_t round_used;
     uint64_t used, refused, waited_ns; /* for /metrics */
@@ -34,7 +37,7 @@ struct rate_meters {
 
 static double meter_speed(const struct meter *meter, uint64_t per_second)
 {
-    return (double)per_second * meter->share / WHOLE;
+    return (double)per_second * meter->share / WHOLE_SHARE;
 }
 
 static double meter_room(const struct meter *meter, uint64_t per_second)
@@ -95,7 +98,7 @@ static void rate_begin(const struct rate_meters *meters, const struct rate *rate
 {
     const struct rate *old = rate_list_find(&meters->list, rate->scope, rate->id);
     for (unsigned kind = 0; kind < RATE_KINDS; kind++) {
-        ret[kind] = (struct meter){ .tokens = (double)rate->per_second[kind], .filled_ns = now_ns, .share = WHOLE };
+        ret[kind] = (struct meter){ .tokens = (double)rate->per_second[kind], .filled_ns = now_ns, .share = WHOLE_SHARE };
         if (old != NULL) {
             meter_carry(&ret[kind], &meters->meters[old - meters->list.rates][kind], old->per_second[kind], rate->per_second[kind]);
         }
@@ -321,11 +324,11 @@ static uint16_t heard_want(struct heard *heard, const struct rate *rate, unsigne
 }
 
 /* Those who want less than the share so far get it, and the others divide the rest, until nobody is added. */
-static uint16_t share_of(const uint16_t *wants, size_t count)
+static uint32_t share_of(const uint32_t *wants, size_t count)
 {
-    unsigned share = WHOLE / ((unsigned)count + 1), before = 0;
+    unsigned share = WHOLE_SHARE / ((unsigned)count + 1), before = 0;
     while (share > before) {
-        unsigned left = WHOLE, takers = 1;
+        unsigned left = WHOLE_SHARE, takers = 1;
         for (size_t i = 0; i < count; i++) {
             left -= wants[i] < share ? wants[i] : 0;
             takers += wants[i] >= share;
@@ -333,14 +336,13 @@ static uint16_t share_of(const uint16_t *wants, size_t count)
         before = share;
         share = left / takers;
     }
-    return (uint16_t)share;
+    return share;
 }
 
 void rate_meters_share(struct rate_meters *meters, const struct slice *wants, size_t count, uint64_t now_ns)
 {
-    struct heard heard[RATE_GATEWAYS_MAX];
-    uint16_t wanted[RATE_GATEWAYS_MAX] = { 0 };
-    ASSERT(count <= RATE_GATEWAYS_MAX);
+    struct heard *heard = mem_alloc((count + 1) * sizeof(*heard));
+    uint32_t *wanted = mem_alloc((count + 1) * sizeof(*wanted));
     for (size_t other = 0; other < count; other++) {
         heard[other].dec = dec_of(wants[other]);
         heard_next(&heard[other]);
@@ -351,12 +353,14 @@ void rate_meters_share(struct rate_meters *meters, const struct slice *wants, si
         unsigned kind = (unsigned)(i % RATE_KINDS);
         struct meter *meter = &meters->meters[i / RATE_KINDS][kind];
         for (size_t other = 0; other < count; other++) {
-            wanted[other] = heard_want(&heard[other], rate, kind);
+            wanted[other] = heard_want(&heard[other], rate, kind) * SHARES_PER_WANT;
         }
         meter_fill(meter, rate->per_second[kind], now_ns);
         meter->share = share_of(wanted, count);
     }
     (void)pthread_mutex_unlock(&meters->lock);
+    mem_free(heard);
+    mem_free(wanted);
 }
 
 /* ---- /metrics ---- */

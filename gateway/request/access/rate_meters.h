@@ -17,8 +17,7 @@
 
 #define RATE_DEBT_MS 1000
 #define RATE_LOTS_PER_SECOND 20
-#define RATE_LOT_BYTES_MIN 1024
-#define RATE_GATEWAYS_MAX    128 /* others, whose wants are heard; more than the gateways and voters that a cluster can have */
+#define RATE_LOT_BYTES_MIN   1024
 
 struct rate_meters;
 
@@ -54,7 +53,7 @@ void rate_meters_return(struct rate_meters *meters, struct rate_caller caller, e
 
 /* Ends a round: appends what this gateway wants (docs/formats/rates.md); nothing where it wants nothing. */
 void rate_meters_wants(struct rate_meters *meters, uint64_t now_ns, struct enc *out);
-/* The same of the other gateways, RATE_GATEWAYS_MAX at most; what makes no sense counts for nothing. */
+/* The same of the other gateways; what makes no sense counts for nothing. */
 void rate_meters_share(struct rate_meters *meters, const struct slice *wants, size_t count, uint64_t now_ns);
 
 /* Prometheus text; nothing where there are no rates. */

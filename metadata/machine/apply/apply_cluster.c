@@ -451,6 +451,14 @@ enum errc apply_disk_put(struct apply *a, const struct meta_disk_put *cmd)
 
 /* ---- settings ---- */
 
+static bool setting_is_deletable(const struct machine *m, struct slice name)
+{
+    if (slice_starts(name, slice_str(META_SETTING_RATE_WANTS)) || slice_starts(name, slice_str(META_SETTING_DISK_LOGS))) {
+        return atomic_load(&m->level) >= LEVEL_LARGE;
+    }
+    return slice_starts(name, slice_str(META_SETTING_LAST_USE));
+}
+
 enum errc apply_setting_put(struct apply *a, const struct meta_setting_put *cmd)
 {
     struct key key;
@@ -469,7 +477,7 @@ enum errc apply_setting_put(struct apply *a, const struct meta_setting_put *cmd)
         machine_site_set(a->m, cmd->value);
     }
     key_table_raw(&key, TABLE_SETTING, cmd->name.data, cmd->name.len);
-    if (cmd->value.len == 0 && slice_starts(cmd->name, slice_str(META_SETTING_LAST_USE))) {
+    if (cmd->value.len == 0 && setting_is_deletable(a->m, cmd->name)) {
         apply_delete(a, &key);
         return ERRC_OK;
     }

@@ -14,6 +14,7 @@
  * for that (`highest`) is read from the slots at a client's first command after an open, and decides nothing.
  */
 #include "common/base/assert.h"
+#include "common/base/mem.h"
 #include "metadata/machine/machine_state.h"
 
 #define NOTED_EVERY 4096 /* indices between two notes of a client that is at work */
@@ -30,16 +31,30 @@ static void slot_key(struct key *key, uint32_t client, uint32_t slot)
     key_u32(key, slot);
 }
 
+struct client_number {
+    uint8_t id[META_CLIENT_BYTES];
+    uint32_t number;
+};
+
 static struct client_slot *client_find(struct machine *m, const uint8_t id[META_CLIENT_BYTES])
 {
-    for (unsigned i = 0; i < m->client_count; i++) {
-        struct client_slot *client = &m->clients[(m->client_last + i) % m->client_count];
-        if (memcmp(client->id, id, META_CLIENT_BYTES) == 0) {
-            m->client_last = (unsigned)(client - m->clients);
-            return client;
-        }
+    const struct client_number *found = id_table_find(&m->client_numbers, id);
+    return found != NULL ? &m->clients[found->number] : NULL;
+}
+
+/* Gives the number to the client, and returns its slot, which is otherwise zero. */
+static struct client_slot *client_place(struct machine *m, const uint8_t id[META_CLIENT_BYTES], uint32_t number)
+{
+    if (number >= m->client_count) {
+        m->clients = mem_realloc(m->clients, (number + 1) * sizeof(*m->clients));
+        memset(&m->clients[m->client_count], 0, (number + 1 - m->client_count) * sizeof(*m->clients));
+        m->client_count = number + 1;
     }
-    return NULL;
+    struct client_number *entry = id_table_put(&m->client_numbers, id, sizeof(*entry));
+    entry->number = number;
+    m->clients[number] = (struct client_slot){ .highest_known = false };
+    memcpy(m->clients[number].id, id, META_CLIENT_BYTES);
+    return &m->clients[number];
 }
 
 enum errc machine_clients_load(struct machine *m, struct error *e)
@@ -59,10 +74,7 @@ enum errc machine_clients_load(struct machine *m, struct error *e)
             rc = record_error(e, rc != ERRC_OK ? rc : ERRC_CORRUPT, "a client");
             break;
         }
-        struct client_slot *client = &m->clients[record.number];
-        *client = (struct client_slot){ .noted_index = record.noted_index };
-        memcpy(client->id, key.data + 1, META_CLIENT_BYTES);
-        m->client_count++;
+        client_place(m, key.data + 1, record.number)->noted_index = record.noted_index;
     }
     rc = rc == ERRC_OK ? kv->vt->iterator_error(it, e) : rc;
     kv->vt->iterator_destroy(it);
@@ -142,28 +154,31 @@ static void client_put(struct apply *a, const struct client_slot *client)
     apply_put(a, &key, value);
 }
 
-/* A place for a client not known: a free one, or that of the client noted longest ago. */
+/* Forgets the client that was noted longest ago, and returns its number. */
+static uint32_t client_evict(struct apply *a)
+{
+    struct machine *m = a->m;
+    struct key first, end;
+    uint32_t number = 0;
+    for (uint32_t i = 1; i < m->client_count; i++) {
+        number = m->clients[i].noted_index < m->clients[number].noted_index ? i : number;
+    }
+    id_table_remove(&m->client_numbers, m->clients[number].id);
+    client_key(&first, m->clients[number].id);
+    apply_delete(a, &first);
+    slot_key(&first, number, 0);
+    slot_key(&end, number + 1, 0);
+    m->kv->vt->batch_delete_range(m->batch, key_slice(&first), key_slice(&end));
+    return number;
+}
+
 static struct client_slot *client_add(struct apply *a, const uint8_t id[META_CLIENT_BYTES])
 {
     struct machine *m = a->m;
-    struct client_slot *place = &m->clients[0];
-    if (m->client_count < CLIENTS_KEPT) {
-        place = &m->clients[m->client_count++];
-    } else {
-        struct key first, end;
-        for (unsigned i = 1; i < CLIENTS_KEPT; i++) {
-            place = m->clients[i].noted_index < place->noted_index ? &m->clients[i] : place;
-        }
-        uint32_t number = (uint32_t)(place - m->clients);
-        client_key(&first, place->id);
-        apply_delete(a, &first);
-        slot_key(&first, number, 0);
-        slot_key(&end, number + 1, 0);
-        m->kv->vt->batch_delete_range(m->batch, key_slice(&first), key_slice(&end));
-    }
-    *place = (struct client_slot){ .highest_known = true };
-    memcpy(place->id, id, META_CLIENT_BYTES);
-    return place;
+    const unsigned kept = atomic_load(&m->level) >= LEVEL_LARGE ? CLIENTS_KEPT : SMALL_CLIENTS_KEPT;
+    struct client_slot *client = client_place(m, id, m->client_count < kept ? m->client_count : client_evict(a));
+    client->highest_known = true;
+    return client;
 }
 
 void request_keep(struct apply *a, const struct meta_request *request)
