@@ -19,7 +19,8 @@ struct orphan_sweep_config {
     struct executor *executor;
     struct node_id node;           /* this process's */
     bool (*may)(void *data);       /* asked before a pass: false: not this process's to do now. NULL: always */
-    void *may_data;
+    bool (*stores_marks)(void *data); /* whether the metadata may keep which sessions are swept. NULL: never */
+    void *may_data;                   /* for both */
     uint32_t interval_ms;          /* between passes; 0: 30 s, and up to 10 minutes while a disk is away */
 };
 

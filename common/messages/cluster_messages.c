@@ -54,6 +54,7 @@ static FIELDS(node_heartbeat_reply,
     FLAGS, /* below level 11, any byte but 0 means `leads` */
     FLAG(node_heartbeat_reply, leads),
     FLAG(node_heartbeat_reply, has_questions),
+    FLAG(node_heartbeat_reply, offers_changes),
     LIST(node_heartbeat_reply, voter_count, voters, CLUSTER_VOTERS_MAX, cluster_voter),
     LIST(node_heartbeat_reply, away_count, away, CLUSTER_AWAY_MAX, disk_id));
 

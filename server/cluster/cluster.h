@@ -96,6 +96,8 @@ MUST_CHECK enum errc cluster_files_read(struct server *server, struct error *e);
 /* cluster_service.c, on voters */
 /* on_admin_request: RPC_ADMIN_REQUEST of another voter; any thread. */
 void cluster_service_init(struct server *server, void (*on_admin_request)(struct server *server, struct rpc_call *call));
+/* Frees the tables of disks and nodes, in a process of any role. */
+void cluster_service_free(struct cluster *cluster);
 
 /* cluster_voter.c, on voters */
 MUST_CHECK enum errc cluster_voter_open(struct server *server, bool bootstrap, struct error *e);
@@ -133,6 +135,9 @@ uint64_t cluster_raft_id(struct node_id node); /* of the voter of a node that jo
  * that long at most: admin_jobs does nothing else meanwhile. */
 unsigned node_verb_ask(struct server *server, struct node_id node, const char *path, const json_t *body, uint64_t wait_ns,
                        json_t **ret_json, struct error *e);
+/* Asks several nodes at once, without a body. ret_answers[i] is NULL unless nodes[i] has answered with 200. */
+void node_verb_ask_all(struct server *server, const struct node_id *nodes, unsigned count, const char *path, uint64_t wait_ns,
+                       json_t **ret_answers);
 /* cluster_heartbeat.c */
 void cluster_heartbeat_start(struct server *server);
 void cluster_heartbeat_stop(struct server *server); /* waits */

@@ -4,11 +4,20 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/cluster_limits.h"
+#include "server/cluster/disk_roster.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define REFUSAL_LOG_NS UINT64_C(60000000000)
+#define JUDGE_NS         UINT64_C(1000000000)
+#define KICK_NS_PER_DISK UINT64_C(20000) /* a look at the map reads every disk, so large clusters pause between looks */
+
+static struct cluster_heard *heard_find(const struct cluster *cluster, struct node_id node)
+{
+    return id_table_find(&cluster->hearing.heard, node.bytes);
+}
 
 /* A process may have that of a silent one, a storage node that of any gateway: without one its disks would be given up. The one
  * heard of longest ago goes first; NULL: there is none. */
@@ -16,8 +25,8 @@ static struct cluster_heard *heard_place(struct cluster *cluster, uint8_t role)
 {
     uint64_t now_ns = env_now_ns(cluster->server->env);
     struct cluster_heard *place = NULL;
-    for (unsigned i = 0; i < cluster->hearing.count; i++) {
-        struct cluster_heard *heard = &cluster->hearing.heard[i];
+    for (unsigned i = 0; i < cluster->hearing.heard.count; i++) {
+        struct cluster_heard *heard = id_table_at(&cluster->hearing.heard, i);
         bool silent = now_ns - heard->at_ns >= CLUSTER_SILENT_NS;
         bool goes = silent || (role == ROLE_STORAGE_NODE && heard->role != role);
         place = goes && (place == NULL || heard->at_ns < place->at_ns) ? heard : place;
@@ -27,17 +36,20 @@ static struct cluster_heard *heard_place(struct cluster *cluster, uint8_t role)
 
 static struct cluster_heard *heard_get(struct cluster *cluster, struct node_id node, uint8_t role)
 {
-    for (unsigned i = 0; i < cluster->hearing.count; i++) {
-        if (node_id_equal(cluster->hearing.heard[i].node, node)) {
-            return &cluster->hearing.heard[i];
-        }
-    }
-    struct cluster_heard *heard = cluster->hearing.count < CLUSTER_NODES_MAX ? &cluster->hearing.heard[cluster->hearing.count++]
-                                                                           : heard_place(cluster, role);
+    struct cluster_heard *heard = heard_find(cluster, node);
     if (heard != NULL) {
-        enc_free(&heard->disks);
-        *heard = (struct cluster_heard){ .node = node, .role = role };
+        return heard;
     }
+    if (cluster->hearing.heard.count >= cluster_limits_processes_max(cluster->server)) {
+        struct cluster_heard *displaced = heard_place(cluster, role);
+        if (displaced == NULL) {
+            return NULL;
+        }
+        enc_free(&displaced->disks);
+        id_table_remove(&cluster->hearing.heard, displaced->node.bytes);
+    }
+    heard = id_table_put(&cluster->hearing.heard, node.bytes, sizeof(*heard));
+    heard->role = role;
     return heard;
 }
 
@@ -46,61 +58,31 @@ static void text_take(char *target, size_t capacity, struct slice text)
     (void)snprintf(target, capacity, "%.*s", (int)text.len, (const char *)text.data);
 }
 
-/* The voter's own copy of the map's disks; mem_free() it. */
-static struct cluster_map_disk *disks_copy(struct server *server, unsigned *ret_count)
+/* Under the guard. The roster has the voter's current map. */
+static struct disk_roster *roster_of(struct server *server)
 {
-    struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
-    unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
-    *ret_count = count < NODE_DISKS_MAX ? count : NODE_DISKS_MAX;
-    return disks;
-}
-
-static const struct node_disk_status_entry *entry_find(const struct node_disk_status_reply *word, struct disk_id disk)
-{
-    for (uint32_t i = 0; i < word->count; i++) {
-        if (disk_id_equal(word->entries[i].disk, disk)) {
-            return &word->entries[i];
-        }
+    struct cluster_hearing *hearing = &server->cluster->hearing;
+    if (hearing->roster == NULL) {
+        uint64_t epoch;
+        env_random(server->env, &epoch, sizeof(epoch));
+        hearing->roster = disk_roster_create(server->map, epoch);
     }
-    return NULL;
-}
-
-static bool in_service(uint8_t state)
-{
-    return state == DISK_ONLINE || state == DISK_FULL;
-}
-
-/* What the node says of its disks, for placement and repair; a disk of its own that it does not name is away. A disk that is
- * another node's by the map stays that one's until the map says otherwise. */
-static void disks_note(struct server *server, struct node_id node, const struct cluster_map_disk *disks, unsigned count,
-                       const struct node_disk_status_reply *word)
-{
-    for (unsigned i = 0; i < count; i++) {
-        const struct node_disk_status_entry *entry = entry_find(word, disks[i].id);
-        if (disks[i].in_map && node_id_equal(disks[i].node, node)) {
-            cluster_map_disk_state(server->map, disks[i].id, entry != NULL ? entry->state : DISK_ABSENT,
-                                   entry != NULL ? entry->total_bytes : 0, entry != NULL ? entry->free_bytes : 0);
-        }
+    if (disk_roster_follow(hearing->roster)) {
+        hearing->judge_due_ns = 0;
     }
+    return hearing->roster;
 }
 
-/* Has the node a disk in service that the map does not have, or has elsewhere? */
-static bool disks_are_news(struct node_id node, const struct cluster_map_disk *disks, unsigned count,
-                           const struct node_disk_status_reply *word)
+/* Under the guard. Nothing is lost by refusing: the node repeats its news every second, and server_poll kicks too. */
+static bool kick_admit(struct server *server)
 {
-    for (uint32_t i = 0; i < word->count; i++) {
-        unsigned at = 0;
-        while (at < count && !disk_id_equal(disks[at].id, word->entries[i].disk)) {
-            at++;
-        }
-        bool mapped = at < count && disks[at].in_map;
-        bool settled = mapped && (disks[at].map_state == META_DISK_REMOVED ||
-                                  (disks[at].map_state != META_DISK_OUT && node_id_equal(disks[at].node, node)));
-        if (in_service(word->entries[i].state) && !settled) {
-            return true;
-        }
+    struct cluster_hearing *hearing = &server->cluster->hearing;
+    const uint64_t now_ns = env_now_ns(server->env);
+    if (disk_roster_is_large(hearing->roster) && now_ns < hearing->kick_due_ns) {
+        return false;
     }
-    return false;
+    hearing->kick_due_ns = now_ns + disk_roster_count(hearing->roster) * KICK_NS_PER_DISK;
+    return true;
 }
 
 /* A storage node's word, under the guard. True: the map wants to be looked at. */
@@ -108,12 +90,10 @@ static bool word_take(struct server *server, struct cluster_heard *heard, const 
 {
     const struct node_id node = heard->node;
     struct cluster *cluster = server->cluster;
-    struct node_disk_status_reply *word = mem_zalloc(sizeof(*word));
+    struct node_disk_status_reply *word = mem_alloc(sizeof(*word));
     char address[CLUSTER_ADDRESS_BYTES_MAX + 1];
-    unsigned count;
-    struct cluster_map_disk *disks = disks_copy(server, &count);
     text_take(address, sizeof(address), message->address);
-    if (message->disks.len > 0 && node_disk_status_reply_decode(message->disks, word) != ERRC_OK) {
+    if (message->disks.len == 0 || node_disk_status_reply_decode(message->disks, word) != ERRC_OK) {
         word->count = 0;
     }
     const char *known = cluster_peer_address(cluster, node);
@@ -121,12 +101,10 @@ static bool word_take(struct server *server, struct cluster_heard *heard, const 
     if (heard->is_moving) {
         word->count = 0;
     }
-    disks_note(server, node, disks, count, word);
-    bool news = disks_are_news(node, disks, count, word) || known == NULL || strcmp(known, address) != 0 ||
+    bool news = disk_roster_report(roster_of(server), node, word) || known == NULL || strcmp(known, address) != 0 ||
                 cluster->topology.changed_ns != 0;
-    mem_free(disks);
     mem_free(word);
-    return news;
+    return news && kick_admit(server);
 }
 
 /* Under the guard. A voter that was stopped, or cut off from the nodes, has heard nothing and must not say so when it leads:
@@ -141,16 +119,17 @@ static void lead_note(struct server *server)
     cluster->hearing.led = leads;
 }
 
-/* Under the guard. */
+/* Under the guard. When the node counts as silent, unless it speaks before. */
+static uint64_t silent_from_ns(const struct cluster *cluster, struct node_id node)
+{
+    const struct cluster_heard *heard = heard_find(cluster, node);
+    const uint64_t since_ns = heard != NULL && heard->at_ns > cluster->hearing.started_ns ? heard->at_ns : cluster->hearing.started_ns;
+    return since_ns != 0 ? since_ns + CLUSTER_SILENT_NS : UINT64_MAX;
+}
+
 static bool node_silent(const struct cluster *cluster, struct node_id node, uint64_t now_ns)
 {
-    uint64_t since_ns = cluster->hearing.started_ns;
-    for (unsigned i = 0; i < cluster->hearing.count; i++) {
-        if (node_id_equal(cluster->hearing.heard[i].node, node) && cluster->hearing.heard[i].at_ns > since_ns) {
-            since_ns = cluster->hearing.heard[i].at_ns;
-        }
-    }
-    return since_ns != 0 && now_ns - since_ns >= CLUSTER_SILENT_NS;
+    return now_ns >= silent_from_ns(cluster, node);
 }
 
 bool cluster_node_silent(struct server *server, struct node_id node)
@@ -163,20 +142,33 @@ bool cluster_node_silent(struct server *server, struct node_id node)
     return silent;
 }
 
+struct judgment {
+    struct cluster *cluster;
+    uint64_t now_ns, next_ns;
+};
+
+static bool node_judge(void *data, struct node_id node)
+{
+    struct judgment *judgment = data;
+    const uint64_t from_ns = silent_from_ns(judgment->cluster, node);
+    if (from_ns > judgment->now_ns && from_ns < judgment->next_ns) {
+        judgment->next_ns = from_ns;
+    }
+    return judgment->now_ns >= from_ns;
+}
+
 /* Under the guard, so that a heartbeat that comes meanwhile is not undone. Only by the leader, as nobody asks another. */
 static void silence_judge(struct server *server)
 {
-    unsigned count;
-    struct cluster_map_disk *disks = disks_copy(server, &count);
+    struct cluster_hearing *hearing = &server->cluster->hearing;
     lead_note(server);
-    uint64_t now_ns = env_now_ns(server->env); /* not before where it began to lead */
-    for (unsigned i = 0; i < count; i++) {
-        bool there = !disks[i].in_map || disks[i].state == DISK_ABSENT || !node_silent(server->cluster, disks[i].node, now_ns);
-        if (server->cluster->hearing.led && !there) {
-            cluster_map_disk_state(server->map, disks[i].id, DISK_ABSENT, 0, 0);
-        }
+    const uint64_t now_ns = env_now_ns(server->env);
+    struct judgment judgment = { server->cluster, now_ns, now_ns + JUDGE_NS };
+    if (hearing->led) {
+        disk_roster_judge(roster_of(server), node_judge, &judgment);
+        hearing->judge_count++;
     }
-    mem_free(disks);
+    hearing->judge_due_ns = judgment.next_ns;
 }
 
 void cluster_silence_judge(struct server *server)
@@ -186,16 +178,33 @@ void cluster_silence_judge(struct server *server)
     (void)pthread_mutex_unlock(&server->cluster->guard);
 }
 
-void cluster_away_fill(struct server *server, struct node_heartbeat_reply *reply)
+void cluster_away_fill(struct server *server, unsigned level, struct node_heartbeat_reply *reply)
 {
-    unsigned count;
-    struct cluster_map_disk *disks = disks_copy(server, &count);
-    for (unsigned i = 0; i < count && reply->away_count < CLUSTER_AWAY_MAX; i++) {
-        if (disks[i].map_state != META_DISK_REMOVED && !in_service(disks[i].state)) {
-            reply->away[reply->away_count++] = disks[i].id;
-        }
+    (void)pthread_mutex_lock(&server->cluster->guard);
+    const struct disk_roster *roster = roster_of(server);
+    reply->offers_changes = level >= LEVEL_LARGE && disk_roster_is_large(roster);
+    if (!reply->offers_changes) {
+        disk_roster_away(roster, reply);
     }
-    mem_free(disks);
+    (void)pthread_mutex_unlock(&server->cluster->guard);
+}
+
+enum errc cluster_disk_changes_answer(struct server *server, struct rpc_call *call)
+{
+    struct disk_changes_cursor cursor;
+    if (disk_changes_cursor_decode(call->head, &cursor) != ERRC_OK) {
+        return error_set(&call->error, ERRC_CORRUPT, "the request for changes of disks is malformed");
+    }
+    if (!voter_leads(server->voter)) {
+        return error_set(&call->error, ERRC_UNAVAILABLE, "this voter is not the leader");
+    }
+    struct disk_changes *page = mem_alloc(sizeof(*page));
+    (void)pthread_mutex_lock(&server->cluster->guard);
+    disk_roster_changes(roster_of(server), cursor, page);
+    (void)pthread_mutex_unlock(&server->cluster->guard);
+    disk_changes_encode(&call->reply, page);
+    mem_free(page);
+    return ERRC_OK;
 }
 
 /* Under the guard. May another process be running with this id, one that was started from a copy of its --data? Where one listens no
@@ -234,7 +243,7 @@ static enum errc id_refuse(struct server *server, const struct rpc_peer *peer, s
 static enum errc full_refuse(struct cluster *cluster, const struct rpc_peer *peer, struct error *e)
 {
     uint64_t now_ns = env_now_ns(cluster->server->env);
-    (void)error_set(e, ERRC_LIMIT, "a voter supports at most %d storage nodes and gateways", CLUSTER_NODES_MAX);
+    (void)error_set(e, ERRC_LIMIT, "a voter supports at most %u storage nodes and gateways", cluster_limits_processes_max(cluster->server));
     if (cluster->hearing.logged_ns == 0 || now_ns - cluster->hearing.logged_ns >= REFUSAL_LOG_NS) {
         cluster->hearing.logged_ns = now_ns;
         LOG_ERROR(log_event("heartbeat_refused"), log_text("peer", peer->address), log_error_of(e));
@@ -269,73 +278,75 @@ enum errc cluster_heartbeat_take(struct server *server, const struct rpc_peer *p
         enc_reset(&heard->disks);
         enc_raw(&heard->disks, message->disks.data, message->disks.len);
         *ret_kick = peer->role == ROLE_STORAGE_NODE && word_take(server, heard, message);
-        silence_judge(server);
+        if (heard->at_ns >= cluster->hearing.judge_due_ns) {
+            silence_judge(server);
+        }
     }
     (void)pthread_mutex_unlock(&cluster->guard);
     return rc;
 }
 
-void cluster_disks(struct server *server, struct node_disk_status_reply *ret_reply, struct enc *ret_text)
+/* The guard is held for one node at a time, so that heartbeats do not wait. */
+void cluster_disk_reports(struct server *server, struct disk_reports *ret)
 {
-    struct cluster *cluster = server->cluster;
-    uint64_t now_ns = env_now_ns(server->env);
-    struct node_disk_status_reply *one = mem_zalloc(sizeof(*one));
-    size_t starts[CLUSTER_NODES_MAX];
-    unsigned count = 0;
-    ret_reply->count = 0;
-    (void)pthread_mutex_lock(&cluster->guard);
-    for (unsigned i = 0; i < cluster->hearing.count; i++) {
-        const struct cluster_heard *heard = &cluster->hearing.heard[i];
-        if (heard->disks.len > 0 && !heard->is_moving && now_ns - heard->at_ns < CLUSTER_SILENT_NS) {
-            starts[count++] = ret_text->len;
-            enc_raw(ret_text, heard->disks.data, heard->disks.len);
+    struct cluster_heard heard;
+    *ret = (struct disk_reports){ .texts = NULL };
+    for (unsigned i = 0; cluster_hearing_copy(server->cluster, i, &heard); i++) {
+        if (heard.disks.len > 0 && !heard.is_moving && env_now_ns(server->env) - heard.at_ns < CLUSTER_SILENT_NS) {
+            const enum errc rc = disk_reports_add(ret, enc_slice(&heard.disks));
+            (void)rc; /* the disks of a malformed report count as absent */
         }
+        enc_free(&heard.disks);
     }
-    (void)pthread_mutex_unlock(&cluster->guard);
-    for (unsigned i = 0; i < count; i++) {
-        size_t end = i + 1 < count ? starts[i + 1] : ret_text->len;
-        if (node_disk_status_reply_decode(slice_of(ret_text->data + starts[i], end - starts[i]), one) != ERRC_OK) {
-            continue;
-        }
-        for (uint32_t d = 0; d < one->count && ret_reply->count < NODE_DISKS_MAX; d++) {
-            ret_reply->entries[ret_reply->count++] = one->entries[d];
-        }
-    }
-    mem_free(one);
 }
 
 uint64_t cluster_heard_age(struct server *server, struct node_id node)
 {
-    struct cluster *cluster = server->cluster;
-    uint64_t age = UINT64_MAX;
+    struct cluster_heard heard;
+    return cluster_hearing_find(server->cluster, node, &heard) && heard.at_ns != 0 ? env_now_ns(server->env) - heard.at_ns : UINT64_MAX;
+}
+
+bool cluster_hearing_find(struct cluster *cluster, struct node_id node, struct cluster_heard *ret)
+{
     (void)pthread_mutex_lock(&cluster->guard);
-    for (unsigned i = 0; i < cluster->hearing.count; i++) {
-        if (node_id_equal(cluster->hearing.heard[i].node, node) && cluster->hearing.heard[i].at_ns != 0) {
-            age = env_now_ns(server->env) - cluster->hearing.heard[i].at_ns;
-        }
+    const struct cluster_heard *heard = heard_find(cluster, node);
+    if (heard != NULL) {
+        *ret = *heard;
+        ret->disks = (struct enc)ENC_INIT;
     }
     (void)pthread_mutex_unlock(&cluster->guard);
-    return age;
+    return heard != NULL;
 }
 
 bool cluster_hearing_copy(struct cluster *cluster, unsigned index, struct cluster_heard *ret)
 {
     (void)pthread_mutex_lock(&cluster->guard);
-    bool there = index < cluster->hearing.count;
+    bool there = index < cluster->hearing.heard.count;
     if (there) {
-        *ret = cluster->hearing.heard[index];
+        const struct cluster_heard *heard = id_table_at(&cluster->hearing.heard, index);
+        *ret = *heard;
         ret->disks = (struct enc)ENC_INIT;
-        enc_raw(&ret->disks, cluster->hearing.heard[index].disks.data, cluster->hearing.heard[index].disks.len);
+        enc_raw(&ret->disks, heard->disks.data, heard->disks.len);
     }
     (void)pthread_mutex_unlock(&cluster->guard);
     return there;
 }
 
+void cluster_hearing_show(struct cluster *cluster, struct node_id node, cluster_heard_see *see, void *data)
+{
+    (void)pthread_mutex_lock(&cluster->guard);
+    const struct cluster_heard *heard = heard_find(cluster, node);
+    if (heard != NULL) {
+        see(data, heard);
+    }
+    (void)pthread_mutex_unlock(&cluster->guard);
+}
+
 void cluster_hearing_walk(struct cluster *cluster, cluster_heard_see *see, void *data)
 {
     (void)pthread_mutex_lock(&cluster->guard);
-    for (unsigned i = 0; i < cluster->hearing.count; i++) {
-        see(data, &cluster->hearing.heard[i]);
+    for (unsigned i = 0; i < cluster->hearing.heard.count; i++) {
+        see(data, id_table_at(&cluster->hearing.heard, i));
     }
     (void)pthread_mutex_unlock(&cluster->guard);
 }
@@ -343,10 +354,9 @@ void cluster_hearing_walk(struct cluster *cluster, cluster_heard_see *see, void 
 void cluster_hearing_clock(struct cluster *cluster, struct node_id node, int64_t ahead_ms)
 {
     (void)pthread_mutex_lock(&cluster->guard);
-    for (unsigned i = 0; i < cluster->hearing.count; i++) {
-        if (node_id_equal(cluster->hearing.heard[i].node, node)) {
-            cluster->hearing.heard[i].ahead_ms = ahead_ms;
-        }
+    struct cluster_heard *heard = heard_find(cluster, node);
+    if (heard != NULL) {
+        heard->ahead_ms = ahead_ms;
     }
     (void)pthread_mutex_unlock(&cluster->guard);
 }
@@ -361,7 +371,10 @@ void cluster_hearing_begin(struct server *server)
 
 void cluster_hearing_free(struct cluster *cluster)
 {
-    for (unsigned i = 0; i < cluster->hearing.count; i++) {
-        enc_free(&cluster->hearing.heard[i].disks);
+    for (unsigned i = 0; i < cluster->hearing.heard.count; i++) {
+        struct cluster_heard *heard = id_table_at(&cluster->hearing.heard, i);
+        enc_free(&heard->disks);
     }
+    id_table_free(&cluster->hearing.heard);
+    disk_roster_destroy(cluster->hearing.roster);
 }

@@ -10,11 +10,13 @@
 
 #include "common/messages/cluster_messages.h"
 #include "common/messages/node_messages.h"
+#include "server/cluster/disk_reports.h"
 #include "server/datadir/process_identity.h"
 
 #define CLUSTER_SILENT_NS UINT64_C(3500000000) /* a node not heard of for so long counts as away: three heartbeats */
 
 struct cluster;
+struct rpc_call;
 struct rpc_peer;
 struct server;
 
@@ -36,8 +38,11 @@ struct cluster_heard {
 
 /* Written by cluster_hearing.c. */
 struct cluster_hearing {
-    struct cluster_heard heard[CLUSTER_NODES_MAX];
-    unsigned count;
+    struct id_table heard;      /* of struct cluster_heard */
+    struct disk_roster *roster; /* NULL until it is needed */
+    uint64_t judge_due_ns;      /* heartbeats before then do not judge silence */
+    uint64_t judge_count;
+    uint64_t kick_due_ns;          /* heartbeats before then do not have the map looked at */
     uint64_t started_ns;           /* nodes can be heard since then; 0: not yet */
     bool led;                      /* did this voter lead when silence was last judged? */
     uint64_t logged_ns;            /* when it was last said that a process has no place here */
@@ -50,8 +55,10 @@ void cluster_hearing_free(struct cluster *cluster);
  * another one may have this id, or has it. */
 MUST_CHECK enum errc cluster_heartbeat_take(struct server *server, const struct rpc_peer *peer, const struct node_heartbeat *message,
                                             bool *ret_kick, struct error *e);
-/* The disks that are away, so that a gateway need not find out for itself, by calls that fail. */
-void cluster_away_fill(struct server *server, struct node_heartbeat_reply *reply);
+/* The disks that are away, or the offer to fetch them, so that a gateway of this level need not find out by calls that fail. */
+void cluster_away_fill(struct server *server, unsigned level, struct node_heartbeat_reply *reply);
+/* Answers RPC_DISK_CHANGES. */
+MUST_CHECK enum errc cluster_disk_changes_answer(struct server *server, struct rpc_call *call);
 /* A gateway's clock is so far ahead of ours. */
 void cluster_hearing_clock(struct cluster *cluster, struct node_id node, int64_t ahead_ms);
 
@@ -60,12 +67,16 @@ typedef void cluster_heard_see(void *data, const struct cluster_heard *heard);
 void cluster_hearing_walk(struct cluster *cluster, cluster_heard_see *see, void *data);
 /* The word at that place, copied: enc_free() its disks. False: there are no more. */
 bool cluster_hearing_copy(struct cluster *cluster, unsigned index, struct cluster_heard *ret);
-/* Fills the reply from what nodes said last; its slices point into `ret_text`, which the caller frees. */
-void cluster_disks(struct server *server, struct node_disk_status_reply *ret_reply, struct enc *ret_text);
+/* Like the walk, for one process. `see` is not called if it was never heard. */
+void cluster_hearing_show(struct cluster *cluster, struct node_id node, cluster_heard_see *see, void *data);
+/* Copies what the process said last, without its disks. False: it was never heard. */
+bool cluster_hearing_find(struct cluster *cluster, struct node_id node, struct cluster_heard *ret);
+/* What the nodes that are heard now said last. The caller frees it. */
+void cluster_disk_reports(struct server *server, struct disk_reports *ret);
 /*
  * The one judge of silence: disks of nodes that were not heard of for CLUSTER_SILENT_NS count as away in this voter's map
- * from now on. A node that was not heard of since the voter's start has that time from there. Called on each heartbeat
- * and by server_poll, from any thread.
+ * from now on. A node that was not heard of since the voter's start has that time from there. Heartbeats do this once a second,
+ * and when the time of a node has run out. server_poll does it too, in case none arrives. Any thread.
  */
 void cluster_silence_judge(struct server *server);
 bool cluster_node_silent(struct server *server, struct node_id node);

@@ -8,16 +8,18 @@
  *
  * A storage node says how its disks are, and tells the leader behind that what it has found damaged; a gateway learns in the
  * leader's answer that the map has changed, and all learn where the voters are, and whom to ask for repairs. How full the disks are a
- * gateway asks the nodes.
+ * gateway asks the nodes, or in a large cluster the leader.
  */
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
+#include "gateway/data/cluster_map_disks.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_hand.h"
 #include "server/cluster/damage_report.h"
 #include "server/cluster/dir_change.h"
+#include "server/cluster/disk_changes_pull.h"
 #include "server/cluster/survey_pull.h"
 #include "server/cluster/voter_links.h"
 #include "service/cluster_duty.h"
@@ -48,6 +50,8 @@ struct cluster_heartbeat {
     uint64_t refused_logged_ns;    /* 0: never */
     struct tale tales[TALES_MAX];
     struct survey_pull pull;       /* counts in `told` while it runs */
+    struct disk_changes_pull changes; /* likewise */
+    bool follows_changes;             /* the last leader that answered has offered them */
     unsigned told;                 /* tales without an answer, and the damage that is being told */
     bool stopping;                 /* the last answer wakes `stopped` */
     struct task stop_task;
@@ -56,9 +60,9 @@ struct cluster_heartbeat {
 
 static void health_take(struct server *server, const struct node_heartbeat_reply *reply)
 {
-    struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
-    unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
-    for (unsigned i = 0; i < count && i < NODE_DISKS_MAX; i++) {
+    unsigned count;
+    struct cluster_map_disk *disks = cluster_map_disks_copy(server->map, &count);
+    for (unsigned i = 0; i < count; i++) {
         bool away = false;
         for (uint32_t a = 0; a < reply->away_count; a++) {
             away = away || disk_id_equal(reply->away[a], disks[i].id);
@@ -68,14 +72,27 @@ static void health_take(struct server *server, const struct node_heartbeat_reply
     mem_free(disks);
 }
 
-static void answer_take(struct server *server, const struct node_heartbeat_reply *reply)
+static void map_follow(struct cluster_heartbeat *beat, struct rpc_channel *leader, const struct node_heartbeat_reply *reply)
 {
+    struct server *server = beat->server;
+    beat->follows_changes = reply->offers_changes;
+    if (!reply->offers_changes) {
+        health_take(server, reply);
+        disk_changes_pull_reset(&beat->changes);
+    } else if (!beat->stopping && disk_changes_pull_start(&beat->changes, leader)) {
+        beat->told++;
+    }
+    if (reply->map_revision != cluster_map_revision(server->map)) {
+        cluster_map_refresh(server->map, NULL, NULL);
+    }
+}
+
+static void answer_take(const struct tale *tale, const struct node_heartbeat_reply *reply)
+{
+    struct server *server = tale->beat->server;
     voter_links_learn(server, reply->voters, reply->voter_count, reply->leads ? VOTER_SOURCE_LEADER : VOTER_SOURCE_FOLLOWER);
     if (reply->leads && server->map != NULL) {
-        health_take(server, reply);
-        if (reply->map_revision > cluster_map_revision(server->map)) {
-            cluster_map_refresh(server->map, NULL, NULL);
-        }
+        map_follow(tale->beat, tale->channel, reply);
     }
 }
 
@@ -105,7 +122,7 @@ static void on_told(struct rpc_call *call)
     struct damage_report *damage = beat->server->cluster->damage;
     struct node_heartbeat_reply *reply = mem_zalloc(sizeof(*reply));
     if (call->status == ERRC_OK && node_heartbeat_reply_decode(enc_slice(&call->reply), reply) == ERRC_OK) {
-        answer_take(beat->server, reply);
+        answer_take(tale, reply);
         if (beat->server->node != NULL) {
             node_fence_heard(&beat->server->cluster->fence, tale->voter, reply->leads, tale->asked_ns);
         }
@@ -185,7 +202,7 @@ static void beat_work(struct cluster_duty *duty)
     struct cluster_heartbeat *beat = container_of(duty, struct cluster_heartbeat, duty);
     struct server *server = beat->server;
     if (server->node == NULL) {
-        if (beat->count++ % SPACE_BEATS == 0) {
+        if (beat->count++ % SPACE_BEATS == 0 && !beat->follows_changes) {
             cluster_map_ask_space(server->map);
         }
         tell(beat);
@@ -205,6 +222,7 @@ void cluster_heartbeat_start(struct server *server)
     struct cluster_heartbeat *beat = mem_zalloc(sizeof(*beat));
     beat->server = server;
     beat->started_ms = env_wall_ms(server->env);
+    beat->changes = (struct disk_changes_pull){ .map = server->map, .executor = server->completions, .done = told_less, .data = beat };
     cluster_duty_init(&beat->duty, server->completions, beat_work);
     server->cluster->heartbeat = beat;
     cluster_duty_begin(&beat->duty);

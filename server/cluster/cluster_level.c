@@ -13,30 +13,19 @@ struct program {
     unsigned level; /* 0: not heard of now */
 };
 
-struct question {
-    struct node_id node;
-    uint64_t now_ns;
-    struct program program;
-};
-
-static void on_heard(void *data, const struct cluster_heard *heard)
-{
-    struct question *question = data;
-    if (node_id_equal(heard->node, question->node)) {
-        memcpy(question->program.version, heard->version, sizeof(question->program.version));
-        question->program.level = question->now_ns - heard->at_ns < CLUSTER_SILENT_NS ? heard->level : 0;
-    }
-}
-
 static struct program program_of(struct server *server, struct node_id node)
 {
-    struct question question = { .node = node, .now_ns = env_now_ns(server->env) };
+    struct program program = { .level = 0 };
+    struct cluster_heard heard;
     if (node_id_equal(node, server->node_id)) {
         return (struct program){ .version = CAIRN_VERSION, .level = level_ours() };
     }
-    cluster_hearing_walk(server->cluster, on_heard, &question);
-    (void)voter_links_program(server, node, question.program.version, &question.program.level);
-    return question.program;
+    if (cluster_hearing_find(server->cluster, node, &heard)) {
+        memcpy(program.version, heard.version, sizeof(program.version));
+        program.level = env_now_ns(server->env) - heard.at_ns < CLUSTER_SILENT_NS ? heard.level : 0;
+    }
+    (void)voter_links_program(server, node, program.version, &program.level);
+    return program;
 }
 
 void cluster_program_json(struct server *server, struct node_id node, json_t *json)

@@ -7,11 +7,15 @@
 
 struct server;
 
-MUST_CHECK enum errc cluster_limits_disks(const struct meta_cluster_reply *map, unsigned added, struct error *e);
+MUST_CHECK enum errc cluster_limits_disks(struct server *server, const struct meta_cluster_reply *map, unsigned added, struct error *e);
+/* Is there room for one more storage node or gateway? */
+MUST_CHECK enum errc cluster_limits_room(struct server *server, uint8_t role, struct error *e);
+/* How many processes a voter hears at most. */
+unsigned cluster_limits_processes_max(struct server *server);
 /* Of the processes that this voter hears now. */
 unsigned cluster_running_count(struct server *server, uint8_t role);
 
-/* Processes that have ever joined: removed ones stay in the map, which has to fit one message. */
+/* Processes that have ever joined: removed ones stay in the map, which every gateway holds. */
 #define CLUSTER_JOINED_MAX 20000
 /* LIMIT: there is no room for this process. */
 MUST_CHECK enum errc cluster_limits_join(struct server *server, const struct cluster_join *join, struct error *e);

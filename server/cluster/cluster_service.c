@@ -271,7 +271,7 @@ static enum errc beat(struct server *server, struct rpc_call *call)
     reply->map_revision = cluster_map_revision(server->map);
     reply->leads = voter_leads(server->voter);
     if (call->peer->role == ROLE_GATEWAY && reply->leads) {
-        cluster_away_fill(server, reply);
+        cluster_away_fill(server, call->peer->level, reply);
         reply->has_questions = server->surveys != NULL && survey_desk_has_questions(server->surveys, call->peer->node);
     }
     (void)pthread_mutex_lock(&server->cluster->guard);
@@ -329,6 +329,9 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
     case RPC_NODE_HEARTBEAT:
         rpc_call_finish(call, beat(server, call));
         return;
+    case RPC_DISK_CHANGES:
+        rpc_call_finish(call, cluster_disk_changes_answer(server, call));
+        return;
     case RPC_NODE_DAMAGE:
         rpc_call_finish(call, damage_take(server, call));
         return;
@@ -350,6 +353,14 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
     default:
         rpc_call_finish(call, error_set(&call->error, ERRC_UNSUPPORTED, "method %u", call->method));
     }
+}
+
+void cluster_service_free(struct cluster *cluster)
+{
+    cluster_hearing_free(cluster);
+    cluster_topology_free(cluster);
+    cluster_watch_forget(&cluster->watch);
+    node_links_free(cluster);
 }
 
 void cluster_service_init(struct server *server, void (*on_admin_request)(struct server *server, struct rpc_call *call))

@@ -15,7 +15,6 @@
 typedef bool (*entry_test)(const void *data, const struct node_disk_status_entry *entry);
 
 struct search {
-    const struct node_id *node;
     entry_test test;
     const void *data;
     struct node_disk_status_reply *word; /* room for one */
@@ -26,7 +25,7 @@ struct search {
 static void on_heard(void *data, const struct cluster_heard *heard)
 {
     struct search *search = data;
-    bool asked = !search->found && heard->disks.len > 0 && (search->node == NULL || node_id_equal(heard->node, *search->node));
+    bool asked = !search->found && heard->disks.len > 0;
     if (!asked || node_disk_status_reply_decode(enc_slice(&heard->disks), search->word) != ERRC_OK) {
         return;
     }
@@ -40,8 +39,12 @@ static void on_heard(void *data, const struct cluster_heard *heard)
 static bool heard_any(struct cluster *cluster, const struct node_id *node, entry_test test, const void *data,
                       struct node_disk_status_entry *ret)
 {
-    struct search search = { node, test, data, mem_zalloc(sizeof(*search.word)), ret, false };
-    cluster_hearing_walk(cluster, on_heard, &search);
+    struct search search = { test, data, mem_alloc(sizeof(*search.word)), ret, false };
+    if (node != NULL) {
+        cluster_hearing_show(cluster, *node, on_heard, &search);
+    } else {
+        cluster_hearing_walk(cluster, on_heard, &search);
+    }
     ret->path = ret->reason = SLICE_EMPTY; /* they pointed into what may be gone now */
     mem_free(search.word);
     return search.found;
@@ -208,7 +211,8 @@ bool stand_in_unnamed(struct server *server, const struct meta_cluster_reply *ma
     struct node_disk_status_entry unused;
     struct disk_id other;
     uint64_t bytes;
-    return server->cluster != NULL && cluster_heard_age(server, disk->node) < CLUSTER_SILENT_NS &&
+    return server->cluster != NULL && cluster_map_disk_told(server->map, disk->id) == DISK_ABSENT &&
+           cluster_heard_age(server, disk->node) < CLUSTER_SILENT_NS &&
            !stand_in_find(server, map, disk->node, disk->path, &other, &bytes) && !retired_find(server, map, disk) &&
            heard_any(server->cluster, &disk->node, is_any, NULL, &unused) && /* a node that just started says nothing yet */
            !heard_any(server->cluster, &disk->node, is_disk, &disk->id, &unused);

@@ -120,11 +120,29 @@ static bool disk_put(struct server *server, const struct meta_node *node, const 
     return put;
 }
 
+/* A refusal is logged once a minute, because the node offers the disk every second. */
+static bool disk_fits(struct server *server, const struct meta_cluster_reply *map, unsigned added, const struct meta_node *node,
+                      const struct node_disk_status_entry *entry)
+{
+    struct cluster_topology *topology = &server->cluster->topology;
+    const uint64_t now_ns = env_now_ns(server->env);
+    struct error limit = ERROR_INIT;
+    if (cluster_limits_disks(server, map, added, &limit) == ERRC_OK) {
+        return true;
+    }
+    if (topology->limit_logged_ns == 0 || now_ns - topology->limit_logged_ns >= REFUSAL_LOG_NS) {
+        topology->limit_logged_ns = now_ns;
+        LOG_ERROR(log_event("disk_refused"), log_slice("node", node->name), log_slice("path", entry->path), log_error_of(&limit));
+    }
+    return false;
+}
+
 /* A disk that takes another one's places is the last of a look, since the next one is judged by the map after it. */
 static unsigned disks_put(struct server *server, const struct meta_cluster_reply *map, const struct meta_node *node,
                           const struct node_disk_status_reply *disks)
 {
     unsigned put = 0;
+    bool is_full = false;
     for (uint32_t i = 0; i < disks->count; i++) {
         const struct node_disk_status_entry *entry = &disks->entries[i];
         const struct meta_disk *known = meta_cluster_disk(map, entry->disk);
@@ -133,9 +151,8 @@ static unsigned disks_put(struct server *server, const struct meta_cluster_reply
             continue;
         }
         const struct meta_disk *gone = known == NULL || retired ? stand_in_for(server, map, node->id, entry->path) : NULL;
-        struct error limit = ERROR_INIT;
-        if (known == NULL && gone == NULL && cluster_limits_disks(map, put + 1, &limit) != ERRC_OK) {
-            LOG_ERROR(log_event("disk_refused"), log_slice("node", node->name), log_slice("path", entry->path), log_error_of(&limit));
+        if (known == NULL && gone == NULL && (is_full || !disk_fits(server, map, put + 1, node, entry))) {
+            is_full = true;
             continue;
         }
         bool waits = gone != NULL ? put > 0 || !stand_in_may(server, map, entry, known, gone) : retired;
@@ -232,11 +249,11 @@ static bool takes_data(struct server *server, const struct meta_cluster_reply *m
 static void planned_note(struct server *server, const struct meta_cluster_reply *map)
 {
     struct cluster *cluster = server->cluster;
-    cluster->topology.left_out_count = 0;
+    id_table_free(&cluster->topology.left_out);
     for (uint32_t i = 0; i < map->disk_count; i++) {
         const struct meta_disk *disk = &map->disks[i];
-        if (disk->state != META_DISK_REMOVED && !takes_data(server, map, disk) && cluster->topology.left_out_count < NODE_DISKS_MAX) {
-            cluster->topology.left_out[cluster->topology.left_out_count++] = disk->id;
+        if (disk->state != META_DISK_REMOVED && !takes_data(server, map, disk)) {
+            (void)id_table_put(&cluster->topology.left_out, disk->id.bytes, sizeof(disk->id));
         }
     }
 }
@@ -245,8 +262,9 @@ static bool left_out_is_back(struct server *server, const struct meta_cluster_re
 {
     struct cluster *cluster = server->cluster;
     bool back = false;
-    for (unsigned i = 0; i < cluster->topology.left_out_count && !back; i++) {
-        const struct meta_disk *disk = meta_cluster_disk(map, cluster->topology.left_out[i]);
+    for (unsigned i = 0; i < cluster->topology.left_out.count && !back; i++) {
+        const struct disk_id *id = id_table_at(&cluster->topology.left_out, i);
+        const struct meta_disk *disk = meta_cluster_disk(map, *id);
         back = disk != NULL && takes_data(server, map, disk);
     }
     return back;
@@ -319,7 +337,7 @@ static void topology_check(struct server *server)
     struct cluster *cluster = server->cluster;
     META_CALL(call);
     if (!voter_leads(server->voter)) { /* the leader makes the map */
-        cluster_watch_forget(cluster); /* who is away is watched from its lead on */
+        cluster_watch_forget(&cluster->watch); /* who is away is watched from its lead on */
         (void)pthread_mutex_lock(&cluster->guard);
         cluster->topology.changed_ns = env_now_ns(server->env); /* what the leader changes now may not be planned when it dies */
         cluster->topology.posted = false;
@@ -399,4 +417,9 @@ void cluster_topology_kick(struct server *server)
         executor_post(server->topology_jobs, &cluster->topology.task); /* under the guard: they are there still */
     }
     (void)pthread_mutex_unlock(&cluster->guard);
+}
+
+void cluster_topology_free(struct cluster *cluster)
+{
+    id_table_free(&cluster->topology.left_out);
 }

@@ -5,9 +5,11 @@
 #define SERVER_CLUSTER_CLUSTER_TOPOLOGY_H
 
 #include "common/base/env.h"
+#include "common/base/id_table.h"
 #include "common/messages/metadata_messages.h"
 #include "common/messages/node_messages.h"
 
+struct cluster;
 struct server;
 
 /* Written by cluster_topology.c. */
@@ -19,8 +21,8 @@ struct cluster_topology {
     uint64_t health_seen;          /* of the map when the repair worker was last told to look */
     struct task task;              /* on topology_jobs; what follows is under topology_lock */
     uint64_t map_lead_ns;          /* voter_lead_taken_ns() before the map that is worked with was read */
-    struct disk_id left_out[NODE_DISKS_MAX]; /* disks that took no data when groups were last planned */
-    unsigned left_out_count;
+    struct id_table left_out;      /* ids of the disks that took no data when groups were last planned */
+    uint64_t limit_logged_ns;      /* when it was last said that a disk is beyond the limit */
     uint64_t refused_logged_ns;    /* when it was last said which disks stand in two nodes */
     uint64_t unnamed_logged_ns;    /* and that nodes run without disks of theirs */
 };
@@ -42,5 +44,6 @@ void cluster_topology_changed(struct server *server);
 bool cluster_topology_plans(struct server *server);
 /* On the voter: the repair worker looks at once where the map or what is told of disks has changed. Any thread. */
 void cluster_health_follow(struct server *server);
+void cluster_topology_free(struct cluster *cluster);
 
 #endif

@@ -61,30 +61,24 @@ static struct cluster_watch *watch_of(struct server *server)
 /* Since when the disk is out of service; now, if it was not before. */
 static uint64_t away_since(struct cluster_watch *watch, struct disk_id id, uint64_t now_ns)
 {
-    for (unsigned i = 0; i < watch->count; i++) {
-        if (disk_id_equal(watch->away[i].disk, id)) {
-            return watch->away[i].since_ns;
-        }
+    struct cluster_away *away = id_table_find(&watch->away, id.bytes);
+    if (away == NULL) {
+        away = id_table_put(&watch->away, id.bytes, sizeof(*away));
+        away->since_ns = now_ns;
     }
-    if (watch->count < NODE_DISKS_MAX) {
-        watch->away[watch->count++] = (struct cluster_away){ id, now_ns };
-    }
-    return now_ns;
+    return away->since_ns;
 }
 
-void cluster_watch_forget(struct cluster *cluster)
+void cluster_watch_forget(struct cluster_watch *watch)
 {
-    cluster->watch.count = 0;
+    if (watch != NULL) {
+        id_table_free(&watch->away);
+    }
 }
 
 static void away_forget(struct cluster_watch *watch, struct disk_id id)
 {
-    for (unsigned i = 0; i < watch->count; i++) {
-        if (disk_id_equal(watch->away[i].disk, id)) {
-            watch->away[i] = watch->away[--watch->count];
-            return;
-        }
-    }
+    id_table_remove(&watch->away, id.bytes);
 }
 
 /* Has `cairn server` enough disks in service to write every code in full? A disk that it gave up would be missed otherwise. */
@@ -167,7 +161,9 @@ static bool heard_now(struct server *server, struct node_id node)
     return server->cluster == NULL || cluster_heard_age(server, node) < CLUSTER_SILENT_NS;
 }
 
-static unsigned disk_watch(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk, bool at_once)
+/* *is_held: this look has found too many nodes silent, so they need not be counted again for each disk. */
+static unsigned disk_watch(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk, bool at_once,
+                           bool *is_held)
 {
     struct cluster_watch_view view = cluster_watch_see(server, map, disk);
     if (!view.away) {
@@ -177,7 +173,8 @@ static unsigned disk_watch(struct server *server, const struct meta_cluster_repl
     if (disk->state != META_DISK_IN || view.maintenance || view.lacks_spare || (!at_once && view.left_s > 0)) {
         return 0;
     }
-    if (!at_once && server->cluster != NULL && cluster_watch_many_silent(server, map)) {
+    if (!at_once && server->cluster != NULL && (*is_held || cluster_watch_many_silent(server, map))) {
+        *is_held = true;
         held_log(server);
         return 0;
     }
@@ -187,9 +184,10 @@ static unsigned disk_watch(struct server *server, const struct meta_cluster_repl
 unsigned cluster_watch_disks(struct server *server, const struct meta_cluster_reply *map, bool at_once)
 {
     unsigned changed = 0;
+    bool is_held = false;
     for (uint32_t i = 0; i < map->disk_count; i++) {
         if (map->disks[i].state != META_DISK_REMOVED) {
-            changed += disk_watch(server, map, &map->disks[i], at_once);
+            changed += disk_watch(server, map, &map->disks[i], at_once, &is_held);
         } else {
             away_forget(watch_of(server), map->disks[i].id);
         }

@@ -11,6 +11,7 @@
 #define SERVER_CLUSTER_CLUSTER_WATCH_H
 
 #include "common/base/error.h"
+#include "common/base/id_table.h"
 #include "common/messages/metadata_messages.h"
 #include "common/messages/node_messages.h"
 
@@ -25,13 +26,12 @@ struct cluster_away {
 
 /* Under topology_lock. Written by cluster_watch.c. */
 struct cluster_watch {
-    struct cluster_away away[NODE_DISKS_MAX];
-    unsigned count;
+    struct id_table away;          /* of struct cluster_away */
     uint64_t logged_ns;            /* when it was last said that nothing is given up */
 };
 
-/* Nobody is away as far as is known: who is, is watched from now on. */
-void cluster_watch_forget(struct cluster *cluster);
+/* Nobody is away as far as is known: who is, is watched from now on. Frees the table; NULL is fine. */
+void cluster_watch_forget(struct cluster_watch *watch);
 
 /* A disk that does not serve, as the watch sees it. */
 struct cluster_watch_view {

@@ -52,3 +52,51 @@ unsigned node_verb_ask(struct server *server, struct node_id node, const char *p
     free(text);
     return status;
 }
+
+struct node_call {
+    struct rpc_channel *channel;
+    struct rpc_call call;
+    struct waiter waiter;
+};
+
+static void on_answer(struct rpc_call *call)
+{
+    waiter_wake(call->data, call->status);
+}
+
+static json_t *node_call_wait(struct node_call *asked)
+{
+    json_t *answer = NULL;
+    struct error e = ERROR_INIT;
+    if (asked->channel != NULL && waiter_wait(&asked->waiter) == ERRC_OK) {
+        (void)answer_take(&asked->call, &answer, &e); /* otherwise the answer stays NULL */
+    }
+    rpc_call_release(&asked->call);
+    return answer;
+}
+
+void node_verb_ask_all(struct server *server, const struct node_id *nodes, unsigned count, const char *path, uint64_t wait_ns,
+                       json_t **ret_answers)
+{
+    struct node_call *calls = mem_zalloc((count + 1) * sizeof(*calls));
+    struct enc head = ENC_INIT;
+    admin_request_encode(&head, &(struct admin_request){ slice_str("POST"), slice_str(path), SLICE_EMPTY, slice_str("{}") });
+    for (unsigned i = 0; i < count; i++) {
+        calls[i].channel = cluster_node_channel(server->cluster, nodes[i]);
+        calls[i].call = (struct rpc_call){ .method = RPC_ADMIN_REQUEST,
+                                           .head = enc_slice(&head),
+                                           .deadline_ns = env_now_ns(server->env) + wait_ns,
+                                           .reply_to = server->completions,
+                                           .done = on_answer,
+                                           .data = &calls[i].waiter };
+        if (calls[i].channel != NULL) {
+            waiter_init(&calls[i].waiter);
+            rpc_call_start(calls[i].channel, &calls[i].call);
+        }
+    }
+    for (unsigned i = 0; i < count; i++) {
+        ret_answers[i] = node_call_wait(&calls[i]);
+    }
+    enc_free(&head);
+    mem_free(calls);
+}

@@ -9,13 +9,16 @@
 #include <stdio.h>
 #include <string.h>
 
+static struct cluster_peer *peer_find(const struct cluster *cluster, struct node_id node)
+{
+    return id_table_find(&cluster->nodes.peers, node.bytes);
+}
+
 static struct cluster_peer *peer_add(struct server *server, const struct meta_node *node)
 {
     struct cluster *cluster = server->cluster;
-    cluster->nodes.peers = mem_realloc(cluster->nodes.peers, (cluster->nodes.count + 1) * sizeof(*cluster->nodes.peers));
-    struct loop *loop = cluster->node_loops[cluster->nodes.count % cluster->node_loop_count];
-    struct cluster_peer *peer = &cluster->nodes.peers[cluster->nodes.count++];
-    *peer = (struct cluster_peer){ .node = node->id };
+    struct loop *loop = cluster->node_loops[cluster->nodes.peers.count % cluster->node_loop_count];
+    struct cluster_peer *peer = id_table_put(&cluster->nodes.peers, node->id.bytes, sizeof(*peer));
     (void)snprintf(peer->address, sizeof(peer->address), "%.*s", (int)node->address.len, (const char *)node->address.data);
     const struct rpc_client_config config = {
         .env = server->env, .loop = loop, .tls = cluster->tls, .address = peer->address,
@@ -29,19 +32,15 @@ static struct cluster_peer *peer_add(struct server *server, const struct meta_no
 /* The map's address takes precedence over one that a repair order names. */
 static struct cluster_peer *peer_at(struct server *server, const struct meta_node *node, bool is_from_map)
 {
-    struct cluster *cluster = server->cluster;
-    for (unsigned i = 0; i < cluster->nodes.count; i++) {
-        struct cluster_peer *peer = &cluster->nodes.peers[i];
-        if (!node_id_equal(peer->node, node->id)) {
-            continue;
-        }
-        if ((is_from_map || !peer->current) && !slice_equal_str(node->address, peer->address)) {
-            (void)snprintf(peer->address, sizeof(peer->address), "%.*s", (int)node->address.len, (const char *)node->address.data);
-            rpc_client_move(peer->client, peer->address);
-        }
-        return peer;
+    struct cluster_peer *peer = peer_find(server->cluster, node->id);
+    if (peer == NULL) {
+        return peer_add(server, node);
     }
-    return peer_add(server, node);
+    if ((is_from_map || !peer->current) && !slice_equal_str(node->address, peer->address)) {
+        (void)snprintf(peer->address, sizeof(peer->address), "%.*s", (int)node->address.len, (const char *)node->address.data);
+        rpc_client_move(peer->client, peer->address);
+    }
+    return peer;
 }
 
 /* The node is reached where the map has it. */
@@ -54,32 +53,23 @@ static void peer_follow(struct server *server, const struct meta_node *node)
 
 const char *cluster_peer_address(const struct cluster *cluster, struct node_id node)
 {
-    for (unsigned i = 0; i < cluster->nodes.count; i++) {
-        if (cluster->nodes.peers[i].current && node_id_equal(cluster->nodes.peers[i].node, node)) {
-            return cluster->nodes.peers[i].address;
-        }
-    }
-    return NULL;
+    const struct cluster_peer *peer = peer_find(cluster, node);
+    return peer != NULL && peer->current ? peer->address : NULL;
 }
 
 void cluster_node_is_back(const struct cluster *cluster, struct node_id node)
 {
-    for (unsigned i = 0; i < cluster->nodes.count; i++) {
-        if (cluster->nodes.peers[i].client != NULL && node_id_equal(cluster->nodes.peers[i].node, node)) {
-            rpc_client_peer_is_back(cluster->nodes.peers[i].client);
-        }
+    const struct cluster_peer *peer = peer_find(cluster, node);
+    if (peer != NULL && peer->client != NULL) {
+        rpc_client_peer_is_back(peer->client);
     }
 }
 
 struct rpc_channel *cluster_node_channel(struct cluster *cluster, struct node_id node)
 {
-    struct rpc_channel *channel = NULL;
     (void)pthread_mutex_lock(&cluster->guard);
-    for (unsigned i = 0; i < cluster->nodes.count; i++) {
-        if (cluster->nodes.peers[i].current && node_id_equal(cluster->nodes.peers[i].node, node)) {
-            channel = rpc_client_channel(cluster->nodes.peers[i].client);
-        }
-    }
+    const struct cluster_peer *peer = peer_find(cluster, node);
+    struct rpc_channel *channel = peer != NULL && peer->current ? rpc_client_channel(peer->client) : NULL;
     (void)pthread_mutex_unlock(&cluster->guard);
     return channel;
 }
@@ -117,12 +107,15 @@ void cluster_nodes_take(void *data, const struct meta_cluster_reply *map)
     (void)pthread_mutex_lock(&cluster->guard);
     bool newest = map->revision >= cluster->nodes.revision;
     cluster->nodes.revision = newest ? map->revision : cluster->nodes.revision;
+    unsigned storage_count = 0;
     for (uint32_t i = 0; newest && i < map->node_count; i++) {
         if (map->nodes[i].role == ROLE_STORAGE_NODE && map->nodes[i].state != META_NODE_REMOVED_FOR_EVER) {
             peer_follow(server, &map->nodes[i]);
+            storage_count++;
         }
     }
     if (newest) {
+        cluster->nodes.storage_count = storage_count;
         cluster->nodes.joined_count = map->node_count;
         removed_bar(cluster, map);
         removed_gateways_take(&cluster->removed, map);
@@ -135,7 +128,13 @@ void cluster_nodes_take(void *data, const struct meta_cluster_reply *map)
 
 void node_links_end(struct cluster *cluster)
 {
-    for (unsigned i = 0; i < cluster->nodes.count; i++) {
-        wait_client_end(cluster->nodes.peers[i].client);
+    for (unsigned i = 0; i < cluster->nodes.peers.count; i++) {
+        const struct cluster_peer *peer = id_table_at(&cluster->nodes.peers, i);
+        wait_client_end(peer->client);
     }
+}
+
+void node_links_free(struct cluster *cluster)
+{
+    id_table_free(&cluster->nodes.peers);
 }

@@ -25,8 +25,8 @@ struct cluster_peer {
 
 /* Written by node_links.c. */
 struct node_links {
-    struct cluster_peer *peers; /* grows: replaced nodes stay until the process ends */
-    unsigned count;
+    struct id_table peers;         /* of struct cluster_peer; replaced nodes stay until the process ends */
+    unsigned storage_count;        /* storage nodes in that map that were not removed */
     unsigned joined_count;         /* processes in that map, of all roles and states */
     uint64_t revision;             /* of the newest map that they were made from */
 };
@@ -41,6 +41,7 @@ struct rpc_channel *cluster_node_channel(struct cluster *cluster, struct node_id
 struct rpc_channel *cluster_node_reach(struct server *server, struct node_id node, struct slice address);
 /* No call is under way: the clients end. */
 void node_links_end(struct cluster *cluster);
+void node_links_free(struct cluster *cluster);
 
 /* Under the guard. Its disks count as online from this heartbeat on, so calls to it must not fail for an earlier attempt. */
 void cluster_node_is_back(const struct cluster *cluster, struct node_id node);

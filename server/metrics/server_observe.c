@@ -60,19 +60,20 @@ static void disk_gauges_write(const struct server_poll_view *view, struct enc *t
     for (size_t g = 0; g < sizeof(disk_gauges) / sizeof(disk_gauges[0]); g++) {
         const struct disk_gauge *gauge = &disk_gauges[g];
         family(text, gauge->name, gauge->type, gauge->help);
-        for (uint32_t i = 0; i < view->disk_count; i++) {
+        for (uint32_t i = 0; i < view->disks.count; i++) {
+            const struct node_disk_status_entry *entry = id_table_at(&view->disks, i);
             uint64_t value;
-            memcpy(&value, (const char *)&view->disks[i] + gauge->offset, sizeof(value));
-            id_hex(view->disks[i].disk.bytes, id);
+            memcpy(&value, (const char *)entry + gauge->offset, sizeof(value));
+            id_hex(entry->disk.bytes, id);
             enc_format(text, "%s{disk=\"%s\"} %llu\n", gauge->name, id, (unsigned long long)value);
         }
     }
     family(text, "cairn_disk_scrub_age_seconds", "gauge", "Time since the last complete scrub. Absent before the first.");
-    for (uint32_t i = 0; i < view->disk_count; i++) {
-        id_hex(view->disks[i].disk.bytes, id);
-        if (view->disks[i].scrub_age_ms != UINT64_MAX) {
-            enc_format(text, "cairn_disk_scrub_age_seconds{disk=\"%s\"} %llu\n", id,
-                       (unsigned long long)(view->disks[i].scrub_age_ms / 1000));
+    for (uint32_t i = 0; i < view->disks.count; i++) {
+        const struct node_disk_status_entry *entry = id_table_at(&view->disks, i);
+        id_hex(entry->disk.bytes, id);
+        if (entry->scrub_age_ms != UINT64_MAX) {
+            enc_format(text, "cairn_disk_scrub_age_seconds{disk=\"%s\"} %llu\n", id, (unsigned long long)(entry->scrub_age_ms / 1000));
         }
     }
 }
@@ -309,6 +310,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
     server_journal_metrics_write(atomic_load(&server->journal), text);
     server_logs_metrics_write(server->logs, text);
     data_write(server, text);
+    server_poll_view_free(view);
     mem_free(view);
 }
 

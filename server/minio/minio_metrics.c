@@ -91,6 +91,7 @@ static void usage_write(struct server *server, struct enc *text)
         single(text, "minio_cluster_usage_version_total", "Versions, including current ones.", view->meta.versions);
         single(text, "minio_cluster_usage_total_bytes", "Bytes of all versions.", view->meta.bytes);
     }
+    server_poll_view_free(view);
     mem_free(view);
 }
 

@@ -436,10 +436,9 @@ void cluster_clients_end(struct server *server)
 void cluster_free(struct server *server)
 {
     struct cluster *cluster = server->cluster;
-    cluster_hearing_free(cluster);
+    cluster_service_free(cluster);
     cluster_authority_free(&cluster->authority);
     voter_links_free(cluster);
-    mem_free(cluster->nodes.peers);
     enc_free(&cluster->removed.ids);
     cluster_hand_free(cluster->hand);
     loop_end(cluster->in_loop);

@@ -632,6 +632,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     metadata_client_done(&server->meta); /* its calls have ended with those who made them */
     block_cipher_destroy(server->admin.version_cipher);
     json_decref(server->admin.asleep);
+    cluster_watch_forget(server->look.watch);
     mem_free(server->look.watch);
     if (server->tls != NULL) {
         http_tls_close(server->tls);

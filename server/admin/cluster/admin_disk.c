@@ -171,7 +171,7 @@ static unsigned add(const struct admin_query *query, const struct meta_cluster_r
     if (path == NULL || path[0] != '/') {
         return server_fail(e, 400, "specify an absolute path on the node");
     }
-    if (cluster_limits_disks(map, 1, e) != ERRC_OK) {
+    if (cluster_limits_disks(server, map, 1, e) != ERRC_OK) {
         return 409;
     }
     unsigned status = node_find(map, json_string_value(json_object_get(query->body, "node")), &node, e);

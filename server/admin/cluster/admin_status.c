@@ -37,22 +37,11 @@ static const char *disk_state_text(uint8_t state)
     return texts[state <= DISK_ABSENT ? state : 0];
 }
 
-static const struct node_disk_status_entry *entry_find(const struct node_disk_status_reply *reply, struct disk_id id)
-{
-    for (uint32_t i = 0; i < reply->count; i++) {
-        if (disk_id_equal(reply->entries[i].disk, id)) {
-            return &reply->entries[i];
-        }
-    }
-    return NULL;
-}
-
 /* What the disk's node said of it. In a cluster its node is the map's: another that has it too is not asked for it. */
-static const struct node_disk_status_entry *entry_of(struct server *server, const struct node_disk_status_reply *reply,
-                                                     struct disk_id id)
+static const struct node_disk_status_entry *entry_of(struct server *server, const struct disk_reports *reply, struct disk_id id)
 {
     bool away = server->node == NULL && server_disk_state(server, id) == DISK_ABSENT;
-    return away ? NULL : entry_find(reply, id);
+    return away ? NULL : disk_reports_find(reply, id);
 }
 
 /* The device that was noted when the directory was opened: looking again could hang. Storage nodes do not report theirs. */
@@ -117,16 +106,15 @@ static enum errc disks_json(struct server *server, json_t *disks, json_t *status
     META_CALL(answer);
     const struct node_disk_status all = { 0 };
     struct enc head = ENC_INIT;
-    struct enc heard = ENC_INIT;
-    struct node_disk_status_reply *reply = mem_zalloc(sizeof(*reply));
+    struct disk_reports reports = { .texts = NULL };
     node_disk_status_encode(&head, &all);
     struct rpc_call call = { .method = RPC_NODE_DISK_STATUS, .head = enc_slice(&head) };
     enum errc rc = ERRC_OK;
     if (server->node == NULL) {
-        cluster_disks(server, reply, &heard); /* as the nodes said last */
+        cluster_disk_reports(server, &reports); /* as the nodes said last */
     } else {
         rc = wait_call(node_channel(server->node), server->completions, &call);
-        rc = rc == ERRC_OK ? node_disk_status_reply_decode(enc_slice(&call.reply), reply) : rc;
+        rc = rc == ERRC_OK ? disk_reports_add(&reports, enc_slice(&call.reply)) : rc;
     }
     if (rc != ERRC_OK) {
         (void)error_set(e, rc, "the storage node does not answer: %s", errc_text(rc));
@@ -135,11 +123,11 @@ static enum errc disks_json(struct server *server, json_t *disks, json_t *status
         for (uint32_t i = 0; rc == ERRC_OK && i < answer.op.cluster.disk_count; i++) {
             const struct meta_disk *disk = &answer.op.cluster.disks[i];
             if (disk->state != META_DISK_REMOVED) {
-                (void)json_array_append_new(disks, disk_json(server, &answer.op.cluster, disk, entry_of(server, reply, disk->id)));
+                (void)json_array_append_new(disks, disk_json(server, &answer.op.cluster, disk, entry_of(server, &reports, disk->id)));
             }
         }
         if (rc == ERRC_OK && status != NULL) {
-            status_facts_add(server, &answer.op.cluster, reply, status);
+            status_facts_add(server, &answer.op.cluster, &reports, status);
             json_t *clocks = cluster_clocks_json(server, &answer.op.cluster);
             (void)json_object_set_new(status, "clocks_off", clocks != NULL ? clocks : json_array());
             (void)json_object_set_new(status, "links",
@@ -148,8 +136,7 @@ static enum errc disks_json(struct server *server, json_t *disks, json_t *status
     }
     rpc_call_release(&call);
     enc_free(&head);
-    enc_free(&heard);
-    mem_free(reply);
+    disk_reports_free(&reports);
     return rc;
 }
 

@@ -49,13 +49,14 @@ static json_t *setting_flag_json(struct server *server, const char *name, const 
     return json_boolean(is_set);
 }
 
-static unsigned refused_disk_count(const struct meta_cluster_reply *map, const struct node_disk_status_reply *heard)
+static unsigned refused_disk_count(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *heard)
 {
     unsigned unknown = 0;
-    for (uint32_t i = 0; i < heard->count; i++) {
-        unknown += meta_cluster_disk(map, heard->entries[i].disk) == NULL ? 1 : 0;
+    for (uint32_t i = 0; i < heard->table.count; i++) {
+        const struct node_disk_status_entry *entry = id_table_at(&heard->table, i);
+        unknown += meta_cluster_disk(map, entry->disk) == NULL ? 1 : 0;
     }
-    return cluster_limits_disks(map, 1, NULL) != ERRC_OK ? unknown : 0;
+    return cluster_limits_disks(server, map, 1, NULL) != ERRC_OK ? unknown : 0;
 }
 
 static unsigned full_voter_count(struct server *server)
@@ -93,8 +94,7 @@ static json_t *unknown_processes_json(struct server *server, const struct meta_c
     return search.found;
 }
 
-void status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct node_disk_status_reply *heard,
-                      json_t *status)
+void status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *heard, json_t *status)
 {
     struct upkeep_setting upkeep;
     struct error e = ERROR_INIT;
@@ -110,7 +110,7 @@ void status_facts_add(struct server *server, const struct meta_cluster_reply *ma
     json_number_set(status, "nodes_running", cluster_running_count(server, ROLE_STORAGE_NODE));
     json_number_set(status, "processes_joined", map->node_count);
     (void)json_object_set_new(status, "processes_unknown", unknown_processes_json(server, map));
-    json_number_set(status, "disks_refused", refused_disk_count(map, heard));
+    json_number_set(status, "disks_refused", refused_disk_count(server, map, heard));
     json_number_set(status, "voters_full", full_voter_count(server));
     (void)json_object_set_new(status, "needs_salvage", setting_flag_json(server, SETTING_RESTORE, "needs_salvage"));
     (void)json_object_set_new(status, "salvage_is_automatic", setting_flag_json(server, SETTING_RESTORE, "automatic"));

@@ -3,15 +3,14 @@
 #define SERVER_ADMIN_CLUSTER_STATUS_FACTS_H
 
 #include "common/messages/metadata_messages.h"
-#include "common/messages/node_messages.h"
+#include "server/cluster/disk_reports.h"
 
 #include <jansson.h>
 
 struct server;
 
 /* `heard`: the disks as their nodes report them. */
-void status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct node_disk_status_reply *heard,
-                      json_t *status);
+void status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *heard, json_t *status);
 
 json_t *admin_disks_away_json(struct server *server, const struct meta_cluster_reply *map); /* admin_repair.c; gives */
 

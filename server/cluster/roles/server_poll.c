@@ -39,6 +39,7 @@ static void poll_free(struct server_poll *poll)
     void *data = poll->stop_data;
     timer_stop(poll->executor, &poll->timer);
     enc_free(&poll->head);
+    server_poll_view_free(&poll->view);
     (void)pthread_mutex_destroy(&poll->lock);
     mem_free(poll);
     done(data);
@@ -86,21 +87,37 @@ static void on_meta(struct meta_op *op)
     meta_query(&poll->server->meta, &poll->op, &query);
 }
 
+static struct id_table disks_copy(const struct id_table *disks)
+{
+    struct id_table copies = { 0 };
+    for (uint32_t i = 0; i < disks->count; i++) {
+        const struct node_disk_status_entry *entry = id_table_at(disks, i);
+        struct node_disk_status_entry *copy = id_table_put(&copies, entry->disk.bytes, sizeof(*copy));
+        *copy = *entry;
+        copy->path = copy->reason = SLICE_EMPTY;
+    }
+    return copies;
+}
+
+static void disks_publish(struct server_poll *poll, const struct disk_reports *reports)
+{
+    const struct id_table disks = disks_copy(&reports->table);
+    (void)pthread_mutex_lock(&poll->lock);
+    id_table_free(&poll->view.disks);
+    poll->view.disks = disks;
+    (void)pthread_mutex_unlock(&poll->lock);
+}
+
 /* The state is asked again: it may have changed since the node wrote its answer, and then the map was told. */
-static void disks_take(struct server_poll *poll, const struct node_disk_status_reply *reply)
+static void disks_take(struct server_poll *poll, const struct disk_reports *reports)
 {
     struct server *server = poll->server;
-    (void)pthread_mutex_lock(&poll->lock);
-    poll->view.disk_count = reply->count;
-    for (uint32_t i = 0; i < reply->count; i++) {
-        struct node_disk_status_entry *entry = &poll->view.disks[i];
-        *entry = reply->entries[i];
-        entry->path = SLICE_EMPTY;
-        entry->reason = SLICE_EMPTY;
+    for (uint32_t i = 0; i < reports->table.count; i++) {
+        const struct node_disk_status_entry *entry = id_table_at(&reports->table, i);
         cluster_map_disk_state(server->map, entry->disk, (uint8_t)node_disk_state(server->node, entry->disk),
                                entry->total_bytes, entry->free_bytes);
     }
-    (void)pthread_mutex_unlock(&poll->lock);
+    disks_publish(poll, reports);
 }
 
 static void meta_ask(struct server_poll *poll)
@@ -115,11 +132,11 @@ static void on_node(struct rpc_call *call)
     struct server_poll *poll = call->data;
     server_dirs_look(poll->server);
     poll->on_disks_told(poll->server);
-    struct node_disk_status_reply *reply = mem_zalloc(sizeof(*reply));
-    if (call->status == ERRC_OK && node_disk_status_reply_decode(enc_slice(&call->reply), reply) == ERRC_OK) {
-        disks_take(poll, reply);
+    struct disk_reports reports = { .texts = NULL };
+    if (call->status == ERRC_OK && disk_reports_add(&reports, enc_slice(&call->reply)) == ERRC_OK) {
+        disks_take(poll, &reports);
     }
-    mem_free(reply);
+    disk_reports_free(&reports);
     rpc_call_release(call);
     if (poll->stopping) {
         poll_sleep(poll);
@@ -131,25 +148,16 @@ static void on_node(struct rpc_call *call)
 /* A voter has no node: its view is what nodes said in their heartbeats. */
 static void poll_heard(struct server_poll *poll)
 {
-    struct node_disk_status_reply *reply = mem_zalloc(sizeof(*reply));
-    struct enc text = ENC_INIT;
+    struct disk_reports reports;
     voter_links_read(poll->server);
     cluster_map_refresh(poll->server->map, NULL, NULL); /* another voter may have changed it */
     cluster_silence_judge(poll->server);
     cluster_health_follow(poll->server);
     cluster_topology_kick(poll->server); /* disks that are away too long are noticed by nobody's word */
     poll->on_disks_told(poll->server);
-    cluster_disks(poll->server, reply, &text);
-    (void)pthread_mutex_lock(&poll->lock);
-    poll->view.disk_count = reply->count;
-    for (uint32_t i = 0; i < reply->count; i++) {
-        poll->view.disks[i] = reply->entries[i];
-        poll->view.disks[i].path = SLICE_EMPTY;
-        poll->view.disks[i].reason = SLICE_EMPTY;
-    }
-    (void)pthread_mutex_unlock(&poll->lock);
-    mem_free(reply);
-    enc_free(&text);
+    cluster_disk_reports(poll->server, &reports);
+    disks_publish(poll, &reports);
+    disk_reports_free(&reports);
 }
 
 static void poll_ask(struct task *task)
@@ -192,7 +200,13 @@ void server_poll_copy(struct server_poll *poll, struct server_poll_view *ret_vie
     }
     (void)pthread_mutex_lock(&poll->lock);
     *ret_view = poll->view;
+    ret_view->disks = disks_copy(&poll->view.disks);
     (void)pthread_mutex_unlock(&poll->lock);
+}
+
+void server_poll_view_free(struct server_poll_view *view)
+{
+    id_table_free(&view->disks);
 }
 
 void server_poll_stop(struct server_poll *poll, void (*done)(void *data), void *data)

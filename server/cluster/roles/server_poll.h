@@ -7,6 +7,7 @@
 #ifndef SERVER_CLUSTER_ROLES_SERVER_POLL_H
 #define SERVER_CLUSTER_ROLES_SERVER_POLL_H
 
+#include "common/base/id_table.h"
 #include "common/messages/metadata_messages.h"
 #include "common/messages/node_messages.h"
 #include "server/cluster/upkeep_setting.h"
@@ -18,8 +19,7 @@ struct server_poll;
 struct server_poll_view {
     bool has_meta;             /* false: metadata has not answered yet */
     struct meta_status meta;
-    uint32_t disk_count;
-    struct node_disk_status_entry disks[NODE_DISKS_MAX];
+    struct id_table disks; /* of struct node_disk_status_entry */
 };
 
 /* On the executor, where on_upkeep_told is called too, each time that the metadata have answered. */
@@ -27,6 +27,7 @@ struct server_poll *server_poll_start(struct server *server, void (*on_disks_tol
                                       void (*on_upkeep_told)(void *data, struct upkeep_setting upkeep), void *data);
 /* From any thread; poll may be NULL: an empty view. */
 void server_poll_copy(struct server_poll *poll, struct server_poll_view *ret_view);
+void server_poll_view_free(struct server_poll_view *view); /* the disks of a copy */
 /* On the executor; nobody copies any more. Freed before done. */
 void server_poll_stop(struct server_poll *poll, void (*done)(void *data), void *data);
 

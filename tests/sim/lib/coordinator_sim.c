@@ -20,7 +20,6 @@
 struct coordinator_sim {
     struct server server;
     struct cluster cluster;
-    struct cluster_peer peers[PROCESS_SIM_HOSTS];
     struct voter voter;         /* nothing of it is used but that it leads */
 };
 
@@ -55,8 +54,8 @@ static void name_make(unsigned host, char target[NAME_BYTES])
 static void peers_fill(struct cluster *cluster)
 {
     for (unsigned host = 0; host < PROCESS_SIM_HOSTS; host++) {
-        struct cluster_peer *peer = &cluster->nodes.peers[cluster->nodes.count++];
-        peer->node = process_sim_node(host);
+        const struct node_id node = process_sim_node(host);
+        struct cluster_peer *peer = id_table_put(&cluster->nodes.peers, node.bytes, sizeof(*peer));
         peer->current = true;
         name_make(host, peer->address);
     }
@@ -91,7 +90,6 @@ struct coordinator_sim *coordinator_sim_open(struct data_sim *worker, uint32_t r
     coordinator_sim_lead(c, true);
     c->cluster.server = server;
     (void)pthread_mutex_init(&c->cluster.guard, NULL);
-    c->cluster.nodes.peers = c->peers;
     peers_fill(&c->cluster);
     data_sim_meta_open(worker, &server->meta, META_MS);
     data_sim_meta_open(worker, &c->cluster.own, META_MS); /* it has no voter of its own: whichever leads takes its changes */
@@ -110,9 +108,7 @@ void coordinator_sim_close(struct coordinator_sim *c, struct env_sim *sim)
     executor_destroy(c->server.admin_jobs);
     metadata_client_done(&c->server.meta);
     metadata_client_done(&c->cluster.own);
-    for (unsigned i = 0; i < c->cluster.hearing.count; i++) {
-        enc_free(&c->cluster.hearing.heard[i].disks);
-    }
+    cluster_service_free(&c->cluster);
     (void)pthread_mutex_destroy(&c->cluster.guard);
     mem_free(c);
 }

@@ -84,11 +84,11 @@ static int setup(void **state)
     const struct cluster_map_config map = { .env = world.server.env, .executor = world.server.completions };
     world.server.map = cluster_map_create(&map);
     map_install(1, node_b, "a:1");
-    static struct cluster_peer peers[2];
-    world.cluster.nodes.peers = peers;
-    world.cluster.nodes.peers[0] = (struct cluster_peer){ .node = node_a, .current = true, .address = "a:1" };
-    world.cluster.nodes.peers[1] = (struct cluster_peer){ .node = node_b, .current = true, .address = "b:1" };
-    world.cluster.nodes.count = 2;
+    const struct cluster_peer peers[] = { { .node = node_a, .current = true, .address = "a:1" },
+                                          { .node = node_b, .current = true, .address = "b:1" } };
+    for (unsigned i = 0; i < 2; i++) {
+        memcpy(id_table_put(&world.cluster.nodes.peers, peers[i].node.bytes, sizeof(peers[i])), &peers[i], sizeof(peers[i]));
+    }
     cluster_service_init(&world.server, NULL);
     atomic_store(&world.cluster.serves, true);
     world.cluster.topology.changed_ns = 0; /* groups are made */
@@ -99,9 +99,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
-    for (unsigned i = 0; i < world.cluster.hearing.count; i++) {
-        enc_free(&world.cluster.hearing.heard[i].disks);
-    }
+    cluster_service_free(&world.cluster);
     cluster_map_destroy(world.server.map);
     mem_free(world.voter);
     (void)pthread_mutex_destroy(&world.cluster.guard);
@@ -583,9 +581,9 @@ static void who_is_long_silent_gives_its_place_up(void **state)
 {
     (void)state;
     beat(ROLE_STORAGE_NODE, node_a, "a:1", of_a, 2);
-    for (unsigned i = 0; i < 3 * CLUSTER_NODES_MAX; i++) {
+    for (unsigned i = 0; i < 3 * SMALL_CLUSTER_PROCESSES_MAX; i++) {
         const struct node_id other = { { 0x11, (uint8_t)i } };
-        world.env.now_ns += CLUSTER_SILENT_NS / (CLUSTER_NODES_MAX / 2);
+        world.env.now_ns += CLUSTER_SILENT_NS / (SMALL_CLUSTER_PROCESSES_MAX / 2);
         beat(ROLE_GATEWAY, other, "", NULL, 0);
         beat(ROLE_STORAGE_NODE, node_a, "a:1", of_a, 2);
     }
@@ -597,14 +595,14 @@ static void who_is_long_silent_gives_its_place_up(void **state)
 static void no_gateway_keeps_a_storage_node_out(void **state)
 {
     (void)state;
-    for (unsigned i = 0; i < CLUSTER_NODES_MAX; i++) {
+    for (unsigned i = 0; i < SMALL_CLUSTER_PROCESSES_MAX; i++) {
         beat(ROLE_GATEWAY, (struct node_id){ { 0x11, (uint8_t)i } }, "", NULL, 0);
     }
     assert_int_equal(beat_of(1, ROLE_GATEWAY, gateway, "", NULL, 0), ERRC_LIMIT);
     beat(ROLE_STORAGE_NODE, node_a, "a:1", of_a, 2);
     assert_int_equal(beat_of(1, ROLE_GATEWAY, gateway, "", NULL, 0), ERRC_LIMIT);
     world.env.now_ns += CLUSTER_SILENT_NS;
-    for (unsigned i = 1; i < CLUSTER_NODES_MAX; i++) { /* all but the one whose place it took */
+    for (unsigned i = 1; i < SMALL_CLUSTER_PROCESSES_MAX; i++) { /* all but the one whose place it took */
         beat(ROLE_GATEWAY, (struct node_id){ { 0x11, (uint8_t)i } }, "", NULL, 0);
     }
     beat(ROLE_GATEWAY, gateway, "", NULL, 0);

@@ -109,12 +109,8 @@ static int setup(void **state)
     cluster_map_disk_state(server->map, disk_a, DISK_ONLINE, 0, 0);
     assert_int_equal(pthread_mutex_init(&world.cluster.guard, NULL), 0);
     world.node.channel.vt = &node_vt;
-    static struct cluster_peer peers[1];
-    world.cluster.nodes.peers = peers;
-    world.cluster.nodes.peers[0] = (struct cluster_peer){ .node = node_a, .current = true, .client = &world.node };
-    world.cluster.nodes.count = 1;
-    world.cluster.hearing.heard[0] = (struct cluster_heard){ .node = node_a, .role = ROLE_STORAGE_NODE };
-    world.cluster.hearing.count = 1;
+    struct cluster_peer *peer = id_table_put(&world.cluster.nodes.peers, node_a.bytes, sizeof(*peer));
+    *peer = (struct cluster_peer){ .node = node_a, .current = true, .client = &world.node };
     world.fsck.server = server;
     world.fsck.executor = &world.never;
     assert_int_equal(pthread_mutex_init(&world.fsck.lock, NULL), 0);
@@ -131,6 +127,7 @@ static int teardown(void **state)
     json_decref(world.fsck.checked);
     (void)pthread_mutex_destroy(&world.fsck.lock);
     (void)pthread_mutex_destroy(&world.cluster.guard);
+    cluster_service_free(&world.cluster);
     cluster_map_destroy(world.server.map);
     mem_free(world.voter);
     turn_env_done(&world.env);
@@ -141,7 +138,8 @@ static int teardown(void **state)
 static unsigned look(unsigned seconds)
 {
     world.env.now_ns += seconds * SECOND_NS;
-    world.cluster.hearing.heard[0].at_ns = world.env.now_ns;
+    struct cluster_heard *heard = id_table_put(&world.cluster.hearing.heard, node_a.bytes, sizeof(*heard));
+    *heard = (struct cluster_heard){ .node = node_a, .role = ROLE_STORAGE_NODE, .at_ns = world.env.now_ns };
     disk_logs_kick(&world.server);
     return disk_logs_doubts(world.server.proof.disk_logs, NULL);
 }

@@ -1,0 +1,10 @@
+/* cluster_map_disks - a list of all disks of a cluster map, however many there are. Thread: any. */
+#ifndef GATEWAY_DATA_CLUSTER_MAP_DISKS_H
+#define GATEWAY_DATA_CLUSTER_MAP_DISKS_H
+
+#include "gateway/data/cluster_map.h"
+
+/* The list is complete and of one revision. Free it with mem_free(). */
+struct cluster_map_disk *cluster_map_disks_copy(struct cluster_map *map, unsigned *ret_count);
+
+#endif
