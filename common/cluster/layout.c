@@ -1,504 +1,283 @@
 /*
- *   places -> for each class: caps, shares -> groups as they are -> primaries that must go -> new groups -> balance
- *   -> positions and spares -> report
+ * For each class: read its groups -> replace primaries that must go -> balance -> add groups -> positions and spares -> report
+ *
+ * The existing groups are balanced before any is added. Otherwise empty groups would satisfy a new disk's share, and it would get no data.
  */
 #include "common/cluster/layout.h"
 
 #include "common/base/assert.h"
+#include "common/base/cluster_size.h"
 #include "common/base/mem.h"
 #include "common/cluster/layout_parts.h"
 
-#include <string.h>
+#define ROOM_FOR_CLASSES       32 /* groups that are left for classes without any */
+#define SMALL_NODES_MAX        256
+#define SMALL_CLASS_GROUPS_MAX 96
 
-#define PRIMARIES_FEWEST 4  /* of a disk on average; below it groups are added */
-#define PRIMARIES_WANTED 8
-#define ROOM_FOR_CLASSES 32 /* groups that are left for classes without any */
-#define POSITIONS_NEW (PLACEMENT_GROUP_DISKS_MAX / 2) /* of a group; more only while no other is free */
+_Static_assert(CLUSTER_NAMED_DISKS_MAX <= UINT16_MAX + 1, "groups name disks by 16 bits");
+_Static_assert(PLACEMENT_GROUP_DISKS_MAX <= SPREAD_TAKEN_MAX, "all positions of a group can be taken");
 
-/* ---- domains ---- */
-
-static bool in_one(const struct layout_disk *a, const struct layout_disk *b, unsigned level)
+struct layout_limits layout_limits(unsigned level)
 {
-    return slice_equal(a->zone, b->zone) && (level < SPREAD_RACK || slice_equal(a->rack, b->rack)) &&
-           (level < SPREAD_NODE || node_id_equal(a->node, b->node));
-}
-
-bool layout_places(const struct layout_disk *disks, unsigned disk_count, struct spread_place *ret_places)
-{
-    for (unsigned level = 0; level < SPREAD_LEVELS; level++) {
-        unsigned next = 0;
-        for (unsigned i = 0; i < disk_count; i++) {
-            unsigned j = 0;
-            while (j < i && !in_one(&disks[i], &disks[j], level)) {
-                j++;
-            }
-            if (j == i && next == SPREAD_DOMAINS_MAX) {
-                return false;
-            }
-            ret_places[i].domain[level] = j < i ? ret_places[j].domain[level] : (uint16_t)next++;
-        }
+    if (level < LEVEL_LARGE) {
+        return (struct layout_limits){ SMALL_CLUSTER_NAMED_DISKS_MAX, SMALL_NODES_MAX, SMALL_CLUSTER_GROUPS_MAX, SMALL_CLASS_GROUPS_MAX };
     }
-    return true;
+    return (struct layout_limits){ CLUSTER_NAMED_DISKS_MAX, CLUSTER_NAMED_DISKS_MAX, LAYOUT_GROUPS_MAX, LAYOUT_GROUPS_MAX / 2 };
 }
 
-/* ---- groups being planned ---- */
-
-bool plan_has(const struct plan_group *group, unsigned disk)
+bool layout_group_is_of(const struct layout_group *group, struct layout_class class)
 {
-    for (unsigned i = 0; i < group->count; i++) {
-        if (group->disks[i] == disk) {
-            return true;
-        }
+    return group->class_k == class.k && group->class_m == class.m && group->medium == class.medium;
+}
+
+static unsigned lesser(unsigned a, unsigned b)
+{
+    return a < b ? a : b;
+}
+
+static unsigned surplus(unsigned a, unsigned b)
+{
+    return a > b ? a - b : 0;
+}
+
+/* ---- the groups as they are ---- */
+
+static enum errc group_check(const struct layout_group *group, unsigned disk_count, struct error *e)
+{
+    int primaries = __builtin_popcountll(group->primary);
+    if (group->count > PLACEMENT_GROUP_DISKS_MAX || primaries != group->class_k + group->class_m) {
+        return error_set(e, ERRC_INVALID, "group %u of class %u+%u has %d primaries", group->id, group->class_k, group->class_m, primaries);
     }
-    return false;
-}
-
-void plan_add(struct plan *plan, struct plan_group *group, unsigned disk)
-{
-    ASSERT(group->count < CODE_SHARDS_MAX);
-    group->disks[group->count++] = (uint16_t)disk;
-    spread_take(&group->taken, &plan->places[disk]);
-    plan->have[disk] += group->group->taken ? 1 : 0;
-}
-
-void plan_drop(struct plan *plan, struct plan_group *group, unsigned disk)
-{
-    unsigned at = 0;
-    while (at < group->count && group->disks[at] != disk) {
-        at++;
-    }
-    ASSERT(at < group->count);
-    group->disks[at] = group->disks[--group->count];
-    spread_give(&group->taken, &plan->places[disk]);
-    plan->have[disk] -= group->group->taken ? 1 : 0;
-}
-
-/* Differs for every pair, and is the same in every plan. */
-static uint64_t pair_hash(const struct plan *plan, const struct plan_group *group, unsigned disk)
-{
-    struct extent_id id;
-    memcpy(id.bytes, plan->disks[disk].id.bytes, ID_BYTES);
-    id.bytes[0] ^= (uint8_t)(group - plan->groups);
-    return placement_hash(id);
-}
-
-static double load(const struct plan *plan, unsigned disk)
-{
-    return ((double)plan->have[disk] + 1) / (plan->share[disk] + SHARE_EPSILON);
-}
-
-/* The disk with the least of its share that the caps allow; disk_count: none. */
-static unsigned pick(const struct plan *plan, const struct plan_group *group, const struct spread_caps *caps)
-{
-    unsigned best = plan->disk_count;
-    for (unsigned i = 0; i < plan->disk_count; i++) {
-        if (plan->disks[i].standing != LAYOUT_TAKES || plan->disks[i].bytes == 0 || plan_has(group, i) ||
-            !spread_fits(&group->taken, caps, &plan->places[i])) {
-            continue;
-        }
-        if (best == plan->disk_count || load(plan, i) < load(plan, best) ||
-            (load(plan, i) <= load(plan, best) && pair_hash(plan, group, i) > pair_hash(plan, group, best))) {
-            best = i;
-        }
-    }
-    return best;
-}
-
-static bool fill(struct plan *plan, struct plan_group *group)
-{
-    while (group->count < plan->width) {
-        unsigned disk = pick(plan, group, &plan->caps);
-        disk = disk == plan->disk_count ? pick(plan, group, &plan->caps_now) : disk;
-        if (disk == plan->disk_count) {
-            return false;
-        }
-        plan_add(plan, group, disk);
-    }
-    return true;
-}
-
-/* ---- primaries that must go ---- */
-
-/* Keeps what the caps allow, disks with little load first. Returns how many primaries it took away. */
-static unsigned prune(struct plan *plan, struct plan_group *group)
-{
-    uint16_t before[CODE_SHARDS_MAX];
-    unsigned count = group->count;
-    memcpy(before, group->disks, sizeof(before));
-    for (unsigned i = 1; i < count; i++) { /* by load */
-        for (unsigned j = i; j > 0 && load(plan, before[j]) < load(plan, before[j - 1]); j--) {
-            uint16_t swap = before[j];
-            before[j] = before[j - 1];
-            before[j - 1] = swap;
-        }
-    }
-    for (unsigned i = 0; i < count; i++) {
-        plan_drop(plan, group, before[i]);
-    }
-    for (unsigned i = 0; i < count; i++) {
-        if (plan->disks[before[i]].standing != LAYOUT_LEAVES &&
-            spread_fits(&group->taken, &plan->caps, &plan->places[before[i]])) {
-            plan_add(plan, group, before[i]);
-        }
-    }
-    return count - group->count;
-}
-
-/* A group that cannot be filled stays as it was: data on a disk that leaves is better than none. */
-static unsigned mend(struct plan *plan, struct plan_group *group)
-{
-    struct plan_group before = *group;
-    unsigned gone = prune(plan, group);
-    if (!fill(plan, group)) {
-        while (group->count > 0) {
-            plan_drop(plan, group, group->disks[group->count - 1]);
-        }
-        for (unsigned i = 0; i < before.count; i++) {
-            plan_add(plan, group, before.disks[i]);
-        }
-    }
-    return gone;
-}
-
-/* ---- from and to the caller's groups ---- */
-
-static enum errc group_read(struct plan *plan, struct layout_group *from, struct plan_group *to, struct error *e)
-{
-    *to = (struct plan_group){ .group = from };
-    if (from->count > PLACEMENT_GROUP_DISKS_MAX || (unsigned)__builtin_popcountll(from->primary) != plan->width) {
-        return error_set(e, ERRC_INVALID, "group %u of class %u+%u has %d primaries", from->id, from->class_k,
-                         from->class_m, __builtin_popcountll(from->primary));
-    }
-    for (unsigned i = 0; i < 64; i++) {
-        bool primary = (from->primary >> i & 1) != 0;
-        if ((primary && i >= from->count) || (i < from->count && from->disks[i] >= plan->disk_count)) {
-            return error_set(e, ERRC_INVALID, "group %u has no disk at position %u", from->id, i);
-        }
-        if (primary) {
-            plan_add(plan, to, from->disks[i]);
+    for (unsigned i = 0; i < PLACEMENT_GROUP_DISKS_MAX && (i < group->count || group->primary >> i != 0); i++) {
+        if (i >= group->count || group->disks[i] >= disk_count) {
+            return error_set(e, ERRC_INVALID, "group %u has no disk at position %u", group->id, i);
         }
     }
     return ERRC_OK;
 }
 
-static bool position_usable(const struct plan *plan, const struct layout_group *group, unsigned position)
+/* What a class has before it is planned. */
+struct census {
+    unsigned takers, groups, writable;
+    double bytes; /* of the writable groups */
+};
+
+static bool disk_takes(const struct layout_disk *disk, struct layout_class class)
 {
-    return plan->disks[group->disks[position]].standing != LAYOUT_LEAVES;
+    return plan_standing(disk, class) == LAYOUT_TAKES && disk->bytes > 0;
 }
 
-/* The disk's position. If it has none a new one: that of a disk which has left and holds nothing there is swept when it changes
- * hands, and nothing is rebuilt meanwhile. Such a one only where many are used up, or the plan fills with disks that have left: then
- * that of the same disk in every group, which so goes from the plan. 64: no room. */
-static unsigned position_of(const struct plan *plan, struct layout_group *group, unsigned disk, uint64_t wanted)
+static struct census census_take(const struct layout_input *input, const struct layout_groups *groups, struct layout_class class)
 {
-    unsigned empty = PLACEMENT_GROUP_DISKS_MAX;
-    for (unsigned i = 0; i < group->count; i++) {
-        if (group->disks[i] == disk) {
-            return i;
+    struct census census = { 0 };
+    for (unsigned i = 0; i < input->disk_count; i++) {
+        census.takers += disk_takes(&input->disks[i], class);
+    }
+    for (unsigned i = 0; i < groups->count; i++) {
+        const struct layout_group *group = &groups->at[i];
+        if (layout_group_is_of(group, class)) {
+            census.groups++;
+            census.writable += group->taken;
+            census.bytes += group->taken ? (double)group->bytes : 0;
         }
-        bool held = ((group->occupied | group->primary | wanted) >> i & 1) != 0;
-        bool first = empty == PLACEMENT_GROUP_DISKS_MAX || group->disks[i] < group->disks[empty];
-        if (first && !held && !position_usable(plan, group, i)) {
-            empty = i;
-        }
     }
-    unsigned most = empty == PLACEMENT_GROUP_DISKS_MAX ? PLACEMENT_GROUP_DISKS_MAX : plan->roomy ? POSITIONS_NEW : 0;
-    if (group->count < most) {
-        empty = group->count++;
-    }
-    if (empty < PLACEMENT_GROUP_DISKS_MAX) {
-        group->disks[empty] = (uint16_t)disk;
-        group->changed = true;
-    }
-    return empty;
+    return census;
 }
 
-/* Returns how many primaries are on another disk than before. */
-static unsigned primaries_write(const struct plan *plan, const struct plan_group *from)
+static void group_read(struct plan *plan, struct layout_group *from, const struct census *census)
 {
-    struct layout_group *group = from->group;
-    struct layout_group trial = *group;
-    uint64_t primary = 0;
+    struct plan_group *group = &plan->groups[plan->group_count++];
+    *group = (struct plan_group){ .group = from,
+                                  .data = census->bytes > 0 ? (double)from->bytes * census->writable / census->bytes : 1,
+                                  .reserved = (uint8_t)plan_positions_reserved(plan, from) };
     for (unsigned i = 0; i < from->count; i++) {
-        unsigned at = position_of(plan, &trial, from->disks[i], primary);
-        if (at == PLACEMENT_GROUP_DISKS_MAX) {
-            return 0; /* positions have to be emptied first: the group stays */
+        if ((from->primary >> i & 1) != 0) {
+            plan_add(plan, group, from->disks[i]);
+            plan->disks[from->disks[i]].had += from->taken;
         }
-        primary |= UINT64_C(1) << at;
     }
-    unsigned moved = from->is_new ? 0 : (unsigned)__builtin_popcountll(primary & ~group->primary);
-    trial.changed = trial.changed || primary != group->primary;
-    trial.occupied |= trial.id == 0 ? 0 : group->primary;
-    trial.primary = primary;
-    *group = trial;
-    return moved;
 }
 
-static bool group_has_disk(const struct layout_group *group, unsigned disk)
+static void plan_load(struct plan *plan, const struct layout_groups *groups, const struct census *census, unsigned added)
 {
-    for (unsigned i = 0; i < group->count; i++) {
-        if (group->disks[i] == disk) {
-            return true;
+    plan->disks = mem_zalloc(plan->disk_count * sizeof(*plan->disks));
+    plan->node_gains = mem_zalloc(plan->domains->count[SPREAD_NODE] * sizeof(*plan->node_gains));
+    plan->groups = mem_alloc((census->groups + added) * sizeof(*plan->groups));
+    plan->group_count = 0;
+    plan->writable_count = census->writable;
+    plan->data = (double)census->writable * plan->width;
+    plan->moved_min = 0;
+    for (unsigned i = 0; i < plan->disk_count; i++) {
+        plan->disks[i].standing = plan_standing(&plan->input->disks[i], plan->class);
+        plan->disks[i].takes = disk_takes(&plan->input->disks[i], plan->class);
+    }
+    for (unsigned i = 0; i < groups->count; i++) {
+        if (layout_group_is_of(&groups->at[i], plan->class)) {
+            group_read(plan, &groups->at[i], census);
         }
     }
-    return false;
+    plan_shares(plan, plan->writable_count);
 }
 
-/* Of two disks the one whose domains the group uses less, from the zone down; then the one that is a spare less often. */
-static bool better_spare(const struct plan *plan, const struct spread_taken *taken, const unsigned *spares, unsigned a,
-                         unsigned b)
+static void plan_unload(struct plan *plan)
 {
-    for (int level = SPREAD_NODE; level >= 0; level--) {
-        unsigned in_a = taken->count[level][plan->places[a].domain[level]];
-        unsigned in_b = taken->count[level][plan->places[b].domain[level]];
-        if (in_a != in_b) {
-            return in_a < in_b;
-        }
+    for (unsigned i = 0; i < plan->disk_count; i++) {
+        mem_free(plan->disks[i].groups);
     }
-    return (double)spares[a] * (double)plan->disks[b].bytes < (double)spares[b] * (double)plan->disks[a].bytes;
-}
-
-static void spares_write(const struct plan *plan, struct layout_group *group, unsigned *spares)
-{
-    struct spread_taken taken;
-    unsigned usable = 0;
-    spread_begin(&taken);
-    for (unsigned i = 0; i < group->count; i++) {
-        if (position_usable(plan, group, i)) {
-            spread_take(&taken, &plan->places[group->disks[i]]);
-            usable++;
-        }
-    }
-    while (usable < 2 * plan->width) {
-        unsigned best = plan->disk_count;
-        for (unsigned i = 0; i < plan->disk_count; i++) {
-            if (plan->disks[i].standing == LAYOUT_TAKES && plan->disks[i].bytes > 0 && !group_has_disk(group, i) &&
-                (best == plan->disk_count || better_spare(plan, &taken, spares, i, best))) {
-                best = i;
-            }
-        }
-        if (best == plan->disk_count || position_of(plan, group, best, 0) == PLACEMENT_GROUP_DISKS_MAX) {
-            return;
-        }
-        spread_take(&taken, &plan->places[best]);
-        spares[best]++;
-        usable++;
-    }
+    mem_free(plan->disks);
+    mem_free(plan->node_gains);
+    mem_free(plan->groups);
 }
 
 /* ---- one class ---- */
 
-static bool of_class(const struct layout_group *group, struct layout_class class)
-{
-    return group->class_k == class.k && group->class_m == class.m;
-}
-
-static void caps_set(struct plan *plan)
-{
-    struct spread_place *places = mem_zalloc(sizeof(*places) * (plan->disk_count + 1));
-    unsigned takes = 0;
-    unsigned stays = 0;
-    for (unsigned i = 0; i < plan->disk_count; i++) {
-        if (plan->disks[i].standing != LAYOUT_LEAVES && plan->disks[i].bytes > 0) {
-            places[stays++] = plan->places[i];
-        }
-    }
-    plan->caps = spread_caps_all(places, stays, plan->width, plan->m);
-    for (unsigned i = 0; i < plan->disk_count; i++) {
-        if (plan->disks[i].standing == LAYOUT_TAKES && plan->disks[i].bytes > 0) {
-            places[takes++] = plan->places[i];
-        }
-    }
-    plan->caps_now = takes >= plan->width ? spread_caps_all(places, takes, plan->width, plan->m) : plan->caps;
-    mem_free(places);
-}
-
-static unsigned takers(const struct layout_disk *disks, unsigned count)
-{
-    unsigned found = 0;
-    for (unsigned i = 0; i < count; i++) {
-        found += disks[i].standing == LAYOUT_TAKES && disks[i].bytes > 0 ? 1 : 0;
-    }
-    return found;
-}
-
-static unsigned groups_wanted(unsigned disk_count, unsigned width, unsigned now)
-{
-    unsigned wanted = (disk_count * PRIMARIES_WANTED + width - 1) / width;
-    wanted = wanted < LAYOUT_CLASS_GROUPS_MAX ? wanted : LAYOUT_CLASS_GROUPS_MAX;
-    bool few = now == 0 || now * width < disk_count * PRIMARIES_FEWEST;
-    return few && wanted > now ? wanted : now;
-}
-
-static enum errc groups_gather(struct plan *plan, struct layout_class class, struct layout_group *groups, unsigned count,
-                               unsigned *ret_taken, struct error *e)
-{
-    unsigned taken = 0;
-    for (unsigned i = 0; i < count; i++) {
-        if (of_class(&groups[i], class)) {
-            enum errc rc = group_read(plan, &groups[i], &plan->groups[plan->group_count], e);
-            if (rc != ERRC_OK) {
-                return rc;
-            }
-            plan->group_count++;
-            taken += groups[i].taken ? 1 : 0;
-        }
-    }
-    *ret_taken = taken;
-    return ERRC_OK;
-}
-
-static void minimum_add(const struct plan *plan, const unsigned *have_before, unsigned new_groups, unsigned forced,
-                        struct layout_report *report)
+/* What a node lacks of its share has to move there, except for the primaries that it can get in the added groups. */
+static void minimum_raise(struct plan *plan, unsigned added)
 {
     unsigned lack = 0;
-    for (unsigned i = 0; i < plan->disk_count; i++) {
-        unsigned wanted = plan_share_floor(plan, i);
-        lack += wanted > have_before[i] ? wanted - have_before[i] : 0;
+    for (unsigned node = 0; node < plan->domains->count[SPREAD_NODE]; node++) {
+        const struct plan_range range = plan->domains->of[SPREAD_NODE][node].disks;
+        unsigned node_lack = 0;
+        for (unsigned rank = range.first; rank < range.end; rank++) {
+            const struct plan_disk *disk = &plan->disks[plan->domains->order[rank]];
+            node_lack += surplus(disk->floor, disk->had);
+        }
+        lack += surplus(node_lack, added * plan->caps.cap[SPREAD_NODE]);
     }
-    lack = lack > new_groups * plan->width ? lack - new_groups * plan->width : 0;
-    unsigned least = lack > forced ? lack : forced;
-    report->moved_min += least;
+    plan->moved_min += surplus(lack, plan->moved_min);
+}
+
+/* Returns whether data moves. */
+static bool groups_balance(struct plan *plan)
+{
+    unsigned forced = plan_mend(plan);
+    plan->moved_min = forced;
+    minimum_raise(plan, 0);
+    return plan_balance(plan, PLAN_ALL_MOVES) + forced > 0;
+}
+
+/* Returns whether data moves, which it does only if the new groups alone cannot give every disk its larger share. */
+static bool groups_add(struct plan *plan, struct layout_group *added, unsigned count)
+{
+    const struct layout_class class = plan->class;
+    for (unsigned i = 0; i < count; i++) {
+        added[i] = (struct layout_group){ .class_k = class.k, .class_m = class.m, .medium = class.medium, .taken = true, .changed = true };
+        plan->groups[plan->group_count++] = (struct plan_group){ .group = &added[i], .is_new = true };
+    }
+    plan->writable_count += count;
+    plan_shares(plan, plan->writable_count);
+    minimum_raise(plan, count);
+    plan_fill(plan, plan->group_count - count);
+    (void)plan_balance(plan, PLAN_FREE_MOVES); /* these move no data */
+    return plan_balance(plan, PLAN_ALL_MOVES) > 0;
 }
 
 static void class_report(const struct plan *plan, struct layout_report *report)
 {
     for (unsigned i = 0; i < plan->disk_count; i++) {
-        unsigned have = plan->have[i];
-        unsigned most = plan_share_ceil(plan, i);
-        unsigned least = plan_share_floor(plan, i);
-        report->primaries += have;
-        report->over += have > most ? have - most : 0;
-        report->under += have < least ? least - have : 0;
+        const struct plan_disk *disk = &plan->disks[i];
+        report->primaries += disk->have;
+        report->over += surplus(disk->have, disk->ceil);
+        report->under += surplus(disk->floor, disk->have);
     }
+    for (unsigned i = 0; i < plan->group_count; i++) {
+        report->groups_new += plan->groups[i].is_new;
+        report->groups_changed += plan->groups[i].group->changed && !plan->groups[i].is_new;
+    }
+    report->moved_min += plan->moved_min;
+    report->steps += plan->steps;
 }
 
-static enum errc class_groups(struct plan *plan, struct layout_class class, struct layout_group *groups, unsigned *count,
-                              unsigned share, unsigned room, struct layout_report *report, struct error *e)
+/* New groups are no reason to move data, after an upgrade for example. If they would be the only one, they wait for the next change of
+ * disks, unless there are so few groups that some disks have none. */
+static void class_plan(struct plan *plan, struct layout_groups *groups, const struct census *census, unsigned added,
+                       struct layout_report *report)
 {
-    unsigned taken = 0;
-    unsigned forced = 0;
-    unsigned spares[LAYOUT_DISKS_MAX] = { 0 };
-    unsigned have_before[LAYOUT_DISKS_MAX];
-    enum errc rc = groups_gather(plan, class, groups, *count, &taken, e);
-    if (rc != ERRC_OK) {
-        return rc;
+    groups->at = mem_realloc(groups->at, (groups->count + added) * sizeof(*groups->at));
+    plan->caps = plan_caps(plan->input, plan->domains, plan->class, LAYOUT_KEEPS);
+    plan->caps_now = plan_caps(plan->input, plan->domains, plan->class, LAYOUT_TAKES);
+    plan_load(plan, groups, census, added);
+    bool may_move = groups_balance(plan) || census->writable * plan->width < census->takers;
+    if (added > 0 && groups_add(plan, &groups->at[groups->count], added) && !may_move) {
+        added = 0;
+        plan_unload(plan);
+        plan_load(plan, groups, census, added);
     }
-    unsigned wanted = groups_wanted(takers(plan->disks, plan->disk_count), plan->width, taken);
-    if (taken == 0 && *count == room) {
-        return error_set(e, ERRC_LIMIT, "more than %u placement groups", room);
-    }
-    share = taken == 0 && share == *count ? share + 1 : share;
-    wanted = wanted - taken < share - *count ? wanted : taken + share - *count; /* fewer do: other classes have theirs */
-    memcpy(have_before, plan->have, sizeof(have_before));
-    plan_shares(plan, wanted);
-    for (unsigned i = 0; i < plan->group_count; i++) {
-        forced += mend(plan, &plan->groups[i]);
-    }
-    for (unsigned i = taken; i < wanted; i++) {
-        struct plan_group *group = &plan->groups[plan->group_count];
-        groups[*count] = (struct layout_group){ .class_k = class.k, .class_m = class.m, .taken = true, .changed = true };
-        *group = (struct plan_group){ .group = &groups[*count], .is_new = true };
-        if (!fill(plan, group)) {
-            return error_set(e, ERRC_INTERNAL, "no disk is suitable for a new placement group");
-        }
-        (*count)++;
-        plan->group_count++;
-        report->groups_new++;
-    }
-    plan_balance(plan);
-    for (unsigned i = 0; i < plan->group_count; i++) {
-        struct plan_group *group = &plan->groups[i];
-        unsigned moved = primaries_write(plan, group);
-        report->moved += moved;
-        spares_write(plan, group->group, spares);
-        report->groups_changed += group->group->changed && !group->is_new ? 1 : 0;
-    }
-    minimum_add(plan, have_before, wanted - taken, forced, report);
+    groups->count += added;
+    report->moved += plan_positions_write(plan);
     class_report(plan, report);
+    plan_unload(plan);
+}
+
+/* Rounded up: placement can spare a disk that has a group too many, but can hardly fill one that has too few. */
+static unsigned groups_lacking(const struct layout_input *input, const struct census *census, struct layout_class class)
+{
+    unsigned width = (unsigned)class.k + class.m;
+    unsigned wanted = census->takers < width ? 0 : (census->takers * LAYOUT_DISK_GROUPS + width - 1) / width;
+    return surplus(lesser(wanted, input->limits.class_groups), census->writable);
+}
+
+/* Where the limit does not allow all that the classes lack, they get the same fraction of it, and each at least its first group. */
+static unsigned groups_granted(const struct layout_input *input, const struct census *censuses, unsigned index, unsigned group_count)
+{
+    unsigned room = surplus(input->limits.groups, group_count + ROOM_FOR_CLASSES);
+    unsigned lacking = groups_lacking(input, &censuses[index], input->classes[index]);
+    uint64_t all_lacking = 0;
+    for (unsigned i = index; i < input->class_count; i++) {
+        all_lacking += groups_lacking(input, &censuses[i], input->classes[i]);
+    }
+    unsigned granted = all_lacking > room ? (unsigned)((uint64_t)lacking * room / all_lacking) : lacking;
+    return granted == 0 && censuses[index].writable == 0 ? 1 : granted;
+}
+
+static enum errc classes_plan(const struct layout_input *input, struct plan_domains *domains, const struct census *censuses,
+                              struct layout_groups *groups, struct layout_report *report, struct error *e)
+{
+    for (unsigned i = 0; i < input->class_count; i++) {
+        const struct layout_class class = input->classes[i];
+        struct plan plan = {
+            .input = input, .domains = domains, .class = class, .width = (unsigned)class.k + class.m, .disk_count = input->disk_count
+        };
+        if (censuses[i].takers < plan.width) {
+            report->classes_without++; /* its groups stay as they are, because there is nowhere to go */
+            continue;
+        }
+        if (censuses[i].writable == 0 && groups->count >= input->limits.groups) {
+            return error_set(e, ERRC_LIMIT, "more than %u placement groups", input->limits.groups);
+        }
+        class_plan(&plan, groups, &censuses[i], groups_granted(input, censuses, i, groups->count), report);
+    }
     return ERRC_OK;
 }
 
-static enum errc class_plan(struct plan *plan, struct layout_class class, struct layout_group *groups, unsigned *count,
-                            unsigned share, unsigned room, struct layout_report *report, struct error *e)
+static enum errc input_check(const struct layout_input *input, const struct layout_groups *groups, struct error *e)
 {
-    plan->width = (unsigned)class.k + class.m;
-    plan->m = class.m;
-    plan->group_count = 0;
-    memset(plan->have, 0, sizeof(plan->have));
-    memset(plan->share, 0, sizeof(plan->share));
-    if (takers(plan->disks, plan->disk_count) < plan->width) {
-        report->classes_without++; /* groups that there are stay as they are: nowhere to go */
-        return ERRC_OK;
+    if (input->disk_count > input->limits.disks) {
+        return error_set(e, ERRC_LIMIT, "a plan can hold at most %u disks", input->limits.disks);
     }
-    caps_set(plan);
-    plan->groups = mem_zalloc((*count + LAYOUT_CLASS_GROUPS_MAX) * sizeof(*plan->groups));
-    enum errc rc = class_groups(plan, class, groups, count, share, room, report, e);
-    mem_free(plan->groups);
-    return rc;
-}
-
-enum errc layout_plan(const struct layout_disk *disks, unsigned disk_count, const struct layout_class *classes,
-                      unsigned class_count, struct layout_group *groups, unsigned *count, unsigned room,
-                      struct layout_report *ret_report, struct error *e)
-{
-    struct layout_report report = { 0 };
-    struct plan *plan = mem_zalloc(sizeof(*plan));
     enum errc rc = ERRC_OK;
-    plan->disks = disks;
-    plan->disk_count = disk_count;
-    if (disk_count > LAYOUT_DISKS_MAX || !layout_places(disks, disk_count, plan->places)) {
-        rc = error_set(e, ERRC_LIMIT, "a plan can hold at most %d disks and %d nodes", LAYOUT_DISKS_MAX, SPREAD_DOMAINS_MAX);
-    }
-    plan->roomy = disk_count < LAYOUT_DISKS_MAX / 2;
-    unsigned soft = room > ROOM_FOR_CLASSES ? room - ROOM_FOR_CLASSES : room;
-    for (unsigned i = 0; rc == ERRC_OK && i < disk_count; i++) {
-        plan->roomy = plan->roomy && plan->places[i].domain[SPREAD_NODE] < SPREAD_DOMAINS_MAX / 2;
-    }
-    for (unsigned i = 0; rc == ERRC_OK && i < class_count; i++) {
-        ASSERT(classes[i].k >= 1 && classes[i].k + classes[i].m <= CODE_SHARDS_MAX);
-        unsigned share = soft > *count ? (soft - *count) / (class_count - i) : 0;
-        rc = class_plan(plan, classes[i], groups, count, *count + share, room, &report, e);
-    }
-    mem_free(plan);
-    if (rc == ERRC_OK) {
-        *ret_report = report;
+    for (unsigned i = 0; rc == ERRC_OK && i < groups->count; i++) {
+        rc = group_check(&groups->at[i], input->disk_count, e);
     }
     return rc;
 }
 
-/* ---- score ---- */
-
-struct layout_score layout_score(const struct layout_disk *disks, const struct spread_place *places, unsigned disk_count,
-                                 const struct layout_group *group)
+enum errc layout_plan(const struct layout_input *input, struct layout_groups *groups, struct layout_report *ret_report, struct error *e)
 {
-    struct layout_score score = { { 0 }, 0, 0 };
-    struct spread_taken taken;
-    struct spread_taken all;
-    struct spread_place *stays = mem_zalloc((disk_count + 1) * sizeof(*stays));
-    unsigned width = (unsigned)group->class_k + group->class_m;
-    unsigned count = 0;
-    spread_begin(&taken);
-    spread_begin(&all);
-    for (unsigned i = 0; i < disk_count; i++) {
-        if (disks[i].standing != LAYOUT_LEAVES && disks[i].bytes > 0) {
-            stays[count++] = places[i];
-            spread_take(&all, &places[i]);
-        }
+    enum errc rc = input_check(input, groups, e);
+    if (rc != ERRC_OK) {
+        return rc;
     }
-    for (unsigned i = 0; i < group->count; i++) {
-        if ((group->primary >> i & 1) != 0) {
-            spread_take(&taken, &places[group->disks[i]]);
-        }
+    struct plan_domains domains;
+    struct census *censuses = mem_alloc((input->class_count + 1) * sizeof(*censuses));
+    for (unsigned i = 0; i < input->class_count; i++) {
+        ASSERT(input->classes[i].k >= 1 && input->classes[i].k + input->classes[i].m <= CODE_SHARDS_MAX);
+        censuses[i] = census_take(input, groups, input->classes[i]);
     }
-    struct spread_caps caps = spread_caps_all(stays, count, width, group->class_m);
-    for (unsigned level = 0; level < SPREAD_LEVELS; level++) {
-        unsigned most = spread_most(&taken, (enum spread_level)level);
-        bool several = spread_most(&all, (enum spread_level)level) < count;
-        score.most[level] = (uint16_t)most;
-        score.falls_short |= (uint8_t)((count >= width && most > caps.cap[level] ? 1u : 0u) << level);
-        score.exposed |= (uint8_t)((several && most > group->class_m ? 1u : 0u) << level);
-    }
-    mem_free(stays);
-    return score;
+    *ret_report = (struct layout_report){ 0 };
+    plan_domains_init(&domains, input);
+    rc = classes_plan(input, &domains, censuses, groups, ret_report, e);
+    plan_domains_done(&domains);
+    mem_free(censuses);
+    return rc;
 }

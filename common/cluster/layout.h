@@ -10,6 +10,10 @@
  *   - a disk is primary in as many groups as its share of all bytes asks for, as far as the caps let it;
  *   - a plan begins with the groups as they are and changes as few primaries as it can: first those of disks that leave and
  *     those that break a cap, then as many as disks with too few lack;
+ *   - the number of primaries decides whether a disk gives or takes one, and the bytes in the groups decide which. So writing and
+ *     deleting data never causes a move, and a new disk gets its share of the data although old groups are fuller than young ones;
+ *   - then groups are added, until disks are primary in LAYOUT_DISK_GROUPS of each class on average;
+ *   - a class with a medium treats the disks of other media as if they were leaving;
  *   - spares first give a group domains that it has not, then more disks of the ones it has; they hold nothing yet, so
  *     adding them moves nothing.
  * Positions are never given to another disk while extents may stand in them: a disk that comes into a group gets a new one,
@@ -27,9 +31,8 @@
 #include "common/cluster/placement.h"
 #include "common/cluster/spread.h"
 
-#define LAYOUT_DISKS_MAX 512
-#define LAYOUT_GROUPS_MAX 256         /* of all classes */
-#define LAYOUT_CLASS_GROUPS_MAX 96    /* of one class */
+#define LAYOUT_DISK_GROUPS 8
+#define LAYOUT_GROUPS_MAX  262144 /* of all classes, from LEVEL_LARGE */
 
 enum layout_standing {
     LAYOUT_TAKES = 1, /* IN: holds data and takes more */
@@ -43,20 +46,45 @@ struct layout_disk {
     struct slice zone, rack;   /* empty: all such disks are in one */
     uint64_t bytes;            /* its weight */
     uint8_t standing;          /* enum layout_standing */
+    uint8_t medium;            /* enum medium */
 };
 
-struct layout_class { uint8_t k, m; };
+struct layout_class {
+    uint8_t k, m, medium;
+};
 
 struct layout_group {
     uint32_t id;               /* 0: a new one, the caller numbers it */
     uint32_t epoch;            /* as the caller gave it */
     uint8_t class_k, class_m;  /* 0+0: without class */
+    uint8_t medium;            /* enum medium; part of the class */
     uint8_t count;             /* positions */
     uint16_t disks[PLACEMENT_GROUP_DISKS_MAX]; /* indices of the plan's disks */
     uint64_t primary;          /* bits of positions */
     uint64_t occupied;         /* positions where extents stand or may stand */
+    uint64_t bytes;            /* of its extents, roughly; 0 in all groups of a class: they count as equally full */
     bool changed;              /* by the plan: to be put */
     bool taken;                /* `writable` of the record */
+};
+
+/* An array on the heap, which a plan may enlarge. The owner frees `at`. */
+struct layout_groups {
+    struct layout_group *at;
+    unsigned count;
+};
+
+/* What every process of the cluster can hold. Removed disks and nodes count while a group names them. */
+struct layout_limits {
+    unsigned disks, nodes;
+    unsigned groups, class_groups;
+};
+
+struct layout_input {
+    const struct layout_disk *disks;
+    unsigned disk_count;
+    const struct layout_class *classes;
+    unsigned class_count;
+    struct layout_limits limits;
 };
 
 struct layout_report {
@@ -66,6 +94,7 @@ struct layout_report {
     unsigned moved;            /* primaries that were on another disk before */
     unsigned moved_min;        /* fewest with which every disk could get its share and leaving ones none */
     unsigned over, under;      /* primaries above and below the shares (rounded away from them) that stay so */
+    uint64_t steps;            /* candidates that were examined: the work done, independent of the machine */
 };
 
 /* Which failure domain rules a group's primaries keep. */
@@ -75,20 +104,20 @@ struct layout_score {
     uint8_t falls_short;       /* bit by level: more in one domain than the disks at hand ask for: degraded placement */
 };
 
+struct layout_limits layout_limits(unsigned level);
+bool layout_group_is_of(const struct layout_group *group, struct layout_class class);
 /*
- * Changes `groups` (*count of them, room for `room`) to the plan.
+ * Changes `groups` to the plan. They keep their order, and new ones are appended.
  *
- * Errors  LIMIT  more than LAYOUT_DISKS_MAX disks, more domains than SPREAD_DOMAINS_MAX, no room for a class's first group
- *         INVALID a group names a disk that is not there, or no bits of primaries for its class
- * Cost    about disks x groups x width; a second for hundreds of disks
+ * Errors  LIMIT   more disks than the limits allow, or no room for a class's first group
+ *         INVALID a group names a disk that is not there, or has the wrong number of primaries for its class
+ * Cost    one pass over the groups for each class, and log(disks) for each position that changes
  */
-MUST_CHECK enum errc layout_plan(const struct layout_disk *disks, unsigned disk_count, const struct layout_class *classes,
-                                 unsigned class_count, struct layout_group *groups, unsigned *count, unsigned room,
-                                 struct layout_report *ret_report, struct error *e);
-/* Numbers of zones, racks and nodes. False: more domains than SPREAD_DOMAINS_MAX. */
+MUST_CHECK enum errc layout_plan(const struct layout_input *input, struct layout_groups *groups, struct layout_report *ret_report,
+                                 struct error *e);
+/* Numbers the zones, racks and nodes from 0, in the order of their names. False: there are more nodes than 16 bits can number. */
 bool layout_places(const struct layout_disk *disks, unsigned disk_count, struct spread_place *ret_places);
-/* `places` as layout_places() made them of the same disks. */
-struct layout_score layout_score(const struct layout_disk *disks, const struct spread_place *places, unsigned disk_count,
-                                 const struct layout_group *group);
+/* One score for each group, in an array that the caller frees. Groups of classes that `input` does not list score zero. */
+struct layout_score *layout_scores(const struct layout_input *input, const struct layout_groups *groups);
 
 #endif

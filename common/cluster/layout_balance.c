@@ -1,293 +1,265 @@
 /*
- * Shares: bytes divide the primaries among the zones, a zone's among its racks and so on, but a domain gets no more
- * than its cap in every group; what it cannot take goes to the others.
- *
- * Balance: primaries go one by one from disks above their share to disks below it, where the caps of the group allow it;
- * where no such pair is, by way of a third disk.
+ * Primaries go one by one from disks above their share to disks below it, where the caps of the group allow it. A disk that is a whole
+ * primary off looks for a partner in three ways, the cheapest first: among the most deserving ones of the cluster, its zone, its rack and
+ * its node; among all disks; and by way of a third disk.
  */
-#include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/cluster/layout_parts.h"
 
-#define STEPS_MAX 4096
-#define DETOURS_MAX 64
+#define CANDIDATES       16                              /* partners that are compared for one move */
+#define SEARCH_STEPS_MAX 2000000                         /* for all searches among all disks together, which would otherwise be quadratic */
+#define POSITIONS_MAX    (PLACEMENT_GROUP_DISKS_MAX - 8) /* the rest is kept for successors of disks that leave */
+#define KEY_MIDDLE       2048
+#define EXCESS_STEPS     4
+#define MIXING_COST      0.02 /* for each earlier move in a group, so that disks that arrive together get different groups */
 
-/* ---- shares ---- */
+enum side { TAKER, GIVER, SIDES };
 
-/* Divides `amount` by weight; nobody gets more than its limit. */
-static void divide(double amount, const double *weight, const double *limit, unsigned count, double *ret)
+struct balance {
+    struct plan *plan;
+    enum plan_moves moves;
+    struct plan_queue queues[SIDES];
+    uint64_t search_steps;
+    unsigned cursor; /* where the last search among all disks ended */
+};
+
+struct move {
+    struct plan_group *group; /* NULL: none was found */
+    unsigned from, to;
+    bool is_free;
+    double cost;
+};
+
+static enum side opposite(enum side side)
 {
-    bool full[LAYOUT_DISKS_MAX] = { false };
-    bool news = true;
-    while (news) {
-        double weights = 0;
-        double rest = amount;
-        news = false;
-        for (unsigned i = 0; i < count; i++) {
-            weights += full[i] ? 0 : weight[i];
-            rest -= full[i] ? limit[i] : 0;
+    return side == TAKER ? GIVER : TAKER;
+}
+
+static bool is_willing(const struct plan_disk *disk, enum side side)
+{
+    return side == TAKER ? disk->takes && disk->have < disk->ceil : disk->have > disk->floor;
+}
+
+static bool is_off(const struct plan_disk *disk, enum side side)
+{
+    return side == TAKER ? disk->takes && disk->have < disk->floor : disk->have > disk->ceil;
+}
+
+/* Of disks with the same urgency, the data decides. */
+static uint64_t urgency(const struct plan_disk *disk, enum side side)
+{
+    double excess = (disk->have - disk->share) * EXCESS_STEPS;
+    return plan_key_then(!is_off(disk, side), KEY_MIDDLE + (side == TAKER ? excess : -excess));
+}
+
+static uint64_t side_key(const struct plan *plan, unsigned index, enum side side)
+{
+    const struct plan_disk *disk = &plan->disks[index];
+    if (!is_willing(disk, side)) {
+        return PLAN_NO_KEY;
+    }
+    double fill = side == TAKER ? plan_fill_percent(disk) : KEY_MIDDLE - plan_fill_percent(disk);
+    return plan_key_end(plan_key_then(urgency(disk, side), fill), plan, index, disk->have);
+}
+
+static uint64_t taker_key(const struct plan *plan, unsigned disk)
+{
+    return side_key(plan, disk, TAKER);
+}
+
+static uint64_t giver_key(const struct plan *plan, unsigned disk)
+{
+    return side_key(plan, disk, GIVER);
+}
+
+/* ---- one move ---- */
+
+/* How much the squared error of a disk's data grows, if this is one of `moves` that are to make up for `gap`. */
+static double error_growth(double gap, int moves, double data)
+{
+    double count = moves > 1 ? moves : 1;
+    return data * (data - 2 * gap / count) / count;
+}
+
+static double move_cost(const struct plan_group *group, const struct plan_disk *from, const struct plan_disk *to)
+{
+    return error_growth(from->data - from->data_share, (int)from->have - (int)from->floor, group->data) +
+           error_growth(to->data_share - to->data, (int)to->floor - (int)to->have, group->data) + MIXING_COST * group->moved;
+}
+
+static bool is_better(const struct move *move, const struct move *than)
+{
+    if (than->group == NULL) {
+        return true;
+    }
+    return move->is_free != than->is_free ? move->is_free : move->cost < than->cost;
+}
+
+static bool has_position_for(const struct plan_group *group, unsigned disk)
+{
+    return group->is_new || group->reserved + group->moved < POSITIONS_MAX || plan_position_bit(group->group, disk) != 0;
+}
+
+/* Improves `best` with the groups in which the two disks can change places. */
+static void pair_examine(struct balance *balance, unsigned disk, enum side side, unsigned partner, struct move *best)
+{
+    struct plan *plan = balance->plan;
+    struct move move = { .from = side == GIVER ? disk : partner, .to = side == GIVER ? partner : disk };
+    const struct plan_disk *from = &plan->disks[move.from];
+    plan->steps += from->have;
+    for (unsigned i = 0; i < from->have; i++) {
+        move.group = from->groups[i];
+        move.is_free = (plan_position_bit(move.group->group, move.from) & move.group->group->primary) == 0;
+        move.cost = move_cost(move.group, from, &plan->disks[move.to]);
+        if ((move.is_free || balance->moves == PLAN_ALL_MOVES) && is_better(&move, best) && has_position_for(move.group, move.to) &&
+            plan_fits(plan, move.group, move.to, move.from)) {
+            *best = move;
         }
-        for (unsigned i = 0; i < count; i++) {
-            double wanted = weights > 0 ? rest * weight[i] / weights : 0;
-            ret[i] = full[i] ? limit[i] : wanted;
-            if (!full[i] && wanted > limit[i] + SHARE_EPSILON) {
-                full[i] = true;
-                news = true;
-            }
-        }
     }
 }
 
-static double weight_of(const struct plan *plan, unsigned disk)
+static void primary_pass(struct balance *balance, struct plan_group *group, unsigned from, unsigned to)
 {
-    return plan->disks[disk].standing == LAYOUT_LEAVES ? 0 : (double)plan->disks[disk].bytes;
-}
-
-/* Sum of weights and room of the disks of one domain; level SPREAD_LEVELS: `number` is a disk. */
-struct domain_sum { double weight, limit; };
-
-static struct domain_sum domain_sum(const struct plan *plan, unsigned level, unsigned number, unsigned groups)
-{
-    struct domain_sum sum = { 0, 0 };
-    if (level == SPREAD_LEVELS) {
-        double weight = weight_of(plan, number);
-        return (struct domain_sum){ weight, weight > 0 ? groups : 0 };
-    }
-    bool seen[LAYOUT_DISKS_MAX] = { false };
-    for (unsigned i = 0; i < plan->disk_count; i++) {
-        unsigned child = level + 1 == SPREAD_LEVELS ? i : plan->places[i].domain[level + 1];
-        if (plan->places[i].domain[level] == number && !seen[child]) {
-            struct domain_sum inner = domain_sum(plan, level + 1, child, groups);
-            seen[child] = true;
-            sum.weight += inner.weight;
-            sum.limit += inner.limit;
-        }
-    }
-    double cap = (double)plan->caps.cap[level] * groups;
-    sum.limit = sum.limit < cap ? sum.limit : cap;
-    return sum;
-}
-
-/* Divides a domain's amount among its children. level -1: the whole. */
-static void domain_divide(struct plan *plan, int level, unsigned number, double amount, unsigned groups)
-{
-    unsigned children[LAYOUT_DISKS_MAX];
-    double weight[LAYOUT_DISKS_MAX];
-    double limit[LAYOUT_DISKS_MAX];
-    double part[LAYOUT_DISKS_MAX];
-    bool seen[LAYOUT_DISKS_MAX] = { false };
-    unsigned count = 0;
-    if (level == SPREAD_LEVELS) {
-        plan->share[number] = amount;
-        return;
-    }
-    for (unsigned i = 0; i < plan->disk_count; i++) {
-        unsigned child = level + 1 == SPREAD_LEVELS ? i : plan->places[i].domain[level + 1];
-        if ((level < 0 || plan->places[i].domain[level] == number) && !seen[child]) {
-            struct domain_sum sum = domain_sum(plan, (unsigned)(level + 1), child, groups);
-            seen[child] = true;
-            weight[count] = sum.weight;
-            limit[count] = sum.limit;
-            children[count++] = child;
-        }
-    }
-    divide(amount, weight, limit, count, part);
-    for (unsigned i = 0; i < count; i++) {
-        domain_divide(plan, level + 1, children[i], part[i], groups);
+    plan_drop(balance->plan, group, from);
+    plan_add(balance->plan, group, to);
+    for (unsigned side = 0; side < SIDES; side++) {
+        plan_queue_update(&balance->queues[side], from);
+        plan_queue_update(&balance->queues[side], to);
     }
 }
 
-unsigned plan_share_floor(const struct plan *plan, unsigned disk)
+static bool move_make(struct balance *balance, const struct move *move)
 {
-    return (unsigned)(plan->share[disk] + SHARE_EPSILON);
-}
-
-unsigned plan_share_ceil(const struct plan *plan, unsigned disk)
-{
-    unsigned below = plan_share_floor(plan, disk);
-    return plan->share[disk] > (double)below + SHARE_EPSILON ? below + 1 : below;
-}
-
-void plan_shares(struct plan *plan, unsigned groups)
-{
-    domain_divide(plan, -1, 0, (double)groups * plan->width, groups);
-}
-
-/* ---- balance ---- */
-
-static bool can_move(const struct plan *plan, struct plan_group *group, unsigned from, unsigned to)
-{
-    if (!group->group->taken || !plan_has(group, from) || plan_has(group, to)) {
+    if (move->group == NULL) {
         return false;
     }
-    spread_give(&group->taken, &plan->places[from]);
-    bool fits = spread_fits(&group->taken, &plan->caps, &plan->places[to]);
-    spread_take(&group->taken, &plan->places[from]);
-    return fits;
+    primary_pass(balance, move->group, move->from, move->to);
+    move->group->moved++;
+    return true;
 }
 
-/* A group where `from` can give way to `to`, other than `not_this`: one that has given up the fewest places, so that disks that come
- * together are mixed with those that were there; of several the youngest, which holds least. */
-static struct plan_group *move_find(const struct plan *plan, unsigned from, unsigned to, const struct plan_group *not_this)
+static void move_undo(struct balance *balance, const struct move *move)
 {
-    struct plan_group *best = NULL;
-    for (unsigned i = 0; i < plan->group_count; i++) {
-        struct plan_group *group = &plan->groups[i];
-        if (group != not_this && can_move(plan, group, from, to) &&
-            (best == NULL || group->moved <= best->moved)) {
-            best = group;
+    primary_pass(balance, move->group, move->to, move->from);
+    move->group->moved--;
+}
+
+/* ---- finding a partner ---- */
+
+static bool move_within(struct balance *balance, unsigned disk, enum side side, struct plan_range range)
+{
+    const struct plan_disk *disks = balance->plan->disks;
+    const enum side other = opposite(side);
+    struct plan_queue *partners = &balance->queues[other];
+    struct move best = { .group = NULL };
+    unsigned tried[CANDIDATES];
+    unsigned count = 0;
+    while (count < CANDIDATES) {
+        unsigned partner = plan_queue_first(partners, range);
+        if (partner == PLAN_NO_DISK ||
+            (best.group != NULL && urgency(&disks[partner], other) != urgency(&disks[tried[count - 1]], other))) {
+            break;
         }
+        pair_examine(balance, disk, side, partner, &best);
+        plan_queue_remove(partners, partner);
+        tried[count++] = partner;
     }
-    return best;
-}
-
-static void move(struct plan *plan, struct plan_group *group, unsigned from, unsigned to)
-{
-    plan_drop(plan, group, from);
-    plan_add(plan, group, to);
-    group->moved++;
-}
-
-static double excess(const struct plan *plan, unsigned disk)
-{
-    return (double)plan->have[disk] - plan->share[disk];
-}
-
-static double distance(const struct plan *plan, unsigned disk)
-{
-    return excess(plan, disk) < 0 ? -excess(plan, disk) : excess(plan, disk);
-}
-
-static bool may_take(const struct plan *plan, unsigned disk)
-{
-    return plan->disks[disk].standing == LAYOUT_TAKES;
-}
-
-/* Primaries that leave a disk: in order of how much too many it has. */
-static unsigned next_giver(const struct plan *plan, const bool *tried)
-{
-    unsigned best = plan->disk_count;
-    for (unsigned i = 0; i < plan->disk_count; i++) {
-        if (!tried[i] && excess(plan, i) > SHARE_EPSILON && (best == plan->disk_count || excess(plan, i) > excess(plan, best))) {
-            best = i;
-        }
+    while (count > 0) {
+        plan_queue_update(partners, tried[--count]);
     }
-    return best;
+    return move_make(balance, &best);
 }
 
-static unsigned next_taker(const struct plan *plan, const bool *tried)
+/* A domain that is at its cap in every group can exchange primaries only within itself. */
+static bool move_with_best(struct balance *balance, unsigned disk, enum side side)
 {
-    unsigned best = plan->disk_count;
-    for (unsigned i = 0; i < plan->disk_count; i++) {
-        if (!tried[i] && may_take(plan, i) && excess(plan, i) < -SHARE_EPSILON &&
-            (best == plan->disk_count || excess(plan, i) < excess(plan, best))) {
-            best = i;
-        }
+    bool moved = move_within(balance, disk, side, (struct plan_range){ 0, balance->plan->disk_count });
+    for (unsigned level = 0; !moved && level < SPREAD_LEVELS; level++) {
+        moved = move_within(balance, disk, side, plan_domain_of(balance->plan, level, disk)->disks);
     }
-    return best;
+    return moved;
 }
 
-/* One primary to `to`, from whoever has most too many. */
-static bool take_one(struct plan *plan, unsigned to)
+static bool move_with_any(struct balance *balance, unsigned disk, enum side side)
 {
-    bool tried[LAYOUT_DISKS_MAX] = { false };
-    for (unsigned from = next_giver(plan, tried); from < plan->disk_count; from = next_giver(plan, tried)) {
-        struct plan_group *group = move_find(plan, from, to, NULL);
-        if (group != NULL) {
-            move(plan, group, from, to);
-            return true;
+    struct plan *plan = balance->plan;
+    struct move best = { .group = NULL };
+    for (unsigned i = 0; best.group == NULL && i < plan->disk_count && balance->search_steps < SEARCH_STEPS_MAX; i++) {
+        uint64_t steps_before = plan->steps++;
+        balance->cursor = (balance->cursor + 1) % plan->disk_count;
+        if (is_willing(&plan->disks[balance->cursor], opposite(side))) {
+            pair_examine(balance, disk, side, balance->cursor, &best);
         }
-        tried[from] = true;
+        balance->search_steps += plan->steps - steps_before;
     }
-    return false;
+    return move_make(balance, &best);
 }
 
-static bool give_one(struct plan *plan, unsigned from)
+/* The third disk gives one primary and takes another. */
+static bool move_by_detour(struct balance *balance, unsigned disk, enum side side)
 {
-    bool tried[LAYOUT_DISKS_MAX] = { false };
-    for (unsigned to = next_taker(plan, tried); to < plan->disk_count; to = next_taker(plan, tried)) {
-        struct plan_group *group = move_find(plan, from, to, NULL);
-        if (group != NULL) {
-            move(plan, group, from, to);
-            return true;
+    struct plan *plan = balance->plan;
+    for (unsigned third = 0; third < plan->disk_count && balance->search_steps < SEARCH_STEPS_MAX; third++) {
+        struct move first = { .group = NULL };
+        balance->search_steps += LAYOUT_DISK_GROUPS;
+        if (third != disk && plan->disks[third].takes) {
+            pair_examine(balance, disk, side, third, &first);
         }
-        tried[to] = true;
-    }
-    return false;
-}
-
-/* from -> third in one group, third -> to in another: the third ends as it was. */
-static bool detour(struct plan *plan, unsigned from, unsigned to)
-{
-    for (unsigned third = 0; third < plan->disk_count; third++) {
-        if (third == from || third == to || !may_take(plan, third)) {
-            continue;
-        }
-        struct plan_group *second = move_find(plan, third, to, NULL);
-        struct plan_group *first = second == NULL ? NULL : move_find(plan, from, third, second);
-        if (first != NULL) {
-            move(plan, first, from, third);
-            move(plan, second, third, to);
-            return true;
+        if (move_make(balance, &first)) {
+            if (move_with_any(balance, third, side)) {
+                return true;
+            }
+            move_undo(balance, &first);
         }
     }
     return false;
 }
 
-static bool take_by_detour(struct plan *plan, unsigned to)
+static bool move_one(struct balance *balance, unsigned disk, enum side side)
 {
-    bool tried[LAYOUT_DISKS_MAX] = { false };
-    for (unsigned from = next_giver(plan, tried); from < plan->disk_count; from = next_giver(plan, tried)) {
-        if (detour(plan, from, to)) {
-            return true;
-        }
-        tried[from] = true;
+    if (plan_queue_first(&balance->queues[opposite(side)], (struct plan_range){ 0, balance->plan->disk_count }) == PLAN_NO_DISK) {
+        return false;
     }
-    return false;
+    return move_with_best(balance, disk, side) || move_with_any(balance, disk, side) || move_by_detour(balance, disk, side);
 }
 
-static bool give_by_detour(struct plan *plan, unsigned from)
+/* The disks take turns, one primary each, until each has its share or finds no partner. */
+static unsigned side_settle(struct balance *balance, enum side side)
 {
-    bool tried[LAYOUT_DISKS_MAX] = { false };
-    for (unsigned to = next_taker(plan, tried); to < plan->disk_count; to = next_taker(plan, tried)) {
-        if (detour(plan, from, to)) {
-            return true;
-        }
-        tried[to] = true;
+    struct plan *plan = balance->plan;
+    unsigned count = plan->disk_count;
+    unsigned moved = 0;
+    unsigned *waiting = mem_alloc(count * sizeof(*waiting));
+    for (unsigned i = 0; i < count; i++) {
+        waiting[i] = i;
     }
-    return false;
+    while (count > 0) {
+        unsigned kept = 0;
+        for (unsigned i = 0; i < count; i++) {
+            if (is_off(&plan->disks[waiting[i]], side) && move_one(balance, waiting[i], side)) {
+                waiting[kept++] = waiting[i];
+            }
+        }
+        moved += kept;
+        count = kept;
+    }
+    mem_free(waiting);
+    return moved;
 }
 
-/* The disk furthest from its share, a whole primary or more; disk_count: none that is not stuck. */
-static unsigned furthest(const struct plan *plan, const bool *stuck)
+unsigned plan_balance(struct plan *plan, enum plan_moves moves)
 {
-    unsigned best = plan->disk_count;
-    for (unsigned i = 0; i < plan->disk_count; i++) {
-        bool lacks = may_take(plan, i) && plan->have[i] < plan_share_floor(plan, i);
-        bool exceeds = plan->have[i] > plan_share_ceil(plan, i);
-        if (!stuck[i] && (lacks || exceeds) &&
-            (best == plan->disk_count || distance(plan, i) > distance(plan, best))) {
-            best = i;
-        }
-    }
-    return best;
-}
-
-void plan_balance(struct plan *plan)
-{
-    bool stuck[LAYOUT_DISKS_MAX] = { false };
-    unsigned detours = 0;
-    for (unsigned step = 0; step < STEPS_MAX; step++) {
-        unsigned disk = furthest(plan, stuck);
-        if (disk == plan->disk_count) {
-            return;
-        }
-        bool lacks = excess(plan, disk) < 0;
-        bool moved = lacks ? take_one(plan, disk) : give_one(plan, disk);
-        if (!moved && detours < DETOURS_MAX) {
-            detours++;
-            moved = lacks ? take_by_detour(plan, disk) : give_by_detour(plan, disk);
-        }
-        stuck[disk] = !moved;
-    }
+    struct balance balance = { .plan = plan, .moves = moves };
+    unsigned total = 0;
+    unsigned moved = 0;
+    plan_queue_init(&balance.queues[TAKER], plan, taker_key);
+    plan_queue_init(&balance.queues[GIVER], plan, giver_key);
+    do { /* a move can open the way for a disk that had found no partner; each one brings the disks closer to their shares */
+        moved = side_settle(&balance, TAKER);
+        moved += side_settle(&balance, GIVER);
+        total += moved;
+    } while (moved > 0);
+    plan_queue_done(&balance.queues[TAKER]);
+    plan_queue_done(&balance.queues[GIVER]);
+    return total;
 }

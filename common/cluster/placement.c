@@ -80,8 +80,10 @@ void placement_spread(struct extent_id id, const struct placement_view *group, u
 static bool emptier(const struct spread_taken *taken, const struct spread_place *a, const struct spread_place *b)
 {
     for (int level = SPREAD_NODE; level >= 0; level--) {
-        if (taken->count[level][a->domain[level]] != taken->count[level][b->domain[level]]) {
-            return taken->count[level][a->domain[level]] < taken->count[level][b->domain[level]];
+        unsigned in_a = spread_count(taken, (enum spread_level)level, a);
+        unsigned in_b = spread_count(taken, (enum spread_level)level, b);
+        if (in_a != in_b) {
+            return in_a < in_b;
         }
     }
     return false;

@@ -2,8 +2,6 @@
 
 #include "common/base/assert.h"
 
-#include <string.h>
-
 /* The places that count: those of the mask, or all. */
 struct members {
     const struct spread_place *places;
@@ -19,13 +17,22 @@ static bool is_member(const struct members *set, unsigned i)
 
 void spread_begin(struct spread_taken *taken)
 {
-    memset(taken, 0, sizeof(*taken));
+    taken->count = 0;
+}
+
+unsigned spread_count(const struct spread_taken *taken, enum spread_level level, const struct spread_place *place)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < taken->count; i++) {
+        count += taken->places[i].domain[level] == place->domain[level];
+    }
+    return count;
 }
 
 bool spread_fits(const struct spread_taken *taken, const struct spread_caps *caps, const struct spread_place *place)
 {
     for (unsigned level = 0; level < SPREAD_LEVELS; level++) {
-        if (taken->count[level][place->domain[level]] >= caps->cap[level]) {
+        if (spread_count(taken, (enum spread_level)level, place) >= caps->cap[level]) {
             return false;
         }
     }
@@ -34,25 +41,16 @@ bool spread_fits(const struct spread_taken *taken, const struct spread_caps *cap
 
 void spread_take(struct spread_taken *taken, const struct spread_place *place)
 {
-    for (unsigned level = 0; level < SPREAD_LEVELS; level++) {
-        ASSERT(place->domain[level] < SPREAD_DOMAINS_MAX);
-        taken->count[level][place->domain[level]]++;
-    }
-}
-
-void spread_give(struct spread_taken *taken, const struct spread_place *place)
-{
-    for (unsigned level = 0; level < SPREAD_LEVELS; level++) {
-        ASSERT(taken->count[level][place->domain[level]] > 0);
-        taken->count[level][place->domain[level]]--;
-    }
+    ASSERT(taken->count < SPREAD_TAKEN_MAX);
+    taken->places[taken->count++] = *place;
 }
 
 unsigned spread_most(const struct spread_taken *taken, enum spread_level level)
 {
     unsigned most = 0;
-    for (unsigned i = 0; i < SPREAD_DOMAINS_MAX; i++) {
-        most = taken->count[level][i] > most ? taken->count[level][i] : most;
+    for (unsigned i = 0; i < taken->count; i++) {
+        unsigned count = spread_count(taken, level, &taken->places[i]);
+        most = count > most ? count : most;
     }
     return most;
 }
@@ -72,18 +70,17 @@ static bool caps_hold(const struct members *set, const struct spread_caps *caps,
     return found == shards;
 }
 
-static unsigned domain_count(const struct members *set, unsigned level)
+/* Stops counting at `enough`. */
+static unsigned domain_count(const struct members *set, enum spread_level level, unsigned enough)
 {
-    bool seen[SPREAD_DOMAINS_MAX] = { false };
-    unsigned count = 0;
-    for (unsigned i = 0; i < set->count; i++) {
-        if (is_member(set, i)) {
-            bool *here = &seen[set->places[i].domain[level]];
-            count += *here ? 0 : 1;
-            *here = true;
+    struct spread_taken seen;
+    spread_begin(&seen);
+    for (unsigned i = 0; i < set->count && seen.count < enough; i++) {
+        if (is_member(set, i) && spread_count(&seen, level, &set->places[i]) == 0) {
+            spread_take(&seen, &set->places[i]);
         }
     }
-    return count;
+    return seen.count;
 }
 
 /* Lowers one cap if the shards still find room. */
@@ -107,7 +104,7 @@ static struct spread_caps caps_find(const struct members *set, unsigned shards, 
     unsigned fewest[SPREAD_LEVELS]; /* a cap below it cannot hold */
     ASSERT(shards >= 1);
     for (unsigned level = 0; level < SPREAD_LEVELS; level++) {
-        unsigned domains = domain_count(set, level);
+        unsigned domains = domain_count(set, (enum spread_level)level, shards);
         caps.cap[level] = (uint16_t)shards;
         fewest[level] = domains > 0 ? (shards + domains - 1) / domains : shards;
     }

@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SPREAD_DOMAINS_MAX 256 /* numbers of a level are below it */
+#define SPREAD_TAKEN_MAX 64 /* the positions of a placement group */
 
 enum spread_level { SPREAD_ZONE, SPREAD_RACK, SPREAD_NODE, SPREAD_LEVELS };
 
@@ -29,9 +29,10 @@ struct spread_caps {
     uint16_t cap[SPREAD_LEVELS];
 };
 
-/* How many places of each domain are taken. */
+/* The places that are taken. Its size and cost do not depend on how many domains the cluster has. */
 struct spread_taken {
-    uint16_t count[SPREAD_LEVELS][SPREAD_DOMAINS_MAX];
+    unsigned count;
+    struct spread_place places[SPREAD_TAKEN_MAX];
 };
 
 /* A set of places, as a bit mask over `places`: at most 64 of them are looked at. */
@@ -43,7 +44,8 @@ struct spread_caps spread_caps_all(const struct spread_place *places, unsigned c
 void spread_begin(struct spread_taken *taken);
 bool spread_fits(const struct spread_taken *taken, const struct spread_caps *caps, const struct spread_place *place);
 void spread_take(struct spread_taken *taken, const struct spread_place *place);
-void spread_give(struct spread_taken *taken, const struct spread_place *place);
+/* How many of the taken places share this place's domain of the level. */
+unsigned spread_count(const struct spread_taken *taken, enum spread_level level, const struct spread_place *place);
 /* Most places taken in one domain of the level. */
 unsigned spread_most(const struct spread_taken *taken, enum spread_level level);
 

@@ -105,7 +105,7 @@ static struct spread_place place_of(const struct disk_news *news, uint32_t index
         uint32_t first = 0;
         unsigned domains = 0;
         while (first < index && !in_one_domain(news[first].disk, news[index].disk, level)) {
-            domains += news[first].place.domain[level] == domains && domains < SPREAD_DOMAINS_MAX - 1 ? 1 : 0;
+            domains += news[first].place.domain[level] == domains && domains < UINT16_MAX ? 1 : 0;
             first++;
         }
         place.domain[level] = first < index ? news[first].place.domain[level] : (uint16_t)domains;

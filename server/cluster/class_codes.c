@@ -22,7 +22,7 @@ enum errc class_codes_walk(struct server *server, void (*add)(void *data, struct
     enum errc rc = class_list_get(server, &list, e);
     for (unsigned i = 0; rc == ERRC_OK && i < list.count; i++) {
         if (!storage_class_is_remote(&list.classes[i])) {
-            add(data, (struct layout_class){ list.classes[i].k, list.classes[i].m });
+            add(data, (struct layout_class){ list.classes[i].k, list.classes[i].m, list.classes[i].medium });
         }
     }
     META_PAGES(pages, .type = META_QRY_BUCKETS, .from = META_BUCKETS_BY_CLASS, .limit = BUCKETS_PAGE);
@@ -30,7 +30,7 @@ enum errc class_codes_walk(struct server *server, void (*add)(void *data, struct
     pages.status = rc;
     while (meta_pages_next(&server->context, &pages, e)) {
         for (uint32_t i = 0; i < page->count; i++) {
-            add(data, (struct layout_class){ page->buckets[i].class_k, page->buckets[i].class_m });
+            add(data, (struct layout_class){ page->buckets[i].class_k, page->buckets[i].class_m, page->buckets[i].class_medium });
         }
     }
     return pages.status;

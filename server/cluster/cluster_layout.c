@@ -3,12 +3,15 @@
  */
 #include "server/cluster/cluster_layout.h"
 
+#include "common/base/assert.h"
+#include "common/base/cluster_size.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/stripe_strength.h"
 
-#include <string.h>
+#include <stdlib.h>
 
 #define BYTES_UNKNOWN (UINT64_C(1) << 30) /* the weight of disks where no size is known */
 
@@ -39,28 +42,52 @@ static uint64_t bytes_usual(const struct meta_cluster_reply *map)
     return count > 0 ? sum / count : BYTES_UNKNOWN;
 }
 
+static void disk_append(struct cluster_layout *layout, struct server *server, const struct meta_disk *disk, uint64_t usual_bytes)
+{
+    layout->disks[layout->disk_count++] = (struct layout_disk){
+        .id = disk->id,
+        .node = disk->node,
+        .zone = disk->zone,
+        .rack = disk->rack,
+        .medium = disk->medium,
+        .bytes = disk->bytes > 0 ? disk->bytes : usual_bytes,
+        .standing = cluster_layout_standing(server, layout->map, disk),
+    };
+}
+
 static void disks_fill(struct cluster_layout *layout, struct server *server)
 {
     const struct meta_cluster_reply *map = layout->map;
     uint64_t usual = bytes_usual(map);
-    layout->disks = mem_zalloc((map->disk_count + 1) * sizeof(*layout->disks));
+    layout->disks = mem_alloc((map->disk_count + 1) * sizeof(*layout->disks));
+    layout->disk_indices = mem_alloc((map->disk_count + 1) * sizeof(*layout->disk_indices));
     for (uint32_t i = 0; i < map->disk_count; i++) {
-        const struct meta_disk *disk = &map->disks[i];
-        if (meta_disk_is_past(map, disk)) {
-            continue;
+        bool is_past = meta_disk_is_past(map, &map->disks[i]);
+        layout->disk_indices[i] = is_past ? UINT32_MAX : layout->disk_count;
+        if (!is_past) {
+            disk_append(layout, server, &map->disks[i], usual);
         }
-        layout->disks[layout->disk_count++] = (struct layout_disk){
-            .id = disk->id, .node = disk->node, .zone = disk->zone, .rack = disk->rack,
-            .bytes = disk->bytes > 0 ? disk->bytes : usual, .standing = cluster_layout_standing(server, map, disk),
-        };
     }
+}
+
+void cluster_layout_disk_add(struct cluster_layout *layout, struct server *server, const struct meta_disk *disk)
+{
+    ASSERT(layout->disk_count <= layout->map->disk_count);
+    disk_append(layout, server, disk, bytes_usual(layout->map));
+}
+
+struct layout_disk *cluster_layout_disk(const struct cluster_layout *layout, struct disk_id id)
+{
+    const struct meta_disk *disk = meta_cluster_disk(layout->map, id);
+    uint32_t index = disk != NULL ? layout->disk_indices[disk - layout->map->disks] : UINT32_MAX;
+    return index != UINT32_MAX ? &layout->disks[index] : NULL;
 }
 
 /* False: there is no room. */
 static bool class_add(struct cluster_layout *layout, struct layout_class class)
 {
     for (unsigned i = 0; i < layout->class_count; i++) {
-        if (layout->classes[i].k == class.k && layout->classes[i].m == class.m) {
+        if (layout->classes[i].k == class.k && layout->classes[i].m == class.m && layout->classes[i].medium == class.medium) {
             return true;
         }
     }
@@ -71,23 +98,11 @@ static bool class_add(struct cluster_layout *layout, struct layout_class class)
     return room;
 }
 
-/* False: the map has no such disk. */
-static bool disk_index(const struct cluster_layout *layout, struct disk_id id, uint16_t *ret_index)
-{
-    for (unsigned i = 0; i < layout->disk_count; i++) {
-        if (disk_id_equal(layout->disks[i].id, id)) {
-            *ret_index = (uint16_t)i;
-            return true;
-        }
-    }
-    return false;
-}
-
 /* NULL: there is none. */
 static const struct layout_class *class_as_wide(const struct cluster_layout *layout, unsigned width)
 {
     for (unsigned i = 0; i < layout->class_count; i++) {
-        if ((unsigned)layout->classes[i].k + layout->classes[i].m == width) {
+        if ((unsigned)layout->classes[i].k + layout->classes[i].m == width && layout->classes[i].medium == MEDIUM_ANY) {
             return &layout->classes[i];
         }
     }
@@ -97,13 +112,20 @@ static const struct layout_class *class_as_wide(const struct cluster_layout *lay
 /* Positions of removed disks may get another disk: what stood there is lost, and marked by the sweep that follows. */
 static bool group_take(struct cluster_layout *layout, const struct meta_group *from)
 {
-    struct layout_group group = { .id = from->id, .epoch = from->epoch, .class_k = from->class_k, .class_m = from->class_m,
-                                  .count = from->disk_count, .primary = from->primary, .taken = from->writable };
+    struct layout_group group = { .id = from->id,
+                                  .epoch = from->epoch,
+                                  .class_k = from->class_k,
+                                  .class_m = from->class_m,
+                                  .medium = from->medium,
+                                  .count = from->disk_count,
+                                  .primary = from->primary,
+                                  .taken = from->writable };
     for (unsigned i = 0; i < from->disk_count; i++) {
         const struct meta_disk *disk = meta_cluster_disk(layout->map, from->disks[i]);
-        if (disk == NULL || !disk_index(layout, disk->id, &group.disks[i])) {
+        if (disk == NULL) {
             return false;
         }
+        group.disks[i] = (uint16_t)layout->disk_indices[disk - layout->map->disks]; /* cluster_layout_init() has checked their number */
         group.occupied |= (uint64_t)(disk->state != META_DISK_REMOVED) << i;
     }
     if (from->class_k == 0) {
@@ -116,7 +138,7 @@ static bool group_take(struct cluster_layout *layout, const struct meta_group *f
         group.primary = (UINT64_C(1) << from->disk_count) - 1;
         group.changed = true;
     }
-    layout->groups[layout->group_count++] = group;
+    layout->groups.at[layout->groups.count++] = group;
     return true;
 }
 
@@ -134,11 +156,11 @@ static enum errc classes_fill(struct cluster_layout *layout, struct server *serv
 {
     const struct meta_cluster_reply *map = layout->map;
     bool all_classed = true;
-    on_class(layout, (struct layout_class){ server->context.class_k, server->context.class_m });
+    on_class(layout, (struct layout_class){ server->context.class_k, server->context.class_m, MEDIUM_ANY });
     for (uint32_t i = 0; i < map->group_count; i++) {
         all_classed = all_classed && map->groups[i].class_k > 0;
         if (map->groups[i].class_k > 0) {
-            on_class(layout, (struct layout_class){ map->groups[i].class_k, map->groups[i].class_m });
+            on_class(layout, (struct layout_class){ map->groups[i].class_k, map->groups[i].class_m, map->groups[i].medium });
         }
     }
     return all_classed ? ERRC_OK : class_codes_walk(server, on_class, layout, e);
@@ -146,12 +168,16 @@ static enum errc classes_fill(struct cluster_layout *layout, struct server *serv
 
 enum errc cluster_layout_init(struct cluster_layout *layout, struct server *server, const struct meta_cluster_reply *map, struct error *e)
 {
-    *layout = (struct cluster_layout){ .map = map };
+    *layout = (struct cluster_layout){ .map = map, .level = voter_level(server->voter) };
     disks_fill(layout, server);
-    layout->groups = mem_zalloc(LAYOUT_GROUPS_MAX * sizeof(*layout->groups));
+    if (layout->disk_count >= CLUSTER_NAMED_DISKS_MAX) {
+        return error_set(e, ERRC_LIMIT, "a plan must have fewer than %d disks", CLUSTER_NAMED_DISKS_MAX);
+    }
+    layout->groups.at = mem_alloc((map->group_count + 1) * sizeof(*layout->groups.at));
     enum errc rc = classes_fill(layout, server, e);
-    for (uint32_t i = 0; rc == ERRC_OK && i < map->group_count && layout->group_count < LAYOUT_GROUPS_MAX; i++) {
+    for (uint32_t i = 0; rc == ERRC_OK && i < map->group_count; i++) {
         if (!group_take(layout, &map->groups[i])) {
+            layout->groups_left_out++;
             LOG_DEBUG(log_event("group_left_alone"), log_u64("group", map->groups[i].id));
         }
     }
@@ -161,13 +187,56 @@ enum errc cluster_layout_init(struct cluster_layout *layout, struct server *serv
 void cluster_layout_done(struct cluster_layout *layout)
 {
     mem_free(layout->disks);
-    mem_free(layout->groups);
+    mem_free(layout->disk_indices);
+    mem_free(layout->groups.at);
+}
+
+static int group_id_compare(const void *key, const void *element)
+{
+    uint32_t id = *(const uint32_t *)key;
+    const struct layout_group *group = element;
+    return (id > group->id) - (id < group->id);
+}
+
+struct layout_group *cluster_layout_group(const struct cluster_layout *layout, uint32_t id)
+{
+    return bsearch(&id, layout->groups.at, layout->map->group_count - layout->groups_left_out, sizeof(*layout->groups.at),
+                   group_id_compare);
+}
+
+static void on_tally(void *data, const struct meta_group *of, uint64_t up, const struct extent *sample,
+                     const struct meta_tally_amount *amount)
+{
+    struct layout_group *group = cluster_layout_group(data, of->id);
+    (void)up;
+    if (group != NULL) {
+        group->bytes += amount->shard_bytes * ((unsigned)sample->code.k + sample->code.m);
+    }
+}
+
+/* A rebuild waits for the plan, so the plan neither fails nor walks the extents for the sake of a better choice. */
+void cluster_layout_weigh(struct cluster_layout *layout, struct server *server)
+{
+    const struct strength_survey survey = { .map = layout->map, .see = on_tally, .data = layout, .never_walks = true };
+    struct error e = ERROR_INIT;
+    if (layout->level >= META_INDEX_LEVEL && strength_tally(server, &survey, &e) != ERRC_OK) {
+        for (unsigned i = 0; i < layout->groups.count; i++) {
+            layout->groups.at[i].bytes = 0;
+        }
+    }
+}
+
+struct layout_input cluster_layout_input(const struct cluster_layout *layout)
+{
+    struct layout_limits limits = layout_limits(layout->level);
+    limits.groups -= layout->groups_left_out < limits.groups ? layout->groups_left_out : limits.groups;
+    return (struct layout_input){ layout->disks, layout->disk_count, layout->classes, layout->class_count, limits };
 }
 
 enum errc cluster_layout_plan(struct cluster_layout *layout, struct layout_report *ret_report, struct error *e)
 {
-    return layout_plan(layout->disks, layout->disk_count, layout->classes, layout->class_count, layout->groups,
-                       &layout->group_count, LAYOUT_GROUPS_MAX, ret_report, e);
+    const struct layout_input input = cluster_layout_input(layout);
+    return layout_plan(&input, &layout->groups, ret_report, e);
 }
 
 static enum errc group_put(struct server *server, const struct cluster_layout *layout, const struct layout_group *group,
@@ -175,8 +244,14 @@ static enum errc group_put(struct server *server, const struct cluster_layout *l
 {
     struct meta_command command = { .type = META_CMD_GROUP_PUT };
     struct meta_group *put = &command.group_put.group;
-    *put = (struct meta_group){ .id = id, .epoch = group->epoch, .disk_count = group->count, .writable = group->taken,
-                                .class_k = group->class_k, .class_m = group->class_m, .primary = group->primary };
+    *put = (struct meta_group){ .id = id,
+                                .epoch = group->epoch,
+                                .disk_count = group->count,
+                                .writable = group->taken,
+                                .class_k = group->class_k,
+                                .class_m = group->class_m,
+                                .medium = group->medium,
+                                .primary = group->primary };
     for (unsigned i = 0; i < group->count; i++) {
         put->disks[i] = layout->disks[group->disks[i]].id;
     }
@@ -190,8 +265,8 @@ static enum errc groups_put(struct server *server, const struct cluster_layout *
     for (uint32_t i = 0; i < layout->map->group_count; i++) {
         next_id = layout->map->groups[i].id >= next_id ? layout->map->groups[i].id + 1 : next_id;
     }
-    for (unsigned i = layout->group_count; i > 0 && rc == ERRC_OK; i--) { /* new ones, which stand last, first: classes_fill() */
-        const struct layout_group *group = &layout->groups[i - 1];
+    for (unsigned i = layout->groups.count; i > 0 && rc == ERRC_OK; i--) { /* new ones, which stand last, first: classes_fill() */
+        const struct layout_group *group = &layout->groups.at[i - 1];
         if (group->changed || group->id == 0) {
             rc = group_put(server, layout, group, group->id != 0 ? group->id : next_id++, e);
             *ret_changed += rc == ERRC_OK ? 1 : 0;
@@ -211,23 +286,41 @@ static void planned_log(const struct layout_report *report, unsigned changed)
 
 static bool class_has_groups(const struct cluster_layout *layout, struct layout_class class)
 {
-    for (unsigned i = 0; i < layout->group_count; i++) {
-        if (layout->groups[i].class_k == class.k && layout->groups[i].class_m == class.m) {
+    for (unsigned i = 0; i < layout->groups.count; i++) {
+        if (layout_group_is_of(&layout->groups.at[i], class)) {
             return true;
         }
     }
     return false;
 }
 
+/* `required` is a class without whose groups nothing is put, or NULL. */
+static enum errc plan_and_put(struct server *server, struct cluster_layout *layout, const struct layout_class *required,
+                              unsigned *ret_changed, struct error *e)
+{
+    struct layout_report report;
+    cluster_layout_weigh(layout, server);
+    enum errc rc = cluster_layout_plan(layout, &report, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (required != NULL && !class_has_groups(layout, *required)) {
+        return error_set(e, ERRC_UNAVAILABLE, "%u+%u needs %u disks that accept writes", required->k, required->m,
+                         required->k + required->m);
+    }
+    rc = groups_put(server, layout, ret_changed, e);
+    planned_log(&report, *ret_changed);
+    return rc;
+}
+
 enum errc cluster_layout_settle(struct server *server, const struct meta_cluster_reply *map, unsigned *ret_changed, struct error *e)
 {
     struct cluster_layout layout;
-    struct layout_report report = { 0 };
     *ret_changed = 0;
     enum errc rc = cluster_layout_init(&layout, server, map, e);
-    rc = rc == ERRC_OK ? cluster_layout_plan(&layout, &report, e) : rc;
-    rc = rc == ERRC_OK ? groups_put(server, &layout, ret_changed, e) : rc;
-    planned_log(&report, *ret_changed);
+    if (rc == ERRC_OK) {
+        rc = plan_and_put(server, &layout, NULL, ret_changed, e);
+    }
     if (rc == ERRC_OK && !class_has_groups(&layout, layout.classes[0])) {
         LOG_WARN(log_event("too_few_disks"), log_u64("k", server->context.class_k), log_u64("m", server->context.class_m),
                  log_text("note", "there are too few disks for the erasure scheme of new buckets: add disks to allow writes"));
@@ -236,23 +329,22 @@ enum errc cluster_layout_settle(struct server *server, const struct meta_cluster
     return rc;
 }
 
+static enum errc class_put(struct server *server, struct cluster_layout *layout, struct layout_class class, struct error *e)
+{
+    unsigned changed = 0;
+    if (!class_add(layout, class)) {
+        return error_set(e, ERRC_LIMIT, "a cluster can have at most %d erasure schemes at once, including those of earlier classes",
+                         LAYOUT_CLASSES_MAX);
+    }
+    return plan_and_put(server, layout, &class, &changed, e);
+}
+
 enum errc cluster_layout_class(struct server *server, const struct meta_cluster_reply *map, struct layout_class class, struct error *e)
 {
     struct cluster_layout layout;
-    struct layout_report report = { 0 };
-    unsigned changed = 0;
     enum errc rc = cluster_layout_init(&layout, server, map, e);
     if (rc == ERRC_OK && !class_has_groups(&layout, class)) {
-        if (!class_add(&layout, class)) {
-            rc = error_set(e, ERRC_LIMIT, "a cluster can have at most %zu erasure schemes at once, including those of earlier classes",
-                           sizeof(layout.classes) / sizeof(layout.classes[0]));
-        }
-        rc = rc == ERRC_OK ? cluster_layout_plan(&layout, &report, e) : rc;
-        if (rc == ERRC_OK && !class_has_groups(&layout, class)) {
-            rc = error_set(e, ERRC_UNAVAILABLE, "%u+%u needs %u disks that accept writes", class.k, class.m, class.k + class.m);
-        }
-        rc = rc == ERRC_OK ? groups_put(server, &layout, &changed, e) : rc;
-        planned_log(&report, changed);
+        rc = class_put(server, &layout, class, e);
     }
     cluster_layout_done(&layout);
     return rc;

@@ -86,7 +86,11 @@ void cluster_level_follow(struct server *server, const struct meta_cluster_reply
 {
     struct error e = ERROR_INIT;
     unsigned spoken = cluster_level_spoken(server, map);
-    if (spoken > voter_level(server->voter) && level_put(server, spoken, &e) != ERRC_OK) {
+    if (spoken <= voter_level(server->voter)) {
+        return;
+    }
+    cluster_topology_plan_later(server); /* a higher level may allow more groups */
+    if (level_put(server, spoken, &e) != ERRC_OK) {
         LOG_WARN(log_event("level_not_raised"), log_error_of(&e)); /* the next look tries again */
     }
 }

@@ -2,12 +2,14 @@
  * placement_judge - does an extent stand in as many failure domains as it could?
  *
  * Where it could is decided by the disks that are up now (common/cluster/spread.h): with three zones up of which each has
- * room for a shard, two shards in one zone are a degraded placement; with one zone up they are not.
+ * room for a shard, two shards in one zone are a degraded placement; with one zone up they are not. Only disks of the
+ * group's medium count.
  * Memory: borrows the map. Thread: its owner's.
  */
 #ifndef SERVER_CLUSTER_PLACEMENT_JUDGE_H
 #define SERVER_CLUSTER_PLACEMENT_JUDGE_H
 
+#include "common/base/medium.h"
 #include "common/cluster/spread.h"
 #include "common/messages/metadata_messages.h"
 
@@ -17,13 +19,18 @@ enum placement_verdict {
     PLACEMENT_CROWDED,  /* and more than the parity bears to lose */
 };
 
-struct placement_judge {
-    const struct meta_cluster_reply *map;
-    struct spread_place *places;     /* of map->disks */
-    struct spread_place *up;         /* of those that are up */
+/* The disks of one medium that are up, and the caps that they allow for each code. */
+struct placement_choice {
+    struct spread_place *up;
     unsigned up_count;
     struct spread_caps caps[CODE_SHARDS_MAX + 1][CODE_M_MAX + 1];
     bool known[CODE_SHARDS_MAX + 1][CODE_M_MAX + 1];
+};
+
+struct placement_judge {
+    const struct meta_cluster_reply *map;
+    struct spread_place *places; /* of map->disks */
+    struct placement_choice choices[MEDIUM_COUNT];
 };
 
 /* is_up(data, disk): asked of disks that take data. */

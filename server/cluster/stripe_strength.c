@@ -171,7 +171,8 @@ enum errc strength_tally(struct server *server, const struct strength_survey *su
         }
         if (rc == ERRC_FORMAT || !page->is_counted || page->next_group <= map->groups[i].id) {
             error_clear(e);
-            return survey_walk(server, *survey, i, e);
+            return survey->never_walks ? error_set(e, ERRC_NOT_FOUND, "the extents are not counted yet")
+                                       : survey_walk(server, *survey, i, e);
         }
         for (uint32_t at = 0; i < map->group_count && map->groups[i].id < page->next_group; i++) {
             group_show(server, survey, &map->groups[i], page, &at);

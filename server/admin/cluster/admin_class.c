@@ -127,7 +127,7 @@ static unsigned class_set(const struct admin_query *query, const struct meta_clu
     struct server *server = query->server;
     const char *name = identity_body_text(query, "name");
     struct storage_classes list;
-    struct layout_class class;
+    struct layout_class class = { .medium = MEDIUM_ANY };
     unsigned status = admin_class_name_check(name, e);
     if (status != 200) {
         return status;

@@ -7,22 +7,22 @@
 #include "server/server.h"
 #include "service/json_set.h"
 
-/* Scores of a layout's groups that take data, in its order. */
+/* Scores of a layout's groups, in its order. Those that take no data score zero. */
 struct scores {
-    struct layout_score of[LAYOUT_GROUPS_MAX];
-    bool taken[LAYOUT_GROUPS_MAX];
+    struct layout_score *of;
     unsigned count;
 };
 
-static void scores_take(struct scores *scores, const struct cluster_layout *layout)
+static struct scores scores_take(const struct cluster_layout *layout)
 {
-    struct spread_place *places = mem_zalloc((layout->disk_count + 1) * sizeof(*places));
-    scores->count = layout_places(layout->disks, layout->disk_count, places) ? layout->group_count : 0;
-    for (unsigned i = 0; i < scores->count; i++) {
-        scores->taken[i] = layout->groups[i].taken;
-        scores->of[i] = layout_score(layout->disks, places, layout->disk_count, &layout->groups[i]);
+    const struct layout_input input = cluster_layout_input(layout);
+    const struct scores scores = { layout_scores(&input, &layout->groups), layout->groups.count };
+    for (unsigned i = 0; i < scores.count; i++) {
+        if (!layout->groups.at[i].taken) {
+            scores.of[i] = (struct layout_score){ .exposed = 0 };
+        }
     }
-    mem_free(places);
+    return scores;
 }
 
 struct level_effect {
@@ -35,8 +35,8 @@ static struct level_effect level_effect(const struct scores *before, const struc
 {
     struct level_effect effect = { 0 };
     for (unsigned i = 0; i < after->count; i++) {
-        unsigned now = i < before->count && before->taken[i] ? before->of[i].most[level] : 0; /* 0: a new group */
-        unsigned then = after->taken[i] ? after->of[i].most[level] : 0;
+        unsigned now = i < before->count ? before->of[i].most[level] : 0; /* 0: a new group */
+        unsigned then = after->of[i].most[level];
         effect.exposed_before += now > 0 ? before->of[i].exposed >> level & 1 : 0;
         effect.exposed_after += then > 0 ? after->of[i].exposed >> level & 1 : 0;
         effect.most_before = now > effect.most_before ? now : effect.most_before;
@@ -72,32 +72,37 @@ static json_t *effect_json(const struct scores *before, const struct scores *aft
     return json;
 }
 
+/* Plans without the disks that leave. NULL: no plan can be made. */
+static json_t *plan_effect(struct cluster_layout *layout, const struct disk_id *leaving, unsigned count, struct error *e)
+{
+    const struct scores before = scores_take(layout);
+    struct layout_report report;
+    json_t *json = NULL;
+    for (unsigned i = 0; i < count; i++) {
+        struct layout_disk *disk = cluster_layout_disk(layout, leaving[i]);
+        if (disk != NULL) {
+            disk->standing = LAYOUT_LEAVES;
+        }
+    }
+    if (cluster_layout_plan(layout, &report, e) == ERRC_OK) {
+        const struct scores after = scores_take(layout);
+        json = effect_json(&before, &after);
+        mem_free(after.of);
+    }
+    mem_free(before.of);
+    return json;
+}
+
 json_t *move_forecast_domains(struct server *server, const struct meta_cluster_reply *map, const struct disk_id *leaving, unsigned count)
 {
     if (server->cluster == NULL) {
         return json_null();
     }
-    struct scores *before = mem_zalloc(sizeof(*before));
-    struct scores *after = mem_zalloc(sizeof(*after));
     struct cluster_layout layout;
-    struct layout_report report;
     struct error e = ERROR_INIT;
-    bool planned = cluster_layout_init(&layout, server, map, &e) == ERRC_OK;
-    scores_take(before, &layout);
-    for (unsigned i = 0; i < layout.disk_count; i++) {
-        for (unsigned d = 0; d < count; d++) {
-            layout.disks[i].standing = disk_id_equal(layout.disks[i].id, leaving[d]) ? LAYOUT_LEAVES : layout.disks[i].standing;
-        }
-    }
-    planned = planned && cluster_layout_plan(&layout, &report, &e) == ERRC_OK; /* groups keep their order, new ones come behind */
-    if (planned) {
-        scores_take(after, &layout);
-    }
-    json_t *json = planned ? effect_json(before, after) : json_null();
+    json_t *json = cluster_layout_init(&layout, server, map, &e) == ERRC_OK ? plan_effect(&layout, leaving, count, &e) : NULL;
     cluster_layout_done(&layout);
-    mem_free(before);
-    mem_free(after);
-    return json;
+    return json != NULL ? json : json_null();
 }
 
 void move_forecast_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_id *leaving, unsigned count,
@@ -112,64 +117,62 @@ void move_forecast_add(struct server *server, const struct meta_cluster_reply *m
 /* ---- one more disk ---- */
 
 struct leaving {
-    uint64_t places; /* of the group that is looked at: they are to hold nothing in the long run */
+    const struct cluster_layout *layout;
     uint64_t shards, bytes;
 };
 
-static void on_extent(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent)
+/* The primary positions of the map's group that are no longer primary in the plan. */
+static uint64_t places_left(const struct leaving *leaving, const struct meta_group *group)
+{
+    const struct layout_group *planned = cluster_layout_group(leaving->layout, group->id);
+    return planned != NULL ? group->primary & ~planned->primary : 0;
+}
+
+static bool group_changes(void *data, const struct meta_group *group)
+{
+    return places_left(data, group) != 0;
+}
+
+static void on_tally(void *data, const struct meta_group *group, uint64_t up, const struct extent *sample,
+                     const struct meta_tally_amount *amount)
 {
     struct leaving *leaving = data;
-    (void)group;
+    uint64_t places = places_left(leaving, group);
     (void)up;
-    for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m; i++) {
-        bool moves = (leaving->places >> extent->position[i] & 1) != 0 && (extent->missing >> i & 1) == 0;
-        leaving->shards += moves ? 1 : 0;
-        leaving->bytes += moves ? (extent->stored_bytes + extent->code.k - 1) / extent->code.k : 0;
-    }
-}
-
-/* Primaries of the map's group that the plan has made none. */
-static uint64_t places_left(const struct cluster_layout *layout, const struct meta_group *group)
-{
-    for (unsigned i = 0; i < layout->group_count; i++) {
-        if (layout->groups[i].id == group->id) {
-            return group->primary & ~layout->groups[i].primary;
+    for (unsigned i = 0; i < (unsigned)sample->code.k + sample->code.m; i++) {
+        if ((places >> sample->position[i] & 1) != 0 && (sample->missing >> i & 1) == 0) {
+            leaving->shards += amount->extents;
+            leaving->bytes += amount->shard_bytes;
         }
     }
-    return 0;
 }
 
-static enum errc leaving_count(struct server *server, const struct meta_cluster_reply *map, struct leaving *leaving, struct error *e)
+static enum errc arrival_describe(struct server *server, struct cluster_layout *layout, json_t *json, struct error *e)
 {
-    struct cluster_layout layout;
-    struct layout_report report;
-    enum errc rc = cluster_layout_init(&layout, server, map, e);
-    rc = rc == ERRC_OK ? cluster_layout_plan(&layout, &report, e) : rc;
-    for (uint32_t i = 0; rc == ERRC_OK && i < map->group_count; i++) {
-        leaving->places = places_left(&layout, &map->groups[i]);
-        rc = leaving->places != 0 ? strength_walk(server, &map->groups[i], on_extent, leaving, e) : ERRC_OK;
+    struct leaving leaving = { .layout = layout };
+    const struct strength_survey survey = { .map = layout->map, .wants_group = group_changes, .see = on_tally, .data = &leaving };
+    cluster_layout_weigh(layout, server);
+    json_t *effect = plan_effect(layout, NULL, 0, e);
+    enum errc rc = effect != NULL ? strength_tally(server, &survey, e) : e->code;
+    if (rc == ERRC_OK) {
+        json_number_set(json, "shards_to_move", leaving.shards);
+        json_number_set(json, "bytes_to_move", leaving.bytes);
+        move_forecast_add(server, layout->map, NULL, 0, leaving.bytes, json);
+        (void)json_object_set(json, "failure_domains", server->cluster != NULL ? effect : json_null());
     }
-    cluster_layout_done(&layout);
+    json_decref(effect);
     return rc;
 }
 
 enum errc move_forecast_arrival(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk, json_t *json,
-                           struct error *e)
+                                struct error *e)
 {
-    struct meta_cluster_reply larger = *map;
-    struct leaving leaving = { 0 };
-    larger.disks = mem_alloc((map->disk_count + 1) * sizeof(*larger.disks));
-    for (uint32_t i = 0; i < map->disk_count; i++) {
-        larger.disks[i] = map->disks[i];
-    }
-    larger.disks[larger.disk_count++] = *disk;
-    enum errc rc = leaving_count(server, &larger, &leaving, e);
+    struct cluster_layout layout;
+    enum errc rc = cluster_layout_init(&layout, server, map, e);
     if (rc == ERRC_OK) {
-        json_number_set(json, "shards_to_move", leaving.shards);
-        json_number_set(json, "bytes_to_move", leaving.bytes);
-        move_forecast_add(server, &larger, NULL, 0, leaving.bytes, json);
-        (void)json_object_set_new(json, "failure_domains", move_forecast_domains(server, &larger, NULL, 0));
+        cluster_layout_disk_add(&layout, server, disk);
+        rc = arrival_describe(server, &layout, json, e);
     }
-    mem_free(larger.disks);
+    cluster_layout_done(&layout);
     return rc;
 }

@@ -2,7 +2,7 @@
  * move_forecast - what a change of disks would do, told before it is made: how long the moves take, and which failure domain rules it
  * strengthens or breaks.
  *
- * The placement groups as they are, and as the plan would have them (cluster_layout.h), each scored by layout_score(): does a group bear
+ * The placement groups as they are, and as the plan would have them (cluster_layout.h), each scored by layout_scores(): does a group bear
  * the loss of one zone, one rack, one node, and how many shards of an extent stand in one of them at most?
  * Thread: any that may block.
  */
@@ -23,7 +23,7 @@ json_t *move_forecast_domains(struct server *server, const struct meta_cluster_r
 void move_forecast_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_id *leaving, unsigned count,
                   uint64_t bytes, json_t *json);
 /* The same members, and "shards_to_move", "bytes_to_move", if this disk, which the map does not have, were to come: what stands at
- * places that the plan with it gives to other disks is moved. Looks at every extent of the groups that would change. */
+ * places that the plan with it gives to other disks is moved. */
 MUST_CHECK enum errc move_forecast_arrival(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk,
                                       json_t *json, struct error *e);
 

@@ -32,7 +32,7 @@ static json_t *unwritable_code_json(struct server *server, const struct meta_clu
     struct code_search in_use = { .server = server };
     struct error e = ERROR_INIT;
     for (uint32_t i = 0; i < map->group_count; i++) {
-        code_try(&of_groups, (struct layout_class){ map->groups[i].class_k, map->groups[i].class_m });
+        code_try(&of_groups, (struct layout_class){ map->groups[i].class_k, map->groups[i].class_m, map->groups[i].medium });
     }
     if (of_groups.unwritable.k > 0 && class_codes_walk(server, code_try, &in_use, &e) != ERRC_OK) {
         in_use = of_groups;

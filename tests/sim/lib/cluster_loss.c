@@ -50,12 +50,13 @@ static void maps_refresh(struct cluster_sim *c)
 
 /* ---- groups ---- */
 
-static unsigned groups_read(struct cluster_sim *c, struct layout_group *groups)
+static unsigned groups_read(struct cluster_sim *c, struct layout_group **ret_groups)
 {
     struct arena arena;
     struct meta_op op;
     query(c, META_QRY_CLUSTER, &arena, &op);
     unsigned count = op.cluster.group_count;
+    struct layout_group *groups = *ret_groups = mem_alloc((count + 1) * sizeof(*groups));
     for (unsigned i = 0; i < count; i++) {
         const struct meta_group *from = &op.cluster.groups[i];
         groups[i] = (struct layout_group){ .id = from->id,
@@ -101,10 +102,10 @@ static unsigned groups_plan(struct cluster_loss *loss, enum layout_standing stan
 {
     struct cluster_sim *c = &loss->cluster;
     struct layout_disk disks[CLUSTER_SIM_NODES_MAX];
-    struct layout_group *groups = mem_zalloc(LAYOUT_GROUPS_MAX * sizeof(*groups));
-    const struct layout_class class = { 4, 2 };
+    struct layout_groups groups;
+    const struct layout_class class = { 4, 2, MEDIUM_ANY };
     struct layout_report report;
-    unsigned count = groups_read(c, groups);
+    groups.count = groups_read(c, &groups.at);
     unsigned with = 0;
     for (unsigned i = 0; i < c->node_count; i++) {
         disks[i] = (struct layout_disk){ .id = c->disk_ids[i],
@@ -112,12 +113,13 @@ static unsigned groups_plan(struct cluster_loss *loss, enum layout_standing stan
                                          .bytes = DISK_BYTES,
                                          .standing = (uint8_t)(i == LOSS_NODE ? standing : LAYOUT_TAKES) };
     }
-    enum errc rc = layout_plan(disks, c->node_count, &class, 1, groups, &count, LAYOUT_GROUPS_MAX, &report, NULL);
+    const struct layout_input input = { disks, c->node_count, &class, 1, layout_limits(LEVEL_LARGE - 1) };
+    enum errc rc = layout_plan(&input, &groups, &report, NULL);
     ASSERT(rc == ERRC_OK);
-    for (unsigned i = 0; i < count; i++) {
-        with += groups[i].changed && group_put(loss, &groups[i], i + 1);
+    for (unsigned i = 0; i < groups.count; i++) {
+        with += groups.at[i].changed && group_put(loss, &groups.at[i], i + 1);
     }
-    mem_free(groups);
+    mem_free(groups.at);
     return with;
 }
 

@@ -7,6 +7,7 @@
 #ifndef TESTS_SIM_LIB_CLUSTER_LOSS_H
 #define TESTS_SIM_LIB_CLUSTER_LOSS_H
 
+#include "common/base/cluster_size.h"
 #include "common/cluster/layout.h"
 #include "tests/sim/lib/cluster_sim.h"
 
@@ -19,7 +20,7 @@ struct cluster_loss {
     uint64_t extent_bytes;
     struct extent_id ids[LOSS_EXTENTS_MAX];
     unsigned groups;               /* that the node is a primary of */
-    bool takes[LAYOUT_GROUPS_MAX]; /* those; also when it is gone, no other gets new extents */
+    bool takes[SMALL_CLUSTER_GROUPS_MAX]; /* those; also when it is gone, no other gets new extents */
 };
 
 /* Gives. All is written, and clients have been quiet for long enough that every process takes work. */

@@ -1,8 +1,10 @@
 /*
  * layout_test - groups keep the failure domain rules, follow the sizes of disks, and change little when disks come and go.
  * Method: random topologies (2..30 nodes, 1..12 disks each, 1..5 zones, unequal sizes) with a fixed seed, every default
- * code; each plan is checked by counting, and changed by one disk or node.
+ * code; each plan is checked by counting, and changed by one disk or node. The limits are those below LEVEL_LARGE.
  */
+#include "common/base/cluster_size.h"
+#include "common/base/medium.h"
 #include "common/base/mem.h"
 #include "common/cluster/layout.h"
 
@@ -18,7 +20,8 @@
 #define ROUNDS 60
 #define NAMES 16
 
-static const struct layout_class codes[] = { { 1, 1 }, { 2, 1 }, { 1, 2 }, { 4, 2 }, { 6, 3 }, { 8, 4 } };
+static const struct layout_class codes[] = { { .k = 1, .m = 1 }, { .k = 2, .m = 1 }, { .k = 1, .m = 2 },
+                                             { .k = 4, .m = 2 }, { .k = 6, .m = 3 }, { .k = 8, .m = 4 } };
 #define CODES (sizeof(codes) / sizeof(codes[0]))
 
 static uint64_t seed;
@@ -31,11 +34,11 @@ static unsigned draw(unsigned below)
 }
 
 struct world {
-    struct layout_disk disks[LAYOUT_DISKS_MAX];
-    struct spread_place places[LAYOUT_DISKS_MAX];
+    struct layout_disk disks[SMALL_CLUSTER_NAMED_DISKS_MAX];
+    struct spread_place places[SMALL_CLUSTER_NAMED_DISKS_MAX];
     unsigned disk_count, node_count, zone_count;
     uint64_t next_id;
-    struct layout_group groups[LAYOUT_GROUPS_MAX];
+    struct layout_group groups[SMALL_CLUSTER_GROUPS_MAX];
     unsigned group_count;
     struct layout_report report;
     char zones[NAMES][4];
@@ -81,11 +84,33 @@ static struct world *world_random(void)
     return w;
 }
 
+static enum errc classes_plan(struct world *w, const struct layout_class *classes, unsigned count, unsigned room)
+{
+    struct layout_input input = { w->disks, w->disk_count, classes, count, layout_limits(LEVEL_LARGE - 1) };
+    struct layout_groups groups = { memcpy(mem_alloc(sizeof(w->groups)), w->groups, sizeof(w->groups)), w->group_count };
+    input.limits.groups = room;
+    enum errc rc = layout_plan(&input, &groups, &w->report, NULL);
+    assert_true(groups.count <= room || groups.count == w->group_count);
+    memcpy(w->groups, groups.at, groups.count * sizeof(*groups.at));
+    w->group_count = groups.count;
+    mem_free(groups.at);
+    return rc;
+}
+
+static struct layout_score score_of(const struct world *w, const struct layout_group *group)
+{
+    struct layout_group copy = *group;
+    const struct layout_class class = { group->class_k, group->class_m, group->medium };
+    const struct layout_input input = { w->disks, w->disk_count, &class, 1, layout_limits(LEVEL_LARGE - 1) };
+    struct layout_score *scores = layout_scores(&input, &(struct layout_groups){ &copy, 1 });
+    const struct layout_score score = scores[0];
+    mem_free(scores);
+    return score;
+}
+
 static void plan(struct world *w, struct layout_class class)
 {
-    struct error e = ERROR_INIT;
-    assert_int_equal(layout_plan(w->disks, w->disk_count, &class, 1, w->groups, &w->group_count, LAYOUT_GROUPS_MAX,
-                                 &w->report, &e), ERRC_OK);
+    assert_int_equal(classes_plan(w, &class, 1, SMALL_CLUSTER_GROUPS_MAX), ERRC_OK);
     assert_true(layout_places(w->disks, w->disk_count, w->places));
 }
 
@@ -113,20 +138,22 @@ static void group_check(const struct world *w, const struct layout_group *group,
         assert_true((group->primary >> i & 1) == 0 || w->disks[group->disks[i]].standing != LAYOUT_LEAVES);
     }
     assert_true(group->count == 64 || (group->primary >> group->count) == 0);
-    struct layout_score score = layout_score(w->disks, w->places, w->disk_count, group);
-    assert_int_equal(score.falls_short, 0);
-    struct spread_caps caps = spread_caps_all(w->places, w->disk_count, width, class.m);
-    for (unsigned level = 0; level < SPREAD_LEVELS; level++) {
-        assert_true(score.most[level] <= caps.cap[level]);
-    }
 }
 
 /* Every primary of every disk within one of its share is the planner's aim: `stuck` counts what is not. */
-static unsigned world_check(const struct world *w, struct layout_class class)
+static unsigned world_check(struct world *w, struct layout_class class)
 {
+    const struct layout_input input = { w->disks, w->disk_count, &class, 1, layout_limits(LEVEL_LARGE - 1) };
+    const struct spread_caps caps = spread_caps_all(w->places, w->disk_count, (unsigned)class.k + class.m, class.m);
+    struct layout_score *scores = layout_scores(&input, &(struct layout_groups){ w->groups, w->group_count });
     for (unsigned i = 0; i < w->group_count; i++) {
         group_check(w, &w->groups[i], class);
+        assert_int_equal(scores[i].falls_short, 0);
+        for (unsigned level = 0; level < SPREAD_LEVELS; level++) {
+            assert_in_range(scores[i].most[level], 1, caps.cap[level]);
+        }
     }
+    mem_free(scores);
     return w->report.over + w->report.under;
 }
 
@@ -146,7 +173,7 @@ static void groups_keep_the_rules_and_follow_sizes(void **state)
                 assert_int_equal(w->group_count, 0);
                 continue;
             }
-            assert_true(w->group_count > 0 && w->group_count <= LAYOUT_CLASS_GROUPS_MAX);
+            assert_true(w->group_count > 0 && w->group_count <= 96);
             assert_int_equal(w->report.moved, 0);
             stuck += world_check(w, codes[c]);
             primaries += w->report.primaries;
@@ -191,7 +218,7 @@ static void changes_move_little(void **state)
     for (unsigned round = 0; round < ROUNDS; round++) {
         struct world *w = world_random();
         struct layout_class class = codes[round % CODES];
-        if (w->disk_count > (unsigned)class.k + class.m + 14 && w->disk_count + 16 < LAYOUT_DISKS_MAX) {
+        if (w->disk_count > (unsigned)class.k + class.m + 14 && w->disk_count + 16 < SMALL_CLUSTER_NAMED_DISKS_MAX) {
             plan(w, class);
             carry_out(w);
             disk_add(w, draw(w->node_count), UINT64_C(8000000000000));
@@ -230,11 +257,11 @@ static void six_nodes_less_two(void **state)
     for (unsigned i = 0; i < 6; i++) {
         node_add(w, 2, false);
     }
-    plan(w, (struct layout_class){ 4, 2 });
-    assert_int_equal(world_check(w, (struct layout_class){ 4, 2 }), 0);
+    plan(w, (struct layout_class){ .k = 4, .m = 2 });
+    assert_int_equal(world_check(w, (struct layout_class){ .k = 4, .m = 2 }), 0);
     for (unsigned g = 0; g < w->group_count; g++) {
         const struct layout_group *group = &w->groups[g];
-        struct layout_score score = layout_score(w->disks, w->places, w->disk_count, group);
+        struct layout_score score = score_of(w, group);
         assert_int_equal(group->count, 12);
         assert_int_equal(score.most[SPREAD_NODE], 1);
         assert_int_equal(score.most[SPREAD_ZONE], 2);
@@ -242,7 +269,7 @@ static void six_nodes_less_two(void **state)
     }
     carry_out(w);
     node_add(w, 2, false); /* a seventh node takes its share and no more is moved */
-    plan(w, (struct layout_class){ 4, 2 });
+    plan(w, (struct layout_class){ .k = 4, .m = 2 });
     print_message("a seventh node: %u of %u primaries moved, at least %u\n", w->report.moved, w->report.primaries,
                   w->report.moved_min);
     assert_int_equal(w->report.moved, w->report.moved_min);
@@ -254,20 +281,20 @@ static void groups_follow_when_domains_come(void **state)
 {
     (void)state;
     struct world *w = world_new();
-    const struct layout_class class = { 4, 2 };
+    const struct layout_class class = { .k = 4, .m = 2 };
     w->zone_count = 1;
     for (unsigned i = 0; i < 4; i++) {
         node_add(w, 3, false);
     }
     plan(w, class);
     (void)world_check(w, class);
-    assert_int_equal(layout_score(w->disks, w->places, w->disk_count, &w->groups[0]).most[SPREAD_NODE], 2);
+    assert_int_equal(score_of(w, &w->groups[0]).most[SPREAD_NODE], 2);
     carry_out(w);
     unsigned before = w->group_count;
     node_add(w, 3, false);
     node_add(w, 3, false);
     assert_true(layout_places(w->disks, w->disk_count, w->places));
-    assert_int_equal(layout_score(w->disks, w->places, w->disk_count, &w->groups[0]).falls_short, 1u << SPREAD_NODE);
+    assert_int_equal(score_of(w, &w->groups[0]).falls_short, 1u << SPREAD_NODE);
     plan(w, class);
     assert_int_equal(world_check(w, class), 0);
     assert_true(w->report.moved >= 2 * before && w->report.moved_min >= 2 * before); /* two of each group had to */
@@ -279,16 +306,14 @@ static void several_classes_at_once(void **state)
 {
     (void)state;
     struct world *w = world_new();
-    struct error e = ERROR_INIT;
     w->zone_count = 3;
     for (unsigned i = 0; i < 6; i++) {
         node_add(w, 2, false);
     }
     w->groups[0] = (struct layout_group){ .id = 9, .count = 6, .disks = { 0, 1, 2, 3, 4, 5 }, .taken = true };
     w->group_count = 1; /* without a class: nobody's business here */
-    const struct layout_class all[] = { { 4, 2 }, { 2, 1 }, { 8, 4 }, { 16, 4 } };
-    assert_int_equal(layout_plan(w->disks, w->disk_count, all, 4, w->groups, &w->group_count, LAYOUT_GROUPS_MAX, &w->report,
-                                 &e), ERRC_OK);
+    const struct layout_class all[] = { { .k = 4, .m = 2 }, { .k = 2, .m = 1 }, { .k = 8, .m = 4 }, { .k = 16, .m = 4 } };
+    assert_int_equal(classes_plan(w, all, 4, SMALL_CLUSTER_GROUPS_MAX), ERRC_OK);
     unsigned of[4] = { 0 };
     for (unsigned g = 1; g < w->group_count; g++) {
         for (unsigned c = 0; c < 4; c++) {
@@ -300,9 +325,9 @@ static void several_classes_at_once(void **state)
     assert_int_equal(w->report.classes_without, 1);
     assert_int_equal(w->groups[0].count, 6);
     assert_false(w->groups[0].changed);
-    assert_int_equal(layout_plan(w->disks, w->disk_count, all, 3, w->groups, &w->group_count, 4, &w->report, &e), ERRC_OK);
+    assert_int_equal(classes_plan(w, all, 3, 4), ERRC_OK);
     w->group_count = 1;
-    assert_int_equal(layout_plan(w->disks, w->disk_count, all, 3, w->groups, &w->group_count, 3, &w->report, &e), ERRC_LIMIT);
+    assert_int_equal(classes_plan(w, all, 3, 3), ERRC_LIMIT);
     mem_free(w);
 }
 
@@ -311,16 +336,14 @@ static void every_class_finds_room(void **state)
 {
     (void)state;
     struct world *w = world_new();
-    struct error e = ERROR_INIT;
     struct layout_class classes[24];
     unsigned count = 0;
     w->zone_count = 1;
     node_add(w, 24, false);
     for (uint8_t k = 1; k <= 8; k++) {
         for (uint8_t m = 1; m <= 3; m++) {
-            classes[count++] = (struct layout_class){ k, m };
-            assert_int_equal(layout_plan(w->disks, w->disk_count, classes, count, w->groups, &w->group_count, LAYOUT_GROUPS_MAX, &w->report,
-                                         &e), ERRC_OK);
+            classes[count++] = (struct layout_class){ .k = k, .m = m };
+            assert_int_equal(classes_plan(w, classes, count, SMALL_CLUSTER_GROUPS_MAX), ERRC_OK);
             bool found = false;
             for (unsigned i = 0; i < w->group_count; i++) {
                 found = found || (w->groups[i].class_k == k && w->groups[i].class_m == m);
@@ -340,10 +363,10 @@ static void positions_are_kept_while_occupied(void **state)
     for (unsigned i = 0; i < 4; i++) {
         node_add(w, 1, false);
     }
-    const struct layout_class class = { 2, 1 };
+    const struct layout_class class = { .k = 2, .m = 1 };
     plan(w, class);
     carry_out(w);
-    struct layout_group before[LAYOUT_GROUPS_MAX];
+    struct layout_group before[SMALL_CLUSTER_GROUPS_MAX];
     memcpy(before, w->groups, sizeof(before));
     w->disks[0].standing = LAYOUT_LEAVES;
     plan(w, class);
@@ -362,7 +385,7 @@ static void positions_of_removed_disks_are_taken_again(void **state)
 {
     (void)state;
     struct world *w = world_new();
-    const struct layout_class class = { 4, 2 };
+    const struct layout_class class = { .k = 4, .m = 2 };
     w->zone_count = 1;
     for (unsigned i = 0; i < 6; i++) {
         node_add(w, 2, false);
@@ -394,14 +417,14 @@ static void a_new_disk_gets_a_new_position(void **state)
 {
     (void)state;
     struct world *w = world_new();
-    const struct layout_class class = { 4, 2 };
+    const struct layout_class class = { .k = 4, .m = 2 };
     w->zone_count = 1;
     for (unsigned i = 0; i < 6; i++) {
         node_add(w, 2, false);
     }
     plan(w, class);
     carry_out(w);
-    struct layout_group before[LAYOUT_GROUPS_MAX];
+    struct layout_group before[SMALL_CLUSTER_GROUPS_MAX];
     memcpy(before, w->groups, sizeof(before));
     w->disks[0].standing = LAYOUT_LEAVES;
     plan(w, class);
@@ -418,8 +441,8 @@ static void a_new_disk_gets_a_new_position(void **state)
 /* A coordinator plans with the removed disks that groups still name, and with no others. */
 static void unnamed_disks_go(struct world *w)
 {
-    uint16_t place[LAYOUT_DISKS_MAX];
-    bool named[LAYOUT_DISKS_MAX] = { false };
+    uint16_t place[SMALL_CLUSTER_NAMED_DISKS_MAX];
+    bool named[SMALL_CLUSTER_NAMED_DISKS_MAX] = { false };
     unsigned kept = 0;
     for (unsigned g = 0; g < w->group_count; g++) {
         for (unsigned i = 0; i < w->groups[g].count; i++) {
@@ -444,8 +467,10 @@ static void unnamed_disks_go(struct world *w)
 static void removed_disks_leave_room_for_others(void **state)
 {
     (void)state;
-    static const struct { unsigned nodes, disks; struct layout_class class; } worlds[] = {
-        { 100, 1, { 4, 2 } }, { 25, 4, { 4, 2 } }, { 12, 20, { 8, 4 } }, { 60, 1, { 1, 1 } }, { 130, 2, { 2, 1 } },
+    static const struct { unsigned nodes, disks; struct layout_class class;
+    } worlds[] = {
+        { 100, 1, { .k = 4, .m = 2 } }, { 25, 4, { .k = 4, .m = 2 } },  { 12, 20, { .k = 8, .m = 4 } },
+        { 60, 1, { .k = 1, .m = 1 } },  { 130, 2, { .k = 2, .m = 1 } },
     };
     for (unsigned i = 0; i < sizeof(worlds) / sizeof(worlds[0]); i++) {
         struct world *w = world_new();
@@ -485,11 +510,11 @@ static void maintenance_moves_nothing(void **state)
     for (unsigned i = 0; i < 9; i++) {
         node_add(w, 2, false);
     }
-    plan(w, (struct layout_class){ 4, 2 });
+    plan(w, (struct layout_class){ .k = 4, .m = 2 });
     carry_out(w);
     w->disks[0].standing = LAYOUT_KEEPS;
     w->disks[1].standing = LAYOUT_KEEPS;
-    plan(w, (struct layout_class){ 4, 2 });
+    plan(w, (struct layout_class){ .k = 4, .m = 2 });
     assert_int_equal(w->report.moved, 0);
     unsigned before[2] = { 0 };
     unsigned after[2] = { 0 };
@@ -501,7 +526,7 @@ static void maintenance_moves_nothing(void **state)
         }
     }
     w->disks[4].standing = LAYOUT_LEAVES;
-    plan(w, (struct layout_class){ 4, 2 });
+    plan(w, (struct layout_class){ .k = 4, .m = 2 });
     for (unsigned g = 0; g < w->group_count; g++) {
         for (unsigned i = 0; i < w->groups[g].count; i++) {
             if ((w->groups[g].primary >> i & 1) != 0 && w->groups[g].disks[i] < 2) {

@@ -651,7 +651,7 @@ static void a_second_gateway_with_a_live_id(void **state)
 static void disks_of_the_past_are_not_planned(void **state)
 {
     (void)state;
-    enum { PAST = LAYOUT_DISKS_MAX + 1 };
+    enum { PAST = SMALL_CLUSTER_NAMED_DISKS_MAX + 1 };
     static struct meta_disk disks[PAST + 3];
     struct cluster_layout layout;
     struct layout_report report;
@@ -668,15 +668,15 @@ static void disks_of_the_past_are_not_planned(void **state)
     const struct meta_cluster_reply map = { .disk_count = PAST + 3, .disks = disks, .group_count = 1, .groups = &group };
     world.server.context.class_k = world.server.context.class_m = 1;
     assert_int_equal(cluster_layout_init(&layout, &world.server, &map, &e), ERRC_OK);
-    assert_int_equal(layout.group_count, 1);
-    assert_true(disk_id_equal(layout.disks[layout.groups[0].disks[0]].id, disks[PAST - 1].id)); /* not replaced yet */
-    assert_int_equal(layout.groups[0].occupied, 2);
+    assert_int_equal(layout.groups.count, 1);
+    assert_true(disk_id_equal(layout.disks[layout.groups.at[0].disks[0]].id, disks[PAST - 1].id)); /* not replaced yet */
+    assert_int_equal(layout.groups.at[0].occupied, 2);
     assert_int_equal(cluster_layout_plan(&layout, &report, &e), ERRC_OK);
     bool used[3] = { false };
-    for (unsigned i = 0; i < layout.group_count; i++) {
-        for (unsigned p = 0; p < layout.groups[i].count; p++) {
-            struct disk_id id = layout.disks[layout.groups[i].disks[p]].id;
-            bool primary = (layout.groups[i].primary >> p & 1) != 0;
+    for (unsigned i = 0; i < layout.groups.count; i++) {
+        for (unsigned p = 0; p < layout.groups.at[i].count; p++) {
+            struct disk_id id = layout.disks[layout.groups.at[i].disks[p]].id;
+            bool primary = (layout.groups.at[i].primary >> p & 1) != 0;
             assert_false(primary && disk_id_equal(id, disks[PAST - 1].id));
             for (unsigned d = 0; d < 3; d++) {
                 used[d] = used[d] || (primary && disk_id_equal(id, disks[PAST + d].id));

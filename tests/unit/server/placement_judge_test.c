@@ -103,15 +103,16 @@ static void one_node_has_no_domains(void **state)
 static void disks_of_the_past_do_not_count(void **state)
 {
     struct world w;
-    static struct meta_disk disks[SPREAD_DOMAINS_MAX + DISKS];
+    enum { PAST = 300 };
+    static struct meta_disk disks[PAST + DISKS];
     (void)state;
     world_init(&w);
-    for (unsigned i = 0; i < SPREAD_DOMAINS_MAX; i++) {
+    for (unsigned i = 0; i < PAST; i++) {
         disks[i] = (struct meta_disk){ .id = { { 0xff, (uint8_t)i } }, .node = { { 0xff, (uint8_t)i } }, .state = META_DISK_REMOVED };
     }
-    memcpy(&disks[SPREAD_DOMAINS_MAX], w.disks, sizeof(w.disks));
+    memcpy(&disks[PAST], w.disks, sizeof(w.disks));
     w.map.disks = disks;
-    w.map.disk_count = SPREAD_DOMAINS_MAX + DISKS;
+    w.map.disk_count = PAST + DISKS;
     assert_int_equal(judge(&w, 4, 2, (const uint8_t[]){ 0, 2, 4, 6, 8, 10 }), PLACEMENT_GOOD);
     assert_int_equal(judge(&w, 4, 2, (const uint8_t[]){ 0, 1, 4, 6, 8, 10 }), PLACEMENT_DEGRADED);
 }
