@@ -23,7 +23,7 @@ enum errc snapshot_request_decode(struct slice bytes, struct snapshot_request *r
     ret->name = dec_bytes(&dec);
     ret->offset = dec_u64(&dec);
     ret->length = dec_u32(&dec);
-    bool known = ret->kind == SNAPSHOT_DESCRIBE || ret->kind == SNAPSHOT_PIECE;
+    bool known = ret->kind == SNAPSHOT_DESCRIBE || ret->kind == SNAPSHOT_PIECE || ret->kind == SNAPSHOT_BACKUP;
     return dec_done(&dec) && format == SNAPSHOT_FORMAT && known && ret->length <= SNAPSHOT_PIECE_BYTES ? ERRC_OK
                                                                                                        : ERRC_CORRUPT;
 }

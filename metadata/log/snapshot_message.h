@@ -14,7 +14,12 @@
 
 #define SNAPSHOT_PIECE_BYTES (1u << 20)
 
-enum snapshot_request_kind { SNAPSHOT_DESCRIBE = 1, SNAPSHOT_PIECE = 2 }; /* in messages */
+enum snapshot_request_kind { /* in messages */
+                             SNAPSHOT_DESCRIBE = 1,
+                             SNAPSHOT_PIECE = 2,
+                             SNAPSHOT_BACKUP =
+                                 3, /* like DESCRIBE, but a follower answers too and no log is kept. Sent only within a process */
+};
 
 struct snapshot_request {
     uint8_t kind;

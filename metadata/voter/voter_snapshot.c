@@ -113,7 +113,7 @@ void voter_on_snapshot_read(struct voter *voter, struct rpc_call *call)
     struct snapshot_request request;
     if (snapshot_request_decode(call->head, &request) != ERRC_OK) {
         rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "the request for a checkpoint is malformed"));
-    } else if (request.kind == SNAPSHOT_DESCRIBE) {
+    } else if (request.kind != SNAPSHOT_PIECE) {
         call->task.run = on_snapshot_call;
         executor_post(voter->executor, &call->task);
     } else {

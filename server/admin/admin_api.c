@@ -62,7 +62,7 @@ struct admin_answer admin_answer_error(unsigned status, const char *text)
     json_t *json = json_pack("{s:o}", "error", error_text_json(text));
     char *answer = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
     json_decref(json);
-    return (struct admin_answer){ status, answer != NULL ? answer : strdup("{\"error\":\"internal error\"}") };
+    return (struct admin_answer){ .status = status, .text = answer != NULL ? answer : strdup("{\"error\":\"internal error\"}") };
 }
 
 enum s3_error admin_request_view(const struct server *server, const struct http_request *http, struct arena *arena, struct s3_request *ret,
@@ -140,6 +140,19 @@ unsigned admin_failure_status(unsigned status, const struct error *e)
     return status >= 500 && e->code == ERRC_NO_SPACE ? 507 : status;
 }
 
+/* Takes the reference. */
+static struct admin_answer binary_answer(json_t *string)
+{
+    const size_t len = json_string_length(string);
+    char *bytes = malloc(len + 1); /* as json_dumps() gives it */
+    if (bytes != NULL) {
+        memcpy(bytes, json_string_value(string), len + 1);
+    }
+    json_decref(string);
+    return bytes != NULL ? (struct admin_answer){ .status = 200, .text = bytes, .is_binary = true, .binary_bytes = len }
+                         : admin_answer_error(503, "out of memory");
+}
+
 static struct admin_answer verb_answer(const struct admin_route *route, const struct admin_query *query)
 {
     struct error e = ERROR_INIT;
@@ -153,10 +166,13 @@ static struct admin_answer verb_answer(const struct admin_route *route, const st
     if (locks) {
         (void)pthread_mutex_unlock(&server->topology_lock);
     }
+    if (status == 200 && json_is_string(json)) {
+        return binary_answer(json);
+    }
     char *text = status == 200 ? json_dumps(json, JSON_COMPACT | JSON_PRESERVE_ORDER) : NULL;
     json_decref(json);
     if (text != NULL) {
-        return (struct admin_answer){ status, text };
+        return (struct admin_answer){ .status = status, .text = text };
     }
     return status == 200 ? admin_answer_error(500, "the answer is not valid UTF-8") : admin_answer_error(status, e.text);
 }
@@ -197,7 +213,11 @@ struct admin_answer admin_verb_run(struct admin_turn *run, const struct admin_ro
 static void job_reply(struct admin_task *task)
 {
     struct admin_job *job = container_of(task, struct admin_job, task);
-    admin_call_reply(job->task.call, job->answer.status, "application/json", slice_str(job->answer.text));
+    if (job->answer.is_binary) {
+        admin_call_reply(job->task.call, 200, "application/octet-stream", slice_of(job->answer.text, job->answer.binary_bytes));
+    } else {
+        admin_call_reply(job->task.call, job->answer.status, "application/json", slice_str(job->answer.text));
+    }
     free(job->answer.text);
     mem_free(job);
 }

@@ -33,7 +33,7 @@ static struct admin_answer answer_take(const struct rpc_call *call)
     }
     memcpy(text, reply.text.data, reply.text.len);
     text[reply.text.len] = '\0';
-    return (struct admin_answer){ reply.status, text };
+    return (struct admin_answer){ .status = reply.status, .text = text };
 }
 
 static void on_reply(struct rpc_call *call)

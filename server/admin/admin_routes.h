@@ -8,6 +8,7 @@
 #include "server/admin/admin_verb.h"
 #include "service/admin_query.h"
 
+/* A BY_VOTER verb may return a bare string, whose bytes are then sent as they are. */
 typedef unsigned (*admin_verb)(const struct admin_query *query, json_t **ret_json, struct error *e);
 
 /* A row of the table also declares its function. */

@@ -19,6 +19,8 @@ struct admin_route;
 struct admin_answer {
     unsigned status; /* of HTTP */
     char *text;      /* JSON; free() it */
+    bool is_binary;  /* `text` is not JSON, but `binary_bytes` of any value */
+    size_t binary_bytes;
 };
 
 /* NULL: there is no such path, or not with that method. */

@@ -1,8 +1,8 @@
 /*
  * Admin verbs that give a checkpoint of the metadata away, for `cairn metadata backup`: which files it has, and their bytes.
  *
- * They come from where another voter would take them (metadata/log/snapshot_message.h): the leader keeps a checkpoint for 10 s after
- * each piece. Whoever asks without an index is told one; with it, until a checkpoint covers that much.
+ * They come from where another voter would take them (metadata/log/snapshot_message.h), and each request renews the checkpoint's
+ * lease. Whoever asks without an index is told one; with it, until a checkpoint covers that much.
  */
 #include "common/base/base64.h"
 #include "common/base/mem.h"
@@ -17,6 +17,7 @@
 #include <string.h>
 
 #define CALL_NS UINT64_C(10000000000)
+#define RAW_PIECES 4 /* in one response */
 
 static unsigned status_of(enum errc rc)
 {
@@ -87,13 +88,13 @@ static unsigned not_ready(uint64_t wanted, json_t **ret_json)
 
 static unsigned describe(struct server *server, uint64_t wanted, json_t **ret_json, struct error *e)
 {
-    const struct snapshot_request request = { .kind = SNAPSHOT_DESCRIBE, .index = wanted };
+    const struct snapshot_request request = { .kind = SNAPSHOT_BACKUP, .index = wanted };
     struct snapshot_description description;
     struct enc reply = ENC_INIT;
     struct manifest manifest = { .count = 0 };
     char cluster[ID_HEX_BYTES];
     enum errc rc = ask(server, &request, &reply, e);
-    if (rc == ERRC_UNAVAILABLE && voter_leads(server->voter)) {
+    if (rc == ERRC_UNAVAILABLE) {
         error_clear(e);
         enc_free(&reply);
         return not_ready(wanted, ret_json);
@@ -128,9 +129,18 @@ unsigned admin_checkpoint(const struct admin_query *query, json_t **ret_json, st
     return not_ready(wanted, ret_json);
 }
 
-unsigned admin_checkpoint_piece(const struct admin_query *query, json_t **ret_json, struct error *e)
+unsigned admin_checkpoint_files(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    struct enc reply = ENC_INIT;
+    const unsigned status = admin_checkpoint(query, ret_json, e);
+    if (status == 200) {
+        (void)json_object_set_new(*ret_json, "leader", json_boolean(voter_leads(query->server->voter)));
+    }
+    return status;
+}
+
+/* Reads up to `count` pieces, and returns the HTTP status. */
+static unsigned pieces_read(const struct admin_query *query, size_t count, struct enc *ret_bytes, struct error *e)
+{
     unsigned refused = refuse(query, e);
     if (refused != 0) {
         return refused;
@@ -138,16 +148,40 @@ unsigned admin_checkpoint_piece(const struct admin_query *query, json_t **ret_js
     if (admin_param(query, "index") == NULL || admin_param(query, "name") == NULL || admin_param(query, "offset") == NULL) {
         return server_fail(e, 400, "specify the checkpoint's index, the file and the offset");
     }
-    const struct snapshot_request request = { SNAPSHOT_PIECE, strtoull(admin_param(query, "index"), NULL, 10),
-                                              slice_str(admin_param(query, "name")), strtoull(admin_param(query, "offset"), NULL, 10),
-                                              SNAPSHOT_PIECE_BYTES };
-    enum errc rc = ask(query->server, &request, &reply, e);
-    if (rc == ERRC_OK) {
-        char *text = mem_alloc(base64_len(reply.len) + 1);
-        (void)base64_encode(reply.data, reply.len, text);
+    struct snapshot_request request = { SNAPSHOT_PIECE, strtoull(admin_param(query, "index"), NULL, 10),
+                                        slice_str(admin_param(query, "name")), strtoull(admin_param(query, "offset"), NULL, 10),
+                                        SNAPSHOT_PIECE_BYTES };
+    for (size_t i = 0; i < count && ret_bytes->len == i * SNAPSHOT_PIECE_BYTES; i++) {
+        const enum errc rc = ask(query->server, &request, ret_bytes, e);
+        if (rc != ERRC_OK) {
+            return status_of(rc);
+        }
+        request.offset += SNAPSHOT_PIECE_BYTES;
+    }
+    return 200;
+}
+
+unsigned admin_checkpoint_piece(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct enc bytes = ENC_INIT;
+    const unsigned status = pieces_read(query, 1, &bytes, e);
+    if (status == 200) {
+        char *text = mem_alloc(base64_len(bytes.len) + 1);
+        (void)base64_encode(bytes.data, bytes.len, text);
         *ret_json = json_pack("{s:s}", "bytes", text);
         mem_free(text);
     }
-    enc_free(&reply);
-    return rc == ERRC_OK ? 200 : status_of(rc);
+    enc_free(&bytes);
+    return status;
+}
+
+unsigned admin_checkpoint_bytes(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct enc bytes = ENC_INIT;
+    const unsigned status = pieces_read(query, RAW_PIECES, &bytes, e);
+    if (status == 200) {
+        *ret_json = json_stringn_nocheck(bytes.len > 0 ? (const char *)bytes.data : "", bytes.len);
+    }
+    enc_free(&bytes);
+    return status;
 }
