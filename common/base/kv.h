@@ -22,9 +22,10 @@ struct kv_options {
     size_t cache_bytes;       /* block cache */
     size_t memtable_bytes;    /* one memtable */
     size_t blob_min_bytes;    /* values from this size live in blob files; 0 = none do */
-    size_t table_bytes;       /* of one table file; 0: 32 MiB. Small ones let a small map do what large ones do */
+    size_t table_bytes;       /* of one table file; 0: 32 MiB and growing. Small ones let a small map do what large ones do */
     bool create;              /* make it if absent */
     unsigned background_threads;
+    unsigned open_files;                   /* tables that are kept open; 0: 512 */
     struct slice ranges_first, ranges_end; /* where programs of 0.1.0 deleted by range; empty: nowhere */
 };
 

@@ -26,12 +26,15 @@
 #define BLOB_GC_AGE_CUTOFF "0.5"    /* while they do: out of the older half of the files, */
 #define BLOB_GC_FORCE_RATIO 0.3     /* by compactions of their own where the oldest are garbage to this part */
 #define TABLE_BYTES (32ull << 20)    /* of one table; the first level that is merged holds as much */
+#define TABLE_BYTES_MAX        (256ull << 20)
+#define TABLES_WANTED          2048       /* a map that needs more gets larger ones */
+#define INDEX_BLOCK_BYTES      (4u << 10) /* of indexes and filters: a lookup that misses the cache reads one for each level */
 #define LEVEL0_FILES_SLOWDOWN 30
 #define LEVEL0_FILES_STOP 48
 #define LOG_LEVEL_NOTHING 6         /* above all of RocksDB's, also above that of the lines that begin a log */
 #define DELETION_WINDOW 131072      /* of so many consecutive entries of a table, so many deletions ask for its compaction: */
 #define DELETION_TRIGGER 65536      /* more than a memtable of small objects and their packing has */
-#define OPEN_FILES_MAX 512          /* table files held open by one map */
+#define OPEN_FILES             512        /* table files held open by one map */
 #define CACHE_BYTES_MIN (1u << 20)
 #define MEMTABLE_BYTES_MIN (64u << 10)
 #define BACKGROUND_THREADS_MIN 2
@@ -282,11 +285,34 @@ static void rocks_blob_tune(struct rocks *rocks)
     }
 }
 
+/* Every start and every checkpoint handles each file, so a large map gets large tables. A failure only delays that. */
+static void rocks_table_tune(struct rocks *rocks)
+{
+    const uint64_t current_bytes = atomic_load(&rocks->table_bytes);
+    const uint64_t map_bytes = rocks_property(rocks, "rocksdb.live-sst-files-size");
+    uint64_t wanted_bytes = current_bytes;
+    while (wanted_bytes > 0 && wanted_bytes < TABLE_BYTES_MAX && map_bytes / wanted_bytes > TABLES_WANTED) {
+        wanted_bytes *= 2;
+    }
+    if (wanted_bytes == current_bytes) {
+        return;
+    }
+    char number[24], *text = NULL;
+    (void)snprintf(number, sizeof(number), "%llu", (unsigned long long)wanted_bytes);
+    const char *const keys[] = { "target_file_size_base", "max_bytes_for_level_base" };
+    const char *const values[] = { number, number };
+    rocksdb_set_options(rocks->db, 2, keys, values, &text);
+    if (rocks_check(text, NULL, "table size") == ERRC_OK) {
+        atomic_store(&rocks->table_bytes, wanted_bytes);
+    }
+}
+
 static enum errc rocks_flush(struct kv *kv, struct error *e)
 {
     struct rocks *rocks = rocks_of(kv);
     char *text = NULL;
     rocks_blob_tune(rocks);
+    rocks_table_tune(rocks);
     rocksdb_flush(rocks->db, rocks->flush, &text);
     enum errc rc = rocks_check(text, e, "flush");
     if (rc == ERRC_OK) {
@@ -302,6 +328,7 @@ static enum errc rocks_checkpoint(struct kv *kv, const char *path, struct error 
     struct rocks *rocks = rocks_of(kv);
     char *text = NULL;
     rocks_blob_tune(rocks);
+    rocks_table_tune(rocks);
     rocks_bottom_make(rocks);
     rocksdb_checkpoint_t *checkpoint = rocksdb_checkpoint_object_create(rocks->db, &text);
     enum errc rc = rocks_check(text, e, "checkpoint");
@@ -370,7 +397,7 @@ static void rocks_table_options(rocksdb_options_t *options, const struct kv_opti
      * get reads them again; so they are trees of blocks. */
     rocksdb_block_based_options_set_index_type(table, rocksdb_block_based_table_index_type_two_level_index_search);
     rocksdb_block_based_options_set_partition_filters(table, 1);
-    rocksdb_block_based_options_set_metadata_block_size(table, block_bytes);
+    rocksdb_block_based_options_set_metadata_block_size(table, block_bytes < INDEX_BLOCK_BYTES ? block_bytes : INDEX_BLOCK_BYTES);
     rocksdb_block_based_options_set_pin_top_level_index_and_filter(table, 1);
     /* Index and filter blocks count against the cache, or memory would grow with the disk. */
     rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 1);
@@ -427,7 +454,7 @@ static rocksdb_options_t *rocks_options(const struct kv_options *given)
         options, given->memtable_bytes > MEMTABLE_BYTES_MIN ? given->memtable_bytes : MEMTABLE_BYTES_MIN);
     rocksdb_options_set_max_write_buffer_number(options, 3);
     rocksdb_options_set_max_background_jobs(options, rocks_background_threads(given));
-    rocksdb_options_set_max_open_files(options, OPEN_FILES_MAX);
+    rocksdb_options_set_max_open_files(options, given->open_files > 0 ? (int)given->open_files : OPEN_FILES);
     rocksdb_options_set_target_file_size_base(options, given->table_bytes > 0 ? given->table_bytes : TABLE_BYTES);
     rocksdb_options_set_max_bytes_for_level_base(options, given->table_bytes > 0 ? given->table_bytes : TABLE_BYTES);
     rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
@@ -456,6 +483,7 @@ static enum errc rocks_open(struct kv_factory *factory, const char *path, const 
     (void)factory; /* RocksDB needs nothing besides the path */
     struct rocks *rocks = mem_zalloc(sizeof(*rocks));
     rocks->kv.vt = &rocks_vt;
+    rocks->table_bytes = given->table_bytes > 0 ? 0 : TABLE_BYTES;
     rocks->has_blobs = given->blob_min_bytes > 0;
     rocks->background_threads = rocks_background_threads(given);
     rocks_threads_count(rocks->background_threads, true);

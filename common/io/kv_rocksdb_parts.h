@@ -21,6 +21,7 @@ struct rocks {
     rocksdb_readoptions_t *read_cached; /* kBlockCacheTier: never touches the disk */
     rocksdb_flushoptions_t *flush, *flush_later;
     int background_threads;
+    _Atomic uint64_t table_bytes; /* of new tables; 0: the owner has fixed it */
     bool has_blobs;
     bool has_ranges;     /* range deletions of 0.1.0, for which there was no room to compact them away */
     _Atomic bool blob_gc; /* under way */

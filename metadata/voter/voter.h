@@ -48,7 +48,8 @@ struct voter_config {
     bool has_exhausted_dir;        /* by voter_dir_is_exhausted(): its mirror moves first, if another DIR has room */
     unsigned start_without_count;  /* DIRs (paths or disk ids) that the operator gives up for this start */
     const char *const *start_without;
-    uint64_t checkpoint_log_bytes; /* 0: 64 MiB */
+    uint64_t checkpoint_log_bytes; /* 0: 64 MiB. A large state has up to four times as much */
+    uint64_t retention_bytes;      /* for old log and checkpoints that others still need; 0: 4 GiB plus twice the state */
     uint64_t log_segment_bytes;    /* 0: 16 MiB, which is also the most */
     struct kv_options kv;          /* zeros: defaults */
     void (*on_event)(void *data, const char *event, const char *path, const char *text); /* for the log; may be NULL */
@@ -142,6 +143,7 @@ struct voter_status {
     unsigned level;            /* the cluster's, as applied here (common/base/level.h); 0: not known yet */
     uint64_t log_bytes;        /* since the last checkpoint */
     uint64_t checkpoint_index;
+    uint64_t retained_bytes, retention_bytes; /* old log and checkpoints that others still need, and their current limit */
     uint64_t follower_reads, read_indexes; /* queries that it has answered for the leader; questions to it for them */
     unsigned replicas_wanted, replicas_behind; /* mirrors of this voter and, where it leads, the other voters */
     unsigned mirror_count;

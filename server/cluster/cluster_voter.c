@@ -10,6 +10,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter_member.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/metadata_sizing.h"
 #include "server/cluster/voter_links.h"
 #include "service/wait.h"
 
@@ -43,10 +44,21 @@ static struct voter_config config_of(struct server *server, bool bootstrap, cons
 {
     static const struct voter_peers peers = { peer_channel };
     return (struct voter_config){
-        .env = server->env, .kv_factory = kv_factory_rocksdb(), .executor = server->meta_executor,
-        .query_pool = server->query_pool, .cluster = server->dirs.cluster, .dir_count = 1, .dirs = dir,
-        .mirrors_wanted = 1, .bootstrap = bootstrap, .on_event = server_on_voter_event,
-        .peers = &peers, .peers_data = server, .node = node,
+        .env = server->env,
+        .kv_factory = kv_factory_rocksdb(),
+        .executor = server->meta_executor,
+        .query_pool = server->query_pool,
+        .cluster = server->dirs.cluster,
+        .dir_count = 1,
+        .dirs = dir,
+        .mirrors_wanted = 1,
+        .bootstrap = bootstrap,
+        .on_event = server_on_voter_event,
+        .peers = &peers,
+        .peers_data = server,
+        .node = node,
+        .kv = metadata_sizing(&server->options, host_resources()),
+        .retention_bytes = server->options.metadata_retention_bytes,
     };
 }
 

@@ -63,6 +63,9 @@ struct server_options {
     uint32_t lifecycle_day_s;        /* of lifecycle rules: 86400, or less in a test */
     double cost_per_gib_month;       /* 0: none */
     uint32_t repair_wait_s;          /* how long a voter waits for a disk before it gives it up */
+    /* of the metadata; 0: chosen automatically */
+    uint64_t metadata_cache_bytes, metadata_retention_bytes;
+    unsigned metadata_open_files, metadata_threads;
     /* of all */
     struct server_address s3_listen;
     struct server_address admin_listen;

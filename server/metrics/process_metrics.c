@@ -1,10 +1,9 @@
 #include "server/metrics/process_metrics.h"
 
+#include "common/io/host_resources.h"
 #include "gateway/s3/metric_text.h"
 
 #include <dirent.h>
-#include <limits.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -81,22 +80,6 @@ static void files_write(struct enc *out)
     }
 }
 
-/* Those that it may run on, or fewer by the quota of its cgroup (version 2): a container's limit, systemd's CPUQuota. */
-static double cores_count(void)
-{
-    static const char unified[] = "0::";
-    cpu_set_t set;
-    char line[LINE_BYTES], path[PATH_MAX];
-    double quota[2]; /* so much time in each period of so much; "max" reads as 0 */
-    double cores = sched_getaffinity(0, sizeof(set), &set) == 0 ? CPU_COUNT(&set) : (double)sysconf(_SC_NPROCESSORS_ONLN);
-    if (!line_read("/proc/self/cgroup", unified, line)) {
-        return cores;
-    }
-    (void)snprintf(path, sizeof(path), "/sys/fs/cgroup%s/cpu.max", line + strlen(unified));
-    bool is_less = pair_read(path, quota) && quota[0] > 0 && quota[0] < cores * quota[1];
-    return is_less ? quota[0] / quota[1] : cores;
-}
-
 void process_metrics_write(struct enc *out)
 {
     struct timespec used;
@@ -107,5 +90,5 @@ void process_metrics_write(struct enc *out)
     single(out, "process_start_time_seconds", "gauge", "Unix time at which this process started.", (double)started_s);
     memory_write(out);
     files_write(out);
-    single(out, "cairn_process_cores", "gauge", "Cores that this process may use.", cores_count());
+    single(out, "cairn_process_cores", "gauge", "Cores that this process may use.", host_resources().cores);
 }

@@ -23,6 +23,7 @@
 #include "server/cluster/keys/dir_keys.h"
 #include "server/cluster/keys/key_keeper.h"
 #include "server/cluster/keys/process_keys.h"
+#include "server/cluster/metadata_sizing.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_disks.h"
 #include "server/cluster/roles/server_jobs.h"
@@ -215,6 +216,7 @@ static enum errc start_voter(struct server *server, struct error *e)
         .has_exhausted_dir = has_exhausted_dir(server),
         .start_without_count = server->options.start_without_count,
         .start_without = server->options.start_without,
+        .kv = metadata_sizing(&server->options, host_resources()),
         .on_event = server_on_voter_event,
     };
     enum errc rc = voter_open(&config, &server->voter, e);
