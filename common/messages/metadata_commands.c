@@ -455,6 +455,7 @@ static FIELDS(extent_missing,
 
 static FIELDS(disk_put, PART(meta_disk_put, disk, meta_disk));
 static FIELDS(group_put, PART(meta_group_put, group, meta_group));
+static FIELDS(groups_put, ARRAY(meta_groups_put, count, groups, META_GROUPS_PUT_MAX, meta_group));
 static FIELDS(group_sweep,
     UINT(meta_group_sweep, group),
     U8(meta_group_sweep, position, 0, GROUP_DISKS_MAX - 1),

@@ -545,37 +545,6 @@ uint8_t meta_repair_rank(const struct extent *extent)
     return gone > extent->code.m ? 255 : (uint8_t)(extent->code.m - gone);
 }
 
-const struct meta_node *meta_cluster_node(const struct meta_cluster_reply *map, struct node_id id)
-{
-    for (uint32_t i = 0; i < map->node_count; i++) {
-        if (node_id_equal(map->nodes[i].id, id)) {
-            return &map->nodes[i];
-        }
-    }
-    return NULL;
-}
-
-const struct meta_disk *meta_cluster_disk(const struct meta_cluster_reply *map, struct disk_id id)
-{
-    for (uint32_t i = 0; i < map->disk_count; i++) {
-        if (disk_id_equal(map->disks[i].id, id)) {
-            return &map->disks[i];
-        }
-    }
-    return NULL;
-}
-
-bool meta_disk_is_past(const struct meta_cluster_reply *map, const struct meta_disk *disk)
-{
-    bool past = disk->state == META_DISK_REMOVED;
-    for (uint32_t g = 0; g < map->group_count && past; g++) {
-        for (unsigned i = 0; i < map->groups[g].disk_count && past; i++) {
-            past = !disk_id_equal(map->groups[g].disks[i], disk->id);
-        }
-    }
-    return past;
-}
-
 bool meta_extent_smaller(const struct extent *extent)
 {
     const struct extent_code *code = &extent->code;

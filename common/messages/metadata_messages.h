@@ -382,6 +382,7 @@ struct meta_body {
     X(BUNDLE_PUT,        54,    11,    meta_bundle_put,        bundle_put)        \
     X(BACKUP_PUT,        55,    11,    meta_backup_put,        backup_put)        \
     X(VERSION_RESTORE,   56,    11,    meta_version_restore,   version_restore)   \
+    X(GROUPS_PUT,        57,    11,    meta_groups_put,        groups_put)        \
     X(INDEX_FILL,        63,    11,    meta_index_fill,        index_fill)
 /* clang-format on */
 
@@ -679,6 +680,12 @@ struct meta_group {
 };
 struct meta_group_put { struct meta_group group; };  /* insert, or compare-and-set on epoch (given + 1 is stored); a class
                                                          that is set stays */
+/* GROUP_PUT for all of them or for none, in one revision. Their ids are ascending. */
+#define META_GROUPS_PUT_MAX 512
+struct meta_groups_put {
+    uint32_t count;
+    const struct meta_group *groups;
+};
 
 /* One bounded step of marking what a replaced disk held as missing (struct meta_sweep): the extents of the
  * group after `from` in id order. Compare-and-set on the cursor: STALE if it stands elsewhere. Result:
@@ -848,6 +855,9 @@ enum meta_query_type {
     META_QRY_TALLIES,       /* answer: meta_tallies_reply. Voters of level 10 answer FORMAT */
     META_QRY_SETTINGS,      /* those whose names are `prefix` and a rest that sorts after `name`; an empty page is the end; answer:
                                meta_identities_reply, with that rest and the value. Voters of level 10 answer FORMAT */
+    META_QRY_MAP,           /* changes of the map since revision `from` with digest `marker_seq`, or `limit` bytes of its rows from the
+                               cursor `marker`; answer: map_page. metadata_client asks this for CLUSTER. Voters of level 10: FORMAT */
+    META_QRY_NODES,         /* like CLUSTER, with only the nodes */
 };
 
 struct meta_query {
@@ -991,6 +1001,7 @@ struct meta_cluster_reply {
     struct meta_sweep *sweeps;     /* to be worked off with META_CMD_GROUP_SWEEP */
     uint32_t node_count;
     struct meta_node *nodes;
+    struct map_copy *copy; /* that owns the arrays (map_copy.h); NULL in a map that was decoded or put together */
 };
 struct meta_inline_object { uint64_t seq; struct slice record; }; /* record: an encoded OBJECT_PUT, with the bytes */
 struct meta_inline_reply {
@@ -1024,12 +1035,13 @@ struct meta_status {
 /* Order of the repair queue: shards that may still be lost; 255 when more than m are gone (then only their
  * return helps, so these stand last). */
 uint8_t meta_repair_rank(const struct extent *extent);
-/* Bears fewer losses than its class asks for, or takes fewer disks; copies (k = 1) of full m do not count. */
-/* A node of the map; NULL: it does not list it. */
+/* NULL if the map does not list it. These four take logarithmic time in the arrays of a map_copy, and linear time in others. */
+const struct meta_group *meta_cluster_group(const struct meta_cluster_reply *map, uint32_t id);
 const struct meta_node *meta_cluster_node(const struct meta_cluster_reply *map, struct node_id id);
 const struct meta_disk *meta_cluster_disk(const struct meta_cluster_reply *map, struct disk_id id);
 /* Was it removed, and no group names it any more? The map keeps a row of every disk that there ever was. */
 bool meta_disk_is_past(const struct meta_cluster_reply *map, const struct meta_disk *disk);
+/* Bears fewer losses than its class asks for, or takes fewer disks; copies (k = 1) of full m do not count. */
 bool meta_extent_smaller(const struct extent *extent);
 uint64_t meta_extent_stripes(const struct extent *extent);
 

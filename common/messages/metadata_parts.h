@@ -16,6 +16,7 @@ X(meta_document) X(meta_body) X(meta_job) X(meta_quota) X(meta_usage_point) X(me
 #undef X
     extern const struct fields meta_limits_fields,
     meta_import_fields, meta_source_object_fields;
+extern const struct fields meta_sweep_fields;
 extern const struct fields meta_bundle_fields, meta_backup_fields, meta_tier_total_fields, meta_tier_usage_fields, meta_restore_fields;
 
 #endif

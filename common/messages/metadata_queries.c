@@ -284,7 +284,7 @@ static FIELDS(meta_session,
     UINT(meta_session, next_counter));
 static FIELDS(meta_sessions_reply, ARRAY(meta_sessions_reply, count, sessions, REPLY_ROWS_MAX, meta_session));
 
-static FIELDS(meta_sweep,
+FIELDS(meta_sweep,
     UINT(meta_sweep, group),
     U8(meta_sweep, position, 0, UINT8_MAX),
     RAW(meta_sweep, from.bytes));

@@ -4,6 +4,7 @@
 #include "common/base/list.h"
 #include "common/rpc/rpc_schema.h"
 #include "common/rpc/rpc_span.h"
+#include "gateway/data/map_fetch.h"
 #include "gateway/data/metadata_failover.h"
 
 #include <string.h>
@@ -21,6 +22,8 @@ void metadata_client_init(struct metadata_client *client, struct rpc_channel *ch
     client->reads = METADATA_READS_LEADER;
     client->timeout_ms = timeout_ms;
     atomic_init(&client->index_seen, 0);
+    spin_lock_init(&client->map_lock);
+    client->map = NULL;
 }
 
 void metadata_client_voters(struct metadata_client *client, const struct metadata_voter *voters, unsigned count,
@@ -43,6 +46,8 @@ void metadata_client_done(struct metadata_client *client)
 {
     failover_destroy(client->failover);
     client->failover = NULL;
+    map_copy_unref(client->map);
+    client->map = NULL;
 }
 
 void meta_op_init(struct meta_op *op, struct executor *executor, struct arena *arena,
@@ -99,7 +104,11 @@ static enum errc query_decode(struct meta_op *op, struct slice r)
     case META_QRY_SPARSE:
     case META_QRY_REPAIR:        return meta_repair_reply_decode(r, op->arena, &op->repair);
     case META_QRY_SESSIONS:      return meta_sessions_reply_decode(r, op->arena, &op->sessions);
-    case META_QRY_CLUSTER:       return meta_cluster_reply_decode(r, op->arena, &op->cluster);
+    case META_QRY_CLUSTER:
+    case META_QRY_MAP:
+        break; /* see map_on_reply() */
+    case META_QRY_NODES:
+        return meta_cluster_reply_decode(r, op->arena, &op->cluster);
     case META_QRY_IDENTITY_WALK:
     case META_QRY_LIMITS:
     case META_QRY_SETTINGS:
@@ -159,6 +168,8 @@ static bool op_is_traced(const struct meta_op *op)
     return op->span != NULL && span_is_wanted(op->span);
 }
 
+static void map_on_reply(struct meta_op *op);
+
 static void op_on_reply(struct rpc_call *call)
 {
     struct meta_op *op = call->data;
@@ -171,6 +182,10 @@ static void op_on_reply(struct rpc_call *call)
     }
     op->status = call->status;
     op->error = call->error;
+    if (op->kind == META_QRY_CLUSTER) {
+        map_on_reply(op);
+        return;
+    }
     if (op->status == ERRC_OK) {
         op->status = answer_decode(op);
         if (op->status != ERRC_OK) {
@@ -242,8 +257,74 @@ void meta_propose(struct metadata_client *client, struct meta_op *op, const stru
     op_start(client, op, RPC_META_PROPOSE);
 }
 
+/* ---- the cluster map, which may take several calls ---- */
+
+/* Gives a reference. */
+static struct map_copy *map_known(struct metadata_client *client)
+{
+    spin_lock_take(&client->map_lock);
+    struct map_copy *copy = map_copy_ref(client->map);
+    spin_lock_give(&client->map_lock);
+    return copy;
+}
+
+/* The last answer wins even if it was overtaken: an older copy only makes the next answer longer. */
+static void map_keep(struct metadata_client *client, struct map_copy *copy)
+{
+    spin_lock_take(&client->map_lock);
+    struct map_copy *before = client->map;
+    client->map = map_copy_ref(copy);
+    spin_lock_give(&client->map_lock);
+    map_copy_unref(before);
+}
+
+static void map_ask(struct metadata_client *client, struct meta_op *op)
+{
+    const struct meta_query query = map_fetch_query(op->map_fetch);
+    enc_reset(&op->head);
+    meta_query_encode(&op->head, &query);
+    op_start(client, op, RPC_META_QUERY);
+}
+
+static void map_on_reply(struct meta_op *op)
+{
+    struct map_fetch *fetch = op->map_fetch;
+    if (op->status == ERRC_OK) {
+        struct map_copy *known = map_known(op->client);
+        op->status = map_fetch_take(fetch, enc_slice(&op->call.reply), known, &op->error);
+        map_copy_unref(known);
+    } else if (op->status == ERRC_FORMAT && map_fetch_fall_back(fetch)) {
+        op->status = ERRC_OK;
+    }
+    if (op->status == ERRC_OK && fetch->result == NULL) {
+        rpc_call_release(&op->call);
+        map_ask(op->client, op);
+        return;
+    }
+    if (op->status == ERRC_OK) {
+        map_keep(op->client, fetch->result);
+        op->cluster = *map_copy_rows(fetch->result);
+    }
+    op->done(op);
+}
+
+static void map_start(struct metadata_client *client, struct meta_op *op)
+{
+    struct map_copy *known = map_known(client);
+    op->kind = META_QRY_CLUSTER;
+    op->map_fetch = map_fetch_create(known);
+    map_copy_unref(known);
+    map_ask(client, op);
+}
+
+/* ---- queries ---- */
+
 static void query_start(struct metadata_client *client, struct meta_op *op, const struct meta_query *query, uint16_t method)
 {
+    if (query->type == META_QRY_CLUSTER) {
+        map_start(client, op);
+        return;
+    }
     enc_reset(&op->head);
     meta_query_encode(&op->head, query);
     op->kind = query->type;
@@ -274,6 +355,8 @@ void meta_op_release(struct meta_op *op)
 {
     rpc_call_release(&op->call);
     enc_free(&op->head);
+    map_fetch_destroy(op->map_fetch);
+    op->map_fetch = NULL;
 }
 
 uint64_t metadata_client_follower_failures(const struct metadata_client *client)

@@ -13,6 +13,7 @@
 #include "common/base/arena.h"
 #include "common/base/error.h"
 #include "common/base/span.h"
+#include "common/base/spin_lock.h"
 #include "common/messages/metadata_messages.h"
 #include "common/rpc/rpc.h"
 
@@ -48,6 +49,8 @@ struct metadata_client {
     enum metadata_reads reads;      /* LEADER; may be set before the first call */
     uint64_t timeout_ms;            /* deadline of calls whose op gives none; 0: none */
     _Atomic uint64_t index_seen;    /* highest log index of any answer: lower bound of the applied state */
+    struct spin_lock map_lock;
+    struct map_copy *map; /* the last answer to META_QRY_CLUSTER, from which the next one is made; may be NULL */
 };
 
 struct meta_op {
@@ -75,7 +78,7 @@ struct meta_op {
         struct meta_repair_reply repair;     /* REPAIR, GROUP_EXTENTS, EXTENT_ROWS, SPARSE, TIERED_ROWS */
         struct meta_inline_reply inlined;    /* INLINE */
         struct meta_sessions_reply sessions; /* SESSIONS */
-        struct meta_cluster_reply cluster;   /* CLUSTER */
+        struct meta_cluster_reply cluster;   /* CLUSTER: shared with other ops, so read only; needs no arena */
         struct meta_identities_reply identities; /* IDENTITIES, IDENTITY_WALK */
         struct meta_identity_find_reply identity_find;
         struct meta_setting_reply setting;
@@ -99,6 +102,7 @@ struct meta_op {
     struct metadata_client *client;
     struct rpc_call call;
     struct enc head;
+    struct map_fetch *map_fetch;    /* of META_QRY_CLUSTER */
     uint64_t started_ns;            /* with a span */
     struct timer pause;             /* metadata_failover.c's, from here to `unknown` */
     uint64_t until_ns;

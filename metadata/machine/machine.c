@@ -10,8 +10,10 @@
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
 #include "common/base/mem.h"
+#include "metadata/machine/disk_groups.h"
 #include "metadata/machine/index_rows.h"
 #include "metadata/machine/machine_state.h"
+#include "metadata/machine/map_log.h"
 
 void machine_view_lock(struct machine *m)
 {
@@ -40,11 +42,13 @@ struct enc *machine_record(struct machine *m)
 void apply_put(struct apply *a, const struct key *key, const struct enc *value)
 {
     a->m->kv->vt->batch_put(a->m->batch, key_slice(key), enc_slice(value));
+    map_log_stage(a->m->map_log, key_slice(key), enc_slice(value));
 }
 
 void apply_delete(struct apply *a, const struct key *key)
 {
     a->m->kv->vt->batch_delete(a->m->batch, key_slice(key));
+    map_log_stage(a->m->map_log, key_slice(key), SLICE_EMPTY);
 }
 
 enum errc apply_get(struct apply *a, const struct key *key, struct enc *value)
@@ -155,6 +159,9 @@ enum errc machine_open(struct kv *kv, struct machine **ret_machine, struct error
         rc = machine_groups_load(m, e);
     }
     if (rc == ERRC_OK) {
+        rc = map_log_open(kv, m->counters.revision, &m->map_log, e);
+    }
+    if (rc == ERRC_OK) {
         rc = machine_sessions_load(m, e);
     }
     if (rc == ERRC_OK) {
@@ -191,6 +198,8 @@ void machine_close(struct machine *m)
     mem_free(m->extents.changes);
     mem_free(m->staged.rows);
     mem_free(m->groups);
+    disk_groups_free(&m->disk_groups);
+    map_log_close(m->map_log);
     mem_free(m->open_sessions);
     mem_free(m->clients);
     id_table_free(&m->client_numbers);
@@ -269,6 +278,7 @@ static void roll_back(struct apply *a)
 {
     struct machine *m = a->m;
     m->kv->vt->batch_clear(m->batch);
+    map_log_discard(m->map_log);
     m->counters = a->counters_before;
     if (a->bucket != NULL) {
         a->bucket->counts = a->counts_before;
@@ -307,6 +317,10 @@ static enum errc commit(struct machine *m, uint64_t index, uint32_t sub, struct 
 {
     struct key key;
     struct enc *value = machine_scratch(m);
+    enum errc rc = map_log_prepare(m->map_log, m->kv, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
     chain_advance(m, index, sub, m->kv->vt->batch_bytes(m->batch));
     m->position.index = index;
     m->position.sub = sub;
@@ -318,7 +332,10 @@ static enum errc commit(struct machine *m, uint64_t index, uint32_t sub, struct 
     }
     machine_view_lock(m);
     atomic_fetch_add(&m->writes, 1);
-    enum errc rc = m->kv->vt->write(m->kv, m->batch, e);
+    rc = m->kv->vt->write(m->kv, m->batch, e);
+    if (rc == ERRC_OK) {
+        map_log_publish(m->map_log, m->counters.revision);
+    }
     if (m->buckets_changed) { /* what was read before the write: gone before any query can be told the new index */
         read_cache_clear(&m->cache);
     }

@@ -135,6 +135,7 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_EXTENT_MOVES:
     case META_CMD_DISK_PUT:
     case META_CMD_GROUP_PUT:
+    case META_CMD_GROUPS_PUT:
     case META_CMD_GROUP_SWEEP:
     case META_CMD_SETTING_PUT:
     case META_CMD_NODE_PUT:

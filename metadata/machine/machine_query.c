@@ -120,6 +120,8 @@ static read_fn read_of(uint8_t type)
         [META_QRY_SESSIONS] = read_sessions_query,
         [META_QRY_TOKENS] = read_tokens_query,
         [META_QRY_CLUSTER] = read_cluster_query,
+        [META_QRY_MAP] = read_map_query,
+        [META_QRY_NODES] = read_nodes_query,
         [META_QRY_IDENTITIES] = read_identities_query,
         [META_QRY_SETTING] = read_setting_query,
         [META_QRY_STATUS] = read_status_query,

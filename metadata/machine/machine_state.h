@@ -103,6 +103,8 @@ struct machine {
     struct meta_reader readers[META_READERS_MAX];
     struct group_record *groups; /* all, by id */
     uint32_t group_count, group_capacity;
+    struct id_table disk_groups; /* disk_groups.h */
+    struct map_log *map_log;     /* queries read it under `view` */
 
     _Atomic unsigned level;      /* the cluster's: common/base/level.h */
     bool is_stand_by;            /* META_SETTING_SITE */
@@ -491,6 +493,7 @@ MUST_CHECK enum errc apply_token_put(struct apply *a, const struct meta_token_pu
 MUST_CHECK enum errc apply_token_use(struct apply *a, const struct meta_token_use *cmd);
 /* apply_cluster.c */
 MUST_CHECK enum errc apply_disk_put(struct apply *a, const struct meta_disk_put *cmd);
+MUST_CHECK enum errc apply_groups_put(struct apply *a, const struct meta_groups_put *cmd);
 MUST_CHECK enum errc apply_group_put(struct apply *a, const struct meta_group_put *cmd);
 MUST_CHECK enum errc apply_setting_put(struct apply *a, const struct meta_setting_put *cmd);
 /* apply_identity.c */

@@ -77,7 +77,9 @@ MUST_CHECK enum errc read_group_extents_query(struct reader *r);
 MUST_CHECK enum errc read_extent_rows_query(struct reader *r);
 MUST_CHECK enum errc read_sessions_query(struct reader *r);
 MUST_CHECK enum errc read_tokens_query(struct reader *r); /* read_token.c */
-MUST_CHECK enum errc read_cluster_query(struct reader *r);
+MUST_CHECK enum errc read_cluster_query(struct reader *r); /* read_map.c */
+MUST_CHECK enum errc read_map_query(struct reader *r);
+MUST_CHECK enum errc read_nodes_query(struct reader *r);
 MUST_CHECK enum errc read_identities_query(struct reader *r); /* read_identity.c */
 MUST_CHECK enum errc read_settings_query(struct reader *r);
 MUST_CHECK enum errc read_limits_query(struct reader *r);

@@ -49,7 +49,7 @@ static unsigned voter_count(const struct raft_core_members *members)
 /* DENIED: the map has the node as removed. It was started anew before the map said so, and would be a member that no list names. */
 static enum errc node_check(struct voter *voter, const char *text, struct error *e)
 {
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
+    const struct meta_query query = { .type = META_QRY_NODES };
     struct meta_cluster_reply map;
     struct node_id id;
     struct arena arena;

@@ -86,7 +86,7 @@ static enum errc voter_remove(struct rebuild *rebuild, const struct meta_node *n
 
 static enum errc others_remove(struct rebuild *rebuild, struct error *e)
 {
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
+    const struct meta_query query = { .type = META_QRY_NODES };
     struct meta_cluster_reply map;
     struct arena arena;
     struct enc question = ENC_INIT;

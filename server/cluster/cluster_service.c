@@ -21,7 +21,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MAP_ARENA_BYTES (4u << 20) /* a limit: a group of the map alone is 1 KiB */
 #define REFUSAL_LOG_NS UINT64_C(60000000000)
 
 /* ---- joining ---- */
@@ -189,7 +188,6 @@ struct renewal {
     struct rpc_call *call;
     char *request;
     uint8_t key_hash[SHA256_BYTES];
-    struct arena arena;
     struct meta_op op;
 };
 
@@ -201,7 +199,6 @@ static void renewal_end(struct renewal *renewal, enum errc status)
                  log_error_of(&call->error));
     }
     meta_op_release(&renewal->op);
-    arena_done(&renewal->arena);
     mem_free(renewal->request);
     mem_free(renewal);
     rpc_call_finish(call, status);
@@ -235,7 +232,6 @@ static void on_renew(struct server *server, struct rpc_call *call)
     struct renewal *renewal = mem_zalloc(sizeof(*renewal));
     renewal->server = server;
     renewal->call = call;
-    arena_init(&renewal->arena, MAP_ARENA_BYTES);
     if (call->peer == NULL || cluster_renew_decode(call->head, &message) != ERRC_OK) {
         renewal_end(renewal, error_set(&call->error, ERRC_CORRUPT, "the request to renew is malformed"));
         return;
@@ -246,7 +242,7 @@ static void on_renew(struct server *server, struct rpc_call *call)
         renewal_end(renewal, rc);
         return;
     }
-    meta_op_init(&renewal->op, server->completions, &renewal->arena, renewal_mapped, renewal);
+    meta_op_init(&renewal->op, server->completions, NULL, renewal_mapped, renewal);
     meta_query(&server->meta, &renewal->op, &query);
 }
 

@@ -215,7 +215,7 @@ void voter_links_map(struct server *server, const struct meta_cluster_reply *map
 
 bool voter_own_map(struct server *server, struct arena *arena, struct enc *ret_bytes, struct meta_cluster_reply *ret_map)
 {
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
+    const struct meta_query query = { .type = META_QRY_NODES };
     struct enc head = ENC_INIT;
     meta_query_encode(&head, &query);
     enum errc rc = voter_query_own(server->voter, enc_slice(&head), ret_bytes, NULL);

@@ -44,7 +44,7 @@ void voter_links_follow(struct server *server);
 void voter_links_learn(struct server *server, const struct cluster_voter *voters, unsigned count, enum voter_source source);
 /* A copy of the addresses that are known now. */
 void voter_links_book(struct server *server, struct voter_book *ret_book);
-/* On a voter: the map by its own state, which may be old but needs no leader. It borrows the arena and `ret_bytes`. */
+/* On a voter: only the map's nodes, by its own state, which may be old but needs no leader. It borrows the arena and `ret_bytes`. */
 bool voter_own_map(struct server *server, struct arena *arena, struct enc *ret_bytes, struct meta_cluster_reply *ret_map);
 /* The voters of a map; `all`: there are no others. */
 void voter_links_map(struct server *server, const struct meta_cluster_reply *map, bool all);

@@ -3,6 +3,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "common/messages/map_copy.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
 #include "server/cluster/cluster_watch.h"
@@ -37,8 +38,7 @@ void salvage_report(struct salvage_walk *walk, const char *bucket, struct slice 
 static void walk_free(struct salvage_walk *walk)
 {
     arena_done(&walk->texts);
-    arena_done(&walk->arena);
-    enc_free(&walk->map_bytes);
+    map_copy_unref(walk->map.copy);
     for (unsigned i = 0; i < SALVAGE_PACKS_KEPT; i++) {
         enc_free(&walk->packs[i].bytes);
     }
@@ -130,7 +130,6 @@ static enum errc run(struct salvage *salvage, struct error *e)
 {
     struct salvage_walk *walk = mem_zalloc(sizeof(*walk));
     *walk = (struct salvage_walk){ .salvage = salvage, .server = salvage->server, .e = e };
-    arena_init(&walk->arena, SALVAGE_ARENA_BYTES);
     arena_init(&walk->texts, TEXT_ARENA_BYTES);
     enum errc rc = salvage_shards(walk);
     rc = rc == ERRC_OK ? disks_check(walk, e) : rc;

@@ -97,9 +97,7 @@ struct salvage_walk {
     struct salvage *salvage;
     struct server *server;
     struct error *e;
-    struct arena arena;            /* the map */
-    struct enc map_bytes;
-    struct meta_cluster_reply map;
+    struct meta_cluster_reply map; /* holds a reference to its copy */
     struct salvage_disk *disks;
     unsigned disk_count;
     unsigned unknown_disks;        /* that nodes report and the map lacks; they count as away */
@@ -164,7 +162,6 @@ struct salvage_list { /* begins as zeros, with `disk` set */
 void salvage_list_next(struct salvage_walk *walk, struct salvage_list *list);
 
 /* salvage_place.c. All but the first may read the map again. */
-struct meta_group *salvage_group(const struct salvage_walk *walk, uint32_t id); /* NULL: there is none */
 /* The position of the shard's disk, which is added to the group if needed. GROUP_DISKS_MAX: it has none. */
 unsigned salvage_group_position(struct salvage_walk *walk, uint32_t id, const struct salvage_shard *shard);
 /* Sets the extent's positions in its group; of two copies of a shard, the first counts. False: fewer than k have one. */

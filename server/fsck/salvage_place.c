@@ -6,16 +6,6 @@
 
 #define WIDEN_ATTEMPTS 5 /* the leader may be planning groups for nodes that have just joined */
 
-struct meta_group *salvage_group(const struct salvage_walk *walk, uint32_t id)
-{
-    for (uint32_t i = 0; i < walk->map.group_count; i++) {
-        if (walk->map.groups[i].id == id) {
-            return &walk->map.groups[i];
-        }
-    }
-    return NULL;
-}
-
 /* The shards that stand on disks of this group: *ret_extent gets their positions, the others are missing. */
 static unsigned group_try(const struct salvage_walk *walk, const struct salvage_shard *found, uint32_t count,
                           const struct meta_group *group, struct extent *ret_extent)
@@ -72,7 +62,7 @@ static bool group_widen(struct salvage_walk *walk, uint32_t id, const struct sal
 {
     struct server *server = walk->server;
     for (unsigned attempt = 0; attempt < WIDEN_ATTEMPTS; attempt++) {
-        const struct meta_group *group = salvage_group(walk, id);
+        const struct meta_group *group = meta_cluster_group(&walk->map, id);
         struct meta_command command = { .type = META_CMD_GROUP_PUT, .group_put.group = *group };
         for (uint32_t i = 0; i < count && group->class_k > 0; i++) {
             disk_append(&command.group_put.group, walk->disks[shards[i].disk].id);
@@ -97,13 +87,13 @@ static bool group_widen(struct salvage_walk *walk, uint32_t id, const struct sal
 
 unsigned salvage_group_position(struct salvage_walk *walk, uint32_t id, const struct salvage_shard *shard)
 {
-    return group_widen(walk, id, shard, 1) ? position_of(salvage_group(walk, id), walk->disks[shard->disk].id) : GROUP_DISKS_MAX;
+    return group_widen(walk, id, shard, 1) ? position_of(meta_cluster_group(&walk->map, id), walk->disks[shard->disk].id) : GROUP_DISKS_MAX;
 }
 
 bool salvage_group_enter(struct salvage_walk *walk, const struct salvage_shard *shards, uint32_t count, struct extent *extent)
 {
     if (group_widen(walk, extent->group, shards, count) &&
-        group_try(walk, shards, count, salvage_group(walk, extent->group), extent) >= extent->code.k) {
+        group_try(walk, shards, count, meta_cluster_group(&walk->map, extent->group), extent) >= extent->code.k) {
         return true;
     }
     atomic_fetch_add(&walk->salvage->counts.disks_away, 1); /* so nothing is discarded */

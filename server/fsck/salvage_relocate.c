@@ -68,7 +68,7 @@ static bool found_next(struct salvage_walk *walk, struct cursor *cursors, struct
 /* Moves the shards that are where the record says to the front, where they are preferred to copies. Returns their number. */
 static uint32_t recorded_first(const struct salvage_walk *walk, const struct extent *extent, struct found *found)
 {
-    const struct meta_group *group = salvage_group(walk, extent->group);
+    const struct meta_group *group = meta_cluster_group(&walk->map, extent->group);
     uint32_t recorded = 0;
     for (uint32_t i = 0; group != NULL && i < found->count; i++) {
         const struct salvage_shard shard = found->shards[i];
@@ -84,7 +84,7 @@ static uint32_t recorded_first(const struct salvage_walk *walk, const struct ext
 /* Its own, unless that is a converted server's group, which cannot take more disks. */
 static const struct meta_group *group_choose(const struct salvage_walk *walk, const struct extent *extent)
 {
-    const struct meta_group *own = salvage_group(walk, extent->group);
+    const struct meta_group *own = meta_cluster_group(&walk->map, extent->group);
     for (uint32_t i = 0; own != NULL && own->class_k == 0 && i < walk->map.group_count; i++) {
         const struct meta_group *group = &walk->map.groups[i];
         if (group->class_k >= extent->class_k && group->class_m == extent->class_m) {

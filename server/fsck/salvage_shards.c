@@ -2,6 +2,7 @@
 #include "server/fsck/salvage_parts.h"
 
 #include "common/base/mem.h"
+#include "common/messages/map_copy.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster_limits.h"
 #include "server/cluster/stripe_strength.h"
@@ -22,14 +23,9 @@ enum errc salvage_map_take(struct salvage_walk *walk, struct error *e)
 {
     META_CALL(call);
     enum errc rc = meta_call_map(&walk->server->context, &call, e);
-    if (rc == ERRC_OK) { /* its slices must outlive the op */
-        enc_reset(&walk->map_bytes);
-        arena_done(&walk->arena);
-        meta_cluster_reply_encode(&walk->map_bytes, &call.op.cluster);
-        rc = meta_cluster_reply_decode(enc_slice(&walk->map_bytes), &walk->arena, &walk->map);
-        if (rc != ERRC_OK) {
-            rc = error_set(e, rc, "the cluster map cannot be decoded: %s", errc_text(rc));
-        }
+    if (rc == ERRC_OK) {
+        map_copy_unref(walk->map.copy);
+        walk->map = *map_copy_rows(map_copy_ref(call.op.cluster.copy));
     }
     return rc;
 }

@@ -39,7 +39,7 @@ static void line_add(struct reading *reading, const char *kind, struct slice nam
 static enum errc processes_survey(struct reading *reading)
 {
     struct meta_cluster_reply map = { .node_count = 0 };
-    enum errc rc = ask(reading, &(struct meta_query){ .type = META_QRY_CLUSTER });
+    enum errc rc = ask(reading, &(struct meta_query){ .type = META_QRY_NODES });
     rc = rc == ERRC_OK ? meta_cluster_reply_decode(enc_slice(&reading->answer), &reading->arena, &map) : rc;
     for (uint32_t i = 0; rc == ERRC_OK && i < map.node_count; i++) {
         const struct meta_node *node = &map.nodes[i];

@@ -75,6 +75,7 @@ void data_world_close(struct data_world *world)
     must_end_ok(world, &status);
     session_destroy(world->session);
     cluster_map_destroy(world->map);
+    metadata_client_done(&world->meta);
     turn_env_done(&world->env);
     fake_node_done(&world->node);
     buffer_trim();

@@ -247,6 +247,9 @@ static enum errc serve_query(struct fake_meta *meta, struct rpc_call *call, stru
     if (rc != ERRC_OK) {
         return rc;
     }
+    if (query.type == META_QRY_MAP) {
+        return ERRC_FORMAT; /* like a voter of level 10, this mock has only the whole map */
+    }
     if (query.type == META_QRY_CLUSTER) {
         struct meta_cluster_reply answer = { .revision = 1 + meta->map_changes, .disk_count = meta->disk_count, .disks = meta->disks,
                                              .group_count = meta->group_count, .groups = meta->groups };

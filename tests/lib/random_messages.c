@@ -510,6 +510,15 @@ static void group_put_draw(struct meta_group_put *to)
     group_draw(&to->group);
 }
 
+static void groups_put_draw(struct meta_groups_put *to)
+{
+    struct meta_group *groups = array(&to->count, sizeof(*groups));
+    for (uint32_t i = 0; i < to->count; i++) {
+        group_draw(&groups[i]);
+    }
+    to->groups = groups;
+}
+
 static void identity_put_draw(struct meta_identity_put *to)
 {
     to->access_key = text(256);

@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/messages/metadata_last_use.h"
 #include "metadata/machine/apply/apply_tier.h"
+#include "metadata/machine/disk_groups.h"
 
 /* ---- sessions ---- */
 
@@ -250,6 +251,22 @@ static struct group_record *group_add(struct machine *m, uint32_t id)
     return &m->groups[at];
 }
 
+static void group_remember(struct machine *m, const struct group_record *record)
+{
+    const struct meta_group *group = &record->group;
+    struct group_record *known = machine_group(m, group->id);
+    if (known == NULL) {
+        known = group_add(m, group->id);
+    }
+    for (unsigned i = 0; i < known->group.disk_count; i++) {
+        disk_groups_remove(&m->disk_groups, known->group.disks[i], group->id);
+    }
+    for (unsigned i = 0; i < group->disk_count; i++) {
+        disk_groups_add(&m->disk_groups, group->disks[i], group->id);
+    }
+    *known = *record;
+}
+
 enum errc machine_groups_load(struct machine *m, struct error *e)
 {
     struct kv *kv = m->kv;
@@ -266,7 +283,7 @@ enum errc machine_groups_load(struct machine *m, struct error *e)
             rc = record_error(e, rc, "a group");
             break;
         }
-        *group_add(m, group.group.id) = group;
+        group_remember(m, &group);
     }
     if (rc == ERRC_OK) {
         rc = kv->vt->iterator_error(it, e);
@@ -320,36 +337,53 @@ static bool class_changes(const struct meta_group *known, const struct meta_grou
     return known->medium != group->medium || (known->class_k > 0 && (known->class_k != group->class_k || known->class_m != group->class_m));
 }
 
-enum errc apply_group_put(struct apply *a, const struct meta_group_put *cmd)
+static enum meta_outcome group_check(struct machine *m, const struct meta_group *group)
 {
-    struct group_record *known = machine_group(a->m, cmd->group.id);
-    if (!group_valid(&cmd->group) ||
-        (known != NULL && (known->group.disk_count > cmd->group.disk_count || class_changes(&known->group, &cmd->group)))) {
-        apply_outcome(a, META_INVALID);
-        return ERRC_OK;
+    const struct group_record *known = machine_group(m, group->id);
+    if (!group_valid(group) || (known != NULL && (known->group.disk_count > group->disk_count || class_changes(&known->group, group)))) {
+        return META_INVALID;
     }
-    if (known != NULL && known->group.epoch != cmd->group.epoch) {
-        apply_outcome(a, META_STALE);
-        return ERRC_OK;
-    }
-    uint64_t revision = ++a->m->counters.revision;
-    struct group_record group = { .group = cmd->group };
+    return known != NULL && known->group.epoch != group->epoch ? META_STALE : META_OK;
+}
+
+static void group_store(struct apply *a, const struct meta_group *given)
+{
+    const struct group_record *known = machine_group(a->m, given->id);
+    struct group_record group = { .group = *given };
     group.group.epoch++;
-    for (unsigned i = 0; i < cmd->group.disk_count; i++) { /* no map that is older has a position that is new */
+    for (unsigned i = 0; i < given->disk_count; i++) { /* no map that is older has a position that is new */
         bool is_old = known != NULL && i < known->group.disk_count;
-        bool moves = is_old && !disk_id_equal(known->group.disks[i], cmd->group.disks[i]);
-        group.changed[i] = moves || known == NULL ? revision : known->changed[is_old ? i : 0];
+        bool moves = is_old && !disk_id_equal(known->group.disks[i], given->disks[i]);
+        group.changed[i] = moves || known == NULL ? a->m->counters.revision : known->changed[is_old ? i : 0];
         if (moves) {
-            sweep_put(a, cmd->group.id, i);
+            sweep_put(a, given->id, i);
         }
     }
-    if (known == NULL) {
-        known = group_add(a->m, cmd->group.id);
-    }
-    *known = group;
+    group_remember(a->m, &group);
     group_record_put(a, &group);
     a->result.value = group.group.epoch;
+}
+
+/* All are checked first, because a refusal does not roll back the groups in memory. */
+enum errc apply_groups_put(struct apply *a, const struct meta_groups_put *cmd)
+{
+    for (uint32_t i = 0; i < cmd->count; i++) {
+        const bool ascends = i == 0 || cmd->groups[i - 1].id < cmd->groups[i].id;
+        const enum meta_outcome outcome = ascends ? group_check(a->m, &cmd->groups[i]) : META_INVALID;
+        if (outcome != META_OK) {
+            return apply_refuse(a, outcome);
+        }
+    }
+    a->m->counters.revision++;
+    for (uint32_t i = 0; i < cmd->count; i++) {
+        group_store(a, &cmd->groups[i]);
+    }
     return ERRC_OK;
+}
+
+enum errc apply_group_put(struct apply *a, const struct meta_group_put *cmd)
+{
+    return apply_groups_put(a, &(struct meta_groups_put){ 1, &cmd->group });
 }
 
 /* ---- disks ---- */
@@ -387,6 +421,8 @@ static enum errc disk_retire(struct apply *a, struct disk_id id)
 
 static void group_move(struct apply *a, struct group_record *group, unsigned position, struct disk_id disk)
 {
+    disk_groups_remove(&a->m->disk_groups, group->group.disks[position], group->group.id);
+    disk_groups_add(&a->m->disk_groups, disk, group->group.id);
     group->group.disks[position] = disk;
     group->group.epoch++;
     group->changed[position] = a->m->counters.revision;
@@ -405,10 +441,12 @@ static bool group_has(const struct meta_group *group, struct disk_id disk)
 }
 
 /* A disk can't take a second place of a group. */
-static bool groups_collide(const struct machine *m, struct disk_id from, struct disk_id to)
+static bool groups_collide(struct machine *m, struct disk_id from, struct disk_id to)
 {
-    for (uint32_t i = 0; i < m->group_count; i++) {
-        if (group_has(&m->groups[i].group, from) && group_has(&m->groups[i].group, to)) {
+    const uint32_t *ids;
+    const uint32_t count = disk_groups_find(&m->disk_groups, from, &ids);
+    for (uint32_t i = 0; i < count; i++) {
+        if (group_has(&machine_group(m, ids[i])->group, to)) {
             return true;
         }
     }
@@ -417,8 +455,9 @@ static bool groups_collide(const struct machine *m, struct disk_id from, struct 
 
 static void groups_move(struct apply *a, struct disk_id from, struct disk_id to)
 {
-    for (uint32_t i = 0; i < a->m->group_count; i++) {
-        struct group_record *group = &a->m->groups[i];
+    const uint32_t *ids;
+    while (disk_groups_find(&a->m->disk_groups, from, &ids) > 0) { /* in the order of ids, which the chain hash depends on */
+        struct group_record *group = machine_group(a->m, ids[0]);
         for (unsigned at = 0; at < group->group.disk_count; at++) {
             if (disk_id_equal(group->group.disks[at], from)) {
                 group_move(a, group, at, to);

@@ -248,6 +248,7 @@ static void run_session_destroy(struct task *task)
     struct server_sim *s = container_of(task, struct step, task)->s;
     session_destroy(s->session);
     cluster_map_destroy(s->map);
+    metadata_client_done(&s->meta);
     s->map = NULL;
     flag_set(s, ERRC_OK);
 }

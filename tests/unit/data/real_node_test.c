@@ -176,6 +176,7 @@ static int world_close(void **state)
     pause_ms(20);
     session_destroy(w.session);
     cluster_map_destroy(w.map);
+    metadata_client_done(&w.meta);
     atomic_store(&w.flag, false);
     node_close(w.node, on_node_closed, NULL);
     wait_flag();
