@@ -34,6 +34,11 @@ uint64_t placement_hash(struct extent_id id)
     return mix(load_le64(id.bytes) ^ mix(load_le64(id.bytes + 8)));
 }
 
+uint64_t placement_hash_next(uint64_t hash)
+{
+    return mix(hash + 1);
+}
+
 /* The nth position of `order` is the next to look at: primaries in rotated order, then the others likewise. */
 static unsigned order_by_hash(struct extent_id id, const struct placement_view *group, uint64_t usable,
                               uint8_t order[PLACEMENT_GROUP_DISKS_MAX])
@@ -190,7 +195,7 @@ enum errc placement_choose(struct extent_id id, unsigned k, unsigned m, const st
     if (best == 0) {
         return ERRC_UNAVAILABLE;
     }
-    uint64_t drawn = mix(placement_hash(id) + 1) % total;
+    uint64_t drawn = placement_hash_next(placement_hash(id)) % total;
     for (unsigned i = 0; i < group_count; i++) {
         uint64_t here = strength(&groups[i], k, m) == best ? weight(&groups[i]) : 0;
         if (drawn < here) {

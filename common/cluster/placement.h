@@ -27,6 +27,8 @@ MUST_CHECK enum errc placement_code(unsigned k, unsigned m, unsigned usable, uin
 
 /* A hash of the id, equal on every machine for ever. */
 uint64_t placement_hash(struct extent_id id);
+/* Another hash made from one, for the next draw. */
+uint64_t placement_hash_next(uint64_t hash);
 
 /* A group, as it is for one extent. */
 struct placement_view {

@@ -1,10 +1,13 @@
 #include "gateway/data/cluster_map.h"
 
 #include "common/base/assert.h"
+#include "common/base/cluster_size.h"
+#include "common/base/medium.h"
 #include "common/base/mem.h"
+#include "common/cluster/placement.h"
 #include "gateway/data/cluster_map_parts.h"
 
-#include <stdio.h>
+#include <string.h>
 
 struct cluster_map *cluster_map_create(const struct cluster_map_config *config)
 {
@@ -22,11 +25,12 @@ void cluster_map_destroy(struct cluster_map *map)
     if (map == NULL) {
         return;
     }
-    ASSERT(!map->refreshing && map->questions == 0);
+    ASSERT(!map->refreshing && map->pending == 0);
     for (struct cluster_map_node *node = atomic_load(&map->nodes), *next; node != NULL; node = next) {
         next = node->next;
         mem_free(node);
     }
+    id_table_free(&map->node_index);
     map_view_unref(map->view);
     mem_free(map);
 }
@@ -41,8 +45,7 @@ struct cluster_id cluster_map_cluster(const struct cluster_map *map)
 struct map_view *cluster_map_view(struct cluster_map *map)
 {
     spin_lock_take(&map->lock); /* or it might be freed before it is counted */
-    struct map_view *view = map->view;
-    (void)atomic_fetch_add_explicit(&view->references, 1, memory_order_relaxed); /* the old value is not needed */
+    struct map_view *view = map_view_ref(map->view);
     spin_lock_give(&map->lock);
     return view;
 }
@@ -81,7 +84,7 @@ unsigned cluster_map_groups(struct cluster_map *map, uint32_t *ret_ids, unsigned
     struct map_view *view = cluster_map_view(map);
     unsigned count = view->group_count < limit ? view->group_count : limit;
     for (unsigned i = 0; i < count; i++) {
-        ret_ids[i] = view->groups[i].id;
+        ret_ids[i] = view->groups_by_id[i].id;
     }
     map_view_unref(view);
     return count;
@@ -89,16 +92,33 @@ unsigned cluster_map_groups(struct cluster_map *map, uint32_t *ret_ids, unsigned
 
 /* ---- what is told of a disk ---- */
 
+static uint64_t state_hash(struct disk_id id, uint8_t state)
+{
+    return placement_hash_next(placement_hash_next(placement_hash_next(state) ^ load_le64(id.bytes)) ^ load_le64(id.bytes + 8));
+}
+
+static void disk_tell(struct cluster_map *map, const struct map_view_disk *disk, uint8_t state, uint64_t total_bytes, uint64_t free_bytes)
+{
+    const bool fill_changes = total_bytes > 0 && free_bytes != atomic_load(&disk->health->free_bytes);
+    const uint8_t before = disk_health_tell(disk->health, state, total_bytes, free_bytes);
+    if (before != state) {
+        atomic_fetch_add(&map->health, state_hash(disk->id, state) - state_hash(disk->id, before));
+    }
+    if (fill_changes) {
+        atomic_fetch_add(&map->fill, 1);
+    }
+}
+
 void cluster_map_disk_state(struct cluster_map *map, struct disk_id id, uint8_t state, uint64_t total_bytes, uint64_t free_bytes)
 {
     struct map_view *view = cluster_map_view(map);
-    while (map_view_disk(view, id) == NULL && view->disk_count < NODE_DISKS_MAX) {
+    while (map_view_disk(view, id) == NULL && view->disk_count < CLUSTER_NAMED_DISKS_MAX) {
         (void)cluster_map_exchange(map, view, map_view_add(view, id)); /* where another was quicker, it is looked for there */
         view = cluster_map_view(map);
     }
     const struct map_view_disk *disk = map_view_disk(view, id);
     if (disk != NULL) {
-        disk_health_tell(disk->health, state, total_bytes, free_bytes);
+        disk_tell(map, disk, state, total_bytes, free_bytes);
     }
     map_view_unref(view);
 }
@@ -165,21 +185,15 @@ bool cluster_map_disk_gone(struct cluster_map *map, struct disk_id id)
 
 uint64_t cluster_map_health(struct cluster_map *map)
 {
-    uint64_t hash = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
     struct map_view *view = cluster_map_view(map);
-    for (unsigned i = 0; i < view->disk_count; i++) {
-        const struct map_view_disk *disk = &view->disks[i];
-        hash = (hash ^ (uint64_t)(disk_health_state(disk->health) << 8 | disk->map_state << 4 | disk->node_takes << 1 | disk->in_map)) *
-               UINT64_C(0x100000001b3);
-    }
-    hash = (hash ^ view->revision) * UINT64_C(0x100000001b3);
+    const uint64_t of_view = placement_hash_next(placement_hash_next(view->revision) + view->disk_count) + view->layout_digest;
     map_view_unref(view);
-    return hash;
+    return of_view + atomic_load(&map->health);
 }
 
-bool cluster_map_disk_belongs(const struct map_view_disk *disk)
+uint64_t cluster_map_groups_compared(struct cluster_map *map)
 {
-    return disk->in_map && disk->node_takes && disk->map_state == META_DISK_IN && disk_health_serves(disk->health);
+    return atomic_load(&map->groups_compared);
 }
 
 bool cluster_map_disk_takes(const struct map_view_disk *disk, uint64_t now_ns)
@@ -244,6 +258,15 @@ uint8_t cluster_map_group_bears(struct cluster_map *map, uint32_t id)
     return m;
 }
 
+uint8_t cluster_map_group_medium(struct cluster_map *map, uint32_t id)
+{
+    struct map_view *view = cluster_map_view(map);
+    const struct map_view_group *group = map_view_group(view, id);
+    uint8_t medium = group != NULL ? group->medium : MEDIUM_ANY;
+    map_view_unref(view);
+    return medium;
+}
+
 enum errc cluster_map_channel(struct cluster_map *map, struct disk_id id, struct rpc_channel **ret_channel)
 {
     struct map_view *view = cluster_map_view(map);
@@ -266,10 +289,11 @@ static void disk_show(const struct map_view_disk *disk, struct cluster_map_disk 
         .in_map = disk->in_map,
         .map_state = disk->in_map ? disk->map_state : META_DISK_REMOVED,
         .state = disk_health_state(disk->health),
+        .medium = disk->medium,
         .total_bytes = total_bytes > 0 ? total_bytes : disk->bytes,
         .free_bytes = atomic_load(&disk->health->free_bytes),
     };
-    (void)snprintf(ret->path, sizeof(ret->path), "%s", disk->path); /* same size */
+    memcpy(ret->path, disk->path, strnlen(disk->path, sizeof(ret->path) - 1));
 }
 
 bool cluster_map_disk_find(struct cluster_map *map, struct disk_id id, struct cluster_map_disk *ret)

@@ -5,15 +5,16 @@
  * demand. Health is local knowledge: states told by the node (cluster_map_disk_state) and failed calls.
  * A disk never told of counts as up when the map has it IN.
  *
- * Thread: lookups, placement and state changes from any thread; refresh runs on the map's executor. No lookup and no placement
- * allocates. What a call answers is of one revision of the map, but the health of several disks is read one after the other: a decision
- * may rest on a mixture that never was. That does no harm, for what is known of a disk is old anyway when a call gets there: the call
- * finds out, and a writer decides again; and repair takes back shards that are whole after all.
+ * Thread: lookups, placement and state changes from any thread; refresh runs on the map's executor. Calls about one disk, group or extent
+ * do not walk the map. What a call answers is of one revision of the map, but the health of several disks is read one after the other: a
+ * decision may rest on a mixture that never was. That does no harm, for what is known of a disk is old anyway when a call gets there: the
+ * call finds out, and a writer decides again; and repair takes back shards that are whole after all.
  */
 #ifndef GATEWAY_DATA_CLUSTER_MAP_H
 #define GATEWAY_DATA_CLUSTER_MAP_H
 
 #include "common/base/extent.h"
+#include "common/base/medium.h"
 #include "common/messages/node_messages.h"
 #include "gateway/data/metadata_client.h"
 
@@ -67,6 +68,7 @@ struct cluster_map_disk {          /* for status pages */
     bool in_map;                   /* false: a node told of it only; map_state is META_DISK_REMOVED then */
     uint8_t map_state;             /* enum meta_disk_state */
     uint8_t state;                 /* enum disk_state, as known here; ONLINE where nothing was told yet */
+    uint8_t medium;                /* enum medium */
     uint64_t total_bytes, free_bytes;
     char path[256];
 };
@@ -89,8 +91,8 @@ uint64_t cluster_map_revision(struct cluster_map *map);
  * where a position has got another disk since. */
 uint64_t cluster_map_revision_of(struct cluster_map *map, const struct extent *extent, const struct cluster_map_shard *shards,
                                  uint64_t placed_by);
-/* Has the map, as this process knows it, a group that takes extents of class k+m? */
-bool cluster_map_has_class(struct cluster_map *map, uint8_t k, uint8_t m);
+/* Has the map, as this process knows it, a group that takes extents of class k+m on this medium? */
+bool cluster_map_has_class(struct cluster_map *map, uint8_t k, uint8_t m, uint8_t medium);
 unsigned cluster_map_group_count(struct cluster_map *map);
 
 /* The node's word (DISK_ONLINE ... DISK_ABSENT); total_bytes 0: sizes are not told. Only a change to ONLINE lets a
@@ -113,7 +115,7 @@ void cluster_map_disk_prompt(struct cluster_map *map, struct disk_id disk);
 /* Of a slow disk, once a second: true for one caller, whose read is to find out whether it still is. */
 bool cluster_map_disk_try(struct cluster_map *map, struct disk_id disk);
 /* Asks each node with disks that take data how full they are, for the choice of groups, and in the same way whether it is there.
- * For a gateway, every few seconds: nobody else tells it. */
+ * For a gateway, every few seconds, unless the leader tells it. */
 void cluster_map_ask_space(struct cluster_map *map);
 /* A call to the disk ended with `status`: IO and UNAVAILABLE take it out of new writes until the node tells
  * otherwise or a while has passed; NO_SPACE marks it full likewise. */
@@ -122,10 +124,11 @@ void cluster_map_disk_failed(struct cluster_map *map, struct disk_id disk, enum 
 /* Chooses group, code and disks for a new extent in the code k+m, in a group of the class that is `width` wide: a small object has a
  * code of its own in its class's groups. UNAVAILABLE: no group of the class, or fewer than two disks that can be written (one for
  * k+m = 1+0). NO_SPACE: enough could, if they were not full, and those that do not answer just now would not do. `avoid`: disks not to be
- * used, may be NULL. */
-MUST_CHECK enum errc cluster_map_place(struct cluster_map *map, struct extent_id id, uint8_t k, uint8_t m, uint8_t width,
-                                       const struct disk_id *avoid, unsigned avoid_count,
-                                       struct cluster_map_placement *ret);
+ * used, may be NULL. `medium`: only groups of exactly this one are used. */
+MUST_CHECK enum errc cluster_map_place(struct cluster_map *map, struct extent_id id, uint8_t k, uint8_t m, uint8_t width, uint8_t medium,
+                                       const struct disk_id *avoid, unsigned avoid_count, struct cluster_map_placement *ret);
+/* How many groups placements have compared one by one, because drawing did not settle their choice. */
+uint64_t cluster_map_groups_compared(struct cluster_map *map);
 /*
  * Where shards of a stored extent should be written anew: those of `shards` (bits), each at its own position if that can
  * be written and is a primary one or the shard is `missing`, else at a position that spreads it from the others. Bits of
@@ -153,6 +156,8 @@ MUST_CHECK enum errc cluster_map_channel(struct cluster_map *map, struct disk_id
 unsigned cluster_map_group(struct cluster_map *map, uint32_t group, struct cluster_map_shard *ret_positions);
 /* How many lost shards the extents of a group bear; 0: unknown group. */
 uint8_t cluster_map_group_bears(struct cluster_map *map, uint32_t group);
+/* enum medium; MEDIUM_ANY for an unknown group. */
+uint8_t cluster_map_group_medium(struct cluster_map *map, uint32_t group);
 /* Copies at most `limit` disks; returns how many there are. */
 unsigned cluster_map_disks(struct cluster_map *map, struct cluster_map_disk *ret_disks, unsigned limit);
 /* One of them; false: never heard of. */

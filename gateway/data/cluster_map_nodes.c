@@ -15,34 +15,47 @@ struct node_question {
     struct rpc_call call;
 };
 
-/* NULL: none of its own. */
-static struct cluster_map_node *node_find(struct cluster_map *map, struct node_id id)
+struct node_entry {
+    struct node_id id;
+    struct cluster_map_node *node;
+};
+
+/* Under the lock. */
+static struct cluster_map_node *node_get(struct cluster_map *map, struct node_id id)
 {
-    struct cluster_map_node *node = atomic_load(&map->nodes);
-    while (node != NULL && !node_id_equal(node->id, id)) {
-        node = node->next;
+    struct node_entry *entry = id_table_put(&map->node_index, id.bytes, sizeof(*entry));
+    if (entry->node == NULL) {
+        entry->node = mem_alloc(sizeof(*entry->node));
+        *entry->node = (struct cluster_map_node){ .next = atomic_load(&map->nodes), .id = id, .channel = map->config.local };
+        atomic_store(&map->nodes, entry->node); /* last: now others see it */
     }
-    return node;
+    return entry->node;
 }
 
 void cluster_map_set_node(struct cluster_map *map, struct node_id id, struct rpc_channel *channel)
 {
     spin_lock_take(&map->lock);
-    struct cluster_map_node *node = node_find(map, id);
-    if (node != NULL) {
-        atomic_store(&node->channel, channel);
-    } else {
-        node = mem_alloc(sizeof(*node));
-        *node = (struct cluster_map_node){ .next = atomic_load(&map->nodes), .id = id, .channel = channel };
-        atomic_store(&map->nodes, node); /* last: now others see it */
-    }
+    struct cluster_map_node *node = node_get(map, id);
+    node->is_set = true;
+    atomic_store(&node->channel, channel);
     spin_lock_give(&map->lock);
+}
+
+void cluster_map_links_set(struct cluster_map *map, struct map_view *view)
+{
+    for (unsigned i = 0; i < view->disk_count; i++) {
+        struct map_view_disk *disk = &view->disks[i];
+        if (disk->in_map && (disk->link == NULL || !node_id_equal(disk->link->id, disk->node))) {
+            spin_lock_take(&map->lock);
+            disk->link = node_get(map, disk->node);
+            spin_lock_give(&map->lock);
+        }
+    }
 }
 
 struct rpc_channel *cluster_map_disk_channel(struct cluster_map *map, const struct map_view_disk *disk)
 {
-    struct cluster_map_node *node = node_find(map, disk->node);
-    return node != NULL ? atomic_load(&node->channel) : map->config.local;
+    return disk->link != NULL ? atomic_load(&disk->link->channel) : map->config.local;
 }
 
 /* ---- questions ---- */
@@ -69,10 +82,8 @@ static void silence_note(struct cluster_map *map, struct node_id node, bool sile
 {
     uint64_t now_ns = env_now_ns(map->config.env);
     struct map_view *view = cluster_map_view(map);
-    for (unsigned i = 0; i < view->disk_count; i++) {
-        if (node_id_equal(view->disks[i].node, node)) {
-            disk_health_silent(view->disks[i].health, silent, now_ns);
-        }
+    for (const struct map_view_disk *disk = map_view_first_of_node(view, node); disk != NULL; disk = map_view_next_of_node(view, disk)) {
+        disk_health_silent(disk->health, silent, now_ns);
     }
     map_view_unref(view);
 }
@@ -92,6 +103,7 @@ static void space_note(struct cluster_map *map, struct node_id node, struct slic
         }
     }
     map_view_unref(view);
+    atomic_fetch_add(&map->fill, 1);
     mem_free(word);
 }
 
@@ -115,7 +127,7 @@ static void question_done(struct rpc_call *call)
     spin_lock_take(&map->lock);
     struct rpc_channel *again = silent && !map->ending ? atomic_load(&node->channel) : NULL;
     node->asked = again != NULL;
-    map->questions -= again == NULL;
+    map->pending -= again == NULL;
     cluster_map_quiet_take(map, &quiet);
     spin_lock_give(&map->lock);
     if (again != NULL) {
@@ -131,9 +143,9 @@ static void question_done(struct rpc_call *call)
 static void node_ask(struct cluster_map *map, struct cluster_map_node *node)
 {
     spin_lock_take(&map->lock);
-    struct rpc_channel *channel = node->asked || map->ending ? NULL : atomic_load(&node->channel);
+    struct rpc_channel *channel = !node->is_set || node->asked || map->ending ? NULL : atomic_load(&node->channel);
     node->asked = node->asked || channel != NULL;
-    map->questions += channel != NULL;
+    map->pending += channel != NULL;
     spin_lock_give(&map->lock);
     if (channel != NULL) {
         struct node_question *question = mem_zalloc(sizeof(*question));
@@ -149,7 +161,7 @@ void cluster_map_disk_waits(struct cluster_map *map, struct disk_id id)
 {
     struct map_view *view = cluster_map_view(map);
     const struct map_view_disk *disk = map_view_disk(view, id);
-    struct cluster_map_node *node = disk != NULL ? node_find(map, disk->node) : NULL;
+    struct cluster_map_node *node = disk != NULL ? disk->link : NULL;
     map_view_unref(view);
     if (node != NULL) {
         node_ask(map, node);
@@ -161,11 +173,11 @@ void cluster_map_ask_space(struct cluster_map *map)
     uint64_t now_ns = env_now_ns(map->config.env);
     struct map_view *view = cluster_map_view(map);
     for (struct cluster_map_node *node = atomic_load(&map->nodes); node != NULL; node = node->next) {
-        bool serves = false;
-        for (unsigned i = 0; i < view->disk_count && !serves; i++) {
-            serves = node_id_equal(view->disks[i].node, node->id) && cluster_map_disk_takes(&view->disks[i], now_ns);
+        const struct map_view_disk *disk = map_view_first_of_node(view, node->id);
+        while (disk != NULL && !cluster_map_disk_takes(disk, now_ns)) {
+            disk = map_view_next_of_node(view, disk);
         }
-        if (serves) {
+        if (disk != NULL) {
             node_ask(map, node);
         }
     }

@@ -10,31 +10,37 @@
 #include "common/base/list.h"
 #include "common/base/spin_lock.h"
 #include "gateway/data/cluster_map.h"
+#include "gateway/data/group_offer.h"
 #include "gateway/data/map_view.h"
 
 /* Nodes are added, and never leave. */
 struct cluster_map_node {
     struct cluster_map_node *next;
     struct node_id id;
-    _Atomic(struct rpc_channel *) channel;
+    _Atomic(struct rpc_channel *) channel; /* the map's local one until it is set */
+    bool is_set;                           /* under the lock */
     bool asked; /* a question is under way; under the lock */
 };
 
 struct cluster_map {
     struct cluster_map_config config;
     _Atomic(struct cluster_map_node *) nodes; /* a list that only grows, at its head */
+    _Atomic uint64_t health;                  /* a sum over the states that were told of disks */
+    _Atomic uint64_t fill;                    /* counts the changes of their free bytes */
+    _Atomic uint64_t groups_compared;         /* by placements that drawing did not settle */
 
     struct spin_lock lock; /* guards everything to the blank line; held for a few steps, never for a loop over disks or groups */
     struct map_view *view; /* the newest; has a reference of ours */
+    struct id_table node_index;
     struct list refresh_waits;
     bool refreshing;
     struct list quiet_waits; /* for the end of refresh and questions */
-    unsigned questions;      /* under way */
+    unsigned pending;        /* questions and weighings under way */
     bool ending;             /* no further questions */
 
     struct task refresh_task; /* on the executor */
     struct meta_op op;
-    struct arena arena;
+    uint64_t refresh_revision; /* of the view when the query began */
 };
 
 /* The newest view, with a reference for the caller: map_view_unref(). */
@@ -43,7 +49,10 @@ struct map_view *cluster_map_view(struct cluster_map *map);
 bool cluster_map_exchange(struct cluster_map *map, struct map_view *last, struct map_view *next);
 
 /* Takes shards whenever it answers and has space. */
-bool cluster_map_disk_belongs(const struct map_view_disk *disk);
+static inline bool cluster_map_disk_belongs(const struct map_view_disk *disk)
+{
+    return disk->in_map && disk->node_takes && disk->map_state == META_DISK_IN && disk_health_serves(disk->health);
+}
 /* Takes shards, as long as it has space. */
 bool cluster_map_disk_takes(const struct map_view_disk *disk, uint64_t now_ns);
 void cluster_map_shard_fill(struct cluster_map *map, const struct map_view *view, const struct map_view_group *group, uint8_t position,
@@ -51,6 +60,26 @@ void cluster_map_shard_fill(struct cluster_map *map, const struct map_view *view
 
 /* cluster_map_nodes.c: how the disk's node is reached; NULL: unknown. */
 struct rpc_channel *cluster_map_disk_channel(struct cluster_map *map, const struct map_view_disk *disk);
+/* Sets the links of a view that nobody else sees yet. */
+void cluster_map_links_set(struct cluster_map *map, struct map_view *view);
+
+/* cluster_map_choose.c. The parameters and errors are those of cluster_map_place(). */
+struct group_wish {
+    struct extent_id id;
+    uint8_t k, m, width, medium;
+};
+struct group_choice {
+    const struct map_view_group *group;
+    uint64_t usable; /* as group_offer_for_write() found */
+};
+MUST_CHECK enum errc cluster_map_choose(struct cluster_map *map, struct map_view *view, const struct offer_terms *terms,
+                                        const struct group_wish *wish, struct group_choice *ret);
+
+/* cluster_map_weigh.c. A large class is weighed later, on the map's executor. */
+void cluster_map_weigh(struct cluster_map *map, struct map_view *view, struct map_view_class *class);
+void cluster_map_weigh_if_due(struct cluster_map *map, struct map_view *view, struct map_view_class *class, uint64_t now_ns);
+/* They are recent, and no disk was told to have changed its state since. */
+bool cluster_map_weights_hold(struct cluster_map *map, const struct map_view_class *class, uint64_t now_ns);
 
 /* cluster_map_refresh.c. Under the lock: takes those who wait for quiet, if there is any now; then, without it: wakes them. */
 void cluster_map_quiet_take(struct cluster_map *map, struct list *ret_waits);

@@ -2,9 +2,8 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "common/messages/map_copy.h"
 #include "gateway/data/cluster_map_parts.h"
-
-#define CLUSTER_ARENA_BYTES (4u << 20)
 
 struct refresh_wait {
     struct list node;
@@ -12,7 +11,16 @@ struct refresh_wait {
     void *data;
 };
 
-void cluster_map_install(struct cluster_map *map, const struct meta_cluster_reply *reply)
+/* An answer with a lower revision was overtaken, unless the view is older than the query: then the metadata has gone back. */
+static bool is_news(const struct map_view *view, const struct meta_cluster_reply *reply, uint64_t revision_before_query)
+{
+    if (reply->revision < view->revision) {
+        return view->revision == revision_before_query;
+    }
+    return reply->revision > view->revision || reply->copy == NULL || map_copy_layout_digest(reply->copy) != view->layout_digest;
+}
+
+static void answer_install(struct cluster_map *map, const struct meta_cluster_reply *reply, uint64_t revision_before_query)
 {
     if (map->config.on_nodes != NULL) {
         map->config.on_nodes(map->config.on_nodes_data, reply);
@@ -22,11 +30,12 @@ void cluster_map_install(struct cluster_map *map, const struct meta_cluster_repl
     bool told = true;
     while (!done) {
         struct map_view *last = cluster_map_view(map);
-        if (reply->revision < last->revision) {
-            map_view_unref(last); /* this answer was overtaken */
+        if (!is_news(last, reply, revision_before_query)) {
+            map_view_unref(last);
             return;
         }
         struct map_view *next = map_view_next(last, reply);
+        cluster_map_links_set(map, next);
         left_out = next->groups_left_out;
         told = left_out == last->groups_left_out;
         done = cluster_map_exchange(map, last, next);
@@ -34,6 +43,11 @@ void cluster_map_install(struct cluster_map *map, const struct meta_cluster_repl
     if (left_out > 0 && !told) {
         LOG_ERROR(log_event("groups_left_out"), log_u64("groups", left_out));
     }
+}
+
+void cluster_map_install(struct cluster_map *map, const struct meta_cluster_reply *reply)
+{
+    answer_install(map, reply, 0);
 }
 
 void cluster_map_waits_end(struct list *waits, enum errc status)
@@ -48,7 +62,7 @@ void cluster_map_waits_end(struct list *waits, enum errc status)
 void cluster_map_quiet_take(struct cluster_map *map, struct list *ret_waits)
 {
     list_init(ret_waits);
-    if (!map->refreshing && map->questions == 0) {
+    if (!map->refreshing && map->pending == 0) {
         list_move_all(ret_waits, &map->quiet_waits);
     }
 }
@@ -58,10 +72,9 @@ static void refresh_done(struct meta_op *op)
     struct cluster_map *map = op->data;
     enum errc status = op->status;
     if (status == ERRC_OK) {
-        cluster_map_install(map, &op->cluster);
+        answer_install(map, &op->cluster, map->refresh_revision);
     }
     meta_op_release(op);
-    arena_done(&map->arena);
 
     struct list waits;
     struct list quiet;
@@ -79,8 +92,8 @@ static void refresh_run(struct task *task)
 {
     struct cluster_map *map = container_of(task, struct cluster_map, refresh_task);
     struct meta_query query = { .type = META_QRY_CLUSTER };
-    arena_init(&map->arena, CLUSTER_ARENA_BYTES);
-    meta_op_init(&map->op, map->config.executor, &map->arena, refresh_done, map);
+    map->refresh_revision = cluster_map_revision(map);
+    meta_op_init(&map->op, map->config.executor, NULL, refresh_done, map);
     meta_query(map->config.meta, &map->op, &query);
 }
 
@@ -96,7 +109,7 @@ void cluster_map_quiesce(struct cluster_map *map, void (*done)(void *data, enum 
 {
     struct refresh_wait *wait = wait_new(done, data);
     spin_lock_take(&map->lock);
-    bool waits = map->refreshing || map->questions > 0;
+    bool waits = map->refreshing || map->pending > 0;
     map->ending = true;
     if (waits) {
         list_append(&map->quiet_waits, &wait->node);

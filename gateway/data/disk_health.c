@@ -28,7 +28,7 @@ void disk_health_unref(struct disk_health *health)
     }
 }
 
-void disk_health_tell(struct disk_health *health, uint8_t state, uint64_t total_bytes, uint64_t free_bytes)
+uint8_t disk_health_tell(struct disk_health *health, uint8_t state, uint64_t total_bytes, uint64_t free_bytes)
 {
     uint8_t last = atomic_exchange(&health->told, state);
     if (state == DISK_ONLINE && last != DISK_ONLINE && last != 0) {
@@ -39,6 +39,7 @@ void disk_health_tell(struct disk_health *health, uint8_t state, uint64_t total_
         atomic_store(&health->total_bytes, total_bytes);
         atomic_store(&health->free_bytes, free_bytes);
     }
+    return last != 0 ? last : DISK_ONLINE;
 }
 
 void disk_health_space(struct disk_health *health, bool full, uint64_t total_bytes, uint64_t free_bytes, uint64_t now_ns)

@@ -31,7 +31,7 @@ struct disk_health *disk_health_ref(struct disk_health *health);
 void disk_health_unref(struct disk_health *health);
 
 /* What cluster_map_disk_state(), _failed(), _late(), _prompt() and _try() say (cluster_map.h). */
-void disk_health_tell(struct disk_health *health, uint8_t state, uint64_t total_bytes, uint64_t free_bytes);
+uint8_t disk_health_tell(struct disk_health *health, uint8_t state, uint64_t total_bytes, uint64_t free_bytes); /* returns the old state */
 void disk_health_failed(struct disk_health *health, enum errc status, uint64_t now_ns);
 void disk_health_late(struct disk_health *health, uint64_t now_ns);
 void disk_health_prompt(struct disk_health *health);

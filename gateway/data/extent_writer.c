@@ -386,7 +386,7 @@ static void writer_place(struct extent_writer *writer)
 {
     struct extent_writer_params *p = &writer->params;
     struct cluster_map_placement placed;
-    enum errc rc = cluster_map_place(writer->store->map, writer->extent.id, p->k, p->m, p->width, writer->avoid,
+    enum errc rc = cluster_map_place(writer->store->map, writer->extent.id, p->k, p->m, p->width, p->medium, writer->avoid,
                                      writer->avoid_count, &placed);
     if (rc != ERRC_OK || (p->whole_class && placed.smaller)) {
         bool full = rc == ERRC_NO_SPACE || (rc == ERRC_OK && writer->all_full); /* OK: a smaller code only */
@@ -638,7 +638,7 @@ static bool writer_better_elsewhere(const struct extent_writer *writer)
         }
     }
     return count > 0 && writer->attempts == 1 && !writer->dropped &&
-           cluster_map_place(writer->store->map, writer->extent.id, p->k, p->m, p->width, avoid, count, &placed) == ERRC_OK &&
+           cluster_map_place(writer->store->map, writer->extent.id, p->k, p->m, p->width, p->medium, avoid, count, &placed) == ERRC_OK &&
            !placed.smaller && !placed.crowded;
 }
 

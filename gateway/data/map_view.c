@@ -1,219 +1,288 @@
 #include "gateway/data/map_view.h"
 
-#include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/cluster/layout.h"
+#include "common/messages/map_copy.h"
 
-/* A disk of an answer. */
-struct disk_news {
-    const struct meta_disk *disk;
-    struct spread_place place;
+#include <stdlib.h>
+
+struct view_node {
+    struct node_id id;
+    uint32_t first_disk; /* 1 + its index */
 };
 
 struct map_view *map_view_create(void)
 {
-    struct map_view *view = mem_alloc(sizeof(*view)); /* most of it is never touched */
+    struct map_view *view = mem_zalloc(sizeof(*view));
     atomic_init(&view->references, 1);
-    view->groups_left_out = 0;
-    view->revision = 0;
-    view->disk_count = 0;
-    view->group_count = 0;
+    arena_init(&view->paths, SIZE_MAX / 2); /* bounded by the answer, which is in memory already */
     return view;
+}
+
+struct map_view *map_view_ref(struct map_view *view)
+{
+    (void)atomic_fetch_add_explicit(&view->references, 1, memory_order_relaxed); /* the old value is not needed */
+    return view;
+}
+
+static void owned_free(struct map_view *view)
+{
+    for (unsigned i = 0; i < view->class_count; i++) {
+        mem_free((void *)view->classes[i].weights.slots);
+    }
+    mem_free(view->classes);
+    mem_free(view->groups);
+    mem_free(view->groups_by_id);
+    mem_free(view->positions);
+    id_table_free(&view->nodes);
+    arena_done(&view->paths);
 }
 
 void map_view_unref(struct map_view *view)
 {
-    if (atomic_fetch_sub_explicit(&view->references, 1, memory_order_acq_rel) != 1) {
-        return;
+    while (view != NULL && atomic_fetch_sub_explicit(&view->references, 1, memory_order_acq_rel) == 1) {
+        struct map_view *owner = view->owner;
+        for (unsigned i = 0; i < view->disk_count; i++) {
+            disk_health_unref(view->disks[i].health);
+        }
+        id_table_free(&view->disk_table);
+        if (owner == NULL) {
+            owned_free(view);
+        }
+        mem_free(view);
+        view = owner;
     }
-    for (unsigned i = 0; i < view->disk_count; i++) {
-        disk_health_unref(view->disks[i].health);
-    }
-    mem_free(view);
 }
+
+/* ---- lookups ---- */
 
 const struct map_view_disk *map_view_disk(const struct map_view *view, struct disk_id id)
 {
-    for (unsigned i = 0; i < view->disk_count; i++) {
-        if (disk_id_equal(view->disks[i].id, id)) {
-            return &view->disks[i];
-        }
-    }
-    return NULL;
+    return id_table_find(&view->disk_table, id.bytes);
+}
+
+static int index_compare(const void *left, const void *right)
+{
+    const struct map_view_group_index *a = left, *b = right;
+    return (a->id > b->id) - (a->id < b->id);
 }
 
 const struct map_view_group *map_view_group(const struct map_view *view, uint32_t id)
 {
-    for (unsigned i = 0; i < view->group_count; i++) {
-        if (view->groups[i].id == id) {
-            return &view->groups[i];
+    if (view->group_count == 0) {
+        return NULL;
+    }
+    const uint32_t guess = id - view->groups_by_id[0].id; /* the planner numbers groups without gaps */
+    if (guess < view->group_count && view->groups_by_id[guess].id == id) {
+        return &view->groups[view->groups_by_id[guess].index];
+    }
+    const struct map_view_group_index wanted = { .id = id };
+    const struct map_view_group_index *found = bsearch(&wanted, view->groups_by_id, view->group_count, sizeof(wanted), index_compare);
+    return found != NULL ? &view->groups[found->index] : NULL;
+}
+
+struct map_view_class *map_view_class(const struct map_view *view, unsigned k, unsigned m, uint8_t medium)
+{
+    for (unsigned i = 0; i < view->class_count; i++) {
+        if (view->classes[i].k == k && view->classes[i].m == m && view->classes[i].medium == medium) {
+            return &view->classes[i];
         }
     }
     return NULL;
 }
 
-/* ---- making one ---- */
-
-static struct map_view_disk *disk_copy(struct map_view *view, const struct map_view_disk *from)
+const struct map_view_disk *map_view_first_of_node(const struct map_view *view, struct node_id id)
 {
-    ASSERT(view->disk_count < NODE_DISKS_MAX);
-    struct map_view_disk *disk = &view->disks[view->disk_count++];
-    *disk = *from;
-    (void)disk_health_ref(disk->health); /* the same */
+    const struct view_node *node = id_table_find(&view->nodes, id.bytes);
+    return node != NULL ? &view->disks[node->first_disk - 1] : NULL;
+}
+
+const struct map_view_disk *map_view_next_of_node(const struct map_view *view, const struct map_view_disk *disk)
+{
+    return disk->sibling != 0 ? &view->disks[disk->sibling - 1] : NULL;
+}
+
+/* ---- making one: disks ---- */
+
+static struct map_view_disk *disk_put(struct map_view *view, struct disk_id id)
+{
+    struct map_view_disk *disk = id_table_put(&view->disk_table, id.bytes, sizeof(*disk));
+    view->disks = id_table_at(&view->disk_table, 0);
+    view->disk_count = view->disk_table.count;
     return disk;
 }
 
-/* Index of the disk, which is added where the view has not got it; NODE_DISKS_MAX: there is no room, more disks than a map can name. */
-static unsigned disk_get(struct map_view *view, struct disk_id id)
+/* They keep their indexes, and borrow their paths. */
+static void disks_copy(struct map_view *view, const struct map_view *last)
 {
-    const struct map_view_disk *known = map_view_disk(view, id);
-    if (known != NULL) {
-        return (unsigned)(known - view->disks);
+    for (unsigned i = 0; i < last->disk_count; i++) {
+        *disk_put(view, last->disks[i].id) = last->disks[i];
+        (void)disk_health_ref(last->disks[i].health); /* the same */
     }
-    if (view->disk_count == NODE_DISKS_MAX) {
-        return NODE_DISKS_MAX;
-    }
-    view->disks[view->disk_count] = (struct map_view_disk){ .id = id, .health = disk_health_create(), .map_state = META_DISK_IN };
-    return view->disk_count++;
 }
 
-struct map_view *map_view_add(const struct map_view *last, struct disk_id id)
+/* The index of the disk, which is added if the view does not have it. */
+static uint32_t disk_get(struct map_view *view, struct disk_id id)
+{
+    struct map_view_disk *disk = disk_put(view, id);
+    if (disk->health == NULL) {
+        *disk = (struct map_view_disk){ .id = id, .health = disk_health_create(), .map_state = META_DISK_IN, .path = "" };
+    }
+    return (uint32_t)(disk - view->disks);
+}
+
+struct map_view *map_view_add(struct map_view *last, struct disk_id id)
 {
     struct map_view *view = map_view_create();
     view->groups_left_out = last->groups_left_out;
     view->revision = last->revision;
-    for (unsigned i = 0; i < last->disk_count; i++) {
-        (void)disk_copy(view, &last->disks[i]); /* at the same place */
-    }
+    view->layout_digest = last->layout_digest;
+    view->owner = map_view_ref(last->owner != NULL ? last->owner : last);
     view->group_count = last->group_count;
-    memcpy(view->groups, last->groups, last->group_count * sizeof(last->groups[0]));
-    unsigned added = disk_get(view, id);
-    ASSERT(added < NODE_DISKS_MAX);
+    view->groups = last->groups;
+    view->groups_by_id = last->groups_by_id;
+    view->class_count = last->class_count;
+    view->classes = last->classes;
+    view->nodes = last->nodes;
+    disks_copy(view, last);
+    (void)disk_get(view, id);
     return view;
 }
 
-static bool in_one_domain(const struct meta_disk *a, const struct meta_disk *b, unsigned level)
+/* Give back by mem_free(). */
+static struct spread_place *places_of(const struct meta_cluster_reply *reply)
 {
-    return slice_equal(a->zone, b->zone) && (level < SPREAD_RACK || slice_equal(a->rack, b->rack)) &&
-           (level < SPREAD_NODE || node_id_equal(a->node, b->node));
-}
-
-/* Failure domains are numbered in the order of their first disks. The disks before `index` have their places. */
-static struct spread_place place_of(const struct disk_news *news, uint32_t index)
-{
-    struct spread_place place;
-    for (unsigned level = 0; level < SPREAD_LEVELS; level++) {
-        uint32_t first = 0;
-        unsigned domains = 0;
-        while (first < index && !in_one_domain(news[first].disk, news[index].disk, level)) {
-            domains += news[first].place.domain[level] == domains && domains < UINT16_MAX ? 1 : 0;
-            first++;
-        }
-        place.domain[level] = first < index ? news[first].place.domain[level] : (uint16_t)domains;
-    }
-    return place;
-}
-
-/* All disks; those that are past come behind the first *ret_used. Give back by mem_free. */
-static struct disk_news *news_of(const struct meta_cluster_reply *reply, uint32_t *ret_used)
-{
-    struct disk_news *news = mem_alloc((reply->disk_count + 1) * sizeof(*news));
-    uint32_t used = 0;
-    uint32_t past = reply->disk_count;
+    struct layout_disk *disks = mem_zalloc((reply->disk_count + 1) * sizeof(*disks));
+    struct spread_place *places = mem_zalloc((reply->disk_count + 1) * sizeof(*places));
     for (uint32_t i = 0; i < reply->disk_count; i++) {
-        news[meta_disk_is_past(reply, &reply->disks[i]) ? --past : used++].disk = &reply->disks[i];
+        const struct meta_disk *disk = &reply->disks[i];
+        disks[i] = (struct layout_disk){ .id = disk->id, .node = disk->node, .zone = disk->zone, .rack = disk->rack };
     }
-    for (uint32_t i = 0; i < reply->disk_count; i++) {
-        news[i].place = place_of(news, i);
-    }
-    *ret_used = used;
-    return news;
+    (void)layout_places(disks, reply->disk_count, places); /* nodes that it cannot tell apart count as one domain */
+    mem_free(disks);
+    return places;
 }
 
-/* What is known already. Where there is no room for the answer's disks, nothing else stays. */
-static void disks_keep(struct map_view *view, const struct map_view *last, const struct disk_news *news, uint32_t used)
+static void disk_take(struct map_view *view, const struct meta_disk *from, const struct meta_node *node, struct spread_place place)
 {
-    bool named[NODE_DISKS_MAX] = { false };
-    unsigned wanted = last->disk_count;
-    for (uint32_t i = 0; i < used; i++) {
-        const struct map_view_disk *disk = map_view_disk(last, news[i].disk->id);
-        if (disk != NULL) {
-            named[disk - last->disks] = true;
-        } else {
-            wanted++;
-        }
-    }
-    for (unsigned i = 0; i < last->disk_count; i++) {
-        if (named[i] || wanted <= NODE_DISKS_MAX) {
-            struct map_view_disk *disk = disk_copy(view, &last->disks[i]);
-            disk->in_map = false;
-            disk->group_count = 0;
-        }
-    }
-}
-
-static void disk_take(struct map_view *view, const struct meta_cluster_reply *reply, const struct disk_news *news)
-{
-    const struct meta_disk *from = news->disk;
-    const struct meta_node *node = meta_cluster_node(reply, from->node); /* NULL: of before nodes were listed, takes data */
-    unsigned index = disk_get(view, from->id);
-    if (index == NODE_DISKS_MAX) {
-        return;
-    }
+    const uint32_t index = disk_get(view, from->id);
     struct map_view_disk *disk = &view->disks[index];
+    if (!disk->in_map) {
+        struct view_node *own = id_table_put(&view->nodes, from->node.bytes, sizeof(*own));
+        disk->sibling = own->first_disk;
+        own->first_disk = index + 1;
+    }
     disk->node = from->node;
     disk->bytes = from->bytes;
     disk->map_state = from->state;
+    disk->medium = from->medium;
     disk->in_map = true;
-    disk->place = news->place;
-    disk->node_takes = node == NULL || node->state == META_NODE_IN;
+    disk->place = place;
+    disk->node_takes = node == NULL || node->state == META_NODE_IN; /* NULL: of before nodes were listed */
     disk->node_leaves = node != NULL && (node->state == META_NODE_DRAINING || node->state == META_NODE_REMOVED_FOR_EVER);
-    size_t len = from->path.len < sizeof(disk->path) - 1 ? from->path.len : sizeof(disk->path) - 1;
-    if (len > 0) {
-        memcpy(disk->path, from->path.data, len);
-    }
-    disk->path[len] = '\0';
+    disk->path = arena_strndup(&view->paths, from->path.data, from->path.len);
 }
 
-static void group_take(struct map_view *view, const struct meta_group *from)
+static void disks_take(struct map_view *view, const struct map_view *last, const struct meta_cluster_reply *reply)
 {
-    if (view->group_count == MAP_VIEW_GROUPS_MAX || from->disk_count > GROUP_DISKS_MAX || from->disk_count == 0) {
+    struct spread_place *places = places_of(reply);
+    disks_copy(view, last);
+    for (unsigned i = 0; i < view->disk_count; i++) {
+        view->disks[i].in_map = false;
+        view->disks[i].group_count = 0;
+    }
+    for (uint32_t i = 0; i < reply->disk_count; i++) {
+        disk_take(view, &reply->disks[i], meta_cluster_node(reply, reply->disks[i].node), places[i]);
+    }
+    for (unsigned i = 0; i < view->disk_count; i++) {
+        struct map_view_disk *disk = &view->disks[i];
+        if (!disk->in_map) {
+            disk->path = arena_strndup(&view->paths, disk->path, strlen(disk->path));
+        }
+    }
+    mem_free(places);
+}
+
+/* ---- making one: groups ---- */
+
+static void group_take(struct map_view *view, const struct meta_group *from, uint32_t *positions)
+{
+    if (from->disk_count > GROUP_DISKS_MAX || from->disk_count == 0) {
+        view->groups_left_out++;
         return;
     }
-    struct map_view_group *group = &view->groups[view->group_count];
+    struct map_view_group *group = &view->groups[view->group_count++];
     *group = (struct map_view_group){ .id = from->id,
                                       .disk_count = from->disk_count,
                                       .writable = from->writable,
                                       .class_k = from->class_k,
                                       .class_m = from->class_m,
-                                      .primary = from->class_k > 0 ? from->primary : UINT64_MAX >> (64 - from->disk_count) };
+                                      .medium = from->medium,
+                                      .primary = from->class_k > 0 ? from->primary : UINT64_MAX >> (64 - from->disk_count),
+                                      .disks = positions };
     for (unsigned i = 0; i < from->disk_count; i++) {
-        unsigned disk = disk_get(view, from->disks[i]);
-        if (disk == NODE_DISKS_MAX) {
-            return;
-        }
-        group->disks[i] = (uint16_t)disk;
-        group->places[i] = view->disks[disk].place;
+        positions[i] = disk_get(view, from->disks[i]);
+        view->disks[positions[i]].group_count += group->writable && map_view_is_primary(group, i);
     }
-    view->group_count++;
-    for (unsigned i = 0; i < group->disk_count; i++) {
-        view->disks[group->disks[i]].group_count += group->writable && map_view_is_primary(group, i);
+}
+
+static uint64_t class_number(const struct map_view_group *group)
+{
+    return (uint64_t)group->medium << 16 | (uint64_t)group->class_k << 8 | group->class_m;
+}
+
+static int group_compare(const void *left, const void *right)
+{
+    const struct map_view_group *a = left, *b = right;
+    const uint64_t of_a = class_number(a) << 32 | a->id, of_b = class_number(b) << 32 | b->id;
+    return (of_a > of_b) - (of_a < of_b);
+}
+
+static void groups_take(struct map_view *view, const struct meta_cluster_reply *reply)
+{
+    size_t position_count = 0;
+    for (uint32_t i = 0; i < reply->group_count; i++) {
+        position_count += reply->groups[i].disk_count;
+    }
+    view->groups = mem_alloc((reply->group_count + 1) * sizeof(*view->groups));
+    view->positions = mem_alloc((position_count + 1) * sizeof(*view->positions));
+    for (size_t i = 0, at = 0; i < reply->group_count; at += reply->groups[i++].disk_count) {
+        group_take(view, &reply->groups[i], &view->positions[at]);
+    }
+    qsort(view->groups, view->group_count, sizeof(*view->groups), group_compare);
+    view->groups_by_id = mem_alloc((view->group_count + 1) * sizeof(*view->groups_by_id));
+    for (uint32_t i = 0; i < view->group_count; i++) {
+        view->groups_by_id[i] = (struct map_view_group_index){ view->groups[i].id, i };
+    }
+    qsort(view->groups_by_id, view->group_count, sizeof(*view->groups_by_id), index_compare);
+}
+
+static void classes_find(struct map_view *view)
+{
+    for (uint32_t first = 0, end = 0; first < view->group_count; first = end) {
+        const struct map_view_group *group = &view->groups[first];
+        while (end < view->group_count && class_number(&view->groups[end]) == class_number(group)) {
+            end++;
+        }
+        view->classes = mem_realloc(view->classes, (view->class_count + 1) * sizeof(*view->classes));
+        view->classes[view->class_count++] = (struct map_view_class){
+            .k = group->class_k,
+            .m = group->class_m,
+            .medium = group->medium,
+            .group_count = end - first,
+            .groups = group,
+            .weights.slots = mem_zalloc((end - first) * sizeof(_Atomic uint64_t)),
+        };
     }
 }
 
 struct map_view *map_view_next(const struct map_view *last, const struct meta_cluster_reply *reply)
 {
     struct map_view *view = map_view_create();
-    uint32_t used = 0;
-    struct disk_news *news = news_of(reply, &used);
     view->revision = reply->revision;
-    disks_keep(view, last, news, used);
-    for (uint32_t i = 0; i < reply->disk_count; i++) {
-        disk_take(view, reply, &news[i]);
-    }
-    for (uint32_t i = 0; i < reply->group_count; i++) {
-        group_take(view, &reply->groups[i]);
-    }
-    view->groups_left_out = reply->group_count - view->group_count;
-    mem_free(news);
+    view->layout_digest = reply->copy != NULL ? map_copy_layout_digest(reply->copy) : 0;
+    disks_take(view, last, reply);
+    groups_take(view, reply);
+    classes_find(view);
     return view;
 }

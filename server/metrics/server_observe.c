@@ -352,7 +352,8 @@ const char *server_writes_refused(struct server *server)
     static const struct extent_id any;
     struct cluster_map_placement placed;
     unsigned width = (unsigned)server->context.class_k + server->context.class_m;
-    switch (cluster_map_place(server->map, any, server->context.class_k, server->context.class_m, (uint8_t)width, NULL, 0, &placed)) {
+    switch (cluster_map_place(server->map, any, server->context.class_k, server->context.class_m, (uint8_t)width, MEDIUM_ANY, NULL, 0,
+                              &placed)) {
     case ERRC_OK:
         return metadata_refusal(server);
     case ERRC_NO_SPACE:

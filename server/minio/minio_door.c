@@ -103,7 +103,7 @@ static bool writes_find_disks(struct server *server)
     struct cluster_map_placement placement;
     uint8_t k = server->context.class_k, m = server->context.class_m;
     env_random(server->env, id.bytes, sizeof(id.bytes));
-    return server_ready(server) && cluster_map_place(server->map, id, k, m, (uint8_t)(k + m), NULL, 0, &placement) == ERRC_OK;
+    return server_ready(server) && cluster_map_place(server->map, id, k, m, (uint8_t)(k + m), MEDIUM_ANY, NULL, 0, &placement) == ERRC_OK;
 }
 
 static void cluster(struct door_call *call)

@@ -28,7 +28,7 @@ static void refreshed(void *data, enum errc status)
 static void groups_await(struct request *r)
 {
     struct cluster_map *map = request_store(r)->map;
-    if (cluster_map_has_class(map, r->class_k, r->class_m)) {
+    if (cluster_map_has_class(map, r->class_k, r->class_m, r->class_medium)) {
         r->class_next(r);
         return;
     }

@@ -20,7 +20,7 @@ static void code_try(void *data, struct layout_class code)
     struct code_search *search = data;
     struct cluster_map_placement placed;
     if (code.k > 0 &&
-        cluster_map_place(search->server->map, any, code.k, code.m, (uint8_t)(code.k + code.m), NULL, 0, &placed) != ERRC_OK) {
+        cluster_map_place(search->server->map, any, code.k, code.m, (uint8_t)(code.k + code.m), MEDIUM_ANY, NULL, 0, &placed) != ERRC_OK) {
         search->unwritable = code;
     }
 }

@@ -334,7 +334,7 @@ static void places_use_every_disk_and_follow_health(void **state)
     struct cluster_map_placement placed;
     unsigned first[6] = { 0 };
     for (uint64_t i = 0; i < 600; i++) {
-        assert_int_equal(cluster_map_place(world.map, id_of(i), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+        assert_int_equal(cluster_map_place(world.map, id_of(i), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
         assert_int_equal(placed.group, 7);
         assert_false(placed.smaller);
         first[placed.shards[0].position]++;
@@ -343,39 +343,39 @@ static void places_use_every_disk_and_follow_health(void **state)
         assert_true(first[i] > 50);
     }
     struct disk_id avoid[2] = { fake_disk_id(0), fake_disk_id(1) };
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, avoid, 2, &placed), ERRC_OK);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, MEDIUM_ANY, avoid, 2, &placed), ERRC_OK);
     assert_int_equal(placed.k, 2);
     assert_true(placed.smaller);
     cluster_map_disk_failed(world.map, fake_disk_id(2), ERRC_IO);
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
     assert_int_equal(placed.k, 3);
     world.env.now_ns += UINT64_C(2000000000); /* a failed call is held against a disk for a while only */
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
     assert_int_equal(placed.k, 4);
     cluster_map_disk_failed(world.map, fake_disk_id(2), ERRC_NO_SPACE);
     world.env.now_ns += UINT64_C(9000000000); /* a full one for longer */
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
     assert_int_equal(placed.k, 3);
     world.env.now_ns += UINT64_C(1100000000);
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
     assert_int_equal(placed.k, 4);
     cluster_map_disk_state(world.map, fake_disk_id(3), DISK_FULL, 1000, 1);
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
     assert_int_equal(placed.k, 3);
     for (unsigned i = 0; i < 5; i++) {
         cluster_map_disk_state(world.map, fake_disk_id(i), DISK_FULL, 1000, 1);
     }
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, NULL, 0, &placed), ERRC_NO_SPACE);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_NO_SPACE);
     for (unsigned i = 1; i < 5; i++) { /* most do not answer just now: more space would not help */
         cluster_map_disk_state(world.map, fake_disk_id(i), DISK_ONLINE, 1000, 900);
         cluster_map_disk_failed(world.map, fake_disk_id(i), ERRC_UNAVAILABLE);
     }
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, NULL, 0, &placed), ERRC_UNAVAILABLE);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_UNAVAILABLE);
     world.env.now_ns += UINT64_C(2000000000);
     for (unsigned i = 0; i < 5; i++) {
         cluster_map_disk_state(world.map, fake_disk_id(i), DISK_FENCED, 1000, 1);
     }
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, NULL, 0, &placed), ERRC_UNAVAILABLE);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_UNAVAILABLE);
     for (unsigned i = 0; i < 6; i++) {
         cluster_map_disk_state(world.map, fake_disk_id(i), i == 3 ? DISK_FULL : DISK_ONLINE, 1000, 900);
     }
@@ -412,7 +412,7 @@ static void a_replaced_disk_and_an_older_map(void **state)
     assert_false(cluster_map_disk_find(world.map, fake_disk_id(15), &disks[0]));
     struct cluster_map_placement placed;
     for (uint64_t i = 0; i < 50; i++) {
-        assert_int_equal(cluster_map_place(world.map, id_of(i), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+        assert_int_equal(cluster_map_place(world.map, id_of(i), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
         for (unsigned s = 0; s < 6; s++) {
             assert_false(disk_id_equal(placed.shards[s].disk, fake_disk_id(2)));
         }
@@ -420,7 +420,7 @@ static void a_replaced_disk_and_an_older_map(void **state)
     reply.revision = 4;
     reply.group_count = 0;
     cluster_map_install(world.map, &reply); /* an answer that was overtaken */
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
     data_world_close(&world);
 }
 
@@ -470,7 +470,7 @@ static void six_nodes_with_two_down_write_whole_extents(void **state)
     struct six_nodes *six = six_nodes();
     struct cluster_map_placement placed;
     cluster_map_install(world.map, &six->reply);
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
     assert_int_equal(most_of_a_node(&placed), 1);
     for (unsigned i = 0; i < 12; i++) {
         if (i / 2 == 1 || i / 2 == 3) {
@@ -478,10 +478,10 @@ static void six_nodes_with_two_down_write_whole_extents(void **state)
         }
     }
     for (uint64_t i = 0; i < 100; i++) {
-        assert_int_equal(cluster_map_place(world.map, id_of(i), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+        assert_int_equal(cluster_map_place(world.map, id_of(i), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
         assert_false(placed.smaller || placed.crowded);
         assert_int_equal(most_of_a_node(&placed), 2);
-        assert_int_equal(cluster_map_place(world.map, id_of(i), 1, 2, 6, NULL, 0, &placed), ERRC_OK);
+        assert_int_equal(cluster_map_place(world.map, id_of(i), 1, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
         assert_int_equal(placed.k + placed.m, 3);
         assert_int_equal(most_of_a_node(&placed), 1);
     }
@@ -490,7 +490,7 @@ static void six_nodes_with_two_down_write_whole_extents(void **state)
             cluster_map_disk_state(world.map, fake_disk_id(i), DISK_ABSENT, 0, 0);
         }
     }
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
     assert_false(placed.smaller); /* three nodes: two for each, and zone c has but one of them */
     assert_int_equal(most_of_a_node(&placed), 2);
     data_world_close(&world);
@@ -503,8 +503,8 @@ static void groups_take_their_class_alone(void **state)
     struct six_nodes *six = six_nodes();
     struct cluster_map_placement placed;
     cluster_map_install(world.map, &six->reply);
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 8, 4, 12, NULL, 0, &placed), ERRC_UNAVAILABLE);
-    assert_int_equal(cluster_map_place(world.map, id_of(1), 2, 1, 3, NULL, 0, &placed), ERRC_UNAVAILABLE);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 8, 4, 12, MEDIUM_ANY, NULL, 0, &placed), ERRC_UNAVAILABLE);
+    assert_int_equal(cluster_map_place(world.map, id_of(1), 2, 1, 3, MEDIUM_ANY, NULL, 0, &placed), ERRC_UNAVAILABLE);
     six->groups[1] = six->groups[0];
     six->groups[1].id = 4;
     six->groups[1].class_k = 2;
@@ -514,9 +514,9 @@ static void groups_take_their_class_alone(void **state)
     six->reply.revision++;
     cluster_map_install(world.map, &six->reply);
     for (uint64_t i = 0; i < 50; i++) {
-        assert_int_equal(cluster_map_place(world.map, id_of(i), 2, 1, 3, NULL, 0, &placed), ERRC_OK);
+        assert_int_equal(cluster_map_place(world.map, id_of(i), 2, 1, 3, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
         assert_int_equal(placed.group, 4);
-        assert_int_equal(cluster_map_place(world.map, id_of(i), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+        assert_int_equal(cluster_map_place(world.map, id_of(i), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
         assert_int_equal(placed.group, 3);
     }
     data_world_close(&world);
@@ -534,7 +534,7 @@ static void nodes_that_drain_take_nothing_and_give_up_their_shards(void **state)
     six->nodes[2].state = META_NODE_DRAINING;
     cluster_map_install(world.map, &six->reply);
     for (uint64_t i = 0; i < 50; i++) {
-        assert_int_equal(cluster_map_place(world.map, id_of(i), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+        assert_int_equal(cluster_map_place(world.map, id_of(i), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
         for (unsigned s = 0; s < 6; s++) {
             assert_int_not_equal(placed.shards[s].position / 2, 2);
         }
@@ -584,7 +584,7 @@ static void disks_that_were_removed_leave_room_for_others(void **state)
     for (unsigned turn = 0; turn < 2; turn++) {
         cluster_map_install(world.map, &six->reply);
         for (uint64_t i = 0; i < 20; i++) {
-            assert_int_equal(cluster_map_place(world.map, id_of(i), 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+            assert_int_equal(cluster_map_place(world.map, id_of(i), 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
             assert_int_equal(most_of_a_node(&placed), 1);
         }
         assert_int_equal(cluster_map_group(world.map, 3, group), 12);

@@ -101,7 +101,7 @@ static struct cluster_map_placement place(void)
     struct cluster_map_placement placed;
     struct extent_id id = { { 1 } };
     store_be64(id.bytes + 8, ++world.extents);
-    assert_int_equal(cluster_map_place(world.map, id, 2, 1, 3, NULL, 0, &placed), ERRC_OK);
+    assert_int_equal(cluster_map_place(world.map, id, 2, 1, 3, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
     return placed;
 }
 

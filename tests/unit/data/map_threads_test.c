@@ -48,7 +48,7 @@ static void place(uint64_t number)
     struct cluster_map_placement placed;
     struct extent_id id = { { 0 } };
     store_be64(id.bytes, number);
-    assert_int_equal(cluster_map_place(map, id, 4, 2, 6, NULL, 0, &placed), ERRC_OK);
+    assert_int_equal(cluster_map_place(map, id, 4, 2, 6, MEDIUM_ANY, NULL, 0, &placed), ERRC_OK);
     assert_int_equal(placed.group, placed.revision);
     assert_false(placed.smaller);
     for (unsigned i = 0; i < 6; i++) {

@@ -1,0 +1,93 @@
+#include "common/cluster/group_weights.h"
+
+#include "common/base/mem.h"
+
+#include <string.h>
+
+#define FIT_ROUNDS 24
+
+/* What each disk would receive, as a multiple of its free bytes. */
+static void loads_find(const struct group_weights_input *input, const float *weights, float *ret_loads)
+{
+    memset(ret_loads, 0, input->disk_count * sizeof(*ret_loads));
+    for (uint32_t g = 0; g < input->group_count; g++) {
+        for (uint32_t i = input->starts[g]; i < input->starts[g + 1]; i++) {
+            ret_loads[input->members[i]] += weights[g];
+        }
+    }
+    for (uint32_t d = 0; d < input->disk_count; d++) {
+        ret_loads[d] = ret_loads[d] > 0 ? ret_loads[d] / input->free_bytes[d] : 0;
+    }
+}
+
+/* Divides the weight by the mean load of the group's disks. It never exceeds what the fullest of them can take. */
+static float weight_adjust(const struct group_weights_input *input, uint32_t group, float weight, const float *loads)
+{
+    const uint32_t first = input->starts[group], end = input->starts[group + 1];
+    if (first == end) {
+        return 0;
+    }
+    float load = 0;
+    float least_bytes = input->free_bytes[input->members[first]];
+    for (uint32_t i = first; i < end; i++) {
+        const uint32_t disk = input->members[i];
+        load += loads[disk];
+        least_bytes = input->free_bytes[disk] < least_bytes ? input->free_bytes[disk] : least_bytes;
+    }
+    const float adjusted = weight * (float)(end - first) / load;
+    return adjusted < least_bytes ? adjusted : least_bytes;
+}
+
+void group_weights_fit(const struct group_weights_input *input, float *ret_weights)
+{
+    float *loads = mem_alloc((input->disk_count + 1) * sizeof(*loads));
+    for (uint32_t g = 0; g < input->group_count; g++) {
+        ret_weights[g] = 1;
+    }
+    for (unsigned round = 0; round < FIT_ROUNDS; round++) {
+        loads_find(input, ret_weights, loads);
+        for (uint32_t g = 0; g < input->group_count; g++) {
+            ret_weights[g] = weight_adjust(input, g, ret_weights[g], loads);
+        }
+    }
+    mem_free(loads);
+}
+
+/* Each group with less than one share gives the rest of its slot to one that has more. */
+static void slots_pair(double *shares, uint32_t count, uint64_t *slots)
+{
+    uint32_t *stacks = mem_alloc(count * sizeof(*stacks)); /* light groups from the front, heavy ones from the back */
+    uint32_t light_count = 0, heavy_at = count;
+    for (uint32_t g = 0; g < count; g++) {
+        stacks[shares[g] < 1 ? light_count++ : --heavy_at] = g;
+    }
+    while (light_count > 0 && heavy_at < count) {
+        const uint32_t light = stacks[--light_count], heavy = stacks[heavy_at];
+        const double given = 1 - shares[light];
+        slots[light] = (uint64_t)(given * UINT32_MAX) << 32 | heavy;
+        shares[heavy] -= given;
+        if (shares[heavy] < 1) {
+            heavy_at++;
+            stacks[light_count++] = heavy;
+        }
+    }
+    mem_free(stacks);
+}
+
+void group_weights_slots(const float *weights, uint32_t count, uint64_t *ret_slots)
+{
+    double total = 0;
+    for (uint32_t g = 0; g < count; g++) {
+        total += (double)weights[g];
+        ret_slots[g] = 0;
+    }
+    if (total <= 0) {
+        return;
+    }
+    double *shares = mem_alloc(count * sizeof(*shares));
+    for (uint32_t g = 0; g < count; g++) {
+        shares[g] = (double)weights[g] * count / total;
+    }
+    slots_pair(shares, count, ret_slots);
+    mem_free(shares);
+}
