@@ -5,7 +5,7 @@
 #include "common/io/log.h"
 #include "common/messages/node_messages.h"
 #include "common/rpc/rpc_schema.h"
-#include "gateway/data/cluster_map.h"
+#include "gateway/data/cluster_map_disks.h"
 #include "kms/key_copy_set.h"
 #include "kms/key_restore.h"
 #include "kms/kms_parts.h"
@@ -15,6 +15,7 @@
 #define CALL_TIMEOUT_NS  UINT64_C(5000000000)
 #define LOOK_NS          UINT64_C(3000000000)
 #define VERIFY_NS        UINT64_C(3600000000000) /* the copies are read this often even if nothing has changed */
+#define WAVE_DISKS       256                     /* that are written at once, or compared in one pass */
 
 struct key_copies {
     struct kms *kms;
@@ -24,11 +25,16 @@ struct key_copies {
     pthread_mutex_t lock;      /* one pass at a time; guards what follows */
     uint64_t revision, health; /* of the identities and the disks, at the last complete pass */
     uint64_t verify_due_ns;
+    unsigned next_holder;   /* where the next pass begins */
+    unsigned current_count; /* disks that were brought up to date since the last change or failure */
 };
 
 struct holder {
     struct disk_id disk;
     struct rpc_channel *channel;
+};
+
+struct holder_call {
     struct rpc_call call;
     struct enc head;
     struct waiter waiter;
@@ -36,7 +42,7 @@ struct holder {
 
 struct holders {
     unsigned count, offline_count;
-    struct holder of[NODE_DISKS_MAX];
+    struct holder of[];
 };
 
 /* ---- the disks ---- */
@@ -44,10 +50,10 @@ struct holders {
 /* Gives. */
 static struct holders *holders_find(struct service_context *process)
 {
-    struct holders *holders = mem_zalloc(sizeof(*holders));
-    struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
-    unsigned count = cluster_map_disks(process->map, disks, NODE_DISKS_MAX);
-    for (unsigned i = 0; i < count && i < NODE_DISKS_MAX; i++) {
+    unsigned count;
+    struct cluster_map_disk *disks = cluster_map_disks_copy(process->map, &count);
+    struct holders *holders = mem_zalloc(sizeof(*holders) + count * sizeof(holders->of[0]));
+    for (unsigned i = 0; i < count; i++) {
         struct holder *holder = &holders->of[holders->count];
         holder->disk = disks[i].id;
         if (disks[i].map_state == META_DISK_REMOVED) {
@@ -66,41 +72,43 @@ static struct holders *holders_find(struct service_context *process)
 
 static void on_answer(struct rpc_call *call)
 {
-    waiter_wake(&container_of(call, struct holder, call)->waiter, call->status);
+    waiter_wake(&container_of(call, struct holder_call, call)->waiter, call->status);
 }
 
-static void call_start(struct service_context *process, struct holder *holder, uint16_t method)
+static void call_start(struct service_context *process, const struct holder *holder, struct holder_call *asked, uint16_t method)
 {
-    holder->call = (struct rpc_call){ .method = method,
-                                      .head = enc_slice(&holder->head),
-                                      .reply_to = process->completions,
-                                      .deadline_ns = env_now_ns(process->env) + CALL_TIMEOUT_NS,
-                                      .done = on_answer };
-    waiter_init(&holder->waiter);
-    rpc_call_start(holder->channel, &holder->call);
+    asked->call = (struct rpc_call){ .method = method,
+                                     .head = enc_slice(&asked->head),
+                                     .reply_to = process->completions,
+                                     .deadline_ns = env_now_ns(process->env) + CALL_TIMEOUT_NS,
+                                     .done = on_answer };
+    waiter_init(&asked->waiter);
+    rpc_call_start(holder->channel, &asked->call);
 }
 
-static void call_release(struct holder *holder)
+static void call_release(struct holder_call *asked)
 {
-    rpc_call_release(&holder->call);
-    enc_free(&holder->head);
+    rpc_call_release(&asked->call);
+    enc_free(&asked->head);
 }
 
 /* To all of them at once. Returns whether all have it. */
 static bool copy_put(struct service_context *process, struct holder *holders, unsigned count, const struct key_copy *copy)
 {
+    struct holder_call *calls = mem_zalloc(count * sizeof(*calls));
     bool is_stored = true;
     for (unsigned i = 0; i < count; i++) {
-        key_copy_put_encode(&holders[i].head, &(struct key_copy_put){ holders[i].disk, *copy });
-        call_start(process, &holders[i], RPC_KEY_COPY_PUT);
+        key_copy_put_encode(&calls[i].head, &(struct key_copy_put){ holders[i].disk, *copy });
+        call_start(process, &holders[i], &calls[i], RPC_KEY_COPY_PUT);
     }
     for (unsigned i = 0; i < count; i++) {
-        if (waiter_wait(&holders[i].waiter) != ERRC_OK) {
-            LOG_WARN(log_event("kms_key_not_copied"), log_slice("record", copy->name), log_error_of(&holders[i].call.error));
+        if (waiter_wait(&calls[i].waiter) != ERRC_OK) {
+            LOG_WARN(log_event("kms_key_not_copied"), log_slice("record", copy->name), log_error_of(&calls[i].call.error));
             is_stored = false;
         }
-        call_release(&holders[i]);
+        call_release(&calls[i]);
     }
+    mem_free(calls);
     return is_stored;
 }
 
@@ -111,15 +119,16 @@ static bool copies_read(struct service_context *process, struct holder *holder, 
     struct key_copy_page page = { .count = 1 };
     enum errc rc = atomic_load(&process->ready) ? ERRC_OK : ERRC_CANCELED;
     while (rc == ERRC_OK && page.count > 0) {
-        key_copy_list_encode(&holder->head, &request);
-        call_start(process, holder, RPC_KEY_COPY_LIST);
-        rc = waiter_wait(&holder->waiter);
-        rc = rc == ERRC_OK ? key_copy_page_decode(enc_slice(&holder->call.reply), &page) : rc;
+        struct holder_call *asked = &(struct holder_call){ .head = ENC_INIT };
+        key_copy_list_encode(&asked->head, &request);
+        call_start(process, holder, asked, RPC_KEY_COPY_LIST);
+        rc = waiter_wait(&asked->waiter);
+        rc = rc == ERRC_OK ? key_copy_page_decode(enc_slice(&asked->call.reply), &page) : rc;
         for (uint32_t i = 0; rc == ERRC_OK && i < page.count; i++) {
             key_copy_set_add(set, &page.copies[i]);
             request.after = key_copy_set_find(set, page.copies[i].name)->name;
         }
-        call_release(holder);
+        call_release(asked);
     }
     return rc == ERRC_OK || rc == ERRC_UNSUPPORTED;
 }
@@ -132,7 +141,11 @@ void key_copies_write(struct service_context *process, const struct key_copy *co
         return;
     }
     struct holders *holders = holders_find(process);
-    (void)copy_put(process, holders->of, holders->count, copy); /* logged; the leader's next pass writes what is missing */
+    const uint64_t deadline_ns = env_now_ns(process->env) + CALL_TIMEOUT_NS;
+    for (unsigned at = 0; at < holders->count && (at == 0 || env_now_ns(process->env) < deadline_ns); at += WAVE_DISKS) {
+        const unsigned count = holders->count - at < WAVE_DISKS ? holders->count - at : WAVE_DISKS;
+        (void)copy_put(process, &holders->of[at], count, copy); /* logged; the leader's passes write what is missing */
+    }
     mem_free(holders);
 }
 
@@ -221,26 +234,46 @@ static bool disk_update(struct pass *pass, struct holder *holder, uint64_t resto
     return is_current;
 }
 
+static void newest_read(struct pass *pass, unsigned first, unsigned count)
+{
+    pass->have_all_answered = true;
+    for (unsigned i = 0; i < count; i++) {
+        pass->have_all_answered &= copies_read(pass->process, &pass->holders->of[(first + i) % pass->holders->count], &pass->newest);
+    }
+}
+
+/* Passes take turns through the disks of a large cluster, and rest once all of them in a row were brought up to date. */
+static void wave_update(struct key_copies *copies, struct pass *pass, uint64_t restored_revision)
+{
+    const unsigned total = pass->holders->count;
+    const unsigned count = total < WAVE_DISKS ? total : WAVE_DISKS;
+    const unsigned first = total > 0 ? copies->next_holder % total : 0;
+    newest_read(pass, first, count);
+    destroyed_add(pass, restored_revision);
+    for (unsigned i = 0; i < count && pass->records.count > 0; i++) {
+        pass->have_all_answered &= disk_update(pass, &pass->holders->of[(first + i) % total], restored_revision);
+    }
+    copies->next_holder = first + count;
+    copies->current_count = pass->have_all_answered ? copies->current_count + count : 0;
+    if (copies->current_count >= total) {
+        copies->current_count = 0;
+        copies->verify_due_ns = env_now_ns(pass->process->env) + VERIFY_NS;
+    }
+}
+
 static enum errc pass_run(struct key_copies *copies, struct pass *pass, json_t *restore, bool is_partial, struct error *e)
 {
     enum errc rc = records_read(pass->process, pass->revision, &pass->records, e);
     if (rc != ERRC_OK) {
         return rc;
     }
-    pass->have_all_answered = true;
-    for (unsigned i = 0; i < pass->holders->count; i++) {
-        pass->have_all_answered &= copies_read(pass->process, &pass->holders->of[i], &pass->newest);
+    if (!key_restore_is_pending(restore)) {
+        wave_update(copies, pass, kms_number(restore, "revision"));
+        return ERRC_OK;
     }
-    if (key_restore_is_pending(restore)) {
-        bool is_last = (is_partial && pass->holders->count > 0) || (pass->have_all_answered && pass->holders->offline_count == 0);
-        return key_restore_run(copies->kms, restore, &pass->records, &pass->newest, is_last ? &pass->revision : NULL, e);
-    }
-    destroyed_add(pass, kms_number(restore, "revision"));
-    for (unsigned i = 0; i < pass->holders->count && pass->records.count > 0; i++) {
-        pass->have_all_answered &= disk_update(pass, &pass->holders->of[i], kms_number(restore, "revision"));
-    }
-    copies->verify_due_ns = pass->have_all_answered ? env_now_ns(pass->process->env) + VERIFY_NS : 0;
-    return ERRC_OK;
+    newest_read(pass, 0, pass->holders->count);
+    bool is_last = (is_partial && pass->holders->count > 0) || (pass->have_all_answered && pass->holders->offline_count == 0);
+    return key_restore_run(copies->kms, restore, &pass->records, &pass->newest, is_last ? &pass->revision : NULL, e);
 }
 
 static enum errc pass_if_needed(struct key_copies *copies, bool is_partial, struct error *e)
@@ -252,6 +285,9 @@ static enum errc pass_if_needed(struct key_copies *copies, bool is_partial, stru
     if (rc != ERRC_OK ||
         (pass.revision == copies->revision && health == copies->health && env_now_ns(process->env) < copies->verify_due_ns)) {
         return rc;
+    }
+    if (pass.revision != copies->revision || health != copies->health) {
+        copies->current_count = 0;
     }
     copies->revision = pass.revision;
     copies->health = health;
