@@ -8,6 +8,8 @@
 #include <stdatomic.h>
 
 #define QUEUED_MAX 32 /* questions that wait for the thread, which a slow disk may hold up */
+#define LISTS        256 /* a ticket is in the list of the first byte of its node id, with which its number ends too */
+#define CURSORS_KEPT 64
 
 enum ticket_state { TICKET_WAITING, TICKET_SENT, TICKET_ANSWERED };
 
@@ -19,6 +21,12 @@ struct ticket {
     struct enc question, answer;
 };
 
+struct kept_cursor {
+    uint64_t number;
+    bool is_awaited; /* it was not recalled yet */
+    struct enc text;
+};
+
 struct survey_desk {
     struct env *env;
     struct rpc_channel channel;
@@ -28,7 +36,8 @@ struct survey_desk {
     atomic_uint queued_count;
     pthread_mutex_t lock;    /* for the rest */
     struct executor *worker; /* NULL until the first question */
-    struct list tickets;
+    struct list tickets[LISTS];
+    struct kept_cursor cursors[CURSORS_KEPT];
     uint64_t last_number;
 };
 
@@ -45,7 +54,8 @@ struct direct_call {
 
 static struct ticket *ticket_find(struct survey_desk *desk, uint64_t number)
 {
-    for (struct list *link = desk->tickets.next; link != &desk->tickets; link = link->next) {
+    struct list *tickets = &desk->tickets[number % LISTS];
+    for (struct list *link = tickets->next; link != tickets; link = link->next) {
         struct ticket *ticket = container_of(link, struct ticket, link);
         if (ticket->number == number) {
             return ticket;
@@ -56,7 +66,8 @@ static struct ticket *ticket_find(struct survey_desk *desk, uint64_t number)
 
 static struct ticket *ticket_waiting_for(struct survey_desk *desk, struct node_id node)
 {
-    for (struct list *link = desk->tickets.next; link != &desk->tickets; link = link->next) {
+    struct list *tickets = &desk->tickets[node.bytes[0]];
+    for (struct list *link = tickets->next; link != tickets; link = link->next) {
         struct ticket *ticket = container_of(link, struct ticket, link);
         if (ticket->state == TICKET_WAITING && node_id_equal(ticket->node, node)) {
             return ticket;
@@ -105,8 +116,8 @@ uint64_t survey_desk_ask(struct survey_desk *desk, struct node_id node, struct r
     *ticket = (struct ticket){ .node = node, .state = channel != NULL ? TICKET_SENT : TICKET_WAITING };
     enc_raw(&ticket->question, question.data, question.len);
     (void)pthread_mutex_lock(&desk->lock);
-    ticket->number = ++desk->last_number;
-    list_append(&desk->tickets, &ticket->link);
+    ticket->number = ++desk->last_number * LISTS + node.bytes[0];
+    list_append(&desk->tickets[node.bytes[0]], &ticket->link);
     (void)pthread_mutex_unlock(&desk->lock);
     if (channel != NULL) {
         direct_send(desk, ticket, channel);
@@ -144,6 +155,41 @@ bool survey_desk_has_questions(struct survey_desk *desk, struct node_id node)
     const bool has_questions = ticket_waiting_for(desk, node) != NULL;
     (void)pthread_mutex_unlock(&desk->lock);
     return has_questions;
+}
+
+/* ---- long cursors ---- */
+
+uint64_t survey_desk_keep(struct survey_desk *desk, struct slice cursor)
+{
+    (void)pthread_mutex_lock(&desk->lock);
+    struct kept_cursor *place = &desk->cursors[0];
+    for (unsigned i = 1; i < CURSORS_KEPT; i++) {
+        struct kept_cursor *other = &desk->cursors[i];
+        if (other->is_awaited == place->is_awaited ? other->number < place->number : place->is_awaited) {
+            place = other;
+        }
+    }
+    const uint64_t number = ++desk->last_number;
+    enc_free(&place->text);
+    *place = (struct kept_cursor){ .number = number, .is_awaited = true };
+    enc_raw(&place->text, cursor.data, cursor.len);
+    (void)pthread_mutex_unlock(&desk->lock);
+    return number;
+}
+
+struct enc survey_desk_recall(struct survey_desk *desk, uint64_t number)
+{
+    struct enc text = ENC_INIT;
+    (void)pthread_mutex_lock(&desk->lock);
+    for (unsigned i = 0; i < CURSORS_KEPT; i++) {
+        struct kept_cursor *kept = &desk->cursors[i];
+        if (kept->number == number) {
+            kept->is_awaited = false;
+            enc_raw(&text, kept->text.data, kept->text.len);
+        }
+    }
+    (void)pthread_mutex_unlock(&desk->lock);
+    return text;
 }
 
 /* ---- calls ---- */
@@ -218,10 +264,12 @@ struct survey_desk *survey_desk_create(struct env *env, struct executor *complet
     uint32_t epoch; /* keeps a late answer to an earlier run of this process from matching a ticket */
     env_random(env, &epoch, sizeof(epoch));
     *desk = (struct survey_desk){
-        .env = env, .channel.vt = &vt, .completions = completions, .respond = respond, .data = data, .last_number = (uint64_t)epoch << 31
+        .env = env, .channel.vt = &vt, .completions = completions, .respond = respond, .data = data, .last_number = (uint64_t)epoch << 23
     };
     (void)pthread_mutex_init(&desk->lock, NULL);
-    list_init(&desk->tickets);
+    for (unsigned i = 0; i < LISTS; i++) {
+        list_init(&desk->tickets[i]);
+    }
     return desk;
 }
 
@@ -235,6 +283,9 @@ void survey_desk_stop(struct survey_desk *desk)
 void survey_desk_free(struct survey_desk *desk)
 {
     if (desk != NULL) {
+        for (unsigned i = 0; i < CURSORS_KEPT; i++) {
+            enc_free(&desk->cursors[i].text);
+        }
         (void)pthread_mutex_destroy(&desk->lock);
         mem_free(desk);
     }

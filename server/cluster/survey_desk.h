@@ -31,4 +31,9 @@ bool survey_desk_is_pending(struct survey_desk *desk, uint64_t ticket);
 struct enc survey_desk_close(struct survey_desk *desk, uint64_t ticket);
 bool survey_desk_has_questions(struct survey_desk *desk, struct node_id node);
 
+/* Keeps a cursor that is too long for a URL, and returns its number. Cursors that were recalled are forgotten first, then the oldest. */
+uint64_t survey_desk_keep(struct survey_desk *desk, struct slice cursor);
+/* The caller frees the copy. It is empty if the cursor was forgotten. */
+struct enc survey_desk_recall(struct survey_desk *desk, uint64_t number);
+
 #endif

@@ -150,7 +150,7 @@ static json_t *search_merge(const struct admin_query *query, const struct survey
             (void)json_object_set(cursor, survey_text(answer, "member"), position);
         }
     }
-    json_t *next = json_object_size(cursor) > 0 ? survey_cursor_text(cursor) : json_null();
+    json_t *next = json_object_size(cursor) > 0 ? survey_cursor_text(query->server, cursor) : json_null();
     const size_t searched = json_array_size(result->answers) - json_array_size(unaudited);
     json_t *response =
         json_pack("{s:o,s:o,s:I,s:o}", "records", records, "next", next, "searched", (json_int_t)searched, "unaudited", unaudited);

@@ -53,7 +53,6 @@ static json_t *lines_merge(const struct admin_query *query, const struct survey_
     uint64_t dropped = 0;
     bool has_more = false;
     size_t index;
-    (void)query;
     json_array_foreach(result->answers, index, answer)
     {
         lines = lines_interleave(lines, answer);
@@ -62,7 +61,7 @@ static json_t *lines_merge(const struct admin_query *query, const struct survey_
         (void)json_object_set_new(cursor, survey_text(answer, "member"),
                                   json_pack("[OO]", json_object_get(answer, "instance"), json_object_get(answer, "last")));
     }
-    json_t *response = json_pack("{s:o,s:b,s:I,s:o}", "cursor", survey_cursor_text(cursor), "more", has_more, "dropped",
+    json_t *response = json_pack("{s:o,s:b,s:I,s:o}", "cursor", survey_cursor_text(query->server, cursor), "more", has_more, "dropped",
                                  (json_int_t)dropped, "lines", lines);
     json_decref(cursor);
     return response;

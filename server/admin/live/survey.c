@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-#define MEMBERS_MAX      (CLUSTER_NODES_MAX + CLUSTER_VOTERS_MAX + 1)
+#define CURSOR_BYTES_MAX 4096 /* a longer one might not fit into a request when it is escaped, so it stays on the leader */
 #define MEMBER_KEY_BYTES 6 /* of the node id: a cursor must fit into a URL */
 #define RUNNING_MAX      32
 #define POLL_MS          10
@@ -33,7 +33,7 @@ struct survey {
     struct survey_result result;
     uint64_t deadline_ns;
     unsigned count;
-    struct survey_member members[MEMBERS_MAX];
+    struct survey_member *members;
 };
 
 const char *survey_text(const json_t *json, const char *name)
@@ -57,12 +57,27 @@ uint64_t survey_count_param(const json_t *params, const char *name, uint64_t fal
     return *end == '\0' && count <= most ? count : 0;
 }
 
-json_t *survey_cursor_text(const json_t *cursor)
+json_t *survey_cursor_text(struct server *server, const json_t *cursor)
 {
     char *text = json_dumps(cursor, JSON_COMPACT);
-    json_t *json = json_string(text);
+    const bool is_long = text != NULL && strlen(text) > CURSOR_BYTES_MAX;
+    json_t *json =
+        is_long ? json_sprintf("%llu", (unsigned long long)survey_desk_keep(server->surveys, slice_str(text))) : json_string(text);
     free(text);
     return json;
+}
+
+json_t *survey_cursor_read(struct server *server, const char *after)
+{
+    char *end = NULL;
+    const uint64_t number = strtoull(after, &end, 10);
+    if (number == 0 || *end != '\0') {
+        return json_loads(after, 0, NULL);
+    }
+    struct enc text = survey_desk_recall(server->surveys, number);
+    json_t *cursor = json_loadb((const char *)text.data, text.len, 0, NULL);
+    enc_free(&text);
+    return cursor;
 }
 
 /* ---- asking ---- */
@@ -76,6 +91,7 @@ static void member_add(struct survey *survey, struct node_id node, struct rpc_ch
         member.obstacle = level == 0 ? NO_RESPONSE : "it runs an older release";
     }
     if (!survey->topic->is_finite || survey->result.cursor == NULL || json_object_get(survey->result.cursor, member.key) != NULL) {
+        survey->members = mem_realloc(survey->members, (survey->count + 1) * sizeof(member));
         survey->members[survey->count++] = member;
     }
 }
@@ -140,7 +156,7 @@ static unsigned survey_begin(const struct survey_topic *topic, const struct admi
     if (json_dumpb(query->params, NULL, 0, JSON_COMPACT) == 0) {
         return server_fail(e, 400, "the query must be valid UTF-8");
     }
-    json_t *cursor = json_loads(after, 0, NULL);
+    json_t *cursor = survey_cursor_read(server, after);
     if (*after != '\0' && !json_is_object(cursor)) {
         json_decref(cursor);
         return server_fail(e, 400, "'after' must come from the previous response");
@@ -172,10 +188,9 @@ static bool survey_waits(const struct survey *survey)
 
 static json_t *member_name(const struct survey *survey, const struct survey_member *member, const struct meta_cluster_reply *map)
 {
-    for (uint32_t i = 0; i < map->node_count; i++) {
-        if (node_id_equal(map->nodes[i].id, member->node)) {
-            return identity_text_json(map->nodes[i].name);
-        }
+    const struct meta_node *node = meta_cluster_node(map, member->node);
+    if (node != NULL) {
+        return identity_text_json(node->name);
     }
     return json_string(survey->server->cluster != NULL ? member->key : "server");
 }
@@ -205,7 +220,7 @@ static void members_collect(struct survey *survey, json_t *silent)
     struct arena arena;
     arena_init(&arena, MAP_ARENA_BYTES);
     if (survey->server->cluster == NULL || !voter_own_map(survey->server, &arena, &map_bytes, &map)) {
-        map.node_count = 0;
+        map = (struct meta_cluster_reply){ .node_count = 0 };
     }
     for (unsigned i = 0; i < survey->count; i++) {
         member_collect(survey, &survey->members[i], member_name(survey, &survey->members[i], &map), silent);
@@ -226,6 +241,7 @@ static json_t *survey_end(struct survey *survey, const struct admin_query *query
     (void)json_object_set_new(response, "silent", silent);
     json_decref(survey->result.answers);
     json_decref(survey->result.cursor);
+    mem_free(survey->members);
     (void)atomic_fetch_sub(&running_count, 1);
     return response;
 }

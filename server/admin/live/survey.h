@@ -35,7 +35,9 @@ struct survey_topic {
 
 unsigned survey_run(const struct survey_topic *topic, const struct admin_query *query, json_t **ret_json, struct error *e);
 
-json_t *survey_cursor_text(const json_t *cursor);
+json_t *survey_cursor_text(struct server *server, const json_t *cursor);
+/* The reverse. NULL if the text is malformed, or names a long cursor that this process does not keep. */
+json_t *survey_cursor_read(struct server *server, const char *after);
 const char *survey_text(const json_t *json, const char *name); /* NULL if it is missing */
 uint64_t survey_number(const json_t *json, const char *name);  /* 0 if it is missing */
 /* A parameter from 1 to `most`, or the fallback if it is missing. Returns 0 for anything else. */
