@@ -1,5 +1,5 @@
 /*
- *   kick -> read the setting (a new lead) -> ask each node -> compare -> write the setting -> fsck, while a disk is in doubt
+ *   kick -> read the rows (a new lead) -> ask the nodes -> compare -> write the rows -> fsck, while a disk is in doubt
  */
 #include "server/fsck/disk_logs.h"
 
@@ -9,25 +9,18 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_node.h"
+#include "server/fsck/disk_log_rows.h"
 #include "server/fsck/fsck.h"
 #include "server/server.h"
 #include "service/json_set.h"
 
 #include <string.h>
 
-#define SETTING "disk_logs"
-#define SETTING_VERSION 1
+#define LOOK_NODES_MAX 128                    /* a larger cluster takes several looks, so that none holds the admin port for long */
 #define WRITE_NS UINT64_C(10000000000)  /* between two notes of disks that only went on */
 #define CHECK_NS UINT64_C(10000000000)  /* from the end of one fsck to the next; twice as long after each that got nowhere */
 #define CHECK_NS_MAX UINT64_C(600000000000)
 #define ASK_NS UINT64_C(1000000000)     /* a node that hangs holds the admin port for no longer */
-
-struct disk_log {
-    struct disk_id disk;
-    uint64_t opened_ms, written, damage;
-    bool doubted;
-    bool in_run;                   /* the fsck under way looks at it */
-};
 
 struct disk_logs {
     struct server *server;
@@ -35,43 +28,18 @@ struct disk_logs {
     atomic_bool looking;
     _Atomic uint64_t checks;       /* looks that left nothing to be written */
     bool loaded;                   /* since this voter leads */
-    bool changed, urgent;          /* not written yet; and more than that disks went on */
+    bool urgent;                   /* more has changed than that disks went on */
     uint64_t written_ns;
     json_int_t run;                /* of fsck, begun for a disk in doubt; 0: none */
     uint64_t check_again_ns, pause_ns;
-    unsigned count;
-    struct disk_log disks[NODE_DISKS_MAX];
+    uint64_t map_revision; /* by which removed disks were last forgotten */
+    unsigned next_heard;   /* index of the process with which the next look begins */
+    struct disk_log_rows rows;
 };
 
-/* ---- the setting ---- */
-
-static bool setting_take(struct disk_logs *logs, struct slice value)
+static bool has_node_rows(const struct disk_logs *logs)
 {
-    struct dec dec = dec_of(value);
-    bool known = dec_u8(&dec) == SETTING_VERSION;
-    uint64_t count = dec_uint(&dec);
-    logs->count = known && count <= NODE_DISKS_MAX ? (unsigned)count : 0;
-    for (unsigned i = 0; i < logs->count; i++) {
-        struct disk_log *disk = &logs->disks[i];
-        dec_copy(&dec, disk->disk.bytes, ID_BYTES);
-        disk->opened_ms = dec_uint(&dec);
-        disk->written = dec_uint(&dec);
-        disk->damage = dec_uint(&dec);
-        disk->doubted = dec_u8(&dec) != 0;
-    }
-    return known && dec_done(&dec);
-}
-
-static void setting_read(struct disk_logs *logs)
-{
-    struct server *server = logs->server;
-    META_CALL(call);
-    struct error e = ERROR_INIT;
-    logs->loaded = meta_call_setting(&server->context, &call, SETTING, &e) == ERRC_OK;
-    logs->run = 0;
-    if (logs->loaded && (call.op.setting.outcome != META_OK || !setting_take(logs, call.op.setting.value))) {
-        logs->count = 0; /* nothing was noted, or by a later release */
-    }
+    return logs->server->cluster != NULL && voter_level(logs->server->voter) >= LEVEL_LARGE;
 }
 
 static bool in_map(const struct disk_logs *logs, struct disk_id id)
@@ -82,35 +50,26 @@ static bool in_map(const struct disk_logs *logs, struct disk_id id)
 
 static void removed_forget(struct disk_logs *logs)
 {
-    unsigned kept = 0;
-    for (unsigned i = 0; i < logs->count; i++) {
-        if (in_map(logs, logs->disks[i].disk)) {
-            logs->disks[kept++] = logs->disks[i];
+    const uint64_t revision = cluster_map_revision(logs->server->map);
+    for (uint32_t i = logs->rows.disks.count; i > 0 && revision != logs->map_revision; i--) {
+        const struct disk_log *log = id_table_at(&logs->rows.disks, i - 1);
+        if (!in_map(logs, log->disk)) {
+            disk_log_rows_remove(&logs->rows, log);
         }
     }
-    logs->count = kept;
+    logs->map_revision = revision;
 }
 
-static void setting_write(struct disk_logs *logs)
+/* What fails is written by the next look. */
+static void rows_write_if_due(struct disk_logs *logs)
 {
     struct server *server = logs->server;
-    struct enc value = ENC_INIT;
-    removed_forget(logs);
-    enc_u8(&value, SETTING_VERSION);
-    enc_uint(&value, logs->count);
-    for (unsigned i = 0; i < logs->count; i++) {
-        const struct disk_log *disk = &logs->disks[i];
-        enc_raw(&value, disk->disk.bytes, ID_BYTES);
-        enc_uint(&value, disk->opened_ms);
-        enc_uint(&value, disk->written);
-        enc_uint(&value, disk->damage);
-        enc_u8(&value, disk->doubted);
+    const unsigned changed = logs->rows.changed_count;
+    if (logs->urgent || changed >= LOOK_NODES_MAX || (changed > 0 && env_now_ns(server->env) - logs->written_ns >= WRITE_NS)) {
+        removed_forget(logs);
+        logs->urgent = !disk_log_rows_write(&logs->rows, &server->context);
+        logs->written_ns = env_now_ns(server->env);
     }
-    if (meta_setting_write(&server->context, SETTING, enc_slice(&value), NULL) == ERRC_OK) {
-        logs->changed = logs->urgent = false;
-    } /* else the next look writes it */
-    logs->written_ns = env_now_ns(server->env);
-    enc_free(&value);
 }
 
 /* ---- what disks say ---- */
@@ -136,25 +95,14 @@ json_t *disk_logs_own(struct server *server)
     return json_pack("{s:o}", "disks", disks);
 }
 
+/* NULL: the map does not have the disk. */
 static struct disk_log *log_of(struct disk_logs *logs, struct disk_id id)
 {
-    for (unsigned i = 0; i < logs->count; i++) {
-        if (disk_id_equal(logs->disks[i].disk, id)) {
-            return &logs->disks[i];
-        }
-    }
-    for (unsigned i = 0; logs->count >= CLUSTER_DISKS_MAX && i < logs->count; i++) {
-        struct cluster_map_disk found;
-        if (!cluster_map_disk_find(logs->server->map, logs->disks[i].disk, &found) || found.map_state == META_DISK_REMOVED) {
-            logs->disks[i] = (struct disk_log){ .disk = id };
-            return &logs->disks[i];
-        }
-    }
-    if (logs->count == NODE_DISKS_MAX) {
+    struct cluster_map_disk disk;
+    if (!cluster_map_disk_find(logs->server->map, id, &disk) || disk.map_state == META_DISK_REMOVED) {
         return NULL;
     }
-    logs->disks[logs->count] = (struct disk_log){ .disk = id };
-    return &logs->disks[logs->count++];
+    return disk_log_rows_put(&logs->rows, id, has_node_rows(logs) ? disk.node : (struct node_id){ { 0 } });
 }
 
 static void doubt(struct disk_logs *logs, struct disk_log *known, const struct node_log_view *view, const char *reason)
@@ -179,7 +127,7 @@ static void word_compare(struct disk_logs *logs, struct disk_log *known, const s
         doubt(logs, known, view, "its log is damaged");
     }
     logs->urgent = logs->urgent || anew || known->damage != damage;
-    logs->changed = true;
+    disk_log_rows_change(&logs->rows, known);
     known->opened_ms = view->opened_ms;
     known->written = view->written;
     known->damage = damage;
@@ -198,8 +146,10 @@ static void word_take(struct disk_logs *logs, json_t *word)
         const char *text = json_string_value(json_object_get(disk, "id"));
         struct disk_id id;
         bool named = text != NULL && id_from_hex(text, strlen(text), id.bytes);
-        struct disk_log *known = named && in_map(logs, id) ? log_of(logs, id) : NULL;
-        const struct node_log_view view = { number(disk, "opened_ms"), number(disk, "found"), number(disk, "written") };
+        struct disk_log *known = named ? log_of(logs, id) : NULL;
+        const struct node_log_view view = { .opened_ms = number(disk, "opened_ms"),
+                                            .found = number(disk, "found"),
+                                            .written = number(disk, "written") };
         if (known != NULL) {
             word_compare(logs, known, &view, number(disk, "damage_unnamed"));
         }
@@ -207,49 +157,49 @@ static void word_take(struct disk_logs *logs, json_t *word)
     json_decref(word);
 }
 
-/* The storage nodes that speak. */
-struct speakers {
-    uint64_t now_ns;
-    struct node_id *nodes; /* of CLUSTER_NODES_MAX */
-    unsigned count;
-};
-
-static void on_heard(void *data, const struct cluster_heard *heard)
+/* Finds the next storage nodes that speak, and returns how many. */
+static unsigned speakers_next(struct disk_logs *logs, struct node_id ret_nodes[LOOK_NODES_MAX])
 {
-    struct speakers *speakers = data;
-    if (heard->role == ROLE_STORAGE_NODE && speakers->now_ns - heard->at_ns < CLUSTER_SILENT_NS) {
-        speakers->nodes[speakers->count++] = heard->node;
+    struct cluster_heard heard;
+    unsigned count = 0;
+    while (count < LOOK_NODES_MAX && cluster_hearing_copy(logs->server->cluster, logs->next_heard++, &heard)) {
+        if (heard.role == ROLE_STORAGE_NODE && env_now_ns(logs->server->env) - heard.at_ns < CLUSTER_SILENT_NS) {
+            ret_nodes[count++] = heard.node;
+        }
+        enc_free(&heard.disks);
     }
+    logs->next_heard = count < LOOK_NODES_MAX ? 0 : logs->next_heard;
+    return count;
 }
 
 static void words_take(struct disk_logs *logs)
 {
     struct server *server = logs->server;
-    struct node_id nodes[CLUSTER_NODES_MAX];
+    struct node_id nodes[LOOK_NODES_MAX];
+    json_t *words[LOOK_NODES_MAX];
     if (server->node != NULL) {
         word_take(logs, disk_logs_own(server));
         return;
     }
-    struct speakers speakers = { env_now_ns(server->env), nodes, 0 };
-    cluster_hearing_walk(server->cluster, on_heard, &speakers);
-    json_t *body = json_object();
-    for (unsigned i = 0; i < speakers.count; i++) {
-        json_t *word = NULL;
-        struct error e = ERROR_INIT; /* a node of an older release does not know the question */
-        if (node_verb_ask(server, nodes[i], "/node/v1/logs", body, ASK_NS, &word, &e) == 200) {
-            word_take(logs, word);
-        }
+    const unsigned count = speakers_next(logs, nodes);
+    node_verb_ask_all(server, nodes, count, "/node/v1/logs", ASK_NS, words);
+    for (unsigned i = 0; i < count; i++) {
+        word_take(logs, words[i]); /* a missing answer names no disks */
     }
-    json_decref(body);
 }
 
 /* ---- disks in doubt ---- */
 
 unsigned disk_logs_doubts(const struct disk_logs *logs, const struct disk_id *disk)
 {
+    if (logs != NULL && disk != NULL) {
+        const struct disk_log *log = id_table_find(&logs->rows.disks, disk->bytes);
+        return log != NULL && log->doubted ? 1 : 0;
+    }
     unsigned count = 0;
-    for (unsigned i = 0; logs != NULL && i < logs->count; i++) {
-        count += logs->disks[i].doubted && (disk == NULL || disk_id_equal(logs->disks[i].disk, *disk)) ? 1 : 0;
+    for (unsigned i = 0; logs != NULL && i < logs->rows.disks.count; i++) {
+        const struct disk_log *log = id_table_at(&logs->rows.disks, i);
+        count += log->doubted ? 1 : 0;
     }
     return count;
 }
@@ -258,8 +208,8 @@ unsigned disk_logs_doubts(const struct disk_logs *logs, const struct disk_id *di
 static unsigned run_prepare(struct disk_logs *logs)
 {
     unsigned count = 0;
-    for (unsigned i = 0; i < logs->count; i++) {
-        struct disk_log *disk = &logs->disks[i];
+    for (unsigned i = 0; i < logs->rows.disks.count; i++) {
+        struct disk_log *disk = id_table_at(&logs->rows.disks, i);
         disk->in_run = disk->doubted && server_disk_serves(logs->server, disk->disk);
         count += disk->in_run ? 1 : 0;
     }
@@ -286,14 +236,15 @@ static bool run_missed(const json_t *answer, struct disk_id disk)
 static unsigned run_settle(struct disk_logs *logs, const json_t *answer)
 {
     unsigned missed = 0;
-    for (unsigned i = 0; i < logs->count; i++) {
-        struct disk_log *disk = &logs->disks[i];
+    for (unsigned i = 0; i < logs->rows.disks.count; i++) {
+        struct disk_log *disk = id_table_at(&logs->rows.disks, i);
         if (disk->doubted && disk->in_run) {
             disk->doubted = run_missed(answer, disk->disk) || !server_disk_serves(logs->server, disk->disk);
+            disk_log_rows_change(&logs->rows, disk);
             missed += disk->doubted ? 1 : 0;
         }
     }
-    logs->changed = logs->urgent = true;
+    logs->urgent = true;
     return missed;
 }
 
@@ -335,11 +286,13 @@ static void look(struct disk_logs *logs)
     struct server *server = logs->server;
     if (!server_ready(server) || !voter_leads(server->voter)) { /* without metadata it would hold the admin port */
         logs->loaded = false;
-        logs->count = 0;
+        disk_log_rows_free(&logs->rows);
         return;
     }
     if (!logs->loaded) {
-        setting_read(logs);
+        logs->loaded = disk_log_rows_load(&logs->rows, &server->context, has_node_rows(logs));
+        logs->run = 0;
+        logs->map_revision = 0;
     }
     if (!logs->loaded) {
         return;
@@ -348,10 +301,8 @@ static void look(struct disk_logs *logs)
     if (disk_logs_doubts(logs, NULL) > 0) {
         doubts_check(logs);
     }
-    if (logs->urgent || (logs->changed && env_now_ns(server->env) - logs->written_ns >= WRITE_NS)) {
-        setting_write(logs);
-    }
-    if (!logs->changed) {
+    rows_write_if_due(logs);
+    if (logs->rows.changed_count == 0) {
         (void)atomic_fetch_add(&logs->checks, 1);
     }
 }
@@ -387,5 +338,8 @@ struct disk_logs *disk_logs_create(struct server *server)
 
 void disk_logs_destroy(struct disk_logs *logs)
 {
-    mem_free(logs);
+    if (logs != NULL) {
+        disk_log_rows_free(&logs->rows);
+        mem_free(logs);
+    }
 }
