@@ -1,13 +1,15 @@
 /*
- *   SESSIONS -> (close own leftovers) -> for each closed session, for each disk:
- *   LIST OPENS -> EXIST -> ABORT ... -> LIST -> EXIST -> FREE -> LIST ... -> next disk, next session -> sleep
+ *   MARKS -> SESSIONS -> (close own leftovers) -> for each run of closed sessions, for each disk:
+ *   LIST OPENS -> EXIST -> ABORT ... -> LIST -> EXIST -> FREE -> LIST ... -> next disk, next run -> MARK -> sleep
  */
 #include "upkeep/orphan_sweep.h"
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "gateway/data/cluster_map_disks.h"
 #include "gateway/data/shard_call.h"
+#include "upkeep/swept_sessions.h"
 
 #define NAME_BYTES (ID_BYTES + 1)
 #define LIST_LIMIT NODE_FREE_MAX    /* so that one page is freed by one call */
@@ -15,11 +17,13 @@
 #define INTERVAL_FACTOR_MAX 20      /* a session that cannot be seen to its end is listed anew with each pass */
 #define MAY_MS 5000                 /* until it is asked again whether it may begin */
 #define SWEEP_ARENA_BYTES (4u << 20)
+#define MISSED_BYTES_MAX    ((size_t)1024 * ID_BYTES) /* if a run has missed more disks, it is repeated on all */
 
-struct swept_session {
-    uint64_t id;
-    bool open;                      /* a leftover of this node, to be closed */
-    bool clean;                     /* every disk was seen to its end */
+/* Sessions that are listed together. Every number in the range is that of a session whose row was seen. */
+struct run {
+    struct session_range range;
+    bool open;         /* a single leftover of this node, to be closed */
+    struct enc missed; /* ids of the disks that are still to be asked; empty: all */
 };
 
 struct orphan_sweep {
@@ -28,15 +32,19 @@ struct orphan_sweep {
     struct meta_op op;
     struct arena arena;
     bool busy, stopping;
-    bool again;                     /* the pass under way may have passed over a disk that counts now: it proves nothing */
     void (*stop_done)(void *data);
     void *stop_data;
-    struct swept_session *sessions; /* of this pass */
-    unsigned session_count, session_at;
-    uint64_t *done_ids;             /* clean in an earlier pass: not listed again by this process */
-    unsigned done_count;
-    struct cluster_map_disk disks[NODE_DISKS_MAX];
-    unsigned disk_count, disk_at;
+    struct swept_sessions swept;
+    bool is_stored;                 /* the metadata keeps `swept` */
+    bool is_unsaved;                /* and lacks a change of it */
+    struct swept_sessions revisits; /* their marks go when the next pass begins: the one under way may have passed over a disk */
+    struct swept_sessions running;  /* those of `runs` */
+    struct run *runs;               /* unfinished ones stay for the next pass */
+    uint64_t own_session;           /* when they were found */
+    size_t run_count, run_at;
+    struct enc all_disks; /* ids, of this pass */
+    struct enc missed;    /* by the run under way */
+    unsigned disk_at;
     struct extent_id from;          /* of the next page */
     bool opens;                     /* first the shards that were begun and never committed */
     uint32_t abort_at;              /* of the names */
@@ -44,11 +52,21 @@ struct orphan_sweep {
     uint8_t names[LIST_LIMIT * NAME_BYTES];
     uint32_t name_count;
     uint64_t freed, passes;
-    uint64_t sessions_from;         /* of the next page of sessions; one page a pass */
     unsigned interval_factor;
 };
 
 static void sweep_next(struct orphan_sweep *sweep);
+
+static void runs_free(struct orphan_sweep *sweep)
+{
+    for (size_t i = 0; i < sweep->run_count; i++) {
+        enc_free(&sweep->runs[i].missed);
+    }
+    mem_free(sweep->runs);
+    sweep->runs = NULL;
+    sweep->run_count = 0;
+    swept_sessions_free(&sweep->running);
+}
 
 static void sweep_free(struct orphan_sweep *sweep)
 {
@@ -59,8 +77,11 @@ static void sweep_free(struct orphan_sweep *sweep)
         meta_op_release(&sweep->op);
     }
     arena_done(&sweep->arena);
-    mem_free(sweep->sessions);
-    mem_free(sweep->done_ids);
+    runs_free(sweep);
+    swept_sessions_free(&sweep->swept);
+    swept_sessions_free(&sweep->revisits);
+    enc_free(&sweep->all_disks);
+    enc_free(&sweep->missed);
     mem_free(sweep);
     done(data);
 }
@@ -72,11 +93,7 @@ static void sweep_sleep(struct orphan_sweep *sweep)
         sweep_free(sweep);
         return;
     }
-    bool clean = true;
-    for (unsigned i = 0; i < sweep->session_count; i++) {
-        clean = clean && sweep->sessions[i].clean;
-    }
-    sweep->interval_factor = clean ? 1 : 2 * sweep->interval_factor;
+    sweep->interval_factor = sweep->run_count == 0 ? 1 : 2 * sweep->interval_factor;
     if (sweep->interval_factor > INTERVAL_FACTOR_MAX) {
         sweep->interval_factor = INTERVAL_FACTOR_MAX;
     }
@@ -93,9 +110,21 @@ static void op_begin(struct orphan_sweep *sweep, void (*done)(struct meta_op *op
     meta_op_init(&sweep->op, sweep->config.executor, &sweep->arena, done, sweep);
 }
 
-static struct swept_session *session_now(struct orphan_sweep *sweep)
+static struct run *run_now(struct orphan_sweep *sweep)
 {
-    return &sweep->sessions[sweep->session_at];
+    return &sweep->runs[sweep->run_at];
+}
+
+static struct slice run_disks(struct orphan_sweep *sweep)
+{
+    return enc_slice(run_now(sweep)->missed.len > 0 ? &run_now(sweep)->missed : &sweep->all_disks);
+}
+
+static struct disk_id disk_now(struct orphan_sweep *sweep)
+{
+    struct disk_id disk;
+    memcpy(disk.bytes, run_disks(sweep).data + (size_t)sweep->disk_at * ID_BYTES, ID_BYTES);
+    return disk;
 }
 
 static struct extent_id session_first_id(uint64_t session)
@@ -110,13 +139,14 @@ static void disk_begin(struct orphan_sweep *sweep, unsigned disk_at)
     sweep->disk_at = disk_at;
     sweep->opens = true;
     sweep->page_more = false;
-    sweep->from = session_first_id(session_now(sweep)->id);
+    sweep->from = session_first_id(run_now(sweep)->range.first);
 }
 
-/* The disk could not be seen to its end: the session is looked at again in the next pass. */
+/* The disk could not be seen to its end: it is asked again in the next pass. */
 static void disk_skip(struct orphan_sweep *sweep)
 {
-    session_now(sweep)->clean = false;
+    const struct disk_id disk = disk_now(sweep);
+    enc_raw(&sweep->missed, disk.bytes, ID_BYTES);
     disk_begin(sweep, sweep->disk_at + 1);
     sweep_next(sweep);
 }
@@ -136,7 +166,7 @@ static void page_next(struct orphan_sweep *sweep)
 static struct shard_call *call_new(struct orphan_sweep *sweep, uint16_t method, void (*done)(struct shard_call *call),
                                    struct rpc_channel **ret_channel)
 {
-    struct cluster_map_shard where = { .disk = sweep->disks[sweep->disk_at].id };
+    struct cluster_map_shard where = { .disk = disk_now(sweep) };
     *ret_channel = NULL;
     if (cluster_map_channel(sweep->config.store->map, where.disk, ret_channel) != ERRC_OK) {
         *ret_channel = NULL; /* ends with UNAVAILABLE */
@@ -283,23 +313,45 @@ static void list_ask(struct orphan_sweep *sweep)
     struct rpc_channel *channel;
     uint16_t method = sweep->opens ? RPC_NODE_SHARD_OPENS : RPC_NODE_SHARD_LIST;
     struct shard_call *call = call_new(sweep, method, list_done, &channel);
-    struct node_shard_list message = { call->disk, sweep->from, session_first_id(session_now(sweep)->id + 1), LIST_LIMIT };
+    struct node_shard_list message = { call->disk, sweep->from, session_first_id(run_now(sweep)->range.end), LIST_LIMIT };
     node_shard_list_encode(&call->head, &message);
     shard_call_start(call, channel);
 }
 
-/* ---- sessions ---- */
+/* ---- the runs of a pass ---- */
+
+static void run_begin(struct orphan_sweep *sweep, size_t run_at)
+{
+    sweep->run_at = run_at;
+    enc_free(&sweep->missed);
+    if (run_at < sweep->run_count) {
+        disk_begin(sweep, 0);
+    }
+}
+
+static void run_end(struct orphan_sweep *sweep)
+{
+    struct run *run = run_now(sweep);
+    enc_free(&run->missed);
+    if (sweep->missed.len > 0) {
+        enc_raw(&run->missed, sweep->missed.data, sweep->missed.len <= MISSED_BYTES_MAX ? sweep->missed.len : 0);
+        run_begin(sweep, sweep->run_at + 1);
+        return;
+    }
+    swept_sessions_add(&sweep->swept, run->range);
+    swept_sessions_remove(&sweep->running, run->range);
+    sweep->is_unsaved = true;
+    *run = sweep->runs[--sweep->run_count];
+    run_begin(sweep, sweep->run_at);
+}
 
 static void close_done(struct meta_op *op)
 {
     struct orphan_sweep *sweep = op->data;
     if (op->status == ERRC_OK) {
-        session_now(sweep)->open = false; /* decided: it is closed now, by us or before */
+        run_now(sweep)->open = false; /* decided: it is closed now, by us or before */
     } else {
-        sweep->session_at++;              /* another time */
-        if (sweep->session_at < sweep->session_count) {
-            disk_begin(sweep, 0);
-        }
+        run_begin(sweep, sweep->run_at + 1); /* another time */
     }
     sweep_next(sweep);
 }
@@ -307,52 +359,98 @@ static void close_done(struct meta_op *op)
 static void close_ask(struct orphan_sweep *sweep)
 {
     struct meta_command command = { .type = META_CMD_SESSION_CLOSE };
-    command.session_close.session = session_now(sweep)->id;
+    command.session_close.session = run_now(sweep)->range.first;
     op_begin(sweep, close_done);
     meta_propose(sweep->config.store->meta, &sweep->op, &command);
 }
 
-static void session_end(struct orphan_sweep *sweep)
+static void marks_saved(struct meta_op *op)
 {
-    if (session_now(sweep)->clean && !sweep->again) {
-        sweep->done_ids = mem_realloc(sweep->done_ids, (sweep->done_count + 1) * sizeof(*sweep->done_ids));
-        sweep->done_ids[sweep->done_count++] = session_now(sweep)->id;
+    struct orphan_sweep *sweep = op->data;
+    sweep->is_unsaved = op->status != ERRC_OK || op->result.outcome != META_OK;
+    sweep_sleep(sweep);
+}
+
+static void pass_end(struct orphan_sweep *sweep)
+{
+    enc_free(&sweep->all_disks);
+    sweep->passes += !sweep->stopping;
+    if (sweep->stopping || !sweep->is_stored || !sweep->is_unsaved) {
+        sweep_sleep(sweep);
+        return;
     }
-    sweep->session_at++;
-    sweep->disk_at = 0;
-    if (sweep->session_at < sweep->session_count) {
-        disk_begin(sweep, 0);
-    }
+    struct enc value = ENC_INIT;
+    swept_sessions_encode(&value, &sweep->swept);
+    const struct meta_command command = { .type = META_CMD_SETTING_PUT,
+                                          .setting_put = { slice_str(SWEPT_SESSIONS_SETTING), enc_slice(&value) } };
+    op_begin(sweep, marks_saved);
+    meta_propose(sweep->config.store->meta, &sweep->op, &command);
+    enc_free(&value);
+}
+
+static bool disk_is_removed(struct orphan_sweep *sweep)
+{
+    struct cluster_map_disk disk;
+    return !cluster_map_disk_find(sweep->config.store->map, disk_now(sweep), &disk) || disk.map_state == META_DISK_REMOVED;
 }
 
 static void sweep_next(struct orphan_sweep *sweep)
 {
-    while (sweep->session_at < sweep->session_count && !session_now(sweep)->open &&
-           sweep->disk_at >= sweep->disk_count) {
-        session_end(sweep);
-    }
-    if (sweep->session_at >= sweep->session_count || sweep->stopping) {
-        sweep->passes += !sweep->stopping;
-        sweep_sleep(sweep);
-    } else if (session_now(sweep)->open) {
-        close_ask(sweep);
-    } else if (sweep->disks[sweep->disk_at].map_state == META_DISK_REMOVED) {
-        disk_begin(sweep, sweep->disk_at + 1);
-        sweep_next(sweep);
-    } else {
-        list_ask(sweep);
-    }
-}
-
-static bool already_done(const struct orphan_sweep *sweep, uint64_t id)
-{
-    for (unsigned i = 0; i < sweep->done_count; i++) {
-        if (sweep->done_ids[i] == id) {
-            return true;
+    while (sweep->run_at < sweep->run_count && !sweep->stopping) {
+        if (run_now(sweep)->open) {
+            close_ask(sweep);
+            return;
+        }
+        if (sweep->disk_at >= run_disks(sweep).len / ID_BYTES) {
+            run_end(sweep);
+        } else if (disk_is_removed(sweep)) {
+            disk_begin(sweep, sweep->disk_at + 1);
+        } else {
+            list_ask(sweep);
+            return;
         }
     }
-    return false;
+    pass_end(sweep);
 }
+
+static void runs_start(struct orphan_sweep *sweep)
+{
+    unsigned count = 0;
+    struct cluster_map_disk *disks = sweep->run_count > 0 ? cluster_map_disks_copy(sweep->config.store->map, &count) : NULL;
+    for (unsigned i = 0; i < count; i++) {
+        enc_raw(&sweep->all_disks, disks[i].id.bytes, ID_BYTES);
+    }
+    mem_free(disks);
+    run_begin(sweep, count > 0 ? 0 : sweep->run_count); /* without a map, nothing is proved */
+    sweep_next(sweep);
+}
+
+/* ---- finding sessions ---- */
+
+/* A run never spans a gap. The session there may be open, or one that a restore has forgotten and whose shards await the salvage. */
+static bool run_continues(const struct run *run, const struct meta_session *session)
+{
+    return run->range.end == session->id && !run->open && !session->open && run->missed.len == 0;
+}
+
+static void session_add(struct orphan_sweep *sweep, const struct meta_session *session)
+{
+    const struct session_range range = { session->id, session->id + 1 };
+    swept_sessions_add(&sweep->running, range);
+    if (sweep->run_count > 0 && run_continues(&sweep->runs[sweep->run_count - 1], session)) {
+        sweep->runs[sweep->run_count - 1].range.end = range.end;
+        return;
+    }
+    sweep->runs = mem_realloc(sweep->runs, (sweep->run_count + 1) * sizeof(*sweep->runs));
+    sweep->runs[sweep->run_count++] = (struct run){ .range = range, .open = session->open };
+}
+
+static bool session_is_new(const struct orphan_sweep *sweep, uint64_t id)
+{
+    return swept_sessions_skip(&sweep->swept, id) == id && swept_sessions_skip(&sweep->running, id) == id;
+}
+
+static void sessions_ask(struct orphan_sweep *sweep, uint64_t from);
 
 static void sessions_done(struct meta_op *op)
 {
@@ -362,24 +460,72 @@ static void sessions_done(struct meta_op *op)
         return;
     }
     uint64_t own = session_number(sweep->config.store->session);
-    bool full = op->sessions.count == SESSIONS_PAGE_ROWS;
-    sweep->sessions_from = full ? op->sessions.sessions[op->sessions.count - 1].id + 1 : 0;
-    sweep->session_count = 0;
-    sweep->again = false;
-    for (uint32_t i = 0; i < op->sessions.count && sweep->session_count < SESSIONS_PAGE_ROWS; i++) {
+    for (uint32_t i = 0; i < op->sessions.count; i++) {
         const struct meta_session *s = &op->sessions.sessions[i];
         bool leftover = s->open && s->id < own && node_id_equal(s->node, sweep->config.node);
-        if ((!s->open || leftover) && !already_done(sweep, s->id)) {
-            sweep->sessions[sweep->session_count++] = (struct swept_session){ s->id, s->open, true };
+        if (sweep->config.only_leftovers && !leftover && s->id != own) {
+            swept_sessions_add(&sweep->swept, (struct session_range){ s->id, s->id + 1 }); /* in memory, so that it is not read again */
+        }
+        if ((!s->open || leftover) && session_is_new(sweep, s->id)) {
+            session_add(sweep, s);
         }
     }
-    sweep->session_at = 0;
-    sweep->disk_at = 0;
-    sweep->disk_count = cluster_map_disks(sweep->config.store->map, sweep->disks, NODE_DISKS_MAX);
-    if (sweep->session_count > 0) {
-        disk_begin(sweep, 0);
+    if (op->sessions.count == SESSIONS_PAGE_ROWS) {
+        sessions_ask(sweep, op->sessions.sessions[op->sessions.count - 1].id + 1);
+    } else {
+        runs_start(sweep);
     }
-    sweep_next(sweep);
+}
+
+static void sessions_ask(struct orphan_sweep *sweep, uint64_t from)
+{
+    struct meta_query query = { .type = META_QRY_SESSIONS, .from = swept_sessions_skip(&sweep->swept, from), .limit = SESSIONS_PAGE_ROWS };
+    op_begin(sweep, sessions_done);
+    meta_query(sweep->config.store->meta, &sweep->op, &query);
+}
+
+/*
+ * Unfinished runs are dropped too if this process has another session than before. The metadata may have been restored meanwhile, and
+ * then no longer knows that their sessions were closed.
+ */
+static void sessions_find(struct orphan_sweep *sweep)
+{
+    const uint64_t own = session_number(sweep->config.store->session);
+    if (sweep->revisits.count > 0 || own != sweep->own_session || sweep->config.only_leftovers) {
+        runs_free(sweep);
+    }
+    sweep->own_session = own;
+    for (size_t i = 0; i < sweep->revisits.count; i++) {
+        swept_sessions_remove(&sweep->swept, sweep->revisits.ranges[i]);
+        sweep->is_unsaved = true;
+    }
+    swept_sessions_free(&sweep->revisits);
+    sessions_ask(sweep, 1);
+}
+
+static void marks_done(struct meta_op *op)
+{
+    struct orphan_sweep *sweep = op->data;
+    if (op->status != ERRC_OK || sweep->stopping) {
+        sweep_sleep(sweep);
+        return;
+    }
+    swept_sessions_decode(&sweep->swept, op->setting.value);
+    sessions_find(sweep);
+}
+
+/* The marks are read for each pass, because another process may have changed them. */
+static void pass_begin(struct orphan_sweep *sweep)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(SWEPT_SESSIONS_SETTING) };
+    sweep->busy = true;
+    sweep->is_stored = sweep->config.stores_marks != NULL && sweep->config.stores_marks(sweep->config.may_data);
+    if (!sweep->is_stored || sweep->is_unsaved) {
+        sessions_find(sweep);
+        return;
+    }
+    op_begin(sweep, marks_done);
+    meta_query(sweep->config.store->meta, &sweep->op, &query);
 }
 
 static void timer_run(struct task *task)
@@ -393,10 +539,7 @@ static void timer_run(struct task *task)
         timer_start(sweep->config.executor, &sweep->timer, MAY_MS);
         return;
     }
-    struct meta_query query = { .type = META_QRY_SESSIONS, .from = sweep->sessions_from, .limit = SESSIONS_PAGE_ROWS };
-    sweep->busy = true;
-    op_begin(sweep, sessions_done);
-    meta_query(sweep->config.store->meta, &sweep->op, &query);
+    pass_begin(sweep);
 }
 
 struct orphan_sweep *orphan_sweep_start(const struct orphan_sweep_config *config)
@@ -406,7 +549,6 @@ struct orphan_sweep *orphan_sweep_start(const struct orphan_sweep_config *config
     if (sweep->config.interval_ms == 0) {
         sweep->config.interval_ms = INTERVAL_MS_DEFAULT;
     }
-    sweep->sessions = mem_zalloc(SESSIONS_PAGE_ROWS * sizeof(struct swept_session));
     sweep->interval_factor = 1;
     sweep->timer.task.run = timer_run;
     timer_start(config->executor, &sweep->timer, 0);
@@ -426,9 +568,15 @@ void orphan_sweep_stop(struct orphan_sweep *sweep, void (*done)(void *data), voi
 
 void orphan_sweep_again(struct orphan_sweep *sweep)
 {
-    sweep->done_count = 0;
-    sweep->again = true;
+    swept_sessions_add(&sweep->revisits, (struct session_range){ 0, UINT64_MAX });
     sweep->interval_factor = 1;
+}
+
+void orphan_sweep_revisit(struct orphan_sweep *sweep, uint64_t session)
+{
+    if (session < UINT64_MAX) {
+        swept_sessions_add(&sweep->revisits, (struct session_range){ session, session + 1 });
+    }
 }
 
 uint64_t orphan_sweep_freed(const struct orphan_sweep *sweep)

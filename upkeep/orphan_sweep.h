@@ -5,6 +5,7 @@
  * Absence is no evidence: a shard goes only when its session is CLOSED (so that no commit can name it any more) and the
  * metadata service, asked after that, says that no record and no gc item names its extent. Sessions that this node
  * left open when it ended are closed first: the node id is this process's own, and its DIRs are locked.
+ * A session that every disk has answered for is marked (swept_sessions.h). Until then, only the other disks are asked again.
  * Thread: its executor (serial).
  */
 #ifndef UPKEEP_ORPHAN_SWEEP_H
@@ -21,12 +22,14 @@ struct orphan_sweep_config {
     bool (*may)(void *data);       /* asked before a pass: false: not this process's to do now. NULL: always */
     bool (*stores_marks)(void *data); /* whether the metadata may keep which sessions are swept. NULL: never */
     void *may_data;                   /* for both */
+    bool only_leftovers;              /* for a gateway, which leaves all other sessions and all second attempts to the leader */
     uint32_t interval_ms;          /* between passes; 0: 30 s, and up to 10 minutes while a disk is away */
 };
 
 struct orphan_sweep *orphan_sweep_start(const struct orphan_sweep_config *config); /* the first pass begins at once */
 void orphan_sweep_stop(struct orphan_sweep *sweep, void (*done)(void *data), void *data); /* freed before done */
 void orphan_sweep_again(struct orphan_sweep *sweep); /* on its executor: the next pass looks at every closed session */
+void orphan_sweep_revisit(struct orphan_sweep *sweep, uint64_t session); /* likewise, at this one */
 uint64_t orphan_sweep_freed(const struct orphan_sweep *sweep);   /* shards, since the start */
 uint64_t orphan_sweep_passes(const struct orphan_sweep *sweep);  /* complete ones */
 

@@ -111,7 +111,7 @@ static bool disk_put(struct server *server, const struct meta_node *node, const 
         return false;
     }
     bool put = propose(server, &command, "a disk") == ERRC_OK;
-    if (put && retired) {
+    if (put && (retired || (known == NULL && entry->shard_count > 0))) {
         background_sweep_again(atomic_load(&server->background));
     }
     if (put) {

@@ -126,6 +126,9 @@ static void report(struct fsck_walk *walk, const struct fsck_doubt *doubt)
                    says[doubt->kind]);
     fsck_found(walk->fsck, kinds[doubt->kind], text);
     struct server_background *background = atomic_load(&walk->server->background);
+    if (doubt->kind == DOUBT_ORPHAN) {
+        background_sweep_revisit(background, doubt->extent);
+    }
     /* As a read that misses it would: looked at again, then rebuilt. After a disk came back older they may be very many. */
     while (doubt->kind == DOUBT_ABSENT && background != NULL && !fsck_stopped(walk->fsck) &&
            !background_shard_corrupt(background, walk->disks[doubt->disk].id, doubt->extent, doubt->index)) {

@@ -141,6 +141,12 @@ static bool leads(void *data)
     return voter_leads_since(((struct server *)data)->voter, LEADS_AFTER_NS);
 }
 
+static bool stores_marks(void *data)
+{
+    const struct server *server = data;
+    return server->voter != NULL && voter_level(server->voter) >= LEVEL_LARGE;
+}
+
 /* Gateways and voters of level 1 do not know of packed extents. */
 static bool packs(void *data)
 {
@@ -198,8 +204,12 @@ static void workers_start(struct task *task)
                                                  .served = server->cluster == NULL ? server_gateway_served : NULL,
                                                  .on_failed = on_repair_failed,
                                                  .data = background };
-    const struct orphan_sweep_config sweep = { .store = &server->store, .executor = background->executor,
-                                               .node = server->node_id, .may = server->voter != NULL ? leads : NULL,
+    const struct orphan_sweep_config sweep = { .store = &server->store,
+                                               .executor = background->executor,
+                                               .node = server->node_id,
+                                               .may = server->voter != NULL ? leads : NULL,
+                                               .stores_marks = stores_marks,
+                                               .only_leftovers = server->voter == NULL,
                                                .may_data = server };
     const struct packer_config packer = { .store = &server->store, .executor = background->executor, .may = packs, .may_data = server };
     const struct suspect_queue_config suspects = { .store = &server->store, .executor = background->executor,
@@ -271,6 +281,30 @@ void background_sweep_again(struct server_background *background)
         struct notice *notice = mem_zalloc(sizeof(*notice));
         notice->task.run = sweep_run;
         notice->background = background;
+        executor_post(background->executor, &notice->task);
+    }
+}
+
+struct revisit_notice {
+    struct task task;
+    struct server_background *background;
+    uint64_t session;
+};
+
+static void revisit_run(struct task *task)
+{
+    struct revisit_notice *notice = container_of(task, struct revisit_notice, task);
+    if (!notice->background->stopping) {
+        orphan_sweep_revisit(notice->background->sweep, notice->session);
+    }
+    mem_free(notice);
+}
+
+void background_sweep_revisit(struct server_background *background, struct extent_id orphan)
+{
+    if (background != NULL) {
+        struct revisit_notice *notice = mem_alloc(sizeof(*notice));
+        *notice = (struct revisit_notice){ .task.run = revisit_run, .background = background, .session = load_be64(orphan.bytes) };
         executor_post(background->executor, &notice->task);
     }
 }

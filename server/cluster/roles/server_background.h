@@ -40,6 +40,8 @@ void background_look(struct server_background *background);
 /* A disk is back that did not hear what was freed meanwhile: leftovers are looked for anew, of all sessions. From any thread; NULL
  * is fine. */
 void background_sweep_again(struct server_background *background);
+/* Likewise for the session of this extent, which fsck has found to be an orphan. */
+void background_sweep_revisit(struct server_background *background, struct extent_id orphan);
 /* What operators have said of it. From any thread. */
 void background_upkeep(struct server_background *background, struct upkeep_setting upkeep);
 /* A shard is absent, or does not match its checksums: it is marked missing and rebuilt. False: too many wait, say it again. From
