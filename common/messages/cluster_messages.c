@@ -81,7 +81,7 @@ static bool status_is_http(const void *message)
 
 static FIELDS(admin_reply,
     UINT(admin_reply, status),
-    BYTES(admin_reply, text, ADMIN_FORWARD_TEXT_BYTES_MAX),
+    BYTES(admin_reply, text, ADMIN_FORWARD_PACKED_BYTES_MAX),
     CHECK(status_is_http));
 
 CLUSTER_MESSAGES(FIELDS_MESSAGE)

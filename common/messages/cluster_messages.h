@@ -21,6 +21,7 @@
 #define ADMIN_FORWARD_QUERY_BYTES_MAX (64u << 10)
 #define ADMIN_FORWARD_BODY_BYTES_MAX (1u << 20)
 #define ADMIN_FORWARD_TEXT_BYTES_MAX (3u << 20)  /* a frame has room for it */
+#define ADMIN_FORWARD_PACKED_BYTES_MAX ((4u << 20) - 64) /* of a longer text after gzip, from level 11 on */
 
 /* [CLUSTER_JOIN] asked without a certificate; the secret of the token is the authority. Errors: DENIED (the text says
  * why: unknown, expired, used, of another role), CONFLICT (a live node has this id), UNAVAILABLE (not the leader). */

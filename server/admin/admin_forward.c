@@ -5,6 +5,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter.h"
 #include "server/admin/admin_relay.h"
+#include "server/admin/admin_reply_text.h"
 #include "server/admin/cluster/quorum_view.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_links.h"
@@ -24,16 +25,18 @@ bool admin_forward_wanted(struct server *server, const struct admin_route *route
 static struct admin_answer answer_take(const struct rpc_call *call)
 {
     struct admin_reply reply;
-    if (admin_reply_decode(enc_slice(&call->reply), &reply) != ERRC_OK) {
+    struct enc whole = ENC_INIT;
+    if (admin_reply_decode(enc_slice(&call->reply), &reply) != ERRC_OK || !admin_reply_text_unpack(reply.text, &whole)) {
+        enc_free(&whole);
         return admin_answer_error(503, "the leader's response is malformed");
     }
-    char *text = malloc(reply.text.len + 1); /* as json_dumps() gives it */
-    if (text == NULL) {
-        return admin_answer_error(503, "out of memory");
+    enc_u8(&whole, 0);
+    char *text = malloc(whole.len); /* as json_dumps() gives it */
+    if (text != NULL) {
+        memcpy(text, whole.data, whole.len);
     }
-    memcpy(text, reply.text.data, reply.text.len);
-    text[reply.text.len] = '\0';
-    return (struct admin_answer){ .status = reply.status, .text = text };
+    enc_free(&whole);
+    return text != NULL ? (struct admin_answer){ .status = reply.status, .text = text } : admin_answer_error(503, "out of memory");
 }
 
 static void on_reply(struct rpc_call *call)
@@ -152,12 +155,11 @@ static void forwarded_finish(struct admin_turn *run)
         free(answer.text);
         answer = admin_answer_error(admin_failure_status(503, &run->cleanup_error), run->cleanup_error.text);
     }
-    if (strlen(answer.text) > ADMIN_FORWARD_TEXT_BYTES_MAX) {
+    if (!admin_reply_text_encode(&call->reply, answer.status, slice_str(answer.text), call->peer != NULL ? call->peer->level : 0)) {
         free(answer.text);
         answer = admin_answer_error(503, "the response is too long to forward: send the request to the leader (see 'cairn metadata list')");
+        admin_reply_encode(&call->reply, &(struct admin_reply){ answer.status, slice_str(answer.text) });
     }
-    const struct admin_reply reply = { answer.status, slice_str(answer.text) };
-    admin_reply_encode(&call->reply, &reply);
     free(answer.text);
     mem_free(forwarded);
     rpc_call_finish(call, ERRC_OK);

@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "gateway/access/text_list.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_reply_text.h"
 #include "server/server.h"
 
 struct relayed {
@@ -44,11 +45,11 @@ static void on_answered(struct task *task)
 static void respond(struct http_request *http, unsigned status, struct slice text)
 {
     struct relayed *relayed = container_of(http, struct relayed, http);
-    struct admin_reply reply = { status, text };
-    if (text.len > ADMIN_FORWARD_TEXT_BYTES_MAX) {
-        reply = (struct admin_reply){ 503, slice_str("{\"error\":\"the response is too long for the console: use the cairn command\"}") };
+    struct rpc_call *call = relayed->call;
+    if (!admin_reply_text_encode(&call->reply, status, text, call->peer != NULL ? call->peer->level : 0)) {
+        text = slice_str("{\"error\":\"the response is too long for the console: use the cairn command\"}");
+        admin_reply_encode(&call->reply, &(struct admin_reply){ 503, text });
     }
-    admin_reply_encode(&relayed->call->reply, &reply);
     relayed->task.run = on_answered; /* later, because the gate that is calling lives in the arena */
     executor_post(http->executor, &relayed->task);
 }

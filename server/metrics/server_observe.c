@@ -8,6 +8,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
+#include "server/cluster/map_disks.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_jobs.h"
 #include "server/cluster/roles/server_journal.h"
@@ -81,9 +82,8 @@ static void disk_gauges_write(const struct server_poll_view *view, struct enc *t
 /* The states are of this moment; a disk of the map that is not here counts too. */
 static void disks_write(struct server *server, const struct server_poll_view *view, struct enc *text)
 {
-    struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
-    unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
-    count = count < NODE_DISKS_MAX ? count : NODE_DISKS_MAX;
+    unsigned count;
+    struct cluster_map_disk *disks = map_disks_copy(server->map, &count);
     char id[ID_HEX_BYTES];
     static const struct {
         const char *name;
@@ -207,10 +207,10 @@ static void fsck_write(struct server *server, struct enc *text)
 /* This process's own view of the cluster, which may lag behind the leader's. */
 static void cluster_write(struct server *server, struct enc *text)
 {
-    struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
-    unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
+    unsigned count;
+    struct cluster_map_disk *disks = map_disks_copy(server->map, &count);
     unsigned absent = 0;
-    for (unsigned i = 0; i < count && i < NODE_DISKS_MAX; i++) {
+    for (unsigned i = 0; i < count; i++) {
         absent += disks[i].map_state != META_DISK_REMOVED && disks[i].state == DISK_ABSENT ? 1 : 0;
     }
     mem_free(disks);

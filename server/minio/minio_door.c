@@ -20,7 +20,6 @@
 #define ARENA_BYTES     (64u << 10)
 #define BEARER          "Bearer "
 #define ADMIN_CLIENT    "madmin-go" /* as `mc admin` and others that ask the admin API say who they are */
-#define READ_GROUPS_MAX 4096
 
 struct minio_door {
     struct server *server;
@@ -122,11 +121,12 @@ static void cluster(struct door_call *call)
 /* Has every group lost no more than its class can do without? */
 static bool reads_find_shards(struct server *server)
 {
-    uint32_t groups[READ_GROUPS_MAX];
+    const unsigned room = cluster_map_group_count(server->map) + 1;
+    uint32_t *groups = mem_alloc(room * sizeof(*groups));
     struct cluster_map_shard shards[GROUP_DISKS_MAX];
-    unsigned count = cluster_map_groups(server->map, groups, READ_GROUPS_MAX);
+    unsigned count = cluster_map_groups(server->map, groups, room);
     bool all = server_ready(server);
-    for (unsigned i = 0; all && i < count && i < READ_GROUPS_MAX; i++) {
+    for (unsigned i = 0; all && i < count; i++) {
         unsigned lost = 0;
         unsigned positions = cluster_map_group(server->map, groups[i], shards);
         for (unsigned k = 0; k < positions; k++) {
@@ -134,6 +134,7 @@ static bool reads_find_shards(struct server *server)
         }
         all = lost <= cluster_map_group_bears(server->map, groups[i]);
     }
+    mem_free(groups);
     return all;
 }
 

@@ -1,5 +1,6 @@
 /* `mc admin info`: counts of the metadata, and the disks as this process knows them; `mc admin service restart`. */
 #include "common/base/mem.h"
+#include "server/cluster/map_disks.h"
 #include "server/cluster/roles/server_node.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
@@ -37,19 +38,17 @@ static json_t *server_json(const struct meta_cluster_reply *map, struct node_id 
     return json;
 }
 
-static json_t *server_entry(json_t *servers, const struct meta_cluster_reply *map, struct node_id id)
+static json_t *server_entry(json_t *servers, json_t *by_id, const struct meta_cluster_reply *map, struct node_id id)
 {
-    json_t *made = server_json(map, id);
-    size_t index;
-    json_t *one;
-    json_array_foreach(servers, index, one) {
-        if (json_equal(json_object_get(one, "node"), json_object_get(made, "node"))) {
-            json_decref(made);
-            return one;
-        }
+    char key[ID_HEX_BYTES];
+    id_hex(id.bytes, key);
+    json_t *entry = json_object_get(by_id, key);
+    if (entry == NULL) {
+        entry = server_json(map, id);
+        (void)json_object_set(by_id, key, entry);
+        (void)json_array_append_new(servers, entry);
     }
-    (void)json_array_append_new(servers, made);
-    return made;
+    return entry;
 }
 
 static void backend_set(struct server *server, json_t *json, unsigned online, unsigned offline)
@@ -62,14 +61,15 @@ static void backend_set(struct server *server, json_t *json, unsigned online, un
 
 static void disks_set(struct server *server, const struct meta_cluster_reply *map, json_t *json)
 {
-    struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
-    unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
+    unsigned count;
+    struct cluster_map_disk *disks = map_disks_copy(server->map, &count);
     unsigned online = 0, offline = 0;
     json_t *servers = json_array();
-    for (unsigned i = 0; i < count && i < NODE_DISKS_MAX; i++) {
+    json_auto_t *by_id = json_object();
+    for (unsigned i = 0; i < count; i++) {
         if (disks[i].in_map && disks[i].map_state != META_DISK_REMOVED) {
             bool serves = server_disk_serves(server, disks[i].id);
-            json_t *process = server_entry(servers, map, disks[i].node);
+            json_t *process = server_entry(servers, by_id, map, disks[i].node);
             (void)json_array_append_new(json_object_get(process, "drives"), drive_json(&disks[i], serves, online + offline));
             if (serves) {
                 (void)json_object_set_new(process, "state", json_string("online"));

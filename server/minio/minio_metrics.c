@@ -1,7 +1,9 @@
 #include "server/minio/minio_metrics.h"
 
+#include "common/base/id_table.h"
 #include "common/base/mem.h"
 #include "server/admin/admin_api.h"
+#include "server/cluster/map_disks.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_node.h"
 #include "server/metrics/server_observe.h"
@@ -27,35 +29,28 @@ struct disks {
     uint64_t total_bytes, free_bytes;
 };
 
-/* Counts the node of disks[index] if it is the first of that node. */
-static void node_count(struct server *server, const struct cluster_map_disk *disks, unsigned count, unsigned index, struct disks *sum)
-{
-    bool is_first = true, online = false;
-    for (unsigned i = 0; i < count; i++) {
-        if (disks[i].map_state != META_DISK_REMOVED && memcmp(&disks[i].node, &disks[index].node, sizeof(disks[i].node)) == 0) {
-            is_first = is_first && i >= index;
-            online = online || server_disk_serves(server, disks[i].id);
-        }
-    }
-    sum->nodes += is_first ? 1 : 0;
-    sum->nodes_online += is_first && online ? 1 : 0;
-}
-
 static struct disks disks_count(struct server *server)
 {
     struct disks sum = { 0 };
-    struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
-    unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
-    count = count < NODE_DISKS_MAX ? count : NODE_DISKS_MAX;
+    struct id_table nodes = { 0 }, nodes_online = { 0 };
+    unsigned count;
+    struct cluster_map_disk *disks = map_disks_copy(server->map, &count);
     for (unsigned i = 0; i < count; i++) {
         if (disks[i].map_state != META_DISK_REMOVED) {
-            node_count(server, disks, count, i, &sum);
+            (void)id_table_put(&nodes, disks[i].node.bytes, ID_BYTES);
             sum.count++;
-            sum.online += server_disk_serves(server, disks[i].id) ? 1 : 0;
+            if (server_disk_serves(server, disks[i].id)) {
+                (void)id_table_put(&nodes_online, disks[i].node.bytes, ID_BYTES);
+                sum.online++;
+            }
             sum.total_bytes += disks[i].total_bytes;
             sum.free_bytes += disks[i].free_bytes;
         }
     }
+    sum.nodes = nodes.count;
+    sum.nodes_online = nodes_online.count;
+    id_table_free(&nodes);
+    id_table_free(&nodes_online);
     mem_free(disks);
     return sum;
 }
@@ -211,9 +206,8 @@ static uint64_t used_of(const struct cluster_map_disk *disk)
 bool minio_metrics_of_disks(struct server *server, struct enc *text)
 {
     struct disks sum = disks_count(server);
-    struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
-    unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
-    count = count < NODE_DISKS_MAX ? count : NODE_DISKS_MAX;
+    unsigned count;
+    struct cluster_map_disk *disks = map_disks_copy(server->map, &count);
     single(text, "minio_node_drive_total", "Disks.", sum.count);
     single(text, "minio_node_drive_online_total", "Disks in service.", sum.online);
     single(text, "minio_node_drive_offline_total", "Disks out of service.", sum.count - sum.online);

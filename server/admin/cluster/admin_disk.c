@@ -6,6 +6,7 @@
  * formatted disk at the node that the map does not have; it joins as a new one with the next heartbeats, or waits where another
  * one stood (cluster_stand_in.h): the same command goes on with it.
  */
+#include "common/base/cluster_size.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/admin/admin_api.h"
@@ -24,6 +25,7 @@
 #include <string.h>
 
 #define ADD_NS UINT64_C(60000000000) /* a disk that joins is waited for by its node for up to 30 s */
+#define KNOWN_SENT_MAX SMALL_CLUSTER_DISKS_MAX
 #define ID_TEXT_MIN 8 /* so much of an id names a disk */
 
 /* ---- cairn server ---- */
@@ -84,19 +86,34 @@ static unsigned disk_named(const struct meta_cluster_reply *map, const char *tex
     return 200;
 }
 
+/* The disks that the node must refuse to add. A large map does not fit into a request, so the node first says which one matters. */
+static unsigned known_fill(struct server *server, const struct meta_cluster_reply *map, const struct meta_node *node, json_t *body,
+                           struct error *e)
+{
+    const bool sends_all = map->disk_count <= KNOWN_SENT_MAX || voter_level(server->voter) < LEVEL_LARGE;
+    json_auto_t *answer = NULL;
+    const unsigned status = sends_all ? 200 : node_verb_ask(server, node->id, "/node/v1/disks/judge", body, ADD_NS, &answer, e);
+    const char *held = json_string_value(json_object_get(answer, "holds"));
+    for (uint32_t i = 0; i < map->disk_count; i++) {
+        char id[ID_HEX_BYTES];
+        id_hex(map->disks[i].id.bytes, id);
+        if (sends_all || (held != NULL && strcmp(id, held) == 0)) {
+            (void)json_array_append_new(json_object_get(body, "known"), json_string(id));
+        }
+    }
+    return status;
+}
+
 /* Has the node open the directory, or (not `takes`) only judge it; fills the disk as the map is to have it. */
 static unsigned disk_open(struct server *server, const struct meta_cluster_reply *map, const struct meta_node *node,
                           struct slice path, bool takes, struct meta_disk *ret_disk, struct error *e)
 {
     json_t *answer = NULL;
-    json_t *known = json_array();
-    for (uint32_t i = 0; i < map->disk_count; i++) {
-        char id[ID_HEX_BYTES];
-        id_hex(map->disks[i].id.bytes, id);
-        (void)json_array_append_new(known, json_string(id));
+    json_t *body = json_pack("{s:s%,s:[]}", "path", (const char *)path.data, path.len, "known");
+    unsigned status = known_fill(server, map, node, body, e);
+    if (status == 200) {
+        status = node_verb_ask(server, node->id, takes ? "/node/v1/disks" : "/node/v1/disks/judge", body, ADD_NS, &answer, e);
     }
-    json_t *body = json_pack("{s:s%,s:o}", "path", (const char *)path.data, path.len, "known", known);
-    unsigned status = node_verb_ask(server, node->id, takes ? "/node/v1/disks" : "/node/v1/disks/judge", body, ADD_NS, &answer, e);
     const char *id = json_string_value(json_object_get(answer, "id"));
     *ret_disk = (struct meta_disk){ .node = node->id, .state = META_DISK_IN, .path = path, .zone = node->zone, .rack = node->rack,
                                      .bytes = (uint64_t)json_integer_value(json_object_get(answer, "bytes")) };

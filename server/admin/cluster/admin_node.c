@@ -15,10 +15,10 @@
 #include <string.h>
 
 /* The disks of a node, those that were removed too; how many. */
-static unsigned disks_of(const struct meta_cluster_reply *map, struct node_id node, struct disk_id ret_disks[NODE_DISKS_MAX])
+static unsigned disks_of(const struct meta_cluster_reply *map, struct node_id node, struct disk_id *ret_disks)
 {
     unsigned count = 0;
-    for (uint32_t i = 0; i < map->disk_count && count < NODE_DISKS_MAX; i++) {
+    for (uint32_t i = 0; i < map->disk_count; i++) {
         if (node_id_equal(map->disks[i].node, node)) {
             ret_disks[count++] = map->disks[i].id;
         }
@@ -99,7 +99,7 @@ static unsigned change(const struct admin_query *query, const struct meta_cluste
     if (status != 200) {
         return status;
     }
-    struct disk_id disks[NODE_DISKS_MAX];
+    DISK_IDS(disks, map->disk_count);
     struct disk_holdings held = { .map = map, .disks = disks, .disk_count = disks_of(map, node->id, disks) };
     if (disk_holdings_count(server, &held, e) != ERRC_OK) {
         return 503;

@@ -127,10 +127,10 @@ unsigned admin_repair_show(const struct admin_query *query, json_t **ret_json, s
 }
 
 /* The disks that `repair run` gives up now; how many. */
-static unsigned disks_to_give_up(struct server *server, const struct meta_cluster_reply *map, struct disk_id ret_disks[NODE_DISKS_MAX])
+static unsigned disks_to_give_up(struct server *server, const struct meta_cluster_reply *map, struct disk_id *ret_disks)
 {
     unsigned count = 0;
-    for (uint32_t i = 0; i < map->disk_count && count < NODE_DISKS_MAX; i++) {
+    for (uint32_t i = 0; i < map->disk_count; i++) {
         struct cluster_watch_view view = cluster_watch_see(server, map, &map->disks[i]);
         if (view.away && !view.given_up && !view.maintenance && !view.lacks_spare) {
             ret_disks[count++] = map->disks[i].id;
@@ -143,7 +143,7 @@ static unsigned repair_run(const struct admin_query *query, const struct meta_cl
 {
     struct server *server = query->server;
     struct upkeep_setting upkeep;
-    struct disk_id disks[NODE_DISKS_MAX];
+    DISK_IDS(disks, map->disk_count);
     struct disk_holdings held = { .map = map, .disks = disks, .disk_count = disks_to_give_up(server, map, disks) };
     bool dry_run = json_is_true(json_object_get(query->body, "dry_run"));
     if (upkeep_setting_get(server, &upkeep, e) != ERRC_OK || disk_holdings_count(server, &held, e) != ERRC_OK) {

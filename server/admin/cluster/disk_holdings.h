@@ -3,9 +3,19 @@
 #define SERVER_ADMIN_CLUSTER_DISK_HOLDINGS_H
 
 #include "common/base/error.h"
+#include "common/base/mem.h"
 #include "common/messages/metadata_messages.h"
 
 struct server;
+
+static inline void disk_ids_free(struct disk_id **ids)
+{
+    mem_free(*ids);
+}
+
+/* Declares an array that is freed at the end of its scope. */
+#define DISK_IDS(name, count)                                                                                                              \
+    __attribute__((cleanup(disk_ids_free))) struct disk_id *name = mem_alloc(((count) + 1) * sizeof(struct disk_id))
 
 struct disk_holdings {
     const struct meta_cluster_reply *map;

@@ -9,12 +9,14 @@
 #include "common/rpc/rpc_schema.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_forward.h"
+#include "server/admin/cluster/disk_holdings.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/dir_change.h"
 #include "server/cluster/keys/key_copy_service.h"
 #include "server/fsck/disk_logs.h"
 #include "service/json_set.h"
 #include "service/wait.h"
+#include "storage-node/superblock.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -54,14 +56,14 @@ static uint64_t disk_bytes(struct server *server, struct disk_id disk)
     return bytes;
 }
 
-static unsigned known_take(const json_t *list, struct disk_id known[NODE_DISKS_MAX])
+static unsigned known_take(const json_t *list, struct disk_id *known)
 {
     unsigned count = 0;
     size_t index;
     json_t *value;
     json_array_foreach(list, index, value) {
         const char *text = json_string_value(value);
-        if (count < NODE_DISKS_MAX && text != NULL && id_from_hex(text, strlen(text), known[count].bytes)) {
+        if (text != NULL && id_from_hex(text, strlen(text), known[count].bytes)) {
             count++;
         }
     }
@@ -72,8 +74,9 @@ static unsigned known_take(const json_t *list, struct disk_id known[NODE_DISKS_M
 static unsigned disk_add(const struct admin_query *query, bool takes, json_t **ret_json, struct error *e)
 {
     const char *path = json_string_value(json_object_get(query->body, "path"));
-    struct disk_id known[NODE_DISKS_MAX];
+    DISK_IDS(known, json_array_size(json_object_get(query->body, "known")));
     struct disk_id disk;
+    struct superblock superblock;
     uint64_t bytes = 0;
     if (path == NULL || path[0] != '/') {
         return server_fail(e, 400, "specify an absolute path");
@@ -91,6 +94,8 @@ static unsigned disk_add(const struct admin_query *query, bool takes, json_t **r
     if (takes) {
         json_id_set(*ret_json, "id", disk.bytes);
         bytes = disk_bytes(query->server, disk);
+    } else if (superblock_read(query->server->env, path, NULL, &superblock, NULL) == ERRC_OK) {
+        json_id_set(*ret_json, "holds", superblock.disk.bytes);
     }
     json_number_set(*ret_json, "bytes", bytes);
     return 200;
