@@ -13,8 +13,6 @@
 #include "common/base/arena.h"
 #include "common/messages/metadata_messages.h"
 
-#define PACK_OBJECT_BYTES_MIN 1024u /* smaller ones are hardly more than their own record */
-
 struct pack {
     uint32_t bytes, cell_bytes;
     uint8_t *data;                  /* `bytes` of them */

@@ -630,6 +630,7 @@ struct meta_gc_done { uint32_t count; const uint64_t *seqs; };
 #define GC_DONE_MAX 4096
 /* One bounded step on an item of kind 2; result `detail` is 1 while more steps are left. */
 struct meta_gc_expand { uint64_t seq; };
+#define PACK_OBJECT_BYTES_MIN 1024u /* smaller objects are hardly more than their own record, and stay inline */
 
 struct meta_extent_repaired {      /* compare-and-set on (id, epoch): publishes the new placement */
     struct extent_id id;
@@ -828,7 +829,8 @@ enum meta_query_type {
                                answer: meta_parts_reply without upload or times. NO_VERSION when it is gone */
     META_QRY_INLINE,        /* objects of one bucket whose bytes are inline, from `limit` bytes on and without a storage class, behind
                                (bucket_id, key, marker_seq) in the order of the map, until their records with the bytes are `range_length`
-                               bytes; answer: meta_inline_reply */
+                               bytes. If `from` is not 0, a cluster of level 11 reads the pack queue instead of all inline objects, and
+                               skips buckets that have fewer than `from` bytes in it; answer: meta_inline_reply */
     META_QRY_SPARSE,        /* packed extents that have lost half of their objects, after `extent`; answer: meta_repair_reply */
     META_QRY_PART,          /* one part of an upload (upload_id, part_number: as it was uploaded), as if it were an object: range and
                                answer count in the part. `row` is that of the version which the upload has made, or with seq 0 of the one
@@ -1013,6 +1015,8 @@ struct meta_inline_reply {
     uint8_t class_medium;          /* likewise */
     uint32_t count;                /* all of bucket_id */
     struct meta_inline_object *objects;
+    bool is_from_queue;    /* `queued_bytes` is set */
+    uint64_t queued_bytes; /* added to the queue since this voter opened its state */
 };
 struct meta_setting_reply { uint8_t outcome; struct slice value; };
 /* Answer of RPC_META_LEADER, and reply beside UNAVAILABLE of a voter that does not lead. */

@@ -56,3 +56,8 @@ uint64_t data_store_hedge_ns(const struct data_store *store)
     uint64_t slow_ns = 4 * atomic_load_explicit(&store->read_latency_ns, memory_order_relaxed);
     return slow_ns > least_ns ? slow_ns : least_ns;
 }
+
+bool data_store_bypasses_packer(const struct data_store *store, uint64_t bytes, unsigned class_k)
+{
+    return bytes >= PACK_OBJECT_BYTES_MIN && class_k > 1 && atomic_load(&store->meta->pack_overflows);
+}

@@ -66,6 +66,8 @@ void data_store_init(struct data_store *store, struct env *env, const struct dat
                      struct metadata_client *meta, struct session *session, struct cluster_map *map);
 /* Which bounds a piece of a download that takes so much memory. */
 struct data_budget *data_store_read_budget(struct data_store *store, uint64_t bytes);
+/* Whether a new object must not be inline, because it would add to a backlog of the packer that has reached its limit. */
+bool data_store_bypasses_packer(const struct data_store *store, uint64_t bytes, unsigned class_k);
 /* After so long a read of a shard is late: others are asked as well. */
 uint64_t data_store_hedge_ns(const struct data_store *store);
 

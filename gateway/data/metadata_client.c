@@ -22,6 +22,7 @@ void metadata_client_init(struct metadata_client *client, struct rpc_channel *ch
     client->reads = METADATA_READS_LEADER;
     client->timeout_ms = timeout_ms;
     atomic_init(&client->index_seen, 0);
+    atomic_init(&client->pack_overflows, false);
     spin_lock_init(&client->map_lock);
     client->map = NULL;
 }
@@ -73,9 +74,11 @@ static enum errc renew_decode(struct meta_op *op, struct slice reply)
     struct dec dec = dec_of(reply);
     op->session_horizon = dec_u64(&dec);
     uint64_t applied = dec_u64(&dec);
+    const bool overflows = dec_left(&dec) > 0 && dec_u8(&dec) != 0;
     if (!dec_done(&dec)) {
         return ERRC_CORRUPT;
     }
+    atomic_store(&op->client->pack_overflows, overflows);
     index_saw(op->client, applied);
     return ERRC_OK;
 }

@@ -47,6 +47,7 @@ struct metadata_client {
     struct metadata_failover *failover; /* NULL: one channel, every call is tried once */
     struct env *env;
     enum metadata_reads reads;      /* LEADER; may be set before the first call */
+    atomic_bool pack_overflows;     /* by the last renewal: packing is behind, so small objects should not be written inline */
     uint64_t timeout_ms;            /* deadline of calls whose op gives none; 0: none */
     _Atomic uint64_t index_seen;    /* highest log index of any answer: lower bound of the applied state */
     struct spin_lock map_lock;

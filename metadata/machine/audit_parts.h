@@ -72,6 +72,8 @@ MUST_CHECK enum errc audit_extents(struct audit *a);
 MUST_CHECK enum errc audit_manifests(struct audit *a);
 /* audit_quota.c */
 MUST_CHECK enum errc audit_quotas(struct audit *a);
+/* audit_pack.c */
+MUST_CHECK enum errc audit_pack_queue(struct audit *a);
 /* audit_journal.c */
 MUST_CHECK enum errc audit_journals(struct audit *a);
 /* audit_tier.c */

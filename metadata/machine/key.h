@@ -62,6 +62,7 @@
  *   39 RESTORE          u64 expiry, u64 bucket, esc(key), ~seq   expiry 0: pending
  *   3a TWIN             tiered extent id                 its local copy, and how many restores hold that
  *   3b TWIN_HOLD        u64 restore, tiered extent id    nothing
+ *   44 PACK_QUEUE       u64 bucket, esc(key), ~seq       size of an inline version that can be packed
  *   48 INDEX_FILL       (one record)                     the first key that the next three tables do not reflect yet
  *   49 TALLY            u8 needs repair, u32 group, code, u64 present, u64 missing   sums over the extents at these positions
  *   4a CLASS_BUCKET     u8 k, u8 m, u8 medium, name      nothing: the bucket has this class
@@ -132,6 +133,7 @@ enum key_table {
     TABLE_RESTORE,
     TABLE_TWIN,
     TABLE_TWIN_HOLD,
+    TABLE_PACK_QUEUE = 0x44,
     TABLE_INDEX_FILL = 0x48,
     TABLE_TALLY,
     TABLE_CLASS_BUCKET,

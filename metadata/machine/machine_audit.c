@@ -475,6 +475,9 @@ enum errc machine_audit(struct kv *kv, const struct machine_audit *config, struc
     if (rc == ERRC_OK) {
         rc = audit_tiers(&a);
     }
+    if (rc == ERRC_OK) {
+        rc = audit_pack_queue(&a);
+    }
     kv->vt->iterator_destroy(a.it);
     if (rc == ERRC_OK) {
         state_check(&a);

@@ -114,6 +114,7 @@ struct machine {
     bool journals_changed;       /* likewise: the stamp moves after it */
 
     struct read_cache cache;
+    _Atomic uint64_t pack_queued_bytes; /* since the open, including those of refused commands; not part of the state */
     _Atomic uint64_t applied_index;
     _Atomic uint64_t journals_stamp; /* where in the log a journal changed last, or the state was opened */
     _Atomic uint64_t writes; /* odd while a batch is being written */

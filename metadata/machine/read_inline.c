@@ -2,6 +2,8 @@
  * Objects whose bytes are inline, in the order of the map: what the packer takes together.
  */
 #include "common/base/bytes.h"
+#include "common/base/cluster_size.h"
+#include "metadata/machine/pack_queue.h"
 #include "metadata/machine/read.h"
 
 #define ROWS_LOOKED_AT_MAX 20000 /* in one answer */
@@ -13,6 +15,8 @@ struct inline_read {
     struct meta_inline_object objects[PACKED_OBJECTS_MAX];
     uint8_t key[KEY_BYTES_MAX];    /* of the reply */
     uint64_t bytes;
+    unsigned rows;          /* looked at */
+    uint64_t worthy_bucket; /* is known to have enough in the queue */
 };
 
 static enum errc attributes_get(struct inline_read *in, const struct meta_row *row, struct meta_attributes *ret)
@@ -33,7 +37,7 @@ static enum errc attributes_get(struct inline_read *in, const struct meta_row *r
 }
 
 /* The version as the command that would make it again. One of a storage class stays: that may have another code than the bucket. */
-static enum errc object_take(struct inline_read *in, struct slice value)
+static enum errc object_take(struct inline_read *in)
 {
     struct key key;
     struct body_record body;
@@ -48,6 +52,10 @@ static enum errc object_take(struct inline_read *in, struct slice value)
     if (rc == ERRC_OK) {
         key_version(&key, TABLE_BODY, in->reply.bucket_id, in->reply.key, in->reply.seq);
         rc = read_get(r, &key, &r->body);
+    }
+    if (rc == ERRC_OK) { /* after the row: if another version takes this seq in between, the nonce is the stale part, and PACK skips it */
+        key_version(&key, TABLE_INLINE, in->reply.bucket_id, in->reply.key, in->reply.seq);
+        rc = read_get(r, &key, &r->value);
     }
     if (rc != ERRC_OK) {
         return rc;
@@ -67,7 +75,7 @@ static enum errc object_take(struct inline_read *in, struct slice value)
     put->key = in->reply.key;
     put->body = (struct meta_body){ .headers = body.headers, .user_metadata = body.user_metadata, .checksum = body.checksum,
                                     .data_kind = META_DATA_INLINE };
-    rc = record_bytes_decode(value, &put->body.inline_bytes);
+    rc = record_bytes_decode(enc_slice(&r->value), &put->body.inline_bytes);
     if (rc != ERRC_OK) {
         return record_error(r->e, rc, "inline bytes");
     }
@@ -118,25 +126,67 @@ static bool is_enough(const struct inline_read *in)
     return in->bytes >= in->r->query->range_length || in->reply.count == PACKED_OBJECTS_MAX;
 }
 
+static bool is_in_bucket(const struct inline_read *in, struct kv_iterator *it)
+{
+    if (!in->r->kv->vt->iterator_valid(it)) {
+        return false;
+    }
+    const struct slice key = in->r->kv->vt->iterator_key(it);
+    return key.len > KEY_OBJECT_AT && load_be64(key.data + 1) == in->reply.bucket_id;
+}
+
+/* Moves to the next bucket if the rest of this one cannot fill an extent. That reads only the queue, and no object. */
+static bool bucket_skip(struct inline_read *in, struct kv_iterator *it)
+{
+    const struct kv_vt *vt = in->r->kv->vt;
+    uint64_t bytes = 0;
+    if (!in->reply.is_from_queue || in->worthy_bucket == in->reply.bucket_id) {
+        return false;
+    }
+    for (; bytes < in->r->query->from && is_in_bucket(in, it); in->rows++) {
+        bytes += pack_queue_row_size(vt->iterator_value(it));
+        vt->iterator_next(it);
+    }
+    if (bytes < in->r->query->from) {
+        in->reply.bucket_id++;
+        in->reply.key = SLICE_EMPTY;
+        return true;
+    }
+    struct key key;
+    key_version(&key, TABLE_PACK_QUEUE, in->reply.bucket_id, in->reply.key, in->reply.seq);
+    vt->iterator_seek(it, key_slice(&key));
+    in->worthy_bucket = in->reply.bucket_id;
+    return !vt->iterator_valid(it);
+}
+
+static enum errc row_take(struct inline_read *in, struct kv_iterator *it)
+{
+    const struct kv_vt *vt = in->r->kv->vt;
+    enum errc rc = place_take(in, vt->iterator_key(it));
+    if (rc != ERRC_OK || bucket_skip(in, it)) {
+        return rc;
+    }
+    if (in->reply.is_from_queue || vt->iterator_value(it).len >= in->r->query->limit) {
+        rc = in->reply.count == 0 ? bucket_take(in) : ERRC_OK;
+        if (rc == ERRC_OK) {
+            rc = object_take(in);
+        }
+    }
+    in->rows++;
+    vt->iterator_next(it);
+    return rc == ERRC_NOT_FOUND || rc == ERRC_CONFLICT ? ERRC_OK : rc; /* a later walk sees what there is then */
+}
+
 static enum errc rows_take(struct inline_read *in, struct kv_iterator *it)
 {
-    struct reader *r = in->r;
     enum errc rc = ERRC_OK;
-    for (unsigned rows = 0; rc == ERRC_OK && r->kv->vt->iterator_valid(it); rows++) {
-        struct slice key = r->kv->vt->iterator_key(it);
-        bool other = in->reply.count > 0 && key.len > KEY_OBJECT_AT && load_be64(key.data + 1) != in->reply.bucket_id;
-        if (other || is_enough(in) || rows == ROWS_LOOKED_AT_MAX) {
+    while (rc == ERRC_OK && in->r->kv->vt->iterator_valid(it)) {
+        const bool may_stop = in->reply.count == 0 || !in->reply.is_from_queue; /* a short page would never be packed */
+        if ((in->reply.count > 0 && !is_in_bucket(in, it)) || is_enough(in) || (in->rows >= ROWS_LOOKED_AT_MAX && may_stop)) {
             in->reply.more = true;
             break;
         }
-        struct slice value = r->kv->vt->iterator_value(it);
-        rc = place_take(in, key);
-        if (rc == ERRC_OK && value.len >= r->query->limit) {
-            rc = in->reply.count == 0 ? bucket_take(in) : ERRC_OK;
-            rc = rc == ERRC_OK ? object_take(in, value) : rc;
-            rc = rc == ERRC_NOT_FOUND || rc == ERRC_CONFLICT ? ERRC_OK : rc; /* a later walk sees what there is then */
-        }
-        r->kv->vt->iterator_next(it);
+        rc = row_take(in, it);
     }
     return rc;
 }
@@ -151,13 +201,16 @@ enum errc read_inline_query(struct reader *r)
     }
     in->r = r;
     in->reply.objects = in->objects;
+    in->reply.is_from_queue = r->query->from > 0 && machine_level(r->m) >= LEVEL_LARGE;
+    in->reply.queued_bytes = atomic_load(&r->m->pack_queued_bytes);
+    const enum key_table table = in->reply.is_from_queue ? TABLE_PACK_QUEUE : TABLE_INLINE;
     if (r->query->key.len > 0) {
-        key_version(&first, TABLE_INLINE, r->query->bucket_id, r->query->key, r->query->marker_seq);
+        key_version(&first, table, r->query->bucket_id, r->query->key, r->query->marker_seq);
         key_u8(&first, 0); /* behind it */
     } else {
-        key_table_u64(&first, TABLE_INLINE, r->query->bucket_id);
+        key_table_u64(&first, table, r->query->bucket_id);
     }
-    key_begin(&end, TABLE_INLINE + 1);
+    key_begin(&end, table + 1);
     enum errc rc = read_walk(r, &first, &end, &it);
     if (rc != ERRC_OK) {
         return rc;

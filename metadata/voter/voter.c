@@ -329,6 +329,11 @@ enum errc voter_query_own(struct voter *voter, struct slice query, struct enc *r
     return rc;
 }
 
+void voter_set_pack_overflow(struct voter *voter, bool overflows)
+{
+    atomic_store(&voter->shown.pack_overflows, overflows);
+}
+
 unsigned voter_level(struct voter *voter)
 {
     return atomic_load(&voter->shown.level);

@@ -156,6 +156,8 @@ bool voter_leads(struct voter *voter); /* now; queries are answered unless no st
 bool voter_leads_since(struct voter *voter, uint64_t ns);
 uint64_t voter_lead_taken_ns(struct voter *voter); /* when it last began to lead: another value is another lead */
 bool voter_answers(struct voter *voter); /* leads now, and has a state to answer from */
+/* While this is set, session renewals tell gateways that packing has fallen behind. Any thread. */
+void voter_set_pack_overflow(struct voter *voter, bool overflows);
 unsigned voter_level(struct voter *voter); /* struct voter_status: the cluster's, as applied here */
 void voter_status(struct voter *voter, struct voter_status *ret_status);
 void voter_sizes(struct voter *voter, struct kv_sizes *ret_sizes); /* of the live state; nothing where none is open */

@@ -283,6 +283,7 @@ struct voter_closing {
 /* What voter_status() tells. Written by voter.c. */
 struct voter_shown {
     struct spin_lock lock;
+    atomic_bool pack_overflows;
     _Atomic unsigned level;        /* as status has it */
     struct voter_status status;    /* guarded by `lock` */
 };

@@ -1,6 +1,7 @@
 #include "metadata/voter/voter_session.h"
 
 #include "common/base/assert.h"
+#include "common/base/cluster_size.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
@@ -186,6 +187,9 @@ void voter_session_renew(struct voter *voter, struct rpc_call *call)
     }
     enc_u64(&call->reply, horizon);
     enc_u64(&call->reply, voter->applied.index);
+    if (atomic_load(&voter->shown.pack_overflows) && voter_level(voter) >= LEVEL_LARGE) {
+        enc_u8(&call->reply, 1);
+    }
     rpc_call_finish(call, ERRC_OK);
     expired_close(voter, env_now_ns(voter->env));
 }

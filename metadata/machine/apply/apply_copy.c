@@ -9,6 +9,7 @@
 #include "metadata/machine/apply/adopt_parts.h"
 #include "metadata/machine/apply/apply_tier.h"
 #include "metadata/machine/machine_state.h"
+#include "metadata/machine/pack_queue.h"
 
 #define RENAMES_KEPT (1u << 18) /* slots; a token takes the place of whichever was in its own */
 
@@ -225,6 +226,7 @@ static enum errc target_push(struct apply *a, struct copy *c)
     enum errc rc = apply_version_push(a, &c->target, &c->row, &c->attributes);
     if (rc == ERRC_OK && apply_ok(a)) {
         apply_body_put(a, c->cmd->key, c->row.seq, &c->body, c->inline_bytes);
+        pack_queue_add(a, a->bucket->bucket.id, c->cmd->key, &c->row, &c->body);
         apply_journal_version(a, META_CHANGE_COPY, c->cmd->key, &c->row);
         rc = apply_tier_count(a, &c->row, true);
     }

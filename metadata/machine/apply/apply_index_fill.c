@@ -6,6 +6,7 @@
 #include "common/base/bytes.h"
 #include "metadata/machine/apply/apply_index.h"
 #include "metadata/machine/apply/apply_tier.h"
+#include "metadata/machine/pack_queue.h"
 
 static enum errc bucket_index(struct apply *a, struct slice key, struct slice value)
 {
@@ -45,6 +46,7 @@ static const struct source {
     enum errc (*visit)(struct apply *a, struct slice key, struct slice value);
 } sources[] = {
     { TABLE_BUCKET, bucket_index },
+    { TABLE_INLINE, pack_queue_fill },
     { TABLE_EXTENT, extent_index },
     { TABLE_BUCKET_USER, user_index },
 };

@@ -5,6 +5,7 @@
  * now. Nothing else of the version changes, and a read that is under way goes on with the same offsets.
  */
 #include "metadata/machine/apply/apply_tier.h"
+#include "metadata/machine/pack_queue.h"
 
 /*
  * Writes `refs`, which begin at byte `base` of the object, to `moved` with the new extent in the place of the command's offset.
@@ -100,6 +101,7 @@ static enum errc inline_move(struct apply *a, const struct meta_version_move *cm
     apply_body_put(a, cmd->key, row->seq, body, SLICE_EMPTY);
     key_version(&key, TABLE_INLINE, cmd->bucket_id, cmd->key, row->seq);
     apply_delete(a, &key);
+    pack_queue_remove(a, cmd->bucket_id, cmd->key, row->seq, row->size);
     return extent_use(a, &use);
 }
 
@@ -143,6 +145,9 @@ enum errc apply_version_move(struct apply *a, const struct meta_version_move *cm
         stack_row_put(a, &stack, &row);
         a->cause = cmd->adopted ? META_CAUSE_SALVAGE : a->cause;
         apply_journal_version(a, META_CHANGE_CLASS, cmd->key, &row);
+        if (rc == ERRC_OK && cmd->extent_count == 0) {
+            rc = pack_queue_reconsider(a, cmd->bucket_id, cmd->key, &row);
+        }
     }
     return rc;
 }

@@ -5,6 +5,7 @@
 #include "metadata/machine/machine_state.h"
 
 #include "common/base/level.h"
+#include "metadata/machine/pack_queue.h"
 
 void apply_version_result(struct apply *a, const struct meta_row *row)
 {
@@ -49,7 +50,7 @@ void apply_body_put(struct apply *a, struct slice object_key, uint64_t seq, cons
     }
 }
 
-static void body_put(struct apply *a, const struct meta_object_put *cmd, uint64_t seq)
+static void body_put(struct apply *a, const struct meta_object_put *cmd, const struct meta_row *row)
 {
     struct enc *refs = machine_scratch(a->m);
     record_refs_encode(refs, cmd->body.ref_count, cmd->body.refs);
@@ -64,7 +65,8 @@ static void body_put(struct apply *a, const struct meta_object_put *cmd, uint64_
     if (body.data_kind == META_DATA_PARTS) {
         adopt_parts_put(a, cmd, &body);
     }
-    apply_body_put(a, cmd->key, seq, &body, cmd->body.inline_bytes);
+    apply_body_put(a, cmd->key, row->seq, &body, cmd->body.inline_bytes);
+    pack_queue_add(a, a->bucket->bucket.id, cmd->key, row, &body);
 }
 
 static enum errc data_use(struct apply *a, const struct meta_object_put *cmd, bool adopted)
@@ -186,7 +188,7 @@ static enum errc object_put(struct apply *a, const struct meta_object_put *cmd, 
         if (row.has_time_id || row.is_salvaged) {
             stack_alias_put(a, &stack, &row);
         }
-        body_put(a, cmd, row.seq);
+        body_put(a, cmd, &row);
         apply_journal_version(a, change_of(a), cmd->key, &row);
         apply_version_result(a, &row);
         a->result.etag = row.etag;

@@ -7,7 +7,7 @@
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
 #include "common/base/mem.h"
-#include "metadata/machine/machine_state.h"
+#include "metadata/machine/pack_queue.h"
 
 /* Strictly in the order of the map: none stands there twice. */
 static bool in_order(const struct meta_objects_pack *cmd)
@@ -27,25 +27,9 @@ static bool in_order(const struct meta_objects_pack *cmd)
 static enum errc row_get(struct apply *a, uint64_t bucket, const struct meta_packed *object, struct enc *value, struct meta_row *ret_row)
 {
     struct key key;
-    struct current_record current;
-    key_object(&key, TABLE_CURRENT, bucket, object->key);
-    enum errc rc = apply_get(a, &key, value);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    if (record_current_decode(enc_slice(value), &current) != ERRC_OK) {
-        return record_error(a->e, ERRC_CORRUPT, "a current version");
-    }
-    if (current.row.seq == object->seq) {
-        *ret_row = current.row;
-        return ERRC_OK;
-    }
-    key_version(&key, TABLE_NONCURRENT, bucket, object->key, object->seq);
-    rc = apply_get(a, &key, value);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    return record_row_decode(enc_slice(value), ret_row) == ERRC_OK ? ERRC_OK : record_error(a->e, ERRC_CORRUPT, "an older version");
+    const struct pack_queue_source source = pack_queue_source_of(a, value);
+    key_version(&key, TABLE_BODY, bucket, object->key, object->seq);
+    return pack_queue_version(&source, key_slice(&key), ret_row);
 }
 
 /* The version's data stand in the extent from now on, if they are inline. */
@@ -81,6 +65,7 @@ static enum errc object_pack(struct apply *a, const struct meta_objects_pack *cm
     enc_free(&encoded);
     key_version(&key, TABLE_INLINE, cmd->bucket_id, object->key, object->seq);
     apply_delete(a, &key);
+    pack_queue_remove(a, cmd->bucket_id, object->key, object->seq, object->length);
     return ERRC_OK;
 }
 
@@ -108,6 +93,18 @@ enum errc apply_objects_pack(struct apply *a, const struct meta_objects_pack *cm
     a->result.value = apply_ok(a) ? use.ref_count : 0;
     mem_free(refs);
     return rc;
+}
+
+static enum errc object_requeue(struct apply *a, uint64_t bucket, const struct meta_packed *object, const struct body_record *body)
+{
+    struct meta_row row = { .size = 0 };
+    struct enc value = ENC_INIT;
+    const enum errc rc = row_get(a, bucket, object, &value, &row);
+    if (rc == ERRC_OK) {
+        pack_queue_add(a, bucket, object->key, &row, body);
+    }
+    enc_free(&value);
+    return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
 }
 
 /* The version's data are these bytes, if they stand there in the extent. */
@@ -142,7 +139,7 @@ static enum errc object_unpack(struct apply *a, const struct meta_objects_pack *
     record_bytes_encode(record, object->bytes);
     apply_put(a, &key, record);
     a->result.value++;
-    return rc;
+    return rc == ERRC_OK ? object_requeue(a, cmd->bucket_id, object, &body) : rc;
 }
 
 enum errc apply_objects_unpack(struct apply *a, const struct meta_objects_pack *cmd)

@@ -15,6 +15,7 @@
 #include "common/base/level.h"
 #include "metadata/machine/apply/apply_tier.h"
 #include "metadata/machine/migration_rows.h"
+#include "metadata/machine/pack_queue.h"
 
 #define REPLICA_STRIDE (UINT64_C(1) << 16) /* between versions of a key that replicas may come between */
 #define REPLICA_STEPS 4096                 /* one that does leaves all but this part of the gap to those that follow it */
@@ -134,6 +135,7 @@ static enum errc version_drop(struct apply *a, struct slice object_key, const st
     if (body.data_kind == META_DATA_INLINE) {
         key_version(&key, TABLE_INLINE, a->bucket->bucket.id, object_key, row->seq);
         apply_delete(a, &key);
+        pack_queue_remove(a, a->bucket->bucket.id, object_key, row->seq, row->size);
         return ERRC_OK;
     }
     struct dec refs = dec_of(body.refs);
