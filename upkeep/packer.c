@@ -2,418 +2,382 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
-#include "gateway/data/object_reader.h"
 #include "gateway/data/object_writer.h"
-#include "upkeep/pack_layout.h"
+#include "upkeep/pack_backlog.h"
+#include "upkeep/pack_job.h"
+#include "upkeep/unpacker.h"
 
-#define REST_MS_DEFAULT 10000
+#define REST_MS_DEFAULT      10000
+#define LOOK_MS              1000 /* between looks at the backlog */
 #define FILL_PERCENT_DEFAULT 75
-#define FULL_PERCENT 50             /* of data, where records take the rest */
-#define REST_SHARE 20               /* walking over what is not to be packed takes one part in so many of the time */
-#define PAGE_ARENA_BYTES (8u << 20)
-#define SPARSE_PAGE 100
-#define QUICK_NS UINT64_C(20000000) /* a step that takes longer has others waiting for the same disks: a rest as long follows */
+#define FULL_PERCENT         50 /* of data, where records take the rest */
+#define REST_SHARE           20 /* walking over what is not to be packed takes one part in so many of the time */
+#define PAGE_BYTES           (2u << 20)
+#define PAGE_ARENA_BYTES     (8u << 20)
+#define JOBS_MIN             2
+#define JOBS_MAX             64
+#define BYTES_PER_JOB        (512u << 10) /* each such amount of work allows one more job at a time */
+#define EARLY_SHARE          16           /* this part of the backlog's limit ends the fixed rest, */
+#define URGENT_SHARE         4            /* and this part ends any rest */
+
+/* A position in the queue. With an empty key it is the start of the bucket. */
+struct pack_cursor {
+    uint64_t bucket, seq;
+    uint8_t key[KEY_BYTES_MAX];
+    size_t key_len;
+};
+
+enum pass_state { PASS_RESTING, PASS_WALKING, PASS_AT_END, PASS_ABANDONED };
+
+struct pack_pass {
+    enum pass_state state;
+    struct pack_cursor cursor;
+    uint64_t failed_bucket; /* its scheme may need disks that are offline, while another bucket's does not */
+    uint64_t packed_bytes;
+    uint64_t walked_ns; /* for pages that gave nothing to pack */
+    uint64_t ended_ns;
+};
+
+struct pack_page {
+    struct meta_op op;
+    struct arena arena;
+    bool is_there, is_useful;
+    uint32_t at; /* the first object that is not laid out yet */
+    uint64_t asked_ns;
+};
 
 struct packer {
     struct packer_config config;
-    struct timer timer;
-    void (*timer_next)(struct packer *packer);
-    bool busy, stopping;
+    struct timer step_timer, look_timer;
+    struct pack_pass pass;
+    struct pack_page page;
+    struct meta_op look;
+    bool asks; /* for a page or the backlog; never both, so that the counters arrive in order */
+    unsigned job_count;
+    struct pack_backlog backlog;
+    struct unpacker *unpacker; /* NULL once it has stopped */
     void (*stop_done)(void *data);
     void *stop_data;
-    uint64_t step_began_ns;
-    bool useful;                   /* the step */
-    uint64_t walked_ns;            /* in steps of this pass that were not */
-
-    struct meta_op page;           /* whose answer is being worked off */
-    struct arena page_arena;
-    struct meta_op command;
-
-    uint64_t bucket, seq;          /* how far the walk of inline objects is */
-    uint8_t key[KEY_BYTES_MAX];
-    size_t key_len;
-    uint32_t wanted_bytes;         /* in a page: what the last bucket's extents take */
-    struct pack pack;
-    struct slice rest;             /* of the pack: what the writer has not taken yet */
-    struct object_writer *writer;
-    struct meta_command packing; /* the last OBJECTS_PACK */
-
-    uint32_t sparse_at;            /* of the page */
-    struct extent_id sparse_after;
-    struct session_read pin;       /* with `pinned` */
-    bool pinned;
-    struct object_reader *reader;
-    struct enc unpacked;           /* the extent's bytes */
-    struct arena unpack_arena;
-
-    _Atomic uint64_t packed_count, unpacked_count;
+    _Atomic uint64_t packed_count, unpacked_count, backlog_bytes;
+    atomic_bool overflows;
 };
 
-static void inline_ask(struct packer *packer);
-static void sparse_next(struct packer *packer);
-static void pass_begin(struct packer *packer);
+static uint64_t now_ns(const struct packer *packer)
+{
+    return env_now_ns(packer->config.store->env);
+}
+
+static bool may_work(const struct packer *packer)
+{
+    return packer->stop_done == NULL && (packer->config.may == NULL || packer->config.may(packer->config.may_data));
+}
+
+static void wake(struct packer *packer)
+{
+    timer_start(packer->config.executor, &packer->step_timer, 0);
+}
+
+/* ---- the backlog ---- */
+
+static void backlog_publish(struct packer *packer)
+{
+    const bool overflows = pack_backlog_judge(&packer->backlog, packer->config.backlog_bytes_max);
+    atomic_store(&packer->backlog_bytes, packer->backlog.bytes);
+    if (atomic_exchange(&packer->overflows, overflows) != overflows && packer->config.on_overflow != NULL) {
+        packer->config.on_overflow(packer->config.may_data, overflows);
+    }
+}
+
+static void answer_note(struct packer *packer, const struct meta_op *op)
+{
+    packer->asks = false;
+    if (op->status == ERRC_OK && op->inlined.is_from_queue) {
+        pack_backlog_observe(&packer->backlog, op->inlined.queued_bytes);
+    }
+    wake(packer);
+}
+
+static void on_looked(struct meta_op *op)
+{
+    answer_note(op->data, op);
+    meta_op_release(op);
+}
+
+/* A page from beyond the last bucket has only the counter. This goes on while slow disks hold up a pass. */
+static void on_look_due(struct task *task)
+{
+    struct packer *packer = container_of(task, struct packer, look_timer.task);
+    const struct meta_query query = { .type = META_QRY_INLINE, .bucket_id = UINT64_MAX, .from = 1 };
+    timer_start(packer->config.executor, &packer->look_timer, LOOK_MS);
+    if (!may_work(packer)) {
+        packer->backlog = (struct pack_backlog){ .bytes = 0 };
+        wake(packer);
+    } else if (!packer->asks) {
+        packer->asks = true;
+        meta_op_init(&packer->look, packer->config.executor, NULL, on_looked, packer);
+        meta_query(packer->config.store->meta, &packer->look, &query);
+    }
+}
+
+/* ---- extents ---- */
+
+static void cursor_set(struct pack_cursor *cursor, uint64_t bucket, struct slice key, uint64_t seq)
+{
+    cursor->bucket = bucket;
+    cursor->seq = seq;
+    cursor->key_len = key.len;
+    if (key.len > 0) {
+        memcpy(cursor->key, key.data, key.len);
+    }
+}
+
+static void on_job_done(void *data, const struct pack_job_result *result)
+{
+    struct packer *packer = data;
+    packer->job_count--;
+    packer->pass.packed_bytes += result->bytes;
+    pack_backlog_packed(&packer->backlog, result->bytes);
+    atomic_fetch_add(&packer->packed_count, result->packed_count);
+    if (result->write_status != ERRC_OK) {
+        packer->pass.failed_bucket = result->bucket_id;
+    } else if (result->command_status != ERRC_OK) {
+        packer->pass.state = PASS_ABANDONED;
+    }
+    wake(packer);
+}
+
+/* A backlog that an earlier leader left is not in the estimate, and shows as a long pass. */
+static bool has_room(const struct packer *packer)
+{
+    const uint64_t work_bytes = packer->backlog.bytes + packer->pass.packed_bytes;
+    return packer->job_count < JOBS_MAX && packer->job_count < JOBS_MIN + work_bytes / BYTES_PER_JOB;
+}
+
+/* The bytes of objects below which an extent is mostly padding or records, and takes more space than copies do. */
+static uint32_t data_bytes_min(const struct packer *packer, uint32_t extent_bytes, bool is_full)
+{
+    const unsigned percent = packer->config.fill_percent;
+    return extent_bytes / 100 * (is_full && percent > FULL_PERCENT ? FULL_PERCENT : percent);
+}
+
+static struct pack *pack_lay_out(struct pack_page *page)
+{
+    const struct meta_inline_reply *reply = &page->op.inlined;
+    struct pack *pack = mem_zalloc(sizeof(*pack));
+    pack_begin(pack, reply->class_k);
+    while (page->at < reply->count && !pack->full) {
+        const struct meta_inline_object *object = &reply->objects[page->at];
+        struct meta_command record;
+        const bool is_valid = meta_command_decode(object->record, &page->arena, &record) == ERRC_OK;
+        if (!is_valid || pack_add(pack, object->seq, &record) || pack->count == 0) { /* the last: it fits no extent */
+            page->at++;
+        }
+    }
+    return pack;
+}
+
+static void pack_drop(struct pack *pack)
+{
+    pack_done(pack);
+    mem_free(pack);
+}
+
+static void pack_submit(struct packer *packer, struct pack *pack)
+{
+    const struct meta_inline_reply *reply = &packer->page.op.inlined;
+    if (pack->count == 0 || pack->used < data_bytes_min(packer, pack->bytes, pack->full)) {
+        pack_drop(pack);
+        return;
+    }
+    const struct meta_packed *last = &pack->objects[pack->count - 1];
+    cursor_set(&packer->pass.cursor, reply->bucket_id, last->key, last->seq);
+    packer->page.is_useful = true;
+    packer->job_count++;
+    pack_job_start(&(struct pack_job_params){ packer->config.store, packer->config.executor, reply, pack, on_job_done, packer });
+}
+
+/* ---- pages ---- */
+
+static void on_page(struct meta_op *op)
+{
+    struct packer *packer = op->data;
+    packer->page.is_there = true;
+    if (op->status != ERRC_OK) {
+        packer->pass.state = PASS_ABANDONED;
+    }
+    answer_note(packer, op);
+}
+
+static void page_ask(struct packer *packer)
+{
+    const struct pack_cursor *cursor = &packer->pass.cursor;
+    const struct meta_query query = {
+        .type = META_QRY_INLINE,
+        .bucket_id = cursor->bucket,
+        .key = slice_of(cursor->key, cursor->key_len),
+        .marker_seq = cursor->seq,
+        .limit = packer->config.object_bytes_min,
+        .range_length = PAGE_BYTES,
+        .from = packer->config.object_bytes_min == PACK_OBJECT_BYTES_MIN ? data_bytes_min(packer, pack_bytes(1), true) : 0,
+    };
+    packer->asks = true;
+    packer->page = (struct pack_page){ .asked_ns = now_ns(packer) };
+    arena_init(&packer->page.arena, PAGE_ARENA_BYTES);
+    meta_op_init(&packer->page.op, packer->config.executor, &packer->page.arena, on_page, packer);
+    meta_query(packer->config.store->meta, &packer->page.op, &query);
+}
+
+static void page_release(struct packer *packer)
+{
+    struct pack_page *page = &packer->page;
+    if (page->is_there) {
+        packer->pass.walked_ns += page->is_useful ? 0 : now_ns(packer) - page->asked_ns;
+        page->is_there = false;
+        meta_op_release(&page->op);
+        arena_done(&page->arena);
+    }
+}
+
+static bool page_is_full(const struct meta_inline_reply *reply)
+{
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < reply->count; i++) {
+        bytes += reply->objects[i].record.len;
+    }
+    return reply->more && (bytes >= PAGE_BYTES || reply->count == PACKED_OBJECTS_MAX);
+}
+
+static void page_leave(struct packer *packer, bool leaves_bucket)
+{
+    const struct meta_inline_reply *reply = &packer->page.op.inlined;
+    if (!reply->more) {
+        packer->pass.state = PASS_AT_END;
+    } else if (leaves_bucket) {
+        cursor_set(&packer->pass.cursor, reply->bucket_id + 1, SLICE_EMPTY, 0);
+    } else {
+        cursor_set(&packer->pass.cursor, reply->bucket_id, reply->key, reply->seq);
+    }
+    page_release(packer);
+}
+
+/* An extent of whole copies would take as much as the metadata do. */
+static bool is_coded(const struct packer *packer, const struct meta_inline_reply *reply)
+{
+    return reply->class_k > 1 &&
+           object_writer_k(packer->config.store, pack_bytes(reply->class_k), reply->class_k, reply->class_m) == reply->class_k;
+}
+
+/* Lays out one extent, or ends the page. */
+static void page_step(struct packer *packer)
+{
+    struct pack_page *page = &packer->page;
+    const struct meta_inline_reply *reply = &page->op.inlined;
+    if (reply->count == 0 || !is_coded(packer, reply) || reply->bucket_id == packer->pass.failed_bucket) {
+        page_leave(packer, reply->count > 0);
+        return;
+    }
+    struct pack *pack = pack_lay_out(page);
+    if (!pack->full && page->is_useful && page_is_full(reply)) { /* these objects begin the next page */
+        pack_drop(pack);
+        page_release(packer);
+        return;
+    }
+    pack_submit(packer, pack);
+    if (page->at == reply->count) { /* following a bucket's new objects would starve the other buckets */
+        page_leave(packer, reply->is_from_queue && !page_is_full(reply));
+    }
+}
+
+/* ---- passes ---- */
+
+static bool pass_is_due(const struct packer *packer)
+{
+    const uint64_t rested_ns = now_ns(packer) - packer->pass.ended_ns;
+    const uint64_t limit_bytes = packer->config.backlog_bytes_max;
+    if (rested_ns < packer->pass.walked_ns * REST_SHARE) {
+        return packer->backlog.bytes >= limit_bytes / URGENT_SHARE;
+    }
+    return rested_ns / 1000000 >= packer->config.rest_ms || packer->backlog.bytes >= limit_bytes / EARLY_SHARE;
+}
+
+/* The next look at the backlog decides when another pass begins. */
+static void pass_end(struct packer *packer)
+{
+    if (packer->pass.state == PASS_AT_END) {
+        pack_backlog_pass_end(&packer->backlog);
+    }
+    page_release(packer);
+    packer->pass.state = PASS_RESTING;
+    packer->pass.ended_ns = now_ns(packer);
+}
+
+static void pass_advance(struct packer *packer)
+{
+    struct pack_pass *pass = &packer->pass;
+    if (!may_work(packer)) {
+        pass->state = PASS_ABANDONED;
+    }
+    while (pass->state == PASS_WALKING && packer->page.is_there && has_room(packer)) {
+        page_step(packer);
+    }
+    if (packer->asks) {
+        return;
+    }
+    if (pass->state == PASS_WALKING && !packer->page.is_there) {
+        page_ask(packer);
+    } else if (pass->state != PASS_WALKING && packer->job_count == 0) {
+        pass_end(packer);
+    }
+}
 
 static void packer_free(struct packer *packer)
 {
     void (*done)(void *data) = packer->stop_done;
     void *data = packer->stop_data;
-    timer_stop(packer->config.executor, &packer->timer);
-    pack_done(&packer->pack);
-    enc_free(&packer->unpacked);
+    timer_stop(packer->config.executor, &packer->step_timer);
+    timer_stop(packer->config.executor, &packer->look_timer);
     mem_free(packer);
     done(data);
 }
 
-static void op_end(struct meta_op *op)
+static void on_step(struct task *task)
 {
-    if (op->client != NULL) {
-        meta_op_release(op);
+    struct packer *packer = container_of(task, struct packer, step_timer.task);
+    if (packer->pass.state == PASS_RESTING && may_work(packer) && pass_is_due(packer)) {
+        packer->pass = (struct pack_pass){ .state = PASS_WALKING };
+        pack_backlog_pass_begin(&packer->backlog);
     }
-    *op = (struct meta_op){ .client = NULL };
-}
-
-static void page_end(struct packer *packer)
-{
-    op_end(&packer->page);
-    arena_done(&packer->page_arena);
-}
-
-static void page_ask(struct packer *packer, const struct meta_query *query, void (*done)(struct meta_op *op))
-{
-    page_end(packer);
-    arena_init(&packer->page_arena, PAGE_ARENA_BYTES);
-    meta_op_init(&packer->page, packer->config.executor, &packer->page_arena, done, packer);
-    packer->step_began_ns = env_now_ns(packer->config.store->env);
-    meta_query(packer->config.store->meta, &packer->page, query);
-}
-
-static void propose(struct packer *packer, const struct meta_command *command, void (*done)(struct meta_op *op))
-{
-    op_end(&packer->command);
-    meta_op_init(&packer->command, packer->config.executor, NULL, done, packer);
-    meta_propose(packer->config.store->meta, &packer->command, command);
-}
-
-static bool may_work(const struct packer *packer)
-{
-    return !packer->stopping && (packer->config.may == NULL || packer->config.may(packer->config.may_data));
-}
-
-static void pin_end(struct packer *packer)
-{
-    if (packer->pinned) {
-        session_read_end(packer->config.store->session, &packer->pin);
-        packer->pinned = false;
+    if (packer->pass.state != PASS_RESTING) {
+        pass_advance(packer);
     }
-}
-
-static void pass_end(struct packer *packer)
-{
-    pin_end(packer);
-    page_end(packer);
-    op_end(&packer->command);
-    packer->busy = false;
-    if (packer->stopping) {
+    backlog_publish(packer);
+    if (packer->unpacker == NULL && packer->pass.state == PASS_RESTING && !packer->asks) {
         packer_free(packer);
-        return;
-    }
-    uint64_t rest_ms = packer->walked_ns / 1000000u * REST_SHARE;
-    rest_ms = rest_ms > packer->config.rest_ms ? rest_ms : packer->config.rest_ms;
-    packer->timer_next = pass_begin;
-    timer_start(packer->config.executor, &packer->timer, rest_ms);
-}
-
-/* Goes on after one extent: at once, or after a rest. */
-static void step_end(struct packer *packer, void (*next)(struct packer *packer))
-{
-    uint64_t took_ns = env_now_ns(packer->config.store->env) - packer->step_began_ns;
-    packer->walked_ns += packer->useful ? 0 : took_ns;
-    packer->useful = false;
-    packer->timer_next = next;
-    timer_start(packer->config.executor, &packer->timer, took_ns > QUICK_NS ? took_ns / 1000000u : 0);
-}
-
-static void timer_run(struct task *task)
-{
-    struct packer *packer = container_of(container_of(task, struct timer, task), struct packer, timer);
-    packer->busy = true;
-    if (may_work(packer)) {
-        packer->timer_next(packer);
-    } else {
-        pass_end(packer);
     }
 }
 
-/* ---- unpacking ---- */
+/* ---- the unpacker ---- */
 
-static void sparse_done(struct packer *packer)
+/* What it unpacks joins the backlog, and must not cause an overflow. */
+static bool may_unpack(void *data)
 {
-    object_reader_close(packer->reader);
-    packer->reader = NULL;
-    arena_done(&packer->unpack_arena);
-    packer->sparse_at++;
-    step_end(packer, sparse_next);
+    const struct packer *packer = data;
+    return may_work(packer) && packer->backlog.bytes < packer->config.backlog_bytes_max / 2;
 }
 
-static void unpack_answered(struct meta_op *op)
+static void on_unpacked(void *data, uint64_t object_count)
 {
-    struct packer *packer = op->data;
-    if (op->status == ERRC_OK && op->result.outcome == META_OK) {
-        atomic_fetch_add(&packer->unpacked_count, op->result.value);
-        packer->useful = true;
-    } /* else it stands in the next pass's list, if it still has to */
-    sparse_done(packer);
+    atomic_fetch_add(&((struct packer *)data)->unpacked_count, object_count);
 }
 
-static void unpack_propose(struct packer *packer)
-{
-    struct meta_command command = { .type = META_CMD_OBJECTS_UNPACK };
-    if (pack_read(enc_slice(&packer->unpacked), &packer->unpack_arena, &command.objects_pack, NULL) != ERRC_OK) {
-        sparse_done(packer);
-        return;
-    }
-    command.objects_pack.extent.id = packer->sparse_after;
-    propose(packer, &command, unpack_answered);
-}
-
-static void sparse_pump(void *data)
+static void on_unpacker_stopped(void *data)
 {
     struct packer *packer = data;
-    for (;;) {
-        struct slice bytes;
-        struct buffer *buffer;
-        enum errc rc = object_reader_next(packer->reader, &bytes, &buffer);
-        if (rc == ERRC_WOULD_BLOCK) {
-            return; /* on_ready comes back here */
-        }
-        if (rc != ERRC_OK) { /* repair has heard of it */
-            sparse_done(packer);
-            return;
-        }
-        if (bytes.len == 0) {
-            unpack_propose(packer);
-            return;
-        }
-        enc_raw(&packer->unpacked, bytes.data, bytes.len);
-        buffer_unref(buffer);
-    }
+    packer->unpacker = NULL;
+    wake(packer);
 }
 
-static void sparse_read(struct packer *packer, const struct extent *extent)
-{
-    const struct meta_data_extent whole = { .extent = *extent, .length = extent->logical_bytes };
-    const struct object_reader_params params = {
-        .executor = packer->config.executor, .length = extent->logical_bytes, .session = packer->pin.session, .index = packer->pin.index,
-        .extent_count = 1, .extents = &whole, .extents_until = extent->logical_bytes, .on_ready = sparse_pump, .data = packer,
-    };
-    packer->sparse_after = extent->id;
-    enc_reset(&packer->unpacked);
-    arena_init(&packer->unpack_arena, PAGE_ARENA_BYTES);
-    packer->reader = object_reader_open(packer->config.store, &params);
-    sparse_pump(packer);
-}
-
-static void sparse_answered(struct meta_op *op)
-{
-    struct packer *packer = op->data;
-    packer->sparse_at = 0;
-    if (op->status == ERRC_OK) {
-        sparse_next(packer);
-    } else {
-        pass_end(packer);
-    }
-}
-
-static void sparse_ask(struct packer *packer)
-{
-    const struct meta_query query = { .type = META_QRY_SPARSE, .extent = packer->sparse_after, .limit = SPARSE_PAGE };
-    session_read_begin(packer->config.store->session, &packer->pin); /* until the page is done: what it names stays */
-    packer->pinned = true;
-    page_ask(packer, &query, sparse_answered);
-}
-
-static void sparse_next(struct packer *packer)
-{
-    const struct meta_repair_reply *page = &packer->page.repair;
-    packer->step_began_ns = env_now_ns(packer->config.store->env);
-    if (packer->sparse_at < page->count) {
-        sparse_read(packer, &page->extents[packer->sparse_at]);
-        return;
-    }
-    pin_end(packer);
-    if (page->count == SPARSE_PAGE) {
-        sparse_ask(packer);
-    } else {
-        inline_ask(packer);
-    }
-}
-
-/* ---- packing ---- */
-
-static void walk_to(struct packer *packer, uint64_t bucket, struct slice key, uint64_t seq)
-{
-    packer->bucket = bucket;
-    packer->seq = seq;
-    packer->key_len = key.len;
-    if (key.len > 0) {
-        memcpy(packer->key, key.data, key.len);
-    }
-}
-
-static bool never_proposed(enum errc status)
-{
-    return status == ERRC_LIMIT || status == ERRC_INVALID || status == ERRC_UNSUPPORTED || status == ERRC_FORMAT || status == ERRC_NO_SPACE;
-}
-
-static void pack_answered(struct meta_op *op)
-{
-    struct packer *packer = op->data;
-    const struct meta_packed *last = &packer->pack.objects[packer->pack.count - 1];
-    if (op->status == ERRC_UNSUPPORTED && last->bytes.len > 0) { /* below level 11 the command cannot carry nonces */
-        for (uint32_t i = 0; i < packer->pack.count; i++) {
-            packer->pack.objects[i].bytes = SLICE_EMPTY;
-        }
-        propose(packer, &packer->packing, pack_answered);
-        return;
-    }
-    bool refused = op->status == ERRC_OK && op->result.outcome != META_OK; /* all deleted, the session closed, or a new map */
-    if (refused || never_proposed(op->status)) {
-        object_writer_discard(packer->writer);
-    } else {
-        object_writer_keep(packer->writer); /* also where the outcome is unknown: the orphan sweep finds it out */
-    }
-    packer->writer = NULL;
-    if (op->status != ERRC_OK) {
-        pass_end(packer);
-        return;
-    }
-    atomic_fetch_add(&packer->packed_count, op->result.value);
-    packer->useful = !refused;
-    walk_to(packer, packer->bucket, last->key, last->seq);
-    step_end(packer, inline_ask);
-}
-
-static void pack_written(void *data, const struct object_writer_result *result)
-{
-    struct packer *packer = data;
-    if (result->status != ERRC_OK) { /* its class may want disks that are away: another bucket's may not */
-        object_writer_discard(packer->writer);
-        packer->writer = NULL;
-        walk_to(packer, packer->bucket + 1, SLICE_EMPTY, 0);
-        step_end(packer, inline_ask);
-        return;
-    }
-    ASSERT(result->extent_count == 1);
-    packer->packing = (struct meta_command){
-        .type = META_CMD_OBJECTS_PACK,
-        .objects_pack = { .bucket_id = packer->bucket,
-                          .session = result->session,
-                          .map_revision = result->map_revision,
-                          .extent = result->extents[0],
-                          .count = packer->pack.count,
-                          .objects = packer->pack.objects },
-    };
-    propose(packer, &packer->packing, pack_answered);
-}
-
-static void pack_push(void *data)
-{
-    struct packer *packer = data;
-    packer->rest = slice_skip(packer->rest, object_writer_push(packer->writer, packer->rest));
-    if (packer->rest.len == 0) { /* else on_ready comes back here */
-        object_writer_finish(packer->writer, SLICE_EMPTY, pack_written);
-    }
-}
-
-static void pack_write(struct packer *packer)
-{
-    const struct meta_inline_reply *page = &packer->page.inlined;
-    const struct object_writer_params params = {
-        .executor = packer->config.executor,
-        .length = packer->pack.bytes,
-        .class_k = page->class_k,
-        .class_m = page->class_m,
-        .class_medium = page->class_medium,
-        .never_inline = true,
-        .on_ready = pack_push,
-        .data = packer,
-        .owner = { .bucket_id = page->bucket_id, .key = slice_str(""), .proposer_wall_ms = env_wall_ms(packer->config.store->env) },
-    };
-    packer->bucket = page->bucket_id;
-    packer->writer = object_writer_open(packer->config.store, &params);
-    packer->rest = pack_finish(&packer->pack);
-    pack_push(packer);
-}
-
-/* False: what there is does not fill an extent, or is more records than data: copies take less than that. */
-static bool pack_fill(struct packer *packer)
-{
-    const struct meta_inline_reply *page = &packer->page.inlined;
-    pack_begin(&packer->pack, page->class_k);
-    for (uint32_t i = 0; i < page->count && !packer->pack.full; i++) {
-        struct meta_command record;
-        if (meta_command_decode(page->objects[i].record, &packer->page_arena, &record) == ERRC_OK) {
-            (void)pack_add(&packer->pack, page->objects[i].seq, &record); /* `full` says it */
-        }
-    }
-    unsigned percent = packer->config.fill_percent;
-    percent = packer->pack.full && percent > FULL_PERCENT ? FULL_PERCENT : percent;
-    return packer->pack.count > 0 && packer->pack.used >= packer->pack.bytes / 100 * percent;
-}
-
-/* An extent of whole copies would take as much as the metadata do. */
-static bool is_coded(const struct packer *packer, const struct meta_inline_reply *page)
-{
-    return page->class_k > 1 &&
-           object_writer_k(packer->config.store, pack_bytes(page->class_k), page->class_k, page->class_m) == page->class_k;
-}
-
-static void inline_answered(struct meta_op *op)
-{
-    struct packer *packer = op->data;
-    const struct meta_inline_reply *page = &op->inlined;
-    uint32_t asked_bytes = packer->wanted_bytes;
-    if (op->status != ERRC_OK) {
-        pass_end(packer);
-        return;
-    }
-    if (page->count > 0 && !is_coded(packer, page)) {
-        walk_to(packer, page->bucket_id + 1, SLICE_EMPTY, 0);
-        step_end(packer, inline_ask);
-        return;
-    }
-    packer->wanted_bytes = page->count > 0 ? pack_bytes(page->class_k) : asked_bytes;
-    if (page->count > 0 && packer->wanted_bytes > asked_bytes) { /* again, for a wider class than the last bucket's */
-        step_end(packer, inline_ask);
-    } else if (page->count > 0 && pack_fill(packer)) {
-        pack_write(packer);
-    } else if (page->more) {
-        walk_to(packer, page->bucket_id, page->key, page->seq);
-        step_end(packer, inline_ask);
-    } else {
-        pass_end(packer);
-    }
-}
-
-static void inline_ask(struct packer *packer)
-{
-    const struct meta_query query = {
-        .type = META_QRY_INLINE, .bucket_id = packer->bucket, .key = slice_of(packer->key, packer->key_len), .marker_seq = packer->seq,
-        .limit = packer->config.object_bytes_min, .range_length = packer->wanted_bytes,
-    };
-    page_ask(packer, &query, inline_answered);
-}
-
-/* ---- doors ---- */
-
-static void pass_begin(struct packer *packer)
-{
-    packer->walked_ns = 0;
-    packer->sparse_after = (struct extent_id){ { 0 } };
-    packer->wanted_bytes = pack_bytes(1);
-    walk_to(packer, 0, SLICE_EMPTY, 0);
-    sparse_ask(packer);
-}
+/* ---- interface ---- */
 
 struct packer *packer_start(const struct packer_config *config)
 {
@@ -422,21 +386,22 @@ struct packer *packer_start(const struct packer_config *config)
     packer->config.rest_ms = config->rest_ms > 0 ? config->rest_ms : REST_MS_DEFAULT;
     packer->config.object_bytes_min = config->object_bytes_min > 0 ? config->object_bytes_min : PACK_OBJECT_BYTES_MIN;
     packer->config.fill_percent = config->fill_percent > 0 ? config->fill_percent : FILL_PERCENT_DEFAULT;
-    packer->timer.task.run = timer_run;
-    packer->timer_next = pass_begin;
-    timer_start(config->executor, &packer->timer, packer->config.rest_ms);
+    packer->config.backlog_bytes_max = config->backlog_bytes_max > 0 ? config->backlog_bytes_max : PACK_BACKLOG_BYTES_MAX;
+    packer->step_timer.task.run = on_step;
+    packer->look_timer.task.run = on_look_due;
+    packer->pass.ended_ns = now_ns(packer);
+    packer->unpacker = unpacker_start(&(struct unpacker_config){ config->store, config->executor, packer->config.rest_ms, may_unpack,
+                                                                 on_unpacked, on_unpacker_stopped, packer });
+    timer_start(config->executor, &packer->look_timer, 0);
     return packer;
 }
 
 void packer_stop(struct packer *packer, void (*done)(void *data), void *data)
 {
-    ASSERT(!packer->stopping);
-    packer->stopping = true;
+    ASSERT(packer->stop_done == NULL);
     packer->stop_done = done;
     packer->stop_data = data;
-    if (!packer->busy) {
-        packer_free(packer);
-    }
+    unpacker_stop(packer->unpacker);
 }
 
 uint64_t packer_packed(const struct packer *packer)
@@ -447,4 +412,14 @@ uint64_t packer_packed(const struct packer *packer)
 uint64_t packer_unpacked(const struct packer *packer)
 {
     return atomic_load(&packer->unpacked_count);
+}
+
+uint64_t packer_backlog_bytes(const struct packer *packer)
+{
+    return atomic_load(&packer->backlog_bytes);
+}
+
+bool packer_overflows(const struct packer *packer)
+{
+    return atomic_load(&packer->overflows);
 }
