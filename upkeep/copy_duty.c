@@ -196,15 +196,20 @@ static void target_open(struct copy_duty *duty, unsigned shard)
 static void source_permit(struct copy_duty *duty, unsigned shard)
 {
     const struct cluster_map_shard *source = &duty->params.work.sources[shard];
-    if (!source->readable) {
-        duty->barred |= 1u << shard;
-    } else if (duty->seat.role == ROLE_STORAGE_NODE && !node_id_equal(node_of(duty, source->disk), duty->seat.worker)) {
-        struct shard_call *call = call_new(duty, RPC_NODE_SHARD_PERMIT, source, shard);
-        const struct node_shard_permit permit = { duty->seat.place, duty->seat.worker, duty->params.work.before.id };
-        node_shard_permit_encode(&call->head, &permit);
-        call->call.deadline_ns = call->started_ns + PERMIT_NS;
-        shard_call_start(call, source->channel);
+    const struct node_id node = node_of(duty, source->disk);
+    const bool is_needed = (duty->params.claim->read >> shard & 1) != 0;
+    struct node_shard_permit permit = { .holder = duty->seat.worker, .extent = duty->params.work.before.id };
+    if (source->readable && (duty->seat.role != ROLE_STORAGE_NODE || node_id_equal(node, duty->seat.worker))) {
+        return;
     }
+    if (!source->readable || !repair_crew_permit(duty->params.crew, &duty->seat, node, is_needed, &permit.place)) {
+        duty->barred |= 1u << shard;
+        return;
+    }
+    struct shard_call *call = call_new(duty, RPC_NODE_SHARD_PERMIT, source, shard);
+    node_shard_permit_encode(&call->head, &permit);
+    call->call.deadline_ns = call->started_ns + PERMIT_NS;
+    shard_call_start(call, source->channel);
 }
 
 static void opening_begin(struct copy_duty *duty)

@@ -3,98 +3,109 @@
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/shard_call.h"
 
+STATIC_ASSERT(NODE_FREE_MAX *CODE_SHARDS_MAX <= UINT16_MAX, "an item can name every disk of a round");
+
+struct free_disk {
+    struct disk_id id;
+    uint16_t index; /* in the round */
+    struct cluster_map_shard where;
+    struct enc names;
+    uint32_t count;
+    bool failed;
+};
+
 void free_round_begin(struct free_round *round, struct data_store *store, struct executor *executor)
 {
-    round->store = store;
-    round->executor = executor;
-    round->disk_count = 0;
-    round->pending = 0;
+    *round = (struct free_round){ .store = store, .executor = executor };
 }
 
-static int disk_for(struct free_round *round, const struct cluster_map_shard *where)
+static struct free_disk *disk_at(const struct free_round *round, uint32_t index)
 {
-    for (unsigned d = 0; d < round->disk_count; d++) {
-        if (disk_id_equal(round->disks[d].where.disk, where->disk)) {
-            return round->disks[d].count < NODE_FREE_MAX ? (int)d : -1;
-        }
-    }
-    if (round->disk_count == FREE_ROUND_DISKS) {
-        return -1;
-    }
-    round->disks[round->disk_count] = (struct free_disk){ .where = *where };
-    return (int)round->disk_count++;
+    return id_table_at(&round->disks, index);
 }
 
-bool free_round_add(struct free_round *round, const struct extent *extent, uint32_t shards, struct free_item *ret_item)
+static uint16_t name_add(struct free_round *round, const struct cluster_map_shard *where, struct extent_id extent, unsigned shard)
+{
+    struct free_disk *disk = id_table_put(&round->disks, where->disk.bytes, sizeof(*disk));
+    if (disk->count++ == 0) {
+        disk->index = (uint16_t)(round->disks.count - 1);
+        disk->where = *where;
+    }
+    enc_raw(&disk->names, extent.bytes, ID_BYTES);
+    enc_u8(&disk->names, (uint8_t)shard);
+    return disk->index;
+}
+
+void free_round_add(struct free_round *round, const struct extent *extent, uint32_t shards, struct free_item *ret_item)
 {
     struct cluster_map_shard where[CODE_SHARDS_MAX];
-    *ret_item = (struct free_item){ .disks = 0 };
+    *ret_item = (struct free_item){ .disk_count = 0 };
     if (cluster_map_locate(round->store->map, extent, where) != ERRC_OK) {
         cluster_map_refresh(round->store->map, NULL, NULL);
         ret_item->unknown = true;
-        return true;
+        return;
     }
     for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m; i++) {
-        if ((shards >> i & 1) == 0 || where[i].removed) {
-            continue;
+        if ((shards >> i & 1) != 0 && !where[i].removed) {
+            ret_item->disks[ret_item->disk_count++] = name_add(round, &where[i], extent->id, i);
         }
-        int at = disk_for(round, &where[i]);
-        if (at < 0) {
-            return false;
-        }
-        enc_raw(&round->disks[at].names, extent->id.bytes, ID_BYTES);
-        enc_u8(&round->disks[at].names, (uint8_t)i);
-        round->disks[at].count++;
-        ret_item->disks |= UINT64_C(1) << (unsigned)at;
     }
-    return true;
-}
-
-static void round_end(struct free_round *round)
-{
-    for (unsigned d = 0; d < round->disk_count; d++) {
-        enc_free(&round->disks[d].names);
-    }
-    round->done(round->data);
 }
 
 static void disk_done(struct shard_call *call)
 {
     struct free_round *round = call->owner;
     if (call->status != ERRC_OK && call->status != ERRC_NOT_FOUND) {
-        round->disks[call->first_cell].failed = true;
+        disk_at(round, call->first_cell)->failed = true;
     }
     round->pending--;
     shard_call_free(call);
     if (round->pending == 0) {
-        round_end(round);
+        round->done(round->data);
     }
+}
+
+/* A call to a disk that is known to be offline would only hold up the round until its timeout. */
+static void disk_call(struct free_round *round, struct free_disk *disk)
+{
+    if (cluster_map_disk_gone(round->store->map, disk->id)) {
+        disk->failed = true;
+        return;
+    }
+    const struct node_shard_free message = { disk->id, disk->count, enc_slice(&disk->names) };
+    struct shard_call *call = shard_call_new(round->store, round->executor, RPC_NODE_SHARD_FREE, &disk->where, 0, round, disk_done);
+    call->first_cell = disk->index;
+    node_shard_free_encode(&call->head, &message);
+    round->pending++;
+    shard_call_start(call, disk->where.channel);
 }
 
 void free_round_run(struct free_round *round, void (*done)(void *data), void *data)
 {
     round->done = done;
     round->data = data;
-    for (unsigned d = 0; d < round->disk_count; d++) {
-        struct free_disk *disk = &round->disks[d];
-        struct node_shard_free message = { disk->where.disk, disk->count, enc_slice(&disk->names) };
-        struct shard_call *call = shard_call_new(round->store, round->executor, RPC_NODE_SHARD_FREE, &disk->where, 0, round,
-                                                 disk_done);
-        call->first_cell = d; /* which disk */
-        node_shard_free_encode(&call->head, &message);
-        round->pending++;
-        shard_call_start(call, disk->where.channel);
+    for (uint32_t i = 0; i < round->disks.count; i++) {
+        disk_call(round, disk_at(round, i));
     }
-    if (round->disk_count == 0) {
-        round_end(round);
+    if (round->pending == 0) {
+        done(data);
     }
 }
 
 bool free_round_freed(const struct free_round *round, const struct free_item *item)
 {
-    bool freed = !item->unknown;
-    for (unsigned d = 0; d < round->disk_count; d++) {
-        freed &= !((item->disks >> d & 1) != 0 && round->disks[d].failed);
+    for (unsigned i = 0; i < item->disk_count; i++) {
+        if (disk_at(round, item->disks[i])->failed) {
+            return false;
+        }
     }
-    return freed;
+    return !item->unknown;
+}
+
+void free_round_end(struct free_round *round)
+{
+    for (uint32_t i = 0; i < round->disks.count; i++) {
+        enc_free(&disk_at(round, i)->names);
+    }
+    id_table_free(&round->disks);
 }

@@ -1,6 +1,7 @@
 /*
- *   ASKING (one page of the queue) -> FREEING (one call a disk) -> REPORTING (GC_DONE) -> ASKING | SLEEPING
- *                                  -> EXPANDING (an item of kind 2, step by step) -> ASKING
+ *   a pass:  a page of the queue -> the next page ... -> all jobs have ended -> rest
+ *   a page's extents are one job:  FREEING (one call a disk) -> REPORTING (GC_DONE)
+ *   each item of kind 2 is one:    EXPANDING, step by step
  */
 #include "upkeep/gc_worker.h"
 
@@ -8,207 +9,248 @@
 #include "common/base/mem.h"
 #include "upkeep/free_round.h"
 
-#define PAGE_ITEMS 256
-#define IDLE_MS_DEFAULT 1000
-#define PAGE_ARENA_BYTES (2u << 20)
+#define PAGE_ITEMS        512
+#define IDLE_MS_DEFAULT   1000
+#define PAGE_ARENA_BYTES  (2u << 20)
+#define ROUNDS_MAX        16
+#define CALLS_MAX         4096 /* to disks; no further round begins while this many are under way */
+#define EXPANSIONS_MAX    64
+#define RETRIES_PER_PASS  1024 /* on average, of items that stayed in the queue */
+#define REWIND_PASSES_MAX 600
 
-struct item_state {
-    uint64_t seq;
-    struct free_item free;
-};
+STATIC_ASSERT(PAGE_ITEMS <= NODE_FREE_MAX && PAGE_ITEMS <= GC_DONE_MAX, "a page is one round and one command");
 
 struct gc_worker {
     struct gc_worker_config config;
     struct timer timer;
     struct meta_op op;
     struct arena arena;
-    bool busy;                      /* a call or a round is under way */
+    bool in_pass, asks, last_page;
     bool stopping;
     void (*stop_done)(void *data);
     void *stop_data;
-    uint64_t cursor;                /* seq from which the next page is asked */
-    struct free_round round;
-    struct item_state items[PAGE_ITEMS];
-    unsigned item_count;
-    uint64_t done_seqs[PAGE_ITEMS];
-    uint64_t expand_seq;
+    uint64_t cursor;     /* seq from which the next page is asked */
+    uint64_t stay_count; /* items before the cursor that may still be in the queue */
+    unsigned passes;     /* since the cursor was at the front */
+    uint64_t expand_seqs[PAGE_ITEMS];
+    unsigned expand_at, expand_count;
+    unsigned round_count, call_count, expansion_count; /* under way */
     _Atomic uint64_t freed;
-    bool last_page;
 };
 
-static void worker_ask(struct gc_worker *worker);
+struct gc_round {
+    struct gc_worker *worker;
+    struct free_round round;
+    struct meta_op op;
+    uint32_t count;
+    uint64_t seqs[PAGE_ITEMS];
+    struct free_item items[PAGE_ITEMS];
+};
 
-static void worker_free(struct gc_worker *worker)
+struct gc_expansion {
+    struct gc_worker *worker;
+    uint64_t seq;
+    struct meta_op op;
+};
+
+static void wake(struct gc_worker *worker)
 {
-    void (*done)(void *data) = worker->stop_done;
-    void *data = worker->stop_data;
-    timer_stop(worker->config.executor, &worker->timer);
-    if (worker->op.client != NULL) {
-        meta_op_release(&worker->op);
-    }
-    arena_done(&worker->arena);
-    mem_free(worker);
-    done(data);
+    timer_start(worker->config.executor, &worker->timer, 0);
 }
 
-static void worker_sleep(struct gc_worker *worker, uint64_t delay_ms)
+static bool may_work(const struct gc_worker *worker)
 {
-    worker->busy = false;
-    if (worker->stopping) {
-        worker_free(worker);
-        return;
-    }
-    timer_start(worker->config.executor, &worker->timer, delay_ms);
-}
-
-/* The page is dealt with: the next one, or from the front again after a rest. */
-static void page_end(struct gc_worker *worker)
-{
-    bool rest = worker->last_page;
-    if (worker->last_page) {
-        worker->cursor = 0;
-    }
-    if (worker->stopping || rest) {
-        worker_sleep(worker, worker->config.idle_ms);
-    } else {
-        worker_ask(worker);
-    }
-}
-
-static void op_begin(struct gc_worker *worker, void (*done)(struct meta_op *op))
-{
-    if (worker->op.client != NULL) {
-        meta_op_release(&worker->op);
-    }
-    arena_done(&worker->arena);
-    arena_init(&worker->arena, PAGE_ARENA_BYTES);
-    meta_op_init(&worker->op, worker->config.executor, &worker->arena, done, worker);
+    return !worker->stopping && (worker->config.may == NULL || worker->config.may(worker->config.may_data));
 }
 
 /* ---- freeing ---- */
 
-static void report_done(struct meta_op *op)
+static void round_end(struct gc_round *job)
 {
-    page_end(op->data); /* an unknown outcome is harmless: the shards are freed again */
+    job->worker->round_count--;
+    wake(job->worker);
+    mem_free(job);
 }
 
-static void round_report(void *data)
+/* An unknown outcome is harmless: the shards are freed again. */
+static void on_reported(struct meta_op *op)
 {
-    struct gc_worker *worker = data;
-    struct meta_command command = { .type = META_CMD_GC_DONE };
+    struct gc_round *job = op->data;
+    job->worker->stay_count += op->status != ERRC_OK || op->result.outcome != META_OK;
+    meta_op_release(op);
+    round_end(job);
+}
+
+static void on_freed(void *data)
+{
+    struct gc_round *job = data;
+    struct gc_worker *worker = job->worker;
     uint32_t count = 0;
-    for (unsigned i = 0; i < worker->item_count; i++) {
-        if (free_round_freed(&worker->round, &worker->items[i].free)) {
-            worker->done_seqs[count++] = worker->items[i].seq;
+    for (uint32_t i = 0; i < job->count; i++) {
+        if (free_round_freed(&job->round, &job->items[i])) {
+            job->seqs[count++] = job->seqs[i];
         }
     }
+    worker->call_count -= job->round.disks.count;
+    worker->stay_count += job->count - count;
+    free_round_end(&job->round);
     atomic_fetch_add(&worker->freed, count);
     if (count == 0) {
-        page_end(worker);
+        round_end(job);
         return;
     }
-    command.gc_done.count = count;
-    command.gc_done.seqs = worker->done_seqs;
-    op_begin(worker, report_done);
-    meta_propose(worker->config.store->meta, &worker->op, &command);
-}
-
-/* False: no room in this round. */
-static bool round_add(struct gc_worker *worker, const struct meta_gc_item *item)
-{
-    struct item_state *state = &worker->items[worker->item_count];
-    state->seq = item->seq;
-    if (!free_round_add(&worker->round, &item->extent, UINT32_MAX, &state->free)) {
-        return false; /* names added so far only free early what is to be freed anyway */
-    }
-    worker->item_count++;
-    return true;
+    const struct meta_command command = { .type = META_CMD_GC_DONE, .gc_done = { .count = count, .seqs = job->seqs } };
+    meta_op_init(&job->op, worker->config.executor, NULL, on_reported, job);
+    meta_propose(worker->config.store->meta, &job->op, &command);
 }
 
 /* ---- expanding ---- */
 
-static void expand_ask(struct gc_worker *worker);
+static void expansion_step(struct gc_expansion *job);
 
-static void expand_done(struct meta_op *op)
+static void on_expanded(struct meta_op *op)
 {
-    struct gc_worker *worker = op->data;
-    if (op->status != ERRC_OK) {
-        worker_sleep(worker, worker->config.idle_ms);
-    } else if (op->result.outcome == META_OK && op->result.detail != 0 && !worker->stopping) {
-        expand_ask(worker);
-    } else {
-        page_end(worker);
+    struct gc_expansion *job = op->data;
+    struct gc_worker *worker = job->worker;
+    const bool stepped = op->status == ERRC_OK && op->result.outcome == META_OK;
+    const bool more = stepped && op->result.detail != 0;
+    meta_op_release(op);
+    if (more && may_work(worker)) {
+        expansion_step(job);
+        return;
     }
+    worker->stay_count += more || !stepped;
+    worker->expansion_count--;
+    wake(worker);
+    mem_free(job);
 }
 
-static void expand_ask(struct gc_worker *worker)
+static void expansion_step(struct gc_expansion *job)
 {
-    struct meta_command command = { .type = META_CMD_GC_EXPAND };
-    command.gc_expand.seq = worker->expand_seq;
-    op_begin(worker, expand_done);
-    meta_propose(worker->config.store->meta, &worker->op, &command);
+    const struct meta_command command = { .type = META_CMD_GC_EXPAND, .gc_expand = { job->seq } };
+    meta_op_init(&job->op, job->worker->config.executor, NULL, on_expanded, job);
+    meta_propose(job->worker->config.store->meta, &job->op, &command);
+}
+
+static void expansions_start(struct gc_worker *worker)
+{
+    while (worker->expand_at < worker->expand_count && worker->expansion_count < EXPANSIONS_MAX) {
+        struct gc_expansion *job = mem_zalloc(sizeof(*job));
+        job->worker = worker;
+        job->seq = worker->expand_seqs[worker->expand_at++];
+        worker->expansion_count++;
+        expansion_step(job);
+    }
 }
 
 /* ---- pages ---- */
 
-static void page_done(struct meta_op *op)
+static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page)
 {
-    struct gc_worker *worker = op->data;
-    if (op->status != ERRC_OK || worker->stopping) {
-        worker_sleep(worker, worker->config.idle_ms);
-        return;
-    }
-    uint64_t horizon = session_horizon(worker->config.store->session);
-    uint64_t expand = 0;
-    free_round_begin(&worker->round, worker->config.store, worker->config.executor);
-    worker->item_count = 0;
-    worker->last_page = op->gc.count < PAGE_ITEMS;
-    for (uint32_t i = 0; i < op->gc.count; i++) {
-        const struct meta_gc_item *item = &op->gc.items[i];
+    const uint64_t horizon = session_horizon(worker->config.store->session);
+    struct gc_round *job = mem_zalloc(sizeof(*job));
+    job->worker = worker;
+    free_round_begin(&job->round, worker->config.store, worker->config.executor);
+    worker->expand_at = worker->expand_count = 0;
+    for (uint32_t i = 0; i < page->count && i < PAGE_ITEMS; i++) {
+        const struct meta_gc_item *item = &page->items[i];
         /* A read answered at the very index may have seen the state before the end of that entry. */
         if (horizon <= item->index) {
             worker->last_page = true;
             break;
         }
         if (item->kind == 2) {
-            if (worker->item_count == 0) {
-                expand = item->seq;
-                worker->cursor = item->seq + 1;
-            }
-            worker->last_page = false;
-            break;
-        }
-        if (!round_add(worker, item)) {
-            worker->last_page = false;
-            break;
+            worker->expand_seqs[worker->expand_count++] = item->seq;
+        } else {
+            free_round_add(&job->round, &item->extent, UINT32_MAX, &job->items[job->count]);
+            job->seqs[job->count++] = item->seq;
         }
         worker->cursor = item->seq + 1;
     }
-    if (expand != 0) {
-        worker->expand_seq = expand;
-        expand_ask(worker);
-    } else {
-        free_round_run(&worker->round, round_report, worker);
-    }
+    worker->round_count++;
+    worker->call_count += job->round.disks.count;
+    free_round_run(&job->round, on_freed, job);
 }
 
-static void worker_ask(struct gc_worker *worker)
+static void on_page(struct meta_op *op)
 {
-    struct meta_query query = { .type = META_QRY_GC, .from = worker->cursor, .limit = PAGE_ITEMS };
-    worker->busy = true;
-    op_begin(worker, page_done);
+    struct gc_worker *worker = op->data;
+    worker->asks = false;
+    worker->last_page = op->status != ERRC_OK || op->gc.count < PAGE_ITEMS;
+    if (op->status == ERRC_OK && op->gc.count > 0 && may_work(worker)) {
+        page_take(worker, &op->gc);
+    }
+    meta_op_release(op);
+    arena_done(&worker->arena);
+    wake(worker);
+}
+
+static void page_ask(struct gc_worker *worker)
+{
+    const struct meta_query query = { .type = META_QRY_GC, .from = worker->cursor, .limit = PAGE_ITEMS };
+    worker->asks = true;
+    arena_init(&worker->arena, PAGE_ARENA_BYTES);
+    meta_op_init(&worker->op, worker->config.executor, &worker->arena, on_page, worker);
     meta_query(worker->config.store->meta, &worker->op, &query);
 }
 
-static void timer_run(struct task *task)
+/* ---- passes ---- */
+
+/* A pass normally continues where the last one ended. The more items wait for an offline disk, the less often they are tried. */
+static void pass_begin(struct gc_worker *worker)
 {
-    struct gc_worker *worker = container_of(container_of(task, struct timer, task), struct gc_worker, timer);
-    if (worker->config.may != NULL && !worker->config.may(worker->config.may_data)) {
-        worker_sleep(worker, worker->config.idle_ms);
-    } else {
-        worker_ask(worker);
+    worker->in_pass = true;
+    worker->last_page = false;
+    worker->passes++;
+    if (worker->passes >= REWIND_PASSES_MAX || (worker->stay_count > 0 && worker->passes > worker->stay_count / RETRIES_PER_PASS)) {
+        worker->cursor = 0;
+        worker->stay_count = 0;
+        worker->passes = 0;
     }
 }
+
+static void worker_free(struct gc_worker *worker)
+{
+    void (*done)(void *data) = worker->stop_done;
+    void *data = worker->stop_data;
+    timer_stop(worker->config.executor, &worker->timer);
+    mem_free(worker);
+    done(data);
+}
+
+static void pass_end(struct gc_worker *worker)
+{
+    worker->in_pass = false;
+    if (worker->stopping) {
+        worker_free(worker);
+    } else {
+        timer_start(worker->config.executor, &worker->timer, worker->config.idle_ms);
+    }
+}
+
+static void on_timer(struct task *task)
+{
+    struct gc_worker *worker = container_of(task, struct gc_worker, timer.task);
+    if (!worker->in_pass) {
+        pass_begin(worker);
+    }
+    if (!may_work(worker)) {
+        worker->last_page = true;
+        worker->expand_count = 0;
+        worker->passes = REWIND_PASSES_MAX;
+    }
+    expansions_start(worker);
+    if (worker->asks || worker->expand_at < worker->expand_count) {
+        return;
+    }
+    if (!worker->last_page && worker->round_count < ROUNDS_MAX && worker->call_count < CALLS_MAX) {
+        page_ask(worker);
+    } else if (worker->round_count + worker->expansion_count == 0) {
+        pass_end(worker);
+    }
+}
+
+/* ---- interface ---- */
 
 struct gc_worker *gc_worker_start(const struct gc_worker_config *config)
 {
@@ -217,16 +259,15 @@ struct gc_worker *gc_worker_start(const struct gc_worker_config *config)
     if (worker->config.idle_ms == 0) {
         worker->config.idle_ms = IDLE_MS_DEFAULT;
     }
-    worker->timer.task.run = timer_run;
-    timer_start(config->executor, &worker->timer, 0);
+    worker->timer.task.run = on_timer;
+    wake(worker);
     return worker;
 }
 
 void gc_worker_kick(struct gc_worker *worker)
 {
-    if (!worker->busy && !worker->stopping) {
-        timer_start(worker->config.executor, &worker->timer, 0);
-    }
+    worker->passes = REWIND_PASSES_MAX;
+    wake(worker);
 }
 
 void gc_worker_stop(struct gc_worker *worker, void (*done)(void *data), void *data)
@@ -235,7 +276,7 @@ void gc_worker_stop(struct gc_worker *worker, void (*done)(void *data), void *da
     worker->stopping = true;
     worker->stop_done = done;
     worker->stop_data = data;
-    if (!worker->busy) {
+    if (!worker->in_pass) {
         worker_free(worker);
     }
 }

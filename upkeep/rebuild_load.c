@@ -7,27 +7,33 @@
 #define SMALL_EXTENT_BYTES_MAX (1u << 20)
 #define SMALL_PER_PLACE        12
 
-/* table->count: it has none. */
-static unsigned row_find(const struct load_table *table, const uint8_t id[ID_BYTES])
+struct load_row {
+    uint8_t id[ID_BYTES];
+    uint32_t index;
+    uint16_t under_way, window;
+    uint16_t small; /* of those under way on a disk */
+    bool serving;   /* a node that is busy with clients */
+};
+
+static struct load_row *row_at(const struct id_table *table, uint32_t index)
 {
-    unsigned row = 0;
-    while (row < table->count && memcmp(table->rows[row].id, id, ID_BYTES) != 0) {
-        row++;
-    }
-    return row;
+    return id_table_at(table, index);
 }
 
-static uint16_t row_of(struct load_table *table, const uint8_t id[ID_BYTES], uint16_t window)
+static uint32_t row_of(struct id_table *table, const uint8_t id[ID_BYTES], uint16_t window)
 {
-    unsigned row = row_find(table, id);
-    if (row == REBUILD_LOAD_IDS_MAX) {
-        return (uint16_t)(load_le32(id) % REBUILD_LOAD_IDS_MAX);
+    struct load_row *row = id_table_put(table, id, sizeof(*row));
+    if (row->window == 0) {
+        row->index = table->count - 1;
+        row->window = window;
     }
-    if (row == table->count) {
-        memcpy(table->rows[table->count++].id, id, ID_BYTES);
-        table->rows[row].window = window;
-    }
-    return (uint16_t)row;
+    return row->index;
+}
+
+void rebuild_load_done(struct rebuild_load *load)
+{
+    id_table_free(&load->disks);
+    id_table_free(&load->nodes);
 }
 
 static struct claim_place place_of(struct rebuild_load *load, struct cluster_map *map, struct disk_id id)
@@ -74,9 +80,14 @@ void rebuild_load_serving(struct rebuild_load *load, bool serving)
     load->serving = serving;
 }
 
-static uint16_t window_within(const struct rebuild_load *load, unsigned window)
+void rebuild_load_node_serving(struct rebuild_load *load, struct node_id node, bool serving)
 {
-    unsigned most = load->serving ? REBUILD_WINDOW_SERVING : REBUILD_WINDOW_MAX;
+    row_at(&load->nodes, row_of(&load->nodes, node.bytes, REBUILD_NODE_SHARDS_MAX))->serving = serving;
+}
+
+static uint16_t window_within(const struct rebuild_load *load, const struct load_row *node, unsigned window)
+{
+    unsigned most = load->serving || node->serving ? REBUILD_WINDOW_SERVING : REBUILD_WINDOW_MAX;
     return (uint16_t)(window < 1 ? 1 : window < most ? window : most);
 }
 
@@ -88,9 +99,9 @@ unsigned rebuild_load_weight(const struct rebuild_load *load, unsigned count, un
 
 static bool has_room(const struct rebuild_claim *claim, struct claim_place place)
 {
-    const struct load_row *disk = &claim->load->disks.rows[place.disk];
-    const struct load_row *node = &claim->load->nodes.rows[place.node];
-    unsigned window = claim->urgent ? REBUILD_WINDOW_MAX : window_within(claim->load, disk->window);
+    const struct load_row *disk = row_at(&claim->load->disks, place.disk);
+    const struct load_row *node = row_at(&claim->load->nodes, place.node);
+    unsigned window = claim->urgent ? REBUILD_WINDOW_MAX : window_within(claim->load, node, disk->window);
     return rebuild_load_weight(claim->load, disk->under_way, disk->small) < window &&
            (claim->load->is_local || node->under_way < node->window);
 }
@@ -107,7 +118,7 @@ static bool all_have_room(const struct rebuild_claim *claim, const struct claim_
 
 static unsigned busy_of(const struct rebuild_claim *claim, struct claim_place place)
 {
-    return (unsigned)claim->load->disks.rows[place.disk].under_way + claim->load->nodes.rows[place.node].under_way;
+    return (unsigned)row_at(&claim->load->disks, place.disk)->under_way + row_at(&claim->load->nodes, place.node)->under_way;
 }
 
 /* The bit of the one of these sources that has room and the least to do; 0: none has. */
@@ -127,8 +138,8 @@ static void places_count(const struct rebuild_claim *claim, const struct claim_p
 {
     struct rebuild_load *load = claim->load;
     for (; shards != 0; shards &= shards - 1) {
-        struct load_row *disk = &load->disks.rows[places[__builtin_ctz(shards)].disk];
-        struct load_row *node = &load->nodes.rows[places[__builtin_ctz(shards)].node];
+        struct load_row *disk = row_at(&load->disks, places[__builtin_ctz(shards)].disk);
+        struct load_row *node = row_at(&load->nodes, places[__builtin_ctz(shards)].node);
         ASSERT(step > 0 || (disk->under_way > 0 && node->under_way > 0));
         disk->under_way = (uint16_t)(disk->under_way + step);
         disk->small = (uint16_t)(disk->small + (claim->is_small ? step : 0));
@@ -167,9 +178,10 @@ void rebuild_claim_give(struct rebuild_claim *claim)
 static void windows_move(struct rebuild_load *load, const struct claim_place *places, uint32_t shards, bool slow)
 {
     for (; shards != 0; shards &= shards - 1) {
-        struct load_row *disk = &load->disks.rows[places[__builtin_ctz(shards)].disk];
-        unsigned window = window_within(load, disk->window);
-        disk->window = window_within(load, slow ? window - 1 : window + 1);
+        struct load_row *disk = row_at(&load->disks, places[__builtin_ctz(shards)].disk);
+        const struct load_row *node = row_at(&load->nodes, places[__builtin_ctz(shards)].node);
+        unsigned window = window_within(load, node, disk->window);
+        disk->window = window_within(load, node, slow ? window - 1 : window + 1);
     }
 }
 
@@ -180,6 +192,21 @@ void rebuild_claim_judge(const struct rebuild_claim *claim, bool slow)
 }
 
 /* ---- who carries the bytes ---- */
+
+static unsigned nodes_list(const struct rebuild_load *load, const struct claim_place *places, uint32_t shards, struct node_id *ret_nodes)
+{
+    unsigned count = 0;
+    for (; shards != 0; shards &= shards - 1) {
+        memcpy(ret_nodes[count++].bytes, row_at(&load->nodes, places[__builtin_ctz(shards)].node)->id, ID_BYTES);
+    }
+    return count;
+}
+
+unsigned rebuild_claim_nodes(const struct rebuild_claim *claim, struct node_id ret_nodes[2 * CODE_SHARDS_MAX])
+{
+    const unsigned count = nodes_list(claim->load, claim->sources, claim->read, ret_nodes);
+    return count + nodes_list(claim->load, claim->targets, claim->written, ret_nodes + count);
+}
 
 static unsigned shards_at(const struct claim_place *places, uint32_t shards, unsigned node)
 {
@@ -197,11 +224,11 @@ static unsigned shards_at(const struct claim_place *places, uint32_t shards, uns
  */
 unsigned rebuild_claim_cost(const struct rebuild_claim *claim, struct node_id node, unsigned others)
 {
-    const struct load_table *nodes = &claim->load->nodes;
-    unsigned row = row_find(nodes, node.bytes);
+    const struct load_row *known = id_table_find(&claim->load->nodes, node.bytes);
+    unsigned row = known != NULL ? known->index : UINT32_MAX;
     unsigned shards = (unsigned)__builtin_popcount(claim->read) + (unsigned)__builtin_popcount(claim->written);
     unsigned here = shards_at(claim->sources, claim->read, row) + shards_at(claim->targets, claim->written, row);
-    unsigned serves = row < nodes->count ? nodes->rows[row].under_way : 0;
+    unsigned serves = known != NULL ? known->under_way : 0;
     bool far = here == 0 && claim->copied == claim->written;
     return serves - here + others * shards + (shards - here) + (far ? COST_FAR : 0);
 }

@@ -2,13 +2,17 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "upkeep/client_meter.h"
 #include "upkeep/rebuild_load.h"
 
 #define WAITING_PER_PLACE 8   /* to choose from, for each that may be under way */
 #define LOCAL_JOBS_MAX    64
 #define MANY_JOBS         32
-#define SERVING_NS        UINT64_C(1000000000) /* after a request, the next one is expected for so long */
-#define RANK_MOVE         256 /* behind every meta_repair_rank() */
+#define SMALL_POOL_MAX    256              /* jobs under way on a single server, and jobs that wait in a small cluster */
+#define MISSES_MAX        256              /* waiting jobs of one rank that a look passes over; the next look continues after them */
+#define RANK_LOST         (CODE_M_MAX + 1) /* the lower ranks are those of meta_repair_rank() */
+#define RANK_MOVE         (RANK_LOST + 1)
+#define RANK_COUNT        (RANK_MOVE + 1)
 
 struct pool_job {
     struct list node;
@@ -20,19 +24,26 @@ struct pool_job {
     struct rebuild_claim claim;     /* taken while it is under way */
     struct meta_op op;
     struct extent_rebuild *rebuild;
-    bool canceled;
+    bool waits, canceled;
+};
+
+struct job_entry {
+    struct extent_id extent;
+    struct pool_job *job;
 };
 
 struct rebuild_pool {
     struct rebuild_pool_config config;
     struct repair_crew *crew;
     struct rebuild_load load;
-    struct list waiting; /* by rank */
+    struct id_table jobs; /* all, as job_entry */
+    struct list waiting[RANK_COUNT];
     struct list begun;
     unsigned waiting_count, begun_count;
+    unsigned unseen_count; /* began to wait since the last look */
     struct task task;
     bool posted;
-    uint64_t served, serving_until_ns;
+    struct client_meter meter;
 };
 
 static const struct extent_rebuild_result canceled = { .status = ERRC_CANCELED };
@@ -42,13 +53,7 @@ static bool serves_clients(struct rebuild_pool *pool)
     if (pool->config.served == NULL) {
         return pool->crew != NULL && repair_crew_serves_clients(pool->crew);
     }
-    const uint64_t now_ns = env_now_ns(pool->config.executor->env);
-    const uint64_t served = pool->config.served(pool->config.may_data);
-    if (served != pool->served) {
-        pool->served = served;
-        pool->serving_until_ns = now_ns + SERVING_NS;
-    }
-    return now_ns < pool->serving_until_ns;
+    return client_meter_is_busy(&pool->meter, pool->config.served(pool->config.may_data), env_now_ns(pool->config.executor->env));
 }
 
 static unsigned begun_max(const struct rebuild_pool *pool)
@@ -60,15 +65,21 @@ static unsigned begun_max(const struct rebuild_pool *pool)
     return slots == 0 ? 1 : 2 * slots < REBUILD_POOL_MAX ? 2 * slots : REBUILD_POOL_MAX;
 }
 
-static struct pool_job *job_find(const struct list *jobs, struct extent_id id)
+static unsigned waiting_max(const struct rebuild_pool *pool)
 {
-    list_for_each(node, jobs) {
-        struct pool_job *job = container_of(node, struct pool_job, node);
-        if (extent_id_equal(job->extent.id, id)) {
-            return job;
-        }
+    const unsigned most = begun_max(pool);
+    if (2 * most > SMALL_POOL_MAX) {
+        return 2 * most;
     }
-    return NULL;
+    return WAITING_PER_PLACE * most < SMALL_POOL_MAX ? WAITING_PER_PLACE * most : SMALL_POOL_MAX;
+}
+
+static unsigned rank_of(enum rebuild_kind kind, const struct extent *extent)
+{
+    if (kind != REBUILD_REPAIR) {
+        return RANK_MOVE;
+    }
+    return meta_repair_rank(extent) < RANK_LOST ? meta_repair_rank(extent) : RANK_LOST;
 }
 
 /* ---- one extent ---- */
@@ -90,11 +101,9 @@ static void job_plan(struct pool_job *job)
 static void job_wait(struct pool_job *job)
 {
     struct rebuild_pool *pool = job->pool;
-    struct list *behind = &pool->waiting;
-    while (behind->prev != &pool->waiting && container_of(behind->prev, struct pool_job, node)->rank > job->rank) {
-        behind = behind->prev;
-    }
-    list_append(behind, &job->node);
+    list_append(&pool->waiting[job->rank], &job->node);
+    job->waits = true;
+    pool->unseen_count++;
     pool->waiting_count++;
     rebuild_pool_look(pool);
 }
@@ -104,6 +113,7 @@ static void job_end(struct pool_job *job, const struct extent_rebuild_result *re
 {
     struct rebuild_pool *pool = job->pool;
     rebuild_pool_look(pool);
+    id_table_remove(&pool->jobs, job->extent.id.bytes);
     pool->config.ended(pool->config.data, job->kind, &job->extent, result);
     mem_free(job);
 }
@@ -199,21 +209,39 @@ static void job_fetch(struct pool_job *job)
 
 static bool may_begin(const struct rebuild_pool *pool, unsigned most)
 {
-    return pool->begun_count < REBUILD_POOL_MAX && rebuild_load_weight(&pool->load, pool->begun_count, pool->load.small_claims) < most;
+    return (!pool->load.is_local || pool->begun_count < SMALL_POOL_MAX) &&
+           rebuild_load_weight(&pool->load, pool->begun_count, pool->load.small_claims) < most;
+}
+
+static void rank_begin(struct rebuild_pool *pool, struct list *waiting, unsigned most)
+{
+    unsigned misses = 0;
+    for (struct list *node = waiting->next; node != waiting && may_begin(pool, most);) {
+        struct pool_job *job = container_of(node, struct pool_job, node);
+        if (misses == MISSES_MAX + pool->unseen_count) {
+            list_remove(waiting);
+            list_append(node, waiting); /* the list now starts with this job */
+            return;
+        }
+        node = node->next;
+        if (!pool->config.held(pool->config.data, job->extent.id) && job_enter(job)) {
+            pool->waiting_count--;
+            job->waits = false;
+            job_fetch(job);
+        } else {
+            misses++;
+        }
+    }
 }
 
 static void jobs_begin(struct rebuild_pool *pool)
 {
-    unsigned most = list_empty(&pool->waiting) ? 0 : begun_max(pool);
+    const unsigned most = pool->waiting_count == 0 ? 0 : begun_max(pool);
     rebuild_load_serving(&pool->load, serves_clients(pool));
-    for (struct list *node = pool->waiting.next; node != &pool->waiting && may_begin(pool, most);) {
-        struct pool_job *job = container_of(node, struct pool_job, node);
-        node = node->next;
-        if (!pool->config.held(pool->config.data, job->extent.id) && job_enter(job)) {
-            pool->waiting_count--;
-            job_fetch(job);
-        }
+    for (unsigned rank = 0; rank < RANK_COUNT; rank++) {
+        rank_begin(pool, &pool->waiting[rank], most);
     }
+    pool->unseen_count = 0;
 }
 
 static void on_look(struct task *task)
@@ -237,11 +265,9 @@ static void on_crew_grown(void *data)
 
 static void jobs_cancel(struct rebuild_pool *pool, bool waiting_repairs, bool begun_repairs)
 {
-    for (struct list *node = pool->waiting.next; node != &pool->waiting;) {
-        struct pool_job *job = container_of(node, struct pool_job, node);
-        node = node->next;
-        if (waiting_repairs || job->kind != REBUILD_REPAIR) {
-            job_drop(job);
+    for (unsigned rank = waiting_repairs ? 0 : RANK_MOVE; rank < RANK_COUNT; rank++) {
+        while (!list_empty(&pool->waiting[rank])) {
+            job_drop(container_of(list_pop(&pool->waiting[rank]), struct pool_job, node));
         }
     }
     list_for_each(node, &pool->begun) {
@@ -259,9 +285,11 @@ struct rebuild_pool *rebuild_pool_new(const struct rebuild_pool_config *config)
 {
     struct rebuild_pool *pool = mem_zalloc(sizeof(*pool));
     pool->config = *config;
-    pool->crew = config->crew != NULL ? repair_crew_new(config->crew, config->executor, on_crew_grown, pool) : NULL;
+    pool->crew = config->crew != NULL ? repair_crew_new(config->crew, config->executor, &pool->load, on_crew_grown, pool) : NULL;
     pool->load.is_local = config->served != NULL;
-    list_init(&pool->waiting);
+    for (unsigned rank = 0; rank < RANK_COUNT; rank++) {
+        list_init(&pool->waiting[rank]);
+    }
     list_init(&pool->begun);
     pool->task.run = on_look;
     return pool;
@@ -273,6 +301,8 @@ void rebuild_pool_free(struct rebuild_pool *pool)
     if (pool->crew != NULL) {
         repair_crew_free(pool->crew);
     }
+    rebuild_load_done(&pool->load);
+    id_table_free(&pool->jobs);
     mem_free(pool);
 }
 
@@ -281,25 +311,31 @@ struct repair_crew *rebuild_pool_crew(struct rebuild_pool *pool)
     return pool->crew;
 }
 
+unsigned rebuild_pool_scale(const struct rebuild_pool *pool)
+{
+    return (waiting_max(pool) + SMALL_POOL_MAX - 1) / SMALL_POOL_MAX;
+}
+
 bool rebuild_pool_has_room(const struct rebuild_pool *pool)
 {
-    return pool->waiting_count < REBUILD_POOL_MAX &&
-           (pool->waiting_count < WAITING_PER_PLACE || pool->waiting_count < WAITING_PER_PLACE * begun_max(pool));
+    return pool->waiting_count < waiting_max(pool);
 }
 
 bool rebuild_pool_add(struct rebuild_pool *pool, enum rebuild_kind kind, const struct extent *extent)
 {
-    struct pool_job *waits = job_find(&pool->waiting, extent->id);
-    if (waits != NULL && waits->kind != REBUILD_REPAIR && kind == REBUILD_REPAIR) {
-        job_drop(waits);
-    } else if (waits != NULL || job_find(&pool->begun, extent->id) != NULL) {
+    struct job_entry *entry = id_table_find(&pool->jobs, extent->id.bytes);
+    if (entry != NULL && entry->job->waits && entry->job->kind != REBUILD_REPAIR && kind == REBUILD_REPAIR) {
+        job_drop(entry->job);
+    } else if (entry != NULL) {
         return false;
     }
     struct pool_job *job = mem_zalloc(sizeof(*job));
     job->pool = pool;
     job->kind = kind;
-    job->rank = kind == REBUILD_REPAIR ? meta_repair_rank(extent) : RANK_MOVE;
+    job->rank = rank_of(kind, extent);
     job->extent = *extent;
+    entry = id_table_put(&pool->jobs, extent->id.bytes, sizeof(*entry));
+    entry->job = job;
     job_plan(job);
     job_wait(job);
     return true;
@@ -323,11 +359,10 @@ void rebuild_pool_cancel(struct rebuild_pool *pool, bool begun)
     jobs_cancel(pool, true, begun);
 }
 
-unsigned rebuild_pool_under_way(const struct rebuild_pool *pool, struct extent_id ret_ids[REBUILD_POOL_MAX])
+unsigned rebuild_pool_under_way(const struct rebuild_pool *pool, struct id_table *ids)
 {
-    unsigned count = 0;
-    for (const struct list *node = pool->begun.next; ret_ids != NULL && node != &pool->begun; node = node->next) {
-        ret_ids[count++] = container_of(node, const struct pool_job, node)->extent.id;
+    for (const struct list *node = pool->begun.next; ids != NULL && node != &pool->begun; node = node->next) {
+        (void)id_table_put(ids, container_of(node, const struct pool_job, node)->extent.id.bytes, ID_BYTES);
     }
     return pool->begun_count;
 }

@@ -4,7 +4,7 @@
  *   WAITING (for room on its disks: rebuild_load.h) -> FETCHING its record again -> REBUILDING (extent_rebuild.h) -> ended
  *
  * Those with the fewest shards to spare begin first, and moves last; one whose disks are busy lets others pass. Twice as many are
- * under way as the crew takes, so that no worker waits for a commit or a proposal; never more than a page of the queue, which is so
+ * under way as the crew takes, so that no worker waits for a commit or a proposal; never more than REBUILD_POOL_MAX, which is
  * the most that the end of a leader makes anybody do again. A cluster's leader without other workers takes one, and
  * `cairn server` as many as its disks bear.
  * Thread: its executor (serial).
@@ -15,7 +15,7 @@
 #include "upkeep/extent_rebuild.h"
 #include "upkeep/repair_crew.h"
 
-#define REBUILD_POOL_MAX REPAIR_LEASES_MAX /* under way; as many may wait */
+#define REBUILD_POOL_MAX 2048 /* under way: half of the commands that a process can have outstanding. Twice as many may wait */
 
 struct rebuild_pool;
 
@@ -30,7 +30,7 @@ struct rebuild_pool_config {
     struct executor *executor;
     const struct repair_crew_config *crew; /* NULL: this process works alone */
     uint64_t bytes_per_second;             /* of each extent; 0: no limit */
-    uint64_t (*served)(void *may_data);    /* of a process that has all disks itself: changes while it serves clients. Else NULL */
+    uint64_t (*served)(void *may_data);    /* of a process that has all disks itself: its counter for client_meter.h. Else NULL */
     bool (*may)(void *data);               /* false: all are canceled. NULL: always */
     void *may_data;
     /* True: this extent does not begin now. rebuild_pool_look() when that changes. */
@@ -46,6 +46,8 @@ struct rebuild_pool *rebuild_pool_new(const struct rebuild_pool_config *config);
 void rebuild_pool_free(struct rebuild_pool *pool);                /* it is idle */
 struct repair_crew *rebuild_pool_crew(struct rebuild_pool *pool); /* NULL: there is none */
 
+/* From 1 to 16: how many times as much work as that of a small cluster the pool needs to keep its workers busy. */
+unsigned rebuild_pool_scale(const struct rebuild_pool *pool);
 bool rebuild_pool_has_room(const struct rebuild_pool *pool);
 /* Only with room. False: it is here already; but a move that waits gives way to a repair. */
 bool rebuild_pool_add(struct rebuild_pool *pool, enum rebuild_kind kind, const struct extent *extent);
@@ -55,8 +57,8 @@ void rebuild_pool_cancel_moves(struct rebuild_pool *pool);
 /* So do repairs that wait, and with `begun` the others too. */
 void rebuild_pool_cancel(struct rebuild_pool *pool, bool begun);
 
-/* Those that have begun; returns how many. ret_ids may be NULL. */
-unsigned rebuild_pool_under_way(const struct rebuild_pool *pool, struct extent_id ret_ids[REBUILD_POOL_MAX]);
+/* Those that have begun; returns how many. Their ids are added to `ids`, unless that is NULL. */
+unsigned rebuild_pool_under_way(const struct rebuild_pool *pool, struct id_table *ids);
 bool rebuild_pool_is_empty(const struct rebuild_pool *pool);
 bool rebuild_pool_is_idle(const struct rebuild_pool *pool); /* empty, and `changed` is not to come */
 

@@ -1,6 +1,7 @@
 #include "upkeep/repair_crew.h"
 
 #include "common/base/assert.h"
+#include "common/base/cluster_size.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "upkeep/rebuild_load.h"
@@ -11,6 +12,10 @@
 #define REST_MS_FIRST 2000
 #define REST_MS_NODES 30000  /* the first of all storage nodes */
 #define REST_MS_MAX   600000 /* far longer than an attempt takes to fail: its disks do nothing else meanwhile */
+
+#define MEMBERS_MAX   (2 * CLUSTER_PROCESSES_MAX) /* including those that are gone */
+#define CHOICES_MAX   32                          /* free workers of each kind that are compared for a seat, besides the extent's nodes */
+#define SERVING_SHARE 40                          /* the cluster is busy with clients if one worker in so many is */
 
 struct rest {
     uint64_t until_ns;
@@ -23,6 +28,24 @@ struct crew_member {
     uint64_t since_ns;                /* when that came, or was answered; 0: it is gone */
     bool serves;                      /* clients, as it said */
     struct rest rest;
+    struct list seats; /* granted */
+
+    /* what member_recount() has added to the sums of its kind */
+    struct list free_node;
+    unsigned counted_slots;
+    bool counts_as_alive, counts_as_serving;
+};
+
+struct member_entry {
+    struct node_id node;
+    struct crew_member *member;
+};
+
+/* Sums over the storage nodes or the gateways, so that no step for an extent looks at all workers. */
+struct crew_kind {
+    struct list free; /* members that take another seat */
+    unsigned slots, alive_count, serving_count;
+    struct rest rest; /* of all of them */
 };
 
 struct repair_crew {
@@ -31,11 +54,12 @@ struct repair_crew {
     struct executor *executor;
     void (*on_grown)(void *data);
     void *data;
-    struct crew_member members[REPAIR_CREW_MAX]; /* the first is this process */
-    unsigned member_count;
-    struct rest nodes_rest; /* of all storage nodes */
-    struct list seeking;
-    struct repair_seat *granted[REPAIR_LEASES_MAX];
+    struct rebuild_load *load;
+    struct crew_member self;
+    struct id_table members; /* the others, as member_entry */
+    struct crew_kind nodes, gateways;
+    struct list seeking; /* those at which a worker has failed come first */
+    struct permit_places permits;
     uint64_t lease_count;
     struct timer timer;
     bool ticks, dismissed;
@@ -61,33 +85,88 @@ static bool member_lives(const struct crew_member *member, uint64_t now_ns)
     return member->ask != NULL || (member->since_ns != 0 && now_ns - member->since_ns < AGAIN_MS * MS_NS);
 }
 
-static unsigned member_slots(const struct repair_crew *crew, const struct crew_member *member, uint64_t now_ns)
+static bool is_node(const struct crew_member *member)
 {
-    bool rests = now_ns < member->rest.until_ns || (member->worker.role == ROLE_STORAGE_NODE && now_ns < crew->nodes_rest.until_ns);
-    return member_lives(member, now_ns) && !rests ? member->worker.slots : 0;
+    return member->worker.role == ROLE_STORAGE_NODE;
 }
 
-static struct crew_member *member_find(struct repair_crew *crew, struct node_id node)
+/* After each change of the member, and at each tick for what time changes. */
+static void member_recount(struct repair_crew *crew, struct crew_member *member)
 {
-    for (unsigned i = 1; i < crew->member_count; i++) {
-        if (node_id_equal(crew->members[i].worker.node, node)) {
-            return &crew->members[i];
+    struct crew_kind *kind = is_node(member) ? &crew->nodes : &crew->gateways;
+    const uint64_t now_ns = now_of(crew);
+    const bool lives = member_lives(member, now_ns);
+    const bool serves = lives && member->serves;
+    const unsigned slots = lives && now_ns >= member->rest.until_ns ? member->worker.slots : 0;
+    if (is_node(member) && serves != member->counts_as_serving) {
+        rebuild_load_node_serving(crew->load, member->worker.node, serves);
+    }
+    kind->slots = kind->slots - member->counted_slots + slots;
+    kind->alive_count = kind->alive_count - member->counts_as_alive + lives;
+    kind->serving_count = kind->serving_count - member->counts_as_serving + serves;
+    member->counted_slots = slots;
+    member->counts_as_alive = lives;
+    member->counts_as_serving = serves;
+    if (member->worker.under_way >= slots) {
+        list_remove(&member->free_node);
+    } else if (list_empty(&member->free_node)) {
+        list_append(&kind->free, &member->free_node);
+    }
+}
+
+static unsigned kind_slots(const struct repair_crew *crew, const struct crew_kind *kind)
+{
+    return now_of(crew) >= kind->rest.until_ns ? kind->slots : 0;
+}
+
+/* `member` may be NULL. */
+static unsigned member_slots(const struct repair_crew *crew, const struct crew_member *member)
+{
+    return member != NULL && kind_slots(crew, is_node(member) ? &crew->nodes : &crew->gateways) > 0 ? member->counted_slots : 0;
+}
+
+static struct crew_member *member_at(const struct repair_crew *crew, uint32_t index)
+{
+    return ((const struct member_entry *)id_table_at(&crew->members, index))->member;
+}
+
+static struct crew_member *member_find(const struct repair_crew *crew, struct node_id node)
+{
+    const struct member_entry *entry = id_table_find(&crew->members, node.bytes);
+    return entry != NULL ? entry->member : NULL;
+}
+
+static void member_init(struct crew_member *member, struct node_id node, uint8_t role)
+{
+    *member = (struct crew_member){ .worker = { .node = node, .role = role } };
+    list_init(&member->seats);
+    list_init(&member->free_node);
+}
+
+static void members_forget_gone(struct repair_crew *crew)
+{
+    for (uint32_t i = crew->members.count; i-- > 0;) {
+        struct crew_member *member = member_at(crew, i);
+        if (!member->counts_as_alive && member->worker.under_way == 0) {
+            id_table_remove(&crew->members, member->worker.node.bytes);
+            mem_free(member);
         }
     }
-    return NULL;
 }
 
-/* Where all places are in use, that of one who is gone. NULL: nobody is. */
+/* NULL: there are too many. */
 static struct crew_member *member_add(struct repair_crew *crew, const struct rpc_peer *peer)
 {
-    struct crew_member *member = crew->member_count < REPAIR_CREW_MAX ? &crew->members[crew->member_count++] : NULL;
-    for (unsigned i = 1; member == NULL && i < crew->member_count; i++) {
-        member = !member_lives(&crew->members[i], now_of(crew)) && crew->members[i].worker.under_way == 0 ? &crew->members[i] : NULL;
+    if (crew->members.count == MEMBERS_MAX) {
+        members_forget_gone(crew);
     }
-    if (member != NULL) {
-        *member = (struct crew_member){ .worker = { .node = peer->node, .role = peer->role } };
+    if (crew->members.count == MEMBERS_MAX) {
+        return NULL;
     }
-    return member;
+    struct member_entry *entry = id_table_put(&crew->members, peer->node.bytes, sizeof(*entry));
+    entry->member = mem_alloc(sizeof(*entry->member));
+    member_init(entry->member, peer->node, peer->role);
+    return entry->member;
 }
 
 static void member_answer(struct repair_crew *crew, struct crew_member *member, struct slice order)
@@ -115,49 +194,83 @@ static void rest_begin(struct rest *rest, uint32_t first_ms, uint64_t now_ns)
 
 static bool has_failed(const struct repair_seat *seat, const struct crew_member *member)
 {
-    bool failed = seat->failed_count == REPAIR_WORKER_TRIES;
+    bool failed = false;
     for (unsigned i = 0; i < seat->failed_count; i++) {
         failed = failed || node_id_equal(seat->failed[i], member->worker.node);
     }
     return failed;
 }
 
-/* NULL: it waits for one who is busy. A gateway's time is its clients': of two alike the storage node is taken. */
+struct choice {
+    const struct repair_seat *seat;
+    struct crew_member *member;
+    unsigned cost;
+};
+
+/* A gateway's time is its clients': of two alike the storage node is taken. */
+static void choice_offer(struct choice *choice, struct crew_member *member)
+{
+    const unsigned cost = 2 * rebuild_claim_cost(choice->seat->claim, member->worker.node, member->worker.under_way) + !is_node(member);
+    if (cost < choice->cost && !has_failed(choice->seat, member)) {
+        choice->member = member;
+        choice->cost = cost;
+    }
+}
+
+/* The next seat is offered the members that follow these. */
+static void choice_offer_free(struct choice *choice, struct crew_kind *kind)
+{
+    struct list *node = kind->free.next;
+    for (unsigned i = 0; i < CHOICES_MAX && node != &kind->free; i++, node = node->next) {
+        choice_offer(choice, container_of(node, struct crew_member, free_node));
+    }
+    if (node != &kind->free) {
+        list_remove(&kind->free);
+        list_append(node, &kind->free);
+    }
+}
+
+/* Whether some other process could take the seat, now or when it has a free slot. */
+static bool seat_has_takers(const struct repair_crew *crew, const struct repair_seat *seat)
+{
+    unsigned failed_slots = 0;
+    for (unsigned i = 0; i < seat->failed_count; i++) {
+        failed_slots += member_slots(crew, member_find(crew, seat->failed[i]));
+    }
+    return seat->failed_count < REPAIR_WORKER_TRIES && kind_slots(crew, &crew->nodes) + kind_slots(crew, &crew->gateways) > failed_slots;
+}
+
+/* NULL: it waits for one who is busy. */
 static struct crew_member *seat_choose(struct repair_crew *crew, const struct repair_seat *seat, bool lends)
 {
-    uint64_t now_ns = now_of(crew);
-    struct crew_member *best = NULL;
-    unsigned best_cost = UINT32_MAX;
-    bool any = false;
-    for (unsigned i = 1; lends && i < crew->member_count; i++) {
-        struct crew_member *member = &crew->members[i];
-        unsigned slots = has_failed(seat, member) ? 0 : member_slots(crew, member, now_ns);
-        any = any || slots > 0;
-        if (member->worker.under_way < slots) {
-            unsigned cost =
-                2 * rebuild_claim_cost(seat->claim, member->worker.node, member->worker.under_way) + (member->worker.role == ROLE_GATEWAY);
-            best = cost < best_cost ? member : best;
-            best_cost = cost < best_cost ? cost : best_cost;
+    if (!lends || !seat_has_takers(crew, seat)) {
+        return crew->self.worker.under_way == 0 ? &crew->self : NULL;
+    }
+    struct choice choice = { .seat = seat, .cost = UINT32_MAX };
+    struct node_id nodes[2 * CODE_SHARDS_MAX];
+    if (kind_slots(crew, &crew->nodes) > 0) {
+        choice_offer_free(&choice, &crew->nodes);
+    }
+    choice_offer_free(&choice, &crew->gateways);
+    for (unsigned i = rebuild_claim_nodes(seat->claim, nodes); i-- > 0;) {
+        struct crew_member *member = member_find(crew, nodes[i]);
+        if (member != NULL && member->worker.under_way < member_slots(crew, member)) {
+            choice_offer(&choice, member);
         }
     }
-    return !any && crew->members[0].worker.under_way == 0 ? &crew->members[0] : best;
+    return choice.member;
 }
 
 static void seat_grant(struct repair_crew *crew, struct repair_seat *seat, struct crew_member *member, uint64_t term)
 {
-    unsigned place = 0;
-    while (crew->granted[place] != NULL) {
-        place++;
-        ASSERT(place < REPAIR_LEASES_MAX);
-    }
-    crew->granted[place] = seat;
     list_remove(&seat->node);
+    list_append(&member->seats, &seat->node);
     member->worker.under_way++;
+    member_recount(crew, member);
     seat->state = SEAT_GRANTED;
     seat->member = member;
     seat->worker = member->worker.node;
     seat->role = member->worker.role;
-    seat->place = (uint8_t)place;
     seat->lease = (struct repair_lease){ term, term > 0 ? ++crew->lease_count : 0 };
     seat->granted_ns = now_of(crew);
     seat->on_granted(seat);
@@ -172,6 +285,8 @@ static void seats_grant(struct repair_crew *crew)
         node = node->next;
         if (member != NULL) {
             seat_grant(crew, seat, member, term);
+        } else if (seat->failed_count == 0) {
+            return; /* nobody is free */
         }
     }
 }
@@ -180,9 +295,10 @@ static void seats_grant(struct repair_crew *crew)
 static void order_deliver(struct repair_crew *crew, struct crew_member *member)
 {
     struct repair_seat *next = NULL;
-    for (unsigned i = 0; member->ask != NULL && i < REPAIR_LEASES_MAX; i++) {
-        struct repair_seat *seat = crew->granted[i];
-        if (seat != NULL && seat->member == member && seat->state == SEAT_ORDERED && (next == NULL || seat->heard_ns < next->heard_ns)) {
+    list_for_each(node, &member->seats)
+    {
+        struct repair_seat *seat = container_of(node, struct repair_seat, node);
+        if (member->ask != NULL && seat->state == SEAT_ORDERED && (next == NULL || seat->heard_ns < next->heard_ns)) {
             next = seat;
         }
     }
@@ -198,26 +314,48 @@ static bool seat_lapsed(const struct repair_seat *seat, uint64_t now_ns)
     return ordered && (now_ns - seat->heard_ns > REPAIR_LEASE_MS * MS_NS || now_ns - seat->granted_ns > REPAIR_LEASE_MS_MAX * MS_NS);
 }
 
+static struct repair_seat *lapsed_find(const struct crew_member *member, uint64_t now_ns)
+{
+    list_for_each(node, &member->seats)
+    {
+        struct repair_seat *seat = container_of(node, struct repair_seat, node);
+        if (seat->heard_ns <= now_ns && seat_lapsed(seat, now_ns)) {
+            return seat;
+        }
+    }
+    return NULL;
+}
+
+/* It gets nothing until it asks again. */
+static void member_drop(struct repair_crew *crew, struct crew_member *member)
+{
+    member_answer(crew, member, SLICE_EMPTY);
+    member->since_ns = 0;
+    member_recount(crew, member);
+}
+
+static void member_tick(struct repair_crew *crew, struct crew_member *member)
+{
+    const uint64_t now_ns = now_of(crew);
+    if (now_ns - member->since_ns >= REPAIR_ASK_MS * MS_NS) {
+        member_answer(crew, member, SLICE_EMPTY);
+    }
+    member_recount(crew, member);
+    for (struct repair_seat *seat = lapsed_find(member, now_ns); seat != NULL; seat = lapsed_find(member, now_ns)) {
+        member_drop(crew, member);
+        seat->on_ended(seat, NULL);
+    }
+}
+
 static void on_tick(struct task *task)
 {
     struct repair_crew *crew = container_of(task, struct repair_crew, timer.task);
-    uint64_t now_ns = now_of(crew);
     bool more = false;
     crew->ticks = false;
-    for (unsigned i = 0; i < crew->member_count; i++) {
-        struct crew_member *member = &crew->members[i];
-        if (now_ns - member->since_ns >= REPAIR_ASK_MS * MS_NS) {
-            member_answer(crew, member, SLICE_EMPTY);
-        }
-        more = more || member->ask != NULL || member->worker.under_way > 0;
-    }
-    for (unsigned i = 0; i < REPAIR_LEASES_MAX; i++) {
-        struct repair_seat *seat = crew->granted[i];
-        if (seat != NULL && seat->heard_ns <= now_ns && seat_lapsed(seat, now_ns)) {
-            member_answer(crew, seat->member, SLICE_EMPTY);
-            seat->member->since_ns = 0; /* until it asks again */
-            seat->on_ended(seat, NULL);
-        }
+    for (uint32_t i = 0; i < crew->members.count; i++) {
+        struct crew_member *member = member_at(crew, i);
+        member_tick(crew, member);
+        more = more || member->counts_as_alive || member->worker.under_way > 0;
     }
     seats_grant(crew);
     if (more || !list_empty(&crew->seeking)) {
@@ -237,14 +375,15 @@ static enum errc ask_take(struct repair_crew *crew, struct rpc_call *call)
     struct crew_member *member = member_find(crew, call->peer->node);
     member = member != NULL ? member : member_add(crew, call->peer);
     if (member == NULL) {
-        return error_set(&call->error, ERRC_LIMIT, "%d repair workers are already active", REPAIR_CREW_MAX);
+        return error_set(&call->error, ERRC_LIMIT, "%d repair workers are already active", MEMBERS_MAX);
     }
-    bool grown = ask.slots > member_slots(crew, member, now_of(crew));
+    bool grown = ask.slots > member_slots(crew, member);
     member_answer(crew, member, SLICE_EMPTY); /* one that it gave up, or of its life before */
     member->ask = call;
     member->since_ns = now_of(crew);
     member->worker.slots = ask.slots;
     member->serves = ask.serves;
+    member_recount(crew, member);
     order_deliver(crew, member);
     tick_want(crew);
     if (grown) {
@@ -260,10 +399,14 @@ static enum errc report_take(struct repair_crew *crew, struct rpc_call *call)
     if (repair_report_decode(call->head, &report) != ERRC_OK) {
         return error_set(&call->error, ERRC_CORRUPT, "the report is malformed");
     }
-    for (unsigned i = 0; i < REPAIR_LEASES_MAX; i++) {
-        struct repair_seat *seat = crew->granted[i];
-        if (seat == NULL || seat->state != SEAT_TAKEN || !repair_lease_equal(seat->lease, report.lease) ||
-            !node_id_equal(seat->worker, call->peer->node)) {
+    const struct crew_member *member = member_find(crew, call->peer->node);
+    if (member == NULL) {
+        return error_set(&call->error, ERRC_NOT_FOUND, "the lease has expired");
+    }
+    list_for_each(node, &member->seats)
+    {
+        struct repair_seat *seat = container_of(node, struct repair_seat, node);
+        if (seat->state != SEAT_TAKEN || !repair_lease_equal(seat->lease, report.lease)) {
             continue;
         }
         seat->heard_ns = now_of(crew);
@@ -298,8 +441,8 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
 
 /* ---- doors ---- */
 
-struct repair_crew *repair_crew_new(const struct repair_crew_config *config, struct executor *executor, void (*on_grown)(void *data),
-                                    void *data)
+struct repair_crew *repair_crew_new(const struct repair_crew_config *config, struct executor *executor, struct rebuild_load *load,
+                                    void (*on_grown)(void *data), void *data)
 {
     static const struct rpc_channel_vt vt = { on_call };
     struct repair_crew *crew = mem_zalloc(sizeof(*crew));
@@ -308,7 +451,10 @@ struct repair_crew *repair_crew_new(const struct repair_crew_config *config, str
     crew->executor = executor;
     crew->on_grown = on_grown;
     crew->data = data;
-    crew->members[crew->member_count++].worker = (struct repair_crew_worker){ .node = config->self, .role = ROLE_METADATA, .slots = 1 };
+    crew->load = load;
+    member_init(&crew->self, config->self, ROLE_METADATA);
+    list_init(&crew->nodes.free);
+    list_init(&crew->gateways.free);
     list_init(&crew->seeking);
     crew->timer.task.run = on_tick;
     return crew;
@@ -322,9 +468,8 @@ struct rpc_channel *repair_crew_channel(struct repair_crew *crew)
 void repair_crew_dismiss(struct repair_crew *crew)
 {
     crew->dismissed = true;
-    for (unsigned i = 1; i < crew->member_count; i++) {
-        member_answer(crew, &crew->members[i], SLICE_EMPTY);
-        crew->members[i].since_ns = 0;
+    for (uint32_t i = 0; i < crew->members.count; i++) {
+        member_drop(crew, member_at(crew, i));
     }
 }
 
@@ -333,6 +478,9 @@ void repair_crew_free(struct repair_crew *crew)
     ASSERT(list_empty(&crew->seeking));
     repair_crew_dismiss(crew);
     timer_stop(crew->executor, &crew->timer);
+    members_forget_gone(crew);
+    id_table_free(&crew->members);
+    permit_places_done(&crew->permits);
     mem_free(crew);
 }
 
@@ -356,23 +504,42 @@ static void addresses_fill(const struct repair_crew *crew, struct repair_place *
     }
 }
 
+bool repair_crew_permit(struct repair_crew *crew, struct repair_seat *seat, struct node_id node, bool is_needed, uint8_t *ret_place)
+{
+    ASSERT(seat->state == SEAT_GRANTED && seat->permit_count < CODE_SHARDS_MAX);
+    if (!permit_places_take(&crew->permits, node, is_needed, &seat->permits[seat->permit_count])) {
+        return false;
+    }
+    *ret_place = seat->permits[seat->permit_count++].place;
+    return true;
+}
+
 bool repair_crew_serves_clients(const struct repair_crew *crew)
 {
-    bool served = false;
-    for (unsigned i = 1; i < crew->member_count && !served; i++) {
-        served = crew->members[i].serves && member_lives(&crew->members[i], now_of(crew));
+    const unsigned serving_count = crew->nodes.serving_count + crew->gateways.serving_count;
+    return serving_count > 0 && serving_count * SERVING_SHARE >= crew->nodes.alive_count + crew->gateways.alive_count;
+}
+
+static bool seat_meets_clients(const struct repair_crew *crew, const struct repair_seat *seat)
+{
+    struct node_id nodes[2 * CODE_SHARDS_MAX];
+    for (unsigned i = rebuild_claim_nodes(seat->claim, nodes); i-- > 0;) {
+        const struct crew_member *member = member_find(crew, nodes[i]);
+        if (member != NULL && member->counts_as_serving) {
+            return true;
+        }
     }
-    return served;
+    return seat->member->counts_as_serving || repair_crew_serves_clients(crew);
 }
 
 void repair_crew_order(struct repair_crew *crew, struct repair_seat *seat, const struct repair_order *order)
 {
     char addresses[2][CODE_SHARDS_MAX][CLUSTER_ADDRESS_BYTES_MAX + 1];
     struct repair_order whole = *order;
-    ASSERT(seat->state == SEAT_GRANTED && seat->member != &crew->members[0]);
+    ASSERT(seat->state == SEAT_GRANTED && seat->member != &crew->self);
     addresses_fill(crew, whole.sources, whole.source_count, addresses[0]);
     addresses_fill(crew, whole.places, whole.place_count, addresses[1]);
-    whole.no_clients = !repair_crew_serves_clients(crew);
+    whole.no_clients = !seat_meets_clients(crew, seat);
     repair_order_encode(&seat->order, &whole);
     seat->state = SEAT_ORDERED;
     seat->heard_ns = now_of(crew);
@@ -389,11 +556,12 @@ void repair_crew_credit(struct repair_crew *crew, struct repair_seat *seat, uint
         struct crew_member *member = member_find(crew, seat->failed[i]);
         if (member != NULL) {
             rest_begin(&member->rest, REST_MS_FIRST, now_of(crew));
-            failed_nodes += member->worker.role == ROLE_STORAGE_NODE;
+            member_recount(crew, member);
+            failed_nodes += is_node(member);
         }
     }
     if (failed_nodes == REPAIR_WORKER_TRIES) {
-        rest_begin(&crew->nodes_rest, REST_MS_NODES, now_of(crew));
+        rest_begin(&crew->nodes.rest, REST_MS_NODES, now_of(crew));
     }
 }
 
@@ -407,11 +575,15 @@ void repair_crew_debit(struct repair_seat *seat)
 
 void repair_crew_leave(struct repair_crew *crew, struct repair_seat *seat)
 {
-    if (seat->state == SEAT_SEEKING) {
+    if (seat->state != SEAT_NONE) {
         list_remove(&seat->node);
-    } else if (seat->state != SEAT_NONE) {
-        crew->granted[seat->place] = NULL;
+    }
+    if (seat->member != NULL) {
         seat->member->worker.under_way--;
+        member_recount(crew, seat->member);
+    }
+    while (seat->permit_count > 0) {
+        permit_places_give(&crew->permits, seat->permits[--seat->permit_count]);
     }
     seat->state = SEAT_NONE;
     seat->member = NULL;
@@ -421,20 +593,20 @@ void repair_crew_leave(struct repair_crew *crew, struct repair_seat *seat)
 
 unsigned repair_crew_slots(const struct repair_crew *crew)
 {
-    uint64_t now_ns = now_of(crew);
-    unsigned slots = 0;
-    for (unsigned i = 1; i < crew->member_count; i++) {
-        slots += member_slots(crew, &crew->members[i], now_ns);
-    }
+    const unsigned slots = kind_slots(crew, &crew->nodes) + kind_slots(crew, &crew->gateways);
     return slots > 0 && crew->config.term(crew->config.data) > 0 ? slots : 0;
 }
 
-unsigned repair_crew_workers(const struct repair_crew *crew, struct repair_crew_worker ret_workers[REPAIR_CREW_MAX])
+unsigned repair_crew_workers(const struct repair_crew *crew, struct repair_crew_worker **ret_workers)
 {
-    bool shared = repair_crew_slots(crew) > 0;
-    for (unsigned i = 0; i < crew->member_count; i++) {
-        ret_workers[i] = crew->members[i].worker;
-        ret_workers[i].slots = i == 0 ? !shared : shared ? member_slots(crew, &crew->members[i], now_of(crew)) : 0;
+    const bool shared = repair_crew_slots(crew) > 0;
+    struct repair_crew_worker *workers = mem_alloc((crew->members.count + 1) * sizeof(*workers));
+    workers[0] = crew->self.worker;
+    workers[0].slots = !shared;
+    for (uint32_t i = 0; i < crew->members.count; i++) {
+        workers[i + 1] = member_at(crew, i)->worker;
+        workers[i + 1].slots = shared ? member_slots(crew, member_at(crew, i)) : 0;
     }
-    return crew->member_count;
+    *ret_workers = workers;
+    return crew->members.count + 1;
 }

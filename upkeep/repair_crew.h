@@ -17,11 +17,12 @@
 #include "common/messages/cluster_messages.h"
 #include "common/messages/repair_messages.h"
 #include "common/rpc/rpc.h"
+#include "upkeep/permit_places.h"
 
-#define REPAIR_CREW_MAX     160 /* workers that are known at a time, the leader among them */
 #define REPAIR_WORKER_TRIES 2   /* at one extent; then the leader does it */
 
 struct rebuild_claim;
+struct rebuild_load;
 struct repair_crew;
 
 struct repair_crew_config {
@@ -45,17 +46,18 @@ struct repair_seat {
     /* the crew's; read by the owner once it is granted */
     struct node_id worker;
     uint8_t role;              /* of the worker; ROLE_METADATA: this process */
-    uint8_t place;             /* below REPAIR_LEASES_MAX */
     struct repair_lease lease; /* zero: this process, by the calls that every release knows */
 
     /* the crew's */
     enum repair_seat_state state;
-    struct list node;
+    struct list node; /* among those that seek, or those of its member */
     struct crew_member *member;
     struct enc order;
     uint64_t granted_ns, heard_ns;
     struct node_id failed[REPAIR_WORKER_TRIES]; /* at this extent */
     unsigned failed_count;
+    struct permit_place permits[CODE_SHARDS_MAX];
+    unsigned permit_count;
 };
 
 struct repair_crew_worker { /* counts are since it first asked this process */
@@ -66,17 +68,19 @@ struct repair_crew_worker { /* counts are since it first asked this process */
     uint64_t extents, bytes_written, failed;
 };
 
-/* on_grown: a worker has come, or takes more. */
-struct repair_crew *repair_crew_new(const struct repair_crew_config *config, struct executor *executor, void (*on_grown)(void *data),
-                                    void *data);
+/* `load` is told which nodes are busy with clients. on_grown: a worker has come, or takes more. */
+struct repair_crew *repair_crew_new(const struct repair_crew_config *config, struct executor *executor, struct rebuild_load *load,
+                                    void (*on_grown)(void *data), void *data);
 /* Serves REPAIR_ASK and REPAIR_REPORT. */
 struct rpc_channel *repair_crew_channel(struct repair_crew *crew);
 /* Those who wait are answered, and those who come later refused. */
 void repair_crew_dismiss(struct repair_crew *crew);
 void repair_crew_free(struct repair_crew *crew); /* no seat is left, no call comes any more */
 
-/* At most REPAIR_LEASES_MAX seats. on_granted follows, at once or later. */
+/* on_granted follows, at once or later. */
 void repair_crew_seek(struct repair_crew *crew, struct repair_seat *seat);
+/* A place at this node for a permit, which the granted seat keeps until it leaves. As permit_places_take(). */
+bool repair_crew_permit(struct repair_crew *crew, struct repair_seat *seat, struct node_id node, bool is_needed, uint8_t *ret_place);
 /* Of a seat that another process has: on_ended follows, later. Fills in no_clients, and the addresses of named nodes. */
 void repair_crew_order(struct repair_crew *crew, struct repair_seat *seat, const struct repair_order *order);
 /* The attempt has copied so much, and all. Those who failed at this extent before rest for a while: it was not the extent's fault. Where
@@ -87,11 +91,11 @@ void repair_crew_debit(struct repair_seat *seat);
 /* In any state: its lease is over. It may seek again. */
 void repair_crew_leave(struct repair_crew *crew, struct repair_seat *seat);
 
-/* Some worker has said that it does. */
+/* So many workers are busy with clients that the whole cluster counts as busy. */
 bool repair_crew_serves_clients(const struct repair_crew *crew);
 /* Extents that other processes take at a time, all together. */
 unsigned repair_crew_slots(const struct repair_crew *crew);
-/* This process first; returns how many. */
-unsigned repair_crew_workers(const struct repair_crew *crew, struct repair_crew_worker ret_workers[REPAIR_CREW_MAX]);
+/* This process first; returns how many. The caller frees the list. */
+unsigned repair_crew_workers(const struct repair_crew *crew, struct repair_crew_worker **ret_workers);
 
 #endif

@@ -3,13 +3,13 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/shard_call.h"
+#include "upkeep/client_meter.h"
 #include "upkeep/shard_copy.h"
 
 #define MS_NS      UINT64_C(1000000)
 #define REPORT_MS  1000
 #define ANSWER_MS  2000                   /* that the leader may take, beyond what it waits for work */
 #define AGAIN_MS   500                    /* after it gave none */
-#define SERVING_MS 3000                   /* since a client last asked for something */
 #define ORDERS_MAX (2 * REPAIR_SLOTS_MAX) /* with those that the leader has given to others by now */
 
 /* Orders at a time. A storage node that serves clients goes on with one: all of them do, and somebody has to repair. */
@@ -39,7 +39,7 @@ struct repair_hand {
     struct shard_call *ask;    /* under way */
     struct list orders;
     unsigned order_count;
-    uint64_t served, serving_until_ns;
+    struct client_meter meter;
     struct task start;
     struct timer timer;
 };
@@ -166,11 +166,7 @@ static void order_begin(struct repair_hand *hand, const struct repair_order *mes
 
 static struct repair_ask ask_make(struct repair_hand *hand)
 {
-    uint64_t now_ns = env_now_ns(hand->store.env);
-    uint64_t served = hand->config.served(hand->config.data);
-    hand->serving_until_ns = served != hand->served ? now_ns + SERVING_MS * MS_NS : hand->serving_until_ns;
-    hand->served = served;
-    if (now_ns < hand->serving_until_ns) {
+    if (client_meter_is_busy(&hand->meter, hand->config.served(hand->config.data), env_now_ns(hand->store.env))) {
         return (struct repair_ask){ hand->config.role == ROLE_GATEWAY ? GATEWAY_SLOTS_SERVING : NODE_SLOTS_SERVING, true };
     }
     return (struct repair_ask){ hand->config.role == ROLE_GATEWAY ? GATEWAY_SLOTS : NODE_SLOTS, false };

@@ -5,7 +5,7 @@
  *
  * An order says all that is needed: no metadata and no map are asked. It is dropped when the leader says that its lease is over, or
  * has not answered for as long as a lease lasts. That saves work; safety does not rest on it (upkeep/README.md).
- * A process whose clients have asked for something in the last seconds takes fewer orders.
+ * A process that is busy with clients (client_meter.h) takes fewer orders.
  * Thread: its executor (serial), but for repair_hand_start() and repair_hand_leader().
  */
 #ifndef UPKEEP_REPAIR_HAND_H
@@ -21,7 +21,7 @@ struct repair_hand_config {
     enum cluster_role role; /* ROLE_STORAGE_NODE, ROLE_GATEWAY */
     /* To a storage node, which may be this process; lives as long as the hand. NULL: there is no way. */
     struct rpc_channel *(*reach)(void *data, struct node_id node, struct slice address);
-    /* A number that changes while this process works for clients. */
+    /* The counter of this process's work for clients (client_meter.h). */
     uint64_t (*served)(void *data);
     /* For the log; may be NULL. */
     void (*shard_failed)(void *data, struct disk_id disk, const struct rpc_call *call);

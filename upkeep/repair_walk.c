@@ -1,171 +1,133 @@
 /*
- *   REST -> MARK (groups with disks that are given up) -> MOVE (groups with disks that leave, or spares) -> ENDING -> REST
- *   MARK, MOVE: the groups take turns, a page each; for an extent: MARK it, or give it to the pool
- *   ENDING: until the pool has ended the moves that it was given
+ *   a run:   takes groups from the agenda's most urgent queue, several at a time, until its work is used up or that queue is empty
+ *   a turn:  one page of one group; for an extent: MARK it, or give it to the pool
  */
 #include "upkeep/repair_walk.h"
 
 #include "common/base/mem.h"
+#include "upkeep/walk_agenda.h"
 
-#define PAGE_EXTENTS 256
+#define PAGE_EXTENTS     256
 #define WALK_ARENA_BYTES (4u << 20)
-#define GROUPS_MAX 256
-#define RUN_WORK_MAX 512                          /* marks and pages of a run; a move counts as many */
-#define MOVE_WORK 16
+#define RUN_WORK_MAX     512 /* marks and pages of a run, times the pool's scale; a move counts as many */
+#define MOVE_WORK        16
 #define TURN_MARKS_MAX   16 /* proposed together; also the page of a group that has much to do */
 #define TURN_MOVES_MAX   4
-#define AGAIN_NS (UINT64_C(3600) * 1000000000)   /* shards that became misplaced although neither map nor disk states changed */
-#define LEFT_NS (UINT64_C(10) * 1000000000)      /* what could not be done is tried again */
-#define LATE_NS (UINT64_C(30) * 1000000000)      /* what was placed by an older view, and committed behind the walk, is found then */
-
-enum walk_mode { WALK_REST, WALK_MARK, WALK_MOVE, WALK_ENDING };
-
-struct walk_group {
-    uint32_t id;
-    struct extent_id after;
-    bool dense; /* its last turn found something to do */
-};
+#define SECOND_NS        UINT64_C(1000000000)
+#define AGAIN_NS         (3600 * SECOND_NS)  /* shards that became misplaced although neither map nor disk states changed */
+#define AGAIN_ROW_NS     (SECOND_NS / 10000) /* and longer by this for each extent, so that a large cluster is not read all the time */
+#define LEFT_NS          (10 * SECOND_NS)    /* what could not be done is tried again */
+#define LATE_NS          (30 * SECOND_NS)    /* what was placed by an older view, and committed behind the walk, is found then */
 
 struct walk_mark {
-    struct repair_walk *walk;
+    struct walk_turn *turn;
     struct meta_op op;
     unsigned shards;
 };
 
-/* One group's. */
 struct walk_turn {
-    bool begun;
-    struct extent page[PAGE_EXTENTS];
+    struct list node;
+    struct repair_walk *walk;
+    struct walk_cursor *cursor;
+    struct meta_op op;
+    struct arena arena;
     unsigned page_count, page_at;
     unsigned mark_count, move_count;
     struct walk_mark marks[TURN_MARKS_MAX];
-    unsigned pending; /* marks */
+    unsigned pending; /* the query, or marks */
+};
+
+struct walk_run {
+    enum walk_queue queue;
+    struct list turns;
+    unsigned turn_count;
+    unsigned work; /* that is left */
+    bool canceled, failed, useful;
+    bool waits; /* for room in the pool */
 };
 
 struct repair_walk {
     struct repair_walk_config config;
-    enum walk_mode mode;
-    bool balance;
-    bool anew; /* the next run begins another walk */
-    bool canceled;
-    bool waits;                    /* for room in the pool */
-    uint64_t health;               /* of the map when the walk began */
-    uint64_t again_ns;             /* at the latest */
-    bool changed;                  /* the walk was begun by a change of map or health */
-    bool left;                     /* something could not be done */
-    struct walk_group groups[GROUPS_MAX]; /* that are not at their end */
-    unsigned group_count, group_at;
-    struct walk_turn turn;
-    unsigned work;                 /* left of this run */
-    unsigned moves;                /* in the pool */
-    bool useful;
-    struct meta_op op;
-    struct arena arena;
+    struct walk_agenda agenda;
+    struct walk_run run;
+    bool anew;           /* the next run begins with all groups */
+    bool under_way;      /* groups were queued, and they or their moves have not ended */
+    bool changed;        /* some group is due for a retry because it changed */
+    uint64_t health;     /* of the map, as the agenda has seen it */
+    uint64_t changed_ns; /* when it was last seen to differ */
+    uint64_t retry_ns;   /* 0: not planned */
+    uint64_t all_ns;     /* when all groups are read again */
+    unsigned moves;      /* in the pool */
     struct repair_walk_counts counts;
 };
 
-static void walk_next(struct repair_walk *walk);
+static void run_advance(struct repair_walk *walk);
 
-static void run_end(struct repair_walk *walk, bool more)
+static uint64_t now_ns(const struct repair_walk *walk)
 {
-    walk->config.over(walk->config.data, more, walk->useful);
+    return env_now_ns(walk->config.store->env);
 }
 
 static void work_take(struct repair_walk *walk, unsigned work)
 {
-    walk->work -= work < walk->work ? work : walk->work;
+    walk->run.work -= work < walk->run.work ? work : walk->run.work;
 }
 
-/* ---- the walk ---- */
+/* ---- the schedule ---- */
 
-static bool group_matters(const struct repair_walk *walk, uint32_t group)
-{
-    struct cluster_map_group_stand stand = cluster_map_group_stand(walk->config.store->map, group);
-    return walk->mode == WALK_MARK ? stand.lost : stand.lost || stand.leaving || (stand.misplaced && walk->balance);
-}
-
-static void mode_begin(struct repair_walk *walk, enum walk_mode mode)
-{
-    uint32_t ids[GROUPS_MAX];
-    unsigned count = cluster_map_groups(walk->config.store->map, ids, GROUPS_MAX);
-    walk->mode = mode;
-    walk->group_count = 0;
-    walk->group_at = 0;
-    for (unsigned i = 0; i < count; i++) {
-        if (group_matters(walk, ids[i])) {
-            walk->groups[walk->group_count++] = (struct walk_group){ .id = ids[i] };
-        }
-    }
-}
-
+/* A retry does not wait for the routine reading, which can take hours. */
 static void walk_settle(struct repair_walk *walk)
 {
-    if (walk->mode != WALK_ENDING || walk->moves > 0) {
+    const enum walk_queue next = walk_agenda_next(&walk->agenda);
+    const bool has_ended = next == WALK_QUEUE_COUNT && walk->moves == 0;
+    if (!walk->under_way || walk->run.turn_count > 0 || (!has_ended && next != WALK_ROUTINE)) {
         return;
     }
-    walk->mode = WALK_REST;
-    walk->counts.walks++;
-    walk->counts.walking = walk->left;
-    walk->again_ns = env_now_ns(walk->config.store->env) + (walk->left ? LEFT_NS : walk->changed ? LATE_NS : AGAIN_NS);
-    walk->changed = walk->changed && walk->left;
-}
-
-static void mode_end(struct repair_walk *walk)
-{
-    if (walk->mode == WALK_MARK) {
-        mode_begin(walk, WALK_MOVE);
-        run_end(walk, true); /* what was marked comes first */
-        return;
+    if (walk->agenda.has_leftovers || walk->changed) {
+        const uint64_t due_ns = now_ns(walk) + (walk->agenda.has_leftovers ? LEFT_NS : LATE_NS);
+        walk->retry_ns = walk->retry_ns != 0 && walk->retry_ns < due_ns ? walk->retry_ns : due_ns;
     }
-    walk->mode = WALK_ENDING;
-    walk_settle(walk);
-    run_end(walk, false);
-}
-
-/* ---- turns ---- */
-
-static void page_done(struct meta_op *op)
-{
-    struct repair_walk *walk = op->data;
-    struct walk_turn *turn = &walk->turn;
-    enum errc status = op->status;
-    turn->begun = status == ERRC_OK;
-    turn->page_count = turn->page_at = turn->mark_count = turn->move_count = 0;
-    for (uint32_t i = 0; status == ERRC_OK && i < op->repair.count && i < PAGE_EXTENTS; i++) {
-        turn->page[turn->page_count++] = op->repair.extents[i];
-    }
-    meta_op_release(op);
-    arena_done(&walk->arena);
-    if (status == ERRC_OK) {
-        walk_next(walk);
-    } else {
-        run_end(walk, false); /* from here again */
+    if (has_ended) {
+        walk->under_way = false;
+        walk->counts.walks++;
+        walk->counts.walking = walk->agenda.has_leftovers;
     }
 }
 
-static void turn_begin(struct repair_walk *walk)
+static void walk_begin(struct repair_walk *walk, enum walk_reason reason)
 {
-    const struct walk_group *group = &walk->groups[walk->group_at];
-    const struct meta_query query = {
-        .type = META_QRY_GROUP_EXTENTS, .from = group->id, .extent = group->after, .limit = group->dense ? TURN_MARKS_MAX : PAGE_EXTENTS
-    };
-    work_take(walk, 1);
-    arena_init(&walk->arena, WALK_ARENA_BYTES);
-    meta_op_init(&walk->op, walk->config.executor, &walk->arena, page_done, walk);
-    meta_query(walk->config.store->meta, &walk->op, &query);
+    walk_agenda_fill(&walk->agenda, reason);
+    walk->under_way = true;
+    walk->counts.walking = true;
 }
 
-/* Only an empty page is a group's last: rows that were deleted meanwhile make one shorter. */
-static void turn_end(struct repair_walk *walk)
+static void retry_begin(struct repair_walk *walk)
 {
-    struct walk_turn *turn = &walk->turn;
-    if (turn->page_count == 0) {
-        walk->groups[walk->group_at] = walk->groups[--walk->group_count];
-    } else {
-        walk->groups[walk->group_at++].dense = turn->mark_count + turn->move_count > 0;
+    walk->retry_ns = 0;
+    walk_begin(walk, WALK_FOR_RETRY);
+    if (now_ns(walk) - walk->changed_ns >= LATE_NS) {
+        walk->changed = false;
+        walk_agenda_forget_changes(&walk->agenda);
     }
-    walk->group_at = walk->group_at < walk->group_count ? walk->group_at : 0;
-    turn->begun = false;
+}
+
+static void walk_schedule(struct repair_walk *walk)
+{
+    const uint64_t health = cluster_map_health(walk->config.store->map);
+    if (health != walk->health) {
+        walk->health = health;
+        walk->changed = true;
+        walk->changed_ns = now_ns(walk);
+        walk_begin(walk, WALK_FOR_CHANGE);
+    }
+    if (walk->anew || (!walk->under_way && now_ns(walk) >= walk->all_ns)) {
+        walk->anew = false;
+        walk->all_ns = now_ns(walk) + AGAIN_NS;
+        walk_begin(walk, WALK_FOR_ALL);
+    }
+    if (walk->retry_ns != 0 && now_ns(walk) >= walk->retry_ns && walk_agenda_next(&walk->agenda) >= WALK_ROUTINE) {
+        retry_begin(walk);
+    }
 }
 
 /* ---- one extent ---- */
@@ -173,164 +135,232 @@ static void turn_end(struct repair_walk *walk)
 static void mark_done(struct meta_op *op)
 {
     struct walk_mark *mark = op->data;
-    struct repair_walk *walk = mark->walk;
+    struct repair_walk *walk = mark->turn->walk;
     if (op->status == ERRC_OK) {
-        walk->useful = true;
+        walk->run.useful = true;
         walk->counts.marked += mark->shards;
     } else {
-        walk->left = true;
+        walk_agenda_retry(&walk->agenda, mark->turn->cursor->group);
     }
     meta_op_release(op);
-    if (--walk->turn.pending == 0) {
-        walk_next(walk);
+    if (--mark->turn->pending == 0) {
+        run_advance(walk);
     }
 }
 
-static void mark(struct repair_walk *walk, struct extent_id extent, uint32_t shards)
+static void mark(struct walk_turn *turn, struct extent_id extent, uint32_t shards)
 {
     const struct meta_command command = { .type = META_CMD_EXTENT_MISSING, .extent_missing = { extent, shards } };
-    struct walk_mark *mark = &walk->turn.marks[walk->turn.mark_count++];
-    mark->walk = walk;
+    struct walk_mark *mark = &turn->marks[turn->mark_count++];
+    mark->turn = turn;
     mark->shards = (unsigned)__builtin_popcount(shards);
-    walk->turn.pending++;
-    work_take(walk, 1);
-    meta_op_init(&mark->op, walk->config.executor, NULL, mark_done, mark);
-    meta_propose(walk->config.store->meta, &mark->op, &command);
+    turn->pending++;
+    work_take(turn->walk, 1);
+    meta_op_init(&mark->op, turn->walk->config.executor, NULL, mark_done, mark);
+    meta_propose(turn->walk->config.store->meta, &mark->op, &command);
 }
 
-static void move(struct repair_walk *walk, const struct extent *extent)
+static void move(struct walk_turn *turn, const struct extent *extent)
 {
-    walk->turn.move_count++;
+    struct repair_walk *walk = turn->walk;
+    turn->move_count++;
     work_take(walk, MOVE_WORK);
-    if (rebuild_pool_add(walk->config.pool, walk->balance ? REBUILD_BALANCE : REBUILD_EMPTY, extent)) {
+    if (rebuild_pool_add(walk->config.pool, walk->agenda.balance ? REBUILD_BALANCE : REBUILD_EMPTY, extent)) {
         walk->moves++;
     } else {
-        walk->left = true; /* what it is there for may not be all */
+        walk_agenda_retry(&walk->agenda, extent->group); /* what it is there for may not be all */
     }
 }
 
 /* False: it has to wait for room in the pool. Marks that no rebuild could help are not set: the shards may come back. */
-static bool extent_take(struct repair_walk *walk, const struct extent *extent)
+static bool extent_take(struct walk_turn *turn, const struct extent *extent)
 {
+    struct repair_walk *walk = turn->walk;
     struct cluster_map_stand stand = cluster_map_stand(walk->config.store->map, extent);
-    uint32_t misplaced = walk->balance ? stand.misplaced : 0;
+    uint32_t misplaced = walk->agenda.balance ? stand.misplaced : 0;
     if ((stand.lost & ~extent->missing) != 0) {
         if ((unsigned)__builtin_popcount(stand.lost | extent->missing) <= extent->code.m) {
-            mark(walk, extent->id, stand.lost & ~extent->missing);
+            mark(turn, extent->id, stand.lost & ~extent->missing);
         } else {
-            walk->left = true;
+            walk_agenda_retry(&walk->agenda, extent->group);
         }
         return true;
     }
-    if (walk->mode == WALK_MARK || (stand.leaving | misplaced) == 0) {
+    if (walk->run.queue == WALK_MARK || (stand.leaving | misplaced) == 0) {
         return true;
     }
     bool repair_first = rebuild_wanted(extent);
     bool possible = !repair_first && rebuild_possible(walk->config.store->map, extent, stand.leaving, misplaced);
-    walk->left = walk->left || repair_first || (!possible && stand.leaving != 0);
+    if (repair_first || (!possible && stand.leaving != 0)) {
+        walk_agenda_retry(&walk->agenda, extent->group);
+    }
     if (possible && !rebuild_pool_has_room(walk->config.pool)) {
         return false;
     }
     if (possible) {
-        move(walk, extent);
+        move(turn, extent);
     }
     return true;
+}
+
+/* ---- turns ---- */
+
+static void page_done(struct meta_op *op)
+{
+    struct walk_turn *turn = op->data;
+    turn->pending = 0;
+    turn->page_count = op->status == ERRC_OK ? op->repair.count : 0;
+    turn->walk->run.failed |= op->status != ERRC_OK;
+    run_advance(turn->walk);
+}
+
+static void turn_begin(struct repair_walk *walk, struct walk_cursor *cursor)
+{
+    const struct meta_query query = { .type = META_QRY_GROUP_EXTENTS,
+                                      .from = cursor->group,
+                                      .extent = cursor->after,
+                                      .limit = cursor->dense ? TURN_MARKS_MAX : PAGE_EXTENTS };
+    struct walk_turn *turn = mem_zalloc(sizeof(*turn));
+    turn->walk = walk;
+    turn->cursor = cursor;
+    turn->pending = 1;
+    list_append(&walk->run.turns, &turn->node);
+    walk->run.turn_count++;
+    work_take(walk, 1);
+    arena_init(&turn->arena, WALK_ARENA_BYTES);
+    meta_op_init(&turn->op, walk->config.executor, &turn->arena, page_done, turn);
+    meta_query(walk->config.store->meta, &turn->op, &query);
 }
 
 /* False: it has to wait for room in the pool. */
-static bool turn_take(struct repair_walk *walk)
+static bool turn_take(struct walk_turn *turn)
 {
-    struct walk_turn *turn = &walk->turn;
-    while (!walk->canceled && walk->work > 0 && turn->page_at < turn->page_count && turn->mark_count < TURN_MARKS_MAX &&
-           turn->move_count < TURN_MOVES_MAX) {
-        if (!extent_take(walk, &turn->page[turn->page_at])) {
+    const struct walk_run *run = &turn->walk->run;
+    while (!run->canceled && turn->page_at < turn->page_count && turn->mark_count < TURN_MARKS_MAX && turn->move_count < TURN_MOVES_MAX) {
+        if (!extent_take(turn, &turn->op.repair.extents[turn->page_at])) {
             return false;
         }
-        walk->groups[walk->group_at].after = turn->page[turn->page_at++].id;
+        turn->cursor->after = turn->op.repair.extents[turn->page_at++].id;
     }
     return true;
 }
 
-static void walk_next(struct repair_walk *walk)
+/* Only an empty page is a group's last: rows that were deleted meanwhile make one shorter. */
+static void turn_end(struct walk_turn *turn)
 {
-    walk->canceled = walk->canceled || (walk->config.may != NULL && !walk->config.may(walk->config.may_data));
-    walk->waits = walk->turn.begun && !turn_take(walk);
-    if (walk->waits || walk->turn.pending > 0) {
-        return;
+    struct repair_walk *walk = turn->walk;
+    if (turn->op.status != ERRC_OK || turn->page_count > 0) {
+        turn->cursor->dense = turn->mark_count + turn->move_count > 0;
+        list_append(&walk->agenda.queues[walk->run.queue], &turn->cursor->node);
     }
-    if (walk->turn.begun) {
-        turn_end(walk);
-    }
-    if (walk->canceled || walk->work == 0) {
-        run_end(walk, true);
-    } else if (walk->group_count > 0) {
-        turn_begin(walk);
-    } else {
-        mode_end(walk);
+    walk->all_ns += walk->run.queue == WALK_ROUTINE ? turn->page_at * AGAIN_ROW_NS : 0;
+    walk->run.turn_count--;
+    list_remove(&turn->node);
+    meta_op_release(&turn->op);
+    arena_done(&turn->arena);
+    mem_free(turn);
+}
+
+/* ---- runs ---- */
+
+static void turns_advance(struct walk_run *run)
+{
+    run->waits = false;
+    for (struct list *node = run->turns.next; node != &run->turns;) {
+        struct walk_turn *turn = container_of(node, struct walk_turn, node);
+        node = node->next;
+        if (!turn_take(turn)) {
+            run->waits = true;
+        } else if (turn->pending == 0) {
+            turn_end(turn);
+        }
     }
 }
 
-/* ---- doors ---- */
+/* The routine reading takes one page at a time, to leave the metadata to clients. */
+static void turns_begin(struct repair_walk *walk)
+{
+    struct walk_run *run = &walk->run;
+    struct list *queue = &walk->agenda.queues[run->queue];
+    const unsigned most = run->queue == WALK_ROUTINE && walk->moves == 0 ? 1 : 2 * rebuild_pool_scale(walk->config.pool) - 1;
+    while (!run->canceled && !run->failed && run->work > 0 && run->turn_count < most && !list_empty(queue)) {
+        turn_begin(walk, container_of(list_pop(queue), struct walk_cursor, node));
+    }
+}
+
+static void run_end(struct repair_walk *walk)
+{
+    const struct walk_run *run = &walk->run;
+    const bool more = run->canceled || walk_agenda_next(&walk->agenda) != WALK_QUEUE_COUNT;
+    walk_settle(walk);
+    walk->config.over(walk->config.data, more && !run->failed, run->useful);
+}
+
+static void run_advance(struct repair_walk *walk)
+{
+    walk->run.canceled |= walk->config.may != NULL && !walk->config.may(walk->config.may_data);
+    turns_advance(&walk->run);
+    turns_begin(walk);
+    if (walk->run.turn_count == 0) {
+        run_end(walk);
+    }
+}
+
+/* ---- interface ---- */
 
 struct repair_walk *repair_walk_new(const struct repair_walk_config *config)
 {
     struct repair_walk *walk = mem_zalloc(sizeof(*walk));
     walk->config = *config;
-    walk->balance = true;
+    walk->all_ns = now_ns(walk) + AGAIN_NS;
+    walk_agenda_init(&walk->agenda, config->store->map);
     return walk;
 }
 
 void repair_walk_free(struct repair_walk *walk)
 {
+    walk_agenda_done(&walk->agenda);
     mem_free(walk);
 }
 
 void repair_walk_balance(struct repair_walk *walk, bool balance)
 {
-    if (walk->balance != balance) {
-        walk->balance = balance;
+    if (walk->agenda.balance != balance) {
+        walk->agenda.balance = balance;
         walk->anew = true;
-        walk->canceled = true;
+        walk->run.canceled = true;
         rebuild_pool_cancel_moves(walk->config.pool);
     }
 }
 
-/* A change of the map begins again: groups and disks may be others. */
 void repair_walk_run(struct repair_walk *walk)
 {
-    uint64_t health = cluster_map_health(walk->config.store->map);
-    walk->canceled = false;
-    walk->useful = false;
-    walk->work = RUN_WORK_MAX;
-    if (health != walk->health || walk->anew || (walk->mode == WALK_REST && env_now_ns(walk->config.store->env) >= walk->again_ns)) {
-        walk->changed = walk->changed || health != walk->health;
-        walk->health = health;
-        walk->anew = false;
-        walk->left = false;
-        walk->counts.walking = true;
-        mode_begin(walk, WALK_MARK);
-    }
-    if (walk->mode == WALK_REST || walk->mode == WALK_ENDING) {
-        run_end(walk, false);
+    walk_schedule(walk);
+    const enum walk_queue queue = walk_agenda_next(&walk->agenda);
+    const unsigned scale = queue == WALK_ROUTINE ? 1 : rebuild_pool_scale(walk->config.pool);
+    walk->run = (struct walk_run){ .queue = queue, .work = RUN_WORK_MAX * scale };
+    list_init(&walk->run.turns);
+    if (queue == WALK_QUEUE_COUNT) {
+        run_end(walk);
     } else {
-        walk_next(walk);
+        run_advance(walk);
     }
 }
 
 void repair_walk_wake(struct repair_walk *walk)
 {
-    if (walk->waits) {
-        walk_next(walk);
+    if (walk->run.waits) {
+        run_advance(walk);
     }
 }
 
-void repair_walk_moved(struct repair_walk *walk, const struct extent_rebuild_result *result)
+void repair_walk_moved(struct repair_walk *walk, const struct extent *extent, const struct extent_rebuild_result *result)
 {
     if (result != NULL && result->status == ERRC_OK) {
         walk->counts.moved_bytes += result->bytes_written;
         walk->counts.moved_shards += result->moved_shards;
     } else if (result != NULL) {
-        walk->left = true;
+        walk_agenda_retry(&walk->agenda, extent->group);
         walk->counts.failed += result->status != ERRC_CONFLICT && result->status != ERRC_CANCELED;
     }
     walk->moves--;
@@ -339,7 +369,7 @@ void repair_walk_moved(struct repair_walk *walk, const struct extent_rebuild_res
 
 void repair_walk_cancel(struct repair_walk *walk)
 {
-    walk->canceled = true;
+    walk->run.canceled = true;
     rebuild_pool_look(walk->config.pool); /* wakes it */
 }
 

@@ -6,9 +6,9 @@
  * read-back and switched by compare-and-set (rebuild_pool.h); the old copy is freed when no read can know it.
  * First all groups are looked through for what is to be marked, then again for what is to be moved, so that nothing waits in
  * the queue behind moves. The groups take turns: what one has to do is for the same few disks, and many are to work at once.
- * A walk begins when the map or the health of its disks has changed, once more half a minute after that one (a gateway that had not
- * heard of the change yet wrote by what it knew), and after an hour; it goes on in runs of bounded work, between which the queue is
- * worked off. A crash loses nothing: the next walk sees what is left.
+ * A group is read when it or the health of its disks has changed, once more half a minute after that (a gateway that had not
+ * heard of the change yet wrote by what it knew), and after an hour or more (walk_agenda.h). The walk goes on in runs of bounded work,
+ * between which the queue is worked off. A crash loses nothing: the next walk sees what is left.
  * Thread: the repair worker's executor.
  */
 #ifndef UPKEEP_REPAIR_WALK_H
@@ -44,7 +44,8 @@ void repair_walk_balance(struct repair_walk *walk, bool balance);
 void repair_walk_run(struct repair_walk *walk);         /* over() once, later or at once */
 void repair_walk_cancel(struct repair_walk *walk);      /* over() soon */
 void repair_walk_wake(struct repair_walk *walk);        /* the pool has changed; over() may follow at once */
-void repair_walk_moved(struct repair_walk *walk, const struct extent_rebuild_result *result); /* the pool has ended a move */
+/* The pool has ended a move. */
+void repair_walk_moved(struct repair_walk *walk, const struct extent *extent, const struct extent_rebuild_result *result);
 struct repair_walk_counts repair_walk_counts(const struct repair_walk *walk);
 
 #endif

@@ -130,7 +130,7 @@ static void on_ended(void *data, enum rebuild_kind kind, const struct extent *ex
         worker->config.on_failed(worker->config.data, extent, &result->error);
     }
     if (kind != REBUILD_REPAIR) {
-        repair_walk_moved(worker->walk, result);
+        repair_walk_moved(worker->walk, extent, result);
     } else if (result != NULL) {
         repair_count(worker, result, failed);
     }

@@ -7,6 +7,7 @@
 #define PAGE_SETS        256
 #define PAGE_ARENA_BYTES (4u << 20)
 #define RUN_PAGES_MAX    16    /* sets whose disks are away must not hold up repairs */
+#define RUN_PAGES_MORE   4     /* for each further step of the pool's scale, since more is retired between runs */
 #define NEWEST_SLOTS     32768 /* extents that share one wait for each other's readers */
 
 struct retired_sets {
@@ -20,25 +21,19 @@ struct retired_sets {
     uint64_t scanned;                          /* seq behind the newest set that was seen */
     uint64_t newest[NEWEST_SLOTS];             /* log index of the newest set, by a hash of the extent's id */
     bool asking;                               /* any extent may be in the page */
-    struct extent_id spared[REBUILD_POOL_MAX]; /* were under way when that began */
-    unsigned spared_count;
+    struct id_table spared;                    /* extents that were under way when that began */
     struct free_round round;
-    struct extent_id ids[PAGE_SETS]; /* of the round; the last one may be there in part, without an item */
+    struct id_table ids; /* extents of the round */
     uint64_t seqs[PAGE_SETS];
     struct free_item items[PAGE_SETS];
-    uint32_t id_count, item_count;
+    uint32_t item_count;
 };
 
 static void scan_ask(struct retired_sets *sets);
 
-static bool ids_have(const struct extent_id *ids, unsigned count, struct extent_id id)
+static bool ids_have(const struct id_table *ids, struct extent_id id)
 {
-    for (unsigned i = 0; i < count; i++) {
-        if (extent_id_equal(ids[i], id)) {
-            return true;
-        }
-    }
-    return false;
+    return id_table_find(ids, id.bytes) != NULL;
 }
 
 static uint64_t *newest_of(struct retired_sets *sets, struct extent_id extent)
@@ -82,7 +77,7 @@ static void page_end(struct retired_sets *sets)
     if (sets->last) {
         sets->from = 0;
     }
-    if (sets->last || ++sets->pages >= RUN_PAGES_MAX) {
+    if (sets->last || ++sets->pages >= RUN_PAGES_MAX + RUN_PAGES_MORE * (rebuild_pool_scale(sets->config.pool) - 1)) {
         sets->config.over(sets->config.data, sets->waits);
     } else {
         scan_ask(sets);
@@ -112,13 +107,14 @@ static void on_freed(void *data)
 {
     struct retired_sets *sets = data;
     uint32_t count = 0;
-    sets->id_count = 0;
+    id_table_free(&sets->ids);
     hold_narrow(sets);
     for (uint32_t i = 0; i < sets->item_count; i++) {
         if (free_round_freed(&sets->round, &sets->items[i])) {
             sets->seqs[count++] = sets->seqs[i];
         }
     }
+    free_round_end(&sets->round);
     if (count == 0) {
         page_end(sets);
         return;
@@ -136,15 +132,12 @@ static bool set_take(struct retired_sets *sets, const struct meta_gc_item *set, 
         sets->last = true;
         return false;
     }
-    if (horizon <= *newest_of(sets, set->extent.id) || ids_have(sets->spared, sets->spared_count, set->extent.id)) {
+    if (horizon <= *newest_of(sets, set->extent.id) || ids_have(&sets->spared, set->extent.id)) {
         sets->waits = true;
         return true;
     }
-    sets->ids[sets->id_count++] = set->extent.id;
-    if (!free_round_add(&sets->round, &set->extent, set->extent.missing, &sets->items[sets->item_count])) {
-        sets->last = false;
-        return false;
-    }
+    (void)id_table_put(&sets->ids, set->extent.id.bytes, ID_BYTES);
+    free_round_add(&sets->round, &set->extent, set->extent.missing, &sets->items[sets->item_count]);
     sets->seqs[sets->item_count++] = set->seq;
     return true;
 }
@@ -188,7 +181,8 @@ static void on_scanned(struct meta_op *op)
 static void scan_ask(struct retired_sets *sets)
 {
     sets->asking = true;
-    sets->spared_count = rebuild_pool_under_way(sets->config.pool, sets->spared);
+    id_table_free(&sets->spared);
+    (void)rebuild_pool_under_way(sets->config.pool, &sets->spared);
     sets_ask(sets, sets->scanned, on_scanned);
 }
 
@@ -204,6 +198,7 @@ struct retired_sets *retired_sets_new(const struct retired_sets_config *config)
 void retired_sets_free(struct retired_sets *sets)
 {
     op_end(sets);
+    id_table_free(&sets->spared);
     mem_free(sets);
 }
 
@@ -216,5 +211,5 @@ void retired_sets_run(struct retired_sets *sets)
 
 bool retired_sets_hold(const struct retired_sets *sets, struct extent_id extent)
 {
-    return sets->asking || ids_have(sets->ids, sets->id_count, extent);
+    return sets->asking || ids_have(&sets->ids, extent);
 }

@@ -4,7 +4,7 @@
 #include "common/messages/cluster_messages.h"
 #include "common/messages/metadata_parts.h"
 
-STATIC_ASSERT(REPAIR_LEASES_MAX == UINT8_MAX + 1, "every value of a permit's place is one");
+STATIC_ASSERT(REPAIR_PERMITS_MAX == UINT8_MAX + 1, "every value of a permit's place is one");
 
 static bool lease_is_one(const void *message)
 {

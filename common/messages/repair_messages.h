@@ -10,7 +10,7 @@
 #include "common/base/extent.h"
 
 #define REPAIR_LEVEL        5
-#define REPAIR_LEASES_MAX   256               /* of one leader at a time */
+#define REPAIR_PERMITS_MAX  256               /* at one storage node at a time */
 #define REPAIR_SLOTS_MAX    8                 /* of one worker at a time */
 #define REPAIR_LEASE_MS     3500              /* without a report */
 #define REPAIR_LEASE_MS_MAX (15u * 60 * 1000) /* whatever is reported */
@@ -51,7 +51,7 @@ struct node_shard_fill {
 /* [SHARD_PERMIT] a storage node may read this extent's shards by SHARD_FETCH, until the place is given to another permit, and for
  * REPAIR_LEASE_MS_MAX at most. SHARD_FETCH has the messages of SHARD_READ; DENIED: without a permit. */
 struct node_shard_permit {
-    uint8_t place; /* one for each lease of the leader */
+    uint8_t place; /* the leader gives each lease its own place at this node */
     struct node_id holder;
     struct extent_id extent;
 };
@@ -61,7 +61,7 @@ struct node_shard_permit {
 /* [REPAIR_ASK] answered when there is work, by a repair_order, or after REPAIR_ASK_MS by nothing. */
 struct repair_ask {
     uint8_t slots; /* orders that the caller takes at a time, those that it has among them */
-    bool serves;   /* clients have asked it for something in the last seconds */
+    bool serves;   /* it is busy with clients */
 };
 
 struct repair_place {
@@ -76,7 +76,7 @@ struct repair_order {
     struct extent before, after; /* the record, as it is and as it shall be */
     uint32_t targets;            /* shards of `after` to be filled: they are lent */
     bool recode;                 /* all of them, in another code */
-    bool no_clients;             /* no process serves clients */
+    bool no_clients;             /* neither the cluster nor a node of this extent is busy with clients */
     uint64_t bytes_per_second;   /* 0: no limit */
     uint32_t source_count, place_count;
     struct repair_place sources[CODE_SHARDS_MAX]; /* of `before`, by shard index */

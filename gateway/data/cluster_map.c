@@ -191,6 +191,22 @@ uint64_t cluster_map_health(struct cluster_map *map)
     return of_view + atomic_load(&map->health);
 }
 
+uint64_t cluster_map_group_health(struct cluster_map *map, uint32_t id)
+{
+    struct map_view *view = cluster_map_view(map);
+    const struct map_view_group *group = map_view_group(view, id);
+    uint64_t hash = group != NULL ? placement_hash_next(group->primary) + group->class_k : 0;
+    for (unsigned i = 0; group != NULL && i < group->disk_count; i++) {
+        const struct map_view_disk *disk = &view->disks[group->disks[i]];
+        const uint8_t facts[8] = { disk_health_state(disk->health), disk->map_state, disk->medium, disk->node_takes, disk->node_leaves };
+        hash = placement_hash_next(hash + load_le64(disk->id.bytes));
+        hash = placement_hash_next(hash + load_le64(disk->id.bytes + 8));
+        hash = placement_hash_next(hash + load_le64(facts));
+    }
+    map_view_unref(view);
+    return hash;
+}
+
 uint64_t cluster_map_groups_compared(struct cluster_map *map)
 {
     return atomic_load(&map->groups_compared);

@@ -144,6 +144,8 @@ struct cluster_map_group_stand cluster_map_group_stand(struct cluster_map *map, 
 unsigned cluster_map_groups(struct cluster_map *map, uint32_t *ret_ids, unsigned limit);
 /* A number that changes with the map and with what is told of disks. */
 uint64_t cluster_map_health(struct cluster_map *map);
+/* The same for one group and its disks. */
+uint64_t cluster_map_group_health(struct cluster_map *map, uint32_t group);
 /* Positions for a whole new set of `shards` shards in the extent's group, by the rules of new extents. UNAVAILABLE: too few
  * disks can be written. */
 MUST_CHECK enum errc cluster_map_spread(struct cluster_map *map, const struct extent *extent, unsigned shards,

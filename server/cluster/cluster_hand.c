@@ -6,6 +6,9 @@
 #include "server/cluster/cluster.h"
 #include "upkeep/repair_hand.h"
 
+#define WORK_UNIT_BYTES (1u << 20) /* these count like one request: upkeep/client_meter.h */
+#define WORK_UNIT_US    25000
+
 struct cluster_hand {
     struct executor *executor;
     struct repair_hand *hand;
@@ -18,21 +21,22 @@ static struct rpc_channel *node_reach(void *data, struct node_id node, struct sl
     return own ? node_channel(server->node) : cluster_node_reach(server, node, address);
 }
 
-/* One that starts has no counters yet, and counts as busy; so does one with a request under way, however long that is. */
+/* Waiting time counts too. Otherwise a client that repair slows down would look like a light load. A gateway that starts is busy. */
 uint64_t server_gateway_served(void *data)
 {
     struct server *server = data;
-    struct gateway_stats stats = { .active = 1 };
-    uint64_t requests = 0;
-    if (atomic_load(&server->context.ready)) {
-        gateway_stats(server->s3.gateway, &stats);
+    struct gateway_stats stats;
+    if (!atomic_load(&server->context.ready)) {
+        return env_now_ns(server->env);
     }
-    for (unsigned operation = 0; stats.active == 0 && operation < S3_OPERATION_COUNT; operation++) {
+    gateway_stats(server->s3.gateway, &stats);
+    uint64_t units = (stats.received_bytes + stats.sent_bytes) / WORK_UNIT_BYTES;
+    for (unsigned operation = 0; operation < S3_OPERATION_COUNT; operation++) {
         struct gateway_operation_stats counted;
         gateway_operation_stats(server->s3.gateway, (enum s3_operation)operation, &counted);
-        requests += counted.requests;
+        units += counted.requests + counted.latency_us_sum / WORK_UNIT_US;
     }
-    return stats.active == 0 ? requests : env_now_ns(server->env);
+    return units;
 }
 
 static uint64_t served(void *data)

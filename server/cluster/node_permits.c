@@ -10,24 +10,29 @@ static enum errc permit_take(struct node_permits *permits, struct rpc_call *call
     if (node_shard_permit_decode(call->head, &message) != ERRC_OK) {
         return error_set(&call->error, ERRC_CORRUPT, "the permit is malformed");
     }
-    permits->of[message.place] =
-        (struct node_permit){ message.holder, message.extent, env_now_ns(permits->env) + REPAIR_LEASE_MS_MAX * UINT64_C(1000000) };
+    const uint64_t until_ns = env_now_ns(permits->env) + REPAIR_LEASE_MS_MAX * UINT64_C(1000000);
+    spin_lock_take(&permits->lock);
+    permits->of[message.place] = (struct node_permit){ message.holder, message.extent, until_ns };
+    spin_lock_give(&permits->lock);
     return ERRC_OK;
 }
 
-static bool is_permitted(const struct node_permits *permits, const struct rpc_call *call)
+static bool is_permitted(struct node_permits *permits, const struct rpc_call *call)
 {
     struct node_shard_read message;
-    uint64_t now_ns = env_now_ns(permits->env);
-    bool known = node_shard_read_decode(call->head, &message) == ERRC_OK;
-    for (unsigned i = 0; known && i < REPAIR_LEASES_MAX; i++) {
-        const struct node_permit *permit = &permits->of[i];
-        if (now_ns < permit->until_ns && extent_id_equal(permit->extent, message.extent) &&
-            node_id_equal(permit->holder, call->peer->node)) {
-            return true;
-        }
+    const uint64_t now_ns = env_now_ns(permits->env);
+    bool found = false;
+    if (node_shard_read_decode(call->head, &message) != ERRC_OK) {
+        return false;
     }
-    return false;
+    spin_lock_take(&permits->lock);
+    for (unsigned i = 0; !found && i < REPAIR_PERMITS_MAX; i++) {
+        const struct node_permit *permit = &permits->of[i];
+        found =
+            now_ns < permit->until_ns && extent_id_equal(permit->extent, message.extent) && node_id_equal(permit->holder, call->peer->node);
+    }
+    spin_lock_give(&permits->lock);
+    return found;
 }
 
 static void on_call(struct rpc_channel *channel, struct rpc_call *call)
@@ -47,4 +52,5 @@ void node_permits_init(struct node_permits *permits, struct env *env, struct rpc
 {
     static const struct rpc_channel_vt vt = { on_call };
     *permits = (struct node_permits){ .channel.vt = &vt, .node = node, .env = env };
+    spin_lock_init(&permits->lock);
 }

@@ -187,6 +187,10 @@ static void data_write(struct server *server, struct enc *text)
     single(text, "cairn_objects_packed_total", "counter", "Small objects moved from the metadata into shared extents.",
            progress.packed_objects);
     single(text, "cairn_objects_unpacked_total", "counter", "Small objects moved out of half-deleted extents.", progress.unpacked_objects);
+    single(text, "cairn_pack_backlog_bytes", "gauge", "Estimated bytes of small objects that wait to be packed.",
+           progress.pack_backlog_bytes);
+    single(text, "cairn_pack_overflow", "gauge", "1 while packing is so far behind that new small objects are stored as copies.",
+           progress.pack_overflows);
 }
 
 /* Of the last complete run of this process: the voter that led then. */

@@ -6,6 +6,7 @@
  * lent. In the end every extent reads right from any four shards, and the disks hold what the records name and nothing else.
  * REPAIR_SEEDS=n runs so many seeds, REPAIR_SEED=s that one.
  */
+#include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "tests/sim/lib/cluster_leftovers.h"
 #include "tests/sim/lib/cluster_loss.h"
@@ -81,14 +82,16 @@ static void loss_close(struct cluster_loss *loss)
 
 static struct repair_crew_worker worker_at(struct cluster_sim *c, unsigned host)
 {
-    struct repair_crew_worker workers[REPAIR_CREW_MAX];
-    unsigned count = repair_crew_workers(repair_worker_crew(c->worker->repair), workers);
+    struct repair_crew_worker *workers = NULL;
+    struct repair_crew_worker found = { .slots = 0 };
+    unsigned count = repair_crew_workers(repair_worker_crew(c->worker->repair), &workers);
     for (unsigned i = 0; i < count; i++) {
         if (process_sim_host(workers[i].node) == host) {
-            return workers[i];
+            found = workers[i];
         }
     }
-    return (struct repair_crew_worker){ .slots = 0 };
+    mem_free(workers);
+    return found;
 }
 
 /* Strikes, and waits for the end. */

@@ -6,6 +6,7 @@
  * clock, from where the node is given up to where every extent is at full strength; and again with a leader that works alone.
  * A shard takes 4 ms through a port, as the 1 MiB of one real call does at 2 Gbit/s. REPAIR_NODES="10 20 ..." prints a table.
  */
+#include "common/base/mem.h"
 #include "tests/sim/lib/cluster_loss.h"
 
 #include <setjmp.h>
@@ -37,12 +38,13 @@ struct timing {
 
 static unsigned workers_used(struct cluster_sim *c)
 {
-    struct repair_crew_worker workers[REPAIR_CREW_MAX];
-    unsigned count = repair_crew_workers(repair_worker_crew(c->worker->repair), workers);
+    struct repair_crew_worker *workers = NULL;
+    unsigned count = repair_crew_workers(repair_worker_crew(c->worker->repair), &workers);
     unsigned used = 0;
     for (unsigned i = 0; i < count; i++) {
         used += workers[i].extents > 0;
     }
+    mem_free(workers);
     return used;
 }
 

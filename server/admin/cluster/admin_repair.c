@@ -69,8 +69,8 @@ json_t *admin_disks_away_json(struct server *server, const struct meta_cluster_r
 /* Of repairs and moves alike. */
 static json_t *workers_json(struct server *server, const struct meta_cluster_reply *map)
 {
-    struct repair_crew_worker *workers = mem_alloc(REPAIR_CREW_MAX * sizeof(*workers));
-    unsigned count = background_crew(atomic_load(&server->background), workers);
+    struct repair_crew_worker *workers = NULL;
+    unsigned count = background_crew(atomic_load(&server->background), &workers);
     json_t *list = json_array();
     for (unsigned i = 0; i < count; i++) {
         const struct meta_node *node = meta_cluster_node(map, workers[i].node);

@@ -154,6 +154,11 @@ static bool packs(void *data)
     return voter_level(server->voter) >= PACK_LEVEL && leads(server);
 }
 
+static void on_pack_overflow(void *data, bool overflows)
+{
+    voter_set_pack_overflow(((struct server *)data)->voter, overflows);
+}
+
 static bool collects_bundles(void *data)
 {
     struct server *server = data;
@@ -211,7 +216,9 @@ static void workers_start(struct task *task)
                                                .stores_marks = stores_marks,
                                                .only_leftovers = server->voter == NULL,
                                                .may_data = server };
-    const struct packer_config packer = { .store = &server->store, .executor = background->executor, .may = packs, .may_data = server };
+    const struct packer_config packer = {
+        .store = &server->store, .executor = background->executor, .may = packs, .on_overflow = on_pack_overflow, .may_data = server
+    };
     const struct suspect_queue_config suspects = { .store = &server->store, .executor = background->executor,
                                                    .on_missing = on_missing, .data = background };
     const struct bundle_collector_config collector = { .store = &server->store,
@@ -358,6 +365,8 @@ void background_progress(struct server_background *background, struct background
         .swept_shards = orphan_sweep_freed(background->sweep),
         .packed_objects = packer_packed(background->packer),
         .unpacked_objects = packer_unpacked(background->packer),
+        .pack_backlog_bytes = packer_backlog_bytes(background->packer),
+        .pack_overflows = packer_overflows(background->packer),
         .bundle_sweeps = bundle_collector_sweeps(background->collector),
         .repair_checks = repair.checks,
         .repair_paused = repair.paused,
@@ -388,15 +397,16 @@ struct crew_look {
 static void crew_look_there(void *data)
 {
     struct crew_look *look = data;
-    look->count = repair_crew_workers(look->crew, look->workers);
+    look->count = repair_crew_workers(look->crew, &look->workers);
 }
 
-unsigned background_crew(struct server_background *background, struct repair_crew_worker ret_workers[REPAIR_CREW_MAX])
+unsigned background_crew(struct server_background *background, struct repair_crew_worker **ret_workers)
 {
-    struct crew_look look = { background->crew, ret_workers, 0 };
+    struct crew_look look = { background->crew, NULL, 0 };
     if (look.crew != NULL) {
         wait_run(background->executor, crew_look_there, &look);
     }
+    *ret_workers = look.workers;
     return look.count;
 }
 

@@ -23,6 +23,8 @@ struct background_progress {
     uint64_t freed_extents;
     uint64_t swept_shards;     /* orphans */
     uint64_t packed_objects, unpacked_objects;
+    uint64_t pack_backlog_bytes;
+    bool pack_overflows;
     uint64_t repair_checks, bundle_sweeps;
     bool repair_paused;
     unsigned extents_under_way;     /* rebuilt or moved */
@@ -54,7 +56,7 @@ void background_progress(struct server_background *background, struct background
 /* REPAIR_ASK and REPAIR_REPORT, on a voter of a cluster. From any thread; NULL refuses. */
 void background_crew_call(struct server_background *background, struct rpc_call *call);
 /* Who carries the bytes of repairs and moves; returns how many, none in `cairn server`. From a thread that may wait. */
-unsigned background_crew(struct server_background *background, struct repair_crew_worker ret_workers[REPAIR_CREW_MAX]);
+unsigned background_crew(struct server_background *background, struct repair_crew_worker **ret_workers); /* the caller frees them */
 /* No more work is given to other processes. From the main thread; NULL is fine. */
 void background_dismiss(struct server_background *background);
 /* Stops the workers and waits for calls under way; from the main thread. NULL is fine. */

@@ -115,7 +115,7 @@ static int begin(void **state)
     for (unsigned i = 0; i < SEATS; i++) {
         seats[i] = (struct seat){ .seat = { .claim = &claim, .on_granted = on_granted, .on_ended = on_ended } };
     }
-    crew = repair_crew_new(&config, &world.env.executor.executor, nothing, NULL);
+    crew = repair_crew_new(&config, &world.env.executor.executor, &load, nothing, NULL);
     return 0;
 }
 
@@ -129,6 +129,7 @@ static int end(void **state)
         workers[i].asks = false;
     }
     repair_crew_free(crew);
+    rebuild_load_done(&load);
     data_world_close(&world);
     return 0;
 }
