@@ -28,6 +28,8 @@ struct cluster_map_config {
     struct rpc_channel *local;     /* the node that serves every disk without a node of its own; may be NULL */
     /* Sees every map before it is taken: the place to make channels to its nodes. Any thread. May be NULL. */
     void (*on_nodes)(void *data, const struct meta_cluster_reply *reply);
+    /* Called before that if the metadata's revision has gone back, so that the next map is not taken for an old one. May be NULL. */
+    void (*on_gone_back)(void *data);
     void *on_nodes_data;
 };
 

@@ -22,6 +22,9 @@ static bool is_news(const struct map_view *view, const struct meta_cluster_reply
 
 static void answer_install(struct cluster_map *map, const struct meta_cluster_reply *reply, uint64_t revision_before_query)
 {
+    if (reply->revision < revision_before_query && map->config.on_gone_back != NULL) {
+        map->config.on_gone_back(map->config.on_nodes_data);
+    }
     if (map->config.on_nodes != NULL) {
         map->config.on_nodes(map->config.on_nodes_data, reply);
     }

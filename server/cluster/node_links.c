@@ -100,6 +100,14 @@ static void removed_bar(struct cluster *cluster, const struct meta_cluster_reply
     mem_free(removed);
 }
 
+void cluster_nodes_rewind(void *data)
+{
+    struct server *server = data;
+    (void)pthread_mutex_lock(&server->cluster->guard);
+    server->cluster->nodes.revision = 0;
+    (void)pthread_mutex_unlock(&server->cluster->guard);
+}
+
 void cluster_nodes_take(void *data, const struct meta_cluster_reply *map)
 {
     struct server *server = data;

@@ -33,6 +33,8 @@ struct node_links {
 
 /* The map's nodes have changed, or may have: makes clients to those that are new. Any thread. */
 void cluster_nodes_take(void *server, const struct meta_cluster_reply *map);
+/* The next map is taken whatever its revision. */
+void cluster_nodes_rewind(void *server);
 /* Where the map that this process knows has the storage node; NULL: it has none. Under the guard. */
 const char *cluster_peer_address(const struct cluster *cluster, struct node_id node);
 /* To the storage node, where the newest map has it; NULL: it has none. Lives as long as the process. */

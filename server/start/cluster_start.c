@@ -164,8 +164,12 @@ static enum errc step_voter_await(struct server *server, struct error *e)
 
 static enum errc step_map(struct server *server, struct error *e)
 {
-    const struct cluster_map_config config = { .env = server->env, .executor = server->completions, .meta = &server->meta,
-                                               .cluster = server->dirs.cluster, .on_nodes = cluster_nodes_take,
+    const struct cluster_map_config config = { .env = server->env,
+                                               .executor = server->completions,
+                                               .meta = &server->meta,
+                                               .cluster = server->dirs.cluster,
+                                               .on_nodes = cluster_nodes_take,
+                                               .on_gone_back = cluster_nodes_rewind,
                                                .on_nodes_data = server };
     server->map = server->context.map = cluster_map_create(&config);
     bool changed; /* never: no role of a cluster can ask for a code */
