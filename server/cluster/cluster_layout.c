@@ -1,5 +1,5 @@
 /*
- *   map -> disks with their standing, groups, classes -> layout_plan() -> GROUP_PUT of each that changed
+ *   map -> disks with their standing, groups, classes -> layout_plan() -> GROUPS_PUT of those that changed
  */
 #include "server/cluster/cluster_layout.h"
 
@@ -239,12 +239,9 @@ enum errc cluster_layout_plan(struct cluster_layout *layout, struct layout_repor
     return layout_plan(&input, &layout->groups, ret_report, e);
 }
 
-static enum errc group_put(struct server *server, const struct cluster_layout *layout, const struct layout_group *group,
-                           uint32_t id, struct error *e)
+static void group_convert(const struct cluster_layout *layout, const struct layout_group *group, struct meta_group *ret)
 {
-    struct meta_command command = { .type = META_CMD_GROUP_PUT };
-    struct meta_group *put = &command.group_put.group;
-    *put = (struct meta_group){ .id = id,
+    *ret = (struct meta_group){ .id = group->id,
                                 .epoch = group->epoch,
                                 .disk_count = group->count,
                                 .writable = group->taken,
@@ -253,26 +250,52 @@ static enum errc group_put(struct server *server, const struct cluster_layout *l
                                 .medium = group->medium,
                                 .primary = group->primary };
     for (unsigned i = 0; i < group->count; i++) {
-        put->disks[i] = layout->disks[group->disks[i]].id;
+        ret->disks[i] = layout->disks[group->disks[i]].id;
+    }
+}
+
+static enum errc batch_put(struct server *server, const struct meta_group *groups, unsigned count, struct error *e)
+{
+    struct meta_command command = { .type = META_CMD_GROUPS_PUT, .groups_put = { count, groups } };
+    if (count == 1) {
+        command = (struct meta_command){ .type = META_CMD_GROUP_PUT, .group_put.group = groups[0] };
     }
     return cluster_map_propose(server, &command, "a placement group", e);
 }
 
-static enum errc groups_put(struct server *server, const struct cluster_layout *layout, unsigned *ret_changed, struct error *e)
+/* Only one command is under way at a time, so that clients' writes and Raft's heartbeats never wait for more than that. */
+static enum errc changed_put(struct server *server, const struct cluster_layout *layout, unsigned first, unsigned end, unsigned *changed,
+                             struct error *e)
 {
-    uint32_t next_id = 1;
+    const unsigned limit = layout->level >= LEVEL_LARGE ? META_GROUPS_PUT_MAX : 1;
+    struct meta_group *batch = mem_alloc(limit * sizeof(*batch));
+    unsigned count = 0;
     enum errc rc = ERRC_OK;
-    for (uint32_t i = 0; i < layout->map->group_count; i++) {
-        next_id = layout->map->groups[i].id >= next_id ? layout->map->groups[i].id + 1 : next_id;
-    }
-    for (unsigned i = layout->groups.count; i > 0 && rc == ERRC_OK; i--) { /* new ones, which stand last, first: classes_fill() */
-        const struct layout_group *group = &layout->groups.at[i - 1];
-        if (group->changed || group->id == 0) {
-            rc = group_put(server, layout, group, group->id != 0 ? group->id : next_id++, e);
-            *ret_changed += rc == ERRC_OK ? 1 : 0;
+    for (unsigned i = first; rc == ERRC_OK && i < end; i++) {
+        if (layout->groups.at[i].changed) {
+            group_convert(layout, &layout->groups.at[i], &batch[count++]);
+        }
+        if (count == limit || (count > 0 && i + 1 == end)) {
+            rc = batch_put(server, batch, count, e);
+            *changed += rc == ERRC_OK ? count : 0;
+            count = 0;
         }
     }
+    mem_free(batch);
     return rc;
+}
+
+/* New groups are put first: classes_fill() says why. */
+static enum errc groups_put(struct server *server, struct cluster_layout *layout, unsigned *ret_changed, struct error *e)
+{
+    const struct meta_cluster_reply *map = layout->map;
+    const unsigned old_count = map->group_count - layout->groups_left_out;
+    uint32_t last_id = map->group_count > 0 ? map->groups[map->group_count - 1].id : 0;
+    for (unsigned i = old_count; i < layout->groups.count; i++) {
+        layout->groups.at[i].id = ++last_id;
+    }
+    enum errc rc = changed_put(server, layout, old_count, layout->groups.count, ret_changed, e);
+    return rc == ERRC_OK ? changed_put(server, layout, 0, old_count, ret_changed, e) : rc;
 }
 
 static void planned_log(const struct layout_report *report, unsigned changed)

@@ -2,9 +2,9 @@
  * cluster_layout - the placement groups, planned by common/cluster/layout.h from the map and put into it; of `cairn server` too.
  *
  * Which disk takes new data, keeps what it has, or leaves follows from the states of disk and node in the map, and from
- * whether the node is heard of. Groups are put one by one, each by compare-and-set on its epoch: a crash between two leaves
+ * whether the node is heard of. Groups are put in batches, each by compare-and-set on its epoch: a crash between two leaves
  * a map that is whole, and the next plan goes on from there.
- * Thread: any that may block; one plan at a time.
+ * Thread: any that may block; one plan at a time. Planning holds no lock that a heartbeat needs.
  */
 #ifndef SERVER_CLUSTER_CLUSTER_LAYOUT_H
 #define SERVER_CLUSTER_CLUSTER_LAYOUT_H
