@@ -165,6 +165,11 @@ bench-peers: ## Cairn beside other servers and the hardware (about 40 minutes)
 	@tools/bench/bench_peers.py
 	@tools/bench/cluster_peers.py
 
+.PHONY: bench-layout
+bench-layout: ## the time to plan placement groups for 4,096 and 32,768 disks (ARGS="NODES DISKS")
+	@tools/build.sh release bench_layout
+	@build/release/tests/bench_layout $(ARGS)
+
 bench-tail: build ## p99 with a slow disk, and rates under overload (3 minutes)
 	@tools/bench/tail.py
 

@@ -118,6 +118,11 @@ foreach(name limits echo)
     target_link_libraries(bench_${name} PRIVATE cairn_http cairn_erasure)
 endforeach()
 
+# What planning the placement groups costs, for `make bench-layout`.
+add_executable(bench_layout bench/layout.c lib/layout_world.c)
+target_compile_options(bench_layout PRIVATE ${CAIRN_WARNINGS})
+target_link_libraries(bench_layout PRIVATE cairn_cluster)
+
 # What a decision of access costs, for `make iam-scale`.
 add_executable(bench_decide bench/decide.c)
 target_compile_options(bench_decide PRIVATE ${CAIRN_WARNINGS})

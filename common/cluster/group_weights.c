@@ -5,6 +5,42 @@
 #include <string.h>
 
 #define FIT_ROUNDS 24
+#define CATCH_UP_GAIN 20  /* a disk that lags by 1% of its size gets 20% more */
+#define CATCH_UP_MAX  0.5 /* keeps such a disk from becoming the bottleneck */
+
+static double mean_free_fraction(const struct group_weights_input *input)
+{
+    double sum = 0, count = 0;
+    for (uint32_t i = 0; i < input->starts[input->group_count]; i++) {
+        const uint32_t disk = input->members[i];
+        if (input->total_bytes[disk] > 0) {
+            sum += (double)(input->free_bytes[disk] / input->total_bytes[disk]);
+            count++;
+        }
+    }
+    return count > 0 ? sum / count : 0;
+}
+
+/* Moves a disk's free fraction further away from the mean. */
+static double fraction_exaggerate(double fraction, double mean)
+{
+    const double sign = fraction > mean ? 1 : -1;
+    const double distance = sign * (fraction - mean);
+    const double wanted = mean * (distance * CATCH_UP_GAIN < CATCH_UP_MAX ? distance * CATCH_UP_GAIN : CATCH_UP_MAX);
+    return wanted > distance ? mean + sign * wanted : fraction;
+}
+
+/* The caller frees the result. */
+static float *free_bytes_exaggerate(const struct group_weights_input *input)
+{
+    float *bytes = mem_alloc((input->disk_count + 1) * sizeof(*bytes));
+    const double mean = mean_free_fraction(input);
+    for (uint32_t d = 0; d < input->disk_count; d++) {
+        const double total = (double)input->total_bytes[d];
+        bytes[d] = total > 0 ? (float)(total * fraction_exaggerate((double)input->free_bytes[d] / total, mean)) : input->free_bytes[d];
+    }
+    return bytes;
+}
 
 /* What each disk would receive, as a multiple of its free bytes. */
 static void loads_find(const struct group_weights_input *input, const float *weights, float *ret_loads)
@@ -38,7 +74,7 @@ static float weight_adjust(const struct group_weights_input *input, uint32_t gro
     return adjusted < least_bytes ? adjusted : least_bytes;
 }
 
-void group_weights_fit(const struct group_weights_input *input, float *ret_weights)
+static void weights_iterate(const struct group_weights_input *input, float *ret_weights)
 {
     float *loads = mem_alloc((input->disk_count + 1) * sizeof(*loads));
     for (uint32_t g = 0; g < input->group_count; g++) {
@@ -51,6 +87,15 @@ void group_weights_fit(const struct group_weights_input *input, float *ret_weigh
         }
     }
     mem_free(loads);
+}
+
+void group_weights_fit(const struct group_weights_input *input, float *ret_weights)
+{
+    float *free_bytes = free_bytes_exaggerate(input);
+    struct group_weights_input exaggerated = *input;
+    exaggerated.free_bytes = free_bytes;
+    weights_iterate(&exaggerated, ret_weights);
+    mem_free(free_bytes);
 }
 
 /* Each group with less than one share gives the rest of its slot to one that has more. */

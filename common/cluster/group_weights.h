@@ -2,7 +2,8 @@
  * group_weights - how often each placement group should be drawn, so that disks fill evenly.
  *
  * A disk receives the sum of the weights of the groups that it is a primary of. The weights are fitted so that this sum is in proportion
- * to the disk's free bytes, as far as the groups allow. Pure functions.
+ * to the disk's free bytes, as far as the groups allow. By that rule alone, a disk that lags would catch up only when all are full. So a
+ * disk that is a little emptier or fuller than the others gets up to half more or less than they do. Pure functions.
  */
 #ifndef COMMON_CLUSTER_GROUP_WEIGHTS_H
 #define COMMON_CLUSTER_GROUP_WEIGHTS_H
@@ -14,6 +15,7 @@ struct group_weights_input {
     const float *free_bytes; /* by disk; above 0 for every member */
     const uint32_t *members; /* indexes of disks, group after group */
     const uint32_t *starts;  /* where each group's members begin, and then where the last one's end */
+    const float *total_bytes; /* by disk; 0: unknown */
 };
 
 /* A group without members gets 0. Cost: linear. */

@@ -40,6 +40,12 @@ static unsigned surplus(unsigned a, unsigned b)
     return a > b ? a - b : 0;
 }
 
+unsigned layout_disk_groups(struct layout_class class)
+{
+    unsigned wanted = (((unsigned)class.k + class.m) * 4 + 2) / 3;
+    return LAYOUT_DISK_GROUPS + lesser(surplus(wanted, LAYOUT_DISK_GROUPS), LAYOUT_DISK_GROUPS);
+}
+
 /* ---- the groups as they are ---- */
 
 static enum errc group_check(const struct layout_group *group, unsigned disk_count, struct error *e)
@@ -213,7 +219,7 @@ static void class_plan(struct plan *plan, struct layout_groups *groups, const st
 static unsigned groups_lacking(const struct layout_input *input, const struct census *census, struct layout_class class)
 {
     unsigned width = (unsigned)class.k + class.m;
-    unsigned wanted = census->takers < width ? 0 : (census->takers * LAYOUT_DISK_GROUPS + width - 1) / width;
+    unsigned wanted = census->takers < width ? 0 : (census->takers * layout_disk_groups(class) + width - 1) / width;
     return surplus(lesser(wanted, input->limits.class_groups), census->writable);
 }
 

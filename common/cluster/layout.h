@@ -12,7 +12,7 @@
  *     those that break a cap, then as many as disks with too few lack;
  *   - the number of primaries decides whether a disk gives or takes one, and the bytes in the groups decide which. So writing and
  *     deleting data never causes a move, and a new disk gets its share of the data although old groups are fuller than young ones;
- *   - then groups are added, until disks are primary in LAYOUT_DISK_GROUPS of each class on average;
+ *   - then groups are added, until disks are primary in layout_disk_groups() of each class on average;
  *   - a class with a medium treats the disks of other media as if they were leaving;
  *   - spares first give a group domains that it has not, then more disks of the ones it has; they hold nothing yet, so
  *     adding them moves nothing.
@@ -105,6 +105,9 @@ struct layout_score {
 };
 
 struct layout_limits layout_limits(unsigned level);
+/* LAYOUT_DISK_GROUPS, and up to twice as many if the class is wider than six. Writers even out the disks by weighting the groups, which
+ * works only where groups outnumber disks. */
+unsigned layout_disk_groups(struct layout_class class);
 bool layout_group_is_of(const struct layout_group *group, struct layout_class class);
 /*
  * Changes `groups` to the plan. They keep their order, and new ones are appended.

@@ -12,6 +12,9 @@
 #define KEY_MIDDLE       2048
 #define EXCESS_STEPS     4
 #define MIXING_COST      0.02 /* for each earlier move in a group, so that disks that arrive together get different groups */
+#define POSITION_COST    0.002 /* for each position of a group, because every move uses up another one */
+#define OVERSHOOT_COST   4     /* these weights were found by letting clusters grow: tests/unit/cluster/layout_growth_test.c */
+#define TAKER_WEIGHT     3
 
 enum side { TAKER, GIVER, SIDES };
 
@@ -81,10 +84,19 @@ static double error_growth(double gap, int moves, double data)
     return data * (data - 2 * gap / count) / count;
 }
 
+/* Data that a disk takes beyond its share is moved in vain, and no later move makes up for it. */
+static double overshoot_cost(double gap, double data)
+{
+    double room = gap > 0 ? gap : 0;
+    return data > room ? OVERSHOOT_COST * (data - room) * (data - gap) : 0;
+}
+
 static double move_cost(const struct plan_group *group, const struct plan_disk *from, const struct plan_disk *to)
 {
+    double gap = to->data_share - to->data;
     return error_growth(from->data - from->data_share, (int)from->have - (int)from->floor, group->data) +
-           error_growth(to->data_share - to->data, (int)to->floor - (int)to->have, group->data) + MIXING_COST * group->moved;
+           TAKER_WEIGHT * error_growth(gap, (int)to->floor - (int)to->have, group->data) + overshoot_cost(gap, group->data) +
+           MIXING_COST * group->moved + POSITION_COST * group->reserved;
 }
 
 static bool is_better(const struct move *move, const struct move *than)

@@ -37,6 +37,16 @@ static float *free_bytes_read(const struct map_view *view)
     return bytes;
 }
 
+/* Give back by mem_free(). */
+static float *total_bytes_read(const struct map_view *view)
+{
+    float *bytes = mem_alloc((view->disk_count + 1) * sizeof(*bytes));
+    for (unsigned i = 0; i < view->disk_count; i++) {
+        bytes[i] = (float)atomic_load(&view->disks[i].health->total_bytes);
+    }
+    return bytes;
+}
+
 static unsigned larger(unsigned a, unsigned b)
 {
     return a > b ? a : b;
@@ -76,10 +86,13 @@ static float *weights_fit(const struct map_view *view, const struct map_view_cla
         weights[g] = is_best ? 1 : 0; /* this stays if none has room */
     }
     if (members.len > 0) {
+        float *total_bytes = total_bytes_read(view);
         float *free_bytes = free_bytes_read(view);
-        const struct group_weights_input input = { view->disk_count, class->group_count, free_bytes, (void *)members.data, starts };
+        const struct group_weights_input input = { view->disk_count, class->group_count, free_bytes, (void *)members.data,
+                                                   starts,           total_bytes };
         group_weights_fit(&input, weights);
         mem_free(free_bytes);
+        mem_free(total_bytes);
     }
     enc_free(&members);
     mem_free(starts);
