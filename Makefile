@@ -16,7 +16,7 @@ export DESTDIR
 # Not every shell expands the tilde in PREFIX=~/.local.
 install_prefix = $(patsubst ~/%,$(HOME)/%,$(PREFIX))
 
-.PHONY: help deps install uninstall dist build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-latency bench-repair bench-tenants bench-jobs bench-migration bench-encryption bench-scaling bench-console deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help deps install uninstall dist build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-placement bench-tail bench-latency bench-repair bench-tenants bench-jobs bench-migration bench-encryption bench-scaling bench-console deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 .NOTPARALLEL: # deps must end before build begins; ninja uses every core
 
@@ -169,6 +169,10 @@ bench-peers: ## Cairn beside other servers and the hardware (about 40 minutes)
 bench-layout: ## the time to plan placement groups for 4,096 and 32,768 disks (ARGS="NODES DISKS")
 	@tools/build.sh release bench_layout
 	@build/release/tests/bench_layout $(ARGS)
+
+bench-placement: ## CPU time of choosing an extent's disks, at 6, 4,096 and 32,768 disks
+	@tools/build.sh release bench_placement
+	@build/release/tests/bench_placement
 
 bench-tail: build ## p99 with a slow disk, and rates under overload (3 minutes)
 	@tools/bench/tail.py

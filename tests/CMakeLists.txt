@@ -111,6 +111,11 @@ target_compile_options(cairn_next PRIVATE ${CAIRN_WARNINGS})
 get_target_property(program_libraries cairn LINK_LIBRARIES)
 target_link_libraries(cairn_next PRIVATE ${program_libraries})
 
+# What a placement costs, for `make bench-placement`.
+add_executable(bench_placement EXCLUDE_FROM_ALL bench/placement.c)
+target_compile_options(bench_placement PRIVATE ${CAIRN_WARNINGS})
+target_link_libraries(bench_placement PRIVATE cairn_test_lib cairn_gateway_data)
+
 # What the hardware allows, for tools/bench/limits.py.
 foreach(name limits echo)
     add_executable(bench_${name} bench/${name}.c)

@@ -83,6 +83,7 @@ static const struct {
     { "JOURNAL_READS", 0xac67ffec },
     { "MIGRATION_PUT", 0xf20be525 },
     { "meta_restores_reply", 0xc699fb99 },
+    { "GROUPS_PUT", 0x53da754a },
     { "VERSION_RESTORE", 0xeb51e61f },
     { "meta_bundles_reply", 0xfc60f87b },
     { "BACKUP_PUT", 0x43a901a7 },
