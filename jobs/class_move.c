@@ -130,6 +130,7 @@ static bool is_in_place(const struct job_act *act, const struct extent *extent)
         return extent_is_tiered(extent) && extent->remote.tier == move->remote->tier.id && !move->is_repacking;
     }
     return !extent_is_tiered(extent) && !extent->is_twin && extent->class_m == move->m &&
+           cluster_map_group_medium(act->run->shop->store->map, extent->group) == move->medium &&
            extent->class_k == object_writer_k(act->run->shop->store, extent->logical_bytes, move->k, move->m);
 }
 

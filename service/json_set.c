@@ -1,5 +1,6 @@
 #include "service/json_set.h"
 
+#include "common/base/medium.h"
 #include "common/base/safe_text.h"
 
 void json_number_set(json_t *json, const char *name, uint64_t value)
@@ -30,4 +31,9 @@ json_t *json_safe_text(struct slice text)
     json_t *json = json_string((const char *)safe.data);
     enc_free(&safe);
     return json;
+}
+
+void json_medium_set(json_t *json, uint8_t medium)
+{
+    (void)json_object_set_new(json, "medium", medium != MEDIUM_ANY ? json_string(medium_name(medium)) : json_null());
 }

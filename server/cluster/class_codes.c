@@ -35,3 +35,34 @@ enum errc class_codes_walk(struct server *server, void (*add)(void *data, struct
     }
     return pages.status;
 }
+
+bool code_set_add(struct code_set *set, struct layout_class code)
+{
+    for (unsigned i = 0; i < set->count; i++) {
+        if (set->at[i].k == code.k && set->at[i].m == code.m && set->at[i].medium == code.medium) {
+            return false;
+        }
+    }
+    set->at[set->count++] = code;
+    return true;
+}
+
+enum errc class_code_standard(struct server *server, struct layout_class *ret, struct error *e)
+{
+    struct storage_classes list;
+    const enum errc rc = class_list_get(server, &list, e);
+    *ret = (struct layout_class){ server->context.class_k, server->context.class_m, list.standard_medium };
+    return rc;
+}
+
+static void on_code(void *set, struct layout_class code)
+{
+    (void)code_set_add(set, code);
+}
+
+enum errc class_codes_in_use(struct server *server, struct code_set *ret, struct error *e)
+{
+    ret->count = 1;
+    const enum errc rc = class_code_standard(server, &ret->at[0], e);
+    return rc == ERRC_OK ? class_codes_walk(server, on_code, ret, e) : rc;
+}

@@ -20,6 +20,7 @@
 #include "server/cluster/damage_report.h"
 #include "server/cluster/dir_change.h"
 #include "server/cluster/disk_changes_pull.h"
+#include "server/cluster/disk_media.h"
 #include "server/cluster/survey_pull.h"
 #include "server/cluster/voter_links.h"
 #include "service/cluster_duty.h"
@@ -45,6 +46,7 @@ struct cluster_heartbeat {
     struct cluster_duty duty;
     unsigned count;                /* of heartbeats */
     struct enc disks, head;
+    struct enc disks_with_media;
     struct rpc_call call;          /* to the node */
     uint64_t started_ms;
     uint64_t refused_logged_ns;    /* 0: never */
@@ -157,14 +159,24 @@ static struct tale *tale_for(struct cluster_heartbeat *beat, struct rpc_channel 
     return free;
 }
 
+/* A voter of an older release cannot read media. */
+static struct slice disks_for(const struct cluster_heartbeat *beat, struct node_id voter)
+{
+    char version[IDENTITY_TEXT_BYTES];
+    unsigned level = 0;
+    const bool reads_media = voter_links_program(beat->server, voter, version, &level) && level >= LEVEL_MEDIA;
+    return enc_slice(reads_media ? &beat->disks_with_media : &beat->disks);
+}
+
 static void tell(struct cluster_heartbeat *beat)
 {
     struct server *server = beat->server;
     struct metadata_voter voters[CLUSTER_VOTERS_MAX];
     unsigned count = voter_links_list(server, voters);
-    const struct node_heartbeat message = {
-        .address = slice_str(server->cluster->identity.address), .started_ms = beat->started_ms,
-        .version = slice_str(CAIRN_VERSION), .disks = enc_slice(&beat->disks),
+    struct node_heartbeat message = {
+        .address = slice_str(server->cluster->identity.address),
+        .started_ms = beat->started_ms,
+        .version = slice_str(CAIRN_VERSION),
     };
     for (unsigned i = 0; i < count; i++) {
         struct tale *tale = tale_for(beat, voters[i].channel);
@@ -176,6 +188,7 @@ static void tell(struct cluster_heartbeat *beat)
         tale->voter = voters[i].node;
         tale->asked_ns = env_now_ns(server->env);
         enc_reset(&tale->head);
+        message.disks = disks_for(beat, voters[i].node);
         node_heartbeat_encode(&tale->head, &message);
         tale->call = (struct rpc_call){ .method = RPC_NODE_HEARTBEAT, .head = enc_slice(&tale->head),
                                         .deadline_ns = tale->asked_ns + BEAT_TIMEOUT_NS,
@@ -190,8 +203,10 @@ static void on_disks(struct rpc_call *call)
 {
     struct cluster_heartbeat *beat = call->data;
     enc_reset(&beat->disks);
+    enc_reset(&beat->disks_with_media);
     if (call->status == ERRC_OK) {
         enc_raw(&beat->disks, call->reply.data, call->reply.len);
+        disk_media_add(beat->server, enc_slice(&beat->disks), &beat->disks_with_media);
     }
     rpc_call_release(call);
     tell(beat);
@@ -251,6 +266,7 @@ void cluster_heartbeat_stop(struct server *server)
     (void)waiter_wait(&beat->stopped); /* always OK */
     server->cluster->heartbeat = NULL;
     enc_free(&beat->disks);
+    enc_free(&beat->disks_with_media);
     enc_free(&beat->head);
     for (unsigned i = 0; i < TALES_MAX; i++) {
         enc_free(&beat->tales[i].head);

@@ -163,6 +163,12 @@ static enum errc classes_fill(struct cluster_layout *layout, struct server *serv
             on_class(layout, (struct layout_class){ map->groups[i].class_k, map->groups[i].class_m, map->groups[i].medium });
         }
     }
+    struct layout_class standard; /* it has no groups yet if --erasure has changed */
+    const enum errc rc = class_code_standard(server, &standard, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    on_class(layout, standard);
     return all_classed ? ERRC_OK : class_codes_walk(server, on_class, layout, e);
 }
 

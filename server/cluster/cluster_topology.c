@@ -13,6 +13,7 @@
 #include "server/cluster/cluster_limits.h"
 #include "server/cluster/cluster_stand_in.h"
 #include "server/cluster/cluster_watch.h"
+#include "server/cluster/disk_media.h"
 #include "server/cluster/restore_state.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_disks.h"
@@ -104,6 +105,8 @@ static bool disk_put(struct server *server, const struct meta_node *node, const 
     if (gone != NULL) {
         command.disk_put.disk.replaces = gone->id;
     }
+    disk_medium_inherit(&command.disk_put.disk, known != NULL ? known : gone);
+    (void)disk_medium_follow(server, &command.disk_put.disk, (struct disk_medium){ entry->medium, entry->medium_source });
     struct error e = ERROR_INIT;
     if (known == NULL && entry->shard_count > 0 &&
         restore_state_put(server, RESTORE_AWAITS_OPERATOR, &e) != ERRC_OK) { /* it is newer than a backup */
@@ -200,6 +203,31 @@ static unsigned paths_follow(struct server *server, const struct meta_cluster_re
     return put;
 }
 
+/* Returns how many disks have changed. */
+static unsigned media_follow(struct server *server, const struct meta_cluster_reply *map, const struct meta_node *node,
+                             const struct node_disk_status_reply *disks)
+{
+    unsigned put = 0;
+    for (uint32_t i = 0; i < disks->count; i++) {
+        const struct node_disk_status_entry *entry = &disks->entries[i];
+        const struct meta_disk *known = meta_cluster_disk(map, entry->disk);
+        if (known == NULL || known->state == META_DISK_REMOVED || !node_id_equal(known->node, node->id)) {
+            continue;
+        }
+        struct meta_disk disk = *known;
+        struct error e = ERROR_INIT;
+        if (!disk_medium_follow(server, &disk, (struct disk_medium){ entry->medium, entry->medium_source })) {
+            continue;
+        }
+        if (disk_medium_put(server, &disk, &e) != ERRC_OK) {
+            LOG_WARN(log_event("topology_not_changed"), log_text("what", "a disk's medium"), log_error_of(&e));
+            break;
+        }
+        put++;
+    }
+    return put;
+}
+
 /* A line of its configuration is gone, or the directory cannot be read. Once a minute. */
 static void unnamed_log(struct server *server, const struct meta_cluster_reply *map)
 {
@@ -232,6 +260,7 @@ static unsigned nodes_take_in(struct server *server, const struct meta_cluster_r
             address_follow(server, node, &heard);
             put += paths_follow(server, map, node, disks);
             put += put == 0 ? disks_put(server, map, node, disks) : 0; /* what stands where is judged by the paths of now */
+            put += put == 0 ? media_follow(server, map, node, disks) : 0;
         }
         enc_free(&heard.disks);
     }

@@ -82,14 +82,19 @@ static void away_forget(struct cluster_watch *watch, struct disk_id id)
 }
 
 /* Has `cairn server` enough disks in service to write every code in full? A disk that it gave up would be missed otherwise. */
-static bool has_spare(struct server *server, const struct meta_cluster_reply *map)
+static bool has_spare(struct server *server, const struct meta_cluster_reply *map, uint8_t medium)
 {
-    unsigned serving = 0;
+    unsigned serving = 0, alike = 0;
     for (uint32_t i = 0; i < map->disk_count; i++) {
-        serving += map->disks[i].state != META_DISK_REMOVED && serves(server, map->disks[i].id) ? 1 : 0;
+        if (map->disks[i].state != META_DISK_REMOVED && serves(server, map->disks[i].id)) {
+            serving++;
+            alike += map->disks[i].medium == medium;
+        }
     }
     for (uint32_t i = 0; i < map->group_count; i++) {
-        if ((unsigned)map->groups[i].class_k + map->groups[i].class_m > serving) {
+        const struct meta_group *group = &map->groups[i];
+        if (medium_fits(group->medium, medium) &&
+            (unsigned)group->class_k + group->class_m > (group->medium == MEDIUM_ANY ? serving : alike)) {
             return false;
         }
     }
@@ -148,7 +153,7 @@ struct cluster_watch_view cluster_watch_see(struct server *server, const struct 
         .away = true,
         .given_up = disk->state == META_DISK_OUT || disk->state == META_DISK_DRAINING,
         .maintenance = node != NULL && node->state == META_NODE_MAINTENANCE,
-        .lacks_spare = server->cluster == NULL && !has_spare(server, map),
+        .lacks_spare = server->cluster == NULL && !has_spare(server, map, disk->medium),
         .away_s = (now_ns - away_since(watch_of(server), disk->id, now_ns)) / UINT64_C(1000000000),
     };
     view.left_s = !view.given_up && !view.maintenance && wait_s > view.away_s ? wait_s - view.away_s : 0;

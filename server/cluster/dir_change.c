@@ -6,6 +6,7 @@
 #include "common/io/log.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/dir_spare.h"
+#include "server/cluster/disk_media.h"
 #include "server/cluster/keys/dir_keys.h"
 #include "server/cluster/keys/key_keeper.h"
 #include "server/cluster/roles/server_background.h"
@@ -149,6 +150,7 @@ static enum errc dir_format(struct server *server, struct data_dir *dir, struct 
     dir->cluster = copy.cluster;
     dir->made = copy.made;
     dir->device = copy.device;
+    dir->medium = copy.medium;
     dir->lock = copy.lock;
     dir->lock_made = copy.lock_made;
     (void)pthread_mutex_unlock(&server->dirs_lock);
@@ -172,7 +174,8 @@ static enum errc dir_adopt(struct server *server, struct data_dir *dir, const st
         }
         rc = dir_keys_settle(server, e);
     }
-    if (rc == ERRC_OK && lost->was_given_up) { /* the groups were planned without it */
+    const bool has_medium = disk_medium_reported(server, &(struct meta_disk){ .id = dir->disk }).medium != MEDIUM_ANY;
+    if (rc == ERRC_OK && (lost->was_given_up || has_medium)) { /* the groups were planned without it, or perhaps for another medium */
         rc = server_groups_plan(server, e);
         cluster_map_refresh(server->map, NULL, NULL);
     }

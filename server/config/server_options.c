@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "gateway/s3/s3_known_names.h"
 #include "server/config/default_things.h"
+#include "server/config/medium_option.h"
 #include "server/config/minio_options.h"
 #include "server/config/option_kinds.h"
 #include "server/config/option_path.h"
@@ -257,7 +258,7 @@ static enum errc options_check(const struct server_options *options, struct erro
     if (joins && (options->token != NULL || options->token_file != NULL) && options->join_count == 0) {
         return error_set(e, ERRC_INVALID, "a token requires --join with the address of a voter");
     }
-    return ERRC_OK;
+    return medium_option_check(options, e);
 }
 
 /* Before MinIO's settings are added, whose mistakes only cause warnings. */

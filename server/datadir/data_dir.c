@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "server/datadir/folder_make.h"
 #include "server/datadir/lock_file.h"
+#include "server/datadir/medium_detect.h"
 #include "server/datadir/unfinished_format.h"
 #include "storage-node/superblock.h"
 
@@ -114,6 +115,7 @@ static enum errc dir_inspect(struct env *env, struct data_dir *dir, struct error
         return error_set(e, ERRC_INVALID, "'%s' is not a directory", dir->path);
     }
     dir->device = stat.device;
+    dir->medium = medium_detect(MEDIUM_SYSFS, stat.device);
     dir->inode = stat.inode;
     struct superblock superblock;
     rc = superblock_read(env, dir->path, NULL, &superblock, &why);
@@ -270,6 +272,7 @@ enum errc data_dir_prepare(struct env *env, struct data_dir *dir, struct error *
             return rc;
         }
         dir->device = made.device;
+        dir->medium = medium_detect(MEDIUM_SYSFS, made.device);
     }
     if (dir->lock == NULL) {
         enum errc rc = dir_lock(env, dir, e);

@@ -127,7 +127,10 @@ bool salvage_place(struct salvage_walk *walk, struct salvage_extent *found, cons
         struct extent placed = found->extent;
         const unsigned here = group_try(walk, shards, found->count, group, &placed);
         class_take(walk, group, bucket, &placed);
-        const unsigned rank = 2 * here + (placed.class_k == code.k && placed.class_m == code.m ? 2 : 1);
+        const unsigned fit = 2 * here + (placed.class_k == code.k && placed.class_m == code.m ? 2 : 1);
+        /* Shards do not record a medium. Those that all lie on one stay there, and others are not forced onto one. */
+        const bool keeps_medium = (group->medium != MEDIUM_ANY) == (here == (unsigned)code.k + code.m);
+        const unsigned rank = 2 * fit + keeps_medium;
         if (rank > best_rank && (group->class_k > 0 || here >= code.k)) {
             best_rank = rank;
             best = placed;

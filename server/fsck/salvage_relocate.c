@@ -87,7 +87,7 @@ static const struct meta_group *group_choose(const struct salvage_walk *walk, co
     const struct meta_group *own = meta_cluster_group(&walk->map, extent->group);
     for (uint32_t i = 0; own != NULL && own->class_k == 0 && i < walk->map.group_count; i++) {
         const struct meta_group *group = &walk->map.groups[i];
-        if (group->class_k >= extent->class_k && group->class_m == extent->class_m) {
+        if (group->class_k >= extent->class_k && group->class_m == extent->class_m && group->medium == MEDIUM_ANY) {
             return group;
         }
     }

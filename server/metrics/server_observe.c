@@ -2,13 +2,13 @@
 #include "server/metrics/server_observe.h"
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
+#include "gateway/data/cluster_map_disks.h"
 #include "identity/store/users_directory.h"
 #include "kms/kms.h"
 #include "replication/site/site_watch.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
-#include "server/cluster/map_disks.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_jobs.h"
 #include "server/cluster/roles/server_journal.h"
@@ -79,11 +79,34 @@ static void disk_gauges_write(const struct server_poll_view *view, struct enc *t
     }
 }
 
+static void by_medium(struct enc *text, const char *name, const char *type, const char *help, const uint64_t values[MEDIUM_COUNT])
+{
+    family(text, name, type, help);
+    for (uint8_t medium = MEDIUM_ANY; medium < MEDIUM_COUNT; medium++) {
+        enc_format(text, "%s{medium=\"%s\"} %llu\n", name, medium_disk_name(medium), (unsigned long long)values[medium]);
+    }
+}
+
+static void media_write(struct server *server, const struct cluster_map_disk *disks, unsigned count, struct enc *text)
+{
+    uint64_t writable[MEDIUM_COUNT] = { 0 }, total[MEDIUM_COUNT] = { 0 }, unused[MEDIUM_COUNT] = { 0 };
+    for (const struct cluster_map_disk *disk = disks; disk < disks + count; disk++) {
+        if (disk->map_state != META_DISK_REMOVED && server_disk_serves(server, disk->id)) {
+            writable[disk->medium] += server_disk_state(server, disk->id) == DISK_ONLINE;
+            total[disk->medium] += disk->total_bytes;
+            unused[disk->medium] += disk->free_bytes;
+        }
+    }
+    by_medium(text, "cairn_medium_disks_writable", "gauge", "Disks of the medium that are online and not full.", writable);
+    by_medium(text, "cairn_medium_total_bytes", "gauge", "Size of the medium's online disks.", total);
+    by_medium(text, "cairn_medium_free_bytes", "gauge", "Free space on the medium's online disks.", unused);
+}
+
 /* The states are of this moment; a disk of the map that is not here counts too. */
 static void disks_write(struct server *server, const struct server_poll_view *view, struct enc *text)
 {
     unsigned count;
-    struct cluster_map_disk *disks = map_disks_copy(server->map, &count);
+    struct cluster_map_disk *disks = cluster_map_disks_copy(server->map, &count);
     char id[ID_HEX_BYTES];
     static const struct {
         const char *name;
@@ -103,6 +126,7 @@ static void disks_write(struct server *server, const struct server_poll_view *vi
             }
         }
     }
+    media_write(server, disks, count, text);
     mem_free(disks);
     disk_gauges_write(view, text);
 }
@@ -212,7 +236,7 @@ static void fsck_write(struct server *server, struct enc *text)
 static void cluster_write(struct server *server, struct enc *text)
 {
     unsigned count;
-    struct cluster_map_disk *disks = map_disks_copy(server->map, &count);
+    struct cluster_map_disk *disks = cluster_map_disks_copy(server->map, &count);
     unsigned absent = 0;
     for (unsigned i = 0; i < count; i++) {
         absent += disks[i].map_state != META_DISK_REMOVED && disks[i].state == DISK_ABSENT ? 1 : 0;

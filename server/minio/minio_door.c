@@ -1,5 +1,6 @@
 #include "server/minio/minio_door.h"
 
+#include "common/base/cluster_size.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
@@ -20,11 +21,14 @@
 #define ARENA_BYTES     (64u << 10)
 #define BEARER          "Bearer "
 #define ADMIN_CLIENT    "madmin-go" /* as `mc admin` and others that ask the admin API say who they are */
+#define READ_VERDICT_NS UINT64_C(2000000000)
 
 struct minio_door {
     struct server *server;
     struct http_handler gateway;
     atomic_bool bucket_is_there; /* as the metadata said last */
+    atomic_bool is_readable;
+    _Atomic uint64_t verdict_ends_ns; /* of is_readable */
 };
 
 struct door_call;
@@ -138,9 +142,21 @@ static bool reads_find_shards(struct server *server)
     return all;
 }
 
+/* Anybody may ask, so the groups of a large cluster are not examined for each request. */
+static bool reads_judge(struct minio_door *door)
+{
+    struct server *server = door->server;
+    const uint64_t now_ns = env_now_ns(server->env);
+    if (cluster_map_group_count(server->map) <= SMALL_CLUSTER_GROUPS_MAX || now_ns >= atomic_load(&door->verdict_ends_ns)) {
+        atomic_store(&door->is_readable, reads_find_shards(server));
+        atomic_store(&door->verdict_ends_ns, now_ns + READ_VERDICT_NS);
+    }
+    return server_ready(server) && atomic_load(&door->is_readable);
+}
+
 static void cluster_read(struct door_call *call)
 {
-    health_reply(call, call->metadata_answers && reads_find_shards(call->door->server));
+    health_reply(call, call->metadata_answers && reads_judge(call->door));
 }
 
 /* ---- metrics ---- */

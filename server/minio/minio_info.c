@@ -1,6 +1,6 @@
 /* `mc admin info`: counts of the metadata, and the disks as this process knows them; `mc admin service restart`. */
 #include "common/base/mem.h"
-#include "server/cluster/map_disks.h"
+#include "gateway/data/cluster_map_disks.h"
 #include "server/cluster/roles/server_node.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
@@ -62,7 +62,7 @@ static void backend_set(struct server *server, json_t *json, unsigned online, un
 static void disks_set(struct server *server, const struct meta_cluster_reply *map, json_t *json)
 {
     unsigned count;
-    struct cluster_map_disk *disks = map_disks_copy(server->map, &count);
+    struct cluster_map_disk *disks = cluster_map_disks_copy(server->map, &count);
     unsigned online = 0, offline = 0;
     json_t *servers = json_array();
     json_auto_t *by_id = json_object();

@@ -2,8 +2,8 @@
 
 #include "common/base/id_table.h"
 #include "common/base/mem.h"
+#include "gateway/data/cluster_map_disks.h"
 #include "server/admin/admin_api.h"
-#include "server/cluster/map_disks.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_node.h"
 #include "server/metrics/server_observe.h"
@@ -34,7 +34,7 @@ static struct disks disks_count(struct server *server)
     struct disks sum = { 0 };
     struct id_table nodes = { 0 }, nodes_online = { 0 };
     unsigned count;
-    struct cluster_map_disk *disks = map_disks_copy(server->map, &count);
+    struct cluster_map_disk *disks = cluster_map_disks_copy(server->map, &count);
     for (unsigned i = 0; i < count; i++) {
         if (disks[i].map_state != META_DISK_REMOVED) {
             (void)id_table_put(&nodes, disks[i].node.bytes, ID_BYTES);
@@ -207,7 +207,7 @@ bool minio_metrics_of_disks(struct server *server, struct enc *text)
 {
     struct disks sum = disks_count(server);
     unsigned count;
-    struct cluster_map_disk *disks = map_disks_copy(server->map, &count);
+    struct cluster_map_disk *disks = cluster_map_disks_copy(server->map, &count);
     single(text, "minio_node_drive_total", "Disks.", sum.count);
     single(text, "minio_node_drive_online_total", "Disks in service.", sum.online);
     single(text, "minio_node_drive_offline_total", "Disks out of service.", sum.count - sum.online);

@@ -258,14 +258,14 @@ def a_denied_request_is_traced_and_explained(world):
     expect(page.get_by_text("No record matches")).to_be_visible()
 
 
-def mock_large_cluster(page, status):
-    """A mock of 64 nodes with 64 disks each, made from a real status. No real cluster admits that many disks."""
+def mock_large_cluster(page, status, node_count=64, each=64):
+    """A mock of many nodes and disks, made from a real status."""
     nodes = [{"id": f"n{number}", "name": f"s{number}", "role": "storage-node", "state": "draining" if number == 9 else "in",
               "zone": f"zone-{number // 16}", "rack": f"rack-{number // 4}", "address": "", "version": status["version"],
-              "heartbeat_age_seconds": 90 if number == 6 else 0} for number in range(64)]
-    many = [{**status["disks"][0], "id": f"{number:032x}", "node": f"s{number // 64}", "path": f"/mnt/d{number % 64}", "shards": 1,
+              "heartbeat_age_seconds": 90 if number == 6 else 0} for number in range(node_count)]
+    many = [{**status["disks"][0], "id": f"{number:032x}", "node": f"s{number // each}", "path": f"/mnt/d{number % each}", "shards": 1,
              "filesystem": None, "total_bytes": 100 << 37, "free_bytes": (8 if number == 70 else 30 + number * 7 % 31) << 37,
-             "state": "absent" if number // 64 == 6 or number == 4000 else "online"} for number in range(4096)]
+             "state": "absent" if number // each == 6 or number == 4000 else "online"} for number in range(node_count * each)]
     answers = {"status": {**status, "links": {}, "disks": many}, "nodes": {"nodes": nodes}, "metadata": {"members": []}}
     page.route(re.compile("/admin/v1/(status|nodes|metadata)$"),
                lambda route: route.fulfill(json=answers[route.request.url.rpartition("/")[2]]))
@@ -291,6 +291,44 @@ def one_bad_disk_is_found_among_4096(world):
     expect(page.get_by_role("dialog").get_by_role("row").nth(1)).to_contain_text("/mnt/d32")
 
 
+def troubled_nodes_come_first_among_1024(world):
+    store = world.server(disks=1)
+    page = world.open(store, "cluster/audit")
+    mock_large_cluster(page, store.admin("GET", "status"), 1024, 32)
+    link(page, "Disks").click()
+    names = page.get_by_role("table", name="Nodes").get_by_role("link")
+    expect(names).to_have_count(25)
+    equal(names.all_inner_texts()[:5], ["s6", "s125", "s2", "s9", "s0"], "the order of the nodes")
+    world.check(page, "cluster-nodes")
+    page.get_by_label("Needs attention").check()
+    expect(page.locator("[data-disk]")).to_have_count(4 * 32)
+
+
+def disks_and_classes_get_a_medium(world):
+    store = world.server(disks=6)
+    store.admin("POST", "disks/medium", {"medium": "hdd", "disks": ["*"]})
+    page = world.open(store, "cluster")
+    page.locator(".cluster-tile").first.click()
+    page.get_by_role("button", name="Set medium").click()
+    page.get_by_role("combobox", name="Medium").select_option("nvme")
+    page.get_by_role("button", name="Save medium").click()
+    expect(page.get_by_role("combobox", name="Medium")).to_have_count(0)
+    page.keyboard.press("Escape")
+    expect(page.get_by_role("table", name="Media").get_by_role("row", name="HDD")).to_contain_text("5 of 5")
+    world.check(page, "cluster-media")
+    link(page, "Storage classes").click()
+    page.get_by_role("button", name="Add local class").click()
+    page.get_by_label("Name").fill("COLD")
+    page.get_by_label("Erasure scheme").fill("3+2")
+    page.get_by_label("Medium").select_option("nvme")
+    page.get_by_role("button", name="Save class").click()
+    expect(page.get_by_role("dialog")).to_contain_text("needs 5 nvme disks, and the store has 1")
+    page.get_by_label("Medium").select_option("hdd")
+    page.get_by_role("button", name="Save class").click()
+    expect(page.get_by_role("row", name="COLD")).to_contain_text("HDD")
+
+
 if __name__ == "__main__":
     run_cases("console_cluster", [a_deleted_disk_is_found_and_replaced, a_cluster_is_repaired_and_drained, repair_and_jobs_are_controlled,
-                                  a_denied_request_is_traced_and_explained, one_bad_disk_is_found_among_4096])
+                                  a_denied_request_is_traced_and_explained, one_bad_disk_is_found_among_4096,
+                                  troubled_nodes_come_first_among_1024, disks_and_classes_get_a_medium])

@@ -4,6 +4,7 @@
 #include "tools/cli/buckets/journal_verb.h"
 #include "tools/cli/buckets/limit_format.h"
 #include "tools/cli/buckets/site_verb.h"
+#include "tools/cli/disk_format.h"
 #include "tools/cli/security/kms_verb.h"
 #include "tools/cli/terminal.h"
 
@@ -14,6 +15,7 @@
 
 #define AMOUNT_BYTES FORMAT_AMOUNT_BYTES
 #define ASLEEP_SHOWN 10
+#define CLOCKS_SHOWN 10
 
 const char *format_text(const json_t *json, const char *name)
 {
@@ -57,6 +59,14 @@ const char *format_duration(long long seconds, char text[AMOUNT_BYTES])
     return text;
 }
 
+const char *format_scheme(const json_t *json, char text[AMOUNT_BYTES])
+{
+    const char *medium = json_string_value(json_object_get(json, "medium"));
+    (void)snprintf(text, AMOUNT_BYTES, "%.5s%s%.6s", format_text(json, "erasure"), medium != NULL ? " on " : "",
+                   medium != NULL ? medium : "");
+    return text;
+}
+
 /* Of the rows of two objects, by these members, the first that differs. */
 static int by_members(const json_t *a, const json_t *b, const char *first, const char *second)
 {
@@ -64,18 +74,12 @@ static int by_members(const json_t *a, const json_t *b, const char *first, const
     return order != 0 ? order : strcmp(format_text(a, second), format_text(b, second));
 }
 
-static int by_place(const void *a, const void *b)
-{
-    return by_members(*(json_t *const *)a, *(json_t *const *)b, "node", "path");
-}
-
 static int by_role(const void *a, const void *b)
 {
     return by_members(*(json_t *const *)a, *(json_t *const *)b, "role", "name");
 }
 
-/* A new array with the same rows, in an order that a person finds things in; answers have that of the ids. */
-static json_t *sorted(const json_t *rows, int (*compare)(const void *a, const void *b))
+json_t *format_sorted(const json_t *rows, int (*compare)(const void *a, const void *b))
 {
     size_t count = json_array_size(rows);
     json_t **list = mem_alloc((count + 1) * sizeof(json_t *));
@@ -89,26 +93,6 @@ static json_t *sorted(const json_t *rows, int (*compare)(const void *a, const vo
     }
     mem_free(list);
     return result;
-}
-
-void format_disks(const json_t *json)
-{
-    json_t *disks = sorted(json_object_get(json, "disks"), by_place);
-    size_t index;
-    json_t *disk;
-    (void)printf("%-32s  %-8s  %10s  %10s  %9s  %s\n", "DISK", "STATE", "USED", "FREE", "SHARDS", "PATH");
-    json_array_foreach(disks, index, disk) {
-        char used[AMOUNT_BYTES];
-        char unused[AMOUNT_BYTES];
-        const char *node = json_string_value(json_object_get(disk, "node"));
-        const char *draining = strcmp(format_text(disk, "placement"), "draining") == 0 ? "draining" : NULL;
-        (void)printf("%-32s  %-8s  %10s  %10s  %9lld  %s%s%s", format_text(disk, "id"), draining != NULL ? draining : format_text(disk, "state"),
-                     format_bytes(format_number(disk, "used_bytes"), used), format_bytes(format_number(disk, "free_bytes"), unused),
-                     format_number(disk, "shards"), node != NULL ? node : "", node != NULL ? ":" : "", format_text(disk, "path"));
-        const char *reason = json_string_value(json_object_get(disk, "reason"));
-        (void)printf("%s%s\n", reason != NULL && *reason != '\0' ? "  # " : "", reason != NULL ? reason : "");
-    }
-    json_decref(disks);
 }
 
 static void format_strength(const json_t *json)
@@ -243,7 +227,7 @@ void format_status(const json_t *json)
                  refused != NULL ? refused : "");
     (void)printf("Version       %s\n", format_text(json, "version"));
     (void)printf("Cluster       %s\n", format_text(json, "cluster_id"));
-    (void)printf("Erasure       %s for new buckets\n", format_text(json, "erasure"));
+    (void)printf("Erasure       %s for new buckets\n", format_scheme(json, amount));
     if (json_object_get(json, "compat") != NULL) {
         (void)printf("Compatibility %s\n", format_text(json, "compat"));
     }
@@ -264,6 +248,9 @@ void format_status(const json_t *json)
     size_t index;
     json_t *clock;
     json_array_foreach(json_object_get(json, "clocks_off"), index, clock) {
+        if (index == CLOCKS_SHOWN) { /* the advice counts the rest */
+            break;
+        }
         long long seconds = format_number(clock, "seconds");
         (void)printf("Clock         %s is %lld s %s the voters. Correct its clock: at 900 s it refuses every client\n",
                      format_text(clock, "node"), seconds > 0 ? seconds : -seconds, seconds > 0 ? "ahead of" : "behind");
@@ -276,8 +263,7 @@ void format_status(const json_t *json)
     format_services_failing(json);
     format_replication_status(json);
     format_site_status(json);
-    (void)printf("Disks\n");
-    format_disks(json);
+    format_status_disks(json);
 }
 
 void format_forecast(const json_t *json)
@@ -340,19 +326,23 @@ static void format_archive(const json_t *archive)
 static void format_extent(const json_t *extent)
 {
     size_t index;
+    char scheme[AMOUNT_BYTES];
     json_t *shard;
     if (strcmp(format_text(extent, "kind"), "tiered") == 0) {
         format_tiered_extent(extent);
         return;
     }
     (void)printf("  extent %s: %s, cells of %lld B, %lld B at object offset %lld%s\n", format_text(extent, "id"),
-                 format_text(extent, "erasure"), format_number(extent, "cell_bytes"), format_number(extent, "length"),
+                 format_scheme(extent, scheme), format_number(extent, "cell_bytes"), format_number(extent, "length"),
                  format_number(extent, "object_offset"), format_flag(extent, "temporary") ? " (a restored copy of remote data)" : "");
     json_array_foreach(json_object_get(extent, "shards"), index, shard) {
         const char *node = json_string_value(json_object_get(shard, "node"));
         (void)printf("    shard %2lld  %-7s  %-8s  disk %s  %s%s%s", format_number(shard, "index"), format_text(shard, "kind"),
                      format_text(shard, "state"), format_text(shard, "disk"), node != NULL ? node : "", node != NULL ? ":" : "",
                      format_text(shard, "path"));
+        if (json_is_string(json_object_get(shard, "medium"))) {
+            (void)printf("  %s", format_text(shard, "medium"));
+        }
         if (json_object_get(shard, "segment") != NULL) {
             (void)printf("  segment %lld offset %lld", format_number(shard, "segment"), format_number(shard, "offset"));
         }
@@ -414,7 +404,7 @@ static const char *format_level(const json_t *process, char text[AMOUNT_BYTES])
 
 void format_nodes(const json_t *json)
 {
-    json_t *nodes = sorted(json_object_get(json, "nodes"), by_role);
+    json_t *nodes = format_sorted(json_object_get(json, "nodes"), by_role);
     size_t index;
     json_t *node;
     (void)printf("%-16s  %-12s  %-11s  %-21s  %-8s  %-8s  %-10s  %-8s  %5s  %s\n", "NAME", "ROLE", "STATE", "ADDRESS", "ZONE", "RACK",

@@ -22,7 +22,10 @@ void format_status(const json_t *json);
 void format_master_key(const json_t *json);
 /* What a change would do: `eta_seconds` and `failure_domains` of a --dry-run; nothing where there are none. */
 void format_forecast(const json_t *json);
-void format_disks(const json_t *json);
+/* Its "erasure" and "medium", as in "4+2" or "4+2 on nvme"; returns text. */
+const char *format_scheme(const json_t *json, char text[FORMAT_AMOUNT_BYTES]);
+/* A new array with the same rows. `compare` gets pointers to json_t pointers. */
+json_t *format_sorted(const json_t *rows, int (*compare)(const void *a, const void *b));
 void format_explain(const json_t *json);
 void format_members(const json_t *json);
 void format_node_state(const json_t *json);

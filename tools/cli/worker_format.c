@@ -4,6 +4,8 @@
 
 #include <stdio.h>
 
+#define WORKERS_SHOWN 40
+
 static bool has_worked(const json_t *worker)
 {
     return format_number(worker, "extents_under_way") + format_number(worker, "done_extents") + format_number(worker, "failed_extents") > 0;
@@ -24,6 +26,7 @@ void format_workers(const json_t *json)
     json_t *worker;
     long long ready = 0;
     long long slots = 0;
+    size_t active = 0;
     json_array_foreach(workers, index, worker)
     {
         ready += format_number(worker, "takes_extents") > 0;
@@ -34,8 +37,11 @@ void format_workers(const json_t *json)
     }
     json_array_foreach(workers, index, worker)
     {
-        if (has_worked(worker)) {
+        if (has_worked(worker) && ++active <= WORKERS_SHOWN) {
             format_worker(worker);
         }
+    }
+    if (active > WORKERS_SHOWN) {
+        (void)printf("  and %zu more: --json lists them all\n", active - WORKERS_SHOWN);
     }
 }

@@ -119,6 +119,7 @@ bool write_class_fits(const struct request *r, const struct meta_data_extent *ex
     for (uint32_t i = 0; i < count; i++) {
         const struct extent *extent = &extents[i].extent;
         if (extent_is_tiered(extent) || extent->is_twin || extent->class_m != r->class_m ||
+            cluster_map_group_medium(request_store(r)->map, extent->group) != r->class_medium ||
             extent->class_k != object_writer_k(request_store(r), extent->logical_bytes, r->class_k, r->class_m)) {
             return false;
         }

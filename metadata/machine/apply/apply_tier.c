@@ -11,7 +11,7 @@
 static void classes_decode(struct slice setting, struct storage_classes *ret)
 {
     if (storage_classes_decode(setting, ret) != ERRC_OK) {
-        ret->count = 0;
+        *ret = (struct storage_classes){ .count = 0 };
     }
 }
 

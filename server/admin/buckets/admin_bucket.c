@@ -85,6 +85,8 @@ static json_t *bucket_json(const struct meta_bucket *bucket, struct identity_set
     (void)json_object_set_new(json, "name", identity_text_json(bucket->name));
     (void)json_object_set_new(json, "created", identity_time_json(bucket->created_ms));
     (void)json_object_set_new(json, "erasure", json_string(code));
+    json_medium_set(json, bucket->class_medium);
+    (void)json_object_set_new(json, "own_medium", json_boolean(bucket->has_own_medium));
     (void)json_object_set_new(json, "versioning", json_string(versioning[bucket->versioning % 3]));
     json_number_set(json, "objects", bucket->objects);
     json_number_set(json, "bytes", bucket->bytes);

@@ -9,12 +9,12 @@
 #include "common/io/log.h"
 #include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/cluster/class_medium.h"
 #include "server/admin/cluster/tier_forget.h"
 #include "server/admin/cluster/tier_view.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_layout.h"
-#include "server/cluster/keys/dir_keys.h"
+#include "server/cluster/medium_room.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
 
@@ -85,12 +85,12 @@ unsigned admin_class_remote_check(struct server *server, struct slice remote, co
     return 200;
 }
 
-static json_t *class_json(const char *name, uint8_t k, uint8_t m)
+static json_t *class_json(const char *name, uint8_t k, uint8_t m, uint8_t medium)
 {
     char code[CODE_TEXT_BYTES];
     code_text(k, m, code);
-    return json_pack("{s:s,s:s,s:i,s:i,s:f}", "name", name, "erasure", code, "disks", k + m, "losses", m,
-                     "overhead", (double)(k + m) / k);
+    return json_pack("{s:s,s:s,s:i,s:i,s:f,s:s?}", "name", name, "erasure", code, "disks", k + m, "losses", m, "overhead",
+                     (double)(k + m) / k, "medium", medium_name_or_null(medium));
 }
 
 unsigned admin_classes(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -101,10 +101,11 @@ unsigned admin_classes(const struct admin_query *query, json_t **ret_json, struc
         return 503;
     }
     json_t *classes = json_array();
-    (void)json_array_append_new(classes, class_json(STANDARD, server->context.class_k, server->context.class_m));
+    (void)json_array_append_new(classes, class_json(STANDARD, server->context.class_k, server->context.class_m, list.standard_medium));
     for (unsigned i = 0; i < list.count; i++) {
         if (!storage_class_is_remote(&list.classes[i])) {
-            (void)json_array_append_new(classes, class_json(list.classes[i].name, list.classes[i].k, list.classes[i].m));
+            (void)json_array_append_new(classes,
+                                        class_json(list.classes[i].name, list.classes[i].k, list.classes[i].m, list.classes[i].medium));
         }
     }
     *ret_json = json_pack("{s:o}", "classes", classes);
@@ -122,49 +123,75 @@ unsigned admin_class_name_check(const char *name, struct error *e)
     return 200;
 }
 
-static unsigned class_set(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json, struct error *e)
+/* What the request leaves out stays as it is. */
+static unsigned class_read(const struct admin_query *query, const struct storage_class *old, struct layout_class *ret, struct error *e)
 {
-    struct server *server = query->server;
+    *ret = old != NULL ? (struct layout_class){ old->k, old->m, old->medium } : (struct layout_class){ 0 };
+    const bool has_code = json_object_get(query->body, "erasure") != NULL;
+    if (!has_code && old == NULL) {
+        return server_fail(e, 400, "a new class needs an erasure scheme K+M, such as 4+2");
+    }
+    if (has_code && storage_class_code_parse(identity_body_text(query, "erasure"), &ret->k, &ret->m, e) != ERRC_OK) {
+        return 400;
+    }
+    if (ret->m == 0) {
+        return server_fail(e, 400, "a class needs at least one parity shard, to survive the loss of a disk");
+    }
+    return class_medium_read(query, "any", &ret->medium, e);
+}
+
+static unsigned named_set(const struct admin_query *query, const struct meta_cluster_reply *map, struct layout_class *class,
+                          struct error *e)
+{
     const char *name = identity_body_text(query, "name");
     struct storage_classes list;
-    struct layout_class class = { .medium = MEDIUM_ANY };
     unsigned status = admin_class_name_check(name, e);
     if (status != 200) {
         return status;
     }
-    if (storage_class_code_parse(identity_body_text(query, "erasure"), &class.k, &class.m, e) != ERRC_OK) {
-        return 400;
-    }
-    if (class.m == 0) {
-        return server_fail(e, 400, "a class needs at least one parity shard, to survive the loss of a disk");
-    }
-    if (class_list_get(server, &list, e) != ERRC_OK) {
+    if (class_list_get(query->server, &list, e) != ERRC_OK) {
         return 503;
     }
-    if (storage_class_is_remote(storage_classes_find(&list, slice_str(name)))) {
+    const struct storage_class *old = storage_classes_find(&list, slice_str(name));
+    if (storage_class_is_remote(old)) {
         return identity_fail(e, 409,
                              "%s is a remote class, which has no erasure scheme: choose another name, or run 'cairn class remove %s' first",
                              name, name);
     }
-    if (storage_classes_set(&list, slice_str(name), class.k, class.m, MEDIUM_ANY) != ERRC_OK) {
+    status = class_read(query, old, class, e);
+    if (status != 200) {
+        return status;
+    }
+    if (storage_classes_set(&list, slice_str(name), class->k, class->m, class->medium) != ERRC_OK) {
         return server_fail(e, 409, "there are 16 storage classes already: remove one");
     }
-    enum errc rc = cluster_layout_class(server, map, class, e);
-    if (rc != ERRC_OK) {
-        return rc == ERRC_UNAVAILABLE || rc == ERRC_LIMIT || rc == ERRC_CONFLICT ? 409 : 503;
+    if (medium_room_check(map, *class, json_is_true(json_object_get(query->body, "force")), e) != ERRC_OK) {
+        return 409;
     }
-    if (server->cluster != NULL) {
-        cluster_topology_changed(server); /* disks that were silent just now belong into its groups when they are back */
-    } else if (dir_keys_settle(server, e) != ERRC_OK) { /* more DIRs may be lost now */
-        return 503;
+    status = class_groups_make(query->server, *class, e);
+    return status == 200 ? admin_class_list_put(query->server, &list, e) : status;
+}
+
+static unsigned standard_set(const struct admin_query *query, const struct meta_cluster_reply *map, struct layout_class *class,
+                             struct error *e)
+{
+    if (json_object_get(query->body, "erasure") != NULL || json_object_get(query->body, "medium") == NULL) {
+        return server_fail(e, 400, "STANDARD takes only --medium, and uses each bucket's own erasure scheme: see 'cairn bucket class'");
     }
-    if (server_map_await(server, e) != ERRC_OK) { /* gateways see in the list that they need a new one */
-        return 503;
-    }
-    status = admin_class_list_put(server, &list, e);
+    *class = (struct layout_class){ query->process->class_k, query->process->class_m, MEDIUM_ANY };
+    const unsigned status = class_medium_read(query, "any", &class->medium, e);
+    return status == 200 ? class_medium_set_standard(query, map, class->medium, e) : status;
+}
+
+static unsigned class_set(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json, struct error *e)
+{
+    const char *name = identity_body_text(query, "name");
+    struct layout_class class = { 0 };
+    const unsigned status = strcmp(name, STANDARD) == 0 ? standard_set(query, map, &class, e) : named_set(query, map, &class, e);
     if (status == 200) {
-        LOG_INFO(log_event("class_set"), log_text("name", name), log_u64("k", class.k), log_u64("m", class.m));
-        *ret_json = class_json(name, class.k, class.m);
+        LOG_INFO(log_event("class_set"), log_text("name", name), log_u64("k", class.k), log_u64("m", class.m),
+                 log_text("medium", medium_name(class.medium)));
+        *ret_json = class_json(name, class.k, class.m, class.medium);
     }
     return status;
 }
@@ -226,11 +253,13 @@ unsigned admin_bucket_class(const struct admin_query *query, json_t **ret_json, 
         return server_fail(e, 409, "uploads cannot go to a remote class: move objects there with a lifecycle transition");
     }
     struct meta_command command = { .type = META_CMD_BUCKET_CLASS,
-                                    .bucket_class = { slice_str(bucket), server->context.class_k, server->context.class_m, MEDIUM_ANY,
-                                                      false } };
+                                    .bucket_class = { slice_str(bucket), server->context.class_k, server->context.class_m,
+                                                      list.standard_medium, false } };
     if (class != NULL) {
         command.bucket_class.class_k = class->k;
         command.bucket_class.class_m = class->m;
+        command.bucket_class.class_medium = class->medium;
+        command.bucket_class.has_own_medium = voter_level(server->voter) >= LEVEL_MEDIA;
     }
     if (meta_call_outcome(&server->context, &command, &outcome, e) != ERRC_OK) {
         return 503;
@@ -242,6 +271,7 @@ unsigned admin_bucket_class(const struct admin_query *query, json_t **ret_json, 
     char code[CODE_TEXT_BYTES];
     code_text(command.bucket_class.class_k, command.bucket_class.class_m, code);
     LOG_INFO(log_event("bucket_class_set"), log_text("bucket", bucket), log_text("class", name), log_text("erasure", code));
-    *ret_json = json_pack("{s:s,s:s,s:s}", "bucket", bucket, "class", name, "erasure", code);
+    *ret_json = json_pack("{s:s,s:s,s:s,s:s?}", "bucket", bucket, "class", name, "erasure", code, "medium",
+                          medium_name_or_null(command.bucket_class.class_medium));
     return 200;
 }

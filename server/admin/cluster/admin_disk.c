@@ -18,6 +18,7 @@
 #include "server/cluster/cluster_stand_in.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/dir_change.h"
+#include "server/cluster/disk_media.h"
 #include "server/cluster/roles/server_node.h"
 #include "service/json_set.h"
 
@@ -213,6 +214,7 @@ static unsigned replace_do(struct server *server, const struct meta_cluster_repl
     char id[ID_HEX_BYTES];
     unsigned status = stand_in_open(server, map, node, path, true, &disk, e);
     disk.replaces = old->id;
+    disk_medium_inherit(&disk, old);
     status = status == 200 ? disk_put(server, &disk, e) : status;
     if (status == 200) {
         LOG_INFO(log_event("disk_taken_over"), log_slice("node", node->name), log_slice("path", disk.path));

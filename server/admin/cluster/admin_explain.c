@@ -12,6 +12,7 @@
 #include "server/cluster/roles/server_node.h"
 #include "server/metrics/server_observe.h"
 #include "server/server.h"
+#include "service/json_set.h"
 
 static json_t *json_slice(struct slice text)
 {
@@ -73,6 +74,7 @@ static void place_set(struct server *server, const struct meta_cluster_reply *ma
     server_disk_path(server, id, path);
     (void)json_object_set_new(shard, "node", node != NULL ? json_slice(node->name) : json_null());
     (void)json_object_set_new(shard, "path", path[0] == '\0' && disk != NULL ? json_slice(disk->path) : json_string(path));
+    json_medium_set(shard, disk != NULL ? disk->medium : MEDIUM_ANY);
 }
 
 /* The remote is not asked, because the admin thread must not wait for it. */
@@ -112,6 +114,7 @@ static json_t *explain_extent(struct server *server, const struct meta_cluster_r
     (void)json_object_set_new(json, "offset", json_integer((json_int_t)data->offset));
     (void)json_object_set_new(json, "length", json_integer((json_int_t)data->length));
     (void)json_object_set_new(json, "group", json_integer(extent->group));
+    json_medium_set(json, cluster_map_group_medium(server->map, extent->group));
     (void)json_object_set_new(json, "temporary", json_boolean(extent->is_twin));
     (void)json_object_set_new(json, "shards", shards);
     struct cluster_map_shard where[CODE_SHARDS_MAX];

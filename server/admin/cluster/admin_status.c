@@ -7,6 +7,7 @@
 #include "server/admin/buckets/admin_replication.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/admin/buckets/quota_rows.h"
+#include "server/admin/cluster/media_totals.h"
 #include "server/admin/cluster/status_advice.h"
 #include "server/admin/cluster/status_facts.h"
 #include "server/admin/cluster/steady_report.h"
@@ -30,6 +31,10 @@
 #include "service/json_set.h"
 
 #include <stdio.h>
+#include <string.h>
+
+#define BRIEF_DISKS_MAX  48 /* up to here, a brief status lists healthy disks too */
+#define LOW_FREE_PERCENT 15
 
 static const char *disk_state_text(uint8_t state)
 {
@@ -62,6 +67,15 @@ static json_t *filesystem_json(struct server *server, struct disk_id id)
     return device != 0 ? json_sprintf("%llx", (unsigned long long)device) : json_null();
 }
 
+static bool needs_attention(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk,
+                            const struct node_disk_status_entry *entry)
+{
+    const struct meta_node *node = meta_cluster_node(map, disk->node);
+    return entry == NULL || entry->state != DISK_ONLINE || disk->state != META_DISK_IN ||
+           (node != NULL && node->state == META_NODE_DRAINING) || entry->free_bytes < entry->total_bytes / 100 * LOW_FREE_PERCENT ||
+           disk_logs_doubts(server->proof.disk_logs, &disk->id) > 0;
+}
+
 static json_t *disk_json(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk,
                          const struct node_disk_status_entry *entry)
 {
@@ -77,10 +91,16 @@ static json_t *disk_json(struct server *server, const struct meta_cluster_reply 
                                           : entry != NULL                  ? disk_state_text(entry->state)
                                                                            : "absent"));
     (void)json_object_set_new(json, "placement", json_string(placements[disk->state]));
+    (void)json_object_set_new(json, "needs_attention", json_boolean(needs_attention(server, map, disk, entry)));
+    json_medium_set(json, disk->medium);
+    (void)json_object_set_new(json, "medium_source",
+                              disk->medium != MEDIUM_ANY ? json_string(medium_source_name(disk->medium_source)) : json_null());
     const struct node_disk_status_entry none = { .scrub_age_ms = UINT64_MAX };
     entry = entry != NULL ? entry : &none;
-    char waits[STAND_IN_TEXT_BYTES];
-    stand_in_text(server, map, disk, waits);
+    char waits[STAND_IN_TEXT_BYTES] = "";
+    if (entry->state != DISK_ONLINE) {
+        stand_in_text(server, map, disk, waits);
+    }
     if (disk_logs_doubts(server->proof.disk_logs, &disk->id) > 0) {
         (void)snprintf(waits, sizeof(waits), "it may be missing shards that the metadata lists: fsck checks for them");
     }
@@ -100,9 +120,43 @@ static json_t *disk_json(struct server *server, const struct meta_cluster_reply 
     return json;
 }
 
-/* Asks the node and the map, and joins them. status: gets what else the map tells; NULL: nobody asks. */
-static enum errc disks_json(struct server *server, json_t *disks, json_t *status, struct error *e)
+static unsigned present_count(const struct meta_cluster_reply *map)
 {
+    unsigned count = 0;
+    for (uint32_t i = 0; i < map->disk_count; i++) {
+        count += map->disks[i].state != META_DISK_REMOVED;
+    }
+    return count;
+}
+
+static void disks_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *reports, bool is_brief,
+                      json_t *json)
+{
+    const bool is_abridged = is_brief && present_count(map) > BRIEF_DISKS_MAX;
+    struct media_totals totals = { 0 };
+    json_t *disks = json_array();
+    for (uint32_t i = 0; i < map->disk_count; i++) {
+        const struct meta_disk *disk = &map->disks[i];
+        if (disk->state == META_DISK_REMOVED) {
+            continue;
+        }
+        const struct node_disk_status_entry *entry = entry_of(server, reports, disk->id);
+        json_auto_t *filesystem = filesystem_json(server, disk->id);
+        media_totals_add(&totals, disk->medium, entry, json_string_value(filesystem));
+        if (!is_abridged || needs_attention(server, map, disk, entry)) {
+            (void)json_array_append_new(disks, disk_json(server, map, disk, entry));
+        }
+    }
+    (void)json_object_set_new(json, "disks", disks);
+    (void)json_object_set_new(json, "disks_abridged", json_boolean(is_abridged));
+    (void)json_object_set_new(json, "media", media_totals_finish(&totals));
+}
+
+/* Asks the node and the map, and joins them. status: gets what else the map tells; NULL: nobody asks. */
+static enum errc disks_json(const struct admin_query *query, json_t *json, json_t *status, struct error *e)
+{
+    struct server *server = query->server;
+    const bool is_brief = status != NULL && strcmp(admin_param_or(query, "disks", ""), "brief") == 0;
     META_CALL(answer);
     const struct node_disk_status all = { 0 };
     struct enc head = ENC_INIT;
@@ -120,11 +174,8 @@ static enum errc disks_json(struct server *server, json_t *disks, json_t *status
         (void)error_set(e, rc, "the storage node does not answer: %s", errc_text(rc));
     } else {
         rc = meta_call_map(&server->context, &answer, e);
-        for (uint32_t i = 0; rc == ERRC_OK && i < answer.op.cluster.disk_count; i++) {
-            const struct meta_disk *disk = &answer.op.cluster.disks[i];
-            if (disk->state != META_DISK_REMOVED) {
-                (void)json_array_append_new(disks, disk_json(server, &answer.op.cluster, disk, entry_of(server, &reports, disk->id)));
-            }
+        if (rc == ERRC_OK) {
+            disks_add(server, &answer.op.cluster, &reports, is_brief, json);
         }
         if (rc == ERRC_OK && status != NULL) {
             status_facts_add(server, &answer.op.cluster, &reports, status);
@@ -142,11 +193,8 @@ static enum errc disks_json(struct server *server, json_t *disks, json_t *status
 
 unsigned admin_disks(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    json_t *json = json_object();
-    json_t *disks = json_array();
-    (void)json_object_set_new(json, "disks", disks);
-    *ret_json = json;
-    return disks_json(query->server, disks, NULL, e) == ERRC_OK ? 200 : 503;
+    *ret_json = json_object();
+    return disks_json(query, *ret_json, NULL, e) == ERRC_OK ? 200 : 503;
 }
 
 json_t *strength_json(const struct strength *strength)
@@ -229,7 +277,6 @@ static unsigned status_report(const struct admin_query *query, json_t **ret_json
     META_CALL(call);
     const struct meta_query ask = { .type = META_QRY_STATUS };
     json_t *json = json_object();
-    json_t *disks = json_array();
     *ret_json = json;
     enum errc rc = meta_call_query(&server->context, &call, &ask, e);
     struct strength strength;
@@ -237,9 +284,8 @@ static unsigned status_report(const struct admin_query *query, json_t **ret_json
     if (rc == ERRC_OK) {
         status_fill(server, &call.op.service_status, &strength, json);
     }
-    (void)json_object_set_new(json, "disks", disks);
     if (rc == ERRC_OK) {
-        rc = disks_json(server, disks, json, e);
+        rc = disks_json(query, json, json, e);
         (void)json_object_set_new(json, "lifecycle_asleep", lifecycle_asleep_json(server));
         json_number_set(json, "lifecycle_day_waits_seconds", lifecycle_day_waits_s(server));
         (void)json_object_set_new(json, "journal", server_journal_json(atomic_load(&server->journal)));

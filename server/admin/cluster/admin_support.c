@@ -7,6 +7,9 @@
 #include "service/json_set.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+
+#define PAGE_GROUPS 1000 /* at most 2.4 MB */
 
 static void text_set(json_t *json, const char *name, const char *text)
 {
@@ -77,6 +80,7 @@ unsigned admin_config(const struct admin_query *query, json_t **ret_json, struct
     (void)json_object_set_new(json, "metrics_auth", json_boolean(options->metrics_auth));
     (void)json_object_set_new(json, "metrics_names", json_boolean(options->metrics_names));
     texts_set(json, "dirs", options->dirs, options->dir_count);
+    texts_set(json, "medium", options->media, options->media_count);
     text_set(json, "config", options->config);
     *ret_json = json;
     return 200;
@@ -110,6 +114,7 @@ static json_t *disk_json(const struct meta_disk *disk)
     (void)json_object_set_new(json, "zone", slice_json(disk->zone));
     (void)json_object_set_new(json, "rack", slice_json(disk->rack));
     (void)json_object_set_new(json, "path", slice_json(disk->path));
+    json_medium_set(json, disk->medium);
     return json;
 }
 
@@ -122,6 +127,7 @@ static json_t *group_json(const struct meta_group *group)
     (void)json_object_set_new(json, "id", json_integer(group->id));
     (void)json_object_set_new(json, "epoch", json_integer(group->epoch));
     (void)json_object_set_new(json, "class", json_string(class));
+    json_medium_set(json, group->medium);
     (void)json_object_set_new(json, "writable", json_boolean(group->writable));
     for (unsigned i = 0; i < group->disk_count; i++) {
         char id[ID_HEX_BYTES];
@@ -152,6 +158,21 @@ static json_t *voters_json(const struct server *server)
     return json;
 }
 
+/* Returns where the next page begins, or null. */
+static json_t *groups_page(const struct meta_cluster_reply *map, unsigned long after_id, json_t *groups)
+{
+    for (uint32_t i = 0; i < map->group_count; i++) {
+        if (json_array_size(groups) == PAGE_GROUPS) {
+            return json_sprintf("%u", map->groups[i - 1].id);
+        }
+        if (after_id == 0 || map->groups[i].id > after_id) {
+            (void)json_array_append_new(groups, group_json(&map->groups[i]));
+        }
+    }
+    return json_null();
+}
+
+/* The first page has all disks. */
 unsigned admin_topology(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
@@ -159,13 +180,14 @@ unsigned admin_topology(const struct admin_query *query, json_t **ret_json, stru
     json_t *json = json_object();
     json_t *disks = json_array();
     json_t *groups = json_array();
+    const char *after = admin_param_or(query, "after", "");
     *ret_json = json;
     enum errc rc = meta_call_map(&server->context, &call, e);
-    for (uint32_t i = 0; rc == ERRC_OK && i < call.op.cluster.disk_count; i++) {
+    for (uint32_t i = 0; rc == ERRC_OK && after[0] == '\0' && i < call.op.cluster.disk_count; i++) {
         (void)json_array_append_new(disks, disk_json(&call.op.cluster.disks[i]));
     }
-    for (uint32_t i = 0; rc == ERRC_OK && i < call.op.cluster.group_count; i++) {
-        (void)json_array_append_new(groups, group_json(&call.op.cluster.groups[i]));
+    if (rc == ERRC_OK) {
+        (void)json_object_set_new(json, "next", groups_page(&call.op.cluster, strtoul(after, NULL, 10), groups));
     }
     (void)json_object_set_new(json, "revision", json_integer(rc == ERRC_OK ? (json_int_t)call.op.cluster.revision : 0));
     (void)json_object_set_new(json, "voter", voters_json(server));

@@ -1,6 +1,7 @@
 #include "server/admin/cluster/disk_holdings.h"
 
 #include "common/base/id_table.h"
+#include "server/cluster/class_codes.h"
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/stripe_strength.h"
@@ -71,7 +72,9 @@ static void on_tally(void *data, const struct meta_group *group, uint64_t up, co
         others += !own && there ? 1 : 0;
     }
     unsigned wide = (unsigned)(extent->class_k > extent->code.k ? extent->class_k : extent->code.k) + extent->class_m;
-    held->widest = here > 0 && wide > held->widest ? wide : held->widest;
+    if (here > 0 && wide > held->widest[group->medium]) {
+        held->widest[group->medium] = wide;
+    }
     held->extents += here > 0 ? amount->extents : 0;
     held->shards += here * amount->extents;
     held->bytes += here * amount->shard_bytes;
@@ -86,23 +89,38 @@ enum errc disk_holdings_count(struct server *server, struct disk_holdings *held,
     return rc;
 }
 
-unsigned places_suffice(struct server *server, const struct disk_holdings *held, struct error *e)
+static unsigned medium_suffices(struct server *server, const struct disk_holdings *held, uint8_t medium, struct layout_class standard,
+                                struct error *e)
 {
-    unsigned width = (unsigned)server->context.class_k + server->context.class_m;
     unsigned places = 0;
+    bool loses_disks = medium == MEDIUM_ANY;
     struct id_table disks = disks_index(held);
-    width = held->widest > width ? held->widest : width;
     for (uint32_t i = 0; i < held->map->disk_count; i++) {
         const struct meta_disk *disk = &held->map->disks[i];
-        bool takes = cluster_layout_standing(server, held->map, disk) == LAYOUT_TAKES;
-        places += takes && !is_of(&disks, disk->id) ? 1 : 0;
+        if (medium_fits(medium, disk->medium)) {
+            loses_disks = loses_disks || is_of(&disks, disk->id);
+            places += !is_of(&disks, disk->id) && cluster_layout_standing(server, held->map, disk) == LAYOUT_TAKES;
+        }
     }
     id_table_free(&disks);
+    unsigned width = loses_disks && medium == standard.medium ? (unsigned)standard.k + standard.m : 0;
+    width = held->widest[medium] > width ? held->widest[medium] : width;
     if (places < width) {
-        (void)error_set(e, ERRC_CONFLICT,
-                        "%u disks would be left, but the erasure scheme of existing data or of new buckets has %u shards: add disks first",
-                        places, width);
+        (void)error_set(
+            e, ERRC_CONFLICT,
+            "%u%s%s disks would be left, but the erasure scheme of existing data or of new buckets has %u shards: add disks first", places,
+            medium != MEDIUM_ANY ? " " : "", medium != MEDIUM_ANY ? medium_name(medium) : "", width);
         return 409;
     }
     return 200;
+}
+
+unsigned places_suffice(struct server *server, const struct disk_holdings *held, struct error *e)
+{
+    struct layout_class standard;
+    unsigned status = class_code_standard(server, &standard, e) == ERRC_OK ? 200 : 503;
+    for (uint8_t medium = MEDIUM_ANY; medium < MEDIUM_COUNT && status == 200; medium++) {
+        status = medium_suffices(server, held, medium, standard, e);
+    }
+    return status;
 }

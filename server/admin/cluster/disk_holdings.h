@@ -24,7 +24,7 @@ struct disk_holdings {
     /* counted */
     uint64_t extents, shards, bytes;
     uint64_t unsafe; /* extents that have fewer than k shards in service without these disks and nodes in maintenance */
-    unsigned widest; /* shards of the widest extent that stands there */
+    unsigned widest[MEDIUM_COUNT]; /* shards of the widest extent that stands there, by the medium of its group */
 };
 
 /* Reads the tallies of the groups that have one of the disks. */

@@ -1,9 +1,7 @@
 #include "server/admin/cluster/status_advice.h"
 
 #include "common/base/mem.h"
-#include "common/messages/node_messages.h"
 #include "server/cluster/cluster_clock.h"
-#include "server/cluster/cluster_hearing.h"
 #include "server/cluster/cluster_limits.h"
 
 #include <stdarg.h>
@@ -11,6 +9,7 @@
 #include <string.h>
 
 #define CA_NOTICE_DAYS 365
+#define ALIKE_MAX      12 /* pieces of advice of one kind; one more counts the rest */
 #define SHELL_SAFE     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-"
 
 struct advice {
@@ -80,6 +79,46 @@ static void offline_disk_advise(const struct advice *advice, json_t *list, const
     mem_free(command);
 }
 
+static void offline_node_advise(json_t *list, const json_t *disks)
+{
+    const json_t *first = json_array_get(disks, 0);
+    if (flag_of(first, "maintenance")) {
+        advise(list, "disk_offline", "cairn node list", "%zu disks of %s are offline for maintenance. Start the node.",
+               json_array_size(disks), text_of(first, "node"));
+        return;
+    }
+    advise(list, "disk_offline", "cairn repair status", "%zu disks of %s are offline. Bring them back, or see when their data is rebuilt.",
+           json_array_size(disks), text_of(first, "node"));
+}
+
+/* Many disks are summed up by node, and those nodes come first. */
+static void offline_advise(const struct advice *advice, json_t *list, const json_t *offline)
+{
+    json_auto_t *by_node = json_object();
+    json_t *disks;
+    const char *node;
+    const bool are_many = advice->is_cluster && json_array_size(offline) > ALIKE_MAX;
+    for (size_t i = 0; are_many && i < json_array_size(offline); i++) {
+        node = text_of(json_array_get(offline, i), "node");
+        if (json_object_get(by_node, node) == NULL) {
+            (void)json_object_set_new(by_node, node, json_array());
+        }
+        (void)json_array_append(json_object_get(by_node, node), json_array_get(offline, i));
+    }
+    json_object_foreach(by_node, node, disks)
+    {
+        if (json_array_size(disks) > 1) {
+            offline_node_advise(list, disks);
+        }
+    }
+    for (size_t i = 0; i < json_array_size(offline); i++) {
+        const json_t *disk = json_array_get(offline, i);
+        if (json_array_size(json_object_get(by_node, text_of(disk, "node"))) <= 1) {
+            offline_disk_advise(advice, list, disk);
+        }
+    }
+}
+
 static const char *salvage_command(const json_t *status)
 {
     return flag_of(status, "salvage_is_automatic") ? "cairn metadata salvage --existing-only" : "cairn metadata salvage";
@@ -119,10 +158,31 @@ static void redundancy_advise(const struct advice *advice)
     } else if (degraded > 0 && json_array_size(offline) == 0) {
         advise(advice->problems, "repair_running", "cairn repair status", "%lld stripes are waiting to be rebuilt.", degraded);
     }
-    for (size_t i = 0; i < json_array_size(offline); i++) {
-        const bool matters = degraded > 0 || json_array_size(advice->problems) > 0;
-        offline_disk_advise(advice, matters ? advice->problems : advice->notices, json_array_get(offline, i));
+    const bool matters = degraded > 0 || json_array_size(advice->problems) > 0;
+    offline_advise(advice, matters ? advice->problems : advice->notices, offline);
+}
+
+static void medium_advise(const struct advice *advice, const json_t *row)
+{
+    const char *medium = text_of(row, "medium"), *code = text_of(row, "erasure"), *trouble = text_of(row, "trouble");
+    char *command = mem_format("cairn disk list --medium %s", medium);
+    if (strcmp(trouble, "full") == 0) {
+        advise(
+            advice->problems, "medium_full", command,
+            "The %s disks are full, so writes that use %s on them are refused. Add disks, or delete objects or move them to another class.",
+            medium, code);
+    } else if (strcmp(trouble, "offline") == 0) {
+        advise(advice->problems, "medium_offline", command,
+               "Too few %s disks are in service, so writes that use %s on them are refused. Bring them back, or choose another medium with "
+               "'cairn class set' or 'cairn bucket class'.",
+               medium, code);
+    } else {
+        advise(advice->notices, "medium_short", command,
+               "There are %lld %s disks, which is too few to place and repair %s on them. Add disks, or choose another medium for the "
+               "class and run 'cairn batch change-class'.",
+               number_of(row, "disks"), medium, code);
     }
+    mem_free(command);
 }
 
 static void service_advise(const struct advice *advice)
@@ -135,6 +195,10 @@ static void service_advise(const struct advice *advice)
     } else if (text_of(status, "code_unwritable")[0] != '\0') {
         advise(advice->problems, "class_unwritable", "cairn disk list", "Too few disks accept writes for buckets and classes that use %s.",
                text_of(status, "code_unwritable"));
+    }
+    json_array_foreach(json_object_get(status, "media_troubled"), index, row)
+    {
+        medium_advise(advice, row);
     }
     if (json_array_size(json_object_get(status, "key_services_failing")) > 0) {
         advise(advice->problems, "key_service_failing", "cairn kms service list",
@@ -157,12 +221,11 @@ static void limits_advise(const struct advice *advice)
 {
     const json_t *status = advice->status;
     if (number_of(status, "disks_refused") > 0) {
-        advise(advice->notices, "disk_limit", "cairn disk list", "%lld disks are not used: a cluster can have at most %d disks.",
-               number_of(status, "disks_refused"), CLUSTER_DISKS_MAX);
+        advise(advice->notices, "disk_limit", "cairn disk list", "%lld disks are not used: %s.", number_of(status, "disks_refused"),
+               text_of(status, "disk_limit"));
     }
-    if (number_of(status, "gateways_running") + number_of(status, "nodes_running") >= CLUSTER_NODES_MAX) {
-        advise(advice->notices, "process_limit", "cairn node list",
-               "The limit of %d running storage nodes and gateways is reached. Further ones are refused.", CLUSTER_NODES_MAX);
+    if (text_of(status, "process_limit")[0] != '\0') {
+        advise(advice->notices, "process_limit", "cairn node list", "Further processes are refused: %s.", text_of(status, "process_limit"));
     }
     if (number_of(status, "processes_joined") >= CLUSTER_JOINED_MAX / 2) {
         advise(advice->notices, "join_limit", "cairn node list",
@@ -280,6 +343,29 @@ static void tiers_advise(const struct advice *advice)
     }
 }
 
+/* Takes the list. Advice of one kind is adjacent. */
+static json_t *shortened(json_t *list)
+{
+    json_t *kept = json_array();
+    size_t alike = 0;
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *id = text_of(json_array_get(list, i), "id");
+        if (++alike <= ALIKE_MAX) {
+            (void)json_array_append(kept, json_array_get(list, i));
+        }
+        if (strcmp(id, text_of(json_array_get(list, i + 1), "id")) == 0) {
+            continue;
+        }
+        if (alike > ALIKE_MAX) {
+            advise(kept, id, strcmp(id, "disk_offline") == 0 ? "cairn disk list --problems" : "cairn status --json",
+                   "This list omits %zu more of the same kind.", alike - ALIKE_MAX);
+        }
+        alike = 0;
+    }
+    json_decref(list);
+    return kept;
+}
+
 void status_advice_add(json_t *status)
 {
     const struct advice advice = { status, json_array(), json_array(), json_is_object(json_object_get(status, "links")) };
@@ -292,6 +378,6 @@ void status_advice_add(json_t *status)
     if (json_array_size(advice.problems) > 0 && strcmp(text_of(status, "state"), "ok") == 0) {
         (void)json_object_set_new(status, "state", json_string("degraded"));
     }
-    (void)json_object_set_new(status, "problems", advice.problems);
-    (void)json_object_set_new(status, "notices", advice.notices);
+    (void)json_object_set_new(status, "problems", shortened(advice.problems));
+    (void)json_object_set_new(status, "notices", shortened(advice.notices));
 }

@@ -4,40 +4,69 @@
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
+#include "server/cluster/medium_room.h"
 #include "server/cluster/upkeep_setting.h"
 #include "server/server.h"
 #include "service/json_set.h"
 #include "service/json_setting.h"
 
-struct code_search {
-    struct server *server;
-    struct layout_class unwritable; /* 0+0: none */
-};
-
-static void code_try(void *data, struct layout_class code)
+/* NULL if the code can be written as it should. */
+static const char *code_trouble(struct server *server, const struct meta_cluster_reply *map, struct layout_class code)
 {
     static const struct extent_id any;
-    struct code_search *search = data;
+    const uint8_t width = (uint8_t)(code.k + code.m);
     struct cluster_map_placement placed;
-    if (code.k > 0 &&
-        cluster_map_place(search->server->map, any, code.k, code.m, (uint8_t)(code.k + code.m), MEDIUM_ANY, NULL, 0, &placed) != ERRC_OK) {
-        search->unwritable = code;
+    const enum errc rc = cluster_map_place(server->map, any, code.k, code.m, width, code.medium, NULL, 0, &placed);
+    if (rc != ERRC_OK) {
+        return rc == ERRC_NO_SPACE ? "full" : "offline";
+    }
+    return code.medium != MEDIUM_ANY && medium_room_disks(map, code.medium) < width ? "short" : NULL;
+}
+
+/* Groups outlive their classes, so the buckets decide. They are read only if some group's code is in trouble. */
+static void suspects_find(struct server *server, const struct meta_cluster_reply *map, struct layout_class standard, struct code_set *ret)
+{
+    struct code_set seen = { .count = 0 };
+    struct error e = ERROR_INIT;
+    ret->count = 0;
+    for (uint32_t i = 0; i < map->group_count; i++) {
+        const struct layout_class code = { map->groups[i].class_k, map->groups[i].class_m, map->groups[i].medium };
+        if (code.k > 0 && code_set_add(&seen, code) && code_trouble(server, map, code) != NULL) {
+            (void)code_set_add(ret, code);
+        }
+    }
+    if (ret->count > 0 && class_codes_in_use(server, ret, &e) != ERRC_OK) {
+        *ret = seen;
+    }
+    if (standard.medium != MEDIUM_ANY) {
+        (void)code_set_add(ret, standard);
     }
 }
 
-/* Groups outlive their classes, so the buckets decide. They are read only if some group's code cannot be written. */
-static json_t *unwritable_code_json(struct server *server, const struct meta_cluster_reply *map)
+static void codes_add(struct server *server, const struct meta_cluster_reply *map, json_t *status)
 {
-    struct code_search of_groups = { .server = server };
-    struct code_search in_use = { .server = server };
+    struct layout_class standard;
+    struct code_set suspects;
     struct error e = ERROR_INIT;
-    for (uint32_t i = 0; i < map->group_count; i++) {
-        code_try(&of_groups, (struct layout_class){ map->groups[i].class_k, map->groups[i].class_m, map->groups[i].medium });
+    json_t *troubled = json_array();
+    json_medium_set(status, class_code_standard(server, &standard, &e) == ERRC_OK ? standard.medium : MEDIUM_ANY);
+    (void)json_object_set_new(status, "code_unwritable", json_null());
+    (void)json_object_set_new(status, "media_troubled", troubled);
+    suspects_find(server, map, standard, &suspects);
+    for (unsigned i = 0; i < suspects.count; i++) {
+        const struct layout_class code = suspects.at[i];
+        const char *trouble = code_trouble(server, map, code);
+        if (trouble == NULL) {
+            continue;
+        }
+        json_t *erasure = json_sprintf("%u+%u", code.k, code.m);
+        if (code.medium == MEDIUM_ANY) {
+            (void)json_object_set_new(status, "code_unwritable", erasure);
+        } else {
+            (void)json_array_append_new(troubled, json_pack("{s:s,s:o,s:s,s:i}", "medium", medium_name(code.medium), "erasure", erasure,
+                                                            "trouble", trouble, "disks", (int)medium_room_disks(map, code.medium)));
+        }
     }
-    if (of_groups.unwritable.k > 0 && class_codes_walk(server, code_try, &in_use, &e) != ERRC_OK) {
-        in_use = of_groups;
-    }
-    return in_use.unwritable.k > 0 ? json_sprintf("%u+%u", in_use.unwritable.k, in_use.unwritable.m) : json_null();
 }
 
 static json_t *setting_flag_json(struct server *server, const char *name, const char *member)
@@ -57,6 +86,16 @@ static unsigned refused_disk_count(struct server *server, const struct meta_clus
         unknown += meta_cluster_disk(map, entry->disk) == NULL ? 1 : 0;
     }
     return cluster_limits_disks(server, map, 1, NULL) != ERRC_OK ? unknown : 0;
+}
+
+static void limits_add(struct server *server, const struct meta_cluster_reply *map, json_t *status)
+{
+    struct error disks = ERROR_INIT, processes = ERROR_INIT;
+    const bool takes_disks = cluster_limits_disks(server, map, 1, &disks) == ERRC_OK;
+    const bool takes_processes = cluster_limits_room(server, ROLE_STORAGE_NODE, &processes) == ERRC_OK &&
+                                 cluster_limits_room(server, ROLE_GATEWAY, &processes) == ERRC_OK;
+    (void)json_object_set_new(status, "disk_limit", takes_disks ? json_null() : json_string(disks.text));
+    (void)json_object_set_new(status, "process_limit", takes_processes ? json_null() : json_string(processes.text));
 }
 
 static unsigned full_voter_count(struct server *server)
@@ -101,7 +140,7 @@ void status_facts_add(struct server *server, const struct meta_cluster_reply *ma
     const bool is_paused = upkeep_setting_get(server, &upkeep, &e) == ERRC_OK && upkeep.repair_paused;
     (void)json_object_set_new(status, "repair_paused", json_boolean(is_paused));
     (void)json_object_set_new(status, "disks_away", admin_disks_away_json(server, map));
-    (void)json_object_set_new(status, "code_unwritable", unwritable_code_json(server, map));
+    codes_add(server, map, status);
     (void)json_object_set_new(status, "recovery_file_exported", json_boolean(admin_recovery_is_exported(server)));
     if (server->cluster == NULL) {
         return;
@@ -111,6 +150,7 @@ void status_facts_add(struct server *server, const struct meta_cluster_reply *ma
     json_number_set(status, "processes_joined", map->node_count);
     (void)json_object_set_new(status, "processes_unknown", unknown_processes_json(server, map));
     json_number_set(status, "disks_refused", refused_disk_count(server, map, heard));
+    limits_add(server, map, status);
     json_number_set(status, "voters_full", full_voter_count(server));
     (void)json_object_set_new(status, "needs_salvage", setting_flag_json(server, SETTING_RESTORE, "needs_salvage"));
     (void)json_object_set_new(status, "salvage_is_automatic", setting_flag_json(server, SETTING_RESTORE, "automatic"));

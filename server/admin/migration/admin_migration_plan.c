@@ -6,6 +6,7 @@
 #include "server/admin/buckets/quota_rows.h"
 #include "server/admin/migration/bucket_plan.h"
 #include "server/admin/migration/source_errand.h"
+#include "server/cluster/class_codes.h"
 #include "server/server.h"
 #include "service/json_set.h"
 
@@ -40,14 +41,16 @@ static int largest_first(const void *left, const void *right)
 }
 
 /* The bytes of objects that fit. A stripe needs different disks, so one that is much larger than the others cannot be filled. */
-static uint64_t room_of(const json_t *disks, unsigned k, unsigned m)
+static uint64_t room_of(const json_t *disks, unsigned k, unsigned m, uint8_t medium)
 {
     ASSERT(k + m > 0);
     uint64_t *rooms = mem_zalloc((json_array_size(disks) + 1) * sizeof(*rooms));
     uint64_t rest = 0;
     size_t count = 0;
     for (size_t i = 0; i < json_array_size(disks); i++) {
-        if (is_writable(json_array_get(disks, i))) {
+        const char *name = json_string_value(json_object_get(json_array_get(disks, i), "medium"));
+        const bool fits = medium == MEDIUM_ANY || (name != NULL && strcmp(name, medium_name(medium)) == 0);
+        if (fits && is_writable(json_array_get(disks, i))) {
             rooms[count] = disk_room(disks, json_array_get(disks, i));
             rest += rooms[count++];
         }
@@ -68,9 +71,13 @@ static uint64_t room_of(const json_t *disks, unsigned k, unsigned m)
 unsigned admin_migration_room(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     json_t *answer = NULL;
+    struct layout_class code;
+    if (class_code_standard(query->server, &code, e) != ERRC_OK) {
+        return 503;
+    }
     const unsigned status = admin_disks(query, &answer, e);
     *ret_json = json_object();
-    json_number_set(*ret_json, "free_bytes", room_of(json_object_get(answer, "disks"), query->process->class_k, query->process->class_m));
+    json_number_set(*ret_json, "free_bytes", room_of(json_object_get(answer, "disks"), code.k, code.m, code.medium));
     json_decref(answer);
     return status;
 }

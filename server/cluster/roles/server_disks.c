@@ -5,6 +5,7 @@
 #include "common/io/log.h"
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/cluster_watch.h"
+#include "server/cluster/disk_media.h"
 #include "server/config/environment.h"
 #include "server/server.h"
 
@@ -170,11 +171,23 @@ static uint64_t dir_bytes(struct server *server, const struct data_dir *dir)
 
 enum errc server_disk_put(struct server *server, const struct data_dir *dir, struct disk_id replaces, struct error *e)
 {
-    const struct meta_command command = {
+    struct meta_command command = {
         .type = META_CMD_DISK_PUT,
-        .disk_put.disk = { .id = dir->disk, .node = server->node_id, .state = META_DISK_IN,
-                           .bytes = dir_bytes(server, dir), .path = slice_str(dir->path), .replaces = replaces },
+        .disk_put.disk = { .id = dir->disk,
+                           .node = server->node_id,
+                           .state = META_DISK_IN,
+                           .bytes = dir_bytes(server, dir),
+                           .path = slice_str(dir->path),
+                           .replaces = replaces },
     };
+    if (!disk_id_is_zero(replaces)) {
+        META_CALL(call);
+        const enum errc rc = meta_call_map(&server->context, &call, e);
+        if (rc != ERRC_OK) {
+            return rc;
+        }
+        disk_medium_inherit(&command.disk_put.disk, meta_cluster_disk(&call.op.cluster, replaces));
+    }
     return meta_call_require(&server->context, &command, "a disk", e);
 }
 
@@ -246,13 +259,26 @@ static enum errc groups_plan(struct server *server, const struct meta_cluster_re
     return cluster_layout_settle(server, map, &changed, e);
 }
 
+static enum errc media_register(struct server *server, const struct meta_cluster_reply *map, struct error *e)
+{
+    enum errc rc = ERRC_OK;
+    for (uint32_t i = 0; i < map->disk_count && rc == ERRC_OK; i++) {
+        struct meta_disk disk = map->disks[i];
+        if (disk_medium_follow(server, &disk, disk_medium_reported(server, &disk))) {
+            rc = disk_medium_put(server, &disk, e);
+        }
+    }
+    return rc;
+}
+
 enum errc server_groups_plan(struct server *server, struct error *e)
 {
-    return with_map(server, groups_plan, e);
+    const enum errc rc = with_map(server, media_register, e);
+    return rc == ERRC_OK ? with_map(server, groups_plan, e) : rc;
 }
 
 enum errc server_disks_register(struct server *server, struct error *e)
 {
     enum errc rc = with_map(server, dirs_register, e);
-    return rc == ERRC_OK ? with_map(server, groups_plan, e) : rc;
+    return rc == ERRC_OK ? server_groups_plan(server, e) : rc;
 }

@@ -97,6 +97,17 @@ static bool is_code(const char *text)
     return storage_class_code_parse(text, &k, &m, NULL) == ERRC_OK && m > 0 && text[0] != '0' && strstr(text, "+0") == NULL;
 }
 
+static bool is_class_medium(const char *text)
+{
+    uint8_t medium;
+    return medium_parse(text, "any", &medium, NULL) == ERRC_OK && strcmp(text, medium_name(medium)) == 0;
+}
+
+static bool is_disk_medium(const char *text)
+{
+    return is_class_medium(text) && strcmp(text, "any") != 0;
+}
+
 static bool is_delay(const char *text)
 {
     json_auto_t *delay = tier_options_delay(text);
@@ -226,10 +237,15 @@ static const struct shape role_shape = { NULL, SHAPE_TEXT, NULL, is_role, "one o
 static const struct shape disk_shape = { NULL, SHAPE_TEXT, NULL, is_disk,
                                          "paths such as /srv/cairn/d1: letters, digits and -_./, no '/' at the end" };
 
+static const struct shape disk_medium = { NULL, SHAPE_TEXT, NULL, is_disk_medium, "hdd, ssd or nvme" };
+static const struct shape class_medium = { NULL, SHAPE_TEXT, NULL, is_class_medium, "hdd, ssd, nvme or any" };
+
 static const struct shape machine_keys[] = {
     { "address", SHAPE_TEXT, NULL, is_address, "the machine's IP address, without a port; an IPv6 address must be in its shortest form" },
     { .key = "roles", .kind = SHAPE_LIST, .inner = &role_shape },
     { .key = "disks", .kind = SHAPE_LIST, .inner = &disk_shape },
+    { "medium", SHAPE_TEXT, NULL, is_disk_medium, "hdd, ssd or nvme" },
+    { "disk_media", SHAPE_TABLE, &disk_medium, is_disk, "each key is one of the machine's disks" },
     { "zone", SHAPE_TEXT, NULL, is_label, LABEL_FORM },
     { "rack", SHAPE_TEXT, NULL, is_label, LABEL_FORM },
     { "ssh", SHAPE_TEXT, NULL, is_destination, "[USER@]HOST, or ssh://[USER@]HOST:PORT" },
@@ -256,6 +272,7 @@ static const struct shape file_keys[] = {
     { .key = "package", .kind = SHAPE_TEXT },
     { "erasure", SHAPE_TEXT, NULL, is_code, CODE_FORM },
     { "classes", SHAPE_TABLE, &code, is_own_class, CLASS_FORM },
+    { "class_media", SHAPE_TABLE, &class_medium, is_class, "each key is STANDARD or one of 'classes'" },
     { "remote_classes", SHAPE_TABLE, &tier_shape, is_own_class, CLASS_FORM },
     { "policies", SHAPE_TABLE, &document, is_policy, "a policy name has up to 128 " IAM_NAME },
     { "users", SHAPE_TABLE, &user_shape, is_user, "a user name has up to 64 " IAM_NAME ", and is not root" },
@@ -427,6 +444,27 @@ static enum errc machine_check(const struct apply_file *file, const char *name, 
     return ERRC_OK;
 }
 
+static enum errc disk_media_check(const struct apply_file *file, const char *name, json_t *machine, struct error *e)
+{
+    const char *path;
+    json_t *medium;
+    json_object_foreach(json_object_get(machine, "disk_media"), path, medium)
+    {
+        if (!apply_listed(json_object_get(machine, "disks"), path)) {
+            return apply_file_fail(file, medium, e, "%s is not one of the disks of %s", path, name);
+        }
+    }
+    return ERRC_OK;
+}
+
+static enum errc class_medium_check(const struct apply_file *file, const char *name, json_t *medium, struct error *e)
+{
+    if (is_own_class(name) && json_object_get(json_object_get(file->root, "classes"), name) == NULL) {
+        return apply_file_fail(file, medium, e, "%s has a medium, but is not in 'classes'", name);
+    }
+    return ERRC_OK;
+}
+
 static enum errc tier_check(const struct apply_file *file, const char *name, json_t *tier, struct error *e)
 {
     if (apply_text(tier, "remote") == NULL || apply_text(tier, "bucket") == NULL) {
@@ -483,7 +521,8 @@ enum errc apply_file_parse(struct apply_file *file, const char *path, struct sli
     if (apply_yaml_read(text, &file_shape, &file->root, &file->lines, &why) != ERRC_OK) {
         return error_set(e, ERRC_INVALID, "%s:%s", path, why.text);
     }
-    if (table_check(file, "remote_classes", tier_check, e) != ERRC_OK) {
+    if (table_check(file, "remote_classes", tier_check, e) != ERRC_OK ||
+        table_check(file, "class_media", class_medium_check, e) != ERRC_OK || table_check(file, "nodes", disk_media_check, e) != ERRC_OK) {
         return ERRC_INVALID;
     }
     enum errc rc = table_check(file, "nodes", machine_check, e);

@@ -9,6 +9,7 @@
 #include "tools/cli/apply/apply_plan.h"
 
 MUST_CHECK enum errc apply_nodes_plan(struct apply_plan *plan, struct error *e);
+MUST_CHECK enum errc apply_media_plan(struct apply_plan *plan, struct error *e); /* of disks */
 MUST_CHECK enum errc apply_classes_plan(struct apply_plan *plan, struct error *e);
 MUST_CHECK enum errc apply_identities_plan(struct apply_plan *plan, struct error *e); /* policies, users, groups */
 MUST_CHECK enum errc apply_buckets_plan(struct apply_plan *plan, struct error *e);
@@ -19,6 +20,9 @@ void apply_quota_plan(struct apply_plan *plan, const json_t *wanted, const json_
 /* A step that puts a policy, with the statements that go and come as its words. Either may be NULL. Takes `data`. */
 void apply_policy_plan(struct apply_plan *plan, const json_t *there, const json_t *wanted, apply_step_fn run, json_t *data);
 bool apply_policy_denies(const json_t *policy); /* in any statement */
+/* The medium of a class or bucket as the admin port shows it, and the one that a class will have. Either may be "any". */
+const char *apply_medium_shown(const json_t *shown);
+const char *apply_class_medium(const struct apply_plan *plan, const char *name);
 /* The name of the account that a user of the file or the cluster is in, or root is; NULL: there is no such user. */
 const char *apply_account_of(const struct apply_plan *plan, const char *user);
 /* {"address": ...} of a process as the admin port lists it; gives. NULL: it has none. */

@@ -27,6 +27,7 @@ void apply_plan_done(struct apply_plan *plan)
     json_decref(plan->classes);
     json_decref(plan->status);
     json_decref(plan->nodes);
+    json_decref(plan->disks);
 }
 
 void apply_plan_about(struct apply_plan *plan, const char *kind, const char *name)

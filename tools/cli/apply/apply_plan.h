@@ -44,6 +44,7 @@ struct apply_plan {
     const char *kind, *name; /* what the steps that are added now are about */
     json_t *users, *classes; /* of the cluster, by name */
     json_t *status, *nodes;  /* as the admin port answers; `nodes` only where the file has some */
+    json_t *disks;           /* node_disks_index(), where the file has nodes */
     size_t founding_count;   /* the first steps, which make the cluster */
     bool s3_is_to_come;      /* its first gateway is among the steps */
 };

@@ -62,6 +62,9 @@ static enum errc plan_make(struct run *run, struct apply_plan *plan, struct erro
     apply_plan_init(plan, &run->apply);
     enum errc rc = cluster_check(run, plan, e);
     rc = rc == ERRC_OK ? apply_nodes_plan(plan, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = apply_media_plan(plan, e);
+    }
     rc = rc == ERRC_OK ? apply_classes_plan(plan, e) : rc;
     rc = rc == ERRC_OK ? apply_identities_plan(plan, e) : rc;
     rc = rc == ERRC_OK ? apply_buckets_plan(plan, e) : rc;

@@ -39,16 +39,24 @@ json_t *node_process_find(const json_t *processes, const char *name, const char 
     return found;
 }
 
-json_t *node_disk_find(const json_t *disks, const char *name, const char *path)
+json_t *node_disks_index(const json_t *status)
 {
-    json_t *disk;
-    size_t index;
-    json_array_foreach(disks, index, disk) {
-        if (strcmp(format_text(disk, "node"), name) == 0 && strcmp(format_text(disk, "path"), path) == 0) {
-            return disk;
+    const json_t *disks = json_object_get(status, "disks");
+    json_t *index = json_object();
+    for (size_t i = json_array_size(disks); i-- > 0;) {
+        json_t *disk = json_array_get(disks, i);
+        const char *node = format_text(disk, "node");
+        if (json_object_get(index, node) == NULL) {
+            (void)json_object_set_new(index, node, json_object());
         }
+        (void)json_object_set(json_object_get(index, node), format_text(disk, "path"), disk);
     }
-    return NULL;
+    return index;
+}
+
+json_t *node_disk_find(const json_t *index, const char *name, const char *path)
+{
+    return json_object_get(json_object_get(index, name), path);
 }
 
 static const json_t *machine_of(const struct apply *apply, const json_t *data)
@@ -141,9 +149,10 @@ static enum errc disks_check(struct apply *apply, const json_t *data, struct err
     json_t *status = NULL, *path;
     size_t index;
     enum errc rc = apply_ask(apply, "status", NULL, &status, e);
+    json_auto_t *disks = node_disks_index(status);
     json_array_foreach(json_object_get(machine_of(apply, data), "disks"), index, path) {
         bool is_meant = json_object_get(data, "path") == NULL || json_equal(path, json_object_get(data, "path"));
-        const json_t *disk = node_disk_find(json_object_get(status, "disks"), apply_text(data, "name"), json_string_value(path));
+        const json_t *disk = node_disk_find(disks, apply_text(data, "name"), json_string_value(path));
         if (rc == ERRC_OK && is_meant && !apply_same(apply_text(disk, "state"), "online")) {
             rc = error_set(e, ERRC_TIMEOUT, "%s did not enter service: see 'cairn disk list'", json_string_value(path));
         }

@@ -13,7 +13,9 @@
 bool node_is_heard(const json_t *process);
 /* Of lists as the admin port gives them; NULL: there is none. Of processes with one name one that is heard. */
 json_t *node_process_find(const json_t *processes, const char *name, const char *role);
-json_t *node_disk_find(const json_t *disks, const char *name, const char *path);
+/* The disks of a status by node and path, for node_disk_find(). The caller owns the result. */
+json_t *node_disks_index(const json_t *status);
+json_t *node_disk_find(const json_t *index, const char *name, const char *path);
 
 enum errc node_keys_step(struct apply *apply, const json_t *data, struct error *e); /* "path" of the profile */
 enum errc node_install_step(struct apply *apply, const json_t *data, struct error *e);

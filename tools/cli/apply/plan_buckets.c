@@ -124,10 +124,13 @@ static enum errc class_plan(struct bucket *bucket, struct error *e)
     if (code == NULL) {
         return apply_file_fail(bucket->file, named, e, "there is no class %s, in the file or in the cluster", name);
     }
-    if (!apply_same(apply_text(bucket->there, "erasure"), code)) {
+    const bool follows_standard = !json_is_true(json_object_get(bucket->there, "own_medium"));
+    const char *medium = apply_class_medium(plan, name);
+    const char *otherwise = follows_standard ? apply_class_medium(plan, "STANDARD") : apply_medium_shown(bucket->there);
+    if (!apply_same(apply_text(bucket->there, "erasure"), code) || !apply_same(medium, otherwise)) {
         apply_plan_add(plan, bucket->there == NULL ? APPLY_ADD : APPLY_CHANGE, apply_post_step,
                        apply_post_data("buckets/class", json_pack("{s:s,s:s}", "bucket", plan->name, "class", name)),
-                       "new objects in %s, the erasure scheme of %s", code, name);
+                       "new objects in %s, the erasure scheme%s of %s", code, apply_same(medium, otherwise) ? "" : " and medium", name);
     }
     return ERRC_OK;
 }

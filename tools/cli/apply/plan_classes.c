@@ -1,4 +1,5 @@
 /* Storage classes of the file. */
+#include "tools/cli/admin_format.h"
 #include "tools/cli/apply/apply_parts.h"
 #include "tools/cli/tier_options.h"
 
@@ -62,20 +63,40 @@ static void tier_plan(struct apply_plan *plan, const char *name, const json_t *w
     json_decref(settings);
 }
 
+static void local_plan(struct apply_plan *plan, const char *name, const char *code)
+{
+    char before[FORMAT_AMOUNT_BYTES], after[FORMAT_AMOUNT_BYTES];
+    const json_t *there = json_object_get(plan->classes, name);
+    const char *medium = apply_class_medium(plan, name);
+    const bool exists = apply_text(there, "erasure") != NULL;
+    json_auto_t *body = json_pack("{s:s,s:s,s:s?}", "name", name, "erasure", code, "medium", apply_same(medium, "any") ? NULL : medium);
+    if (strcmp(format_scheme(there, before), format_scheme(body, after)) != 0) {
+        apply_plan_about(plan, "class", name);
+        apply_plan_add(plan, exists ? APPLY_CHANGE : APPLY_ADD, apply_post_step, apply_post_data("classes", json_incref(body)), "%s%s%s",
+                       exists ? before : "", exists ? " -> " : "", after);
+    }
+}
+
+static void standard_plan(struct apply_plan *plan)
+{
+    const char *before = apply_medium_shown(json_object_get(plan->classes, "STANDARD")), *after = apply_class_medium(plan, "STANDARD");
+    if (strcmp(before, after) != 0) {
+        apply_plan_about(plan, "class", "STANDARD");
+        apply_plan_add(plan, APPLY_CHANGE, apply_post_step,
+                       apply_post_data("classes", json_pack("{s:s,s:s}", "name", "STANDARD", "medium", after)), "medium %s -> %s", before,
+                       after);
+    }
+}
+
 enum errc apply_classes_plan(struct apply_plan *plan, struct error *e)
 {
     const char *name;
     json_t *code, *tier;
     enum errc rc = apply_ask_table(plan->apply, "classes", "name", &plan->classes, e);
     json_object_foreach(json_object_get(plan->apply->file.root, "classes"), name, code) {
-        const char *there = apply_text(json_object_get(plan->classes, name), "erasure"), *wanted = json_string_value(code);
-        if (there == NULL || strcmp(there, wanted) != 0) {
-            apply_plan_about(plan, "class", name);
-            apply_plan_add(plan, there == NULL ? APPLY_ADD : APPLY_CHANGE, apply_post_step,
-                           apply_post_data("classes", json_pack("{s:s,s:s}", "name", name, "erasure", wanted)), "%s%s%s",
-                           there != NULL ? there : "", there != NULL ? " -> " : "", wanted);
-        }
+        local_plan(plan, name, json_string_value(code));
     }
+    standard_plan(plan);
     json_object_foreach(json_object_get(plan->apply->file.root, "remote_classes"), name, tier)
     {
         tier_plan(plan, name, tier);

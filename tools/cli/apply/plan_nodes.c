@@ -241,7 +241,7 @@ static enum errc disks_plan(struct nodes *all, const char *name, const json_t *m
     json_t *seen, *path;
     size_t index;
     json_array_foreach(json_object_get(machine, "disks"), index, path) {
-        const json_t *disk = node_disk_find(json_object_get(all->plan->status, "disks"), name, json_string_value(path));
+        const json_t *disk = node_disk_find(all->plan->disks, name, json_string_value(path));
         const char *state = apply_text(disk, "state");
         if (apply_same(apply_text(disk, "placement"), "draining")) {
             apply_plan_note(all->plan, "the disk %s:%s is draining, and is left unchanged ('cairn disk in')", name,
@@ -406,6 +406,7 @@ enum errc apply_nodes_plan(struct apply_plan *plan, struct error *e)
     all.processes = json_object_get(plan->nodes, "nodes");
     all.members = json_object_get(metadata, "members");
     all.seen = json_object();
+    plan->disks = node_disks_index(plan->status);
     rc = rc == ERRC_OK ? machines_plan(&all, e) : rc;
     json_decref(all.seen);
     json_decref(metadata);

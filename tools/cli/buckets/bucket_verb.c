@@ -151,6 +151,7 @@ static void format_bucket(const json_t *json)
                                            { "owner's canonical id", "owner_id" },
                                            { "created", "created" },
                                            { "erasure scheme", "erasure" },
+                                           { "medium", "medium" },
                                            { "storage class", "default_storage_class" },
                                            { "ETags", "etag" },
                                            { "versioning", "versioning" } };
@@ -179,8 +180,9 @@ static void format_bucket(const json_t *json)
 
 static void format_class(const json_t *json)
 {
+    char scheme[FORMAT_AMOUNT_BYTES];
     (void)printf("New objects in '%s' without a storage class will use the erasure scheme %s. Existing objects do not change.\n",
-                 format_text(json, "bucket"), format_text(json, "erasure"));
+                 format_text(json, "bucket"), format_scheme(json, scheme));
 }
 
 static void format_etag(const json_t *json)

@@ -52,29 +52,36 @@ static void format_classes(const json_t *json)
 {
     size_t index;
     json_t *class;
-    (void)printf("%-32s  %-6s  %5s  %6s  %s\n", "CLASS", "SCHEME", "DISKS", "LOSSES", "BYTES ON DISK");
+    (void)printf("%-32s  %-6s  %5s  %6s  %-13s  %s\n", "CLASS", "SCHEME", "DISKS", "LOSSES", "BYTES ON DISK", "MEDIUM");
     json_array_foreach(json_object_get(json, "classes"), index, class) {
         if (json_object_get(class, "remote") != NULL) {
             tier_print(class);
             continue;
         }
-        (void)printf("%-32s  %-6s  %5lld  %6lld  x%.2f\n", json_string_value(json_object_get(class, "name")),
-                     json_string_value(json_object_get(class, "erasure")), format_number(class, "disks"),
-                     format_number(class, "losses"), json_real_value(json_object_get(class, "overhead")));
+        (void)printf("%-32s  %-6s  %5lld  %6lld  x%-12.2f  %s\n", json_string_value(json_object_get(class, "name")),
+                     json_string_value(json_object_get(class, "erasure")), format_number(class, "disks"), format_number(class, "losses"),
+                     json_real_value(json_object_get(class, "overhead")),
+                     json_is_string(json_object_get(class, "medium")) ? format_text(class, "medium") : "any");
     }
 }
 
 static void format_set(const json_t *json)
 {
     const char *name = json_string_value(json_object_get(json, "name"));
+    char scheme[FORMAT_AMOUNT_BYTES];
+    if (slice_equal_str(slice_str(name), "STANDARD")) {
+        (void)printf("New objects without a storage class will use %s disks, except in buckets that were given a class.\n"
+                     "Move existing objects with: cairn batch change-class s3://BUCKET --class STANDARD\n",
+                     json_is_string(json_object_get(json, "medium")) ? format_text(json, "medium") : "all");
+        return;
+    }
     if (s3_storage_class_archive(slice_str(name))) {
         (void)printf("Objects that a lifecycle rule or 'cairn batch change-class' moves to %s will use the erasure scheme %s.\n"
                      "They stay on this store's disks, and can be read without a restore. Uploads cannot name this class.\n",
-                     name, format_text(json, "erasure"));
+                     name, format_scheme(json, scheme));
         return;
     }
-    (void)printf("New objects with 'x-amz-storage-class: %s' will use the erasure scheme %s.\n", name,
-                 json_string_value(json_object_get(json, "erasure")));
+    (void)printf("New objects with 'x-amz-storage-class: %s' will use the erasure scheme %s.\n", name, format_scheme(json, scheme));
 }
 
 static void format_tier_set(const json_t *json)
@@ -132,16 +139,42 @@ static const char *tier_settings_add(const struct command_call *call, json_t *bo
     return NULL;
 }
 
+/* An older server would ignore the medium, and create the class on all disks. */
+static enum errc media_support_check(const struct command_call *call, struct error *e)
+{
+    json_auto_t *list = NULL;
+    const enum errc rc = admin_request(&call->connection, "GET", "/admin/v1/classes", NULL, &list, e);
+    if (rc == ERRC_OK && json_object_get(json_array_get(json_object_get(list, "classes"), 0), "medium") == NULL) {
+        return error_set(e, ERRC_UNSUPPORTED, "the server runs a release without media: finish the upgrade");
+    }
+    return rc;
+}
+
+static int local_set(const struct command_call *call, json_t *body)
+{
+    struct error e = ERROR_INIT;
+    if (command_has(call, "--medium") && media_support_check(call, &e) != ERRC_OK) {
+        json_decref(body);
+        return admin_fail(&e);
+    }
+    if (command_has(call, "--force")) {
+        (void)json_object_set_new(body, "force", json_true());
+    }
+    body = admin_body_text(body, "medium", command_value(call, "--medium"));
+    return admin_post_print(call, "/admin/v1/classes", admin_body_text(body, "erasure", call->arguments[1]), format_set);
+}
+
 int class_set_command(const struct command_call *call)
 {
-    const bool is_local = call->argument_count > 1;
+    const bool is_local = call->argument_count > 1 || command_has(call, "--medium") || command_has(call, "--force");
     json_t *body = json_object();
     const char *mistake = tier_settings_add(call, body);
     body = admin_body_text(body, "remote", command_value(call, "--remote"));
     body = admin_body_text(body, "bucket", command_value(call, "--bucket"));
     body = admin_body_text(body, "prefix", command_value(call, "--prefix"));
     if (mistake == NULL && body != NULL && is_local == (json_object_size(body) > 0)) {
-        mistake = "give either an erasure scheme such as 4+2, or --remote and --bucket; the options are only for remote classes";
+        mistake = "give either an erasure scheme such as 4+2, or --remote and --bucket; --medium and --force are for local classes, and "
+                  "the other options are only for remote classes";
     }
     if (mistake != NULL) {
         json_decref(body);
@@ -149,7 +182,7 @@ int class_set_command(const struct command_call *call)
     }
     body = admin_body_text(body, "name", call->arguments[0]);
     if (is_local) {
-        return admin_post_print(call, "/admin/v1/classes", admin_body_text(body, "erasure", call->arguments[1]), format_set);
+        return local_set(call, body);
     }
     return admin_post_print(call, "/admin/v1/classes/remote", body, format_tier_set);
 }

@@ -1,9 +1,12 @@
 /* `cairn disk` */
+#include "common/base/medium.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
+#include "tools/cli/disk_format.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 static void format_added(const json_t *json)
 {
@@ -84,9 +87,57 @@ int disk_state_command(const struct command_call *call)
                             format_state);
 }
 
+static bool is_wanted(const struct command_call *call, const json_t *disk)
+{
+    const char *node = command_value(call, "--node"), *medium = command_value(call, "--medium");
+    return (node == NULL || strcmp(node, format_text(disk, "node")) == 0) &&
+           (medium == NULL || strcasecmp(medium, format_disk_medium(disk)) == 0) &&
+           (!command_has(call, "--problems") || format_disk_is_troubled(disk));
+}
+
 int disk_list_command(const struct command_call *call)
 {
-    return admin_request_print(call, "GET", "/admin/v1/disks", NULL, format_disks);
+    struct error e = ERROR_INIT;
+    json_t *answer = NULL, *disk;
+    size_t index;
+    uint8_t medium;
+    if (command_has(call, "--medium") && medium_parse(command_value(call, "--medium"), "unknown", &medium, &e) != ERRC_OK) {
+        return admin_usage_fail(e.text);
+    }
+    if (admin_request(&call->connection, "GET", "/admin/v1/disks", NULL, &answer, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    json_t *wanted = json_array();
+    json_array_foreach(json_object_get(answer, "disks"), index, disk)
+    {
+        if (is_wanted(call, disk)) {
+            (void)json_array_append(wanted, disk);
+        }
+    }
+    (void)json_object_set_new(answer, "disks", wanted);
+    return admin_answer_print(call, answer, format_disks);
+}
+
+static void format_medium_set(const json_t *json)
+{
+    const long long count = format_number(json, "disks");
+    const char *medium = json_string_value(json_object_get(json, "medium"));
+    (void)printf("The medium of %lld %s %s %s.\n", count, count == 1 ? "disk" : "disks", format_flag(json, "dry_run") ? "would be" : "is",
+                 medium != NULL ? medium : "detected or taken from --medium");
+}
+
+int disk_medium_command(const struct command_call *call)
+{
+    json_t *disks = json_array();
+    for (char **name = &call->arguments[1]; *name != NULL; name++) {
+        if (json_array_append_new(disks, json_string(*name)) != 0) {
+            json_decref(disks);
+            return admin_usage_fail("a name is not valid UTF-8");
+        }
+    }
+    json_t *body = json_pack("{s:s,s:o,s:b,s:b}", "medium", call->arguments[0], "disks", disks, "force", command_has(call, "--force"),
+                             "dry_run", command_has(call, "--dry-run"));
+    return admin_post_print(call, "/admin/v1/disks/medium", body, format_medium_set);
 }
 
 int disk_add_command(const struct command_call *call)

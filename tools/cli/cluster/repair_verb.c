@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define OFFLINE_SHOWN 40
+
 static void format_away(const json_t *disk)
 {
     char away[FORMAT_AMOUNT_BYTES];
@@ -51,6 +53,10 @@ static void format_repair(const json_t *json)
         (void)printf("Offline disks\n");
     }
     json_array_foreach(away, index, value) {
+        if (index == OFFLINE_SHOWN) {
+            (void)printf("  and %zu more: --json lists them all\n", json_array_size(away) - index);
+            break;
+        }
         format_away(value);
     }
 }

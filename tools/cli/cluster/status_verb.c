@@ -91,11 +91,16 @@ static int status_print(const struct command_call *call, json_t *json)
     return status;
 }
 
+static const char *status_target(const struct command_call *call)
+{
+    return call->json ? "/admin/v1/status" : "/admin/v1/status?disks=brief";
+}
+
 static int status_show(const struct command_call *call)
 {
     struct error e = ERROR_INIT;
     json_t *json = NULL;
-    if (admin_request(&call->connection, "GET", "/admin/v1/status", NULL, &json, &e) != ERRC_OK) {
+    if (admin_request(&call->connection, "GET", status_target(call), NULL, &json, &e) != ERRC_OK) {
         (void)fprintf(stderr, "cairn: %s\n", e.text);
         return EXIT_FAILED;
     }
@@ -131,7 +136,7 @@ static int status_await(const struct command_call *call, time_t seconds, bool wa
         struct timespec poll = { .tv_sec = POLL_S };
         struct error e = ERROR_INIT;
         json_t *json = NULL;
-        enum errc rc = admin_request(&call->connection, "GET", "/admin/v1/status", NULL, &json, &e);
+        enum errc rc = admin_request(&call->connection, "GET", status_target(call), NULL, &json, &e);
         if (rc == ERRC_DENIED || rc == ERRC_INVALID) {
             return admin_fail(&e);
         }

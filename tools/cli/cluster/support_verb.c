@@ -5,6 +5,7 @@
  */
 #include "common/base/codec.h"
 #include "common/base/mem.h"
+#include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/terminal.h"
 
@@ -119,6 +120,21 @@ static enum errc file_write(const char *path, const char *name, const struct enc
     return failed ? error_set(e, ERRC_IO, "cannot write '%s': %s", path, strerror(errno)) : ERRC_OK;
 }
 
+static enum errc answer_fetch(const struct connection *one, const char *target, struct enc *answer, struct error *e)
+{
+    if (strcmp(target, "/admin/v1/topology") != 0) {
+        return admin_fetch(one, target, answer, e);
+    }
+    json_t *joined = NULL;
+    const enum errc rc = admin_pages_join(one, target, &joined, e);
+    if (rc == ERRC_OK) {
+        const size_t len = json_dumpb(joined, NULL, 0, JSON_COMPACT);
+        (void)json_dumpb(joined, (char *)enc_reserve(answer, len), len, JSON_COMPACT);
+        json_decref(joined);
+    }
+    return rc;
+}
+
 /* One address: its folder, a file for each answer, a note for each that failed. */
 static enum errc address_ask(struct bundle *bundle, const struct connection *one, struct error *e)
 {
@@ -134,7 +150,7 @@ static enum errc address_ask(struct bundle *bundle, const struct connection *one
     for (size_t i = 0; i < QUESTION_COUNT && rc == ERRC_OK; i++) {
         struct enc answer = ENC_INIT;
         struct error failed = ERROR_INIT;
-        if (admin_fetch(one, questions[i].target, &answer, &failed) == ERRC_OK) {
+        if (answer_fetch(one, questions[i].target, &answer, &failed) == ERRC_OK) {
             char *path = mem_format("%s/%s", folder, questions[i].file);
             secret_blank(bundle->call, &answer);
             rc = file_write(path, questions[i].file, &answer, e);

@@ -1,13 +1,15 @@
 import { useState } from "preact/hooks";
 import { admin } from "../../api";
-import { Checkbox, FormDialog, TextField } from "../../ui";
+import { Checkbox, FormDialog, Select, TextField } from "../../ui";
 import { useServicePicker } from "../buckets/outbound/picker";
 import { REMOTES } from "../buckets/outbound/remotes";
 import { useServices } from "../buckets/outbound/services";
+import { MEDIUM_OPTIONS, type Medium } from "./model";
 
 export interface LocalClass {
   name: string;
   erasure: string;
+  medium?: Medium | null;
   losses: number;
   overhead: number;
 }
@@ -53,7 +55,9 @@ function NameField({ names, ...field }: { names: string[]; value: string; onChan
 export function LocalClassDialog({ edited, names, onSaved, onClose }: DialogProps<LocalClass>) {
   const [name, setName] = useState(edited?.name ?? "");
   const [erasure, setErasure] = useState(edited?.erasure ?? "");
-  const submit = async () => onSaved(await admin.post("classes", { name, erasure }));
+  const [medium, setMedium] = useState<string>(edited?.medium ?? "any");
+  const isStandard = edited?.name === "STANDARD";
+  const submit = async () => onSaved(await admin.post("classes", { name, medium, erasure: isStandard ? undefined : erasure }));
   return (
     <FormDialog title={edited ? "Edit local class" : "Add local class"} submitLabel="Save class" onSubmit={submit} onClose={onClose}>
       <NameField names={names} value={name} onChange={setName} disabled={Boolean(edited)} />
@@ -61,8 +65,16 @@ export function LocalClassDialog({ edited, names, onSaved, onClose }: DialogProp
         label="Erasure scheme"
         required
         value={erasure}
+        disabled={isStandard}
         onChange={setErasure}
         hint="For example, 4+2 needs six disks and survives the loss of two. Existing objects do not change."
+      />
+      <Select
+        label="Medium"
+        value={medium}
+        onChange={setMedium}
+        options={[{ value: "any", label: "Any" }, ...MEDIUM_OPTIONS]}
+        hint="New objects use only disks of this kind."
       />
     </FormDialog>
   );

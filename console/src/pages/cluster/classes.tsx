@@ -3,6 +3,7 @@ import { admin, can } from "../../api";
 import { formatBytes, plural, sentence, usePoll, visibleText } from "../../lib";
 import { Badge, Button, Card, type Column, confirm, EmptyState, Loaded, Menu, Name, Notice, Table, toast } from "../../ui";
 import { type LocalClass, LocalClassDialog, type RemoteClass, RemoteClassDialog } from "./class-dialogs";
+import { mediumLabel } from "./model";
 
 type StorageClass = LocalClass | RemoteClass;
 type Editing = { kind: "local"; edited?: LocalClass } | { kind: "remote"; edited?: RemoteClass };
@@ -13,6 +14,7 @@ const isLocal = (row: StorageClass): row is LocalClass => !isRemote(row);
 const LOCAL_COLUMNS: Column<LocalClass>[] = [
   { header: "Name", cell: (row) => <strong>{row.name}</strong> },
   { header: "Erasure scheme", cell: (row) => row.erasure },
+  { header: "Medium", cell: (row) => mediumLabel(row, "Any") },
   { header: "Survives the loss of", cell: (row) => plural(row.losses, "disk") },
   { header: "Bytes on disk", align: "right", cell: (row) => `×${row.overhead.toFixed(2)}` },
 ];
@@ -75,7 +77,8 @@ export function Classes() {
       label={`Actions for ${row.name}`}
       items={[
         mayEdit[edit.kind] && { label: "Edit", icon: "edit", onSelect: () => setEditing(edit) },
-        mayEdit.local && { label: "Remove", icon: "trash", danger: true, onSelect: () => removeClass(row, load.reload) },
+        mayEdit.local &&
+          row.name !== "STANDARD" && { label: "Remove", icon: "trash", danger: true, onSelect: () => removeClass(row, load.reload) },
       ]}
     />
   );
@@ -94,14 +97,14 @@ export function Classes() {
           <Card
             flush
             title="Local classes"
-            description="Each has its own erasure scheme on this store's disks."
+            description="Each has its own erasure scheme and medium on this store's disks."
             actions={addButton("local")}
           >
             <Table
               label="Local classes"
               rows={rows.filter(isLocal)}
               rowKey={(row) => row.name}
-              rowActions={mayEdit.local ? (edited) => edited.name !== "STANDARD" && menu(edited, { kind: "local", edited }) : undefined}
+              rowActions={mayEdit.local ? (edited) => menu(edited, { kind: "local", edited }) : undefined}
               columns={LOCAL_COLUMNS}
             />
           </Card>

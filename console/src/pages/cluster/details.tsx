@@ -5,6 +5,7 @@ import { Button, Details, Drawer, Meter, Name, Notice, Table } from "../../ui";
 import { scrub, setDiskState, setNodeState } from "./actions";
 import { diskFinding } from "./diagnosis";
 import { Steps } from "./health";
+import { MediumButton } from "./media";
 import {
   type Cluster,
   type ClusterNode,
@@ -12,10 +13,13 @@ import {
   diskCondition,
   diskFill,
   disksOf,
+  hasMedia,
   isOnline,
   isSilent,
+  mediumLabel,
   nodeCondition,
   nodeOf,
+  outageOf,
   sum,
 } from "./model";
 import { ConditionBadge } from "./parts";
@@ -49,6 +53,7 @@ export function DiskTable({ cluster, disks, isBrief }: { cluster: Cluster; disks
         { header: "Disk", cell: (disk) => <Name value={disk.path} wrap />, sort: (disk) => disk.path },
         !isBrief &&
           cluster.nodes.length > 0 && { header: "Node", cell: (disk) => <Name value={disk.node ?? ""} />, sort: (disk) => disk.node ?? "" },
+        hasMedia(cluster) && { header: "Medium", cell: (disk) => mediumLabel(disk), sort: (disk) => mediumLabel(disk) },
         { header: "State", cell: (disk) => <ConditionBadge {...condition(disk)} />, sort: (disk) => condition(disk).label },
         { header: "Fill", cell: (disk) => <Fill disk={disk} />, sort: diskFill },
         bytes("Data", (disk) => disk.used_bytes),
@@ -63,6 +68,7 @@ function DiskButtons({ disk }: { disk: Disk }) {
   return (
     <div class="row">
       {isOnline(disk) && can("cairn:RepairRun") && <Button onClick={() => scrub(disk)}>Scrub now</Button>}
+      {can("cairn:DiskDrain") && <MediumButton disk={disk} />}
       {mayDrain && isOnline(disk) && disk.placement === "in" && <Button onClick={() => setDiskState(disk, "draining")}>Drain disk</Button>}
       {mayDrain && disk.placement === "draining" && <Button onClick={() => setDiskState(disk, "in")}>Return to service</Button>}
       {mayDrain && disk.placement !== "in" && (
@@ -78,7 +84,7 @@ export function DiskDrawer({ cluster, disk, onClose }: DrawerProps & { disk: Dis
   const node = nodeOf(cluster, disk);
   const online = isOnline(disk);
   const finding = !online && diskFinding(cluster, disk);
-  const outage = cluster.disks_away.find(({ id }) => id === disk.id);
+  const outage = outageOf(cluster, disk);
   return (
     <Drawer title={disk.path} description="Disk" onClose={onClose}>
       {finding && <Notice tone="warning">{visibleText(finding.detail ?? "")}</Notice>}
@@ -94,6 +100,7 @@ export function DiskDrawer({ cluster, disk, onClose }: DrawerProps & { disk: Dis
               <Name value={node.name} />
             </a>,
           ],
+          ["Medium", mediumLabel(disk)],
           online && ["Fill", <Fill key="fill" disk={disk} />],
           online && ["Free", `${formatBytes(disk.free_bytes)} of ${formatBytes(disk.total_bytes)}`],
           online && ["Cairn's data", formatBytes(disk.used_bytes)],

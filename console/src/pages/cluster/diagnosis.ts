@@ -13,6 +13,8 @@ import {
   isOnline,
   isSilent,
   nodeOf,
+  oncePerReport,
+  outageOf,
   parseScheme,
   storageNodes,
   writableDisks,
@@ -49,6 +51,9 @@ const STEPS: Record<string, Step> = {
   class_unwritable: SHOW_DISKS,
   data_unreadable: link("Find affected objects", ["cluster", "redundancy"]),
   disks_in_doubt: link("Check the data", ["cluster", "redundancy"]),
+  medium_full: SHOW_DISKS,
+  medium_offline: SHOW_DISKS,
+  medium_short: SHOW_DISKS,
   metadata_behind: link("Show cluster", ["cluster"]),
   migrating: SHOW_MIGRATIONS,
   migration_trouble: SHOW_MIGRATIONS,
@@ -56,7 +61,16 @@ const STEPS: Record<string, Step> = {
   repair_paused: { kind: "resume" },
   writes_refused: SHOW_DISKS,
 };
-const OUTAGE_IDS = ["data_unreadable", "salvage_first", "writes_refused", "key_service_failing", "tier_unreadable", "tier_unmarked"];
+const OUTAGE_IDS = [
+  "data_unreadable",
+  "salvage_first",
+  "writes_refused",
+  "medium_full",
+  "medium_offline",
+  "key_service_failing",
+  "tier_unreadable",
+  "tier_unmarked",
+];
 
 export function timeLeft(seconds: number | null): string {
   return seconds === null ? "Not known yet" : `About ${formatDuration(Math.max(1, seconds))}`;
@@ -79,13 +93,16 @@ export function hasRoomToRebuild(cluster: Cluster): boolean {
   return writableDisks(cluster).length >= data + parity;
 }
 
-function remedy(cluster: Cluster, disk: Disk, hasRoom: boolean): { text: string; steps: Step[] } {
-  const outage = cluster.disks_away.find(({ id }) => id === disk.id);
+const isHalfSilent = oncePerReport((cluster) => {
   const nodes = storageNodes(cluster);
+  return nodes.length > 0 && 2 * nodes.filter(isSilent).length >= nodes.length;
+});
+
+function remedy(cluster: Cluster, disk: Disk, hasRoom: boolean): { text: string; steps: Step[] } {
+  const outage = outageOf(cluster, disk);
   if (needsDisksBack(cluster)) return { text: "Bring it back, because some data may exist nowhere else.", steps: [] };
   if (outage?.maintenance) return { text: "Nothing is rebuilt during maintenance.", steps: [] };
-  if (nodes.length > 0 && 2 * nodes.filter(isSilent).length >= nodes.length)
-    return { text: "At least half of the nodes are silent, so check the power and the network.", steps: [] };
+  if (isHalfSilent(cluster)) return { text: "At least half of the nodes are silent, so check the power and the network.", steps: [] };
   if (cluster.repair.queued_extents === 0) return { text: "No object depends on it.", steps: [] };
   if (cluster.repair_paused) return { text: "Nothing is rebuilt while repair is paused.", steps: [] };
   if (hasRoom && outage?.given_up) return { text: "Its data is being rebuilt on the other disks.", steps: [FOLLOW_REPAIR] };

@@ -2,7 +2,18 @@
 import { classes, formatBytes, formatPercent, href, navigate, plural, visibleText } from "../../lib";
 import { Icon, Name } from "../../ui";
 import { compareNames } from "./load";
-import { type ClusterNode, type Disk, diskCondition, diskFill, diskName, groupBy, isOnline, nodeCondition, sum } from "./model";
+import {
+  type ClusterNode,
+  type Disk,
+  diskCondition,
+  diskFill,
+  diskName,
+  groupBy,
+  isOnline,
+  mediumLabel,
+  nodeCondition,
+  sum,
+} from "./model";
 import { ConditionBadge } from "./parts";
 
 /** A single server is a machine without a node. */
@@ -42,6 +53,7 @@ function Tiles({ node, disks }: Machine) {
               {isOnline(disk) && (
                 <span class="muted">
                   {formatPercent(diskFill(disk))} of {formatBytes(disk.total_bytes)}
+                  {disk.medium && ` ${mediumLabel(disk)}`}
                 </span>
               )}
             </span>

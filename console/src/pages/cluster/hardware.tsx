@@ -3,9 +3,12 @@ import { href, navigate, type Route } from "../../lib";
 import { Card, EmptyState, Notice, SearchField, Segmented, Switch } from "../../ui";
 import { DiskDrawer, DiskTable, NodeDrawer } from "./details";
 import { Drawing, Legend, type Machine, TILES_MAX } from "./drawing";
+import { MediaTable } from "./media";
 import { type Cluster, type Disk, diskCondition, disksOf, isCluster, nodeOf, storageNodes } from "./model";
+import { NodeTable } from "./node-table";
 import { Processes } from "./processes";
 
+const DRAWN_NODES_MAX = 64;
 const VIEWS = [
   { value: "", label: "Map" },
   { value: "list", label: "List" },
@@ -19,7 +22,9 @@ function Matches({ cluster, needle, onlyTrouble, isList }: { cluster: Cluster; n
   const matches = (disk: Disk) => {
     const node = nodeOf(cluster, disk);
     if (onlyTrouble && diskCondition(disk, node).tone === "ok") return false;
-    return disk.id.startsWith(needle) || [node?.zone, node?.rack, disk.node, disk.path].join(" ").toLowerCase().includes(needle);
+    return (
+      disk.id.startsWith(needle) || [node?.zone, node?.rack, disk.node, disk.path, disk.medium].join(" ").toLowerCase().includes(needle)
+    );
   };
   const isFiltered = onlyTrouble || needle !== "";
   const machines = machinesOf(cluster).filter(({ disks }) => !isFiltered || disks.some(matches));
@@ -31,6 +36,14 @@ function Matches({ cluster, needle, onlyTrouble, isList }: { cluster: Cluster; n
     );
   }
   if (isList && isCluster(cluster)) return <DiskTable cluster={cluster} disks={cluster.disks.filter(matches)} />;
+  if (machines.length > DRAWN_NODES_MAX) {
+    return (
+      <>
+        <p class="muted small">Nodes that need attention come first. Filter down to {DRAWN_NODES_MAX} nodes to see a map of their disks.</p>
+        <NodeTable machines={machines} />
+      </>
+    );
+  }
   const isDense = cluster.disks.length > TILES_MAX;
   return (
     <>
@@ -55,6 +68,7 @@ export function Hardware({ cluster, query }: { cluster: Cluster; query: Route["q
     <>
       {query.disk && !disk && <Notice>That disk is no longer part of the store.</Notice>}
       {query.node && !node && <Notice>That node is no longer part of the cluster.</Notice>}
+      <MediaTable cluster={cluster} />
       {isCluster(cluster) && (
         <div class="row cluster-toolbar">
           <Segmented label="View" value={query.view ?? ""} options={VIEWS} onChange={show} />

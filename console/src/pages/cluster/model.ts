@@ -1,6 +1,19 @@
 // What the admin API reports about the store (docs/reference/admin-api.md), and the words for its states.
 import type { Tone } from "../../ui";
 
+export const MEDIA = { nvme: "NVMe", ssd: "SSD", hdd: "HDD" };
+export type Medium = keyof typeof MEDIA;
+export const MEDIUM_OPTIONS = Object.entries(MEDIA).map(([value, label]) => ({ value, label }));
+
+export interface MediumTotal {
+  medium: Medium | null;
+  disks: number;
+  disks_online: number;
+  total_bytes: number;
+  free_bytes: number;
+  used_bytes: number;
+}
+
 export interface Disk {
   id: string;
   node: string | null;
@@ -8,6 +21,8 @@ export interface Disk {
   state: "online" | "full" | "fenced" | "absent";
   placement: "in" | "draining" | "out";
   reason: string;
+  medium?: Medium | null;
+  medium_source?: "detected" | "option" | "command" | null;
   filesystem?: string | null;
   total_bytes: number;
   free_bytes: number;
@@ -50,6 +65,9 @@ export interface Status {
   notices: Advice[];
   version: string;
   erasure: string;
+  /** Of STANDARD. */
+  medium?: Medium | null;
+  media?: MediumTotal[];
   buckets: number;
   objects: number;
   versions: number;
@@ -135,16 +153,36 @@ export function isSilent(node: ClusterNode): boolean {
   return node.heartbeat_age_seconds === null || node.heartbeat_age_seconds >= SILENT_SECONDS;
 }
 
-export function storageNodes(cluster: Cluster): ClusterNode[] {
-  return cluster.nodes.filter((node) => node.role === "storage-node");
+/** Computes a value once for each report, because thousands of disks ask for it. */
+export function oncePerReport<T>(compute: (cluster: Cluster) => T): (cluster: Cluster) => T {
+  const known = new WeakMap<Cluster, T>();
+  return (cluster) => {
+    const value = known.get(cluster) ?? compute(cluster);
+    known.set(cluster, value);
+    return value;
+  };
 }
 
+export const storageNodes = oncePerReport(({ nodes }) => nodes.filter((node) => node.role === "storage-node"));
+export const hasMedia = oncePerReport(({ disks }) => disks.some((disk) => disk.medium));
+const nodesByName = oncePerReport((cluster) => groupBy(storageNodes(cluster), (node): string | null => node.name));
+const disksByNode = oncePerReport(({ disks }) => groupBy(disks, (disk) => disk.node));
+const outagesById = oncePerReport((cluster) => new Map(cluster.disks_away.map((outage) => [outage.id, outage])));
+
 export function nodeOf(cluster: Cluster, disk: Disk): ClusterNode | undefined {
-  return cluster.nodes.find((node) => node.name === disk.node && node.role === "storage-node");
+  return nodesByName(cluster).get(disk.node)?.[0];
 }
 
 export function disksOf(cluster: Cluster, node: ClusterNode): Disk[] {
-  return cluster.disks.filter((disk) => disk.node === node.name);
+  return disksByNode(cluster).get(node.name) ?? [];
+}
+
+export function outageOf(cluster: Cluster, disk: Disk): Outage | undefined {
+  return outagesById(cluster).get(disk.id);
+}
+
+export function mediumLabel({ medium }: { medium?: Medium | null }, otherwise = "Unknown"): string {
+  return medium ? MEDIA[medium] : otherwise;
 }
 
 /** The disks that new and rebuilt shards can go to. */

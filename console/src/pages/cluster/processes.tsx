@@ -30,7 +30,9 @@ export function Processes({ cluster }: { cluster: Cluster }) {
         {(rows) => (
           <Table
             label="Processes"
-            rows={[...rows.map(memberRow), ...gateways]}
+            rows={[...rows.map(memberRow), ...gateways].sort(
+              (a, b) => Number(a.condition.tone === "ok") - Number(b.condition.tone === "ok"),
+            )}
             rowKey={(row) => row.id}
             pageSize={15}
             columns={[

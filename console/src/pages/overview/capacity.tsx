@@ -1,6 +1,7 @@
 import { can, serverNow } from "../../api";
 import { formatBytes, href, usePoll } from "../../lib";
 import { Button, Card, Loaded, type Series, TimeChart } from "../../ui";
+import { MediaTable } from "../cluster/media";
 import type { Cluster } from "../cluster/model";
 import { STEP_SECONDS, type Step, timeline, totalsAt } from "../usage/history";
 import { readUsage } from "../usage/report";
@@ -80,6 +81,7 @@ export function Capacity({ cluster, space }: { cluster: Cluster; space: Space })
       }
     >
       <SpaceBar space={space} />
+      <MediaTable cluster={cluster} />
       <Loaded load={growth}>{(data) => data && <GrowthChart {...data} room={space.room} />}</Loaded>
       {space.isShared && (
         <p class="muted small">Some disks are directories on one file system. They share its space, and would fail together.</p>

@@ -31,7 +31,7 @@ export function stripedBytes(free: number[], width: number): number {
 
 function roomOf(cluster: Cluster): number {
   const { data, parity } = parseScheme(cluster.erasure);
-  const disks = writableDisks(cluster);
+  const disks = writableDisks(cluster).filter((disk) => !cluster.medium || disk.medium === cluster.medium);
   const sharers = (disk: Disk) => (disk.filesystem ? disks.filter((other) => other.filesystem === disk.filesystem).length : 1);
   const free = disks.map((disk) => Math.max(0, disk.free_bytes - RESERVE * disk.total_bytes) / sharers(disk));
   // With too few disks, Cairn writes narrower stripes, or refuses.

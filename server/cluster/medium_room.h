@@ -1,0 +1,16 @@
+/* medium_room - whether the disks of a medium suffice for an erasure scheme. Pure functions. */
+#ifndef SERVER_CLUSTER_MEDIUM_ROOM_H
+#define SERVER_CLUSTER_MEDIUM_ROOM_H
+
+#include "common/cluster/layout.h"
+#include "common/messages/metadata_messages.h"
+
+/* The disks that fit the medium and are not leaving. Offline ones count until they are marked as failed. */
+unsigned medium_room_disks(const struct meta_cluster_reply *map, uint8_t medium);
+/*
+ * The medium needs k+m disks. Unless `may_crowd`, it must also survive the loss of a node, a rack or a zone wherever the same scheme
+ * would on all disks. The error is CONFLICT, with the counts. A class without a medium always passes.
+ */
+MUST_CHECK enum errc medium_room_check(const struct meta_cluster_reply *map, struct layout_class class, bool may_crowd, struct error *e);
+
+#endif
