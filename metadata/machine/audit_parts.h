@@ -53,15 +53,24 @@ struct audit {
     size_t list_count, list_capacity;
     uint64_t tier_sums[AUDIT_TIER_SUM_COUNT];
     uint64_t gc_extents, gc_extent_rows;
+    uint64_t finding_count;
+    struct key indexed_until; /* index_rows.h */
+    uint64_t tally_sum;
     uint64_t gone_bodies, gone_leaving; /* BODY rows and GC_BODY items of buckets that are not there */
 };
 
 typedef enum errc (*audit_row)(struct audit *a, struct slice key, struct slice value, void *data);
 
+struct audit_table {
+    enum key_table table;
+    audit_row row;
+};
+
 /* Shows every row of the table to `row`, in order. */
 MUST_CHECK enum errc audit_walk(struct audit *a, enum key_table table, audit_row row, void *data);
 /* The same from this key on, to the end of its table. */
 MUST_CHECK enum errc audit_walk_from(struct audit *a, const struct key *first, audit_row row, void *data);
+MUST_CHECK enum errc audit_walk_all(struct audit *a, const struct audit_table *tables, size_t count, void *data);
 void audit_found(struct audit *a, const char *kind, const char *format, ...) __attribute__((format(printf, 3, 4)));
 /* An array that grows; the element is zeroed. */
 void *audit_grow(void *array, size_t *capacity, size_t count, size_t element_bytes);
@@ -70,6 +79,9 @@ struct audit_bucket *audit_bucket_find(struct audit *a, uint64_t id); /* NULL: t
 /* audit_refs.c: extents and manifests against who names them */
 MUST_CHECK enum errc audit_extents(struct audit *a);
 MUST_CHECK enum errc audit_manifests(struct audit *a);
+/* audit_index.c */
+void audit_tally_extent(struct audit *a, struct slice key, const struct extent *extent);
+MUST_CHECK enum errc audit_indexes(struct audit *a); /* after audit_extents() */
 /* audit_quota.c */
 MUST_CHECK enum errc audit_quotas(struct audit *a);
 /* audit_pack.c */

@@ -1,10 +1,10 @@
 /*
- * Extents and manifests against who names them, a window of ids at a time: the window is read from its table in order, so
- * that an id is found by halving, then everything that may name one of them is walked.
+ * Extents and manifests against the rows that name them. The first pass only feeds a sieve (audit_sieve.h). If that finds differences,
+ * further passes read the records that it has chosen into a window, and compare them one by one.
  */
 #include "common/base/bytes.h"
 #include "common/base/mem.h"
-#include "metadata/machine/audit_parts.h"
+#include "metadata/machine/audit_sieve.h"
 #include "metadata/machine/tier_rows.h"
 
 #include <stdlib.h>
@@ -20,73 +20,85 @@ struct named {
     bool sparse, wanted_sparse;  /* in the table of sparse extents */
 };
 
-struct window {
-    struct named *named;
-    size_t count, capacity, limit;
-    struct key next;             /* the first row behind the window */
-    bool more;
-};
-
-static struct named *window_find(const struct window *w, const uint8_t id[ID_BYTES])
-{
-    size_t low = 0;
-    for (size_t high = w->count; low < high;) {
-        size_t middle = low + (high - low) / 2;
-        if (memcmp(w->named[middle].id, id, ID_BYTES) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low < w->count && memcmp(w->named[low].id, id, ID_BYTES) == 0 ? &w->named[low] : NULL;
-}
-
-/* Would the id stand in this window if it had a row? The first window begins with the least id there can be. */
-static bool window_covers(const struct window *w, const struct key *first, const uint8_t id[ID_BYTES])
-{
-    bool above = first->len < 1 + ID_BYTES || memcmp(id, first->bytes + 1, ID_BYTES) >= 0;
-    bool below = !w->more || memcmp(id, w->next.bytes + 1, ID_BYTES) < 0;
-    return above && below;
-}
+/* What a row says about an id. The group or rank is added. */
+#define SAYS_USED   UINT64_C(0)
+#define SAYS_GROUP  (UINT64_C(1) << 32)
+#define SAYS_RANK   (UINT64_C(2) << 32)
+#define SAYS_SPARSE (UINT64_C(3) << 32)
+#define SAYS_WRONG  (UINT64_C(4) << 32) /* nothing subtracts it */
 
 struct pass {
-    struct window window;
-    struct key first;
-    struct key end; /* extents: where the tiered ones have filled the window; empty: they have not */
+    struct audit_sieve sieve;
+    bool is_first;
+    struct named *window; /* by id */
+    size_t count, capacity;
 };
 
-static struct named *pass_add(struct pass *pass, const uint8_t *id)
+static int named_compare(const void *a, const void *b)
 {
-    struct window *w = &pass->window;
-    w->named = audit_grow(w->named, &w->capacity, w->count, sizeof(*w->named));
-    struct named *named = &w->named[w->count++];
-    memcpy(named->id, id, ID_BYTES);
-    return named;
+    return memcmp(a, b, ID_BYTES);
 }
 
-/* True when the row belongs to the next window. */
-static bool pass_is_full(struct pass *pass, struct slice key)
+static void record_sum(struct audit_sieve *sieve, const struct named *named, bool has_group)
 {
-    struct window *w = &pass->window;
-    if (w->more || w->count < w->limit) {
-        return w->more;
+    audit_sieve_count(sieve, named->id);
+    audit_sieve_add(sieve, named->id, SIEVE_REFERENCES, SAYS_USED, named->recorded);
+    if (named->recorded == 0) {
+        audit_sieve_add(sieve, named->id, SIEVE_REFERENCES, SAYS_WRONG, 1);
     }
-    w->more = true;
-    w->next.len = key.len;
-    memcpy(w->next.bytes, key.data, key.len);
-    return true;
+    if (has_group) {
+        audit_sieve_add(sieve, named->id, SIEVE_INDEXES, SAYS_GROUP + named->group, 1);
+    }
+    if (named->wanted_rank != 0) {
+        audit_sieve_add(sieve, named->id, SIEVE_INDEXES, SAYS_RANK + named->wanted_rank - 1, 1);
+    }
+    if (named->wanted_sparse) {
+        audit_sieve_add(sieve, named->id, SIEVE_INDEXES, SAYS_SPARSE, 1);
+    }
 }
 
-/* Ends a walk early, and is no error. */
-#define WALK_ENOUGH ERRC_EXISTS
-
-static enum errc window_read(struct audit *a, struct pass *pass, audit_row row)
+static void record_take(struct pass *pass, const struct named *named, bool has_group)
 {
-    pass->window.count = 0;
-    pass->window.more = false;
-    pass->window.limit = a->config->window != 0 ? a->config->window : AUDIT_WINDOW;
-    enum errc rc = audit_walk_from(a, &pass->first, row, pass);
-    return rc == WALK_ENOUGH ? ERRC_OK : rc;
+    if (pass->is_first) {
+        record_sum(&pass->sieve, named, has_group);
+    } else if (audit_sieve_is_chosen(&pass->sieve, named->id)) {
+        pass->window = audit_grow(pass->window, &pass->capacity, pass->count, sizeof(*pass->window));
+        pass->window[pass->count++] = *named;
+    }
+}
+
+static struct named *window_find(const struct pass *pass, const uint8_t id[ID_BYTES])
+{
+    return pass->count > 0 ? bsearch(id, pass->window, pass->count, sizeof(*pass->window), named_compare) : NULL;
+}
+
+/* Takes in what a row says about the id. True if this pass compares that with the id's record. */
+static bool statement_take(struct pass *pass, const uint8_t id[ID_BYTES], uint64_t statement)
+{
+    if (pass->is_first) {
+        audit_sieve_add(&pass->sieve, id, statement == SAYS_USED ? SIEVE_REFERENCES : SIEVE_INDEXES, statement, -1);
+        return false;
+    }
+    return audit_sieve_is_chosen(&pass->sieve, id);
+}
+
+static enum errc passes_run(struct audit *a, enum errc (*run)(struct audit *a, struct pass *pass), const char *kind, const char *rest)
+{
+    struct pass pass = { .is_first = true };
+    enum errc rc;
+    audit_sieve_init(&pass.sieve, a, a->recorded.status.extents + a->counted.versions);
+    do {
+        rc = run(a, &pass);
+        pass.is_first = false;
+        pass.count = 0;
+    } while (rc == ERRC_OK && audit_sieve_next_round(&pass.sieve));
+    if (rc == ERRC_OK) {
+        audit_sieve_report_rest(&pass.sieve, SIEVE_REFERENCES, kind, rest);
+        audit_sieve_report_rest(&pass.sieve, SIEVE_INDEXES, "index_wrong", "extents do not match the indexes");
+    }
+    audit_sieve_done(&pass.sieve);
+    mem_free(pass.window);
+    return rc;
 }
 
 /* ---- extents ---- */
@@ -98,69 +110,35 @@ static enum errc on_extent(struct audit *a, struct slice key, struct slice value
     if (key.len != 1 + ID_BYTES) {
         return record_error(a->e, ERRC_CORRUPT, "an extent: its key");
     }
-    if (pass->end.len > 0 && memcmp(key.data + 1, pass->end.bytes + 1, ID_BYTES) >= 0) {
-        return WALK_ENOUGH;
-    }
-    if (pass_is_full(pass, key)) {
-        return WALK_ENOUGH;
-    }
-    enum errc rc = record_extent_decode(value, &extent);
+    const enum errc rc = record_extent_decode(value, &extent);
     if (rc != ERRC_OK) {
         return record_error(a->e, rc, "an extent");
     }
-    struct named *named = pass_add(pass, key.data + 1);
-    named->recorded = extent.references;
-    named->is_tiered = extent_is_tiered(&extent);
-    if (named->is_tiered) {
-        return ERRC_OK;
+    struct named named = { .recorded = extent.references, .is_tiered = extent_is_tiered(&extent) };
+    memcpy(named.id, key.data + 1, ID_BYTES);
+    if (!named.is_tiered) {
+        named.group = extent.group;
+        named.wanted_rank = extent_in_repair(&extent) ? (uint16_t)(meta_repair_rank(&extent) + 1) : 0;
+        named.wanted_sparse = extent_is_sparse(&extent);
     }
-    named->group = extent.group;
-    named->wanted_rank = extent_in_repair(&extent) ? (uint16_t)(meta_repair_rank(&extent) + 1) : 0;
-    named->wanted_sparse = extent_is_sparse(&extent);
-    extent_count(&a->counted, &extent, true);
+    if (!named.is_tiered && pass->is_first) {
+        extent_count(&a->counted, &extent, true);
+        audit_tally_extent(a, key, &extent);
+    }
+    record_take(pass, &named, !named.is_tiered);
     return ERRC_OK;
-}
-
-static int named_compare(const void *a, const void *b)
-{
-    return memcmp(((const struct named *)a)->id, ((const struct named *)b)->id, ID_BYTES);
-}
-
-/* A reference may name a row of either table, so the window has both. It ends where the first of them reaches the limit. */
-static enum errc extents_read(struct audit *a, struct pass *pass)
-{
-    struct window *w = &pass->window;
-    pass->end.len = 0;
-    pass->first.bytes[0] = TABLE_TIERED;
-    enum errc rc = window_read(a, pass, on_extent);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    const size_t tiered_count = w->count;
-    if (w->more) {
-        pass->end = w->next;
-    }
-    w->more = false;
-    w->limit += tiered_count;
-    pass->first.bytes[0] = TABLE_EXTENT;
-    rc = audit_walk_from(a, &pass->first, on_extent, pass);
-    w->more = w->more || pass->end.len > 0;
-    if (tiered_count > 0) {
-        qsort(w->named, w->count, sizeof(*w->named), named_compare);
-    }
-    while (w->count > 0 && !window_covers(w, &pass->first, w->named[w->count - 1].id)) {
-        w->count--;
-    }
-    return rc == WALK_ENOUGH ? ERRC_OK : rc;
 }
 
 static void ref_take(struct audit *a, struct pass *pass, const uint8_t *id)
 {
-    struct named *named = window_find(&pass->window, id);
+    a->counts.references += pass->is_first ? 1 : 0;
+    if (!statement_take(pass, id, SAYS_USED)) {
+        return;
+    }
+    struct named *named = window_find(pass, id);
     if (named != NULL) {
         named->counted++;
-        a->counts.references++;
-    } else if (window_covers(&pass->window, &pass->first, id)) {
+    } else {
         char text[ID_HEX_BYTES];
         id_hex(id, text);
         audit_found(a, "reference_dangling", "a version, part or gc item refers to extent %s, which has no record", text);
@@ -224,11 +202,14 @@ static enum errc on_twin(struct audit *a, struct slice key, struct slice value, 
 }
 
 /* A row of an index whose key ends with the id of an extent. */
-static struct named *index_find(struct audit *a, const struct pass *pass, struct slice key, const char *which)
+static struct named *index_find(struct audit *a, struct pass *pass, struct slice key, uint64_t statement, const char *which)
 {
     const uint8_t *id = key.data + key.len - ID_BYTES;
-    struct named *named = window_find(&pass->window, id);
-    if (named == NULL && window_covers(&pass->window, &pass->first, id)) {
+    if (!statement_take(pass, id, statement)) {
+        return NULL;
+    }
+    struct named *named = window_find(pass, id);
+    if (named == NULL) {
         char text[ID_HEX_BYTES];
         id_hex(id, text);
         audit_found(a, "index_wrong", "the index %s names extent %s, which has no record", which, text);
@@ -242,7 +223,7 @@ static enum errc on_group_row(struct audit *a, struct slice key, struct slice va
     if (key.len != 1 + 4 + ID_BYTES) {
         return record_error(a->e, ERRC_CORRUPT, "the index by group: a key");
     }
-    struct named *named = index_find(a, data, key, "by group");
+    struct named *named = index_find(a, data, key, SAYS_GROUP + load_be32(key.data + 1), "by group");
     if (named != NULL) {
         named->in_group += load_be32(key.data + 1) == named->group ? 1 : 2;
     }
@@ -255,7 +236,7 @@ static enum errc on_repair_row(struct audit *a, struct slice key, struct slice v
     if (key.len != 2 + ID_BYTES) {
         return record_error(a->e, ERRC_CORRUPT, "the repair queue: a key");
     }
-    struct named *named = index_find(a, data, key, "of repair");
+    struct named *named = index_find(a, data, key, SAYS_RANK + key.data[1], "of repair");
     if (named != NULL) {
         named->rank = named->rank != 0 ? RANK_TWICE : (uint16_t)(key.data[1] + 1);
     }
@@ -268,7 +249,7 @@ static enum errc on_sparse_row(struct audit *a, struct slice key, struct slice v
     if (key.len != 1 + ID_BYTES) {
         return record_error(a->e, ERRC_CORRUPT, "the table of sparse extents: a key");
     }
-    struct named *named = index_find(a, data, key, "of sparse ones");
+    struct named *named = index_find(a, data, key, SAYS_SPARSE, "of sparse ones");
     if (named != NULL) {
         named->sparse = true;
     }
@@ -282,8 +263,8 @@ static enum errc on_gc_extent_row(struct audit *a, struct slice key, struct slic
         return record_error(a->e, ERRC_CORRUPT, "the index of gc: a key");
     }
     const struct pass *pass = data;
-    a->gc_extent_rows += window_covers(&pass->window, &pass->first, key.data + 1) ? 1 : 0;
-    struct named *named = window_find(&pass->window, key.data + 1);
+    a->gc_extent_rows += pass->is_first ? 1 : 0;
+    struct named *named = window_find(pass, key.data + 1);
     if (named != NULL) {
         named->in_gc = true;
     }
@@ -316,29 +297,68 @@ static void extent_check(struct audit *a, const struct named *named)
     }
 }
 
-enum errc audit_extents(struct audit *a)
+/* Ends a walk early, and is no error. */
+#define WALK_ENOUGH ERRC_EXISTS
+
+static enum errc on_first_row(struct audit *a, struct slice key, struct slice value, void *ret_key)
 {
-    static const struct { enum key_table table; audit_row row;
-    } walks[] = {
+    (void)a;
+    (void)value;
+    key_table_raw(ret_key, key.data[0], key.data + 1, ID_BYTES);
+    return WALK_ENOUGH;
+}
+
+/* Sums cannot show that two tables have no id in common. Each seeks to the other's next id in turn, so the smaller one sets the cost. */
+static enum errc overlap_find(struct audit *a, struct pass *pass, enum key_table one, enum key_table other)
+{
+    struct key from, found;
+    key_begin(&from, one);
+    for (;;) {
+        const enum errc rc = audit_walk_from(a, &from, on_first_row, &found);
+        if (rc != WALK_ENOUGH) {
+            return rc;
+        }
+        const bool is_common = slice_equal(key_slice(&from), key_slice(&found));
+        key_table_raw(&from, found.bytes[0] == one ? other : one, found.bytes + 1, ID_BYTES);
+        if (is_common) {
+            audit_sieve_add(&pass->sieve, found.bytes + 1, SIEVE_REFERENCES, SAYS_WRONG, 1);
+            key_u8(&from, 0);
+        }
+    }
+}
+
+static enum errc extents_pass(struct audit *a, struct pass *pass)
+{
+    static const struct audit_table records[] = { { TABLE_TIERED, on_extent }, { TABLE_EXTENT, on_extent } };
+    static const struct audit_table walks[] = {
         { TABLE_SPARSE, on_sparse_row }, { TABLE_TWIN, on_twin },
         { TABLE_BODY, on_body_refs },    { TABLE_MANIFEST, on_manifest_refs },
         { TABLE_GC, on_gc_refs },        { TABLE_EXTENT_GROUP, on_group_row },
         { TABLE_REPAIR, on_repair_row }, { TABLE_GC_EXTENT, on_gc_extent_row },
     };
-    struct pass pass = { .window.count = 0 };
-    enum errc rc = ERRC_OK;
-    key_begin(&pass.first, TABLE_EXTENT);
-    for (bool more = true; more && rc == ERRC_OK; more = pass.window.more) {
-        rc = extents_read(a, &pass);
-        for (size_t i = 0; rc == ERRC_OK && i < sizeof(walks) / sizeof(walks[0]); i++) {
-            rc = audit_walk(a, walks[i].table, walks[i].row, &pass);
-        }
-        for (size_t i = 0; rc == ERRC_OK && i < pass.window.count; i++) {
-            extent_check(a, &pass.window.named[i]);
-        }
-        pass.first = pass.window.next;
+    static const enum key_table disjoint[][2] = { { TABLE_GC_EXTENT, TABLE_EXTENT },
+                                                  { TABLE_TIERED, TABLE_GC_EXTENT },
+                                                  { TABLE_TIERED, TABLE_EXTENT } };
+    enum errc rc = audit_walk_all(a, records, sizeof(records) / sizeof(records[0]), pass);
+    if (rc != ERRC_OK) {
+        return rc;
     }
-    mem_free(pass.window.named);
+    if (pass->count > 0) {
+        qsort(pass->window, pass->count, sizeof(*pass->window), named_compare);
+    }
+    rc = audit_walk_all(a, walks, sizeof(walks) / sizeof(walks[0]), pass);
+    for (size_t i = 0; rc == ERRC_OK && pass->is_first && i < sizeof(disjoint) / sizeof(disjoint[0]); i++) {
+        rc = overlap_find(a, pass, disjoint[i][0], disjoint[i][1]); /* the walks have checked the length of these keys */
+    }
+    for (size_t i = 0; rc == ERRC_OK && i < pass->count; i++) {
+        extent_check(a, &pass->window[i]);
+    }
+    return rc;
+}
+
+enum errc audit_extents(struct audit *a)
+{
+    const enum errc rc = passes_run(a, extents_pass, "reference_wrong", "extents do not match their references");
     if (rc == ERRC_OK && a->gc_extents != a->gc_extent_rows) {
         audit_found(a, "index_wrong", "%llu extents wait in the gc queue, its index by id has %llu",
                     (unsigned long long)a->gc_extents, (unsigned long long)a->gc_extent_rows);
@@ -354,20 +374,23 @@ static enum errc on_manifest(struct audit *a, struct slice key, struct slice val
     if (key.len != 1 + ID_BYTES) {
         return record_error(a->e, ERRC_CORRUPT, "a manifest: its key");
     }
-    if (pass_is_full(data, key)) {
-        return WALK_ENOUGH;
-    }
-    pass_add(data, key.data + 1)->recorded = 1;
-    a->counts.manifests++;
+    struct pass *pass = data;
+    struct named named = { .recorded = 1 };
+    memcpy(named.id, key.data + 1, ID_BYTES);
+    record_take(pass, &named, false);
+    a->counts.manifests += pass->is_first ? 1 : 0;
     return ERRC_OK;
 }
 
 static void manifest_take(struct audit *a, struct pass *pass, const uint8_t id[16])
 {
-    struct named *named = window_find(&pass->window, id);
+    if (!statement_take(pass, id, SAYS_USED)) {
+        return;
+    }
+    struct named *named = window_find(pass, id);
     if (named != NULL) {
         named->counted++;
-    } else if (window_covers(&pass->window, &pass->first, id)) {
+    } else {
         char text[ID_HEX_BYTES];
         id_hex(id, text);
         audit_found(a, "manifest_wrong", "part %s has no manifest", text);
@@ -386,17 +409,18 @@ static enum errc on_part(struct audit *a, struct slice key, struct slice value, 
     return ERRC_OK;
 }
 
+static int list_compare(const void *a, const void *b)
+{
+    return memcmp(a, b, offsetof(struct audit_list, done));
+}
+
 /* Parts of this chunk that a gc item has dropped already. */
 static uint32_t list_dropped(const struct audit *a, struct slice key, uint32_t chunk)
 {
-    for (size_t i = 0; i < a->list_count; i++) {
-        const struct audit_list *list = &a->lists[i];
-        if (load_be64(key.data + 1) == list->bucket && memcmp(key.data + 9, list->upload_id, 16) == 0 &&
-            chunk == list->done / RECORD_PART_CHUNK) {
-            return list->done % RECORD_PART_CHUNK;
-        }
-    }
-    return 0;
+    struct audit_list wanted = { .bucket = load_be64(key.data + 1) };
+    memcpy(wanted.upload_id, key.data + 9, sizeof(wanted.upload_id));
+    const struct audit_list *list = a->list_count > 0 ? bsearch(&wanted, a->lists, a->list_count, sizeof(wanted), list_compare) : NULL;
+    return list != NULL && chunk == list->done / RECORD_PART_CHUNK ? list->done % RECORD_PART_CHUNK : 0;
 }
 
 static enum errc on_part_list(struct audit *a, struct slice key, struct slice value, void *data)
@@ -443,21 +467,25 @@ static void manifest_check(struct audit *a, const struct named *named)
     }
 }
 
+static enum errc manifests_pass(struct audit *a, struct pass *pass)
+{
+    static const struct audit_table walks[] = {
+        { TABLE_MANIFEST, on_manifest },
+        { TABLE_PART, on_part },
+        { TABLE_PART_LIST, on_part_list },
+        { TABLE_GC, on_gc_manifest },
+    };
+    const enum errc rc = audit_walk_all(a, walks, sizeof(walks) / sizeof(walks[0]), pass);
+    for (size_t i = 0; rc == ERRC_OK && i < pass->count; i++) {
+        manifest_check(a, &pass->window[i]);
+    }
+    return rc;
+}
+
 enum errc audit_manifests(struct audit *a)
 {
-    struct pass pass = { .window.count = 0 };
-    enum errc rc = ERRC_OK;
-    key_begin(&pass.first, TABLE_MANIFEST);
-    for (bool more = true; more && rc == ERRC_OK; more = pass.window.more) {
-        rc = window_read(a, &pass, on_manifest);
-        rc = rc == ERRC_OK ? audit_walk(a, TABLE_PART, on_part, &pass) : rc;
-        rc = rc == ERRC_OK ? audit_walk(a, TABLE_PART_LIST, on_part_list, &pass) : rc;
-        rc = rc == ERRC_OK ? audit_walk(a, TABLE_GC, on_gc_manifest, &pass) : rc;
-        for (size_t i = 0; rc == ERRC_OK && i < pass.window.count; i++) {
-            manifest_check(a, &pass.window.named[i]);
-        }
-        pass.first = pass.window.next;
+    if (a->list_count > 0) {
+        qsort(a->lists, a->list_count, sizeof(*a->lists), list_compare);
     }
-    mem_free(pass.window.named);
-    return rc;
+    return passes_run(a, manifests_pass, "manifest_wrong", "manifests do not match the parts that name them");
 }

@@ -2,10 +2,12 @@
 
 #include "common/base/bytes.h"
 #include "common/base/mem.h"
+#include "metadata/machine/index_rows.h"
 #include "metadata/machine/migration_rows.h"
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #define PROGRESS_ROWS 1024
 
@@ -16,6 +18,7 @@ void audit_found(struct audit *a, const char *kind, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
+    a->finding_count++;
     a->config->found(a->config->data, kind, text);
 }
 
@@ -63,6 +66,15 @@ enum errc audit_walk(struct audit *a, enum key_table table, audit_row row, void 
     return audit_walk_from(a, &first, row, data);
 }
 
+enum errc audit_walk_all(struct audit *a, const struct audit_table *tables, size_t count, void *data)
+{
+    enum errc rc = ERRC_OK;
+    for (size_t i = 0; rc == ERRC_OK && i < count; i++) {
+        rc = audit_walk(a, tables[i].table, tables[i].row, data);
+    }
+    return rc;
+}
+
 /* ---- buckets ---- */
 
 struct audit_bucket *audit_bucket_find(struct audit *a, uint64_t id)
@@ -84,14 +96,22 @@ static uint64_t key_bucket(struct slice key)
     return key.len >= KEY_OBJECT_AT ? load_be64(key.data + 1) : 0;
 }
 
-static bool bucket_is_gone(const struct audit *a, uint64_t id)
+static int id_order(const void *left, const void *right)
 {
-    for (size_t i = 0; i < a->gone_count; i++) {
-        if (a->gone_buckets[i] == id) {
-            return true;
-        }
+    const uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
+    return (a > b) - (a < b);
+}
+
+static void ids_sort(uint64_t *ids, size_t count)
+{
+    if (count > 0) {
+        qsort(ids, count, sizeof(*ids), id_order);
     }
-    return false;
+}
+
+static bool ids_have(const uint64_t *ids, size_t count, uint64_t id)
+{
+    return count > 0 && bsearch(&id, ids, count, sizeof(id), id_order) != NULL;
 }
 
 static enum errc on_bucket_name(struct audit *a, struct slice key, struct slice value, void *data)
@@ -292,7 +312,7 @@ static enum errc on_upload(struct audit *a, struct slice key, struct slice value
         bucket->counted.uploads++;
         bucket->counted.part_bytes += upload.row.size;
         a->counted.uploads++;
-    } else if (!bucket_is_gone(a, key_bucket(key))) {
+    } else if (!ids_have(a->gone_buckets, a->gone_count, key_bucket(key))) {
         audit_found(a, "row_orphan", "an upload of bucket %llu, which does not exist", (unsigned long long)key_bucket(key));
     }
     return ERRC_OK;
@@ -304,10 +324,7 @@ static enum errc on_trace(struct audit *a, struct slice key, struct slice value,
     bool is_expected = bucket != NULL && (bucket->documents & META_DOC_BIT(META_DOC_MIGRATION)) != 0;
     uint8_t trace;
     (void)data;
-    for (size_t i = 0; !is_expected && i < a->finished_count; i++) {
-        is_expected = a->finished_buckets[i] == key_bucket(key);
-    }
-    if (!is_expected) {
+    if (!is_expected && !ids_have(a->finished_buckets, a->finished_count, key_bucket(key))) {
         audit_found(a, "row_orphan", "a migration trace of bucket %llu, which is not migrating", (unsigned long long)key_bucket(key));
     }
     return migration_trace_decode(value, &trace) ? ERRC_OK : record_error(a->e, ERRC_CORRUPT, "a migration's trace");
@@ -371,20 +388,25 @@ static enum errc on_state(struct audit *a, struct slice key, struct slice value,
     a->counts.index = position.index;
     const struct meta_status *status = &a->recorded.status;
     if (a->config->total_rows != NULL) {
-        atomic_store(a->config->total_rows, 3 * status->versions + 3 * status->extents + 3 * status->gc_items + 1);
+        atomic_store(a->config->total_rows, 3 * status->versions + 2 * status->extents + 4 * status->gc_items + 1);
     }
     return ERRC_OK;
 }
 
+static enum errc on_index_fill(struct audit *a, struct slice key, struct slice value, void *data)
+{
+    (void)key;
+    (void)data;
+    return index_fill_decode(value, &a->indexed_until, a->e);
+}
+
 static enum errc rows_read(struct audit *a)
 {
-    static const struct { enum key_table table; audit_row row;
-    } walks[] = {
-        { TABLE_STATE, on_state },
-        { TABLE_BUCKET_NAME, on_bucket_name },
-        { TABLE_BUCKET, on_bucket },
-        { TABLE_BUCKET_COUNTS, on_bucket_counts },
-        { TABLE_GC, on_gc },
+    static const struct audit_table first[] = {
+        { TABLE_STATE, on_state },   { TABLE_INDEX_FILL, on_index_fill },       { TABLE_BUCKET_NAME, on_bucket_name },
+        { TABLE_BUCKET, on_bucket }, { TABLE_BUCKET_COUNTS, on_bucket_counts }, { TABLE_GC, on_gc },
+    };
+    static const struct audit_table rest[] = {
         { TABLE_CURRENT, on_current },
         { TABLE_NONCURRENT, on_noncurrent },
         { TABLE_BODY, on_body },
@@ -397,11 +419,10 @@ static enum errc rows_read(struct audit *a)
         { TABLE_LAG, on_replication },
         { TABLE_TRACE, on_trace },
     };
-    enum errc rc = ERRC_OK;
-    for (size_t i = 0; rc == ERRC_OK && i < sizeof(walks) / sizeof(walks[0]); i++) {
-        rc = audit_walk(a, walks[i].table, walks[i].row, NULL);
-    }
-    return rc;
+    const enum errc rc = audit_walk_all(a, first, sizeof(first) / sizeof(first[0]), NULL);
+    ids_sort(a->gone_buckets, a->gone_count);
+    ids_sort(a->finished_buckets, a->finished_count);
+    return rc == ERRC_OK ? audit_walk_all(a, rest, sizeof(rest) / sizeof(rest[0]), NULL) : rc;
 }
 
 static void number_check(struct audit *a, const char *whose, const char *what, uint64_t recorded, uint64_t counted)
@@ -472,6 +493,9 @@ enum errc machine_audit(struct kv *kv, const struct machine_audit *config, struc
     rc = rc == ERRC_OK ? audit_manifests(&a) : rc;
     rc = rc == ERRC_OK ? audit_quotas(&a) : rc;
     rc = rc == ERRC_OK ? audit_journals(&a) : rc;
+    if (rc == ERRC_OK) {
+        rc = audit_indexes(&a);
+    }
     if (rc == ERRC_OK) {
         rc = audit_tiers(&a);
     }

@@ -8,7 +8,8 @@
  *              repair and of gc against the records
  *   manifests  each is named by exactly one part, version or gc item, and each name has its manifest
  *   versions   one body for each that is no delete marker, and no other
- * Cost: about five reads of the index rows; memory for AUDIT_WINDOW extents at a time (larger states: more rounds).
+ * Cost: linear in the rows, with at most 24 MiB of sums (audit_sieve.h) and about 400 bytes for each bucket. Naming the extents or
+ * manifests that are wrong takes another pass, with memory for AUDIT_WINDOW of them.
  */
 #ifndef METADATA_MACHINE_MACHINE_AUDIT_H
 #define METADATA_MACHINE_MACHINE_AUDIT_H
@@ -21,6 +22,7 @@
 
 #define AUDIT_WINDOW (1u << 21)
 #define AUDIT_TEXT_BYTES 384
+#define AUDIT_NAMED_ENOUGH 1000 /* findings about extents, or manifests, after which the rest is only counted */
 
 struct audit_counts {
     uint64_t index;              /* position of the log that was looked at */
@@ -38,6 +40,7 @@ struct machine_audit {
     void (*found)(void *data, const char *kind, const char *text);
     void *data;
     uint32_t window;             /* extents or manifests in memory at once; 0: AUDIT_WINDOW */
+    uint64_t hash_key;           /* random, so that defects whose hashes cancel out do not do so in the next audit */
 };
 
 /* kv is a state machine's map. Errors: CORRUPT a row can't be read; CANCELED; those of kv. */

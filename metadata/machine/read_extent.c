@@ -123,6 +123,16 @@ static bool still_there(struct slice key, const struct extent *extent)
     return key.data[0] != TABLE_REPAIR || (extent_in_repair(extent) && key.data[1] == meta_repair_rank(extent));
 }
 
+/* A walk over the records themselves needs no look-up. */
+static enum errc row_extent(struct reader *r, struct kv_iterator *it, struct slice key, struct extent *ret_extent)
+{
+    if (key.data[0] != TABLE_EXTENT) {
+        return read_extent(r, key.data + key.len - ID_BYTES, ret_extent);
+    }
+    const enum errc rc = record_extent_decode(r->kv->vt->iterator_value(it), ret_extent);
+    return rc == ERRC_OK ? ERRC_OK : record_error(r->e, rc, "an extent");
+}
+
 /* Joins the extents that an index names in the last 16 bytes of its keys. */
 static enum errc index_walk(struct reader *r, const struct key *first, const struct key *end)
 {
@@ -144,7 +154,7 @@ static enum errc index_walk(struct reader *r, const struct key *first, const str
             break;
         }
         struct extent *extent = &reply.extents[reply.count];
-        rc = read_extent(r, key.data + key.len - ID_BYTES, extent);
+        rc = row_extent(r, it, key, extent);
         if (rc == ERRC_OK) {
             reply.count += still_there(key, extent) ? 1 : 0;
         } else if (rc == ERRC_NOT_FOUND) {

@@ -90,7 +90,7 @@ enum errc read_tallies_query(struct reader *r)
     if (r->cached_only) {
         return ERRC_WOULD_BLOCK;
     }
-    enum errc rc = read_index_is_filled(r, TABLE_EXTENT, &page.reply.is_counted);
+    enum errc rc = read_index_is_filled(r, TABLE_INDEX_FILL, &page.reply.is_counted); /* all tables: the leader fills until then */
     if (rc == ERRC_OK && page.reply.is_counted) {
         page.it = r->kv->vt->iterate(r->kv, slice_of(&first, 1), slice_of(&end, 1));
         rc = page_fill(&page);
