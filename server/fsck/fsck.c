@@ -132,21 +132,37 @@ static void run_end(struct fsck *fsck, enum errc rc, const struct error *e)
         fsck->checked_ns = env_now_ns(fsck->server->env);
         fsck->checked_findings = fsck->finding_count;
     }
-    end_log(fsck);
+    if (fsck->scope != FSCK_AUDIT_ONLY) {
+        end_log(fsck);
+    }
     (void)pthread_mutex_unlock(&fsck->lock);
+}
+
+static enum errc metadata_audit(struct fsck *fsck, struct error *e)
+{
+    struct audit_counts counts;
+    struct machine_audit audit = {
+        .cancel = &fsck->cancel, .done_rows = &fsck->done, .total_rows = &fsck->total, .found = on_audit_found, .data = fsck
+    };
+    enum errc rc = fsck->scope == FSCK_WITH_FOLLOWER ? fsck_follower_audit(fsck, e) : ERRC_UNAVAILABLE;
+    if (rc != ERRC_UNAVAILABLE) {
+        return rc;
+    }
+    env_random(fsck->server->env, &audit.hash_key, sizeof(audit.hash_key));
+    rc = voter_audit(fsck->server->voter, &audit, &counts, e);
+    if (rc == ERRC_OK) {
+        checked_set(fsck, &counts);
+    }
+    return rc;
 }
 
 static void run_task(struct task *task)
 {
     struct fsck *fsck = container_of(task, struct fsck, task);
     struct error e = ERROR_INIT;
-    struct audit_counts counts;
-    const struct machine_audit audit = { .cancel = &fsck->cancel, .done_rows = &fsck->done, .total_rows = &fsck->total,
-                                         .found = on_audit_found, .data = fsck };
     fsck_phase(fsck, "metadata");
-    enum errc rc = voter_audit(fsck->server->voter, &audit, &counts, &e);
-    if (rc == ERRC_OK) {
-        checked_set(fsck, &counts);
+    enum errc rc = metadata_audit(fsck, &e);
+    if (rc == ERRC_OK && fsck->scope != FSCK_AUDIT_ONLY) {
         fsck_phase(fsck, "shards");
         rc = fsck_shards(fsck, &e);
     }
@@ -169,7 +185,7 @@ static void results_clear(struct fsck *fsck)
     atomic_store(&fsck->bundles, 0);
 }
 
-bool fsck_start(struct fsck *fsck, bool reads_tiers)
+static bool run_begin(struct fsck *fsck, enum fsck_scope scope, bool reads_tiers)
 {
     (void)pthread_mutex_lock(&fsck->lock);
     bool begins = fsck->state != FSCK_RUNNING;
@@ -177,6 +193,7 @@ bool fsck_start(struct fsck *fsck, bool reads_tiers)
         results_clear(fsck);
         fsck->state = FSCK_RUNNING;
         fsck->phase = "metadata";
+        fsck->scope = scope;
         fsck->reads_tiers = reads_tiers;
         fsck->run++;
         fsck->started_ms = env_wall_ms(fsck->server->env);
@@ -185,6 +202,11 @@ bool fsck_start(struct fsck *fsck, bool reads_tiers)
     }
     (void)pthread_mutex_unlock(&fsck->lock);
     return begins;
+}
+
+bool fsck_start(struct fsck *fsck, bool reads_tiers)
+{
+    return run_begin(fsck, FSCK_ALL_HERE, reads_tiers);
 }
 
 bool fsck_last(struct fsck *fsck, uint64_t *ret_age_s, uint64_t *ret_findings)
@@ -209,7 +231,7 @@ static void on_timer(struct task *task)
     struct fsck *fsck = container_of(container_of(task, struct timer, task), struct fsck, timer);
     timer_begin(fsck);
     if (voter_leads(fsck->server->voter)) {
-        (void)fsck_start(fsck, false); /* false: somebody asked for one just now */
+        (void)run_begin(fsck, FSCK_WITH_FOLLOWER, false); /* false: somebody asked for one just now */
     }
 }
 
@@ -249,7 +271,7 @@ json_t *fsck_answer(struct fsck *fsck)
     return json;
 }
 
-struct fsck *fsck_create(struct server *server)
+static struct fsck *fsck_new(struct server *server)
 {
     struct fsck *fsck = mem_zalloc(sizeof(*fsck));
     fsck->server = server;
@@ -257,13 +279,35 @@ struct fsck *fsck_create(struct server *server)
     (void)pthread_mutex_init(&fsck->lock, NULL);
     (void)pthread_cond_init(&fsck->wake, NULL);
     results_clear(fsck);
+    return fsck;
+}
+
+json_t *fsck_leader_answer(struct fsck *fsck, bool begins)
+{
+    if (fsck->for_leader == NULL) {
+        fsck->for_leader = fsck_new(fsck->server);
+    }
+    struct fsck *audit = fsck->for_leader;
+    if (begins) {
+        (void)run_begin(audit, FSCK_AUDIT_ONLY, false); /* false: it is still working for an earlier leader */
+    }
+    json_t *json = fsck_answer(audit);
+    (void)pthread_mutex_lock(&audit->lock);
+    (void)json_object_set_new(json, "damaged", json_boolean(audit->error.code == ERRC_CORRUPT));
+    (void)pthread_mutex_unlock(&audit->lock);
+    return json;
+}
+
+struct fsck *fsck_create(struct server *server)
+{
+    struct fsck *fsck = fsck_new(server);
     fsck->timer.task.run = on_timer;
     fsck->begin_task.run = on_begin;
     executor_post(fsck->executor, &fsck->begin_task);
     return fsck;
 }
 
-void fsck_destroy(struct fsck *fsck)
+static void fsck_free(struct fsck *fsck)
 {
     if (fsck == NULL) {
         return;
@@ -279,4 +323,12 @@ void fsck_destroy(struct fsck *fsck)
     (void)pthread_cond_destroy(&fsck->wake);
     (void)pthread_mutex_destroy(&fsck->lock);
     mem_free(fsck);
+}
+
+void fsck_destroy(struct fsck *fsck)
+{
+    if (fsck != NULL) {
+        fsck_free(fsck->for_leader);
+        fsck_free(fsck);
+    }
 }

@@ -7,7 +7,7 @@
  * did not change, so writes, deletes and repair under way are no findings. Nothing is deleted; a shard that is absent is reported
  * to repair, as a read would.
  * One run at a time; its result is kept until the next one begins or the process ends. The voter that leads begins one by itself
- * every `--fsck-every`, and logs what comes out.
+ * every `--fsck-every`, has a follower do its audit if it can, and logs what comes out.
  * Thread: fsck_answer and fsck_start from any thread; create and destroy by the main thread.
  */
 #ifndef SERVER_FSCK_FSCK_H
@@ -29,5 +29,9 @@ bool fsck_start(struct fsck *fsck, bool reads_tiers);
 bool fsck_last(struct fsck *fsck, uint64_t *ret_age_s, uint64_t *ret_findings);
 /* Names: docs/reference/admin-api.md, "fsck". Gives. */
 json_t *fsck_answer(struct fsck *fsck);
+
+#define FSCK_SURVEY_TOPIC "fsck"
+/* On a follower, and on the thread `survey`: the state of the audit that it does for the leader, which begins one with `begins`. Gives. */
+json_t *fsck_leader_answer(struct fsck *fsck, bool begins);
 
 #endif

@@ -16,17 +16,26 @@
 
 enum fsck_state { FSCK_NONE, FSCK_RUNNING, FSCK_DONE, FSCK_FAILED };
 
+enum fsck_scope {
+    FSCK_ALL_HERE,
+    FSCK_WITH_FOLLOWER, /* which audits the metadata */
+    FSCK_AUDIT_ONLY,    /* that follower's part */
+};
+
 struct fsck {
     struct server *server;
     struct executor *executor;     /* one thread */
     struct task task, begin_task;
     struct timer timer;            /* of the runs that nobody asks for */
+    struct fsck *for_leader;       /* kept apart, so that an audit alone never passes for a whole run; NULL until one is asked for */
+    unsigned next_follower;
     atomic_bool cancel;
     _Atomic uint64_t done, total;  /* of the phase */
     _Atomic uint64_t shards, open_session_shards, gc_shards, bundles;
     pthread_mutex_t lock;          /* of what follows */
     pthread_cond_t wake;           /* cancel was set */
     enum fsck_state state;
+    enum fsck_scope scope;
     bool reads_tiers;
     uint64_t run;                  /* counts from 1 */
     uint64_t started_ms, ended_ms;
@@ -73,6 +82,7 @@ struct fsck_walk {
     struct placement_judge judge;
     struct fsck_disk *disks;
     unsigned disk_count;
+    uint32_t *disk_numbers;        /* for each disk of the map that is not removed, its index in `disks` */
     uint64_t *open_sessions;       /* ascending */
     unsigned open_count;
     uint64_t *closed_sessions;     /* ascending */
@@ -98,6 +108,9 @@ void fsck_phase(struct fsck *fsck, const char *phase); /* begins */
 /* Waits, less if the run is stopped. */
 void fsck_pause(struct fsck *fsck, unsigned seconds);
 bool fsck_stopped(struct fsck *fsck);
+
+/* fsck_follower.c: the first phase. UNAVAILABLE, without a text, if no follower has done it. */
+MUST_CHECK enum errc fsck_follower_audit(struct fsck *fsck, struct error *e);
 
 /* fsck_shards.c: the second phase */
 MUST_CHECK enum errc fsck_shards(struct fsck *fsck, struct error *e);

@@ -1,6 +1,7 @@
 /*
  * The second phase of fsck: the extent table page by page, in order of ids, and beside it the list of every disk over the
  * same range of ids. The last page has no upper bound: shards behind the last record are seen too.
+ * A page grows with the number of disks, so that the calls for each extent do not.
  */
 #include "server/fsck/fsck_parts.h"
 
@@ -14,15 +15,25 @@
 #include <stdlib.h>
 
 #define PAGE_ROWS 1000
+#define PAGE_EXTENTS_PER_DISK 16
 #define LIST_NAMES 10000
 #define LIST_TRIES 5 /* a second between: a node that was just started is connected to by then */
 #define NAME_BYTES (ID_BYTES + 1)
 
+/* A shard that a record places on a disk. */
+struct expected {
+    uint32_t extent; /* in the page */
+    uint32_t next;   /* of the same disk: its index plus one, or 0 */
+    uint8_t index;
+};
+
 struct page {
-    const struct extent *extents;
+    struct extent *extents;
     uint32_t count;
-    struct extent_id after, last; /* ids in (after, last]; no records: all behind `after` */
-    uint32_t found[PAGE_ROWS];    /* shard bits on one disk */
+    struct extent_id first, end; /* ids in [first, end); an end of zero is no bound */
+    uint32_t *found;             /* for each extent, the shards that are at their place, as bits */
+    struct enc expected;
+    uint32_t *first_expected; /* for each disk, like `next` */
 };
 
 /* ---- the map ---- */
@@ -86,10 +97,12 @@ static void disks_take(struct fsck_walk *walk)
 {
     const struct meta_cluster_reply *map = &walk->map.reply;
     walk->disks = mem_zalloc((map->disk_count + 1) * sizeof(*walk->disks));
+    walk->disk_numbers = mem_zalloc((map->disk_count + 1) * sizeof(*walk->disk_numbers));
     for (uint32_t i = 0; i < map->disk_count; i++) {
         if (map->disks[i].state == META_DISK_REMOVED) {
             continue;
         }
+        walk->disk_numbers[i] = walk->disk_count;
         struct fsck_disk *disk = &walk->disks[walk->disk_count++];
         disk->id = map->disks[i].id;
         id_hex(disk->id.bytes, disk->name);
@@ -132,23 +145,19 @@ static enum errc sessions_take(struct fsck_walk *walk)
     return pages.status;
 }
 
-/* May a session that is open own it? One that was opened since the walk began counts too. */
-static bool may_be_open(const struct fsck_walk *walk, const uint8_t *id)
-{
-    uint64_t session = load_be64(id);
-    for (unsigned i = 0; i < walk->open_count; i++) {
-        if (walk->open_sessions[i] == session) {
-            return true;
-        }
-    }
-    return session > walk->session_max;
-}
-
 static int session_compare(const void *a, const void *b)
 {
     const uint64_t *left = a;
     const uint64_t *right = b;
     return *left < *right ? -1 : *left > *right;
+}
+
+/* May a session that is open own it? One that was opened since the walk began counts too. */
+static bool may_be_open(const struct fsck_walk *walk, const uint8_t *id)
+{
+    const uint64_t session = load_be64(id);
+    return session > walk->session_max ||
+           (walk->open_count > 0 && bsearch(&session, walk->open_sessions, walk->open_count, sizeof(session), session_compare) != NULL);
 }
 
 /* Neither open nor closed: a rebuild has left it out. */
@@ -207,6 +216,17 @@ static enum errc unknown_names(struct fsck_walk *walk, unsigned disk, const uint
     return rc;
 }
 
+/* A shard that is at its place and marked missing is fine: repair has written it, and has yet to publish it. */
+static enum errc known_name_take(struct fsck_walk *walk, struct page *page, unsigned disk, uint32_t at, unsigned index)
+{
+    const struct disk_id *place = shard_place(&walk->map.reply, &page->extents[at], index);
+    if (place == NULL || !disk_id_equal(*place, walk->disks[disk].id)) {
+        return doubt(walk, DOUBT_STRAY, disk, page->extents[at].id.bytes, index);
+    }
+    page->found[at] |= UINT32_C(1) << index;
+    return ERRC_OK;
+}
+
 static enum errc names_take(struct fsck_walk *walk, struct page *page, unsigned disk, const uint8_t *names, uint32_t count)
 {
     uint8_t unknown[PAGE_ROWS * NAME_BYTES];
@@ -216,7 +236,7 @@ static enum errc names_take(struct fsck_walk *walk, struct page *page, unsigned 
         const uint8_t *name = names + (size_t)i * NAME_BYTES;
         int64_t at = page_find(page, name);
         if (at >= 0 && name[ID_BYTES] < CODE_SHARDS_MAX) {
-            page->found[at] |= 1u << name[ID_BYTES];
+            rc = known_name_take(walk, page, disk, (uint32_t)at, name[ID_BYTES]);
             continue;
         }
         memcpy(unknown + (size_t)unknown_count++ * NAME_BYTES, name, NAME_BYTES);
@@ -238,10 +258,9 @@ static struct extent_id id_after(struct extent_id id)
 /* One answer of the disk; *ret_more: another one is to be asked for, from *from on. UNAVAILABLE: the disk does not answer. */
 static enum errc list_once(struct fsck_walk *walk, struct page *page, unsigned disk, struct extent_id *from, bool *ret_more)
 {
-    struct node_shard_list message = { .disk = walk->disks[disk].id, .first = *from, .limit = LIST_NAMES };
+    struct node_shard_list message = { .disk = walk->disks[disk].id, .first = *from, .end = page->end, .limit = LIST_NAMES };
     struct node_shard_list_reply reply;
     struct enc head = ENC_INIT;
-    message.end = page->count > 0 ? id_after(page->last) : message.end;
     node_shard_list_encode(&head, &message);
     struct rpc_call call = { .method = RPC_NODE_SHARD_LIST, .head = enc_slice(&head),
                              .deadline_ns = env_now_ns(walk->server->env) + FSCK_CALL_NS };
@@ -268,30 +287,24 @@ static enum errc list_once(struct fsck_walk *walk, struct page *page, unsigned d
     return rc;
 }
 
-static enum errc extent_compare(struct fsck_walk *walk, const struct page *page, unsigned disk, uint32_t at)
+static enum errc absent_find(struct fsck_walk *walk, const struct page *page, unsigned disk)
 {
-    const struct extent *extent = &page->extents[at];
-    const struct meta_cluster_reply *map = &walk->map.reply;
+    const struct expected *all = (const void *)page->expected.data;
     enum errc rc = ERRC_OK;
-    for (unsigned i = 0; rc == ERRC_OK && i < CODE_SHARDS_MAX; i++) {
-        bool there = (page->found[at] >> i & 1) != 0;
-        bool expected = fsck_expects(map, extent, i, walk->disks[disk].id);
-        const struct disk_id *place = there ? shard_place(map, extent, i) : NULL;
-        if (expected && !there) {
-            rc = doubt(walk, DOUBT_ABSENT, disk, extent->id.bytes, i);
-        } else if (there && (place == NULL || !disk_id_equal(*place, walk->disks[disk].id))) {
-            rc = doubt(walk, DOUBT_STRAY, disk, extent->id.bytes, i);
-        } /* there, at its place and marked missing: repair has written it and not published it yet, or will */
+    for (uint32_t at = page->first_expected[disk]; rc == ERRC_OK && at != 0; at = all[at - 1].next) {
+        const struct expected *shard = &all[at - 1];
+        if ((page->found[shard->extent] >> shard->index & 1) == 0) {
+            rc = doubt(walk, DOUBT_ABSENT, disk, page->extents[shard->extent].id.bytes, shard->index);
+        }
     }
     return rc;
 }
 
 static enum errc disk_compare(struct fsck_walk *walk, struct page *page, unsigned disk)
 {
-    struct extent_id from = extent_id_is_zero(page->after) ? page->after : id_after(page->after);
+    struct extent_id from = page->first;
     enum errc rc = ERRC_OK;
     unsigned tries = 0;
-    memset(page->found, 0, sizeof(page->found));
     for (bool more = true; more && rc == ERRC_OK && !fsck_stopped(walk->fsck);) {
         rc = list_once(walk, page, disk, &from, &more);
         if (rc == ERRC_UNAVAILABLE && walk->e->code == ERRC_OK && ++tries < LIST_TRIES) { /* the disk, not metadata */
@@ -304,15 +317,22 @@ static enum errc disk_compare(struct fsck_walk *walk, struct page *page, unsigne
         fsck_disk_silent(walk, disk);
         return ERRC_OK;
     }
-    for (uint32_t i = 0; rc == ERRC_OK && i < page->count; i++) {
-        rc = extent_compare(walk, page, disk, i);
-    }
-    return rc;
+    return rc == ERRC_OK ? absent_find(walk, page, disk) : rc;
+}
+
+/* A long run meets the extents of groups that were added after it began. */
+static bool group_is_new(struct fsck_walk *walk, uint32_t id)
+{
+    META_CALL(call);
+    return meta_call_map(&walk->server->context, &call, &(struct error)ERROR_INIT) == ERRC_OK && fsck_group(&call.op.cluster, id) != NULL;
 }
 
 static void placement_check(struct fsck_walk *walk, const struct extent *extent)
 {
     const struct meta_group *group = fsck_group(&walk->map.reply, extent->group);
+    if (group == NULL && group_is_new(walk, extent->group)) {
+        return;
+    }
     char id[ID_HEX_BYTES];
     id_hex(extent->id.bytes, id);
     char text[96];
@@ -325,10 +345,30 @@ static void placement_check(struct fsck_walk *walk, const struct extent *extent)
     }
 }
 
+static void expected_add(const struct fsck_walk *walk, struct page *page, uint32_t at)
+{
+    const struct meta_cluster_reply *map = &walk->map.reply;
+    const struct extent *extent = &page->extents[at];
+    for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m; i++) {
+        const struct disk_id *place = shard_place(map, extent, i);
+        const struct meta_disk *disk = place != NULL ? meta_cluster_disk(map, *place) : NULL;
+        if (disk != NULL && disk->state != META_DISK_REMOVED && fsck_expects(map, extent, i, *place)) {
+            uint32_t *first = &page->first_expected[walk->disk_numbers[disk - map->disks]];
+            const struct expected shard = { .extent = at, .next = *first, .index = (uint8_t)i };
+            enc_raw(&page->expected, &shard, sizeof(shard));
+            *first = (uint32_t)(page->expected.len / sizeof(shard));
+        }
+    }
+}
+
 static enum errc page_compare(struct fsck_walk *walk, struct page *page)
 {
     enum errc rc = ERRC_OK;
+    enc_reset(&page->expected);
+    memset(page->first_expected, 0, walk->disk_count * sizeof(*page->first_expected));
+    memset(page->found, 0, page->count * sizeof(*page->found));
     for (uint32_t i = 0; i < page->count; i++) {
+        expected_add(walk, page, page->count - 1 - i); /* backwards, so that each disk's list ascends */
         placement_check(walk, &page->extents[i]);
         fsck_lost_look(walk, &page->extents[i]);
     }
@@ -338,20 +378,47 @@ static enum errc page_compare(struct fsck_walk *walk, struct page *page)
     return rc;
 }
 
+/* Reads the next records, until there are more than `least`. */
+static enum errc page_read(struct fsck_walk *walk, struct meta_pages *rows, uint32_t least, struct page *page)
+{
+    const struct meta_repair_reply *reply = &rows->call.op.repair;
+    page->count = 0;
+    while (page->count <= least && meta_pages_next(&walk->server->context, rows, walk->e)) {
+        if (reply->count > PAGE_ROWS) {
+            return error_set(walk->e, ERRC_CORRUPT, "the metadata returned more extents than were requested");
+        }
+        for (uint32_t i = 0; i < reply->count; i++) {
+            page->extents[page->count++] = reply->extents[i];
+        }
+    }
+    page->first = page->end;
+    page->end = rows->is_last ? (struct extent_id){ { 0 } } : id_after(rows->query.extent);
+    return rows->status;
+}
+
 static enum errc pages_walk(struct fsck_walk *walk)
 {
-    struct page *page = mem_zalloc(sizeof(*page));
-    META_PAGES(pages, .type = META_QRY_EXTENT_ROWS, .limit = PAGE_ROWS);
-    while (meta_pages_next(&walk->server->context, &pages, walk->e)) {
-        page->extents = pages.call.op.repair.extents;
-        page->count = pages.call.op.repair.count;
-        page->after = page->last;
-        page->last = pages.query.extent;
-        pages.status = fsck_stopped(walk->fsck) ? error_set(walk->e, ERRC_CANCELED, "the server is stopping") : page_compare(walk, page);
-        atomic_fetch_add(&walk->fsck->done, pages.call.op.repair.count);
+    const uint32_t least = walk->disk_count * PAGE_EXTENTS_PER_DISK;
+    struct page page = { .extents = mem_alloc((least + PAGE_ROWS) * sizeof(*page.extents)),
+                         .found = mem_alloc((least + PAGE_ROWS) * sizeof(*page.found)),
+                         .first_expected = mem_alloc((walk->disk_count + 1) * sizeof(*page.first_expected)) };
+    META_PAGES(rows, .type = META_QRY_EXTENT_ROWS, .limit = PAGE_ROWS);
+    enum errc rc = ERRC_OK;
+    while (rc == ERRC_OK && !rows.is_last) {
+        rc = page_read(walk, &rows, least, &page);
+        if (rc == ERRC_OK) {
+            rc = page_compare(walk, &page);
+        }
+        if (rc == ERRC_OK && fsck_stopped(walk->fsck)) {
+            rc = error_set(walk->e, ERRC_CANCELED, "the server is stopping");
+        }
+        atomic_fetch_add(&walk->fsck->done, page.count);
     }
-    mem_free(page);
-    return pages.status;
+    enc_free(&page.expected);
+    mem_free(page.first_expected);
+    mem_free(page.found);
+    mem_free(page.extents);
+    return rc;
 }
 
 enum errc fsck_shards(struct fsck *fsck, struct error *e)
@@ -385,6 +452,7 @@ enum errc fsck_shards(struct fsck *fsck, struct error *e)
     mem_free(walk->doubts);
     fsck_lost_free(walk);
     mem_free(walk->disks);
+    mem_free(walk->disk_numbers);
     mem_free(walk->closed_sessions);
     mem_free(walk->open_sessions);
     mem_free(walk);

@@ -1,12 +1,24 @@
 #include "server/admin/live/survey_topics.h"
 
+#include "server/fsck/fsck.h"
 #include "server/server.h"
 
 #include <stdlib.h>
 
+static json_t *fsck_respond(struct server *server, const struct survey_question *question, struct error *e)
+{
+    if (server->proof.fsck == NULL) {
+        (void)error_set(e, ERRC_UNSUPPORTED, "it is not a voter");
+        return NULL;
+    }
+    return fsck_leader_answer(server->proof.fsck, json_is_true(json_object_get(question->params, "begin")));
+}
+
+static const struct survey_topic fsck_topic = { .name = FSCK_SURVEY_TOPIC, .asks_voters = true, .answer = fsck_respond };
+
 static const struct survey_topic *topic_find(const char *name)
 {
-    static const struct survey_topic *const topics[] = { &traffic_topic, &trace_topic, &audit_topic, NULL };
+    static const struct survey_topic *const topics[] = { &traffic_topic, &trace_topic, &audit_topic, &fsck_topic, NULL };
     for (size_t i = 0; name != NULL && topics[i] != NULL; i++) {
         if (strcmp(name, topics[i]->name) == 0) {
             return topics[i];
