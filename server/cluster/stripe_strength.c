@@ -170,7 +170,9 @@ enum errc strength_tally(struct server *server, const struct strength_survey *su
             return rc;
         }
         if (rc == ERRC_FORMAT || !page->is_counted || page->next_group <= map->groups[i].id) {
-            error_clear(e);
+            if (e != NULL) {
+                error_clear(e);
+            }
             return survey->never_walks ? error_set(e, ERRC_NOT_FOUND, "the extents are not counted yet")
                                        : survey_walk(server, *survey, i, e);
         }

@@ -3,8 +3,10 @@
 #include "identity/store/users_lookup.h"
 #include "replication/site/site_watch.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/buckets/bucket_report.h"
 #include "server/admin/buckets/rights_watch.h"
 #include "server/admin/cluster/admin_storage.h"
+#include "server/cluster/index_filler.h"
 #include "server/console/console_port.h"
 #include "server/fsck/disk_logs.h"
 #include "server/fsck/fsck.h"
@@ -74,6 +76,8 @@ enum errc server_step_admin(struct server *server, struct error *e)
         server->admin.site = site_watch_start(&server->context);
         server->admin.tiers = tier_watch_start(server);
         server->admin.rights = rights_watch_start(server);
+        server->admin.bucket_report = bucket_report_start(server);
+        server->admin.index_filler = index_filler_start(server);
         const struct http_front_options front = {
             .env = server->env,
             .loops = &server->admin.loop,
@@ -131,4 +135,6 @@ void server_admin_end(struct server *server)
     name_watch_stop(server->admin.names);
     site_watch_stop(server->admin.site);
     tier_watch_stop(server->admin.tiers);
+    bucket_report_stop(server->admin.bucket_report);
+    index_filler_stop(server->admin.index_filler);
 }

@@ -8,6 +8,7 @@
 #include "identity/store/users_change.h"
 #include "jobs/lifecycle/rule_clock.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/buckets/bucket_report.h"
 #include "server/admin/buckets/bucket_rules.h"
 #include "server/cluster/roles/server_jobs.h"
 #include "server/server.h"
@@ -132,8 +133,7 @@ unsigned admin_lifecycle_confirm_day(const struct admin_query *query, json_t **r
 
 /* ---- status ---- */
 
-/* Of all buckets, which takes a moment where there are many. Gives. */
-static json_t *asleep_find(struct server *server, bool *ret_complete)
+json_t *lifecycle_asleep_find(struct server *server, bool *ret_complete)
 {
     json_t *names = json_array();
     META_PAGES(pages, .type = META_QRY_BUCKETS, .limit = PAGE);
@@ -157,7 +157,7 @@ json_t *lifecycle_asleep_json(struct server *server)
     if (server->admin.asleep == NULL || now_ns - server->admin.asleep_ns > ASLEEP_NS) {
         json_decref(server->admin.asleep);
         bool complete;
-        server->admin.asleep = asleep_find(server, &complete);
+        server->admin.asleep = lifecycle_asleep_find(server, &complete);
         server->admin.asleep_ns = complete ? now_ns : 0;
     }
     return json_incref(server->admin.asleep);

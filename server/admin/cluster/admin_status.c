@@ -3,17 +3,13 @@
 #include "common/rpc/rpc_schema.h"
 #include "remote/http/service_health.h"
 #include "server/admin/admin_api.h"
-#include "server/admin/buckets/admin_journal.h"
-#include "server/admin/buckets/admin_replication.h"
 #include "server/admin/buckets/admin_site.h"
-#include "server/admin/buckets/quota_rows.h"
+#include "server/admin/buckets/bucket_report.h"
 #include "server/admin/cluster/media_totals.h"
 #include "server/admin/cluster/status_advice.h"
 #include "server/admin/cluster/status_facts.h"
 #include "server/admin/cluster/steady_report.h"
 #include "server/admin/cluster/tier_view.h"
-#include "server/admin/migration/migration_view.h"
-#include "server/admin/security/account_limits.h"
 #include "server/admin/security/admin_kms.h"
 #include "server/admin/security/admin_master_key.h"
 #include "server/cluster/cluster.h"
@@ -286,22 +282,15 @@ static unsigned status_report(const struct admin_query *query, json_t **ret_json
     }
     if (rc == ERRC_OK) {
         rc = disks_json(query, json, json, e);
-        (void)json_object_set_new(json, "lifecycle_asleep", lifecycle_asleep_json(server));
         json_number_set(json, "lifecycle_day_waits_seconds", lifecycle_day_waits_s(server));
         (void)json_object_set_new(json, "journal", server_journal_json(atomic_load(&server->journal)));
-        (void)json_object_set_new(json, "targets_failing", admin_targets_failing(server));
         (void)json_object_set_new(json, "key_services_failing", admin_kms_services_failing(server));
         (void)json_object_set_new(json, "services_failing", service_health_failing());
-        (void)json_object_set_new(json, "replication_troubled", admin_replication_troubled(server));
         (void)json_object_set_new(json, "site", admin_site_json(server));
         (void)json_object_set_new(json, "master_key", admin_master_key_json(server));
     }
-    rc = rc == ERRC_OK ? quota_rows_warnings(server, json, e) : rc;
     if (rc == ERRC_OK) {
-        rc = account_limits_warnings(server, json, e);
-    }
-    if (rc == ERRC_OK) {
-        rc = migrations_status_add(server, json, e);
+        rc = bucket_report_add(server, call.op.service_status.buckets, json, e);
     }
     if (rc == ERRC_OK) {
         rc = tier_view_status_add(server, json, e);

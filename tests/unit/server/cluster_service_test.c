@@ -387,6 +387,12 @@ static void extents_show(struct rpc_call *call)
                              .group = 7, .position = { 0, 1, 2 }, .class_k = 2, .class_m = 1, .references = 1, .missing = missing };
     struct meta_query query;
     assert_int_equal(meta_query_decode(call->head, NULL, &query), ERRC_OK);
+    if (query.type == META_QRY_TALLIES) {
+        struct meta_tally tally = meta_tally_of(&extent);
+        meta_tallies_reply_encode(&call->reply, &(struct meta_tallies_reply){ true, query.marker_seq + 1, 1, &tally });
+        rpc_call_finish(call, ERRC_OK);
+        return;
+    }
     assert_int_equal(query.type, META_QRY_GROUP_EXTENTS);
     const struct meta_repair_reply reply = { .count = query.extent.bytes[0] == 0 ? 1 : 0, .extents = &extent };
     meta_repair_reply_encode(&call->reply, &reply);
