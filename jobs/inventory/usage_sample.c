@@ -1,5 +1,7 @@
 #include "jobs/inventory/usage_sample.h"
 
+#include "common/base/digest.h"
+#include "common/base/id_table.h"
 #include "common/base/mem.h"
 #include "jobs/inventory/usage_series.h"
 #include "jobs/job_schedule.h"
@@ -7,12 +9,18 @@
 #include <stdlib.h>
 
 #define PAGE_ROWS 1000
-#define NAMES_BYTES_MAX (1u << 30) /* ten million buckets */
+#define NAMES_BYTES_MAX (1u << 30)
 
 struct entry {
     struct meta_usage_point point;
     bool is_walked; /* a tracked prefix: its job says how much it has */
     bool differs;   /* from what is stored */
+};
+
+struct account_sum {
+    uint8_t digest[ID_BYTES]; /* of the name */
+    struct slice name;
+    struct meta_amount amount;
 };
 
 struct sample {
@@ -21,7 +29,10 @@ struct sample {
     void *data;
     struct meta_call call;
     uint32_t hour;
-    struct arena names;
+    struct arena names, entry_names;
+    struct id_table accounts; /* struct account_sum */
+    /* The series of buckets before `done_until` have been put. The entries reach to `page_until`, which is empty on the last page. */
+    struct enc done_until, page_until;
     bool is_full;
     struct enc tiered; /* struct meta_tier_usage, by bucket id */
     struct entry *entries;
@@ -35,6 +46,10 @@ static void sample_end(struct sample *s, bool is_done)
     struct sample ended = *s;
     meta_call_end(&s->call);
     arena_done(&s->names);
+    arena_done(&s->entry_names);
+    id_table_free(&s->accounts);
+    enc_free(&s->done_until);
+    enc_free(&s->page_until);
     enc_free(&s->tiered);
     mem_free(s->entries);
     mem_free(s);
@@ -56,7 +71,7 @@ static bool has_failed(struct meta_op *op)
 
 static void entry_add(struct sample *s, uint8_t by, struct slice name, struct entry entry)
 {
-    uint8_t *series = arena_alloc(&s->names, name.len + 1);
+    uint8_t *series = arena_alloc(&s->entry_names, name.len + 1);
     if (series == NULL) {
         s->is_full = true;
         return;
@@ -70,6 +85,29 @@ static void entry_add(struct sample *s, uint8_t by, struct slice name, struct en
     entry.point.series = slice_of(series, name.len + 1);
     entry.point.hour = s->hour;
     s->entries[s->count++] = entry;
+}
+
+static struct entry entry_of(struct meta_amount amount)
+{
+    return (struct entry){ .point.amount = amount, .differs = amount.bytes > 0 || amount.objects > 0 };
+}
+
+/* The sums of accounts become entries after the last page. */
+static void amount_add(struct sample *s, uint8_t by, struct slice name, struct meta_amount amount)
+{
+    uint8_t digest[SHA256_BYTES];
+    if (by != USAGE_BY_ACCOUNT) {
+        entry_add(s, by, name, entry_of(amount));
+        return;
+    }
+    sha256_once(name.data, name.len, digest);
+    struct account_sum *sum = id_table_put(&s->accounts, digest, sizeof(*sum));
+    if (sum->name.len != name.len) {
+        sum->name = arena_copy(&s->names, name);
+        s->is_full |= sum->name.data == NULL;
+    }
+    sum->amount.bytes += amount.bytes;
+    sum->amount.objects += amount.objects;
 }
 
 static int entry_compare(const void *a, const void *b)
@@ -99,6 +137,17 @@ static void entries_sort(struct sample *s)
 /* ---- put ---- */
 
 static void points_put(struct sample *s);
+static void buckets_ask(struct sample *s, struct slice after);
+
+static void page_end(struct sample *s)
+{
+    arena_done(&s->entry_names);
+    s->count = s->known = s->at = 0;
+    enc_free(&s->done_until);
+    s->done_until = s->page_until;
+    s->page_until = (struct enc)ENC_INIT;
+    buckets_ask(s, slice_of(s->done_until.data + 1, s->done_until.len - 2));
+}
 
 static void points_decided(struct meta_op *op)
 {
@@ -120,6 +169,8 @@ static void points_put(struct sample *s)
     }
     if (command.usage_put.count > 0) {
         job_call_propose(s->caller, &s->call, &command, points_decided, s);
+    } else if (s->page_until.len > 0) {
+        page_end(s);
     } else {
         sample_end(s, true);
     }
@@ -144,19 +195,33 @@ static void stored_compare(struct sample *s, const struct meta_usage_point *stor
 
 static void stored_ask(struct sample *s, const struct meta_usage_point *after);
 
+static bool is_of_earlier_page(const struct sample *s, struct slice series)
+{
+    return series.len > 0 && series.data[0] == USAGE_BY_BUCKET && slice_compare(series, enc_slice(&s->done_until)) < 0;
+}
+
+static bool is_of_later_page(const struct sample *s, struct slice series)
+{
+    return s->page_until.len > 0 && slice_compare(series, enc_slice(&s->page_until)) >= 0;
+}
+
 static void stored_answered(struct meta_op *op)
 {
     struct sample *s = op->data;
+    const struct meta_usage_point *point = NULL;
     for (uint32_t i = 0; op->status == ERRC_OK && i < op->usage.count; i++) {
-        if (op->usage.points[i].hour <= s->hour && op->usage.points[i].series.len > 0) {
-            stored_compare(s, &op->usage.points[i]);
+        point = &op->usage.points[i];
+        if (point->hour <= s->hour && point->series.len > 0 && !is_of_earlier_page(s, point->series) &&
+            !is_of_later_page(s, point->series)) {
+            stored_compare(s, point);
         }
     }
     if (has_failed(op)) {
         return;
     }
-    if (op->usage.truncated && op->usage.count > 0) {
-        stored_ask(s, &op->usage.points[op->usage.count - 1]);
+    if (op->usage.truncated && point != NULL && !is_of_later_page(s, point->series)) {
+        const struct meta_usage_point page_begin = { .series = enc_slice(&s->done_until) };
+        stored_ask(s, is_of_earlier_page(s, point->series) ? &page_begin : point);
     } else {
         entries_sort(s);
         points_put(s);
@@ -167,6 +232,13 @@ static void stored_ask(struct sample *s, const struct meta_usage_point *after)
 {
     const struct meta_query query = { .type = META_QRY_USAGE, .from = s->hour, .marker = after->series, .marker_seq = after->hour };
     job_call_query(s->caller, &s->call, &query, stored_answered, s);
+}
+
+static void stored_begin(struct sample *s, struct slice after)
+{
+    entries_sort(s);
+    s->known = s->count;
+    stored_ask(s, &(const struct meta_usage_point){ .series = after });
 }
 
 /* ---- what there is ---- */
@@ -188,9 +260,7 @@ static void prefixes_answered(struct meta_op *op)
     if (op->jobs.truncated && op->jobs.count > 0) {
         prefixes_ask(s, op->jobs.jobs[op->jobs.count - 1].id);
     } else {
-        entries_sort(s);
-        s->known = s->count;
-        stored_ask(s, &(const struct meta_usage_point){ .hour = 0 });
+        stored_begin(s, SLICE_EMPTY);
     }
 }
 
@@ -206,7 +276,7 @@ static void tiered_entry_add(struct sample *s, uint8_t by, struct slice whole, c
     enc_raw(&name, whole.data, whole.len);
     enc_u8(&name, USAGE_CLASS_SEPARATOR);
     enc_raw(&name, usage->storage_class.data, usage->storage_class.len);
-    entry_add(s, by, enc_slice(&name), (struct entry){ .point.amount = { usage->bytes, usage->versions }, .differs = usage->versions > 0 });
+    amount_add(s, by, enc_slice(&name), (struct meta_amount){ usage->bytes, usage->versions });
     enc_free(&name);
 }
 
@@ -229,27 +299,30 @@ static void tiered_entries_add(struct sample *s, const struct meta_bucket *bucke
     }
 }
 
-static void buckets_ask(struct sample *s, struct slice after);
-
 static void buckets_answered(struct meta_op *op)
 {
     struct sample *s = op->data;
     for (uint32_t i = 0; op->status == ERRC_OK && i < op->buckets.count; i++) {
         const struct meta_bucket *bucket = &op->buckets.buckets[i];
-        const struct entry entry = { .point.amount = { bucket->bytes, bucket->objects },
-                                     .differs = bucket->bytes > 0 || bucket->objects > 0 };
-        entry_add(s, USAGE_BY_BUCKET, bucket->name, entry);
-        entry_add(s, USAGE_BY_ACCOUNT, bucket->owner, entry);
+        const struct meta_amount amount = { bucket->bytes, bucket->objects };
+        amount_add(s, USAGE_BY_BUCKET, bucket->name, amount);
+        amount_add(s, USAGE_BY_ACCOUNT, bucket->owner, amount);
         tiered_entries_add(s, bucket);
     }
     if (has_failed(op)) {
         return;
     }
     if (op->buckets.truncated && op->buckets.count > 0) {
-        buckets_ask(s, op->buckets.buckets[op->buckets.count - 1].name);
-    } else {
-        prefixes_ask(s, 0);
+        usage_series_write(&s->page_until, USAGE_BY_BUCKET, op->buckets.buckets[op->buckets.count - 1].name);
+        enc_u8(&s->page_until, USAGE_CLASS_SEPARATOR + 1); /* after the bucket's classes, and before any longer name */
+        stored_begin(s, enc_slice(&s->done_until));
+        return;
     }
+    for (uint32_t i = 0; i < s->accounts.count; i++) {
+        const struct account_sum *sum = id_table_at(&s->accounts, i);
+        entry_add(s, USAGE_BY_ACCOUNT, sum->name, entry_of(sum->amount));
+    }
+    prefixes_ask(s, 0);
 }
 
 static void buckets_ask(struct sample *s, struct slice after)
@@ -309,5 +382,7 @@ void usage_sample_begin(const struct job_caller *caller, void (*done)(void *data
     struct sample *s = mem_zalloc(sizeof(*s));
     *s = (struct sample){ .caller = caller, .done = done, .data = data };
     arena_init(&s->names, NAMES_BYTES_MAX);
+    arena_init(&s->entry_names, NAMES_BYTES_MAX);
+    enc_u8(&s->done_until, USAGE_BY_BUCKET);
     job_call_query(caller, &s->call, &query, clock_answered, s);
 }

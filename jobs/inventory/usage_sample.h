@@ -3,8 +3,9 @@
  *
  *   ASKED (the rules' clock) -> page by page: ASKED (buckets) -> ASKED (tracked prefixes) -> ASKED (what is stored) -> PUT (what differs)
  *
+ * Every page of buckets but the last is compared and put at once, and then forgotten.
  * Nothing is proposed where nothing has changed. A later sample of the same hour takes the place of the earlier one.
- * Thread: the caller's executor.  Memory: about 200 bytes for each bucket, until done.
+ * Thread: the caller's executor.  Memory: one page, and about 200 bytes for each account, tracked prefix and bucket with tiered data.
  */
 #ifndef JOBS_INVENTORY_USAGE_SAMPLE_H
 #define JOBS_INVENTORY_USAGE_SAMPLE_H

@@ -16,7 +16,7 @@
 #define WAKE_MS 2000                   /* a voter that has taken the lead looks so soon */
 #define REST_NS UINT64_C(10000000000)  /* between two looks, at least */
 #define REST_FACTOR 20                 /* and so many times as long as the buckets took */
-#define REST_NS_MAX UINT64_C(300000000000)
+#define REST_NS_MAX      UINT64_C(3600000000000)
 #define QUERY_NS UINT64_C(5000000000)
 #define PAGE_BUCKETS 1000
 #define PAGE_ARENA_BYTES (4u << 20)

@@ -1,5 +1,6 @@
 #include "server/metrics/usage_tally.h"
 
+#include "common/base/digest.h"
 #include "gateway/s3/metric_text.h"
 #include "server/metrics/quota_state.h"
 
@@ -44,26 +45,24 @@ static void largest_keep(struct enc *rows)
     }
 }
 
-/* Accounts stand in the order of their owners; one that is not there is made. */
-static struct row *account_of(struct enc *accounts, const char owner[NAME_BYTES])
+struct place {
+    uint8_t digest[ID_BYTES];
+    size_t end; /* of the account's row in tally->accounts */
+};
+
+/* Adds the account if it is not there. */
+static struct row *account_of(struct usage_tally *tally, const char owner[NAME_BYTES])
 {
-    size_t count, low = 0;
-    struct row *all = rows_of(accounts, &count), fresh = { .figures = { 0 } };
-    for (size_t high = count; low < high;) {
-        size_t middle = (low + high) / 2;
-        int order = strcmp(all[middle].owner, owner);
-        if (order == 0) {
-            return &all[middle];
-        }
-        low = order < 0 ? middle + 1 : low;
-        high = order < 0 ? high : middle;
+    uint8_t digest[SHA256_BYTES];
+    sha256_once(owner, NAME_BYTES, digest);
+    struct place *place = id_table_put(&tally->places, digest, sizeof(*place));
+    if (place->end == 0) {
+        struct row fresh = { .figures = { 0 } };
+        memcpy(fresh.owner, owner, NAME_BYTES);
+        enc_raw(&tally->accounts, &fresh, sizeof(fresh));
+        place->end = tally->accounts.len;
     }
-    memcpy(fresh.owner, owner, NAME_BYTES);
-    enc_raw(accounts, &fresh, sizeof(fresh));
-    all = rows_of(accounts, &count);
-    memmove(&all[low + 1], &all[low], (count - 1 - low) * sizeof(*all));
-    all[low] = fresh;
-    return &all[low];
+    return (void *)(tally->accounts.data + place->end - sizeof(struct row));
 }
 
 void usage_tally_add(struct usage_tally *tally, const struct meta_bucket *bucket)
@@ -71,7 +70,7 @@ void usage_tally_add(struct usage_tally *tally, const struct meta_bucket *bucket
     struct row row = { .figures = { bucket->bytes, bucket->objects, 1 } };
     (void)snprintf(row.owner, NAME_BYTES, "%.*s", (int)bucket->owner.len, (const char *)bucket->owner.data);
     (void)snprintf(row.bucket, NAME_BYTES, "%.*s", (int)bucket->name.len, (const char *)bucket->name.data);
-    struct row *account = account_of(&tally->accounts, row.owner);
+    struct row *account = account_of(tally, row.owner);
     for (unsigned i = 0; i < FIGURES; i++) {
         account->figures[i] += row.figures[i];
     }
@@ -125,4 +124,5 @@ void usage_tally_done(struct usage_tally *tally)
 {
     enc_free(&tally->buckets);
     enc_free(&tally->accounts);
+    id_table_free(&tally->places);
 }
