@@ -159,6 +159,11 @@ bench-growth: build ## one bucket at 10 thousand to 10 million objects (half an 
 	@tools/bench/put_cost.py
 	@tools/bench/journal_cost.py
 
+.PHONY: bench-state
+bench-state: ## requests, status, a start and the audit at 10 and 100 million objects (15 GB, 10 minutes; ARGS=--help)
+	@tools/build.sh release cairn bench_state
+	@tools/bench/state.py $(ARGS)
+
 bench-peers: ## Cairn beside other servers and the hardware (about 40 minutes)
 	@tools/install.sh build bench
 	@tools/build.sh release cairn bench_limits bench_echo

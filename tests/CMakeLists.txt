@@ -128,6 +128,11 @@ add_executable(bench_layout bench/layout.c lib/layout_world.c)
 target_compile_options(bench_layout PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(bench_layout PRIVATE cairn_cluster)
 
+# Makes and audits large metadata, for `make bench-state`.
+add_executable(bench_state bench/state.c)
+target_compile_options(bench_state PRIVATE ${CAIRN_WARNINGS})
+target_link_libraries(bench_state PRIVATE cairn_metadata cairn_io)
+
 # What a decision of access costs, for `make iam-scale`.
 add_executable(bench_decide bench/decide.c)
 target_compile_options(bench_decide PRIVATE ${CAIRN_WARNINGS})
