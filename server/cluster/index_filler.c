@@ -2,6 +2,7 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/io/log.h"
 #include "server/server.h"
 #include "service/cluster_duty.h"
 
@@ -20,12 +21,16 @@ struct index_filler {
 static void on_answer(struct meta_op *op)
 {
     struct index_filler *filler = op->data;
-    uint64_t wait_ms = WAKE_MS;
-    if (op->status == ERRC_OK && (!filler->is_needed || op->result.outcome == META_OK)) {
-        filler->is_needed = filler->is_needed ? op->result.detail != 0 : !op->tallies.is_counted;
-        wait_ms = filler->is_needed ? PAUSE_MS : FINISHED_MS;
+    const bool was_step = filler->is_needed;
+    if (op->status != ERRC_OK || (was_step && op->result.outcome != META_OK)) {
+        cluster_duty_sleep(&filler->duty, WAKE_MS);
+        return;
     }
-    cluster_duty_sleep(&filler->duty, wait_ms);
+    filler->is_needed = was_step ? op->result.detail != 0 : !op->tallies.is_counted;
+    if (was_step && !filler->is_needed) {
+        LOG_INFO(log_event("indexes_built"));
+    }
+    cluster_duty_sleep(&filler->duty, filler->is_needed ? PAUSE_MS : FINISHED_MS);
 }
 
 /* A query comes first, so that a start adds nothing to the log once the indexes are complete. */

@@ -113,6 +113,10 @@ static void format_lifecycle(const json_t *json)
     const json_t *asleep = json_object_get(json, "lifecycle_asleep");
     size_t count = json_array_size(asleep);
     long long waits = format_number(json, "lifecycle_day_waits_seconds");
+    if (json_is_integer(json_object_get(json, "bucket_report_age_seconds"))) {
+        (void)printf("Bucket checks %lld s ago (lifecycle, quotas, limits, targets, replication, migrations)\n",
+                     format_number(json, "bucket_report_age_seconds"));
+    }
     if (count > 0) {
         (void)printf("Lifecycle     the rules of %zu buckets are inactive until you start them:", count);
         for (size_t i = 0; i < count && i < ASLEEP_SHOWN; i++) {

@@ -38,7 +38,7 @@ MUST_CHECK enum errc cluster_node_change(const struct connection *connection, co
 MUST_CHECK enum errc cluster_strength_check(const json_t *status, struct error *e);
 /*
  * OK: no stripe is lost with one node. What was written while a node was away may have two shards on another: that is full strength to
- * /admin/v1/status, and yet that other one must not be stopped. The leader looks at every extent for it: ask seldom.
+ * /admin/v1/status, and yet that other one must not be stopped. The leader looks at every group for it: ask seldom.
  */
 MUST_CHECK enum errc cluster_spread_check(const struct connection *connection, struct error *e);
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #define POLL_S 1
-#define SPREAD_POLL_S 3 /* each look walks all extents */
+#define SPREAD_POLL_S 3 /* each look reads all groups */
 #define WAIT_S_MAX (365 * 86400)
 
 static unsigned disks_out(const json_t *json)

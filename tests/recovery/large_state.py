@@ -1,0 +1,115 @@
+#!/usr/bin/env python3
+"""Status, fsck and usage with more extents and buckets than one page or one command holds.
+
+    tests/recovery/large_state.py [CASE...]
+"""
+import json
+import shutil
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+from stores import TESTS, Cluster, Single, ok, run_cases
+
+# isort: split
+import past_program
+from counter import equal, true
+from s3http import S3
+from server import binary, read_metric
+from waiting import until
+
+RELEASED = "34b47c5"  # the same program as 97b3db3
+
+
+def in_parallel(store, count, work):
+    def share(first):
+        s3 = store.s3()
+        for number in range(first, count, 16):
+            work(s3, number)
+    with ThreadPoolExecutor(16) as pool:
+        list(pool.map(share, range(16)))
+
+
+def strength_without(server, disk):
+    """What status says while that directory is offline."""
+    server.kill()
+    aside = disk.rename(disk.with_name("aside"))
+    server.up()
+    yield from (server.ask(command)["stripes_by_strength"] for command in ("status", "durability"))
+    server.kill()
+    shutil.rmtree(disk, ignore_errors=True)
+    aside.rename(disk)
+
+
+def released_extents_are_counted(world):
+    count = 4500
+    server = Single(world, "s", 6)
+    server.program = past_program.program_of(RELEASED)
+    ok(server.up().s3().make_bucket("bucket"))
+    in_parallel(server, count, lambda s3, number: ok(s3.put("bucket", str(number), bytes(9000))))
+    walked = list(strength_without(server, server.disks[5]))
+    true(0 < walked[0]["missing_1"] < count, f"some objects have a copy on that disk: {walked}")
+
+    server.program = binary()
+    server.up()
+    until("the indexes are built", lambda: "event=indexes_built" in server.log())
+    equal(server.ask("fsck")["checked"]["shards"], 3 * count, "shards, which take several pages")
+    equal(list(strength_without(server, server.disks[5])), walked, "the tallies beside the released program's walk")
+
+
+def followers_take_turns_at_the_daily_audit(world):
+    cluster = Cluster(world, voters=3)
+    for voter in cluster.voters:
+        voter.kill().start("--fsck-every", "5s")
+    auditors = set()
+
+    def both_have_audited():
+        s3 = cluster.s3()
+        host, port = cluster.leader().admin.split(":")
+        result = json.loads(S3(host, int(port), s3.access, s3.secret).request("GET", "/admin/v1/fsck").body)
+        if result.get("clean") and "follower" in result["checked"]:
+            equal((result["checked"]["versions"], result["checked"]["shards"] >= 3), (1, True), "what was checked")
+            auditors.add(result["checked"]["follower"])
+        return len(auditors) == 2
+    until("two followers have audited", both_have_audited)
+    equal(read_metric(cluster.leader().admin, "cairn_fsck_findings"), 0, "the leader's metric")
+
+
+def many_buckets_are_reported(world):
+    count = 2100
+    server = Single(world, "s", 1).up()
+    equal(server.ask("status")["bucket_report_age_seconds"], None, "few buckets are read afresh")
+    in_parallel(server, count, lambda s3, number: (ok(s3.make_bucket(f"many{number}")), ok(s3.put(f"many{number}", "key", b"abc"))))
+    server.run("quota", "set", "bucket", "many7", "--objects", "1")
+
+    def usage(*words):
+        return {row["name"]: row["bytes"] for row in server.ask("usage", *words)["usage"] if row["bytes"] > 0}
+    expected = {f"many{number}": 3 for number in range(count)}
+    equal(usage(), expected, "usage")
+    names, s3 = sorted(expected), server.s3()
+    for name in (names[0], *names[999:1003], names[-1]):  # at the ends, and around the end of a page
+        ok(s3.delete(name, "key"))
+        ok(s3.request("DELETE", f"/{name}"))
+        del expected[name]
+    equal(usage(), expected, "usage after deletions")
+    equal(usage("--by", "account"), {"root": 3 * len(expected)}, "the account's usage")
+
+    def is_reported():
+        status = server.ask("status")
+        return status["bucket_report_age_seconds"] is not None and [row["name"] for row in status["quota_warnings"]] == ["many7"]
+    until("the background report has the full quota", is_reported)
+    true("Bucket checks" in server.run("status").stdout, "the age is shown")
+    true(server.ask("fsck")["clean"], "fsck")
+    server.child.terminate()
+    equal(server.child.wait(), 0, "the exit status")
+
+
+def a_generated_state_passes_the_audit(world):
+    subprocess.run([TESTS.parent / "tools/bench/state.py", "--steps", "make", "--sizes", "100", "5001", "--data", world.folder], check=True)
+    store = next(world.folder.glob("5001/**/metadata/store"))
+    result = json.loads(subprocess.check_output([TESTS.parent / "build/release/tests/bench_state", "audit", store]))
+    equal(result["versions"], 5002, "versions, with the original")
+
+
+if __name__ == "__main__":
+    run_cases("large_state", [released_extents_are_counted, followers_take_turns_at_the_daily_audit, many_buckets_are_reported,
+                              a_generated_state_passes_the_audit])
