@@ -20,7 +20,7 @@
 struct coordinator_sim {
     struct server server;
     struct cluster cluster;
-    struct voter voter;         /* nothing of it is used but that it leads */
+    struct voter voter; /* nothing of it is used but its level and that it leads */
 };
 
 /* ---- service/wait.h: who waits lets the simulation go on ---- */
@@ -51,14 +51,21 @@ static void name_make(unsigned host, char target[NAME_BYTES])
 }
 
 /* So that a heartbeat is no news of where the node is. */
-static void peers_fill(struct cluster *cluster)
+static void peer_put(struct cluster *cluster, const struct meta_node *node)
 {
-    for (unsigned host = 0; host < PROCESS_SIM_HOSTS; host++) {
-        const struct node_id node = process_sim_node(host);
-        struct cluster_peer *peer = id_table_put(&cluster->nodes.peers, node.bytes, sizeof(*peer));
-        peer->current = true;
-        name_make(host, peer->address);
-    }
+    struct cluster_peer *peer = id_table_put(&cluster->nodes.peers, node->id.bytes, sizeof(*peer));
+    peer->current = true;
+    (void)snprintf(peer->address, sizeof(peer->address), "%.*s", (int)node->address.len, (const char *)node->address.data);
+}
+
+void coordinator_sim_level(struct coordinator_sim *c, unsigned level)
+{
+    atomic_store(&c->voter.shown.level, level);
+}
+
+struct server *coordinator_sim_server(struct coordinator_sim *c)
+{
+    return &c->server;
 }
 
 void coordinator_sim_lead(struct coordinator_sim *c, bool leads)
@@ -90,7 +97,7 @@ struct coordinator_sim *coordinator_sim_open(struct data_sim *worker, uint32_t r
     coordinator_sim_lead(c, true);
     c->cluster.server = server;
     (void)pthread_mutex_init(&c->cluster.guard, NULL);
-    peers_fill(&c->cluster);
+    coordinator_sim_level(c, level_ours());
     data_sim_meta_open(worker, &server->meta, META_MS);
     data_sim_meta_open(worker, &c->cluster.own, META_MS); /* it has no voter of its own: whichever leads takes its changes */
     cluster_service_init(server, NULL);
@@ -135,19 +142,15 @@ static void on_answered(struct rpc_call *call)
     mem_free(call);
 }
 
-void coordinator_sim_heartbeat(struct coordinator_sim *c, const struct node_sim *node)
+void coordinator_sim_report(struct coordinator_sim *c, const struct meta_node *node, uint16_t level,
+                            const struct node_disk_status_reply *disks)
 {
-    struct node_disk_status_reply *disks = mem_zalloc(sizeof(*disks));
-    const struct meta_node self = coordinator_sim_node(node->process.host);
-    const struct rpc_peer peer = { .role = ROLE_STORAGE_NODE, .node = self.id };
+    const struct rpc_peer peer = { .role = ROLE_STORAGE_NODE, .node = node->id, .level = level };
     struct enc word = ENC_INIT;
     struct enc head = ENC_INIT;
-    disks->count = 1;
-    disks->entries[0] = (struct node_disk_status_entry){ .disk = node->disk, .state = (uint8_t)node_disk_state(node->node, node->disk),
-                                                         .path = slice_str("/d"), .total_bytes = UINT64_C(1) << 40,
-                                                         .free_bytes = UINT64_C(1) << 39 };
+    peer_put(&c->cluster, node);
     node_disk_status_reply_encode(&word, disks);
-    const struct node_heartbeat message = { .address = self.address, .version = slice_str("1"), .disks = enc_slice(&word) };
+    const struct node_heartbeat message = { .address = node->address, .version = slice_str("1"), .disks = enc_slice(&word) };
     node_heartbeat_encode(&head, &message);
     struct rpc_call *call = mem_zalloc(sizeof(*call));
     *call = (struct rpc_call){ .method = RPC_NODE_HEARTBEAT, .head = enc_slice(&head), .peer = &peer,
@@ -155,6 +158,19 @@ void coordinator_sim_heartbeat(struct coordinator_sim *c, const struct node_sim 
     rpc_call_start(&c->cluster.service, call); /* taken before this returns */
     enc_free(&head);
     enc_free(&word);
+}
+
+void coordinator_sim_heartbeat(struct coordinator_sim *c, const struct node_sim *node)
+{
+    struct node_disk_status_reply *disks = mem_zalloc(sizeof(*disks));
+    const struct meta_node self = coordinator_sim_node(node->process.host);
+    disks->count = 1;
+    disks->entries[0] = (struct node_disk_status_entry){ .disk = node->disk,
+                                                         .state = (uint8_t)node_disk_state(node->node, node->disk),
+                                                         .path = slice_str("/d"),
+                                                         .total_bytes = UINT64_C(1) << 40,
+                                                         .free_bytes = UINT64_C(1) << 39 };
+    coordinator_sim_report(c, &self, (uint16_t)level_ours(), disks);
     mem_free(disks);
 }
 

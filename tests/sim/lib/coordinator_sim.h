@@ -12,6 +12,7 @@
 #include "tests/sim/lib/process_sim.h"
 
 struct coordinator_sim;
+struct server;
 
 struct coordinator_sim *coordinator_sim_open(struct data_sim *worker, uint32_t repair_wait_s);
 /* Waits, stepping, until nothing runs. Before its worker is closed. */
@@ -20,6 +21,11 @@ void coordinator_sim_lead(struct coordinator_sim *coordinator, bool leads); /* i
 /* As server_poll.c does every three seconds: what is away too long is noticed by nobody's word. */
 void coordinator_sim_poll(struct coordinator_sim *coordinator);
 void coordinator_sim_heartbeat(struct coordinator_sim *coordinator, const struct node_sim *node);
+/* The heartbeat of any node, which speaks that level. */
+void coordinator_sim_report(struct coordinator_sim *coordinator, const struct meta_node *node, uint16_t level,
+                            const struct node_disk_status_reply *disks);
+void coordinator_sim_level(struct coordinator_sim *coordinator, unsigned level); /* the cluster's; at first this program's */
+struct server *coordinator_sim_server(struct coordinator_sim *coordinator);
 /* Tells where the node is, as a join would. */
 struct meta_node coordinator_sim_node(unsigned host);
 

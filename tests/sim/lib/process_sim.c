@@ -95,7 +95,7 @@ static struct voter_dir voter_dir_of(unsigned host)
     return (struct voter_dir){ process_sim_disk(host, 0), DIR };
 }
 
-struct voter_sim *voter_sim_open(struct net_sim *net, unsigned host, struct env *env, bool bootstrap)
+static struct voter_sim *voter_begin(struct net_sim *net, unsigned host, struct env *env, bool bootstrap, uint64_t checkpoint_log_bytes)
 {
     struct voter_sim *v = mem_zalloc(sizeof(*v));
     struct error e = ERROR_INIT;
@@ -104,13 +104,35 @@ struct voter_sim *voter_sim_open(struct net_sim *net, unsigned host, struct env 
     v->process.pool = env->vt->executor_create(env, "query", 2);
     id_hex(process_sim_node(host).bytes, v->node);
     const struct voter_config config = {
-        .env = env, .kv_factory = &v->process.kv.factory, .executor = v->process.home, .query_pool = v->process.pool,
-        .cluster = process_sim_cluster(), .dir_count = 1, .dirs = &dir, .mirrors_wanted = 1, .bootstrap = bootstrap,
-        .checkpoint_log_bytes = 60000, .log_segment_bytes = 15000,
-        .peers = &peers, .peers_data = &v->process, .node = v->node,
+        .env = env,
+        .kv_factory = &v->process.kv.factory,
+        .executor = v->process.home,
+        .query_pool = v->process.pool,
+        .cluster = process_sim_cluster(),
+        .dir_count = 1,
+        .dirs = &dir,
+        .mirrors_wanted = 1,
+        .bootstrap = bootstrap,
+        .checkpoint_log_bytes = checkpoint_log_bytes,
+        .log_segment_bytes = 15000,
+        .peers = &peers,
+        .peers_data = &v->process,
+        .node = v->node,
     };
     must_open(host, voter_open(&config, &v->voter, &e), &e);
     net_sim_serve(net, host, voter_channel(v->voter));
+    return v;
+}
+
+struct voter_sim *voter_sim_open(struct net_sim *net, unsigned host, struct env *env, bool bootstrap)
+{
+    return voter_begin(net, host, env, bootstrap, 60000);
+}
+
+struct voter_sim *voter_sim_open_large(struct net_sim *net, unsigned host, struct env *env)
+{
+    struct voter_sim *v = voter_begin(net, host, env, true, 64u << 20);
+    v->process.kv.flush_one_in = 0;
     return v;
 }
 
