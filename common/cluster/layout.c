@@ -10,6 +10,8 @@
 #include "common/base/mem.h"
 #include "common/cluster/layout_parts.h"
 
+#include <string.h>
+
 #define ROOM_FOR_CLASSES       32 /* groups that are left for classes without any */
 #define SMALL_NODES_MAX        256
 #define SMALL_CLASS_GROUPS_MAX 96
@@ -64,7 +66,7 @@ static enum errc group_check(const struct layout_group *group, unsigned disk_cou
 
 /* What a class has before it is planned. */
 struct census {
-    unsigned takers, groups, writable;
+    unsigned takers, keepers, groups, writable;
     double bytes; /* of the writable groups */
 };
 
@@ -78,6 +80,7 @@ static struct census census_take(const struct layout_input *input, const struct 
     struct census census = { 0 };
     for (unsigned i = 0; i < input->disk_count; i++) {
         census.takers += disk_takes(&input->disks[i], class);
+        census.keepers += plan_standing(&input->disks[i], class) == LAYOUT_KEEPS;
     }
     for (unsigned i = 0; i < groups->count; i++) {
         const struct layout_group *group = &groups->at[i];
@@ -194,6 +197,13 @@ static void class_report(const struct plan *plan, struct layout_report *report)
     report->steps += plan->steps;
 }
 
+/* Groups that are made while disks are away have to change when those return. That is accepted only if data moves anyway, and if the
+ * groups keep the caps. */
+static bool awaits_keepers(const struct plan *plan, const struct census *census, bool data_moves)
+{
+    return data_moves ? memcmp(&plan->caps, &plan->caps_now, sizeof(plan->caps)) != 0 : census->keepers > 0;
+}
+
 /* New groups are no reason to move data, after an upgrade for example. If they would be the only one, they wait for the next change of
  * disks, unless there are so few groups that some disks have none. */
 static void class_plan(struct plan *plan, struct layout_groups *groups, const struct census *census, unsigned added,
@@ -203,7 +213,11 @@ static void class_plan(struct plan *plan, struct layout_groups *groups, const st
     plan->caps = plan_caps(plan->input, plan->domains, plan->class, LAYOUT_KEEPS);
     plan->caps_now = plan_caps(plan->input, plan->domains, plan->class, LAYOUT_TAKES);
     plan_load(plan, groups, census, added);
-    bool may_move = groups_balance(plan) || census->writable * plan->width < census->takers;
+    bool is_sparse = census->writable * plan->width < census->takers;
+    bool may_move = groups_balance(plan) || is_sparse;
+    if (!is_sparse && awaits_keepers(plan, census, may_move)) {
+        added = 0;
+    }
     if (added > 0 && groups_add(plan, &groups->at[groups->count], added) && !may_move) {
         added = 0;
         plan_unload(plan);

@@ -125,6 +125,22 @@ static void groups_wait_if_adding_them_would_move_data(void **state)
     layout_world_done(&world);
 }
 
+static void groups_wait_for_a_node_in_maintenance(void **state)
+{
+    struct layout_world world = { .class = narrow, .level = LEVEL_LARGE - 1 };
+    (void)state;
+    world_begin(&world, 12, 16);
+    world.level = LEVEL_LARGE;
+    layout_world_node_set(&world, 0, LAYOUT_KEEPS);
+    layout_world_plan(&world);
+    assert_int_equal(world.report.groups_new + world.report.groups_changed, 0);
+    layout_world_node_set(&world, 0, LAYOUT_TAKES);
+    layout_world_plan(&world);
+    assert_int_equal(world.report.groups_changed, 0);
+    assert_int_equal(world.report.primaries, 8 * world.disk_count);
+    layout_world_done(&world);
+}
+
 static uint64_t join_steps(unsigned nodes)
 {
     struct layout_world world = { .class = narrow, .level = LEVEL_LARGE, .zones = 3, .racks = 8 };
@@ -230,6 +246,7 @@ int main(void)
         cmocka_unit_test(disks_of_three_sizes_fill_evenly),
         cmocka_unit_test(an_upgrade_adds_groups_and_moves_nothing),
         cmocka_unit_test(groups_wait_if_adding_them_would_move_data),
+        cmocka_unit_test(groups_wait_for_a_node_in_maintenance),
         cmocka_unit_test(ten_times_the_nodes_at_most_triple_the_search),
         cmocka_unit_test(a_lost_node_is_rebuilt_by_many),
         cmocka_unit_test(groups_stay_on_their_medium),
