@@ -2,9 +2,12 @@
 
 #include "common/base/mem.h"
 
+#include <stdbool.h>
 #include <string.h>
 
 #define FIT_ROUNDS 24
+#define PLAIN_ROUNDS  3    /* at the start and at the end, without momentum */
+#define MOMENTUM      0.8f /* the part of its last change that a weight repeats, which saves two rounds in three */
 #define CATCH_UP_GAIN 20  /* a disk that lags by 1% of its size gets 20% more */
 #define CATCH_UP_MAX  0.5 /* keeps such a disk from becoming the bottleneck */
 
@@ -74,18 +77,28 @@ static float weight_adjust(const struct group_weights_input *input, uint32_t gro
     return adjusted < least_bytes ? adjusted : least_bytes;
 }
 
+static float momentum_factor(float before, float now)
+{
+    return now > 0 && now < 2 * before ? 1 + MOMENTUM * (now / before - 1) : 1;
+}
+
 static void weights_iterate(const struct group_weights_input *input, float *ret_weights)
 {
     float *loads = mem_alloc((input->disk_count + 1) * sizeof(*loads));
+    float *before = mem_alloc((input->group_count + 1) * sizeof(*before));
     for (uint32_t g = 0; g < input->group_count; g++) {
-        ret_weights[g] = 1;
+        before[g] = ret_weights[g] = 1;
     }
     for (unsigned round = 0; round < FIT_ROUNDS; round++) {
+        const bool has_momentum = round >= PLAIN_ROUNDS && round < FIT_ROUNDS - PLAIN_ROUNDS;
         loads_find(input, ret_weights, loads);
         for (uint32_t g = 0; g < input->group_count; g++) {
-            ret_weights[g] = weight_adjust(input, g, ret_weights[g], loads);
+            const float factor = has_momentum ? momentum_factor(before[g], ret_weights[g]) : 1;
+            before[g] = ret_weights[g];
+            ret_weights[g] = weight_adjust(input, g, ret_weights[g] * factor, loads);
         }
     }
+    mem_free(before);
     mem_free(loads);
 }
 
