@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/cluster/layout_parts.h"
 
+#define FILL_PERCENT_MAX 1000
 #define LOAD_STEPS 32 /* disks of nearly the same size count as equal, or each group would get the same neighbors */
 
 void plan_add(struct plan *plan, struct plan_group *group, unsigned disk)
@@ -90,10 +91,17 @@ static unsigned taker_find(const struct plan_queue *takers)
 
 /* ---- new groups ---- */
 
+/* Where only a few disks get a group more than the rest, they are the first to give one to the next new disk. So the fullest get it. */
+static double extra_rank(const struct plan_disk *disk)
+{
+    bool is_extra = disk->have + 0.5 > disk->share;
+    return is_extra ? FILL_PERCENT_MAX - plan_fill_percent(disk) : 0;
+}
+
 static uint64_t newcomer_key(const struct plan *plan, unsigned index)
 {
     const struct plan_disk *disk = &plan->disks[index];
-    return disk->takes ? plan_key_end(load_key(disk), plan, index, disk->have) : PLAN_NO_KEY;
+    return disk->takes ? plan_key_end(plan_key_then(load_key(disk), extra_rank(disk)), plan, index, disk->have) : PLAN_NO_KEY;
 }
 
 static void group_fill(struct plan_queue *takers, struct plan_group *group)

@@ -16,6 +16,6 @@ run() {
 run build/release/tests/large_cluster_sim_test 256 16 4 2
 run build/release/tests/large_cluster_sim_test 1024 32 4 2
 run build/release/tests/large_cluster_sim_test 1024 32 8 4
-run env LAYOUT_NODES=512 build/release/tests/layout_growth_test
+run env LAYOUT_NODES=510 build/release/tests/layout_growth_test
 echo "suite large_cluster_simulation: $passed passed, $failed failed, 0 skipped"
 [ "$failed" -eq 0 ]

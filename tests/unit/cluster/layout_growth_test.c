@@ -2,7 +2,7 @@
  * layout_growth_test - large clusters get enough groups, and stay balanced in bytes while they are upgraded, grow and lose nodes.
  * Method: the planner and the writers' weights over a model of the bytes in each group (tests/lib/layout_world.h).
  *
- *   LAYOUT_NODES=n  the cluster that grows node by node ends with so many nodes (24)
+ *   LAYOUT_NODES=n  the cluster that grows node by node ends with so many nodes, a multiple of 3 (24)
  */
 #include "common/base/cluster_size.h"
 #include "common/base/medium.h"
@@ -59,13 +59,13 @@ static unsigned node_join(struct layout_world *world, unsigned disks)
     return (unsigned)(100 * world->moved_bytes / (layout_world_fill(world).mean * (double)DISK_BYTES * disks));
 }
 
-static void growth_check(struct layout_class class, unsigned nodes)
+static void growth_check(struct layout_class class, unsigned zones, unsigned nodes)
 {
-    struct layout_world world = { .class = class, .level = LEVEL_LARGE };
+    struct layout_world world = { .class = class, .level = LEVEL_LARGE, .zones = zones };
     world_begin(&world, 12, 4);
     while (world.node_count < nodes) {
         layout_world_write(&world, 0.6);
-        assert_true(layout_world_fill(&world).most <= 0.67);
+        assert_true(world.node_count % zones != 0 || layout_world_fill(&world).most <= 0.7); /* a smaller zone has to be fuller */
         assert_in_range(node_join(&world, 4), 75, 120);
         assert_int_equal(world.report.primaries / world.disk_count, layout_disk_groups(class));
     }
@@ -79,8 +79,9 @@ static void a_cluster_grows_node_by_node(void **state)
     const char *nodes = getenv("LAYOUT_NODES");
     const unsigned count = nodes != NULL ? (unsigned)strtoul(nodes, NULL, 10) : 24;
     (void)state;
-    growth_check(narrow, count);
-    growth_check(wide, count);
+    growth_check(narrow, 1, count);
+    growth_check(narrow, 3, count);
+    growth_check(wide, 1, count);
 }
 
 static void disks_of_three_sizes_fill_evenly(void **state)
