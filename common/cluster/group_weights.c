@@ -59,21 +59,24 @@ static void loads_find(const struct group_weights_input *input, const float *wei
     }
 }
 
-/* Divides the weight by the mean load of the group's disks. It never exceeds what the fullest of them can take. */
+/* Divides the weight by the mean load of the group's disks, in which a higher load counts for more: a disk that cannot be filled must
+ * not make its partners overflow. The weight never exceeds what the fullest of them can take. */
 static float weight_adjust(const struct group_weights_input *input, uint32_t group, float weight, const float *loads)
 {
     const uint32_t first = input->starts[group], end = input->starts[group + 1];
     if (first == end) {
         return 0;
     }
-    float load = 0;
+    double sum = 0, squares = 0;
     float least_bytes = input->free_bytes[input->members[first]];
     for (uint32_t i = first; i < end; i++) {
         const uint32_t disk = input->members[i];
-        load += loads[disk];
+        const double load = (double)loads[disk];
+        sum += load;
+        squares += load * load;
         least_bytes = input->free_bytes[disk] < least_bytes ? input->free_bytes[disk] : least_bytes;
     }
-    const float adjusted = weight * (float)(end - first) / load;
+    const float adjusted = weight * (float)(sum / squares);
     return adjusted < least_bytes ? adjusted : least_bytes;
 }
 
