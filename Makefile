@@ -188,6 +188,11 @@ bench-latency: ## enforce the limits on time that tests only print: failover, up
 bench-repair: build ## a single server's rebuild beside its write rate, on a mock of hard disks
 	@tests/recovery/bench_repair.py
 
+.PHONY: bench-heartbeat
+bench-heartbeat: ## the leader's CPU time for a heartbeat with 6, 4,096 and 32,768 disks
+	@tools/build.sh release bench_heartbeat
+	@build/release/tests/bench_heartbeat
+
 bench-tenants: build ## one tenant's latency beside another's costliest requests, and the memory of 20,000 half-sent bodies
 	@tests/tenants/bench.py
 

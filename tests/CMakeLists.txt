@@ -85,6 +85,11 @@ endif()
 add_library(budget_counters MODULE EXCLUDE_FROM_ALL budgets/counters.c)
 target_compile_options(budget_counters PRIVATE ${CAIRN_WARNINGS} -fno-builtin "SHELL:-U_FORTIFY_SOURCE")
 
+# What a heartbeat costs the leader, for `make bench-heartbeat`.
+add_executable(bench_heartbeat EXCLUDE_FROM_ALL bench/heartbeat.c)
+target_compile_options(bench_heartbeat PRIVATE ${CAIRN_WARNINGS})
+target_link_libraries(bench_heartbeat PRIVATE cairn_test_lib cairn_shared)
+
 # A disk with a large index, for tests/large/run_large.py.
 add_executable(large_index EXCLUDE_FROM_ALL large/large_index.c)
 target_compile_options(large_index PRIVATE ${CAIRN_WARNINGS})

@@ -1,5 +1,6 @@
-/* What leader, workers and storage nodes say of a repair. Whatever decodes encodes to bytes that decode again. */
+/* What leader, workers and storage nodes say of a repair and of disks. Whatever decodes encodes to bytes that decode again. */
 #include "common/base/assert.h"
+#include "common/messages/disk_changes.h"
 #include "common/messages/repair_messages.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
@@ -18,6 +19,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         enc_free(&enc);                                                                                                                    \
     }
     REPAIR_MESSAGES(X)
+    X(disk_changes)
+    X(disk_changes_cursor)
 #undef X
     return 0;
 }

@@ -1,8 +1,10 @@
 #include "tests/lib/fake_meta.h"
 
+#include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/rpc/rpc_schema.h"
 #include "tests/lib/fake_node.h"
+#include "upkeep/swept_sessions.h"
 
 struct extent *fake_meta_extent(struct fake_meta *meta, struct extent_id id)
 {
@@ -101,6 +103,11 @@ static enum errc serve_command(struct fake_meta *meta, struct rpc_call *call, st
     case META_CMD_SESSION_RESERVE:
     case META_CMD_SESSION_CLOSE:
         session_command(meta, &command, &result);
+        break;
+    case META_CMD_SETTING_PUT:
+        ASSERT(slice_equal_str(command.setting_put.name, SWEPT_SESSIONS_SETTING) && command.setting_put.value.len <= sizeof(meta->swept));
+        meta->swept_bytes = command.setting_put.value.len;
+        memcpy(meta->swept, command.setting_put.value.data, meta->swept_bytes);
         break;
     case META_CMD_EXTENT_MISSING: {
         struct extent *extent = fake_meta_extent(meta, command.extent_missing.id);
@@ -273,6 +280,8 @@ static enum errc serve_query(struct fake_meta *meta, struct rpc_call *call, stru
         serve_group_extents(meta, &query, &call->reply);
     } else if (query.type == META_QRY_EXTENTS) {
         serve_extents(meta, &query, &call->reply);
+    } else if (query.type == META_QRY_SETTING && slice_equal_str(query.name, SWEPT_SESSIONS_SETTING)) {
+        meta_setting_reply_encode(&call->reply, &(struct meta_setting_reply){ .value = slice_of(meta->swept, meta->swept_bytes) });
     } else if (query.type == META_QRY_SESSIONS) {
         struct meta_sessions_reply answer = { meta->session_count, meta->sessions };
         for (; answer.count > 0 && answer.sessions->id < query.from; answer.count--) {

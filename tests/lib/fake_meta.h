@@ -23,6 +23,8 @@ struct fake_meta {
     uint64_t next_session;
     struct meta_session sessions[FAKE_SESSIONS];
     unsigned session_count;
+    uint8_t swept[64]; /* the setting of swept sessions */
+    size_t swept_bytes;
     unsigned disk_count, group_count;
     struct meta_disk disks[64];
     struct meta_group groups[16];

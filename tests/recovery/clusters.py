@@ -788,15 +788,6 @@ def storage_nodes_refuse_a_removed_gateway(world):
 
 # ---- limits ----
 
-def processes_beyond_the_limit_are_refused(world):
-    cluster = Cluster(world, nodes=0)
-    cluster.gateways += [cluster.join("gateway").ready() for _ in range(63)]
-    until("the status names the limit", lambda: "process_limit" in cluster.advice("notices"))
-    extra = cluster.join("gateway")
-    until(lambda: f"the refusal names the limit: {extra.log()}", lambda: "at most 64" in extra.log())
-    ok(cluster.s3().request("PUT", "/afterwards"))
-
-
 def a_tenth_voter_is_refused_before_it_joins(world):
     cluster = Cluster(world, nodes=0)
     for _ in range(8):
@@ -804,18 +795,6 @@ def a_tenth_voter_is_refused_before_it_joins(world):
     extra = cluster.join("metadata")
     until(lambda: f"the refusal names the limit: {extra.log()}", lambda: "at most 9" in extra.log())
     true(extra.name not in [node["name"] for node in cluster.ask("node", "list")["nodes"]], "it is not in the map")
-
-
-def disks_beyond_the_limit_are_refused(world):
-    cluster = Cluster(world, nodes=4, disks=60)
-    model = with_objects(cluster)
-    node = cluster.join("storage-node", 20)
-    until("four disks are refused", lambda: cluster.ask("status")["disks_refused"] == 4)
-    true("256" in cluster.advice("notices")["disk_limit"]["text"], "the status names the limit")
-    true("256" in cluster.run("disk", "add", node.name, node.home, status=1).stderr, "the refusal names the limit")
-    cluster.gateways[0].kill().start()
-    cluster.settle()
-    model.check()
 
 
 def a_full_leader_hands_over(world):
@@ -842,13 +821,13 @@ if __name__ == "__main__":
         a_restore_tells_the_codes_of_a_recoded_extent_apart, processes_that_return_after_the_salvage_say_what_to_do,
         a_restore_follows_shards_to_newer_nodes, a_file_from_the_middle_of_a_rotation_restores,
         the_files_of_a_voter_restore_after_a_rotation, a_tenth_voter_is_refused_before_it_joins,
-        disks_beyond_the_limit_are_refused, nodes_change_their_addresses_many_times,
+        nodes_change_their_addresses_many_times,
         a_majority_elects_a_voter_that_it_never_heard_of, a_dead_standby_is_not_promoted, a_voter_without_a_majority_says_whom_it_waits_for,
         an_old_recovery_file_restores_everything, the_files_of_a_replaced_voter_restore_an_upgraded_cluster,
         a_restore_keeps_the_last_state_of_kms_keys, wrong_files_are_refused_before_anything_is_written, a_killed_rebuild_can_be_run_again,
         a_cluster_moves_to_new_addresses, a_voter_recovers_from_a_clock_that_was_ahead, a_gateway_with_a_wrong_clock_is_not_ready,
         the_authority_is_rotated_while_clients_work, a_removed_gateway_gets_no_secrets, a_full_leader_hands_over,
         a_node_that_counts_as_online_takes_commands, concurrent_versions_of_one_key_are_all_salvaged,
-        an_export_says_that_it_lacks_a_damaged_authority, storage_nodes_refuse_a_removed_gateway, processes_beyond_the_limit_are_refused,
+        an_export_says_that_it_lacks_a_damaged_authority, storage_nodes_refuse_a_removed_gateway,
         concurrent_objects_of_several_extents_are_salvaged, the_copies_of_a_destroyed_key_are_destroyed,
     ])

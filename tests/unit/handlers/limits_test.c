@@ -266,8 +266,8 @@ static unsigned burst(void)
     return served;
 }
 
-/* The gateway with the id 02... wants just what this one does. */
-static void wants_mirror(void)
+/* The gateway with the id 02... and this number wants just what this one does. */
+static void wants_mirror(unsigned number)
 {
     const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str("rate-wants/01000000000000000000000000000000") };
     struct enc question = ENC_INIT;
@@ -278,21 +278,54 @@ static void wants_mirror(void)
     assert_int_equal(machine_query(world.machine, enc_slice(&question), false, &answer, NULL), ERRC_OK);
     assert_int_equal(meta_setting_reply_decode(enc_slice(&answer), NULL, &reply), ERRC_OK);
     enc_raw(&wants, reply.value.data, reply.value.len);
-    setting_put("rate-wants/02000000000000000000000000000000", &wants);
+    char name[64];
+    (void)snprintf(name, sizeof(name), "rate-wants/02%030x", number);
+    setting_put(name, &wants);
     enc_free(&question);
     enc_free(&answer);
 }
 
-static void a_rate_is_shared_after_a_thousand_sessions(void **state)
+static const struct rpc_channel_vt *current_voter;
+
+/* A mock of a voter of level 10. */
+static void older_voter_call(struct rpc_channel *channel, struct rpc_call *call)
+{
+    struct meta_query query;
+    if (call->method == RPC_META_QUERY && meta_query_decode(call->head, NULL, &query) == ERRC_OK && query.type == META_QRY_SETTINGS) {
+        rpc_call_finish(call, ERRC_FORMAT);
+    } else {
+        current_voter->call(channel, call);
+    }
+}
+
+static void a_rate_is_shared_among_1024_gateways(void **state)
 {
     (void)state;
+    rate_put(UINT64_C(1024) * 100, 0, 0);
+    (void)burst();
+    for (unsigned other = 1; other < 1024; other++) {
+        wants_mirror(other);
+    }
+    (void)burst();
+    assert_in_range(burst(), 95, 110);
+    const uint64_t index = world.index;
+    rounds(8);
+    assert_int_equal(world.index - index, 1); /* so many exchange their wants less often */
+}
+
+static void a_rate_is_shared_after_a_thousand_sessions(void **state)
+{
+    static const struct rpc_channel_vt older_voter = { older_voter_call };
+    (void)state;
+    current_voter = world.channel.vt;
+    world.channel.vt = &older_voter;
     for (unsigned i = 0; i <= SESSIONS_PAGE_ROWS; i++) {
         world_command(&(struct meta_command){ .type = META_CMD_SESSION_OPEN, .session_open.node = { { i < SESSIONS_PAGE_ROWS ? 3 : 2 } } });
     }
     rate_put(100, 0, 0);
     for (unsigned round = 0; round < 6; round++) {
         (void)burst();
-        wants_mirror();
+        wants_mirror(0);
     }
     assert_in_range(burst(), 40, 60);
 }
@@ -322,7 +355,7 @@ int main(void)
         TEST(nothing_is_asked_where_there_are_no_quotas), TEST(transfers_are_slowed_and_whole),
         TEST(small_objects_are_paid_by_who_comes_next),   TEST(clients_leave_while_they_are_slowed),
         TEST(wants_are_told_only_while_there_are_some),   TEST(an_upload_waits_for_the_metadata_once_before_its_body),
-        TEST(a_rate_is_shared_after_a_thousand_sessions),
+        TEST(a_rate_is_shared_after_a_thousand_sessions), TEST(a_rate_is_shared_among_1024_gateways),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

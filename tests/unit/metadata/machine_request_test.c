@@ -4,6 +4,7 @@
  * Method: the state machine over a map in memory; equal logs on two machines that are opened anew at different times
  * must end in equal chains.
  */
+#include "common/base/cluster_size.h"
 #include "tests/lib/machine_fixture.h"
 
 #include <setjmp.h>
@@ -148,6 +149,21 @@ static void clients_give_way_the_one_noted_longest_ago_first(void **state)
     fixture_close(&f);
 }
 
+static void the_clients_of_all_gateways_are_remembered(void **state)
+{
+    (void)state;
+    fixture_open(&f);
+    fixture_level(&f, LEVEL_LARGE);
+    for (unsigned attempt = 0; attempt < 2; attempt++) {
+        for (unsigned c = 0; c < 4 * CLUSTER_RUNNING_GATEWAYS_MAX; c++) {
+            const struct meta_command cmd = { .type = META_CMD_SESSION_OPEN, .request = { { 1, (uint8_t)(c >> 8), (uint8_t)c }, 1 } };
+            assert_int_equal(fixture_apply(&f, &cmd).value, f.session + 1 + c);
+        }
+        fixture_reopen(&f);
+    }
+    fixture_close(&f);
+}
+
 /* What is remembered beside the map decides nothing. */
 static void an_open_in_between_changes_no_decision(void **state)
 {
@@ -212,6 +228,7 @@ int main(void)
         cmocka_unit_test(numbers_may_come_in_any_order),
         cmocka_unit_test(an_old_name_cannot_be_told),
         cmocka_unit_test(clients_give_way_the_one_noted_longest_ago_first),
+        cmocka_unit_test(the_clients_of_all_gateways_are_remembered),
         cmocka_unit_test(an_open_in_between_changes_no_decision),
         cmocka_unit_test(commands_without_a_name_are_as_before),
     };
