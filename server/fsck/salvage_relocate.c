@@ -37,30 +37,51 @@ static const uint8_t *cursor_name(struct salvage_walk *walk, struct cursor *curs
     return cursor->at < cursor->list.names.len ? cursor->list.names.data + cursor->at : NULL;
 }
 
+/* By the next extent and then by disk. Cursors that have ended come last. */
+static bool cursor_precedes(struct salvage_walk *walk, struct cursor *a, struct cursor *b)
+{
+    const uint8_t *name_a = cursor_name(walk, a);
+    const uint8_t *name_b = cursor_name(walk, b);
+    if (name_a == NULL || name_b == NULL) {
+        return name_a != NULL;
+    }
+    const int order = memcmp(name_a, name_b, ID_BYTES);
+    return order != 0 ? order < 0 : a->list.disk < b->list.disk;
+}
+
+/* The cursors are a binary heap. Moves the one at `at` down to its place. */
+static void cursor_sink(struct salvage_walk *walk, struct cursor *cursors, unsigned at)
+{
+    for (unsigned child = 2 * at + 1; child < walk->disk_count; child = 2 * at + 1) {
+        if (child + 1 < walk->disk_count && cursor_precedes(walk, &cursors[child + 1], &cursors[child])) {
+            child++;
+        }
+        if (!cursor_precedes(walk, &cursors[child], &cursors[at])) {
+            return;
+        }
+        const struct cursor sunk = cursors[at];
+        cursors[at] = cursors[child];
+        cursors[child] = sunk;
+        at = child;
+    }
+}
+
 /* The shards of the next extent. False: there is none. */
 static bool found_next(struct salvage_walk *walk, struct cursor *cursors, struct found *ret)
 {
-    const uint8_t *lowest = NULL;
-    for (unsigned disk = 0; disk < walk->disk_count; disk++) {
-        const uint8_t *name = cursor_name(walk, &cursors[disk]);
-        if (name != NULL && (lowest == NULL || memcmp(name, lowest, ID_BYTES) < 0)) {
-            lowest = name;
-        }
-    }
-    if (lowest == NULL) {
+    const uint8_t *name = walk->disk_count > 0 ? cursor_name(walk, &cursors[0]) : NULL;
+    if (name == NULL) {
         return false;
     }
     struct extent_id id;
-    memcpy(id.bytes, lowest, ID_BYTES);
+    memcpy(id.bytes, name, ID_BYTES);
     ret->count = 0;
-    for (unsigned disk = 0; disk < walk->disk_count; disk++) {
-        const uint8_t *name = cursor_name(walk, &cursors[disk]);
-        for (; name != NULL && memcmp(name, id.bytes, ID_BYTES) == 0; name = cursor_name(walk, &cursors[disk])) {
-            if (ret->count < FOUND_MAX) {
-                ret->shards[ret->count++] = (struct salvage_shard){ id, (uint16_t)disk, name[ID_BYTES] };
-            }
-            cursors[disk].at += NAME_BYTES;
+    for (; name != NULL && memcmp(name, id.bytes, ID_BYTES) == 0; name = cursor_name(walk, &cursors[0])) {
+        if (ret->count < FOUND_MAX) {
+            ret->shards[ret->count++] = (struct salvage_shard){ id, (uint16_t)cursors[0].list.disk, name[ID_BYTES] };
         }
+        cursors[0].at += NAME_BYTES;
+        cursor_sink(walk, cursors, 0);
     }
     return true;
 }
@@ -294,6 +315,9 @@ enum errc salvage_relocate(struct salvage_walk *walk)
         cursors[disk].list.disk = disk;
     }
     enum errc rc = upkeep_setting_get(walk->server, &upkeep, walk->e);
+    for (unsigned at = walk->disk_count / 2; rc == ERRC_OK && at > 0; at--) {
+        cursor_sink(walk, cursors, at - 1);
+    }
     while (rc == ERRC_OK && found_next(walk, cursors, &found)) {
         rc = unlisted_follow(walk, &records, &found.shards[0].extent, upkeep.awaits_salvage);
         if (rc == ERRC_OK) {
