@@ -47,6 +47,7 @@ static struct cost cost_measure(unsigned node_count, unsigned disks_per_node, un
     }
     (void)beats_time(world, messages, 0, node_count); /* the first ones fill the tables */
     struct cost cost = { .node_us = beats_time(world, messages, 0, beat_count) };
+    (void)beats_time(world, messages, node_count, 5 * node_count); /* likewise, and the nodes go offline once */
     cost.gateway_us = beats_time(world, messages, node_count, beat_count);
     printf("%6u %6u %12.2f %12.2f\n", node_count * disks_per_node, node_count, cost.node_us, cost.gateway_us);
     for (unsigned i = 0; i < 2 * node_count; i++) {
