@@ -1,3 +1,4 @@
+#include "metadata/machine/disk_groups.h"
 #include "server/fsck/salvage_parts.h"
 
 #include "common/base/list.h"
@@ -47,6 +48,7 @@ static void walk_free(struct salvage_walk *walk)
     mem_free(walk->extents);
     mem_free(walk->shards);
     mem_free(walk->sessions);
+    disk_groups_free(&walk->disk_groups);
     mem_free(walk->disks);
     mem_free(walk);
 }

@@ -3,6 +3,7 @@
 #define SERVER_FSCK_SALVAGE_PARTS_H
 
 #include "common/base/env.h"
+#include "common/base/id_table.h"
 #include "common/messages/metadata_messages.h"
 #include "common/messages/node_messages.h"
 #include "common/rpc/rpc.h"
@@ -98,6 +99,8 @@ struct salvage_walk {
     struct server *server;
     struct error *e;
     struct meta_cluster_reply map; /* holds a reference to its copy */
+    struct id_table disk_groups;   /* metadata/machine/disk_groups.h, as of `indexed_revision` */
+    uint64_t indexed_revision;
     struct salvage_disk *disks;
     unsigned disk_count;
     unsigned unknown_disks;        /* that nodes report and the map lacks; they count as away */

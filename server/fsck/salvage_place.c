@@ -1,6 +1,7 @@
 /* Salvage records shards where they are: it finds a placement group for them, and adds the disks that the group lacks. */
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/object_writer.h"
+#include "metadata/machine/disk_groups.h"
 #include "server/fsck/salvage_parts.h"
 #include "server/server.h"
 
@@ -110,33 +111,74 @@ static void class_take(const struct salvage_walk *walk, const struct meta_group 
         object_writer_k(&walk->server->store, extent->logical_bytes, classed ? group->class_k : bucket->class_k, extent->class_m);
 }
 
+struct choice {
+    const struct salvage_extent *found;
+    const struct meta_bucket *bucket;
+    struct extent best;
+    unsigned rank, shard_count; /* of the best group so far */
+};
+
+static void group_consider(const struct salvage_walk *walk, const struct meta_group *group, struct choice *choice)
+{
+    const struct salvage_extent *found = choice->found;
+    const struct extent_code code = found->extent.code;
+    if (group->class_k > 0 && (code.k > group->class_k || code.m > group->class_m)) {
+        return;
+    }
+    struct extent placed = found->extent;
+    const unsigned here = group_try(walk, &walk->shards[found->first], found->count, group, &placed);
+    class_take(walk, group, choice->bucket, &placed);
+    const unsigned fit = 2 * here + (placed.class_k == code.k && placed.class_m == code.m ? 2 : 1);
+    /* Shards do not record a medium. Those that all lie on one stay there, and others are not forced onto one. */
+    const bool keeps_medium = (group->medium != MEDIUM_ANY) == (here == (unsigned)code.k + code.m);
+    const unsigned rank = 2 * fit + keeps_medium;
+    const bool is_better = rank > choice->rank || (rank == choice->rank && group->id < choice->best.group);
+    if (is_better && (group->class_k > 0 || here >= code.k)) {
+        choice->rank = rank;
+        choice->shard_count = here;
+        choice->best = placed;
+    }
+}
+
+static void groups_index(struct salvage_walk *walk)
+{
+    disk_groups_free(&walk->disk_groups);
+    for (uint32_t i = 0; i < walk->map.group_count; i++) {
+        for (unsigned position = 0; position < walk->map.groups[i].disk_count; position++) {
+            disk_groups_add(&walk->disk_groups, walk->map.groups[i].disks[position], walk->map.groups[i].id);
+        }
+    }
+    walk->indexed_revision = walk->map.revision;
+}
+
+/* A group with one of the shards outranks all without, so those are tried only if there is none. */
+static void groups_consider(struct salvage_walk *walk, struct choice *choice)
+{
+    if (walk->indexed_revision != walk->map.revision) {
+        groups_index(walk);
+    }
+    for (uint32_t s = 0; s < choice->found->count; s++) {
+        const struct salvage_shard *shard = &walk->shards[choice->found->first + s];
+        const uint32_t *ids;
+        const uint32_t count = disk_groups_find(&walk->disk_groups, walk->disks[shard->disk].id, &ids);
+        for (uint32_t i = 0; i < count; i++) {
+            group_consider(walk, meta_cluster_group(&walk->map, ids[i]), choice);
+        }
+    }
+    for (uint32_t i = 0; choice->shard_count == 0 && i < walk->map.group_count; i++) {
+        group_consider(walk, &walk->map.groups[i], choice);
+    }
+}
+
 bool salvage_place(struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket)
 {
     struct salvage_shard *shards = &walk->shards[found->first];
     if (found->extent.code.k == 0 || !salvage_code_choose(walk, RPC_NODE_SHARD_STAT, shards, &found->count, &found->extent.code)) {
         return false;
     }
-    const struct extent_code code = found->extent.code;
-    struct extent best = found->extent;
-    unsigned best_rank = 0;
-    for (uint32_t i = 0; i < walk->map.group_count; i++) {
-        const struct meta_group *group = &walk->map.groups[i];
-        if (group->class_k > 0 && (code.k > group->class_k || code.m > group->class_m)) {
-            continue;
-        }
-        struct extent placed = found->extent;
-        const unsigned here = group_try(walk, shards, found->count, group, &placed);
-        class_take(walk, group, bucket, &placed);
-        const unsigned fit = 2 * here + (placed.class_k == code.k && placed.class_m == code.m ? 2 : 1);
-        /* Shards do not record a medium. Those that all lie on one stay there, and others are not forced onto one. */
-        const bool keeps_medium = (group->medium != MEDIUM_ANY) == (here == (unsigned)code.k + code.m);
-        const unsigned rank = 2 * fit + keeps_medium;
-        if (rank > best_rank && (group->class_k > 0 || here >= code.k)) {
-            best_rank = rank;
-            best = placed;
-        }
-    }
-    found->extent = best;
+    struct choice choice = { .found = found, .bucket = bucket, .best = found->extent };
+    groups_consider(walk, &choice);
+    found->extent = choice.best;
     found->extent.epoch = 1;
-    return best_rank > 0 && salvage_group_enter(walk, shards, found->count, &found->extent);
+    return choice.rank > 0 && salvage_group_enter(walk, shards, found->count, &found->extent);
 }
