@@ -89,7 +89,9 @@ def await_shards(cluster, nodes, load):
 
 
 def eight_nodes_of_sixty_disks_rebuild_a_node(world):
-    cluster = sparse_cluster(world, nodes=8, disks=60, code="4+2")
+    cluster = sparse_cluster(world, nodes=0, code="4+2")
+    cluster.gateways[0].ready()
+    cluster.nodes += [cluster.join("storage-node", 60).ready() for _ in range(8)]  # 480 disks that open at once starve a small machine
     await_map(cluster)
     model, load = Model(cluster, random.Random(1)), Load(cluster)
     model.work(20)
