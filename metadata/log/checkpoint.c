@@ -5,6 +5,7 @@
 #include "common/base/crc32c.h"
 #include "common/base/mem.h"
 #include "metadata/log/checkpoint_files.h"
+#include "metadata/log/index_names.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -38,14 +39,32 @@ void manifest_free(struct manifest *manifest)
     *manifest = (struct manifest){ .count = 0 };
 }
 
-static const struct manifest_file *manifest_find(const struct manifest *manifest, const char *name)
+static int name_compare(const void *name, const void *file)
 {
-    for (size_t i = 0; i < manifest->count; i++) {
-        if (strcmp(manifest->files[i].name, name) == 0) {
-            return &manifest->files[i];
-        }
+    return strcmp(name, ((const struct manifest_file *)file)->name);
+}
+
+static int file_compare(const void *a, const void *b)
+{
+    return name_compare(((const struct manifest_file *)a)->name, b);
+}
+
+static void manifest_sort(struct manifest *manifest)
+{
+    if (manifest->count > 0) {
+        qsort(manifest->files, manifest->count, sizeof(manifest->files[0]), file_compare);
     }
-    return NULL;
+}
+
+const struct manifest_file *manifest_find(const struct manifest *manifest, const char *name)
+{
+    return manifest->count > 0 ? bsearch(name, manifest->files, manifest->count, sizeof(manifest->files[0]), name_compare) : NULL;
+}
+
+static bool manifest_has(const struct manifest *manifest, const struct manifest_file *file)
+{
+    const struct manifest_file *same = manifest_find(manifest, file->name);
+    return same != NULL && same->size == file->size && same->crc == file->crc;
 }
 
 /* ---- files ---- */
@@ -57,8 +76,8 @@ static enum errc read_error(enum errc rc)
 
 /* Reads a file through, gives its size and CRC, and writes it to `copy` where that is not NULL. CORRUPT: it can't be
  * read; any other error is the copy's. */
-enum errc checkpoint_file_walk(struct env *env, const char *path, const char *copy, uint64_t *ret_size, uint32_t *ret_crc,
-                           struct error *e)
+static enum errc checkpoint_file_walk(struct env *env, const char *path, const char *copy, uint64_t *ret_size, uint32_t *ret_crc,
+                                      struct error *e)
 {
     struct env_file *from = NULL;
     struct env_file *to = NULL;
@@ -91,6 +110,19 @@ enum errc checkpoint_file_walk(struct env *env, const char *path, const char *co
     mem_free(block);
     *ret_size = at;
     *ret_crc = crc;
+    return rc;
+}
+
+enum errc checkpoint_file_check(struct env *env, const char *folder, const struct manifest_file *file, const char *copy, struct error *e)
+{
+    char *path = mem_format("%s/%s", folder, file->name);
+    uint64_t size = 0;
+    uint32_t crc = 0;
+    enum errc rc = checkpoint_file_walk(env, path, copy, &size, &crc, e);
+    if (rc == ERRC_OK && (size != file->size || crc != file->crc)) {
+        rc = error_set(e, ERRC_CORRUPT, "'%s' does not match its checkpoint's manifest", path);
+    }
+    mem_free(path);
     return rc;
 }
 
@@ -138,7 +170,7 @@ enum errc checkpoint_folder_remove(struct env *env, const char *path, struct err
 
 /* ---- the manifest ---- */
 
-static enum errc manifest_write(struct env *env, const char *folder, const struct manifest *manifest, struct error *e)
+enum errc manifest_write(struct env *env, const char *folder, const struct manifest *manifest, struct error *e)
 {
     struct enc bytes = ENC_INIT;
     struct env_file *file = NULL;
@@ -190,12 +222,12 @@ bool manifest_parse(struct slice bytes, struct manifest *manifest)
         file->crc = dec_u32(&dec);
     }
     (void)dec_u32(&dec); /* the CRC, checked above */
+    manifest_sort(manifest);
     return dec_done(&dec);
 }
 
 /* CORRUPT also when it is not the manifest of checkpoint `index`: a folder that was renamed or mixed up. */
-static enum errc manifest_read(struct env *env, const char *folder, uint64_t index, struct manifest *ret,
-                               struct error *e)
+enum errc manifest_read(struct env *env, const char *folder, uint64_t index, struct manifest *ret, struct error *e)
 {
     char *path = mem_format("%s/" MANIFEST_NAME, folder);
     struct enc bytes = ENC_INIT;
@@ -233,42 +265,23 @@ static void manifest_inodes(struct env *env, const char *folder, struct manifest
 
 /* ---- finding ---- */
 
-struct index_list {
-    uint64_t indexes[64];
-    size_t count;
-};
-
-static void index_visit(void *data, const char *name)
-{
-    struct index_list *list = data;
-    char *end = NULL;
-    if (strncmp(name, "checkpoint-", 11) != 0 || strlen(name) != 11 + 16 || list->count == 64) {
-        return;
-    }
-    uint64_t index = strtoull(name + 11, &end, 16);
-    if (*end == '\0') {
-        list->indexes[list->count++] = index;
-    }
-}
-
 enum errc checkpoint_newest(struct env *env, const char *metadata_dir, uint64_t max_index,
                             struct checkpoint_info *ret_info, struct error *e)
 {
-    struct index_list list = { .count = 0 };
-    enum errc rc = env->vt->list(env, metadata_dir, index_visit, &list, e);
+    struct index_names names;
+    enum errc rc = index_names_list(env, metadata_dir, CHECKPOINT_PREFIX, &names, e);
     bool found = false;
-    for (size_t i = 0; i < list.count && rc == ERRC_OK; i++) {
+    for (size_t i = names.count; i-- > 0 && !found;) {
         struct manifest manifest;
-        char *folder = checkpoint_path(metadata_dir, list.indexes[i], "");
-        if (list.indexes[i] <= max_index && manifest_read(env, folder, list.indexes[i], &manifest, NULL) == ERRC_OK) {
-            if (!found || manifest.info.index > ret_info->index) {
-                *ret_info = manifest.info;
-                found = true;
-            }
+        char *folder = checkpoint_path(metadata_dir, names.indexes[i], "");
+        found = names.indexes[i] <= max_index && manifest_read(env, folder, names.indexes[i], &manifest, NULL) == ERRC_OK;
+        if (found) {
+            *ret_info = manifest.info;
             manifest_free(&manifest);
         }
         mem_free(folder);
     }
+    index_names_free(&names);
     if (rc == ERRC_OK && !found) {
         rc = error_set(e, ERRC_NOT_FOUND, "'%s' has no complete checkpoint", metadata_dir);
     }
@@ -306,6 +319,7 @@ static enum errc manifest_fill(struct env *env, const char *folder, const struct
                                struct manifest *manifest, struct error *e)
 {
     enum errc rc = env->vt->list(env, folder, file_visit, manifest, e);
+    manifest_sort(manifest);
     if (rc == ERRC_OK && manifest->rc != ERRC_OK) {
         rc = error_set(e, manifest->rc, "'%s' has a file name that is too long", folder);
     }
@@ -381,18 +395,9 @@ static enum errc files_copy(struct env *env, const char *from_folder, const char
     enum errc rc = ERRC_OK;
     for (size_t i = 0; i < manifest->count && rc == ERRC_OK; i++) {
         const struct manifest_file *file = &manifest->files[i];
-        const struct manifest_file *same = manifest_find(older, file->name);
         char *to = mem_format("%s/%s", to_folder, file->name);
-        if (same == NULL || same->size != file->size || same->crc != file->crc ||
-            !file_link(env, older_folder, file->name, to)) {
-            char *from = mem_format("%s/%s", from_folder, file->name);
-            uint64_t size = 0;
-            uint32_t crc = 0;
-            rc = checkpoint_file_walk(env, from, to, &size, &crc, e);
-            if (rc == ERRC_OK && (size != file->size || crc != file->crc)) {
-                rc = error_set(e, ERRC_CORRUPT, "'%s' does not match its checkpoint's manifest", from);
-            }
-            mem_free(from);
+        if (!manifest_has(older, file) || !file_link(env, older_folder, file->name, to)) {
+            rc = checkpoint_file_check(env, from_folder, file, to, e);
         }
         mem_free(to);
     }
@@ -430,15 +435,15 @@ enum errc checkpoint_copy(struct env *env, const char *source_dir, const char *t
     return rc;
 }
 
-void checkpoint_files_reuse(struct env *env, const char *metadata_dir, const char *folder, const struct manifest *manifest)
+void checkpoint_files_reuse(struct env *env, const char *metadata_dir, const char *folder, const struct manifest *manifest,
+                            const bool *is_there)
 {
     struct manifest older;
     char *older_folder = NULL;
     manifest_before(env, metadata_dir, manifest->info.index, &older, &older_folder);
     for (size_t i = 0; i < manifest->count; i++) {
         const struct manifest_file *file = &manifest->files[i];
-        const struct manifest_file *same = manifest_find(&older, file->name);
-        if (same != NULL && same->size == file->size && same->crc == file->crc) {
+        if (!is_there[i] && manifest_has(&older, file)) {
             char *to = mem_format("%s/%s", folder, file->name);
             (void)file_link(env, older_folder, file->name, to); /* false also where it is already, perhaps because the older one is damaged */
             mem_free(to);
@@ -488,19 +493,23 @@ struct prune_names {
     char *names[128];
     size_t count;
     char keep[FILE_NAME_BYTES];
+    bool keeps_older;
 };
 
 static void prune_visit(void *data, const char *name)
 {
     struct prune_names *prune = data;
+    if (prune->keeps_older && strlen(name) == strlen(prune->keep) && strcmp(name, prune->keep) < 0) {
+        return;
+    }
     if (strncmp(name, "checkpoint-", 11) == 0 && strcmp(name, prune->keep) != 0 && prune->count < 128) {
         prune->names[prune->count++] = mem_strdup(name);
     }
 }
 
-enum errc checkpoint_prune(struct env *env, const char *metadata_dir, uint64_t index, struct error *e)
+static enum errc folders_prune(struct env *env, const char *metadata_dir, uint64_t index, bool keeps_older, struct error *e)
 {
-    struct prune_names prune = { .count = 0 };
+    struct prune_names prune = { .keeps_older = keeps_older };
     char *keep = mem_format("checkpoint-%016llx", (unsigned long long)index);
     memcpy(prune.keep, keep, strlen(keep) + 1);
     mem_free(keep);
@@ -512,4 +521,64 @@ enum errc checkpoint_prune(struct env *env, const char *metadata_dir, uint64_t i
         mem_free(prune.names[i]);
     }
     return rc;
+}
+
+enum errc checkpoint_prune(struct env *env, const char *metadata_dir, uint64_t index, struct error *e)
+{
+    return folders_prune(env, metadata_dir, index, false, e);
+}
+
+enum errc checkpoint_prune_unfinished(struct env *env, const char *metadata_dir, uint64_t index, struct error *e)
+{
+    return folders_prune(env, metadata_dir, index, true, e);
+}
+
+static bool is_kept(const uint64_t *kept, size_t count, uint64_t index)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (kept[i] == index) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum errc checkpoint_prune_older(struct env *env, const char *metadata_dir, const uint64_t *kept, size_t count, struct error *e)
+{
+    struct checkpoint_info newest = { 0, 0 };
+    struct index_names names;
+    if (checkpoint_newest(env, metadata_dir, kept[count - 1], &newest, NULL) != ERRC_OK) {
+        return ERRC_OK;
+    }
+    enum errc rc = index_names_list(env, metadata_dir, CHECKPOINT_PREFIX, &names, e);
+    for (size_t i = 0; i < names.count && names.indexes[i] < newest.index && rc == ERRC_OK; i++) {
+        if (!is_kept(kept, count, names.indexes[i])) {
+            char *folder = checkpoint_path(metadata_dir, names.indexes[i], "");
+            rc = checkpoint_folder_remove(env, folder, e);
+            mem_free(folder);
+        }
+    }
+    index_names_free(&names);
+    return rc;
+}
+
+/* A file that has left the state never returns, so each is counted once: with the last checkpoint that has it. */
+uint64_t checkpoint_older_bytes(struct env *env, const char *metadata_dir, const uint64_t *kept, size_t count)
+{
+    struct manifest older = { .count = 0 };
+    uint64_t bytes = 0;
+    for (size_t k = 0; k < count && count > 1; k++) {
+        struct manifest newer;
+        char *folder = checkpoint_path(metadata_dir, kept[k], "");
+        if (manifest_read(env, folder, kept[k], &newer, NULL) == ERRC_OK) {
+            for (size_t i = 0; i < older.count; i++) {
+                bytes += file_is_final(older.files[i].name) && manifest_has(&newer, &older.files[i]) ? 0 : older.files[i].size;
+            }
+            manifest_free(&older);
+            older = newer;
+        }
+        mem_free(folder);
+    }
+    manifest_free(&older);
+    return bytes;
 }

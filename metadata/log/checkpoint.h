@@ -35,6 +35,12 @@ MUST_CHECK enum errc checkpoint_restore(struct env *env, const char *metadata_di
                                         const char *store_path, struct error *e);
 /* Removes all but checkpoint `index` (0: all), and what crashes left. */
 MUST_CHECK enum errc checkpoint_prune(struct env *env, const char *metadata_dir, uint64_t index, struct error *e);
+/* The same, but older checkpoints stay. */
+MUST_CHECK enum errc checkpoint_prune_unfinished(struct env *env, const char *metadata_dir, uint64_t index, struct error *e);
+/* `kept` is ascending and ends with the newest checkpoint. Removes the older ones that it lacks, but never the last complete one. */
+MUST_CHECK enum errc checkpoint_prune_older(struct env *env, const char *metadata_dir, const uint64_t *kept, size_t count, struct error *e);
+/* The space that removing all of `kept` but the last would free. */
+uint64_t checkpoint_older_bytes(struct env *env, const char *metadata_dir, const uint64_t *kept, size_t count);
 /* Removes a folder and the files in it; OK if it is not there. */
 MUST_CHECK enum errc checkpoint_folder_remove(struct env *env, const char *path, struct error *e);
 

@@ -4,9 +4,8 @@
  *   1 describe: index, the log's entry there, members   2 the manifest   3 each file, into DIR/metadata/fetching
  *   4 each matches the manifest's size and CRC32C        5 the entry as file ENTRY_NAME, the manifest last
  *   6 fetching becomes checkpoint-<index>
- * A crash before 6 leaves fetching, whose whole files are used again, as are those of the newest checkpoint that is here:
- * the one that was fetched last, if it came too late. The other voter may have a newer checkpoint before all is here: then
- * it is begun again at 1, with what fits.
+ * Several files come at once. Those of an earlier attempt are used again (checkpoint_stage.h), as are those of the newest checkpoint that
+ * is here. The other voter keeps its checkpoint while pieces are requested. If it cannot, the fetch begins again at 1.
  *
  * Thread: everything on `executor`, which may block (files); done there, too. Memory: the fetch is freed after done.
  */
@@ -19,6 +18,8 @@
 #include "metadata/log/checkpoint.h"
 #include "metadata/log/snapshot_message.h"
 
+#include <stdatomic.h>
+
 #define CHECKPOINT_ENTRY_NAME "ENTRY.cairn" /* beside the manifest, not in it: a snapshot_description */
 
 struct checkpoint_fetch_config {
@@ -27,6 +28,7 @@ struct checkpoint_fetch_config {
     struct rpc_channel *channel; /* to a voter that leads */
     struct cluster_id cluster;
     const char *metadata_dir;    /* DIR/metadata, there; copied */
+    const atomic_bool *cancel;   /* once it is set, the fetch ends with CANCELED; may be NULL */
     /* OK: description's index is published. UNAVAILABLE, TIMEOUT: ask again later; nothing is lost. The description's
      * entry borrows until done returns. */
     void (*done)(void *data, enum errc rc, const struct snapshot_description *description, const struct error *e);

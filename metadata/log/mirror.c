@@ -4,6 +4,7 @@
 #include "common/base/crc32c.h"
 #include "common/base/env_replace.h"
 #include "common/base/mem.h"
+#include "metadata/log/log_archive.h"
 #include "metadata/log/mirror_files.h"
 #include "metadata/log/snapshot_message.h"
 
@@ -189,46 +190,14 @@ uint32_t log_record_encode(struct enc *out, struct cluster_id cluster, uint64_t 
 
 /* ---- segments ---- */
 
-static void segment_visit(void *data, const char *name)
+enum errc mirror_segments_list(const struct mirror *mirror, struct index_names *ret_names, struct error *e)
 {
-    struct segment_names *names = data;
-    char *end = NULL;
-    if (strncmp(name, "log-", 4) != 0 || strlen(name) != 4 + 16) {
-        return;
-    }
-    uint64_t first = strtoull(name + 4, &end, 16);
-    if (*end != '\0') {
-        return;
-    }
-    if (names->count == SEGMENTS_MAX) {
-        names->too_many = true;
-        return;
-    }
-    names->first[names->count++] = first;
-}
-
-static int first_compare(const void *a, const void *b)
-{
-    const uint64_t *left = a;
-    const uint64_t *right = b;
-    return (*left > *right) - (*left < *right);
-}
-
-enum errc mirror_segments_list(const struct mirror *mirror, struct segment_names *names, struct error *e)
-{
-    names->count = 0;
-    names->too_many = false;
-    enum errc rc = mirror->env->vt->list(mirror->env, mirror->dir, segment_visit, names, e);
-    if (rc == ERRC_OK && names->too_many) {
-        rc = error_set(e, ERRC_LIMIT, "'%s' has too many log segments", mirror->dir);
-    }
-    qsort(names->first, names->count, sizeof(names->first[0]), first_compare);
-    return rc;
+    return index_names_list(mirror->env, mirror->dir, LOG_SEGMENT_PREFIX, ret_names, e);
 }
 
 char *mirror_segment_path(const struct mirror *mirror, uint64_t first)
 {
-    return mem_format("%s/log-%016llx", mirror->dir, (unsigned long long)first);
+    return index_names_path(mirror->dir, LOG_SEGMENT_PREFIX, first);
 }
 
 void mirror_segment_header(const struct mirror *mirror, uint64_t first, uint32_t chain_seed,
@@ -320,18 +289,18 @@ void mirror_roll(struct mirror *mirror)
 
 enum errc mirror_cut(struct mirror *mirror, uint64_t index, struct error *e)
 {
-    struct segment_names *names = mem_alloc(sizeof(*names));
-    enum errc rc = mirror_segments_list(mirror, names, e);
-    for (size_t i = 0; i + 1 < names->count && rc == ERRC_OK; i++) {
-        if (names->first[i + 1] <= index) { /* the next segment begins where this one ends */
-            char *path = mirror_segment_path(mirror, names->first[i]);
+    struct index_names names = { .count = 0 };
+    enum errc rc = mirror_segments_list(mirror, &names, e);
+    for (size_t i = 0; i + 1 < names.count && rc == ERRC_OK; i++) {
+        if (names.indexes[i + 1] <= index) { /* the next segment begins where this one ends */
+            char *path = mirror_segment_path(mirror, names.indexes[i]);
             rc = mirror->env->vt->unlink(mirror->env, path, e);
             /* One at a time, the oldest first: after a crash no gap may stand between segments that are left. */
             rc = rc == ERRC_OK ? mirror->env->vt->fsync_dir(mirror->env, mirror->dir, e) : rc;
             mem_free(path);
         }
     }
-    mem_free(names);
+    index_names_free(&names);
     return rc;
 }
 
@@ -396,11 +365,11 @@ static enum errc segment_truncate(struct mirror *mirror, uint64_t first, uint64_
 
 enum errc mirror_truncate(struct mirror *mirror, uint64_t index, struct error *e)
 {
-    struct segment_names *names = mem_alloc(sizeof(*names));
-    enum errc rc = mirror_segments_list(mirror, names, e);
-    size_t kept = names->count;
-    for (; kept > 0 && names->first[kept - 1] >= index && rc == ERRC_OK; kept--) { /* the last first: no gap */
-        char *path = mirror_segment_path(mirror, names->first[kept - 1]);
+    struct index_names names = { .count = 0 };
+    enum errc rc = mirror_segments_list(mirror, &names, e);
+    size_t kept = names.count;
+    for (; kept > 0 && names.indexes[kept - 1] >= index && rc == ERRC_OK; kept--) { /* the last first: no gap */
+        char *path = mirror_segment_path(mirror, names.indexes[kept - 1]);
         mirror_roll(mirror);
         rc = mirror->env->vt->unlink(mirror->env, path, e);
         rc = rc == ERRC_OK ? mirror->env->vt->fsync_dir(mirror->env, mirror->dir, e) : rc;
@@ -409,39 +378,38 @@ enum errc mirror_truncate(struct mirror *mirror, uint64_t index, struct error *e
     if (rc == ERRC_OK && kept == 0) {
         rc = error_set(e, ERRC_CORRUPT, "'%s' has no log before index %llu", mirror->dir, (unsigned long long)index);
     }
-    rc = rc == ERRC_OK ? segment_truncate(mirror, names->first[kept - 1], index, e) : rc;
-    mem_free(names);
+    rc = rc == ERRC_OK ? segment_truncate(mirror, names.indexes[kept - 1], index, e) : rc;
+    index_names_free(&names);
     return rc;
 }
 
 enum errc mirror_log_wipe(struct mirror *mirror, struct error *e)
 {
-    struct segment_names *names = mem_alloc(sizeof(*names));
+    struct index_names names = { .count = 0 };
     if (mirror->segment != NULL) {
         mirror->env->vt->close(mirror->env, mirror->segment);
         mirror->segment = NULL;
     }
-    enum errc rc = mirror_segments_list(mirror, names, e);
-    for (size_t i = 0; i < names->count && rc == ERRC_OK; i++) {
-        char *path = mirror_segment_path(mirror, names->first[i]);
+    enum errc rc = mirror_segments_list(mirror, &names, e);
+    for (size_t i = 0; i < names.count && rc == ERRC_OK; i++) {
+        char *path = mirror_segment_path(mirror, names.indexes[i]);
         rc = mirror->env->vt->unlink(mirror->env, path, e);
         mem_free(path);
     }
-    mem_free(names);
-    return rc;
+    index_names_free(&names);
+    return rc != ERRC_OK ? rc : log_archive_wipe(mirror->env, mirror->dir, e);
 }
 
 enum errc mirror_log_copy(struct mirror *mirror, const struct mirror *source, uint64_t last, struct error *e)
 {
-    struct segment_names *names = mem_alloc(sizeof(*names));
+    struct index_names names = { .count = 0 };
     struct log_contents contents;
-    names->count = 0;
     enum errc rc = mirror_log_wipe(mirror, e);
-    if (rc == ERRC_OK && mirror_segments_list(source, names, e) != ERRC_OK) {
+    if (rc == ERRC_OK && mirror_segments_list(source, &names, e) != ERRC_OK) {
         rc = ERRC_CORRUPT;
     }
-    for (size_t i = 0; i < names->count && rc == ERRC_OK; i++) {
-        rc = segment_copy(mirror, source, names->first[i], e);
+    for (size_t i = 0; i < names.count && rc == ERRC_OK; i++) {
+        rc = segment_copy(mirror, source, names.indexes[i], e);
     }
     rc = rc == ERRC_OK ? mirror->env->vt->fsync_dir(mirror->env, mirror->dir, e) : rc;
     if (rc == ERRC_OK) { /* damage that lay in the source unseen must not count as a second copy */
@@ -450,6 +418,6 @@ enum errc mirror_log_copy(struct mirror *mirror, const struct mirror *source, ui
             log_contents_free(&contents);
         }
     }
-    mem_free(names);
+    index_names_free(&names);
     return rc;
 }

@@ -109,7 +109,7 @@ MUST_CHECK enum errc mirror_cut(struct mirror *mirror, uint64_t index, struct er
 /* Removes what the log has from `index` on, durably: another leader's entries come in its place. An entry before it stays.
  * CORRUPT: the entry before it is not to be found. */
 MUST_CHECK enum errc mirror_truncate(struct mirror *mirror, uint64_t index, struct error *e);
-/* Removes the whole log. */
+/* Removes the whole log and its archive. */
 MUST_CHECK enum errc mirror_log_wipe(struct mirror *mirror, struct error *e);
 /* Replaces this mirror's log by a copy of another's up to its last index, durable and read back. The source must not be
  * written meanwhile. CORRUPT: the source can't be read or is damaged; anything else is the target's. */

@@ -10,33 +10,36 @@
 
 /* ---- records ---- */
 
-struct record {
-    uint64_t index, term, batch_first;
-    uint32_t type, length, chain, crc;
-    const uint8_t *data;
-};
-
-/* A whole, valid record at `at`. */
-static bool record_parse(struct slice bytes, uint32_t mark, size_t at, struct record *ret)
+bool log_record_header_parse(const uint8_t header[LOG_RECORD_HEADER_BYTES], uint32_t mark, struct log_record *ret)
 {
-    if (at > bytes.len || bytes.len - at < LOG_RECORD_HEADER_BYTES) {
-        return false;
-    }
-    const uint8_t *header = bytes.data + at;
     if (load_le32(header) != mark || load_le32(header + 4) != crc32c(header + 8, LOG_RECORD_HEADER_BYTES - 8)) {
         return false;
     }
-    *ret = (struct record){ load_le64(header + 8),  load_le64(header + 16), load_le64(header + 24),
-                            load_le32(header + 32), load_le32(header + 36), load_le32(header + 44),
-                            load_le32(header + 4),  header + LOG_RECORD_HEADER_BYTES };
-    return ret->length <= LOG_ENTRY_BYTES_MAX && ret->length <= bytes.len - at - LOG_RECORD_HEADER_BYTES &&
-           load_le32(header + 40) == crc32c(ret->data, ret->length);
+    *ret = (struct log_record){ .crc = load_le32(header + 4),
+                                .index = load_le64(header + 8),
+                                .term = load_le64(header + 16),
+                                .batch_first = load_le64(header + 24),
+                                .type = load_le32(header + 32),
+                                .length = load_le32(header + 36),
+                                .data_crc = load_le32(header + 40),
+                                .chain = load_le32(header + 44) };
+    return ret->length <= LOG_ENTRY_BYTES_MAX;
+}
+
+/* A whole, valid record at `at`. */
+static bool record_parse(struct slice bytes, uint32_t mark, size_t at, struct log_record *ret)
+{
+    if (at > bytes.len || bytes.len - at < LOG_RECORD_HEADER_BYTES || !log_record_header_parse(bytes.data + at, mark, ret)) {
+        return false;
+    }
+    ret->data = bytes.data + at + LOG_RECORD_HEADER_BYTES;
+    return ret->length <= bytes.len - at - LOG_RECORD_HEADER_BYTES && ret->data_crc == crc32c(ret->data, ret->length);
 }
 
 /* Is there, anywhere behind `at`, a record of a write that began after `index`? Then `index` was acknowledged. */
 static bool later_write_exists(struct slice bytes, uint32_t mark, size_t at, uint64_t index)
 {
-    struct record record;
+    struct log_record record;
     for (; bytes.len >= LOG_RECORD_HEADER_BYTES && at <= bytes.len - LOG_RECORD_HEADER_BYTES; at++) {
         if (record_parse(bytes, mark, at, &record) && record.batch_first > index) {
             return true;
@@ -56,7 +59,7 @@ struct loader {
     uint64_t until;
 };
 
-static void loader_add(struct loader *loader, const struct record *record)
+static void loader_add(struct loader *loader, const struct log_record *record)
 {
     struct log_contents *contents = loader->contents;
     if (contents->count == loader->capacity) {
@@ -84,7 +87,7 @@ static enum errc segment_records(struct loader *loader, const char *path, struct
 {
     struct log_contents *contents = loader->contents;
     size_t at = SEGMENT_HEADER_BYTES;
-    struct record record;
+    struct log_record record;
     const uint32_t mark = log_record_mark(loader->mirror->cluster);
     while (record_parse(bytes, mark, at, &record) && record.index == next_index(contents) &&
            record.chain == contents->chain && record.index <= loader->until) {
@@ -101,7 +104,7 @@ static enum errc segment_records(struct loader *loader, const char *path, struct
 /* Is there a whole record, anywhere? Then the header in front of it was durable. */
 static bool record_exists(struct slice bytes, uint32_t mark)
 {
-    struct record record;
+    struct log_record record;
     for (size_t at = 0; at < bytes.len; at++) {
         if (record_parse(bytes, mark, at, &record)) {
             return true;
@@ -173,15 +176,15 @@ static enum errc segment_load(struct loader *loader, uint64_t first, bool last, 
 static enum errc log_read(struct loader *loader, struct error *e)
 {
     struct log_contents *contents = loader->contents;
-    struct segment_names *names = mem_alloc(sizeof(*names));
+    struct index_names names = { .count = 0 };
     *contents = (struct log_contents){ .first_index = 1 };
-    enum errc rc = mirror_segments_list(loader->mirror, names, e);
-    for (size_t i = 0; i < names->count && rc == ERRC_OK; i++) {
+    enum errc rc = mirror_segments_list(loader->mirror, &names, e);
+    for (size_t i = 0; i < names.count && rc == ERRC_OK; i++) {
         if (!loader->any || next_index(contents) <= loader->until) {
-            rc = segment_load(loader, names->first[i], i + 1 == names->count, e);
+            rc = segment_load(loader, names.indexes[i], i + 1 == names.count, e);
         }
     }
-    mem_free(names);
+    index_names_free(&names);
     for (size_t i = 0; i < contents->count; i++) {
         struct slice *data = &contents->entries[i].data;
         data->data = data->len > 0 ? contents->bytes.data + (uintptr_t)data->data : NULL;

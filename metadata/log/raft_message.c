@@ -22,7 +22,7 @@ void core_message_encode(const struct core_message *message, struct enc *enc)
     enc_u64(enc, message->index);
     enc_u64(enc, message->index_term);
     enc_u64(enc, message->commit);
-    enc_u64(enc, message->rejected);
+    enc_u64(enc, message->kind == CORE_APPEND ? message->needed : message->rejected);
     enc_u16(enc, message->features);
     enc_u16(enc, message->capacity);
     enc_uint(enc, message->entry_count);
@@ -47,7 +47,9 @@ static bool head_decode(struct dec *dec, struct core_message *message)
     message->index = dec_u64(dec);
     message->index_term = dec_u64(dec);
     message->commit = dec_u64(dec);
-    message->rejected = dec_u64(dec);
+    const uint64_t shared = dec_u64(dec);
+    message->needed = message->kind == CORE_APPEND ? shared : 0;
+    message->rejected = message->kind == CORE_APPEND ? 0 : shared;
     message->features = dec_u16(dec);
     message->capacity = dec_u16(dec);
     return !dec->failed && flags <= FLAG_ALL && message->kind >= CORE_APPEND && message->kind <= CORE_TIMEOUT_NOW && message->from != 0 &&

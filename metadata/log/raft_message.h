@@ -58,6 +58,7 @@ struct core_message {
     uint64_t index_term; /* of that entry; APPEND_RESULT, VOTE_RESULT: 0 */
     uint64_t commit;     /* APPEND */
     uint64_t rejected;   /* APPEND_RESULT: 0, or the index that does not fit */
+    uint64_t needed;     /* APPEND: the oldest entry that some voter still needs; 0: not known. Sent in place of `rejected` */
     bool pre_vote;       /* VOTE, VOTE_RESULT */
     bool granted;        /* VOTE_RESULT */
     bool disrupt;        /* VOTE: although a leader is known */

@@ -219,6 +219,8 @@ enum errc raft_core_open(const struct raft_core_start *start, struct raft_core *
     raft_seed(&core->raft, start->seed);
     raft_set_election_timeout(&core->raft, start->election_ms > 0 ? start->election_ms : ELECTION_MS);
     raft_set_heartbeat_timeout(&core->raft, start->heartbeat_ms > 0 ? start->heartbeat_ms : HEARTBEAT_MS);
+    /* Once a newer snapshot exists, libraft ignores the follower that it offered the older one to, until this time has passed. */
+    raft_set_install_snapshot_timeout(&core->raft, 2 * core->raft.election_timeout);
     raft_set_pre_vote(&core->raft, true);
     struct raft_snapshot_metadata metadata;
     memset(&metadata, 0, sizeof(metadata));
@@ -522,6 +524,88 @@ uint64_t raft_core_match(const struct raft_core *core, uint64_t id)
 {
     raft_index match = 0;
     return raft_match_index(&core->raft, id, &match) == 0 ? match : 0;
+}
+
+/*
+ * ---- the trail ----
+ *
+ * libraft keeps the log's terms in `struct raft_trail`, a ring with one record for each term. Its events can shorten that only with a
+ * new snapshot, and fill it only from an array of all entries. The functions below move its beginning directly. They change nothing after
+ * the snapshot, so they affect what a follower is sent, but no vote and no commit.
+ */
+
+uint64_t raft_core_first(const struct raft_core *core)
+{
+    return core->raft.trail.offset + 1;
+}
+
+uint64_t raft_core_term(const struct raft_core *core, uint64_t index)
+{
+    const struct raft_trail *trail = &core->raft.trail;
+    for (unsigned i = trail->front; i != trail->back && index > trail->offset; i = (i + 1) % trail->size) {
+        if (index <= trail->records[i].index) {
+            return trail->records[i].term;
+        }
+    }
+    return 0;
+}
+
+void raft_core_terms(const struct raft_core *core, struct log_terms *ret_terms)
+{
+    const struct raft_trail *trail = &core->raft.trail;
+    *ret_terms = (struct log_terms){ raft_core_first(core), mem_alloc((trail->size + 1u) * sizeof(struct log_term_run)), 0 };
+    for (unsigned i = trail->front; i != trail->back; i = (i + 1) % trail->size) {
+        ret_terms->runs[ret_terms->count++] = (struct log_term_run){ trail->records[i].index, trail->records[i].term };
+    }
+}
+
+static void trail_append(struct raft_trail *trail, const struct log_term_run *runs, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (runs[i].last_index > trail->offset) {
+            trail->records[trail->back].index = runs[i].last_index;
+            trail->records[trail->back++].term = runs[i].term;
+        }
+    }
+}
+
+static void trail_begin_at(struct raft_core *core, uint64_t first_index, const struct log_term_run *older, size_t older_count)
+{
+    struct raft_trail *trail = &core->raft.trail;
+    struct log_terms own;
+    raft_core_terms(core, &own);
+    raft_free(trail->records);
+    trail->size = (unsigned)(older_count + own.count + 1); /* one slot is always free */
+    trail->records = raft_calloc(trail->size, sizeof(*trail->records));
+    ASSERT(trail->records != NULL);
+    trail->front = trail->back = 0;
+    trail->offset = first_index - 1;
+    trail_append(trail, older, older_count);
+    trail_append(trail, own.runs, own.count);
+    log_terms_free(&own);
+}
+
+void raft_core_forget(struct raft_core *core, uint64_t first_index)
+{
+    const uint64_t uncovered = core->raft.trail.snapshot.index + 1;
+    const uint64_t first = first_index < uncovered ? first_index : uncovered;
+    if (first > raft_core_first(core)) {
+        trail_begin_at(core, first, NULL, 0);
+    }
+}
+
+/* Two logs with the same term at one index are equal up to there (Raft's log matching property). */
+void raft_core_recall(struct raft_core *core, const struct log_terms *terms)
+{
+    const uint64_t first = raft_core_first(core);
+    size_t older_count = 0;
+    while (older_count < terms->count && terms->runs[older_count].last_index < first) {
+        older_count++;
+    }
+    if (older_count < terms->count && terms->first_index < first && first <= core->raft.trail.snapshot.index &&
+        terms->runs[older_count].term == raft_core_term(core, first)) {
+        trail_begin_at(core, terms->first_index, terms->runs, older_count);
+    }
 }
 
 void raft_core_close(struct raft_core *core)

@@ -9,6 +9,7 @@
 #ifndef METADATA_VOTER_RAFT_CORE_H
 #define METADATA_VOTER_RAFT_CORE_H
 
+#include "metadata/log/log_archive.h"
 #include "metadata/log/raft_message.h"
 
 struct raft_core;
@@ -80,6 +81,16 @@ uint64_t raft_core_change_pending(const struct raft_core *core);
 void raft_core_members(const struct raft_core *core, struct raft_core_members *ret_members);
 /* What the leader knows to be durable at a member; 0: not the leader, or nothing. */
 uint64_t raft_core_match(const struct raft_core *core, uint64_t id);
+
+/* The core sends a follower any entry whose term it knows, and asks for a checkpoint otherwise. */
+uint64_t raft_core_first(const struct raft_core *core);
+uint64_t raft_core_term(const struct raft_core *core, uint64_t index); /* 0: not known */
+void raft_core_terms(const struct raft_core *core, struct log_terms *ret_terms);
+/* Forgets the entries before `first_index`, as far as the snapshot covers them. */
+void raft_core_forget(struct raft_core *core, uint64_t first_index);
+/* Learns the terms of entries before its first, provided that `terms` agrees about that one. */
+void raft_core_recall(struct raft_core *core, const struct log_terms *terms);
+
 void raft_core_close(struct raft_core *core); /* NULL is fine */
 
 #endif

@@ -307,6 +307,8 @@ void voter_status_publish(struct voter *voter)
     status->generation = voter->dirs.state.generation;
     status->log_bytes = voter->checkpoints.log_bytes;
     status->checkpoint_index = voter->checkpoints.newest.index;
+    status->retained_bytes = voter->retention.bytes;
+    status->retention_bytes = voter_space_retention_bytes(voter);
     status->mirror_count = 0;
     for (unsigned i = 0; i < voter->dirs.count; i++) {
         const struct voter_mirror *mirror = &voter->dirs.mirrors[i];

@@ -119,6 +119,17 @@ static void on_apply(struct task *task)
     voter_advance(voter);
 }
 
+/* One segment's worth of the newest entries stays for the followers; older ones are read from the disk. voter_change_settle() needs a
+ * change of members until raft knows that it is applied. */
+static void window_trim(struct voter *voter)
+{
+    struct voter_window *window = &voter->window;
+    while (window->bytes > voter->log_segment_bytes && window->first < voter->applied.index &&
+           window->first != raft_core_change_pending(voter->raft.core)) {
+        window_drop_front(window, window->first + 1);
+    }
+}
+
 void voter_apply(struct voter *voter)
 {
     uint64_t until_ns = env_now_ns(voter->env) + APPLY_MS * (uint64_t)NS_PER_MS;
@@ -134,5 +145,8 @@ void voter_apply(struct voter *voter)
     }
     if (any && !voter->life.dead) {
         voter_lease_update(voter); /* a new leader may be ready now */
+    }
+    if (!voter->life.dead) {
+        window_trim(voter);
     }
 }

@@ -4,10 +4,13 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 
+#include <limits.h>
+
 #define NS_PER_MS       1000000u
 #define READ_PAUSE_NS   UINT64_C(10000000000)
 #define READ_LOG_FACTOR 4
-#define KEPT_BYTES      (16u << 20) /* of entries that a checkpoint covers */
+#define STATE_SHARE         1024
+#define INTERVAL_FACTOR_MAX 4
 #define OLD_LOG_MS      60000
 #define FLUSHED_MS      10000
 #define OLD_LOG_SHARE   16 /* of the log that asks for a checkpoint at once */
@@ -32,19 +35,25 @@ static void checkpoint_failures(struct voter *voter)
     }
 }
 
-/* Entries up to `index` that stay in the window for voters that are behind: 0 for one that is alone. */
-static unsigned entries_keep(struct voter *voter, uint64_t index)
+/* A checkpoint costs time for each file of the state, so a large state gets fewer. A start holds the log since then in memory. */
+static uint64_t interval_bytes(const struct voter *voter)
 {
-    uint64_t first = index + 1;
-    uint64_t bytes = 0;
-    if (voter->peers == NULL) {
-        return 0;
+    const uint64_t share_bytes = voter->space.state_bytes / STATE_SHARE;
+    const uint64_t most_bytes = INTERVAL_FACTOR_MAX * voter->checkpoint_log_bytes;
+    if (share_bytes < voter->checkpoint_log_bytes) {
+        return voter->checkpoint_log_bytes;
     }
-    for (; first > voter->window.first && bytes < KEPT_BYTES; first--) {
-        bytes += window_at(&voter->window, first - 1)->data.len;
+    return share_bytes < most_bytes ? share_bytes : most_bytes;
+}
+
+static void entry_copy(const struct voter *voter, uint64_t index, struct checkpoint_entry *copy)
+{
+    const struct voter_entry *entry = window_at(&voter->window, index);
+    enc_free(&copy->data);
+    copy->type = entry != NULL ? entry->type : 0;
+    if (entry != NULL) {
+        enc_raw(&copy->data, entry->data.data, entry->data.len);
     }
-    window_drop_front(&voter->window, first);
-    return (unsigned)(index + 1 - first);
 }
 
 static void checkpoint_done(struct task *task)
@@ -58,7 +67,10 @@ static void checkpoint_done(struct task *task)
         voter_event(voter, "metadata_checkpoint_failed", "", voter->checkpoints.error.text);
     } else {
         voter->checkpoints.newest = voter->checkpoints.next;
-        unsigned kept = entries_keep(voter, voter->checkpoints.newest.index);
+        enc_free(&voter->checkpoints.newest_entry.data);
+        voter->checkpoints.newest_entry = voter->checkpoints.next_entry;
+        voter->checkpoints.next_entry = (struct checkpoint_entry){ .type = 0 };
+        const unsigned kept = voter->peers != NULL ? UINT_MAX : 0; /* voter_retention.c decides */
         if (voter->raft.core != NULL &&
             raft_core_snapshot(voter->raft.core, env_now_ns(voter->env) / NS_PER_MS, voter->checkpoints.newest.index,
                                voter->checkpoints.newest.term, kept, &e) != ERRC_OK) {
@@ -75,13 +87,19 @@ static void checkpoint_step(struct voter_mirror *mirror, enum errc rc)
     mirror->copy.failed = mirror->copy.failed || rc != ERRC_OK;
 }
 
-/* Only with the checkpoint on all others, the log before it and older checkpoints go. */
+/* Only with the checkpoint on all others, the log before it and older checkpoints go. In a cluster, others may still need both. */
 static void checkpoint_clean(struct voter_mirror *mirror, uint64_t index)
 {
+    struct env *env = mirror->voter->env;
+    const bool has_peers = mirror->voter->peers != NULL;
     ASSERT(!mirror->copy.failed);
+    if (has_peers) {
+        log_archive_add(env, mirror->mirror.dir, index);
+    }
     checkpoint_step(mirror, mirror_cut(&mirror->mirror, index, &mirror->copy.error));
     if (!mirror->copy.failed) {
-        checkpoint_step(mirror, checkpoint_prune(mirror->voter->env, mirror->mirror.dir, index, &mirror->copy.error));
+        checkpoint_step(mirror, has_peers ? checkpoint_prune_unfinished(env, mirror->mirror.dir, index, &mirror->copy.error)
+                                          : checkpoint_prune(env, mirror->mirror.dir, index, &mirror->copy.error));
     }
 }
 
@@ -120,11 +138,11 @@ static void checkpoint_run(struct task *task)
     executor_post(voter->executor, task);
 }
 
-/* Another voter takes the checkpoint that is there: it stays, unless the log grows too long meanwhile. */
+/* A full disk has no room for a pinned checkpoint. One that is being read stays the newest, unless the log grows too long meanwhile. */
 static bool is_read(struct voter *voter)
 {
-    uint64_t read_ns = atomic_load(&voter->fetch.read_ns);
-    return read_ns != 0 && env_now_ns(voter->env) - read_ns < READ_PAUSE_NS &&
+    uint64_t read_ns = voter->fetch.read_ns;
+    return read_ns != 0 && env_now_ns(voter->env) - read_ns < READ_PAUSE_NS && voter_own_room(voter) != VOTER_ROOM_ENOUGH &&
            voter->checkpoints.log_bytes < READ_LOG_FACTOR * voter->checkpoint_log_bytes;
 }
 
@@ -209,11 +227,12 @@ static void on_timer(struct task *task)
 void voter_checkpoint_begin(struct voter *voter)
 {
     old_log_look(voter);
-    bool wanted = voter->checkpoints.log_bytes >= voter->checkpoint_log_bytes ||
+    bool wanted = voter->checkpoints.log_bytes >= interval_bytes(voter) ||
                   (voter->checkpoints.wanted > 0 && voter->applied.index >= voter->checkpoints.wanted);
     /* The log is cut behind it: members that only the log names must be in the state files first. */
     bool fences = voter->dirs.fence_wanted || voter->log.phase == PHASE_FENCING;
-    bool busy = voter->checkpoints.under_way || voter->fetch.under_way || voter->fetch.install_wanted != 0 || fences;
+    bool busy = voter->checkpoints.under_way || voter->fetch.under_way || voter->fetch.install_wanted != 0 || fences ||
+                voter->retention.is_sweeping;
     if (!wanted || busy || is_read(voter) || voter->join.mirror >= 0 || voter->stores.now == NULL ||
         voter->applied.index <= voter->checkpoints.newest.index || voter->dirs.mirrors[voter->stores.now->mirror].state != MIRROR_LIVE) {
         return;
@@ -222,6 +241,7 @@ void voter_checkpoint_begin(struct voter *voter)
     voter->checkpoints.wanted = 0;
     voter->checkpoints.log_bytes = 0;
     voter->checkpoints.next = (struct checkpoint_info){ voter->applied.index, window_term(&voter->window, voter->applied.index) };
+    entry_copy(voter, voter->applied.index, &voter->checkpoints.next_entry);
     voter->checkpoints.store = voter_store_acquire(voter);
     for (unsigned i = 0; i < voter->dirs.count; i++) {
         struct voter_mirror *mirror = &voter->dirs.mirrors[i];
@@ -248,6 +268,17 @@ enum errc voter_checkpoint_find(struct voter *voter, unsigned mirror, uint64_t l
     return rc == ERRC_OK || rc == ERRC_NOT_FOUND ? ERRC_OK : error_set(e, rc, "%s", why.text);
 }
 
+void voter_checkpoint_entry_find(struct voter *voter)
+{
+    entry_copy(voter, voter->checkpoints.newest.index, &voter->checkpoints.newest_entry);
+}
+
+void voter_checkpoints_done(struct voter *voter)
+{
+    enc_free(&voter->checkpoints.newest_entry.data);
+    enc_free(&voter->checkpoints.next_entry.data);
+}
+
 void voter_checkpoint_log(struct voter *voter, uint64_t bytes)
 {
     voter->checkpoints.log_bytes += bytes;
@@ -255,7 +286,7 @@ void voter_checkpoint_log(struct voter *voter, uint64_t bytes)
 
 void voter_checkpoint_now(struct voter *voter)
 {
-    voter->checkpoints.log_bytes = voter->checkpoint_log_bytes;
+    voter_checkpoint_at(voter, 1);
 }
 
 void voter_checkpoint_doubt(struct voter *voter, struct voter_mirror *mirror)

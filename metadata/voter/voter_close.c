@@ -9,7 +9,8 @@ bool voter_idle(const struct voter *voter)
 {
     bool applied = voter->applied.index >= voter->raft.commit_index || voter->applied.index >= voter->log.durable_index;
     return voter->log.phase == PHASE_IDLE && !voter->log.write_under_way && !voter->checkpoints.under_way && voter->join.mirror < 0 &&
-           !voter->fetch.under_way && (voter->life.dead || (voter_log_is_written(voter) && applied && !voter->applied.posted));
+           !voter->fetch.under_way && !voter->retention.is_sweeping &&
+           (voter->life.dead || (voter_log_is_written(voter) && applied && !voter->applied.posted));
 }
 
 void voter_reads_begin(struct voter *voter)
@@ -27,6 +28,7 @@ void voter_free(struct voter *voter)
     voter_entries_abandon(voter, "this voter is stopping; the command may have been applied");
     voter_log_done(voter);
     voter_raft_close(voter);
+    voter_checkpoints_done(voter);
     voter_stores_done(voter);
     voter_dirs_done(voter);
     executor_destroy(voter->copier);
@@ -82,6 +84,7 @@ static void on_close(struct task *task)
     ASSERT(!voter->closing.begun);
     voter->closing.begun = true;
     if (voter->peers != NULL) {
+        voter_fetch_cancel(voter);
         voter_yield_for_good(voter);
         voter_queue_fail(voter, "this voter is stopping");
     }

@@ -162,12 +162,12 @@ void voter_install(struct voter *voter)
     }
     voter_raft_end(voter);
     enum errc rc = voter->life.dead ? ERRC_OK : install_record(voter, &e);
-    voter_fetch_settled(voter);
     voter->life.dead = true;
     if (rc != ERRC_OK) {
         voter_event(voter, "metadata_checkpoint_not_installed", "", e.text);
     }
     revive(voter);
+    voter_fetch_settled(voter);
     if (voter->life.dead) {
         revive_later(voter);
     }

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #define REST_MS 10000 /* between two attempts at a join or a store move whose source failed */
+#define ROUND_INTERVALS 16    /* a round gains this many times the bytes of log that ask for a checkpoint */
 
 static void on_rest_timer(struct task *task)
 {
@@ -33,6 +34,7 @@ void voter_rest(struct voter *voter)
 void voter_join_open(struct voter *voter)
 {
     voter->join.mirror = -1;
+    voter->join.paused = -1;
 }
 
 static void join_end(struct voter *voter, enum voter_mirror_state state)
@@ -57,6 +59,10 @@ static int join_base_next(const struct voter *voter)
 
 static void join_from(struct voter *voter, int base)
 {
+    if (voter->join.paused != voter->join.mirror) {
+        voter->join.round = (struct checkpoint_round){ ROUND_INTERVALS * voter->checkpoint_log_bytes, UINT64_MAX };
+    }
+    voter->join.paused = -1;
     voter->join.base = base;
     voter->join.tried[base] = true;
     voter->join.task.run = join_run;
@@ -132,39 +138,66 @@ void voter_join_copy_log(struct voter *voter)
     executor_post(voter->copier, &voter->join.task);
 }
 
+/* Copying a large state takes hours. Between rounds the voter can make a checkpoint, so that the log stays short, or it can close. */
+static void join_pause(struct voter *voter)
+{
+    voter->join.paused = voter->join.mirror;
+    join_end(voter, MIRROR_OUT);
+    if (!voter->life.dead && !voter->closing.begun) {
+        voter_checkpoint_begin(voter);
+    }
+}
+
 static void join_prepared(struct task *task)
 {
     struct voter *voter = container_of(task, struct voter, join.task);
     if (voter->join.rc != ERRC_OK) {
         join_failed(voter);
+    } else if (voter->join.round.missing_bytes > 0) {
+        join_pause(voter);
     } else {
         voter->join.ready = true;
     }
     voter_advance(voter);
 }
 
-/* On the copier. Whatever the folder held is of no generation that counts this DIR as a mirror. */
-static void join_run(struct task *task)
+/* Whatever the folder held is of no generation that counts this DIR as a mirror. */
+static enum errc folder_clear(struct mirror *mirror, struct error *e)
 {
-    struct voter *voter = container_of(task, struct voter, join.task);
-    struct voter_mirror *mirror = &voter->dirs.mirrors[voter->join.mirror];
+    static const char *const stale[] = { "store", CHECKPOINT_STAGE_NAME };
+    enum errc rc = mirror_create(mirror, e);
+    for (size_t i = 0; i < sizeof(stale) / sizeof(stale[0]) && rc == ERRC_OK; i++) {
+        char *path = mem_format("%s/%s", mirror->dir, stale[i]);
+        rc = checkpoint_folder_remove(mirror->env, path, e);
+        mem_free(path);
+    }
+    return rc != ERRC_OK ? rc : checkpoint_prune(mirror->env, mirror->dir, 0, e);
+}
+
+static enum errc round_copy(struct voter *voter, struct error *e)
+{
+    struct mirror *target = &voter->dirs.mirrors[voter->join.mirror].mirror;
     const char *source = voter->dirs.mirrors[voter->join.base].mirror.dir;
     struct checkpoint_info info = { 0, 0 };
     struct error why = ERROR_INIT;
-    char *stale = mem_format("%s/store", mirror->mirror.dir);
-    error_clear(&voter->join.error);
-    enum errc rc = mirror_create(&mirror->mirror, &voter->join.error);
-    rc = rc == ERRC_OK ? checkpoint_folder_remove(voter->env, stale, &voter->join.error) : rc;
-    rc = rc == ERRC_OK ? checkpoint_prune(voter->env, mirror->mirror.dir, 0, &voter->join.error) : rc;
+    enum errc rc = voter->join.round.missing_bytes == UINT64_MAX ? folder_clear(target, e) : ERRC_OK;
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    rc = checkpoint_newest(voter->env, source, UINT64_MAX, &info, &why);
     if (rc == ERRC_OK) {
-        rc = checkpoint_newest(voter->env, source, UINT64_MAX, &info, &why);
-        rc = rc == ERRC_OK || rc == ERRC_NOT_FOUND ? ERRC_OK : error_set(&voter->join.error, ERRC_CORRUPT, "%s", why.text);
+        return checkpoint_stage_copy(voter->env, source, target->dir, info.index, &voter->join.round, e);
     }
-    if (rc == ERRC_OK && info.index > 0) {
-        rc = checkpoint_copy(voter->env, source, mirror->mirror.dir, info.index, true, &voter->join.error);
-    }
-    mem_free(stale);
-    voter->join.rc = rc;
+    voter->join.round.missing_bytes = 0;
+    return rc == ERRC_NOT_FOUND ? ERRC_OK : error_set(e, ERRC_CORRUPT, "%s", why.text);
+}
+
+/* On the copier. */
+static void join_run(struct task *task)
+{
+    struct voter *voter = container_of(task, struct voter, join.task);
+    error_clear(&voter->join.error);
+    voter->join.rc = round_copy(voter, &voter->join.error);
     task->run = join_prepared;
     executor_post(voter->executor, task);
 }
@@ -185,11 +218,28 @@ static int candidate_find(const struct voter *voter, bool may_use_reserve)
     return -1;
 }
 
+/* False: no join is paused, or it cannot go on as it was. */
+static bool join_resume(struct voter *voter)
+{
+    const int paused = voter->join.paused;
+    if (paused < 0 || voter->dirs.mirrors[voter->join.base].state != MIRROR_LIVE) {
+        voter->join.paused = -1;
+        return false;
+    }
+    voter_mirror_become(voter, (unsigned)paused, MIRROR_JOINING);
+    voter->join.mirror = paused;
+    join_from(voter, voter->join.base);
+    return true;
+}
+
 /* A mirror is missing, or one is full and another DIR has room. */
 void voter_join_begin(struct voter *voter)
 {
+    if (voter->join.paused >= 0 && voter->dirs.mirrors[voter->join.paused].state != MIRROR_OUT) {
+        voter->join.paused = -1; /* it failed, and another disk may take its place */
+    }
     if (voter->join.mirror >= 0 || voter->checkpoints.under_way || voter->join.rests || voter->dirs.replacement_count > 0 ||
-        voter_live_first(voter) < 0 || voter_live_count(voter) > voter_mirrors_wanted(voter)) {
+        voter_live_first(voter) < 0 || voter_live_count(voter) > voter_mirrors_wanted(voter) || join_resume(voter)) {
         return;
     }
     const bool is_missing = voter_live_count(voter) < voter_mirrors_wanted(voter);

@@ -364,6 +364,7 @@ void voter_advance(struct voter *voter)
     if (voter->life.dead && voter->join.ready) {
         voter_join_abort(voter);
     }
+    voter_retention_look(voter);
     if (!voter->life.dead && !voter->closing.begun) {
         voter_join_begin(voter);
         voter_checkpoint_begin(voter);

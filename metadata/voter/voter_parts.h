@@ -8,7 +8,8 @@
 #define METADATA_VOTER_VOTER_PARTS_H
 
 #include "common/base/spin_lock.h"
-#include "metadata/log/checkpoint.h"
+#include "metadata/log/checkpoint_stage.h"
+#include "metadata/log/log_reader.h"
 #include "metadata/log/mirror.h"
 #include "metadata/machine/machine.h"
 #include "metadata/voter/raft_core.h"
@@ -188,6 +189,7 @@ struct voter_space {
     struct voter_dir_space dirs[VOTER_DIRS_MAX];
     unsigned count;
     uint64_t state_bytes;
+    uint64_t retained_bytes;  /* for readers, at that time */
     uint64_t accepted_bytes;  /* of the commands since then */
     enum voter_room majority; /* of the voters, if this one leads */
     enum voter_room logged;
@@ -199,9 +201,45 @@ struct voter_queue {
     uint64_t bytes;
 };
 
+/* The log on disk, as read for each of raft.others. Written by voter_catchup.c. */
+struct voter_catchup {
+    struct log_reader readers[RAFT_MEMBERS_MAX];
+    bool was_used[RAFT_MEMBERS_MAX];
+};
+
+#define VOTER_PINS_MAX 16
+
+/* A lease on a checkpoint, shared by all its readers. */
+struct voter_pin {
+    uint64_t index;
+    uint64_t until_ns;
+    bool keeps_log; /* a reader goes on with the entries after it */
+};
+
+/* Old log and checkpoints that others still need. Written by voter_retention.c. */
+struct voter_retention {
+    struct voter_pin pins[VOTER_PINS_MAX]; /* by ascending index */
+    unsigned pin_count;
+    uint64_t member_index;  /* where the slowest member's log ends; a follower has it from the leader */
+    uint64_t dropped_index; /* no log is kept for a member at or before this */
+    uint64_t look_ns;       /* when readers are next updated */
+
+    bool wants_sweep, is_sweeping, has_failed;
+    uint64_t swept_index; /* the newest checkpoint at the last sweep, which measured the next two */
+    struct log_archive archive;
+    uint64_t bytes; /* of the archive and of the files that only pinned checkpoints have */
+};
+
+/* The log entry at a checkpoint's index, which the window does not keep for long enough. */
+struct checkpoint_entry {
+    uint8_t type; /* 0: not known */
+    struct enc data;
+};
+
 /* Written by voter_checkpoint.c. */
 struct voter_checkpoints {
     struct checkpoint_info newest; /* on all live mirrors */
+    struct checkpoint_entry newest_entry;
     uint64_t log_bytes;            /* since then */
     uint64_t wanted;               /* one as soon as this index is applied; 0: none */
     struct timer timer;            /* armed: the log is worth one, if it goes on so slowly */
@@ -209,6 +247,7 @@ struct voter_checkpoints {
 
     bool under_way;
     struct checkpoint_info next;
+    struct checkpoint_entry next_entry;
     struct voter_store *store;
     bool target[VOTER_DIRS_MAX];   /* mirrors that it goes to */
     struct task task;              /* its step at the copier */
@@ -225,6 +264,8 @@ struct voter_join {
     struct task task;              /* its step at the copier */
     enum errc rc;
     struct error error;
+    struct checkpoint_round round; /* a large checkpoint is copied in rounds */
+    int paused;                    /* the DIR whose copy goes on after a checkpoint, or -1 */
     bool rests;                    /* joins and moves of the live state wait for rest_timer: their source failed */
     struct timer rest_timer;
 };
@@ -241,7 +282,8 @@ struct voter_fetch {
     struct raft_core_members members;
     uint64_t not_before_ns;
     uint64_t install_wanted;       /* index of the published checkpoint; 0: none */
-    _Atomic uint64_t read_ns;      /* a new one of this voter's own waits */
+    atomic_bool is_canceled;
+    uint64_t read_ns; /* on a full disk, a new one of this voter's own waits */
 };
 
 /* The state's chain hash after an entry. */

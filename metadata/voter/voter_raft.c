@@ -12,9 +12,11 @@
 
 #define NS_PER_MS 1000000u
 #define MESSAGE_BYTES (1u << 20)       /* entries of one message, unless one alone is larger */
+#define MESSAGE_ENTRIES     32               /* libraft has no more under way */
 #define PEER_BYTES_MAX (32u << 20)     /* under way to one voter; above, entries wait for the next heartbeat */
 #define PEER_CALLS_MAX 256
 #define UNWRITTEN_BYTES_MAX (64u << 20)           /* taken from a leader and not durable yet; above, it is told to slow down */
+#define UNAPPLIED_BYTES_MAX (128u << 20)          /* likewise: a follower that catches up can write faster than it applies */
 #define REFUSES_NS          UINT64_C(10000000000) /* late refusals are long over, and voters that restarted have what is committed */
 
 /* One message on its way. */
@@ -197,35 +199,49 @@ static void hold(struct voter *voter, const struct core_message *message)
     voter->raft.held_last = send;
 }
 
-/* The entries that the core named, in as many messages as their bytes ask for: each stands behind the one before. */
+/* Gives the message entries from its index on, up to `end`. False: the next one is not available. */
+static bool append_fill(struct voter *voter, struct core_message *message, uint64_t end, struct raft_core_entry *entries, struct enc *read)
+{
+    size_t bytes = 0;
+    for (uint64_t index = message->index + 1; index < end && message->entry_count < MESSAGE_ENTRIES; index++) {
+        const unsigned at = message->entry_count;
+        if (!voter_catchup_entry(voter, message->to, index, &entries[at], &read[at])) {
+            return false;
+        }
+        if (bytes > 0 && bytes + entries[at].data.len > MESSAGE_BYTES) {
+            break;
+        }
+        bytes += entries[at].data.len + 1;
+        message->entry_count++;
+    }
+    return true;
+}
+
+/* The entries that the core named, in as many messages as their bytes ask for: each stands behind the one before. If some are not
+ * available, the follower refuses the next message, and the core names them again. */
 static void append_hold(struct voter *voter, const struct core_message *named)
 {
-    struct raft_core_entry entries[RAFT_MESSAGE_ENTRIES_MAX];
-    uint64_t index = named->index + 1;
-    uint64_t end = index + named->entry_count;
-    do {
-        struct core_message message = *named;
-        size_t bytes = 0;
-        message.index = index - 1;
-        message.index_term = index == named->index + 1 ? named->index_term : window_term(&voter->window, index - 1);
+    struct raft_core_entry entries[MESSAGE_ENTRIES];
+    struct core_message message = *named;
+    const uint64_t end = named->index + 1 + named->entry_count;
+    /* No follower's state is newer than the leader's: a query here would not see what one there has seen. */
+    message.commit = named->commit < voter->applied.index ? named->commit : voter->applied.index;
+    message.needed = voter_retention_needed(voter);
+    message.entries = entries;
+    for (;;) {
+        struct enc read[MESSAGE_ENTRIES] = { ENC_INIT };
         message.entry_count = 0;
-        /* No follower's state is newer than the leader's: a query here would not see what one there has seen. */
-        message.commit = named->commit < voter->applied.index ? named->commit : voter->applied.index;
-        message.entries = entries;
-        for (; index < end && message.entry_count < RAFT_MESSAGE_ENTRIES_MAX; index++) {
-            const struct voter_entry *entry = window_at(&voter->window, index);
-            if (entry == NULL || (bytes > 0 && bytes + entry->data.len > MESSAGE_BYTES)) {
-                break;
-            }
-            bytes += entry->data.len + 1;
-            entries[message.entry_count++] = (struct raft_core_entry){ entry->term, entry->type, enc_slice(&entry->data) };
+        const bool is_available = append_fill(voter, &message, end, entries, read);
+        hold(voter, &message);
+        for (unsigned i = 0; i <= message.entry_count && i < MESSAGE_ENTRIES; i++) {
+            enc_free(&read[i]);
         }
-        if (message.entry_count == 0 && named->entry_count > 0) { /* the window keeps what the core knows of */
-            voter_event(voter, "metadata_entry_not_at_hand", "", "");
+        message.index += message.entry_count;
+        if (!is_available || message.entry_count == 0 || message.index + 1 == end) {
             return;
         }
-        hold(voter, &message);
-    } while (index < end);
+        message.index_term = entries[message.entry_count - 1].term;
+    }
 }
 
 /* ---- what raft decided ---- */
@@ -331,6 +347,7 @@ enum errc voter_raft_open(struct voter *voter, const struct raft_core_start *sta
 void voter_raft_close(struct voter *voter)
 {
     messages_drop(voter);
+    voter_catchup_close(voter);
     raft_core_close(voter->raft.core);
     voter->raft.core = NULL;
 }
@@ -501,7 +518,8 @@ static enum errc message_check(struct voter *voter, struct rpc_call *call, const
     if (vote_is_early(voter, message)) {
         return error_set(&call->error, ERRC_UNAVAILABLE, "this voter started a moment ago");
     }
-    if (message->entry_count > 0 && unwritten_bytes(voter) > UNWRITTEN_BYTES_MAX) {
+    const bool applies_slowly = voter->applied.posted && voter->window.bytes > UNAPPLIED_BYTES_MAX;
+    if (message->entry_count > 0 && (applies_slowly || unwritten_bytes(voter) > UNWRITTEN_BYTES_MAX)) {
         return error_set(&call->error, ERRC_LIMIT, "too many entries are waiting for this voter's disk");
     }
     return ERRC_OK;
@@ -534,6 +552,9 @@ void voter_on_message(struct rpc_call *call)
         enc_u64(&call->reply, voter->lead.term);
         const bool is_taken = message.kind == CORE_APPEND && message.term == voter->lead.term && !voter->lead.leading;
         enc_u8(&call->reply, (uint8_t)(is_taken ? 1 + voter_own_room(voter) : 0));
+        if (is_taken) {
+            voter_retention_hear(voter, message.needed);
+        }
     }
     mem_free(entries);
     rpc_call_finish(call, rc);

@@ -23,43 +23,32 @@
 
 /* ---- for others ---- */
 
-static void describe(struct voter *voter, struct rpc_call *call, uint64_t index_min)
+static void describe(struct voter *voter, struct rpc_call *call, const struct snapshot_request *request)
 {
-    const struct voter_entry *entry = window_at(&voter->window, voter->checkpoints.newest.index);
-    if (!voter->lead.leading || voter->life.dead) {
+    const struct voter_checkpoints *checkpoints = &voter->checkpoints;
+    const bool is_for_voter = request->kind == SNAPSHOT_DESCRIBE;
+    if ((is_for_voter && !voter->lead.leading) || voter->life.dead) {
         voter_refuse(voter, call);
         return;
     }
-    if (voter->checkpoints.newest.index == 0 || voter->checkpoints.newest.index < index_min || entry == NULL) {
-        voter_checkpoint_at(voter, voter->checkpoints.wanted > 0 ? voter->checkpoints.wanted : 1);
+    if (checkpoints->newest.index < request->index || checkpoints->newest_entry.type == 0) {
+        if (checkpoints->wanted == 0 && !checkpoints->under_way && request->index <= voter->applied.index) {
+            voter_checkpoint_at(voter, 1);
+        }
         rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "a checkpoint is being made"));
         voter_advance(voter);
         return;
     }
-    voter->fetch.read_ns = env_now_ns(voter->env); /* no further checkpoint begins for a while */
-    if (voter->checkpoints.under_way) {            /* it would remove this one before the caller has read it */
-        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "a checkpoint is being made"));
-        return;
-    }
+    voter->fetch.read_ns = env_now_ns(voter->env);
+    (void)voter_retention_pin(voter, checkpoints->newest.index, is_for_voter); /* the newest is always kept */
     const struct snapshot_description description = {
         .cluster = voter->dirs.state.cluster,
-        .index = voter->checkpoints.newest.index,
+        .index = checkpoints->newest.index,
         .members = voter->raft.members,
-        .entry = { entry->term, entry->type, enc_slice(&entry->data) },
+        .entry = { checkpoints->newest.term, checkpoints->newest_entry.type, enc_slice(&checkpoints->newest_entry.data) },
     };
     snapshot_description_encode(&call->reply, &description);
     rpc_call_finish(call, ERRC_OK);
-}
-
-static void on_snapshot_call(struct task *task)
-{
-    struct rpc_call *call = container_of(task, struct rpc_call, task);
-    struct snapshot_request request;
-    if (snapshot_request_decode(call->head, &request) == ERRC_OK) { /* it was once before */
-        describe(call->service_data, call, request.index);
-    } else {
-        rpc_call_finish(call, ERRC_CORRUPT);
-    }
 }
 
 /* Names of the checkpoint's folder only. */
@@ -98,30 +87,38 @@ static void on_piece(struct task *task)
     struct rpc_call *call = container_of(task, struct rpc_call, task);
     struct voter *voter = call->service_data;
     struct snapshot_request request;
-    enum errc rc = snapshot_request_decode(call->head, &request);
-    if (rc == ERRC_OK && !name_is_plain(request.name)) {
-        rc = ERRC_CORRUPT;
-    }
-    rc = rc == ERRC_OK ? piece_read(voter, &request, &call->reply, &call->error)
-                       : error_set(&call->error, rc, "the request for a checkpoint is malformed");
-    rpc_call_finish(call, rc);
+    const enum errc rc = snapshot_request_decode(call->head, &request);
+    ASSERT(rc == ERRC_OK); /* on_snapshot_call() has checked it */
+    rpc_call_finish(call, piece_read(voter, &request, &call->reply, &call->error));
     voter_reads_end(voter);
+}
+
+static void on_snapshot_call(struct task *task)
+{
+    struct rpc_call *call = container_of(task, struct rpc_call, task);
+    struct voter *voter = call->service_data;
+    struct snapshot_request request;
+    if (snapshot_request_decode(call->head, &request) != ERRC_OK || (request.kind == SNAPSHOT_PIECE && !name_is_plain(request.name))) {
+        rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "the request for a checkpoint is malformed"));
+    } else if (request.kind != SNAPSHOT_PIECE) {
+        describe(voter, call, &request);
+    } else if (!voter_retention_pin(voter, request.index, false)) {
+        rpc_call_finish(call, error_set(&call->error, ERRC_NOT_FOUND,
+                                        "checkpoint %llu is no longer kept: it was not read for two minutes, the voter restarted, or it "
+                                        "took more space than --metadata-retention and the voter's disk allow",
+                                        (unsigned long long)request.index));
+    } else {
+        voter_reads_begin(voter);
+        voter->fetch.read_ns = env_now_ns(voter->env);
+        call->task.run = on_piece;
+        executor_post(voter->query_pool, &call->task);
+    }
 }
 
 void voter_on_snapshot_read(struct voter *voter, struct rpc_call *call)
 {
-    struct snapshot_request request;
-    if (snapshot_request_decode(call->head, &request) != ERRC_OK) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "the request for a checkpoint is malformed"));
-    } else if (request.kind != SNAPSHOT_PIECE) {
-        call->task.run = on_snapshot_call;
-        executor_post(voter->executor, &call->task);
-    } else {
-        voter_reads_begin(voter);
-        atomic_store(&voter->fetch.read_ns, env_now_ns(voter->env));
-        call->task.run = on_piece;
-        executor_post(voter->query_pool, &call->task);
-    }
+    call->task.run = on_snapshot_call;
+    executor_post(voter->executor, &call->task);
 }
 
 /* ---- for this one ---- */
@@ -163,6 +160,7 @@ static void fetch_run(struct task *task)
         .channel = voter->fetch.channel,
         .cluster = voter->dirs.state.cluster,
         .metadata_dir = voter->fetch.folder,
+        .cancel = &voter->fetch.is_canceled,
         .done = fetch_done,
         .data = voter,
     };
@@ -188,6 +186,12 @@ void voter_fetch_begin(struct voter *voter, const char *node)
 void voter_fetch_settled(struct voter *voter)
 {
     voter->fetch.install_wanted = 0;
+    voter->fetch.not_before_ns = env_now_ns(voter->env) + FETCH_PAUSE_NS; /* offers that arrived during the install are stale */
+}
+
+void voter_fetch_cancel(struct voter *voter)
+{
+    atomic_store(&voter->fetch.is_canceled, true);
 }
 
 /* ---- before the first start ---- */

@@ -13,6 +13,7 @@
 #define COMPACTION_BYTES_MAX (UINT64_C(2) << 30) /* rewritten files exist twice until the next checkpoint */
 #define KEPT_BYTES_MAX       (UINT64_C(4) << 30) /* of the reserve, only for what frees space */
 #define TIGHT_LOG_SHARE      8                   /* on a full disk, a log of this fraction of the reserve gets a checkpoint */
+#define RETENTION_BYTES      (UINT64_C(4) << 30) /* by default, plus twice the state: a larger one takes longer to copy */
 
 /* NULL: it has not been measured. */
 static const struct voter_dir_space *space_of(const struct voter *voter, unsigned index)
@@ -105,6 +106,25 @@ enum errc voter_space_admit(struct voter *voter, struct slice command, struct er
     return ERRC_OK;
 }
 
+/* Readers get at most half of what would be free without them, so they are dropped well before commands are refused. */
+uint64_t voter_space_retention_bytes(const struct voter *voter)
+{
+    if (voter->peers == NULL) {
+        return 0;
+    }
+    uint64_t limit_bytes = voter->retention_bytes > 0 ? voter->retention_bytes : RETENTION_BYTES + 2 * voter->space.state_bytes;
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        const struct voter_dir_space *space = voter->dirs.mirrors[i].state == MIRROR_LIVE ? space_of(voter, i) : NULL;
+        if (space != NULL) {
+            const uint64_t free_bytes = space->free_bytes + voter->space.retained_bytes;
+            const uint64_t taken_bytes = space->reserve_bytes + promised_bytes(voter);
+            const uint64_t share_bytes = free_bytes > taken_bytes ? (free_bytes - taken_bytes) / 2 : 0;
+            limit_bytes = share_bytes < limit_bytes ? share_bytes : limit_bytes;
+        }
+    }
+    return limit_bytes;
+}
+
 /* ---- where mirrors belong ---- */
 
 bool voter_space_fits_mirror(const struct voter *voter, unsigned index, bool may_use_reserve)
@@ -167,6 +187,7 @@ static void on_report(struct task *task)
     const enum voter_room logged = voter->space.logged;
     voter->space = report->space;
     mem_free(report);
+    voter->space.retained_bytes = voter->retention.bytes;
     voter->space.logged = voter_own_room(voter);
     if ((logged == VOTER_ROOM_ENOUGH) != (voter->space.logged == VOTER_ROOM_ENOUGH)) {
         voter_event(voter, logged == VOTER_ROOM_ENOUGH ? "metadata_full" : "metadata_has_room", "", "");

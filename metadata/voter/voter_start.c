@@ -307,6 +307,8 @@ static enum errc core_open(struct start *start, struct error *e)
                                               : "raft began with an entry of its own");
     }
     voter_log_open(voter, log);
+    voter_checkpoint_entry_find(voter);
+    voter_retention_open(voter, voter->dirs.mirrors[start->base].mirror.dir);
     return ERRC_OK;
 }
 
@@ -406,6 +408,7 @@ struct voter *start_voter_create(const struct voter_config *config)
     voter->checkpoint_log_bytes = config->checkpoint_log_bytes > 0 ? config->checkpoint_log_bytes : CHECKPOINT_LOG_BYTES;
     voter->log_segment_bytes = config->log_segment_bytes > 0 ? config->log_segment_bytes : LOG_SEGMENT_BYTES;
     ASSERT(voter->log_segment_bytes <= LOG_SEGMENT_BYTES);
+    voter->retention_bytes = config->retention_bytes;
     voter->peers = config->peers;
     voter->peers_data = config->peers_data;
     voter->election_ms = config->election_ms > 0 ? config->election_ms : ELECTION_MS;

@@ -31,6 +31,7 @@ struct voter {
     uint64_t election_ms;
     uint64_t checkpoint_log_bytes;
     uint64_t log_segment_bytes;
+    uint64_t retention_bytes; /* 0: by the size of the state */
     struct task start_task;
 
     struct voter_promotion promotion;
@@ -45,6 +46,8 @@ struct voter {
     struct voter_dirs dirs;
     struct voter_stores stores;
     struct voter_checkpoints checkpoints;
+    struct voter_retention retention;
+    struct voter_catchup catchup;
     struct voter_join join;
     struct voter_fetch fetch;
     struct voter_leases leases;    /* begin anew when this voter begins to lead */
@@ -102,6 +105,21 @@ enum voter_room voter_room(const struct voter *voter);                          
 MUST_CHECK enum errc voter_space_admit(struct voter *voter, struct slice command, struct error *e); /* NO_SPACE */
 bool voter_space_fits_mirror(const struct voter *voter, unsigned index, bool may_use_reserve);
 void voter_space_relieve(struct voter *voter); /* a full mirror leaves once another one has taken its place */
+uint64_t voter_space_retention_bytes(const struct voter *voter); /* that may be kept for readers now */
+
+/* voter_retention.c */
+void voter_retention_open(struct voter *voter, const char *dir); /* raft was opened over the log in `dir` */
+void voter_retention_look(struct voter *voter);
+/* Takes or renews the lease on a checkpoint. False: it is no longer kept. */
+bool voter_retention_pin(struct voter *voter, uint64_t index, bool keeps_log);
+uint64_t voter_retention_needed(const struct voter *voter);            /* the oldest entry that is kept for somebody */
+void voter_retention_hear(struct voter *voter, uint64_t needed_index); /* the same, from the leader */
+
+/* voter_catchup.c */
+/* The entry borrows from the window or from `ret_data`. False: it cannot be sent to that member now. */
+bool voter_catchup_entry(struct voter *voter, uint64_t to, uint64_t index, struct raft_core_entry *ret_entry, struct enc *ret_data);
+void voter_catchup_rest(struct voter *voter); /* closes the files that were not read since the last call */
+void voter_catchup_close(struct voter *voter);
 
 /* voter_queue.c */
 void voter_on_propose(struct rpc_call *call); /* META_PROPOSE, on the voter's executor */
@@ -178,6 +196,7 @@ MUST_CHECK enum errc voter_compare_check(struct voter *voter, struct error *e);
 /* voter_snapshot.c */
 void voter_on_snapshot_read(struct voter *voter, struct rpc_call *call);
 void voter_fetch_begin(struct voter *voter, const char *node); /* that leads; NULL: not known */
+void voter_fetch_cancel(struct voter *voter);                  /* for good */
 void voter_fetch_settled(struct voter *voter); /* what it brought is installed, or not wanted any more */
 
 /* voter_member.c */
@@ -215,6 +234,8 @@ MUST_CHECK enum errc voter_entry_apply(struct voter_store *store, uint64_t index
 void voter_checkpoints_open(struct voter *voter);  /* a start begins: nothing is known */
 /* The newest up to `last` in that mirror; index 0: there is none. */
 MUST_CHECK enum errc voter_checkpoint_find(struct voter *voter, unsigned mirror, uint64_t last, struct error *e);
+void voter_checkpoint_entry_find(struct voter *voter); /* a start has filled the window */
+void voter_checkpoints_done(struct voter *voter);
 void voter_checkpoint_begin(struct voter *voter); /* if one is due */
 void voter_checkpoint_at(struct voter *voter, uint64_t index); /* one as soon as this is applied */
 void voter_checkpoint_ask(struct voter *voter);                /* one soon, though the log is short */

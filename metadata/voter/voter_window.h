@@ -1,6 +1,6 @@
 /*
  * voter_window - the newest entries of the log, in memory: those that are not durable, committed and applied yet, and, where
- * there are other voters, those that one of them may still need.
+ * there are other voters, some more for them.
  *
  * Indexes are the log's. Entries come at the end, go at the front once they are not needed, and at the end when another
  * leader's replace them. Thread: the voter's executor; what mirrors write is encoded before they are told.

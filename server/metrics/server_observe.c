@@ -140,6 +140,10 @@ static void metadata_write(struct server *server, struct enc *text)
     single(text, "cairn_raft_commit_index", "gauge", "Highest committed log index.", status.commit_index);
     single(text, "cairn_raft_applied_index", "gauge", "Highest applied log index.", status.applied_index);
     single(text, "cairn_raft_log_bytes", "gauge", "Size of the log since the last checkpoint.", status.log_bytes);
+    single(text, "cairn_raft_retained_bytes", "gauge", "Old log and checkpoints kept for lagging voters and backups.",
+           status.retained_bytes);
+    single(text, "cairn_raft_retention_limit_bytes", "gauge", "Retained bytes above which the slowest reader is dropped.",
+           status.retention_bytes);
     single(text, "cairn_metadata_follower_reads_total", "counter", "Queries that this voter has answered for the leader.",
            status.follower_reads);
     single(text, "cairn_metadata_read_indexes_total", "counter", "Round trips to the leader for follower reads.", status.read_indexes);

@@ -48,7 +48,6 @@
 #include <unistd.h>
 
 #define RUNS_POLL_NS    5000000
-#define QUERY_THREADS 2
 #define CALL_TIMEOUT_MS 30000
 #define LAST_CALLS_NS   UINT64_C(3000000000) /* to voters, which may be gone too, of a process that ends */
 
@@ -148,7 +147,7 @@ enum errc server_step_executors(struct server *server, struct error *e)
     struct env *env = server->env;
     (void)e;
     server->meta_executor = env->vt->executor_create(env, "meta", 1);
-    server->query_pool = env->vt->executor_create(env, "meta-read", QUERY_THREADS);
+    server->query_pool = env->vt->executor_create(env, "meta-read", metadata_sizing(&server->options, host_resources()).background_threads);
     server->completions = server->context.completions = env->vt->executor_create(env, "server", 1);
     server->admin_jobs = server->context.admin_jobs = env->vt->executor_create(env, "admin", 1);
     server->topology_jobs = env->vt->executor_create(env, "topology", 1);

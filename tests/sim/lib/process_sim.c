@@ -115,6 +115,7 @@ static struct voter_sim *voter_begin(struct net_sim *net, unsigned host, struct 
         .bootstrap = bootstrap,
         .checkpoint_log_bytes = checkpoint_log_bytes,
         .log_segment_bytes = 15000,
+        .retention_bytes = 150000,
         .peers = &peers,
         .peers_data = &v->process,
         .node = v->node,

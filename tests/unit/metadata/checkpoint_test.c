@@ -5,6 +5,7 @@
  * Method: a map whose checkpoints are a few files of a simulated disk, named like RocksDB's.
  */
 #include "metadata/log/checkpoint_fetch.h"
+#include "metadata/log/checkpoint_stage.h"
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
@@ -17,6 +18,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -123,6 +125,7 @@ struct teller {
     struct rpc_channel channel;
     struct env *env;
     char *asked; /* names of files */
+    const char *refused; /* a file whose pieces time out; NULL: none */
     atomic_bool done;
     enum errc rc;
 };
@@ -151,6 +154,10 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
     struct teller *teller = container_of(channel, struct teller, channel);
     struct snapshot_request request;
     assert_int_equal(snapshot_request_decode(call->head, &request), ERRC_OK);
+    if (teller->refused != NULL && slice_equal_str(request.name, teller->refused)) {
+        rpc_call_finish(call, ERRC_TIMEOUT);
+        return;
+    }
     if (request.kind == SNAPSHOT_DESCRIBE) {
         const struct snapshot_description description = { .index = 9, .entry = { .term = 1 } };
         snapshot_description_encode(&call->reply, &description);
@@ -285,6 +292,83 @@ static void a_damaged_older_file_is_fetched(void **state)
     env_sim_destroy(sim);
 }
 
+static unsigned staged_reads;
+
+static enum errc counting_open(struct env *env, const char *path, unsigned flags, struct env_file **ret_file, struct error *e)
+{
+    const enum errc rc = sound_vt->open(env, path, flags, ret_file, e);
+    staged_reads += rc == ERRC_OK && flags == ENV_OPEN_READ && strstr(path, CHECKPOINT_STAGE_NAME) != NULL;
+    return rc;
+}
+
+static void a_fetched_file_is_neither_read_nor_fetched_again(void **state)
+{
+    (void)state;
+    struct teller teller;
+    struct env_sim *sim = two_checkpoints(&teller);
+    struct env_vt vt = *teller.env->vt;
+    assert_int_equal(checkpoint_prune(teller.env, TARGET, 0, NULL), ERRC_OK);
+    sound_vt = teller.env->vt;
+    vt.open = counting_open;
+    teller.env->vt = &vt;
+    teller.refused = "000009.sst";
+    fetch(sim, &teller);
+    assert_int_equal(teller.rc, ERRC_TIMEOUT);
+    assert_non_null(strstr(teller.asked, "CURRENT")); /* the last file was requested before the third was answered */
+    teller.refused = NULL;
+    teller.asked[0] = '\0';
+    atomic_store(&teller.done, false);
+    fetch(sim, &teller);
+    assert_int_equal(teller.rc, ERRC_OK);
+    assert_string_equal(teller.asked, MANIFEST_NAME " 000009.sst CURRENT ");
+    assert_int_equal(staged_reads, 0);
+    teller.env->vt = sound_vt;
+    mem_free(teller.asked);
+    env_sim_destroy(sim);
+}
+
+/* CURRENT is copied first, and differs in every checkpoint although its name and size stay. */
+static void a_copy_in_rounds_ends_while_checkpoints_change(void **state)
+{
+    (void)state;
+    static const char *const names[] = { "a.sst", "b.sst", "c.sst", NULL };
+    struct env_sim *sim = env_sim_create(1, DISK_BYTES);
+    struct env *env = env_sim_env(sim);
+    struct files_kv files = { { &files_vt }, env, names, 0 };
+    struct checkpoint_round round = { .step_bytes = 1, .missing_bytes = UINT64_MAX };
+    assert_int_equal(env->vt->mkdir(env, SOURCE, NULL), ERRC_OK);
+    assert_int_equal(env->vt->mkdir(env, TARGET, NULL), ERRC_OK);
+    while (round.missing_bytes > 0 && ++files.age < 9) {
+        assert_int_equal(checkpoint_make(env, &files.kv, SOURCE, (struct checkpoint_info){ files.age, 1 }, NULL), ERRC_OK);
+        assert_int_equal(checkpoint_stage_copy(env, SOURCE, TARGET, files.age, &round, NULL), ERRC_OK);
+    }
+    assert_int_equal(files.age, 4);
+    assert_int_equal(checkpoint_restore(env, TARGET, files.age, TARGET "/store", NULL), ERRC_OK);
+    env_sim_destroy(sim);
+}
+
+/* Earlier releases list files in the order of the directory. */
+static void a_large_unsorted_manifest_is_searched(void **state)
+{
+    (void)state;
+    struct env_sim *sim = env_sim_create(1, DISK_BYTES);
+    struct manifest written = { .info = { 5, 1 }, .count = 65536 }, read;
+    written.files = mem_zalloc(written.count * sizeof(*written.files));
+    for (size_t i = 0; i < written.count; i++) {
+        (void)snprintf(written.files[i].name, FILE_NAME_BYTES, "%06zu.sst", i * 7919 % written.count);
+        written.files[i].size = i;
+    }
+    assert_int_equal(env_sim_env(sim)->vt->mkdir(env_sim_env(sim), SOURCE, NULL), ERRC_OK);
+    assert_int_equal(manifest_write(env_sim_env(sim), SOURCE, &written, NULL), ERRC_OK);
+    assert_int_equal(manifest_read(env_sim_env(sim), SOURCE, 5, &read, NULL), ERRC_OK);
+    for (size_t i = 0; i < written.count; i++) {
+        assert_int_equal(manifest_find(&read, written.files[i].name)->size, i);
+    }
+    manifest_free(&read);
+    manifest_free(&written);
+    env_sim_destroy(sim);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -293,6 +377,9 @@ int main(void)
         cmocka_unit_test(only_what_is_new_is_fetched),
         cmocka_unit_test(a_file_whose_sync_failed_comes_again),
         cmocka_unit_test(a_damaged_older_file_is_fetched),
+        cmocka_unit_test(a_fetched_file_is_neither_read_nor_fetched_again),
+        cmocka_unit_test(a_copy_in_rounds_ends_while_checkpoints_change),
+        cmocka_unit_test(a_large_unsorted_manifest_is_searched),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,8 @@
 #include "common/base/role.h"
 #include "common/messages/metadata_messages.h"
 #include "common/rpc/rpc_schema.h"
+#include "metadata/log/index_names.h"
+#include "metadata/log/snapshot_message.h"
 #include "metadata/machine/key.h"
 #include "metadata/machine/record.h"
 #include "metadata/voter/voter.h"
@@ -33,6 +35,7 @@
 #define MEMBERS 3
 #define ARENA_BYTES (1u << 20)
 #define LEAD_MS 8000
+#define RETAINED_INTERVALS 32 /* of log between two checkpoints */
 
 struct world;
 
@@ -41,6 +44,8 @@ struct link {
     struct world *world;
     unsigned from, to;
     struct rpc_peer peer; /* `from`, as a certificate would name it */
+    struct rpc_call *held;
+    unsigned descriptions; /* of checkpoints that were requested */
 };
 
 struct member {
@@ -60,7 +65,8 @@ struct world {
     struct executor *home;
     struct member members[MEMBERS];
     bool cut[MEMBERS][MEMBERS];
-    uint64_t checkpoint_log_bytes;
+    uint64_t checkpoint_log_bytes, retention_bytes;
+    bool holds_pieces; /* requests for pieces of a checkpoint wait in their link */
     char *events;
     bool one_differs; /* on purpose */
 };
@@ -73,6 +79,21 @@ struct ask {
 
 /* ---- links ---- */
 
+static bool link_holds(struct link *link, struct rpc_call *call)
+{
+    struct snapshot_request request;
+    if (call->method != RPC_RAFT_SNAPSHOT_READ || snapshot_request_decode(call->head, &request) != ERRC_OK) {
+        return false;
+    }
+    link->descriptions += request.kind == SNAPSHOT_DESCRIBE;
+    if (request.kind != SNAPSHOT_PIECE || !link->world->holds_pieces) {
+        return false;
+    }
+    call->next = link->held;
+    link->held = call;
+    return true;
+}
+
 static void link_call(struct rpc_channel *channel, struct rpc_call *call)
 {
     struct link *link = container_of(channel, struct link, channel);
@@ -80,7 +101,7 @@ static void link_call(struct rpc_channel *channel, struct rpc_call *call)
     struct voter *voter = w->members[link->to].voter;
     if (voter == NULL || w->members[link->to].closing || w->cut[link->from][link->to]) {
         rpc_call_finish(call, error_set(&call->error, ERRC_TIMEOUT, "the link is cut"));
-    } else {
+    } else if (!link_holds(link, call)) {
         call->peer = &link->peer;
         rpc_call_start(voter_channel(voter), call);
     }
@@ -130,10 +151,23 @@ static enum errc member_try_open(struct member *m, bool bootstrap, struct error 
     struct world *w = m->world;
     const struct voter_dir dir = dir_of(m);
     const struct voter_config config = {
-        .env = env_sim_env(w->sim), .kv_factory = &w->kv.factory, .executor = m->executor, .query_pool = m->query_pool,
-        .cluster = cluster_of(), .dir_count = 1, .dirs = &dir, .mirrors_wanted = 2, .bootstrap = bootstrap,
-        .checkpoint_log_bytes = w->checkpoint_log_bytes, .log_segment_bytes = w->checkpoint_log_bytes / 4,
-        .on_event = on_event, .data = m, .peers = &peers, .peers_data = m, .node = m->node,
+        .env = env_sim_env(w->sim),
+        .kv_factory = &w->kv.factory,
+        .executor = m->executor,
+        .query_pool = m->query_pool,
+        .cluster = cluster_of(),
+        .dir_count = 1,
+        .dirs = &dir,
+        .mirrors_wanted = 2,
+        .bootstrap = bootstrap,
+        .checkpoint_log_bytes = w->checkpoint_log_bytes,
+        .log_segment_bytes = w->checkpoint_log_bytes / 4,
+        .retention_bytes = w->retention_bytes,
+        .on_event = on_event,
+        .data = m,
+        .peers = &peers,
+        .peers_data = m,
+        .node = m->node,
     };
     return voter_open(&config, &m->voter, e);
 }
@@ -354,17 +388,28 @@ static void on_seeded(void *data, enum errc rc, const struct error *e)
     atomic_store(&seeding->done, true);
 }
 
+static void member_seed_start(struct member *m, struct seeding *seeding)
+{
+    struct world *w = m->world;
+    const struct voter_seed_config config = {
+        .env = env_sim_env(w->sim),
+        .executor = m->executor,
+        .channel = &m->links[leader_of(w)->number].channel,
+        .cluster = cluster_of(),
+        .dir = dir_of(m),
+        .raft_id = m->number + 1,
+        .done = on_seeded,
+        .data = seeding,
+    };
+    voter_seed_start(&config);
+}
+
 /* Brings it a checkpoint of the leader's. */
 static enum errc member_seed(struct member *m, struct error *e)
 {
-    struct world *w = m->world;
     struct seeding seeding = { .done = false };
-    const struct voter_seed_config config = {
-        .env = env_sim_env(w->sim), .executor = m->executor, .channel = &m->links[leader_of(w)->number].channel,
-        .cluster = cluster_of(), .dir = dir_of(m), .raft_id = m->number + 1, .done = on_seeded, .data = &seeding,
-    };
-    voter_seed_start(&config);
-    env_sim_run_until(w->sim, &seeding.done);
+    member_seed_start(m, &seeding);
+    env_sim_run_until(m->world->sim, &seeding.done);
     *e = seeding.error;
     return seeding.rc;
 }
@@ -407,6 +452,7 @@ static void world_begin_with(struct world *w, uint64_t seed, uint64_t checkpoint
     w->sim = env_sim_create(seed, 256u << 20);
     w->events = mem_strdup("");
     w->checkpoint_log_bytes = checkpoint_log_bytes;
+    w->retention_bytes = RETAINED_INTERVALS * checkpoint_log_bytes;
     world_begin(w);
     struct env *env = env_sim_env(w->sim);
     for (unsigned i = 0; i < MEMBERS; i++) {
@@ -419,7 +465,7 @@ static void world_begin_with(struct world *w, uint64_t seed, uint64_t checkpoint
         (void)snprintf(m->path, sizeof(m->path), "/v%u", i);
         assert_int_equal(env->vt->mkdir(env, m->path, NULL), ERRC_OK);
         for (unsigned k = 0; k < MEMBERS; k++) {
-            m->links[k] = (struct link){ { &link_vt }, w, i, k, { .role = ROLE_METADATA } };
+            m->links[k] = (struct link){ .channel = { &link_vt }, .world = w, .from = i, .to = k, .peer.role = ROLE_METADATA };
             memcpy(m->links[k].peer.node.bytes, id, sizeof(id));
         }
     }
@@ -607,7 +653,7 @@ static void without_a_majority_nothing_is_acknowledged(void **state)
     mem_free(w);
 }
 
-/* 40 MB: far beyond what the window keeps behind a checkpoint. */
+/* 40 MB: more than is retained for a follower. */
 static void put_much(struct world *w)
 {
     char *value = mem_zalloc(200000 + 1);
@@ -698,6 +744,222 @@ static void no_entry_comes_between_a_checkpoint_and_its_install(void **state)
     world_done(w);
     mem_free(w);
 }
+
+/* ---- retention ---- */
+
+#define INTERVAL_BYTES 8000
+
+/* Writes enough log for this many checkpoints. */
+static void intervals_pass(struct world *w, unsigned count)
+{
+    char value[INTERVAL_BYTES / 4 + 1] = "";
+    memset(value, 'v', sizeof(value) - 1);
+    for (unsigned i = 0; i < 4 * count; i++) {
+        assert_int_equal(put(leader_of(w), "large", value), ERRC_OK);
+        env_sim_run_ms(w->sim, 5);
+    }
+}
+
+static struct member *follower_of(struct world *w)
+{
+    return &w->members[(leader_of(w)->number + 1) % MEMBERS];
+}
+
+/* Lets the pieces through only after six more intervals of log each time. Returns how many intervals passed. */
+static unsigned seed_throttled(struct member *m, struct link *link)
+{
+    struct seeding seeding = { .done = false };
+    unsigned intervals = 0;
+    m->world->holds_pieces = true;
+    member_seed_start(m, &seeding);
+    for (; !atomic_load(&seeding.done); intervals += 6) {
+        intervals_pass(m->world, 6);
+        while (link->held != NULL) {
+            struct rpc_call *call = link->held;
+            link->held = call->next;
+            rpc_call_start(voter_channel(m->world->members[link->to].voter), call);
+        }
+        env_sim_run_ms(m->world->sim, 20);
+    }
+    if (seeding.rc != ERRC_OK) {
+        fail_msg("after %u rounds: %s", link->descriptions, seeding.error.text);
+    }
+    return intervals;
+}
+
+static void a_throttled_voter_joins_while_checkpoints_pass(void **state)
+{
+    (void)state;
+    struct world w;
+    struct member *late = &w.members[2];
+    world_begin_with(&w, 40, INTERVAL_BYTES);
+    member_open(&w.members[0], true);
+    member_join(&w.members[1]);
+    assert_true(seed_throttled(late, &late->links[0]) >= 10);
+    member_open(late, false);
+    assert_int_equal(member_change(leader_of(&w), MEMBER_ADD, late), ERRC_OK);
+    stand_by_promote(late);
+    all_equal(&w);
+    assert_int_equal(late->links[0].descriptions, 1);
+    world_done(&w);
+}
+
+static struct index_names files_of(const struct member *m, const char *prefix)
+{
+    struct index_names names;
+    assert_int_equal(index_names_list(m->voter->env, m->voter->dirs.mirrors[0].mirror.dir, prefix, &names, NULL), ERRC_OK);
+    return names;
+}
+
+static size_t file_count(const struct member *m, const char *prefix)
+{
+    struct index_names names = files_of(m, prefix);
+    const size_t count = names.count;
+    index_names_free(&names);
+    return count;
+}
+
+/* Returns a stopped follower that has missed twelve checkpoints. The power cut ends the leases from the joins. */
+static struct member *world_open_with_one_behind(struct world *w, uint64_t seed)
+{
+    world_open(w, seed, INTERVAL_BYTES);
+    power_cut(w);
+    intervals_pass(w, 2);
+    struct member *behind = follower_of(w);
+    member_close(behind);
+    intervals_pass(w, 12);
+    return behind;
+}
+
+static void member_catch_up(struct member *m, bool needs_checkpoint)
+{
+    member_open(m, false);
+    all_equal(m->world);
+    if ((strstr(m->world->events, "metadata_checkpoint_fetched_from") != NULL) != needs_checkpoint) {
+        fail_msg("%s", m->world->events);
+    }
+}
+
+static void a_follower_catches_up_from_the_retained_log(void **state)
+{
+    (void)state;
+    struct world w;
+    struct member *behind = world_open_with_one_behind(&w, 41);
+    assert_in_range(status_of(leader_of(&w))->retained_bytes, 10 * INTERVAL_BYTES, 14 * INTERVAL_BYTES);
+    assert_true(leader_of(&w)->voter->window.bytes < INTERVAL_BYTES);
+    member_catch_up(behind, false);
+    env_sim_run_ms(w.sim, 3000);
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        assert_int_equal(file_count(&w.members[i], LOG_ARCHIVE_PREFIX), 0);
+        assert_int_equal(file_count(&w.members[i], CHECKPOINT_PREFIX), 1);
+    }
+    world_done(&w);
+}
+
+static void the_retained_log_survives_restarts_and_elections(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 42; seed < 46; seed++) {
+        struct world w;
+        struct member *behind = world_open_with_one_behind(&w, seed);
+        for (unsigned i = 0; i < 3; i++) {
+            power_cut(&w);
+            assert_true(status_of(&w.members[(behind->number + 1) % MEMBERS])->log_bytes < 2 * INTERVAL_BYTES); /* all that it read */
+            intervals_pass(&w, 3);
+        }
+        member_catch_up(behind, false);
+        world_done(&w);
+    }
+}
+
+static void a_damaged_retained_log_leads_to_a_checkpoint(void **state)
+{
+    (void)state;
+    struct world w;
+    struct member *behind = world_open_with_one_behind(&w, 46);
+    struct index_names names = files_of(leader_of(&w), LOG_ARCHIVE_PREFIX);
+    char *path = index_names_path(leader_of(&w)->voter->dirs.mirrors[0].mirror.dir, LOG_ARCHIVE_PREFIX, names.indexes[names.count / 2]);
+    struct env *env = env_sim_env(w.sim);
+    struct env_file *file = NULL;
+    char other = 'w';
+    assert_int_equal(env->vt->open(env, path, 0, &file, NULL), ERRC_OK);
+    assert_int_equal(env->vt->pwritev(env, file, &(struct iovec){ &other, 1 }, 1, 1000, NULL), ERRC_OK); /* inside a value */
+    env->vt->close(env, file);
+    member_catch_up(behind, true);
+    assert_non_null(strstr(w.events, "metadata_entry_not_at_hand"));
+    mem_free(path);
+    index_names_free(&names);
+    world_done(&w);
+}
+
+static void a_follower_is_dropped_before_the_disk_fills(void **state)
+{
+    (void)state;
+    struct world w;
+    struct member *behind = world_open_with_one_behind(&w, 47);
+    struct member *leader = leader_of(&w);
+    const struct voter_dir_space space = { dir_of(leader).disk, .free_bytes = 9 * INTERVAL_BYTES, .reserve_bytes = INTERVAL_BYTES };
+    voter_space_report(leader->voter, &space, 1);
+    env_sim_run_ms(w.sim, 100);
+    assert_non_null(strstr(w.events, "will need a checkpoint"));
+    assert_null(strstr(w.events, "metadata_full"));
+    assert_int_equal(file_count(leader, LOG_ARCHIVE_PREFIX), 0);
+    member_catch_up(behind, true);
+    world_done(&w);
+}
+
+static enum errc snapshot_ask(struct member *m, uint8_t kind, uint64_t index)
+{
+    struct ask ask = { .done = false };
+    snapshot_request_encode(&ask.head, &(struct snapshot_request){ kind, index, slice_str("map"), 0, 1 });
+    const enum errc rc = ask_run(m, &ask, RPC_RAFT_SNAPSHOT_READ);
+    ask_free(&ask);
+    return rc;
+}
+
+static void a_follower_keeps_a_checkpoint_while_it_is_read(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w, 48, INTERVAL_BYTES);
+    intervals_pass(&w, 2);
+    struct member *follower = follower_of(&w);
+    assert_int_equal(snapshot_ask(follower, SNAPSHOT_BACKUP, UINT64_MAX), ERRC_UNAVAILABLE);
+    assert_int_equal(snapshot_ask(follower, SNAPSHOT_BACKUP, 0), ERRC_OK);
+    const uint64_t index = status_of(follower)->checkpoint_index;
+    for (unsigned i = 0; i < 2; i++) {
+        intervals_pass(&w, 6);
+        env_sim_run_ms(w.sim, 70000);
+        assert_int_equal(snapshot_ask(follower, SNAPSHOT_PIECE, index), ERRC_OK);
+    }
+    assert_int_equal(file_count(follower, LOG_ARCHIVE_PREFIX), 0); /* a backup needs no log */
+    env_sim_run_ms(w.sim, 125000);
+    assert_int_equal(snapshot_ask(follower, SNAPSHOT_PIECE, index), ERRC_NOT_FOUND);
+    assert_int_equal(file_count(follower, CHECKPOINT_PREFIX), 1);
+    world_done(&w);
+}
+
+static void a_reader_that_pins_too_much_is_dropped(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w, 49, INTERVAL_BYTES);
+    struct member *leader = leader_of(&w);
+    assert_int_equal(snapshot_ask(leader, SNAPSHOT_DESCRIBE, 0), ERRC_OK);
+    const uint64_t index = status_of(leader)->checkpoint_index;
+    unsigned intervals = 0;
+    for (; snapshot_ask(leader, SNAPSHOT_PIECE, index) == ERRC_OK; intervals++) {
+        assert_true(intervals <= RETAINED_INTERVALS + 1);
+        intervals_pass(&w, 1);
+    }
+    assert_true(intervals > RETAINED_INTERVALS * 3 / 4);
+    assert_non_null(strstr(w.events, "has to start again"));
+    env_sim_run_ms(w.sim, 2000);
+    assert_int_equal(status_of(leader)->retained_bytes, 0);
+    world_done(&w);
+}
+
+/* ---- members ---- */
 
 static void a_member_is_removed(void **state)
 {
@@ -1536,6 +1798,13 @@ int main(void)
         cmocka_unit_test(one_that_is_far_behind_takes_a_checkpoint),
         cmocka_unit_test(a_checkpoint_that_waited_takes_no_entries_away),
         cmocka_unit_test(no_entry_comes_between_a_checkpoint_and_its_install),
+        cmocka_unit_test(a_throttled_voter_joins_while_checkpoints_pass),
+        cmocka_unit_test(a_follower_catches_up_from_the_retained_log),
+        cmocka_unit_test(the_retained_log_survives_restarts_and_elections),
+        cmocka_unit_test(a_damaged_retained_log_leads_to_a_checkpoint),
+        cmocka_unit_test(a_follower_is_dropped_before_the_disk_fills),
+        cmocka_unit_test(a_follower_keeps_a_checkpoint_while_it_is_read),
+        cmocka_unit_test(a_reader_that_pins_too_much_is_dropped),
         cmocka_unit_test(a_member_is_removed),
         cmocka_unit_test(no_member_is_removed_that_is_needed),
         cmocka_unit_test(a_stand_by_that_is_down_is_not_promoted),

@@ -4,6 +4,7 @@
  *
  * Method: one voter on a simulated machine (voter_fixture); faults at chosen steps of the schedule.
  */
+#include "common/base/env_replace.h"
 #include "common/base/mem.h"
 #include "common/messages/metadata_messages.h"
 #include "common/rpc/rpc_schema.h"
@@ -108,6 +109,66 @@ static void damaged_checkpoint_of_the_only_mirror_is_made_anew(void **state)
     assert_int_equal(vf_status(&f)->replicas_behind, 0);
     only_this_one_is_left(&f, 1);
     assert_true(vf_has_many(&f, "k", 0, 40));
+    vf_done(&f);
+}
+
+#define TABLE_COUNT 20
+#define TABLE_BYTES 4000
+
+static struct kv_vt padded_vt;
+static const struct kv_vt *plain_vt;
+static struct kv_factory plain_factory;
+static struct env *padded_env;
+
+/* The simulated map is one file. This adds files that stand for the tables of a large state. */
+static enum errc padded_checkpoint(struct kv *kv, const char *path, struct error *e)
+{
+    static const uint8_t bytes[TABLE_BYTES];
+    enum errc rc = plain_vt->checkpoint(kv, path, e);
+    for (unsigned i = 0; i < TABLE_COUNT && rc == ERRC_OK; i++) {
+        char *name = mem_format("%06u.sst", i);
+        rc = env_file_replace(padded_env, path, name, slice_of(bytes, sizeof(bytes)), e);
+        mem_free(name);
+    }
+    return rc;
+}
+
+static enum errc padded_open(struct kv_factory *factory, const char *path, const struct kv_options *options, struct kv **ret_kv,
+                             struct error *e)
+{
+    const enum errc rc = plain_factory.open(factory, path, options, ret_kv, e);
+    if (rc == ERRC_OK) {
+        plain_vt = (*ret_kv)->vt;
+        padded_vt = *plain_vt;
+        padded_vt.checkpoint = padded_checkpoint;
+        (*ret_kv)->vt = &padded_vt;
+    }
+    return rc;
+}
+
+static void checkpoints_go_on_while_a_large_state_is_mirrored(void **state)
+{
+    (void)state;
+    struct vf f;
+    unsigned written = 10, checkpoints = 0;
+    vf_init(&f, 3, 2, 2);
+    f.checkpoint_log_bytes = 100;
+    padded_env = env_sim_env(f.sim);
+    plain_factory = f.kv.factory;
+    f.kv.factory.open = padded_open;
+    assert_int_equal(vf_open(&f, true), ERRC_OK);
+    voter_mirror_failed(f.voter, vf_disk(1), "test");
+    vf_put_many(&f, "k", 0, written);
+    voter_mirror_replace(f.voter, vf_disk(1), vf_disk(1), vf_path(1));
+    for (; vf_status(&f)->replicas_behind > 0; written++) {
+        const uint64_t before = vf_status(&f)->checkpoint_index;
+        assert_true(written < 200);
+        vf_put_many(&f, "k", written, written + 1);
+        checkpoints += vf_status(&f)->checkpoint_index != before;
+    }
+    assert_true(checkpoints >= 3);
+    only_this_one_is_left(&f, 1);
+    assert_true(vf_has_many(&f, "k", 0, written));
     vf_done(&f);
 }
 
@@ -910,6 +971,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(damage_in_the_only_log_is_not_copied),
         cmocka_unit_test(damaged_checkpoint_of_the_only_mirror_is_made_anew),
+        cmocka_unit_test(checkpoints_go_on_while_a_large_state_is_mirrored),
         cmocka_unit_test(damaged_source_is_passed_over_for_a_good_one),
         cmocka_unit_test(joining_dir_that_fails_leaves_for_the_next),
         cmocka_unit_test(no_command_is_applied_behind_one_that_failed),
