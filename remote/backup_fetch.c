@@ -3,6 +3,7 @@
 #include "common/base/crc32c.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "remote/backup_transfer.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -65,11 +66,22 @@ static enum errc folder_sync(const char *folder, struct error *e)
     return rc;
 }
 
+struct download {
+    const struct s3_client *client;
+    const struct backup *backup;
+    const char *folder;
+};
+
+static enum errc on_file(void *data, size_t file, struct error *e)
+{
+    const struct download *download = data;
+    return file_fetch(download->client, download->backup->cluster, &download->backup->files[file], download->folder, e);
+}
+
 enum errc backup_fetch(const struct s3_client *client, const struct backup *backup, const char *folder, struct error *e)
 {
-    enum errc rc = ERRC_OK;
-    for (size_t i = 0; i < backup->count && rc == ERRC_OK; i++) {
-        rc = file_fetch(client, backup->cluster, &backup->files[i], folder, e);
-    }
+    struct download download = { client, backup, folder };
+    const enum errc rc =
+        backup_transfer_run(&(struct backup_transfer){ .file_count = backup->count, .move = on_file, .data = &download }, e);
     return rc == ERRC_OK ? folder_sync(folder, e) : rc;
 }

@@ -27,15 +27,28 @@ struct backup_file *backup_add(struct backup *backup)
     return &backup->files[backup->count++];
 }
 
+static int file_compare(const void *a, const void *b)
+{
+    const struct backup_file *left = a, *right = b;
+    if (left->size != right->size) {
+        return left->size < right->size ? -1 : 1;
+    }
+    if (left->crc32c != right->crc32c) {
+        return left->crc32c < right->crc32c ? -1 : 1;
+    }
+    return strcmp(left->name, right->name);
+}
+
+void backup_sort(struct backup *backup)
+{
+    if (backup->count > 0) {
+        qsort(backup->files, backup->count, sizeof(backup->files[0]), file_compare);
+    }
+}
+
 const struct backup_file *backup_find(const struct backup *backup, const struct backup_file *file)
 {
-    for (size_t i = 0; i < backup->count; i++) {
-        const struct backup_file *known = &backup->files[i];
-        if (known->size == file->size && known->crc32c == file->crc32c && strcmp(known->name, file->name) == 0) {
-            return known;
-        }
-    }
-    return NULL;
+    return backup->count > 0 ? bsearch(file, backup->files, backup->count, sizeof(backup->files[0]), file_compare) : NULL;
 }
 
 uint64_t backup_bytes(const struct backup *backup)

@@ -36,6 +36,7 @@ struct backup {
 
 void backup_free(struct backup *backup);
 struct backup_file *backup_add(struct backup *backup); /* zeroed */
+void backup_sort(struct backup *backup);               /* backup_find() needs it */
 /* Equal name, size and CRC32C of files of one cluster's tables: the same file. NULL: none. */
 const struct backup_file *backup_find(const struct backup *backup, const struct backup_file *file);
 uint64_t backup_bytes(const struct backup *backup);

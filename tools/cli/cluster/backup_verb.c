@@ -1,5 +1,5 @@
 /*
- * `cairn metadata backup` and `cairn metadata backups`: a checkpoint of the voter that leads, into a bucket.
+ * `cairn metadata backup` and `cairn metadata backups`: a checkpoint of a voter, into a bucket.
  *
  *   1 ask for a checkpoint that covers what is applied now   2 the newest backup says which files the bucket has
  *   3 each other file: brought here, checked, put under its SHA-256   4 what the bucket had: is it there in its size?
@@ -7,22 +7,23 @@
  * A crash before 5 leaves files that no backup names; the next one uses them where they fit. Only then old ones go (backup_thin.h).
  * The cluster hears of the destination before 1, and of its oldest backup at the end (backup_destination.h).
  */
-#include "common/base/base64.h"
 #include "common/base/crc32c.h"
 #include "common/base/duration.h"
 #include "common/base/env.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "remote/backup_transfer.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/cluster/backup_destination.h"
+#include "tools/cli/cluster/backup_source.h"
 #include "tools/cli/cluster/backup_thin.h"
 
+#include <stdatomic.h>
 #include <string.h>
 #include <time.h>
 
 #define KEEP_S_MAX (100 * 365 * UINT64_C(86400))
-#define ROUNDS_MAX 3         /* a checkpoint that goes while it is read: from a newer one */
-#define CHECKPOINT_POLLS 240 /* of half a second */
+#define ROUNDS_MAX 3 /* a checkpoint that goes while it is read: from a newer one */
 
 struct backup_run {
     const struct command_call *call;
@@ -30,88 +31,30 @@ struct backup_run {
     struct backup_destination destination;
     struct backup backup; /* that is being made */
     struct backup known;  /* files that the bucket has */
-    uint64_t sent_files, sent_bytes;
-    bool behind;          /* what failed is the checkpoint's source: worth another round */
+    struct backup_source source;
+    _Atomic uint64_t sent_files, sent_bytes;
+    atomic_bool behind; /* what failed is the checkpoint's source: worth another round */
 };
 
-static enum errc checkpoint_ask(struct backup_run *run, uint64_t wanted, json_t **ret_json, struct error *e)
-{
-    char *target = mem_format("/admin/v1/metadata/checkpoint?index=%llu", (unsigned long long)wanted);
-    enum errc rc = admin_request(&run->call->connection, "GET", target, NULL, ret_json, e);
-    mem_free(target);
-    return rc;
-}
-
-/* Until the leader has one. */
-static enum errc checkpoint_await(struct backup_run *run, json_t **ret_json, struct error *e)
-{
-    const struct timespec pause = { .tv_nsec = 500000000 };
-    json_t *json = NULL;
-    enum errc rc = admin_request(&run->call->connection, "GET", "/admin/v1/metadata/checkpoint", NULL, &json, e);
-    uint64_t wanted = (uint64_t)json_integer_value(json_object_get(json, "wanted"));
-    for (unsigned i = 0; rc == ERRC_OK && !json_is_true(json_object_get(json, "ready")); i++) {
-        json_decref(json);
-        json = NULL;
-        if (i > 0) {
-            (void)nanosleep(&pause, NULL);
-        }
-        rc = i < CHECKPOINT_POLLS
-                 ? checkpoint_ask(run, wanted, &json, e)
-                 : error_set(e, ERRC_TIMEOUT,
-                             "the voters did not create a checkpoint within two minutes: check 'cairn metadata list', and try again");
-    }
-    *ret_json = json;
-    return rc;
-}
-
-static enum errc checkpoint_take(struct backup_run *run, struct error *e)
-{
-    json_t *json = NULL;
-    enum errc rc = checkpoint_await(run, &json, e);
-    const char *cluster = json_string_value(json_object_get(json, "cluster"));
-    backup_free(&run->backup);
-    if (rc == ERRC_OK && (cluster == NULL || strlen(cluster) != BACKUP_CLUSTER_BYTES - 1 ||
-                          !backup_files_parse(json_object_get(json, "files"), false, &run->backup))) {
-        rc = error_set(e, ERRC_CORRUPT, "the voter sent an invalid checkpoint response: check --admin, and try again");
-    }
-    if (rc == ERRC_OK) {
-        memcpy(run->backup.cluster, cluster, BACKUP_CLUSTER_BYTES);
-        run->backup.index = (uint64_t)json_integer_value(json_object_get(json, "index"));
-        run->backup.term = (uint64_t)json_integer_value(json_object_get(json, "term"));
-    }
-    json_decref(json);
-    return rc;
-}
-
-/* ---- files ---- */
+/* ---- files, each on one of several threads ---- */
 
 /* One piece, appended to the file; *ret_len 0: the file ends. */
 static enum errc piece_take(struct backup_run *run, const char *name, uint64_t offset, FILE *file, struct digest *digest,
                             uint32_t *crc, size_t *ret_len, struct error *e)
 {
-    json_t *json = NULL;
-    char *escaped = admin_escape(name);
-    char *target = mem_format("/admin/v1/metadata/checkpoint/piece?index=%llu&name=%s&offset=%llu",
-                              (unsigned long long)run->backup.index, escaped, (unsigned long long)offset);
-    enum errc rc = admin_request(&run->call->connection, "GET", target, NULL, &json, e);
-    const char *text = json_string_value(json_object_get(json, "bytes"));
-    *ret_len = 0;
-    run->behind = rc != ERRC_OK;
-    if (rc == ERRC_OK) {
-        size_t text_len = text != NULL ? strlen(text) : 0;
-        uint8_t *bytes = mem_alloc(base64_decoded_max(text_len));
-        if (text == NULL || !base64_decode(text, text_len, bytes, ret_len)) {
-            rc = error_set(e, ERRC_CORRUPT, "the voter sent an invalid checkpoint response: check --admin, and try again");
-        } else if (fwrite(bytes, 1, *ret_len, file) != *ret_len) {
+    struct enc bytes = ENC_INIT;
+    enum errc rc = backup_source_read(&run->source, name, offset, &bytes, e);
+    *ret_len = bytes.len;
+    if (rc != ERRC_OK) {
+        run->behind = true;
+    } else if (bytes.len > 0) {
+        digest_update(digest, bytes.data, bytes.len);
+        *crc = crc32c_update(*crc, bytes.data, bytes.len);
+        if (fwrite(bytes.data, 1, bytes.len, file) != bytes.len) {
             rc = error_set(e, ERRC_IO, "cannot write a temporary file: check the free space in /tmp");
         }
-        digest_update(digest, bytes, *ret_len);
-        *crc = crc32c_update(*crc, bytes, *ret_len);
-        mem_free(bytes);
     }
-    json_decref(json);
-    mem_free(target);
-    mem_free(escaped);
+    enc_free(&bytes);
     return rc;
 }
 
@@ -162,7 +105,8 @@ static enum errc file_send(struct backup_run *run, struct backup_file *want, str
     if (rc == ERRC_OK) {
         run->sent_files++;
         run->sent_bytes += want->size;
-        *backup_add(&run->known) = *want;
+    } else {
+        want->sha256[0] = '\0'; /* for known_extend() */
     }
     if (file != NULL) {
         (void)fclose(file); /* it is gone with that */
@@ -172,8 +116,10 @@ static enum errc file_send(struct backup_run *run, struct backup_file *want, str
 }
 
 /* Steps 3 and 4. */
-static enum errc file_settle(struct backup_run *run, struct backup_file *want, struct error *e)
+static enum errc file_settle(void *data, size_t file, struct error *e)
 {
+    struct backup_run *run = data;
+    struct backup_file *want = &run->backup.files[file];
     const struct backup_file *known = backup_find(&run->known, want);
     struct error why = ERROR_INIT;
     if (known == NULL) {
@@ -200,13 +146,34 @@ static enum errc known_read(struct backup_run *run, struct error *e)
     return rc == ERRC_OK || rc == ERRC_NOT_FOUND || rc == ERRC_CORRUPT ? ERRC_OK : error_set(e, rc, "%s", why.text);
 }
 
+static void on_tick(void *data)
+{
+    const struct backup_run *run = data;
+    backup_source_renew(&run->source, &run->backup.files[0]);
+}
+
+/* The next round need not send again what this one has sent. */
+static void known_extend(struct backup_run *run)
+{
+    for (size_t i = 0; i < run->backup.count; i++) {
+        if (run->backup.files[i].sha256[0] != '\0') {
+            *backup_add(&run->known) = run->backup.files[i];
+        }
+    }
+}
+
 static enum errc round_run(struct backup_run *run, bool first, struct error *e)
 {
-    enum errc rc = checkpoint_take(run, e);
-    rc = rc == ERRC_OK && first ? known_read(run, e) : rc;
+    known_extend(run);
+    backup_free(&run->backup);
+    enum errc rc = backup_source_open(&run->source, &run->call->connection, &run->backup, e);
+    if (rc == ERRC_OK && first) {
+        rc = known_read(run, e);
+    }
     run->behind = false;
-    for (size_t i = 0; i < run->backup.count && rc == ERRC_OK; i++) {
-        rc = file_settle(run, &run->backup.files[i], e);
+    if (rc == ERRC_OK) {
+        backup_sort(&run->known);
+        rc = backup_transfer_run(&(struct backup_transfer){ run->backup.count, file_settle, on_tick, run }, e);
     }
     if (rc == ERRC_OK) {
         rc = backup_destination_confirm(&run->destination, &run->backup, e);
@@ -229,6 +196,9 @@ static enum errc backup_make(struct backup_run *run, char **ret_name, struct err
     }
     run->behind = true;
     for (unsigned round = 0; round < ROUNDS_MAX && (round == 0 || (rc != ERRC_OK && run->behind)); round++) {
+        if (round > 0) {
+            (void)fprintf(stderr, "cairn: continuing with a newer checkpoint: %s\n", e->text);
+        }
         error_clear(e);
         rc = round_run(run, round == 0, e);
     }
@@ -302,6 +272,7 @@ int metadata_backup_command(const struct command_call *call)
         json_t *json = backup_json(&run.backup, name);
         (void)json_object_set_new(json, "sent_files", json_integer((json_int_t)run.sent_files));
         (void)json_object_set_new(json, "sent_bytes", json_integer((json_int_t)run.sent_bytes));
+        (void)json_object_set_new(json, "source", json_string(run.source.is_direct ? run.source.connection.admins[0] : "leader"));
         int thinned = command_has(call, "--keep") ? old_delete(&run, keep_s, json) : 0;
         int reported = oldest_report(&run);
         (void)json_object_set_new(json, "has_tiered_data", json_boolean(run.destination.has_tiered_data));
