@@ -378,21 +378,13 @@ static void status_entry(struct node_disk *disk, struct node_disk_status_entry *
         .reason = state == DISK_FENCED ? slice_str(disk->reason) : SLICE_EMPTY,
         .total_bytes = atomic_load(&disk->total_bytes),
         .free_bytes = atomic_load(&disk->free_bytes),
+        .used_bytes = atomic_load(&disk->segments->live_bytes),
+        .dead_bytes = atomic_load(&disk->segments->dead_bytes),
         .shard_count = atomic_load(&disk->shard_count),
         .write_queue_bytes = atomic_load(&disk->write_queue_bytes),
         .fsync_count = atomic_load(&disk->fsync_count),
         .scrub_age_ms = pass == 0 ? UINT64_MAX : (now > pass ? now - pass : 0),
     };
-    unsigned slot = grace_enter(disk->segments);
-    for (struct segment *segment = segments_next(disk->segments, 1); segment != NULL;
-         segment = segments_next(disk->segments, segment->number + 1)) {
-        uint64_t live = atomic_load(&segment->live_bytes);
-        uint64_t end = atomic_load(&segment->sealed_end);
-        entry->used_bytes += live;
-        /* Freed ranges of data segments are punched at once; a log segment keeps its dead bytes. */
-        entry->dead_bytes += segment->kind == SEGMENT_LOG && end > live ? end - live : 0;
-    }
-    grace_leave(disk->segments, slot);
 }
 
 static void status_call(struct node *node, struct rpc_call *call)
@@ -720,9 +712,14 @@ enum errc node_scrub_view(struct node *node, struct disk_id id, struct node_scru
         return ERRC_NOT_FOUND;
     }
     *ret_view = (struct node_scrub_view){
-        .pass_wall_ms = atomic_load(&disk->scrub_pass_wall_ms), .shards = atomic_load(&disk->scrub_shards),
-        .bytes = atomic_load(&disk->scrub_bytes), .shards_there = atomic_load(&disk->shard_count),
+        .pass_wall_ms = atomic_load(&disk->scrub_pass_wall_ms),
+        .shards = atomic_load(&disk->scrub_shards),
+        .bytes = atomic_load(&disk->scrub_bytes),
+        .shards_there = atomic_load(&disk->shard_count),
         .damaged = atomic_load(&disk->damage_count),
+        .bytes_per_second = atomic_load(&disk->scrub_rate),
+        .due_wall_ms = atomic_load(&disk->scrub_due_wall_ms),
+        .overdue_s = scrub_overdue_s(disk),
     };
     return ERRC_OK;
 }
@@ -733,8 +730,11 @@ enum errc node_log_view(struct node *node, struct disk_id id, struct node_log_vi
     if (disk == NULL || !disk_readable(disk)) {
         return ERRC_UNAVAILABLE;
     }
-    *ret_view = (struct node_log_view){ .opened_ms = disk->opened_ms, .found = disk->log_found,
-                                        .written = atomic_load(&disk->log_written) };
+    *ret_view = (struct node_log_view){ .opened_ms = disk->opened_ms,
+                                        .found = disk->log_found,
+                                        .written = atomic_load(&disk->log_written),
+                                        .segments = atomic_load(&disk->segments->count),
+                                        .segment_visits = atomic_load(&disk->segments->visits) };
     return ERRC_OK;
 }
 

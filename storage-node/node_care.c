@@ -9,32 +9,59 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 
+#define DROPS_PER_TICK_MAX     128
+#define UNFLUSHED_SEGMENTS_MAX 128
+
 struct punch {
     uint64_t segment, offset, bytes;
 };
+
+enum errc care_punch_file(struct node_disk *disk, struct env_file *file, uint64_t offset, uint64_t bytes, struct error *e)
+{
+    enum errc rc = disk->env->vt->punch_hole(disk->env, file, offset, bytes, e);
+    if (rc == ERRC_UNSUPPORTED) { /* then space comes back with the whole segment */
+        error_clear(e);
+        return ERRC_OK;
+    }
+    return rc;
+}
+
+void care_punch_failed(struct node_disk *disk, struct segment *segment, enum errc rc, const struct error *e)
+{
+    atomic_store(&segment->swept, false); /* the next start tries again */
+    if (rc != ERRC_CORRUPT) {             /* a file without a header is deleted once repair has replaced its shards */
+        (void)disk_fault(disk, rc, e, "punch");
+    }
+}
 
 static void punch_run(struct node_disk *disk, void *data)
 {
     struct punch *punch = data;
     struct segment *segment = segments_find(disk->segments, punch->segment);
-    if (segment != NULL && disk_state(disk) != DISK_FENCED) { /* gaps are found just before it is in service */
+    if (segment != NULL && disk_state(disk) != DISK_FENCED) {
         struct error e = ERROR_INIT;
         struct env_file *file = NULL;
-        enum errc rc = segment_open_own(disk, segment, 0, &file, &e); /* a start punches in all: none may stay open */
+        enum errc rc = segment_open_own(disk, segment, 0, &file, &e);
         if (rc == ERRC_OK) {
-            rc = disk->env->vt->punch_hole(disk->env, file, punch->offset, punch->bytes, &e);
+            rc = care_punch_file(disk, file, punch->offset, punch->bytes, &e);
             disk->env->vt->close(disk->env, file);
         }
-        segment->unpunched = segment->unpunched || (rc != ERRC_OK && rc != ERRC_UNSUPPORTED);
-        if (rc != ERRC_UNSUPPORTED) { /* then space comes back with the whole segment */
-            (void)disk_fault(disk, rc, &e, "punch");
+        if (rc != ERRC_OK) {
+            care_punch_failed(disk, segment, rc, &e);
         }
+        atomic_fetch_sub(&segment->punches, 1);
+        segment_changed(disk->segments, segment->number);
     }
     mem_free(punch);
 }
 
 void care_punch(struct node_disk *disk, uint64_t segment, uint64_t offset, uint64_t bytes)
 {
+    struct segment *punched = segments_find(disk->segments, segment);
+    if (punched == NULL) {
+        return;
+    }
+    atomic_fetch_add(&punched->punches, 1);
     struct punch *punch = mem_zalloc(sizeof(*punch));
     *punch = (struct punch){ .segment = segment, .offset = offset, .bytes = bytes };
     disk_post(disk, disk->care_executor, punch_run, punch);
@@ -55,8 +82,10 @@ struct drop {
 
 static void retire_run(struct node_disk *disk, void *data)
 {
-    compact_segment_dropped(disk, data);
-    care_retire(disk, data);
+    struct segment *segment = data;
+    segment_sets_leave(disk->segments, segment->number);
+    compact_segment_dropped(disk, segment);
+    care_retire(disk, segment);
 }
 
 /* Log executor: with this batch the segment is no longer known. */
@@ -73,6 +102,7 @@ static void undrop_run(struct node_disk *disk, void *data)
 {
     struct segment *segment = data;
     segment->dropping = false;
+    segment_changed(disk->segments, segment->number);
     disk->care.drops--;
 }
 
@@ -101,14 +131,26 @@ bool segment_dead(const struct segment *segment)
            (segment->kind == SEGMENT_DATA || atomic_load(&segment->counted)); /* else compaction reads it first */
 }
 
+/* Another disk's file is not deleted. One with a damaged header is, because all that was stored in it has been freed. */
+static bool file_may_go(struct node_disk *disk, struct segment *segment)
+{
+    struct error e = ERROR_INIT;
+    enum errc rc = segment_check(disk, segment, &e);
+    return rc == ERRC_CORRUPT || disk_fault(disk, rc, &e, "delete segment") == ERRC_OK;
+}
+
 /* Deletes what holds nothing: a segment of the log only once the index can do without replaying it, one of data only if the index
  * shows no range in it, either. */
 static void care_drop_dead(struct node_disk *disk)
 {
     bool flushed = false;
-    for (struct segment *segment = segments_next(disk->segments, 1); segment != NULL;
-         segment = segments_next(disk->segments, segment->number + 1)) {
+    for (unsigned i = 0; i < DROPS_PER_TICK_MAX; i++) {
+        struct segment *segment = segment_set_next(disk->segments, SEGMENTS_DEAD, 1);
+        if (segment == NULL || !file_may_go(disk, segment)) {
+            return;
+        }
         if (!segment_dead(segment) || segment->dropping || (segment->kind == SEGMENT_DATA && !gaps_segment_empty(disk, segment))) {
+            segment_set_put(disk->segments, SEGMENTS_DEAD, segment->number, false);
             continue;
         }
         struct error e = ERROR_INIT;
@@ -119,6 +161,7 @@ static void care_drop_dead(struct node_disk *disk)
             flushed = true;
         }
         segment->dropping = true;
+        segment_set_put(disk->segments, SEGMENTS_DEAD, segment->number, false);
         disk->care.drops++;
         struct drop *drop = mem_zalloc(sizeof(*drop));
         drop->segment = segment;
@@ -156,41 +199,61 @@ static void care_reap(struct node_disk *disk)
 
 /* ---- open files ---- */
 
-/* What only writing needs is closed. Returns how many files are open for reads alone. */
-static unsigned files_written(struct node_disk *disk)
-{
-    unsigned count = 0;
-    for (struct segment *segment = segments_next(disk->segments, 1); segment != NULL;
-         segment = segments_next(disk->segments, segment->number + 1)) {
-        if (!segment_written(segment)) {
-            continue;
-        }
-        if (segment->direct != NULL) {
-            disk->env->vt->close(disk->env, segment->direct);
-            segment->direct = NULL;
-        }
-        count += atomic_load(&segment->file) != NULL ? 1 : 0;
-    }
-    return count;
-}
-
 /* Closes in turns what is too much; a read that needs one opens it again. */
 static void care_files(struct node_disk *disk)
 {
     struct care_state *care = &disk->care;
-    unsigned count = files_written(disk);
-    struct segment *segment = segments_next(disk->segments, care->files_from);
-    while (segment != NULL && count > disk->options.segment_files_max) {
-        struct env_file *file = segment_written(segment) ? atomic_exchange(&segment->file, NULL) : NULL;
-        if (file != NULL) {
+    while ((unsigned)atomic_load(&disk->segments->set_counts[SEGMENTS_OPEN]) > disk->options.segment_files_max) {
+        struct segment *segment = segment_set_next(disk->segments, SEGMENTS_OPEN, care->files_from + 1);
+        care->files_from = segment != NULL ? segment->number : 0;
+        if (segment != NULL) {
             struct segment *shell = mem_zalloc(sizeof(*shell));
-            atomic_store(&shell->file, file);
+            atomic_store(&shell->file, atomic_exchange(&segment->file, NULL));
             care_retire(disk, shell);
-            count--;
+            segment_set_put(disk->segments, SEGMENTS_OPEN, segment->number, false);
         }
-        segment = segments_next(disk->segments, segment->number + 1);
     }
-    care->files_from = segment != NULL ? segment->number : 1;
+}
+
+/* ---- the tick ---- */
+
+static void segment_sort(struct node_disk *disk, struct segment *segment)
+{
+    if (!segment_written(segment) || segment->dropping) {
+        return;
+    }
+    if (segment->direct != NULL) {
+        disk->env->vt->close(disk->env, segment->direct);
+        segment->direct = NULL;
+    }
+    segment_set_put(disk->segments, SEGMENTS_OPEN, segment->number, atomic_load(&segment->file) != NULL);
+    segment_set_put(disk->segments, SEGMENTS_DEAD, segment->number, segment_dead(segment));
+    if (segment->kind == SEGMENT_LOG) {
+        compact_sort(disk, segment);
+    } else {
+        gaps_mark_clean(disk, segment);
+    }
+}
+
+static void care_sort_changed(struct node_disk *disk)
+{
+    for (struct segment *segment = segment_set_next(disk->segments, SEGMENTS_CHANGED, 1); segment != NULL;
+         segment = segment_set_next(disk->segments, SEGMENTS_CHANGED, segment->number + 1)) {
+        segment_set_put(disk->segments, SEGMENTS_CHANGED, segment->number, false); /* first, so that no later change is lost */
+        segment_sort(disk, segment);
+    }
+}
+
+/* A start after a crash opens every segment that the index has lost, and one memtable can describe thousands. */
+static void care_flush_index(struct node_disk *disk)
+{
+    struct care_state *care = &disk->care;
+    struct error e = ERROR_INIT;
+    const uint64_t next = atomic_load(&disk->segments->next);
+    if (care->unflushed_at_start + next - care->flushed_next >= UNFLUSHED_SEGMENTS_MAX && disk_flush_index(disk, &e) == ERRC_OK) {
+        care->flushed_next = next;
+        care->unflushed_at_start = 0;
+    }
 }
 
 static void care_space(struct node_disk *disk)
@@ -233,6 +296,9 @@ void care_tick(struct task *task)
     if (disk_readable(disk)) {
         care_space(disk);
         data_expire(disk); /* a full disk is sent no SHARD_OPEN that would do it */
+        care_flush_index(disk);
+        gaps_tick(disk);
+        care_sort_changed(disk);
         care_files(disk);
         care_reap(disk);
         if (disk->care.compaction == NULL) {

@@ -13,6 +13,16 @@ static bool shards_are_counted(const struct node_disk *disk)
     return records == atomic_load(&disk->shard_count) || atomic_load(&disk->damage_count) > 0;
 }
 
+static bool bytes_are_tallied(const struct node_disk *disk)
+{
+    uint64_t live_bytes = 0;
+    for (struct segment *segment = segments_next(disk->segments, 1); segment != NULL;
+         segment = segments_next(disk->segments, segment->number + 1)) {
+        live_bytes += atomic_load(&segment->live_bytes);
+    }
+    return live_bytes == atomic_load(&disk->segments->live_bytes) || !disk_readable(disk);
+}
+
 void disk_check_log(const struct node_disk *disk)
 {
     const struct log_state *log = &disk->log;
@@ -21,6 +31,7 @@ void disk_check_log(const struct node_disk *disk)
     ASSERT((log->head == NULL) == (log->tail == NULL));
     ASSERT(atomic_load(&disk->log_written) <= position->seq);
     ASSERT_SLOW(shards_are_counted(disk));
+    ASSERT_SLOW(bytes_are_tallied(disk));
     if (active == NULL) {
         return;
     }

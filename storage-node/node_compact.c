@@ -10,6 +10,7 @@
 
 #define COMPACT_LIVE_PERCENT_MAX 50       /* a segment that is fuller stays */
 #define COMPACT_LIVE_PERCENT_MAX_FULL 90  /* unless the disk is full */
+#define COMPACT_CANDIDATES_MAX        256
 
 struct move {
     struct log_op log;
@@ -72,13 +73,11 @@ static void on_moved(struct log_op *log, enum errc rc, struct error *e)
  */
 static bool compact_halfway(struct node_disk *disk, const struct segment *own)
 {
-    for (struct segment *segment = segments_next(disk->segments, 1); segment != NULL;
-         segment = segments_next(disk->segments, segment->number + 1)) {
-        if (segment != own && atomic_load(&segment->compacting)) {
-            return true;
-        }
+    const struct segment *first = segment_set_next(disk->segments, SEGMENTS_COMPACTING, 1);
+    if (first != own) {
+        return first != NULL;
     }
-    return false;
+    return segment_set_next(disk->segments, SEGMENTS_COMPACTING, own->number + 1) != NULL;
 }
 
 /*
@@ -163,6 +162,10 @@ static bool compact_read(struct compaction *c, struct frame_header *ret)
         return false;
     }
     enum errc rc = segment_open(c->disk, c->segment, &file, &e);
+    if (rc == ERRC_CORRUPT) {
+        compact_damaged(c, NULL);
+        return false;
+    }
     rc = rc == ERRC_OK ? env->vt->pread(env, file, head, sizeof(head), c->offset, &len, &e) : rc;
     if (rc == ERRC_OK && (len < sizeof(head) || frame_header_decode(head, ret) != ERRC_OK ||
                           ret->salt != c->segment->salt || c->offset + ret->frame_bytes > end)) {
@@ -274,13 +277,13 @@ static void compact_frame(struct node_disk *disk, void *data)
  * What a compaction would copy. A tombstone may be needed for as long as what it killed lies in a segment that stays: where
  * tombstones fill segments, to copy them would never end. So they count as long as no more segments were made since than there are.
  */
-static uint64_t compact_bytes(const struct node_disk *disk, const struct segment *segment, uint64_t segment_count)
+static uint64_t compact_bytes(const struct node_disk *disk, const struct segment *segment)
 {
-    bool is_old = atomic_load(&disk->segments->next) - segment->number > segment_count;
+    bool is_old = segment->number < disk->care.old_below;
     return atomic_load(&segment->live_bytes) + (is_old ? 0 : atomic_load(&segment->tombstones) * TOMBSTONE_BYTES);
 }
 
-static bool compact_wanted(const struct node_disk *disk, const struct segment *segment, uint64_t segment_count)
+static bool compact_wanted(const struct node_disk *disk, const struct segment *segment, bool is_full)
 {
     uint64_t end = atomic_load(&segment->sealed_end);
     if (segment->kind != SEGMENT_LOG || !atomic_load(&segment->sealed) || end == 0 || segment->dropping ||
@@ -292,28 +295,62 @@ static bool compact_wanted(const struct node_disk *disk, const struct segment *s
     }
     /* If the overhead counted as garbage, the copy of a segment of small records would be compacted again, without end. */
     uint64_t content_bytes = end - atomic_load(&segment->overhead_bytes);
-    uint64_t percent = disk_state(disk) == DISK_FULL ? COMPACT_LIVE_PERCENT_MAX_FULL : COMPACT_LIVE_PERCENT_MAX;
-    return compact_bytes(disk, segment, segment_count) * 100 <= content_bytes * percent;
+    uint64_t percent = is_full ? COMPACT_LIVE_PERCENT_MAX_FULL : COMPACT_LIVE_PERCENT_MAX;
+    return compact_bytes(disk, segment) * 100 <= content_bytes * percent;
+}
+
+void compact_sort(struct node_disk *disk, const struct segment *segment)
+{
+    segment_set_put(disk->segments, SEGMENTS_SPARSE, segment->number, compact_wanted(disk, segment, false));
+    segment_set_put(disk->segments, SEGMENTS_SPARSE_IF_FULL, segment->number, compact_wanted(disk, segment, true));
+}
+
+/* With each deleted segment, another one becomes old. */
+static void compact_sort_aged(struct node_disk *disk)
+{
+    const uint64_t count = atomic_load(&disk->segments->count); /* first, so that it never exceeds the next number */
+    const uint64_t end = atomic_load(&disk->segments->next) - count;
+    uint64_t number = disk->care.old_below;
+    for (disk->care.old_below = end; number < end; number++) {
+        const struct segment *segment = segments_find(disk->segments, number);
+        if (segment != NULL) {
+            compact_sort(disk, segment);
+        }
+    }
+}
+
+/* The emptiest of the next few candidates. */
+static struct segment *compact_pick_sparse(struct node_disk *disk, bool is_full)
+{
+    const enum segment_set set = is_full ? SEGMENTS_SPARSE_IF_FULL : SEGMENTS_SPARSE;
+    struct segment *best = NULL;
+    for (unsigned i = 0; i < COMPACT_CANDIDATES_MAX; i++) {
+        struct segment *segment = segment_set_next(disk->segments, set, disk->care.sparse_from + 1);
+        disk->care.sparse_from = segment != NULL ? segment->number : 0;
+        if (segment == NULL) {
+            break;
+        }
+        if (!compact_wanted(disk, segment, is_full)) {
+            compact_sort(disk, segment);
+        } else if (best == NULL || atomic_load(&segment->live_bytes) < atomic_load(&best->live_bytes)) {
+            best = segment;
+        }
+    }
+    return best;
 }
 
 /* One that was begun before comes first: no tombstone may be dropped while stale copies of it exist. */
 static struct segment *compact_pick(struct node_disk *disk)
 {
-    struct segment *best = NULL;
-    uint64_t count = segments_count(disk->segments);
-    for (struct segment *segment = segments_next(disk->segments, 1); segment != NULL;
-         segment = segments_next(disk->segments, segment->number + 1)) {
-        if (!compact_wanted(disk, segment, count)) {
-            continue;
-        }
-        if (atomic_load(&segment->compacting)) {
+    const bool is_full = disk_state(disk) == DISK_FULL;
+    for (struct segment *segment = segment_set_next(disk->segments, SEGMENTS_COMPACTING, 1); segment != NULL;
+         segment = segment_set_next(disk->segments, SEGMENTS_COMPACTING, segment->number + 1)) {
+        if (compact_wanted(disk, segment, is_full)) {
             return segment;
         }
-        if (best == NULL || atomic_load(&segment->live_bytes) < atomic_load(&best->live_bytes)) {
-            best = segment;
-        }
     }
-    return best;
+    compact_sort_aged(disk);
+    return compact_pick_sparse(disk, is_full);
 }
 
 /*
@@ -325,10 +362,12 @@ void compact_segment_dropped(struct node_disk *disk, const struct segment *dropp
     if (dropped->kind != SEGMENT_LOG) {
         return;
     }
-    for (struct segment *segment = segments_next(disk->segments, dropped->number + 1); segment != NULL;
-         segment = segments_next(disk->segments, segment->number + 1)) {
+    for (struct segment *segment = segment_set_next(disk->segments, SEGMENTS_WITH_TARGETS, dropped->number + 1); segment != NULL;
+         segment = segment_set_next(disk->segments, SEGMENTS_WITH_TARGETS, segment->number + 1)) {
         if (atomic_load(&segment->newest_target) >= dropped->number) {
+            segment_set_put(disk->segments, SEGMENTS_WITH_TARGETS, segment->number, !atomic_load(&segment->sealed));
             atomic_store(&segment->overhead_bytes, 0);
+            segment_changed(disk->segments, segment->number);
         }
     }
 }

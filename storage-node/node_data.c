@@ -62,12 +62,20 @@ static uint64_t open_range_bytes(const struct open_shard *open)
     return align_up(open->header.shard_bytes, DATA_ALIGN);
 }
 
-/* Gives the range up. The segment may be deleted once its last open shard has gone. */
+/* The segment may be deleted once its last open shard has gone. */
+static void open_end(struct open_shard *open)
+{
+    const uint64_t number = open->segment->number;
+    atomic_fetch_sub(&open->segment->opens, 1);
+    segment_changed(open->disk->segments, number);
+    open_free(open);
+}
+
+/* Gives the range up. */
 static void open_drop(struct open_shard *open)
 {
     care_punch(open->disk, open->segment->number, open->offset, open_range_bytes(open));
-    atomic_fetch_sub(&open->segment->opens, 1);
-    open_free(open);
+    open_end(open);
 }
 
 /* The abort of an upload that ended is sent once, and may be lost. Returns how many are left. */
@@ -112,11 +120,13 @@ static enum errc data_room(struct node_disk *disk, uint64_t bytes, struct error 
         /* Gives the rest of the preallocation back: a quarter of the file with shards of 16 MiB. Needs no sync. */
         (void)disk->env->vt->truncate(disk->env, active->file, active->end, NULL);
         atomic_store(&active->sealed_end, active->end);
+        const uint64_t number = active->number; /* once it is sealed, it may be deleted */
         atomic_store(&active->sealed, true);
+        segment_changed(disk->segments, number);
         disk->data.active = NULL;
     }
     uint64_t bytes_min = SEGMENT_HEADER_BYTES + bytes;
-    uint64_t wanted = segment_bytes_next(disk, last_bytes, bytes_min);
+    uint64_t wanted = segment_bytes_next(disk, SEGMENT_DATA, last_bytes, bytes_min);
     enum errc rc = segment_make(disk, SEGMENT_DATA, wanted, bytes_min, false, &disk->data.active, e);
     return disk_fault(disk, rc, e, "new segment");
 }
@@ -352,8 +362,7 @@ static void on_committed(struct log_op *log, enum errc rc, struct error *e)
     if (rc != ERRC_OK || !log->in_frame) {
         open_drop(open);
     } else {
-        atomic_fetch_sub(&open->segment->opens, 1);
-        open_free(open);
+        open_end(open);
     }
     if (rc != ERRC_OK) {
         op->error = *e;

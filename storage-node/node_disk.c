@@ -6,12 +6,13 @@
 #include <stdio.h>
 
 #define SEGMENT_BYTES_DEFAULT (64ull << 20)
+#define DATA_SEGMENT_BYTES_DEFAULT (1ull << 30)
 #define QUEUE_BYTES_DEFAULT (64ull << 20)
 #define CACHE_BYTES_DEFAULT (16u << 20)
 #define MEMTABLE_BYTES_DEFAULT (4u << 20)
 #define HANG_MS_DEFAULT 30000
 #define STALL_MS_DEFAULT 10000 /* half of what gateways give a call: those to other disks, held up by it, still have the rest */
-#define SEGMENT_FILES_DEFAULT 2048 /* of NODE_DISKS_MAX disks: half of what deploy/systemd allows a process */
+#define SEGMENT_FILES_DEFAULT      2048  /* of NODE_DIRS_MAX disks: half of what deploy/systemd allows a process */
 #define PROBE_NAME "probe.tmp"
 
 struct disk_job {
@@ -45,6 +46,9 @@ void disk_post(struct node_disk *disk, struct executor *executor,
 static struct node_disk_options options_with_defaults(struct node_disk_options options)
 {
     options.reserve_percent = options.reserve_percent > 0 ? options.reserve_percent : 5;
+    if (options.data_segment_bytes == 0) {
+        options.data_segment_bytes = options.segment_bytes > 0 ? options.segment_bytes : DATA_SEGMENT_BYTES_DEFAULT;
+    }
     options.segment_bytes = options.segment_bytes > 0 ? options.segment_bytes : SEGMENT_BYTES_DEFAULT;
     options.reader_threads = options.reader_threads > 0 ? options.reader_threads : 2;
     options.queue_bytes_max = options.queue_bytes_max > 0 ? options.queue_bytes_max : QUEUE_BYTES_DEFAULT;

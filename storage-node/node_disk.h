@@ -144,7 +144,11 @@ struct care_state {                    /* care executor */
     struct task tick;
     struct segment *retiring;          /* waits for its grace period */
     struct segment *retired;           /* will get one */
-    uint64_t files_from;               /* number of the segment whose file is closed next, if too many are open */
+    uint64_t files_from;               /* number of the segment whose file was closed last, because too many were open */
+    uint64_t sparse_from;              /* number of the last candidate for compaction that was looked at */
+    uint64_t old_below;                /* the tombstones of lower numbers count as garbage */
+    uint64_t flushed_next;             /* segments->next at the start, or when care_flush_index() last flushed */
+    uint64_t unflushed_at_start;       /* segments that the start had to open; 0 after that flush */
     bool grace_waiting;
     unsigned grace_slot;
     unsigned drops;                    /* dead segments on their way to deletion: no compaction meanwhile */
@@ -153,7 +157,10 @@ struct care_state {                    /* care executor */
     uint64_t scrub_bytes_per_second;   /* 0: off */
     bool scrub_running;
     struct index_scrub scrub;
+    struct index_pace pace;
     uint64_t scrub_unsaved_bytes;
+    uint64_t scrub_step_ns; /* when the next step is due at the present rate */
+    uint64_t scrub_flushed_ns;
     struct node_op *verifies[VERIFY_ROUND_MAX]; /* SHARD_VERIFY calls that wait for the next round */
     unsigned verify_count;
 };
@@ -192,7 +199,9 @@ struct node_disk {
     atomic_uint_fast64_t shard_count;
     atomic_uint_fast64_t fsync_count;
     atomic_uint_fast64_t scrub_pass_wall_ms;
-    atomic_uint_fast64_t scrub_shards, scrub_bytes; /* looked at in the pass under way, since its beginning or the disk's start */
+    atomic_uint_fast64_t scrub_shards, scrub_bytes;     /* looked at in the pass under way */
+    atomic_uint_fast64_t scrub_rate, scrub_due_wall_ms; /* node_scrub_view */
+    atomic_uint_fast64_t scrub_freed_cost;              /* of the shards that were freed since the scrub's last step */
     atomic_uint_fast64_t damage_count;
 
     atomic_uint_fast64_t log_written;  /* sequence of the last frame that is durable */
@@ -260,9 +269,13 @@ MUST_CHECK enum errc index_get(struct node_disk *disk, const struct shard_name *
 
 /* node_replay.c: log executor */
 MUST_CHECK enum errc replay_disk(struct node_disk *disk, struct error *e);
+MUST_CHECK enum errc index_load_value(struct node_disk *disk, struct index_key key, struct error *e); /* into log.value */
 
 /* node_gaps.c */
+void gaps_enlist(struct node_disk *disk, struct segment *segment); /* each DATA segment, before gaps_begin() */
 void gaps_begin(struct node_disk *disk);                     /* log executor, once all is replayed */
+void gaps_tick(struct node_disk *disk);                      /* care executor */
+void gaps_mark_clean(struct node_disk *disk, const struct segment *segment);    /* if it is. Care executor */
 bool gaps_segment_empty(struct node_disk *disk, const struct segment *segment); /* DATA; by the index. Care executor */
 /* node_tail.c: log executor, at the start. Durably; fences on failure */
 MUST_CHECK enum errc tail_rewrite(struct node_disk *disk, struct segment *segment, struct error *e);
@@ -282,23 +295,31 @@ struct shard_check {
     struct enc memory;          /* owner: the caller */
     struct spans *spans;        /* reads that it shares with other checks; may be NULL */
 };
+void shard_plan_reads(const struct index_entry *entry, struct spans *spans);
 /* Reads all of a shard and checks it. Blocks. CORRUPT, NOT_FOUND (freed meanwhile), IO. */
 MUST_CHECK enum errc shard_verify(struct node_disk *disk, const struct shard_name *name, bool cells,
                                   struct shard_check *ret, struct index_entry *ret_entry, struct error *e);
 
 /* node_care.c: care executor */
 void care_tick(struct task *task);
-void care_punch(struct node_disk *disk, uint64_t segment, uint64_t offset, uint64_t bytes); /* any thread */
+/* From the log executor, or from whoever has a shard open in the segment. */
+void care_punch(struct node_disk *disk, uint64_t segment, uint64_t offset, uint64_t bytes);
+MUST_CHECK enum errc care_punch_file(struct node_disk *disk, struct env_file *file, uint64_t offset, uint64_t bytes, struct error *e);
+void care_punch_failed(struct node_disk *disk, struct segment *segment, enum errc rc, const struct error *e);
 void care_retire(struct node_disk *disk, struct segment *segment); /* after it has left the table */
 void care_close(struct node_disk *disk);
 
 /* node_compact.c: care executor */
 void compact_tick(struct node_disk *disk);
+void compact_sort(struct node_disk *disk, const struct segment *segment); /* into the sets of the sparse, or out of them */
 void compact_segment_dropped(struct node_disk *disk, const struct segment *dropped);
 
 /* node_scrub.c: care executor */
 void scrub_set(struct node_disk *disk, uint64_t bytes_per_second);
 void scrub_again(struct node_disk *disk);
 void scrub_opened(struct node_disk *disk);                  /* it has come into service. Any thread */
+MUST_CHECK enum errc scrub_load(struct node_disk *disk, struct error *e); /* log executor, at the start */
+uint64_t scrub_cost(const struct index_entry *entry);                     /* of checking the shard, in bytes */
+uint64_t scrub_overdue_s(const struct node_disk *disk);                   /* any thread */
 
 #endif

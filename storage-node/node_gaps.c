@@ -4,7 +4,7 @@
  *
  * The index says which ranges are in use. That it shows none is no proof that there is none: what is punched is lost for good. So the
  * ranges must add up to the counters that the index keeps for the segment, in one view of it. A segment without gaps is marked clean;
- * the first free in it takes the mark away, and the next start looks at it again.
+ * a free takes the mark away until its hole is punched. A start sweeps the segments without the mark, a few each second.
  */
 #include "storage-node/node_disk.h"
 
@@ -12,6 +12,8 @@
 #include "common/base/mem.h"
 
 #define RANGE_BYTES (8 + ID_BYTES + 1) /* length, and the shard's name */
+#define SWEEPS_AT_START 64
+#define SWEEPS_PER_TICK 4 /* each costs a hard disk a few seeks */
 
 struct gap {
     uint64_t offset, bytes;
@@ -161,47 +163,48 @@ bool gaps_segment_empty(struct node_disk *disk, const struct segment *segment)
 
 struct clean {
     struct log_op log;
-    struct segment *segment;
-    uint64_t live_count; /* when the gaps were found: another one by now means frees, whose holes may not be punched yet */
-    struct enc stale;    /* of struct gaps */
+    uint64_t number;
+    struct enc stale; /* of struct gaps */
 };
 
+/* In this order: a punch is counted before its shard is closed, and a failure is noted before the count falls. */
+static bool has_no_gaps(const struct segment *segment)
+{
+    return segment_written(segment) && atomic_load(&segment->punches) == 0 && atomic_load(&segment->swept);
+}
+
+/* Frees are applied on this executor too, so none comes between the test and the mark. */
 static void clean_note(struct log_op *log, struct kv_batch *batch)
 {
     struct clean *clean = container_of(log, struct clean, log);
     for (struct dec dec = dec_of(enc_slice(&clean->stale)); dec_left(&dec) > 0;) {
-        struct index_key key = index_key_range(clean->segment->number, dec_u64(&dec));
+        struct index_key key = index_key_range(clean->number, dec_u64(&dec));
         log->disk->kv->vt->batch_delete(batch, index_key_slice(&key));
     }
-    if (atomic_load(&clean->segment->live_count) == clean->live_count) { /* written with the segment's counters */
-        clean->segment->clean = true;
-        segment_touch(log->disk->segments, clean->segment);
+    struct segment *segment = segments_find(log->disk->segments, clean->number);
+    if (segment != NULL && has_no_gaps(segment)) {
+        atomic_store(&segment->clean, true);
+        segment_touch(log->disk->segments, segment);
     }
-}
-
-static void clean_free(struct clean *clean)
-{
-    enc_free(&clean->stale);
-    mem_free(clean);
 }
 
 static void clean_done(struct log_op *log, enum errc rc, struct error *e)
 {
+    struct clean *clean = container_of(log, struct clean, log);
     struct node_disk *disk = log->disk;
     (void)rc; /* the next start looks again */
     (void)e;
-    clean_free(container_of(log, struct clean, log));
+    enc_free(&clean->stale);
+    mem_free(clean);
     atomic_fetch_sub(&disk->pending, 1);
 }
 
-/* Care executor, behind the punches; one that failed is tried again by the next start. */
-static void clean_begin(struct node_disk *disk, void *data)
+/* Takes `stale`. */
+static void clean_submit(struct node_disk *disk, const struct segment *segment, struct enc stale)
 {
-    struct clean *clean = data;
-    if (disk_state(disk) == DISK_FENCED || clean->segment->dropping || clean->segment->unpunched) {
-        clean_free(clean);
-        return;
-    }
+    struct clean *clean = mem_zalloc(sizeof(*clean));
+    clean->number = segment->number;
+    clean->stale = stale;
     clean->log.kind = LOG_NOTE;
     clean->log.note = clean_note;
     clean->log.done = clean_done;
@@ -209,57 +212,90 @@ static void clean_begin(struct node_disk *disk, void *data)
     log_submit(disk, &clean->log);
 }
 
-/* ---- a start ---- */
+void gaps_mark_clean(struct node_disk *disk, const struct segment *segment)
+{
+    if (!atomic_load(&segment->clean) && has_no_gaps(segment) && !segment_dead(segment)) {
+        clean_submit(disk, segment, (struct enc)ENC_INIT);
+    }
+}
 
-/* What was preallocated behind the end goes back, too; not needed. */
-static void end_cut(struct node_disk *disk, struct segment *segment, uint64_t end)
+/* ---- the sweep after a start ---- */
+
+static enum errc all_punch(struct node_disk *disk, struct segment *segment, struct gaps *gaps, struct error *e)
 {
     struct env_file *file = NULL;
-    if (segment_open_own(disk, segment, 0, &file, NULL) == ERRC_OK) {
-        (void)disk->env->vt->truncate(disk->env, file, segment->size > end ? segment->size : end, NULL);
-        disk->env->vt->close(disk->env, file);
+    enum errc rc = segment_open_own(disk, segment, 0, &file, e);
+    if (rc != ERRC_OK) {
+        return rc;
     }
+    const uint64_t size = atomic_load(&segment->size);
+    gap_add(gaps, gaps->end, size);
+    for (size_t i = 0; i < gaps->count && rc == ERRC_OK; i++) {
+        rc = care_punch_file(disk, file, gaps->list[i].offset, gaps->list[i].bytes, e);
+    }
+    /* What was preallocated behind the end goes back, too; not needed. */
+    (void)disk->env->vt->truncate(disk->env, file, size > gaps->end ? size : gaps->end, NULL);
+    disk->env->vt->close(disk->env, file);
+    return rc;
 }
 
-static void all_punch(struct node_disk *disk, struct segment *segment, struct gaps *gaps)
+static void segment_sweep(struct node_disk *disk, struct segment *segment)
 {
-    gap_add(gaps, gaps->end, segment->size);
-    for (size_t i = 0; i < gaps->count; i++) {
-        care_punch(disk, segment->number, gaps->list[i].offset, gaps->list[i].bytes);
-    }
-    end_cut(disk, segment, gaps->end);
-    struct clean *clean = mem_zalloc(sizeof(*clean));
-    clean->segment = segment;
-    clean->live_count = gaps->live_count;
-    clean->stale = gaps->stale;
-    gaps->stale = (struct enc)ENC_INIT;
-    disk_post(disk, disk->care_executor, clean_begin, clean);
-}
-
-static void gaps_punch(struct node_disk *disk, void *data)
-{
-    struct segment *segment = data;
     struct gaps gaps;
     bool agree = false;
     struct error e = ERROR_INIT;
-    if (disk_state(disk) == DISK_FENCED) {
-        return;
-    }
     if (gaps_find(disk, segment, &gaps, &agree, &e) == ERRC_OK && agree) {
-        all_punch(disk, segment, &gaps);
+        enum errc rc = all_punch(disk, segment, &gaps, &e);
+        if (rc == ERRC_OK) {
+            atomic_store(&segment->swept, true);
+            clean_submit(disk, segment, gaps.stale);
+            gaps.stale = (struct enc)ENC_INIT;
+        } else {
+            care_punch_failed(disk, segment, rc, &e);
+        }
     }
     gaps_free(&gaps);
 }
 
+static void sweep(struct node_disk *disk, uint64_t from, unsigned count)
+{
+    for (unsigned i = 0; i < count && disk_state(disk) != DISK_FENCED; i++) {
+        struct segment *segment = segment_set_next(disk->segments, SEGMENTS_UNSWEPT, from);
+        if (segment == NULL) {
+            return;
+        }
+        segment_set_put(disk->segments, SEGMENTS_UNSWEPT, segment->number, false);
+        segment_sweep(disk, segment);
+    }
+}
+
+/* Interrupted uploads and unused preallocations lie in the newest segments. */
+static void sweep_newest(struct node_disk *disk, void *data)
+{
+    (void)data;
+    const uint64_t next = atomic_load(&disk->segments->next);
+    const bool are_few = atomic_load(&disk->segments->set_counts[SEGMENTS_UNSWEPT]) <= SWEEPS_AT_START;
+    sweep(disk, are_few ? 1 : next - SWEEPS_AT_START, SWEEPS_AT_START);
+}
+
+void gaps_enlist(struct node_disk *disk, struct segment *segment)
+{
+    if (atomic_load(&segment->sealed_end) == 0) {
+        atomic_store(&segment->sealed_end, SEGMENT_HEADER_BYTES); /* of a data segment it only matters that it has ended */
+    }
+    if (atomic_load(&segment->clean)) {
+        atomic_store(&segment->swept, true);
+    } else {
+        segment_set_put(disk->segments, SEGMENTS_UNSWEPT, segment->number, true);
+    }
+}
+
 void gaps_begin(struct node_disk *disk)
 {
-    for (struct segment *segment = segments_next(disk->segments, 1); segment != NULL;
-         segment = segments_next(disk->segments, segment->number + 1)) {
-        if (segment->kind == SEGMENT_DATA) {
-            atomic_store(&segment->sealed_end, segment->size);
-            if (!segment->clean) {
-                disk_post(disk, disk->care_executor, gaps_punch, segment);
-            }
-        }
-    }
+    disk_post(disk, disk->care_executor, sweep_newest, NULL);
+}
+
+void gaps_tick(struct node_disk *disk)
+{
+    sweep(disk, 1, SWEEPS_PER_TICK);
 }

@@ -8,6 +8,7 @@
 #define STATS_FORMAT 1
 #define POSITION_FORMAT 1
 #define SCRUB_FORMAT 1
+#define PACE_FORMAT     1
 
 struct index_key index_key_shard(const struct shard_name *name)
 {
@@ -50,6 +51,11 @@ struct index_key index_key_position(void)
 struct index_key index_key_scrub(void)
 {
     return key_of_byte('c');
+}
+
+struct index_key index_key_pace(void)
+{
+    return key_of_byte('b');
 }
 
 struct index_key index_key_end(char prefix)
@@ -203,4 +209,26 @@ enum errc index_scrub_decode(struct slice bytes, struct index_scrub *ret)
     ret->next.index = dec_u8(&dec);
     ret->pass_wall_ms = dec_u64(&dec);
     return dec_done(&dec) && format == SCRUB_FORMAT ? ERRC_OK : ERRC_CORRUPT;
+}
+
+void index_pace_encode(struct enc *enc, const struct index_pace *pace)
+{
+    enc_u8(enc, PACE_FORMAT);
+    enc_uint(enc, pace->since_wall_ms);
+    enc_uint(enc, pace->segment_end);
+    enc_uint(enc, pace->done_cost);
+    enc_uint(enc, pace->shards);
+    enc_uint(enc, pace->bytes);
+}
+
+enum errc index_pace_decode(struct slice bytes, struct index_pace *ret)
+{
+    struct dec dec = dec_of(bytes);
+    uint8_t format = dec_u8(&dec);
+    ret->since_wall_ms = dec_uint(&dec);
+    ret->segment_end = dec_uint(&dec);
+    ret->done_cost = dec_uint(&dec);
+    ret->shards = dec_uint(&dec);
+    ret->bytes = dec_uint(&dec);
+    return dec_done(&dec) && format == PACE_FORMAT ? ERRC_OK : ERRC_CORRUPT;
 }

@@ -6,6 +6,7 @@
  *   'd' segment(8) offset(8)         -> a range of a data segment in use: length(8) extent index
  *   'p'                              -> position up to which the log is in the index
  *   'c'                              -> where scrub goes on
+ *   'b'                              -> how far the scrub's pass is, and since when it runs
  */
 #ifndef STORAGE_NODE_NODE_INDEX_H
 #define STORAGE_NODE_NODE_INDEX_H
@@ -37,6 +38,7 @@ struct index_key index_key_segment(uint64_t segment);
 struct index_key index_key_range(uint64_t segment, uint64_t offset);
 struct index_key index_key_position(void);
 struct index_key index_key_scrub(void);
+struct index_key index_key_pace(void);
 /* The first key behind all keys that begin with `prefix`. */
 struct index_key index_key_end(char prefix);
 
@@ -96,5 +98,16 @@ struct index_scrub {
 
 void index_scrub_encode(struct enc *enc, const struct index_scrub *scrub);
 MUST_CHECK enum errc index_scrub_decode(struct slice bytes, struct index_scrub *ret);
+
+/* A row of its own, which older releases ignore. */
+struct index_pace {
+    uint64_t since_wall_ms; /* the period runs from here; 0: the scrub has never run */
+    uint64_t segment_end;   /* shards in segments from this number on are newer than the pass; 0: it has not begun */
+    uint64_t done_cost;     /* at least so much of what is on the disk now needs no more reading in this pass */
+    uint64_t shards, bytes; /* checked in this pass */
+};
+
+void index_pace_encode(struct enc *enc, const struct index_pace *pace);
+MUST_CHECK enum errc index_pace_decode(struct slice bytes, struct index_pace *ret);
 
 #endif

@@ -136,7 +136,7 @@ static void index_put_segment(struct node_disk *disk, const struct segment *segm
     struct index_segment stats = {
         .kind = segment->kind,
         .sealed = atomic_load(&segment->sealed),
-        .clean = segment->clean,
+        .clean = atomic_load(&segment->clean),
         .compacting = atomic_load(&segment->compacting),
         .end = atomic_load(&segment->sealed_end),
         .live_bytes = atomic_load(&segment->live_bytes),
@@ -149,14 +149,22 @@ static void index_put_segment(struct node_disk *disk, const struct segment *segm
     disk->kv->vt->batch_put(disk->log.batch, index_key_slice(&key), enc_slice(&disk->log.value2));
 }
 
+/* A tick may have seen their counters before the index had them, and found no proof there. So the next one looks again. */
+static void touched_release(struct segments *segments)
+{
+    while (segments->touched != NULL) {
+        struct segment *segment = segments->touched;
+        segments->touched = segment->next_touched;
+        segment->touched = false;
+        segment_changed(segments, segment->number);
+    }
+}
+
 enum errc log_index_commit(struct node_disk *disk, struct error *e)
 {
     struct log_state *log = &disk->log;
     ASSERT(log->position.seq >= atomic_load(&disk->log_written)); /* the index goes with the log, and never back */
-    while (disk->segments->touched != NULL) {
-        struct segment *segment = disk->segments->touched;
-        disk->segments->touched = segment->next_touched;
-        segment->touched = false;
+    for (const struct segment *segment = disk->segments->touched; segment != NULL; segment = segment->next_touched) {
         index_put_segment(disk, segment);
     }
     log->position.next_segment = atomic_load(&disk->segments->next);
@@ -168,6 +176,7 @@ enum errc log_index_commit(struct node_disk *disk, struct error *e)
     enum errc rc = disk->kv->vt->write(disk->kv, log->batch, e);
     watch_end(&disk->watch, call);
     disk->kv->vt->batch_clear(log->batch);
+    touched_release(disk->segments);
     /* No room either is a fault: the frame is durable and counted, and a later batch would step over what this one
      * lost. Out of service, the next start replays the frame. */
     rc = rc == ERRC_NO_SPACE ? ERRC_IO : rc;
@@ -192,7 +201,7 @@ static void apply_forget(struct node_disk *disk, const struct index_entry *entry
         disk->kv->vt->batch_delete(disk->log.batch, index_key_slice(&key));
         struct segment *segment = segments_find(disk->segments, entry->data_segment);
         if (segment != NULL) {
-            segment->clean = false;
+            atomic_store(&segment->clean, false);
         }
     }
 }
@@ -217,6 +226,7 @@ static enum errc apply_free(struct node_disk *disk, const struct record_header *
             continue; /* repair has written the name again since, and this is a copy of the tombstone */
         }
         apply_forget(disk, &entry, true);
+        atomic_fetch_add(&disk->scrub_freed_cost, scrub_cost(&entry));
         struct index_key key = index_key_shard(&name);
         disk->kv->vt->batch_delete(disk->log.batch, index_key_slice(&key));
         if (entry.large && disk_readable(disk)) { /* at the start the gaps are punched once all is replayed */
@@ -278,7 +288,7 @@ enum errc log_apply(struct node_disk *disk, const struct record_header *header, 
     if (header->source_segment != 0) {
         struct segment *source = segments_find(disk->segments, header->source_segment);
         if (source != NULL && !atomic_load(&source->compacting)) {
-            atomic_store(&source->compacting, true);
+            segment_mark_compacting(disk->segments, source);
             segment_touch(disk->segments, source);
         }
     }
@@ -289,6 +299,7 @@ enum errc log_apply(struct node_disk *disk, const struct record_header *header, 
         segment_touch(disk->segments, own);
         if (header->source_segment != 0) {
             targets_note(own, meta);
+            segment_set_put(disk->segments, SEGMENTS_WITH_TARGETS, own->number, true);
         }
         return apply_free(disk, header, meta, e);
     }
@@ -610,7 +621,7 @@ static enum errc log_room(struct node_disk *disk, uint64_t used_bytes, bool use_
         }
     }
     uint64_t bytes_min = SEGMENT_HEADER_BYTES + frame_length(SEGMENT_HEADER_BYTES, used_bytes) + FRAME_ALIGN;
-    uint64_t wanted = segment_bytes_next(disk, last_bytes, bytes_min);
+    uint64_t wanted = segment_bytes_next(disk, SEGMENT_LOG, last_bytes, bytes_min);
     enum errc rc = segment_make(disk, SEGMENT_LOG, wanted, bytes_min, use_reserve, &disk->log.active, e);
     return disk_fault(disk, rc, e, "new segment");
 }

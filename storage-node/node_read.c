@@ -80,14 +80,18 @@ static enum errc place_open(const struct shard_place *place, uint64_t number, st
     if (segment == NULL) {
         return error_set(e, ERRC_CORRUPT, "the shard's segment is missing on %s", place->disk->path);
     }
-    ret->number = number;
-    ret->salt = segment->salt;
+    enum errc rc;
     if (place->nowait) {
         ret->file = atomic_load(&segment->file);
-        return ret->file != NULL ? ERRC_OK : ERRC_WOULD_BLOCK;
+        rc = ret->file != NULL ? ERRC_OK : ERRC_WOULD_BLOCK;
+    } else if (place->direct) {
+        rc = segment_open_own(place->disk, segment, ENV_OPEN_READ | ENV_OPEN_DIRECT, &ret->file, e);
+    } else {
+        rc = segment_open(place->disk, segment, &ret->file, e);
     }
-    return place->direct ? segment_open_own(place->disk, segment, ENV_OPEN_READ | ENV_OPEN_DIRECT, &ret->file, e)
-                         : segment_open(place->disk, segment, &ret->file, e);
+    ret->number = number;
+    ret->salt = atomic_load(&segment->salt); /* known once a file of it has been opened */
+    return rc;
 }
 
 static void place_close(struct shard_place *place)
@@ -425,6 +429,14 @@ static void other_answer(struct node_op *op, struct spans *spans)
     }
 }
 
+void shard_plan_reads(const struct index_entry *entry, struct spans *spans)
+{
+    spans_plan(spans, (struct span_range){ entry->log_segment, entry->log_offset, index_entry_log_bytes(entry) });
+    if (entry->large) {
+        spans_plan(spans, (struct span_range){ entry->data_segment, entry->data_offset, entry->shard_bytes });
+    }
+}
+
 /* It does not touch the call, which can still be refused if the disk hangs. An error shows again in the check itself. */
 static void shard_plan(const struct node_op *op, struct spans *spans)
 {
@@ -432,11 +444,7 @@ static void shard_plan(const struct node_op *op, struct spans *spans)
     struct enc memory = ENC_INIT;
     struct index_entry entry;
     if (disk_readable(op->disk) && index_get(op->disk, &name, false, &memory, &entry, NULL) == ERRC_OK) {
-        const struct record_header header = { .body_bytes = entry.body_bytes, .meta_bytes = entry.meta_bytes };
-        spans_plan(spans, (struct span_range){ entry.log_segment, entry.log_offset, record_bytes(&header) });
-        if (entry.large) {
-            spans_plan(spans, (struct span_range){ entry.data_segment, entry.data_offset, entry.shard_bytes });
-        }
+        shard_plan_reads(&entry, spans);
     }
     enc_free(&memory);
 }

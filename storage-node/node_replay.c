@@ -1,7 +1,7 @@
 /*
  * Start of a disk: what the index knows is a prefix of what the log says; the rest is replayed.
  *
- *   load segments -> open index -> counters -> replay frames behind the position -> seal the tail -> gaps
+ *   list segments -> open index -> counters -> headers that it lacks -> replay frames behind the position -> seal the tail -> gaps
  *
  * A frame that does not hold at the very end of the last segment was never acknowledged: the tail is torn,
  * and the segment is sealed there. A frame that does not hold anywhere else was: that is damage. What can be
@@ -16,11 +16,6 @@
 
 #define SEGMENT_NAME_BYTES 20 /* 16 hex digits and ".seg" */
 #define UNUSED_CHECK_BYTES (64u << 10)
-
-struct number_list {
-    uint64_t *numbers;
-    size_t count, capacity;
-};
 
 static bool segment_number(const char *name, uint64_t *ret)
 {
@@ -42,16 +37,15 @@ static bool segment_number(const char *name, uint64_t *ret)
 
 static void on_name(void *data, const char *name)
 {
-    struct number_list *list = data;
+    struct segments *segments = data;
     uint64_t number = 0;
-    if (!segment_number(name, &number)) {
+    if (!segment_number(name, &number) || segments_find(segments, number) != NULL) {
         return; /* not ours */
     }
-    if (list->count == list->capacity) {
-        list->capacity = list->capacity > 0 ? 2 * list->capacity : 64;
-        list->numbers = mem_realloc(list->numbers, list->capacity * sizeof(*list->numbers));
+    segments_insert(segments, segment_listed(number));
+    if (number >= atomic_load(&segments->next)) {
+        atomic_store(&segments->next, number + 1);
     }
-    list->numbers[list->count++] = number;
 }
 
 /* ---- segments ---- */
@@ -88,32 +82,48 @@ static bool segment_unused(struct node_disk *disk, uint64_t number)
     return unused;
 }
 
-static enum errc replay_load_segment(struct node_disk *disk, uint64_t number, struct error *e)
+static enum errc replay_load_segment(struct node_disk *disk, struct segment *segment, struct error *e)
 {
-    struct segment *segment = NULL;
+    const uint64_t number = segment->number;
     struct error why = ERROR_INIT;
-    enum errc rc = segment_load(disk, number, &segment, &why);
+    enum errc rc = segment_check(disk, segment, &why);
     if (rc == ERRC_OK) {
-        segments_insert(disk->segments, segment);
         return ERRC_OK;
     }
-    if (rc == ERRC_CORRUPT && segment_unused(disk, number)) {
-        return segment_unlink(disk, number, e);
+    if (rc != ERRC_CORRUPT || !segment_unused(disk, number)) {
+        return error_set(e, rc, "%s", why.text);
     }
-    return error_set(e, rc, "%s", why.text);
+    const struct index_key key = index_key_segment(number);
+    disk->kv->vt->batch_delete(disk->log.batch, index_key_slice(&key));
+    if (segment->kind == SEGMENT_LOG) {
+        atomic_fetch_sub(&disk->shard_count, atomic_load(&segment->live_count));
+    }
+    segments_remove(disk->segments, segment);
+    segment_free(disk->env, segment);
+    return segment_unlink(disk, number, e);
+}
+
+/* Whether the start can do without its file, which is then checked at its first use. */
+static bool index_describes(const struct node_disk *disk, const struct segment *segment)
+{
+    if (segment->kind == SEGMENT_LOG) {
+        return segment->number < disk->log.position.segment && atomic_load(&segment->sealed_end) != 0;
+    }
+    return segment->kind == SEGMENT_DATA;
 }
 
 static enum errc replay_load_segments(struct node_disk *disk, struct error *e)
 {
-    struct number_list list = { .count = 0 };
-    enum errc rc = disk->env->vt->list(disk->env, disk->segments_path, on_name, &list, e);
-    for (size_t i = 0; i < list.count && rc == ERRC_OK; i++) {
-        rc = replay_load_segment(disk, list.numbers[i], e);
-        if (list.numbers[i] >= atomic_load(&disk->segments->next)) {
-            atomic_store(&disk->segments->next, list.numbers[i] + 1);
+    enum errc rc = ERRC_OK;
+    struct segment *segment = segments_next(disk->segments, 1);
+    while (segment != NULL && rc == ERRC_OK) {
+        const uint64_t number = segment->number;
+        if (!index_describes(disk, segment)) {
+            rc = replay_load_segment(disk, segment, e);
+            disk->care.unflushed_at_start++;
         }
+        segment = segments_next(disk->segments, number + 1);
     }
-    mem_free(list.numbers);
     return rc;
 }
 
@@ -173,7 +183,7 @@ static enum errc index_open(struct node_disk *disk, bool *condemned, struct erro
     return disk->env->vt->fsync_dir(disk->env, disk->path, e);
 }
 
-static enum errc index_load_value(struct node_disk *disk, struct index_key key, struct error *e)
+enum errc index_load_value(struct node_disk *disk, struct index_key key, struct error *e)
 {
     enc_reset(&disk->log.value);
     enum errc rc = disk->kv->vt->get(disk->kv, index_key_slice(&key), false, &disk->log.value, e);
@@ -195,12 +205,7 @@ static enum errc index_load_position(struct node_disk *disk, struct error *e)
     if (disk->log.position.next_segment > atomic_load(&disk->segments->next)) {
         atomic_store(&disk->segments->next, disk->log.position.next_segment);
     }
-    rc = index_load_value(disk, index_key_scrub(), e);
-    if (rc == ERRC_OK) {
-        rc = index_scrub_decode(enc_slice(&disk->log.value), &disk->care.scrub);
-        atomic_store(&disk->scrub_pass_wall_ms, disk->care.scrub.pass_wall_ms);
-    }
-    return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+    return scrub_load(disk, e);
 }
 
 static void index_load_segment(struct node_disk *disk, struct slice key, const struct index_segment *stats)
@@ -214,8 +219,11 @@ static void index_load_segment(struct node_disk *disk, struct slice key, const s
     atomic_store(&segment->live_bytes, stats->live_bytes);
     atomic_store(&segment->live_count, stats->live_count);
     atomic_store(&segment->tombstones, stats->tombstones);
-    atomic_store(&segment->compacting, stats->compacting);
-    segment->clean = stats->clean;
+    segment->kind = stats->kind;
+    if (stats->compacting) {
+        segment_mark_compacting(disk->segments, segment);
+    }
+    atomic_store(&segment->clean, stats->clean);
     atomic_store(&segment->counted, true);
     if (stats->sealed) {
         atomic_store(&segment->sealed_end, stats->end);
@@ -422,7 +430,7 @@ static enum errc replay_broken(struct replay *r, uint64_t frame_end, bool *ret_t
         return ERRC_OK;
     }
     /* A compaction may have ended here halfway. Copies would tell, but may have been copied on since. */
-    atomic_store(&r->segment->compacting, true);
+    segment_mark_compacting(r->disk->segments, r->segment);
     segment_touch(r->disk->segments, r->segment);
     uint64_t end = next != 0 ? next : r->segment->size;
     struct slice bytes;
@@ -539,36 +547,61 @@ static enum errc replay_log(struct node_disk *disk, struct error *e)
     return rc;
 }
 
-static enum errc replay_index(struct node_disk *disk, struct error *e)
+static enum errc index_load(struct node_disk *disk, struct error *e)
 {
     enum errc rc = index_load_position(disk, e);
-    if (rc == ERRC_OK) {
-        rc = index_load_segments(disk, e);
-    }
-    if (rc == ERRC_OK) {
-        rc = replay_log(disk, e);
-    }
+    return rc == ERRC_OK ? index_load_segments(disk, e) : rc;
+}
+
+static enum errc index_complete(struct node_disk *disk, struct error *e)
+{
+    enum errc rc = replay_log(disk, e);
     return rc == ERRC_OK ? log_index_commit(disk, e) : rc;
+}
+
+/* For the steps in which CORRUPT means that the index is damaged, and not a segment. */
+static enum errc index_judge(struct node_disk *disk, enum errc rc, struct error *e)
+{
+    if (rc == ERRC_CORRUPT) {
+        disk_fence(disk, e, FAULT_INDEX);
+    }
+    return rc;
+}
+
+static void replay_end(struct node_disk *disk)
+{
+    for (struct segment *segment = segments_next(disk->segments, 1); segment != NULL;
+         segment = segments_next(disk->segments, segment->number + 1)) {
+        if (segment->kind == SEGMENT_DATA) {
+            gaps_enlist(disk, segment);
+        }
+        segment_tally(disk->segments, segment);
+    }
+    disk->care.flushed_next = atomic_load(&disk->segments->next);
+    gaps_begin(disk);
 }
 
 enum errc replay_disk(struct node_disk *disk, struct error *e)
 {
-    enum errc rc = replay_load_segments(disk, e);
+    enum errc rc = disk->env->vt->list(disk->env, disk->segments_path, on_name, disk->segments, e);
     bool condemned = index_condemned(disk);
     if (rc == ERRC_OK) {
         rc = index_open(disk, &condemned, e);
     }
     if (rc == ERRC_OK) {
-        rc = replay_index(disk, e);
-        if (rc == ERRC_CORRUPT) {
-            disk_fence(disk, e, FAULT_INDEX);
-        }
+        rc = index_judge(disk, index_load(disk, e), e);
+    }
+    if (rc == ERRC_OK) {
+        rc = replay_load_segments(disk, e);
+    }
+    if (rc == ERRC_OK) {
+        rc = index_judge(disk, index_complete(disk, e), e);
     }
     if (rc == ERRC_OK && condemned) {
         rc = index_pardon(disk, e);
     }
     if (rc == ERRC_OK) {
-        gaps_begin(disk);
+        replay_end(disk);
     }
     return rc;
 }

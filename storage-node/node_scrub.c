@@ -1,20 +1,32 @@
 /*
  * Scrub: reads every shard in the order of names and checks record, header and cells, within a bandwidth.
  * Where it stopped is kept in the index, so that a restart goes on there; losing the last stretch is harmless.
+ *
+ * Each step divides the work that is left by the time that is left, so the scrub makes up for downtime and for a busy disk.
  */
 #include "storage-node/node_disk.h"
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "storage-node/node_spans.h"
 
 #define SAVE_EVERY_BYTES (256ull << 20)
 #define PASS_PAUSE_MS 30000  /* between two passes, which on a disk with little are short and end with a sync */
 #define STEP_DELAY_MS_MAX 60000
 #define FIND_BYTES (64u << 10)  /* finding a shard takes as long as reading and checking so many bytes: many are small */
+#define FLUSH_EVERY_NS    (600 * UINT64_C(1000000000)) /* on an idle disk nothing else makes the cursor durable */
+#define AIM_PERCENT       80                           /* of the period; the rest is a margin */
+#define STEPS_PER_SECOND  8
+#define STEP_SHARDS_MAX   64
+#define STEP_ROWS_MAX     1024
+#define STEP_COST_MAX     (32u << 20)          /* repair waits for the same executor */
+#define RATE_MAX          (UINT64_C(16) << 30) /* bytes a second: more than any disk delivers */
+#define WORK_PER_REST     3                    /* however late it is, the scrub leaves the disk alone for a quarter of the time */
 
 struct scrub_save {
     struct log_op log;
     struct index_scrub scrub;
+    struct index_pace pace;
 };
 
 static void save_note(struct log_op *log, struct kv_batch *batch)
@@ -23,6 +35,10 @@ static void save_note(struct log_op *log, struct kv_batch *batch)
     struct index_key key = index_key_scrub();
     struct enc value = ENC_INIT;
     index_scrub_encode(&value, &save->scrub);
+    log->disk->kv->vt->batch_put(batch, index_key_slice(&key), enc_slice(&value));
+    key = index_key_pace();
+    enc_reset(&value);
+    index_pace_encode(&value, &save->pace);
     log->disk->kv->vt->batch_put(batch, index_key_slice(&key), enc_slice(&value));
     enc_free(&value);
 }
@@ -40,6 +56,7 @@ static void scrub_save(struct node_disk *disk)
 {
     struct scrub_save *save = mem_zalloc(sizeof(*save));
     save->scrub = disk->care.scrub;
+    save->pace = disk->care.pace;
     save->log.kind = LOG_NOTE;
     save->log.note = save_note;
     save->log.done = save_done;
@@ -48,21 +65,106 @@ static void scrub_save(struct node_disk *disk)
     log_submit(disk, &save->log);
 }
 
-/* The first shard at or behind the cursor; false at the end of the names. */
-static bool scrub_next(struct node_disk *disk, struct shard_name *ret, enum errc *ret_rc, struct error *e)
+static void scrub_publish(struct node_disk *disk)
 {
-    const struct kv_vt *vt = disk->kv->vt;
-    struct index_key from = index_key_shard(&disk->care.scrub.next);
-    struct index_key end = index_key_end('x');
-    unsigned call = watch_begin(&disk->watch);
-    struct kv_iterator *it = vt->iterate(disk->kv, index_key_slice(&from), index_key_slice(&end));
-    vt->iterator_seek(it, index_key_slice(&from));
-    bool found = vt->iterator_valid(it) && shard_name_from_key(vt->iterator_key(it), ret);
-    *ret_rc = found ? ERRC_OK : vt->iterator_error(it, e);
-    vt->iterator_destroy(it);
-    watch_end(&disk->watch, call);
-    return found;
+    const struct index_pace *pace = &disk->care.pace;
+    const uint64_t period_ms = disk->options.scrub_period_ms;
+    atomic_store(&disk->scrub_shards, pace->shards);
+    atomic_store(&disk->scrub_bytes, pace->bytes);
+    atomic_store(&disk->scrub_due_wall_ms, period_ms > 0 && pace->since_wall_ms > 0 ? pace->since_wall_ms + period_ms : 0);
+    atomic_store(&disk->scrub_pass_wall_ms, disk->care.scrub.pass_wall_ms);
 }
+
+enum errc scrub_load(struct node_disk *disk, struct error *e)
+{
+    struct care_state *care = &disk->care;
+    enum errc rc = index_load_value(disk, index_key_scrub(), e);
+    if (rc == ERRC_OK) {
+        rc = index_scrub_decode(enc_slice(&disk->log.value), &care->scrub);
+    }
+    if (rc == ERRC_OK) {
+        rc = index_load_value(disk, index_key_pace(), e);
+    }
+    if (rc == ERRC_OK) {
+        rc = index_pace_decode(enc_slice(&disk->log.value), &care->pace);
+    }
+    if (care->pace.since_wall_ms < care->scrub.pass_wall_ms) {
+        care->pace = (struct index_pace){ .since_wall_ms = 0 }; /* an older release has completed that pass */
+    }
+    scrub_publish(disk);
+    return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+}
+
+/* ---- the pace ---- */
+
+static uint64_t excess(uint64_t value, uint64_t bound)
+{
+    return value > bound ? value - bound : 0;
+}
+
+uint64_t scrub_cost(const struct index_entry *entry)
+{
+    return index_entry_log_bytes(entry) + index_entry_data_bytes(entry) + FIND_BYTES;
+}
+
+uint64_t scrub_overdue_s(const struct node_disk *disk)
+{
+    const uint64_t due_ms = atomic_load(&disk->scrub_due_wall_ms);
+    return due_ms > 0 && disk_readable(disk) ? excess(env_wall_ms(disk->env), due_ms) / 1000 : 0;
+}
+
+static void pace_update(struct node_disk *disk)
+{
+    struct index_pace *pace = &disk->care.pace;
+    const uint64_t now_ms = env_wall_ms(disk->env);
+    if (pace->since_wall_ms == 0 || pace->since_wall_ms > now_ms) { /* the clock may have been set back */
+        pace->since_wall_ms = now_ms;
+    }
+    if (pace->segment_end == 0) {
+        pace->segment_end = atomic_load(&disk->segments->next);
+    }
+    /* A freed shard may have been checked already. Assuming so can only make the pass end early. */
+    pace->done_cost = excess(pace->done_cost, atomic_exchange(&disk->scrub_freed_cost, 0));
+}
+
+static uint64_t pace_rate(const struct node_disk *disk)
+{
+    const struct care_state *care = &disk->care;
+    if (disk->options.scrub_period_ms == 0) {
+        return care->scrub_bytes_per_second;
+    }
+    const uint64_t total_cost = atomic_load(&disk->segments->live_bytes) + atomic_load(&disk->shard_count) * FIND_BYTES;
+    const uint64_t aim_ms = care->pace.since_wall_ms + disk->options.scrub_period_ms * AIM_PERCENT / 100;
+    const uint64_t left_ms = excess(aim_ms, env_wall_ms(disk->env));
+    const uint64_t needed = left_ms > 0 ? excess(total_cost, care->pace.done_cost) * 1000 / left_ms : RATE_MAX;
+    if (needed > RATE_MAX) {
+        return RATE_MAX;
+    }
+    return needed > care->scrub_bytes_per_second ? needed : care->scrub_bytes_per_second;
+}
+
+/* The time for reading, and for waiting behind other work, is part of the step's time. */
+static uint64_t pace_delay_ms(struct node_disk *disk, uint64_t began_ns, uint64_t step_ns)
+{
+    struct care_state *care = &disk->care;
+    const uint64_t now_ns = env_now_ns(disk->env);
+    const bool is_on_schedule = care->scrub_step_ns <= began_ns && began_ns - care->scrub_step_ns < step_ns;
+    care->scrub_step_ns = (is_on_schedule ? care->scrub_step_ns : began_ns) + step_ns;
+    const uint64_t wait_ns = excess(care->scrub_step_ns, now_ns);
+    const uint64_t rest_ns = (now_ns - began_ns) / WORK_PER_REST;
+    return (wait_ns > rest_ns ? wait_ns : rest_ns) / 1000000 + 1;
+}
+
+/* ---- a step ---- */
+
+struct step {
+    struct shard_name names[STEP_SHARDS_MAX];
+    unsigned count;
+    uint64_t cost, skipped_cost;
+    struct shard_name next;
+    bool ends_pass;
+    struct spans spans;
+};
 
 static struct shard_name name_after(struct shard_name name)
 {
@@ -79,54 +181,145 @@ static struct shard_name name_after(struct shard_name name)
     return name;
 }
 
-/* Checks one shard; returns the bytes that it cost. */
-static uint64_t scrub_shard(struct node_disk *disk, const struct shard_name *name)
+/* Shards that were written during the pass wait for the next one, or fast writers could keep it from ever ending. Compaction has
+ * checked those that it moved. */
+static void step_add(const struct node_disk *disk, struct step *step, struct shard_name name, const struct index_entry *entry)
 {
-    struct shard_check check = { .memory = ENC_INIT };
+    step->next = name_after(name);
+    if ((entry->large ? entry->data_segment : entry->log_segment) >= disk->care.pace.segment_end) {
+        step->skipped_cost += scrub_cost(entry);
+        return;
+    }
+    step->names[step->count++] = name;
+    step->cost += scrub_cost(entry);
+    shard_plan_reads(entry, &step->spans);
+}
+
+static enum errc step_fill(struct node_disk *disk, struct kv_iterator *it, uint64_t cost_max, struct step *step, struct error *e)
+{
+    const struct kv_vt *vt = disk->kv->vt;
+    for (unsigned rows = 0; vt->iterator_valid(it); rows++, vt->iterator_next(it)) {
+        if (rows == STEP_ROWS_MAX || step->count == STEP_SHARDS_MAX || step->cost > cost_max) {
+            return ERRC_OK;
+        }
+        struct shard_name name;
+        struct index_entry entry;
+        if (!shard_name_from_key(vt->iterator_key(it), &name) || index_entry_decode(vt->iterator_value(it), &entry) != ERRC_OK) {
+            return error_set(e, ERRC_CORRUPT, "index entry of %s", disk->path);
+        }
+        step_add(disk, step, name, &entry);
+    }
+    step->ends_pass = true;
+    return vt->iterator_error(it, e);
+}
+
+/* The next shards from the cursor on. */
+static enum errc step_plan(struct node_disk *disk, uint64_t cost_max, struct step *step)
+{
+    const struct kv_vt *vt = disk->kv->vt;
+    struct error e = ERROR_INIT;
+    struct index_key from = index_key_shard(&disk->care.scrub.next);
+    struct index_key end = index_key_end('x');
+    unsigned call = watch_begin(&disk->watch);
+    struct kv_iterator *it = vt->iterate(disk->kv, index_key_slice(&from), index_key_slice(&end));
+    vt->iterator_seek(it, index_key_slice(&from));
+    enum errc rc = step_fill(disk, it, cost_max < STEP_COST_MAX ? cost_max : STEP_COST_MAX, step, &e);
+    vt->iterator_destroy(it);
+    watch_end(&disk->watch, call);
+    return disk_fault(disk, rc, &e, FAULT_INDEX);
+}
+
+/* An error means that the shard could not be checked. */
+static enum errc scrub_shard(struct node_disk *disk, const struct shard_name *name, struct spans *spans)
+{
+    struct shard_check check = { .memory = ENC_INIT, .spans = spans };
     struct index_entry entry = { .shard_bytes = 0 };
     struct error e = ERROR_INIT;
     enum errc rc = shard_verify(disk, name, true, &check, &entry, &e);
     enc_free(&check.memory);
+    if (rc == ERRC_NOT_FOUND) {
+        return ERRC_OK;
+    }
     if (rc == ERRC_CORRUPT) {
         disk_report_corrupt(disk, name->extent, name->index);
-    } else if (rc != ERRC_NOT_FOUND) {
-        (void)disk_fault(disk, rc, &e, "scrub");
+    } else if (rc != ERRC_OK) {
+        return disk_fault(disk, rc, &e, "scrub");
     }
-    return rc == ERRC_NOT_FOUND ? 0 : (uint64_t)entry.shard_bytes + entry.meta_bytes + RECORD_HEADER_BYTES;
+    disk->care.pace.shards++;
+    disk->care.pace.bytes += (uint64_t)entry.shard_bytes + entry.meta_bytes + RECORD_HEADER_BYTES;
+    return ERRC_OK;
 }
 
+static enum errc step_run(struct node_disk *disk, uint64_t rate, struct step *step)
+{
+    enum errc rc = step_plan(disk, rate / STEPS_PER_SECOND, step);
+    for (unsigned i = 0; i < step->count && rc == ERRC_OK; i++) {
+        rc = atomic_load(&disk->closing) ? ERRC_CANCELED : scrub_shard(disk, &step->names[i], &step->spans);
+    }
+    spans_free(&step->spans);
+    return rc;
+}
+
+static void step_record(struct node_disk *disk, const struct step *step)
+{
+    struct care_state *care = &disk->care;
+    care->scrub.next = step->next;
+    care->pace.done_cost += step->cost + step->skipped_cost;
+    care->scrub_unsaved_bytes += step->cost;
+    if (care->scrub_unsaved_bytes >= SAVE_EVERY_BYTES) {
+        scrub_save(disk);
+    }
+    scrub_publish(disk);
+}
+
+static void scrub_flush(struct node_disk *disk)
+{
+    struct error e = ERROR_INIT;
+    const uint64_t now_ns = env_now_ns(disk->env);
+    if (now_ns - disk->care.scrub_flushed_ns >= FLUSH_EVERY_NS && disk_flush_index(disk, &e) == ERRC_OK) {
+        disk->care.scrub_flushed_ns = now_ns;
+    }
+}
+
+/* The deadline stays: beginning again must not hide that a disk is late. */
 static void pass_begin(struct node_disk *disk)
 {
     disk->care.scrub.next = (struct shard_name){ .index = 0 };
-    atomic_store(&disk->scrub_shards, 0);
-    atomic_store(&disk->scrub_bytes, 0);
+    disk->care.pace = (struct index_pace){ .since_wall_ms = disk->care.pace.since_wall_ms };
+    scrub_publish(disk);
 }
 
+static void pass_end(struct node_disk *disk)
+{
+    disk->care.scrub.pass_wall_ms = disk->care.pace.since_wall_ms = env_wall_ms(disk->env);
+    pass_begin(disk);
+    scrub_save(disk);
+}
+
+static uint64_t pause_ms(const struct node_disk *disk)
+{
+    const uint64_t tenth_ms = disk->options.scrub_period_ms / 10;
+    return tenth_ms > 0 && tenth_ms < PASS_PAUSE_MS ? tenth_ms : PASS_PAUSE_MS;
+}
+
+/* Returns the time until the next one. */
 static uint64_t scrub_step(struct node_disk *disk)
 {
-    struct care_state *care = &disk->care;
-    struct shard_name name;
-    struct error e = ERROR_INIT;
-    enum errc rc = ERRC_OK;
-    if (scrub_next(disk, &name, &rc, &e)) {
-        uint64_t bytes = scrub_shard(disk, &name);
-        atomic_fetch_add(&disk->scrub_shards, 1);
-        atomic_fetch_add(&disk->scrub_bytes, bytes);
-        care->scrub.next = name_after(name);
-        care->scrub_unsaved_bytes += bytes;
-        if (care->scrub_unsaved_bytes >= SAVE_EVERY_BYTES) {
-            scrub_save(disk);
-        }
-        return (bytes + FIND_BYTES) * 1000 / care->scrub_bytes_per_second;
+    scrub_flush(disk);
+    pace_update(disk);
+    const uint64_t began_ns = env_now_ns(disk->env);
+    const uint64_t rate = pace_rate(disk);
+    atomic_store(&disk->scrub_rate, rate);
+    struct step step = { .count = 0 };
+    if (step_run(disk, rate, &step) != ERRC_OK) {
+        return pause_ms(disk);
     }
-    if (disk_fault(disk, rc, &e, FAULT_INDEX) != ERRC_OK) {
-        return PASS_PAUSE_MS;
+    if (step.ends_pass) {
+        pass_end(disk);
+        return pause_ms(disk);
     }
-    pass_begin(disk);
-    care->scrub.pass_wall_ms = env_wall_ms(disk->env);
-    atomic_store(&disk->scrub_pass_wall_ms, care->scrub.pass_wall_ms);
-    scrub_save(disk);
-    return PASS_PAUSE_MS;
+    step_record(disk, &step);
+    return pace_delay_ms(disk, began_ns, step.cost * 1000000000 / rate);
 }
 
 static void scrub_tick(struct task *task)
@@ -150,6 +343,7 @@ static void scrub_begin(struct node_disk *disk, void *data)
     struct care_state *care = &disk->care;
     if (care->scrub_bytes_per_second > 0 && !care->scrub_running && disk_readable(disk)) {
         care->scrub_running = true;
+        care->scrub_flushed_ns = env_now_ns(disk->env);
         atomic_fetch_add(&disk->pending, 1);
         care->scrub_timer.task.run = scrub_tick;
         care->scrub_timer.executor = disk->care_executor;
@@ -189,6 +383,9 @@ void scrub_set(struct node_disk *disk, uint64_t bytes_per_second)
 static void scrub_again_run(struct node_disk *disk, void *data)
 {
     (void)data;
+    if (!disk_readable(disk)) {
+        return; /* the start may be loading the cursor */
+    }
     pass_begin(disk);
     if (disk->care.scrub_running) {
         timer_start(disk->care_executor, &disk->care.scrub_timer, 0);

@@ -7,6 +7,7 @@
 #define SEGMENT_BYTES_FIRST (4ull << 20)
 #define SEGMENT_WRITES_MIN 4 /* like the one that a new segment is made for: a file costs two syncs */
 #define SEGMENT_FALLBACK_BYTES (1u << 20) /* a smaller preallocation is tried down to this */
+#define DATA_SEGMENTS_OF_FULL_DISK 16384
 
 struct segments *segments_create(void)
 {
@@ -46,21 +47,12 @@ struct segment *segments_next(struct segments *segments, uint64_t number)
         }
         struct segment *segment = segments_find(segments, number);
         if (segment != NULL) {
+            atomic_fetch_add(&segments->visits, 1);
             return segment;
         }
         number++;
     }
     return NULL;
-}
-
-uint64_t segments_count(struct segments *segments)
-{
-    uint64_t count = 0;
-    for (struct segment *segment = segments_next(segments, 1); segment != NULL;
-         segment = segments_next(segments, segment->number + 1)) {
-        count++;
-    }
-    return count;
 }
 
 /* The log and the data executor may both be the first in a chunk. */
@@ -84,6 +76,7 @@ void segments_insert(struct segments *segments, struct segment *segment)
     struct segment_chunk *chunk = segments_chunk(segments, segment->number);
     ASSERT(atomic_load(&chunk->entries[segment->number % SEGMENT_TABLE_CHUNK]) == NULL);
     atomic_store(&chunk->entries[segment->number % SEGMENT_TABLE_CHUNK], segment);
+    atomic_fetch_add(&segments->count, 1);
 }
 
 /* The end of its compaction, noted in the same batch, may have touched it. */
@@ -105,6 +98,9 @@ void segments_remove(struct segments *segments, struct segment *segment)
     segment_untouch(segments, segment);
     struct segment_chunk *chunk = atomic_load(&segments->chunks[segment->number / SEGMENT_TABLE_CHUNK]);
     atomic_store(&chunk->entries[segment->number % SEGMENT_TABLE_CHUNK], NULL);
+    atomic_fetch_sub(&segments->count, 1);
+    atomic_fetch_sub(&segments->live_bytes, segment->tallied_live_bytes);
+    atomic_fetch_sub(&segments->dead_bytes, segment->tallied_dead_bytes);
 }
 
 unsigned grace_enter(struct segments *segments)
@@ -155,19 +151,71 @@ void segment_free(struct env *env, struct segment *segment)
     mem_free(segment);
 }
 
-enum errc segment_open_own(struct node_disk *disk, const struct segment *segment, unsigned flags, struct env_file **ret_file,
-                           struct error *e)
+static enum errc header_read(struct node_disk *disk, struct env_file *file, const char *path, struct segment_header *ret, struct error *e)
+{
+    uint8_t block[SEGMENT_HEADER_BYTES] = { 0 };
+    size_t len = 0;
+    enum errc rc = disk->env->vt->pread(disk->env, file, block, sizeof(block), 0, &len, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    rc = segment_header_decode(block, ret);
+    if (rc != ERRC_OK) {
+        return error_set(e, rc, "%s: %s segment header", path, rc == ERRC_FORMAT ? "a newer program wrote the" : "damaged");
+    }
+    return ERRC_OK;
+}
+
+/* Several readers may be the first at once: they all store the same. */
+static enum errc file_adopt(struct node_disk *disk, struct segment *segment, struct env_file *file, const struct env_stat *stat,
+                            const char *path, struct error *e)
+{
+    struct segment_header header = { .kind = 0 };
+    enum errc rc = header_read(disk, file, path, &header, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (segment->kind == 0) {
+        segment->kind = header.kind; /* only at the start */
+    }
+    const bool is_of_disk = cluster_id_equal(header.cluster, disk->cluster) && disk_id_equal(header.disk, disk->id);
+    if (!is_of_disk || header.number != segment->number || header.kind != segment->kind) {
+        return error_set(e, ERRC_IO, "%s is not a segment of this disk", path);
+    }
+    atomic_store(&segment->salt, header.salt);
+    atomic_store(&segment->device, stat->device);
+    atomic_store(&segment->inode, stat->inode);
+    atomic_store(&segment->size, stat->size);
+    atomic_store(&segment->checked, true);
+    return ERRC_OK;
+}
+
+/* The header identifies a file at its first use, and the inode from then on. */
+static enum errc file_check(struct node_disk *disk, struct segment *segment, struct env_file *file, const char *path, struct error *e)
+{
+    struct env_stat stat;
+    enum errc rc = disk->env->vt->stat_file(disk->env, file, &stat, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (!atomic_load(&segment->checked)) {
+        rc = disk_check_identity(disk, e); /* a copy of the disk that was mounted over it has the same headers */
+        return rc == ERRC_OK ? file_adopt(disk, segment, file, &stat, path, e) : rc;
+    }
+    if (stat.device != segment->device || stat.inode != segment->inode) {
+        return error_set(e, ERRC_IO, "%s was replaced by another file", path); /* of a disk that was mounted over this one */
+    }
+    return ERRC_OK;
+}
+
+enum errc segment_open_own(struct node_disk *disk, struct segment *segment, unsigned flags, struct env_file **ret_file, struct error *e)
 {
     struct error why = ERROR_INIT;
-    struct env_stat stat;
     struct env_file *file = NULL;
     char *path = segment_path(disk, segment->number);
     enum errc rc = disk->env->vt->open(disk->env, path, flags, &file, &why);
     if (rc == ERRC_OK) {
-        rc = disk->env->vt->stat_file(disk->env, file, &stat, &why);
-        if (rc == ERRC_OK && (stat.device != segment->device || stat.inode != segment->inode)) {
-            rc = error_set(&why, ERRC_IO, "%s was replaced by another file", path); /* of a disk that was mounted over this one */
-        }
+        rc = file_check(disk, segment, file, path, &why);
     }
     mem_free(path);
     if (rc == ERRC_OK) {
@@ -177,7 +225,7 @@ enum errc segment_open_own(struct node_disk *disk, const struct segment *segment
     if (file != NULL) {
         disk->env->vt->close(disk->env, file);
     }
-    if (rc == ERRC_LIMIT) {
+    if (rc == ERRC_LIMIT || rc == ERRC_CORRUPT) {
         return error_set(e, rc, "%s", why.text);
     }
     /* A segment that is missing is the disk's fault. If its folder went, that is noted here: the disk may return. */
@@ -198,6 +246,7 @@ enum errc segment_open(struct node_disk *disk, struct segment *segment, struct e
             disk->env->vt->close(disk->env, file);
             file = others;
         }
+        segment_changed(disk->segments, segment->number);
     }
     *ret_file = file;
     return ERRC_OK;
@@ -214,7 +263,9 @@ static struct segment *segment_new(uint64_t number, enum segment_kind kind)
 
 static enum errc segment_format(struct node_disk *disk, struct segment *segment, struct error *e)
 {
-    env_random(disk->env, &segment->salt, sizeof(segment->salt));
+    uint64_t salt = 0;
+    env_random(disk->env, &salt, sizeof(salt));
+    atomic_store(&segment->salt, salt);
     struct segment_header header = {
         .kind = segment->kind,
         .number = segment->number,
@@ -276,12 +327,23 @@ static enum errc segment_make_file(struct node_disk *disk, struct segment *segme
     return rc;
 }
 
-uint64_t segment_bytes_next(const struct node_disk *disk, uint64_t last_bytes, uint64_t bytes_min)
+/* Log segments stay small: compaction copies them whole, and a start after a crash rewrites the last one. */
+static uint64_t segment_bytes_max(const struct node_disk *disk, enum segment_kind kind)
+{
+    const struct node_disk_options *options = &disk->options;
+    const uint64_t share = align_up(atomic_load(&disk->total_bytes) / DATA_SEGMENTS_OF_FULL_DISK, SEGMENT_BYTES_MIN);
+    if (kind == SEGMENT_LOG || share < options->segment_bytes) {
+        return options->segment_bytes;
+    }
+    return share < options->data_segment_bytes ? share : options->data_segment_bytes;
+}
+
+uint64_t segment_bytes_next(const struct node_disk *disk, enum segment_kind kind, uint64_t last_bytes, uint64_t bytes_min)
 {
     uint64_t bytes = last_bytes > 0 ? align_up(last_bytes + last_bytes / 4, SEGMENT_BYTES_MIN) : SEGMENT_BYTES_FIRST;
     uint64_t some = align_up(SEGMENT_WRITES_MIN * bytes_min, SEGMENT_BYTES_MIN);
     bytes = bytes > some ? bytes : some;
-    uint64_t most = disk->options.segment_bytes;
+    uint64_t most = segment_bytes_max(disk, kind);
     most = most > bytes_min ? most : align_up(bytes_min, SEGMENT_BYTES_MIN);
     return bytes < most ? bytes : most;
 }
@@ -304,6 +366,8 @@ enum errc segment_make(struct node_disk *disk, enum segment_kind kind, uint64_t 
     struct segment *segment = segment_new(atomic_fetch_add(&disk->segments->next, 1), kind);
     segment->size = bytes;
     atomic_store(&segment->counted, true);
+    atomic_store(&segment->checked, true);
+    atomic_store(&segment->swept, true);
     char *path = segment_path(disk, segment->number);
     rc = segment_make_file(disk, segment, path, e);
     if (rc != ERRC_OK) {
@@ -317,57 +381,24 @@ enum errc segment_make(struct node_disk *disk, enum segment_kind kind, uint64_t 
     return rc;
 }
 
-static enum errc segment_check_header(struct node_disk *disk, struct segment *segment, struct env_file *file,
-                                      const char *path, struct error *e)
+struct segment *segment_listed(uint64_t number)
 {
-    uint8_t *block = mem_zalloc(SEGMENT_HEADER_BYTES);
-    size_t len = 0;
-    struct segment_header header = { .kind = 0 };
-    enum errc rc = disk->env->vt->pread(disk->env, file, block, SEGMENT_HEADER_BYTES, 0, &len, e);
-    if (rc == ERRC_OK) {
-        rc = segment_header_decode(block, &header);
-        if (rc != ERRC_OK) {
-            (void)error_set(e, rc, "%s: %s segment header", path,
-                            rc == ERRC_FORMAT ? "a newer program wrote the" : "damaged");
-        }
-    }
-    mem_free(block);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    if (header.number != segment->number || !cluster_id_equal(header.cluster, disk->cluster) ||
-        !disk_id_equal(header.disk, disk->id)) {
-        return error_set(e, ERRC_CORRUPT, "%s is not a segment of this disk", path);
-    }
-    segment->kind = header.kind;
-    segment->salt = header.salt;
-    return ERRC_OK;
+    struct segment *segment = segment_new(number, 0);
+    atomic_store(&segment->sealed, true);
+    return segment;
 }
 
-enum errc segment_load(struct node_disk *disk, uint64_t number, struct segment **ret, struct error *e)
+enum errc segment_check(struct node_disk *disk, struct segment *segment, struct error *e)
 {
-    struct segment *segment = segment_new(number, SEGMENT_LOG);
-    char *path = segment_path(disk, number);
-    struct env_stat stat = { .size = 0 };
+    if (atomic_load(&segment->checked)) {
+        return ERRC_OK;
+    }
     struct env_file *file = NULL;
-    enum errc rc = disk->env->vt->open(disk->env, path, 0, &file, e);
+    enum errc rc = segment_open_own(disk, segment, 0, &file, e);
     if (rc == ERRC_OK) {
-        rc = segment_check_header(disk, segment, file, path, e);
-        rc = rc == ERRC_OK ? disk->env->vt->stat_file(disk->env, file, &stat, e) : rc;
         disk->env->vt->close(disk->env, file);
     }
-    mem_free(path);
-    segment->device = stat.device;
-    segment->inode = stat.inode;
-    segment->size = stat.size;
-    segment->end = stat.size;
-    atomic_store(&segment->sealed, true);
-    if (rc != ERRC_OK) {
-        segment_free(disk->env, segment);
-        return rc;
-    }
-    *ret = segment;
-    return ERRC_OK;
+    return rc;
 }
 
 enum errc segment_unlink(struct node_disk *disk, uint64_t number, struct error *e)
@@ -378,8 +409,28 @@ enum errc segment_unlink(struct node_disk *disk, uint64_t number, struct error *
     return rc == ERRC_OK ? disk->env->vt->fsync_dir(disk->env, disk->segments_path, e) : rc;
 }
 
+void segment_tally(struct segments *segments, struct segment *segment)
+{
+    const uint64_t live = atomic_load(&segment->live_bytes);
+    const uint64_t end = atomic_load(&segment->sealed_end);
+    /* Freed ranges of data segments are punched at once; a log segment keeps its dead bytes. */
+    const uint64_t dead = segment->kind == SEGMENT_LOG && end > live ? end - live : 0;
+    atomic_fetch_add(&segments->live_bytes, live - segment->tallied_live_bytes); /* a decrease wraps around */
+    atomic_fetch_add(&segments->dead_bytes, dead - segment->tallied_dead_bytes);
+    segment->tallied_live_bytes = live;
+    segment->tallied_dead_bytes = dead;
+    segment_changed(segments, segment->number);
+}
+
+void segment_mark_compacting(struct segments *segments, struct segment *segment)
+{
+    atomic_store(&segment->compacting, true);
+    segment_set_put(segments, SEGMENTS_COMPACTING, segment->number, true);
+}
+
 void segment_touch(struct segments *segments, struct segment *segment)
 {
+    segment_tally(segments, segment);
     if (!segment->touched) {
         segment->touched = true;
         segment->next_touched = segments->touched;

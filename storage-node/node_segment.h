@@ -22,11 +22,12 @@
 struct segment {
     uint64_t number;
     uint8_t kind;                  /* enum segment_kind */
-    uint64_t salt;
+    atomic_bool checked;           /* its header was read: salt, device, inode and size are known from then on */
+    _Atomic uint64_t salt;
     _Atomic(struct env_file *) file; /* through the page cache; NULL: closed (segment_open), never while it is written */
     struct env_file *direct;       /* O_DIRECT, while the segment is written; or NULL */
-    uint64_t device, inode;        /* of the file; constant */
-    uint64_t size;                 /* as preallocated */
+    _Atomic uint64_t device, inode; /* of the file; constant */
+    _Atomic uint64_t size;          /* as preallocated */
     uint64_t zeroed_end;           /* LOG: written up to here, if only with zeros */
     uint64_t end;                  /* first free byte; owner: the executor that appends */
     atomic_bool sealed;            /* nothing will be appended */
@@ -38,21 +39,41 @@ struct segment {
     atomic_bool counted;           /* LOG: the index or the log itself gave the counters; zeros from nowhere are no proof */
     atomic_bool compacting;
     atomic_bool damaged;           /* LOG: compaction met bytes that do not match; it stays as it is */
-    bool clean;
+    atomic_bool clean;             /* DATA: the index says that it has no gaps; written by the log executor */
+    atomic_bool swept;             /* DATA: it has no gaps but those that `punches` counts; false after a punch has failed */
+    atomic_uint punches;           /* DATA: queued on the care executor */
+    uint64_t tallied_live_bytes, tallied_dead_bytes; /* log executor: its part of the table's totals */
     bool touched;                  /* log executor: counters to be stored with the next batch */
     struct segment *next_touched;
     struct segment *next_retired;  /* care executor */
     bool dropping;                 /* care executor: on its way out of the table */
-    bool unpunched;                /* care executor: a hole could not be punched since the start */
+};
+
+enum segment_set {
+    SEGMENTS_CHANGED, /* the next tick decides which of the next four sets they belong to */
+    SEGMENTS_OPEN,    /* their file is open, only for reads */
+    SEGMENTS_DEAD,
+    SEGMENTS_SPARSE,         /* worth a compaction */
+    SEGMENTS_SPARSE_IF_FULL, /* worth one on a full disk */
+    SEGMENTS_COMPACTING,     /* segment_mark_compacting() */
+    SEGMENTS_WITH_TARGETS,   /* they have a newest_target, and overhead that may become garbage */
+    SEGMENTS_UNSWEPT,        /* the start found them without the mark `clean` */
+    SEGMENT_SET_COUNT,
 };
 
 struct segment_chunk {
+    _Atomic uint64_t set_bits[SEGMENT_SET_COUNT][SEGMENT_TABLE_CHUNK / 64];
+    atomic_int set_counts[SEGMENT_SET_COUNT];
     _Atomic(struct segment *) entries[SEGMENT_TABLE_CHUNK];
 };
 
 struct segments {
     _Atomic(struct segment_chunk *) chunks[SEGMENT_TABLE_CHUNKS];
     atomic_uint_fast64_t next;     /* number of the next new segment */
+    atomic_uint_fast64_t count;
+    atomic_uint_fast64_t live_bytes, dead_bytes; /* of all; written by the log executor */
+    atomic_uint_fast64_t visits;                 /* node_log_view */
+    atomic_int set_counts[SEGMENT_SET_COUNT];
     atomic_uint epoch;             /* grace periods */
     atomic_uint active[2];
     struct segment *touched;       /* log executor */
@@ -66,12 +87,18 @@ void segments_destroy(struct env *env, struct segments *segments);
 
 /* Any thread, between grace_enter() and grace_leave() or on the executor that retires. NULL: none. */
 struct segment *segments_find(struct segments *segments, uint64_t number);
-/* The first with a number of at least `number`. */
+/* The first with a number of at least `number`. For the start and for assertions: a disk in service uses the sets. */
 struct segment *segments_next(struct segments *segments, uint64_t number);
-uint64_t segments_count(struct segments *segments);
 void segments_insert(struct segments *segments, struct segment *segment);
 /* Log executor. */
 void segments_remove(struct segments *segments, struct segment *segment);
+
+/* node_sets.c. Any thread may add a number. Only the care executor removes numbers and reads the sets. */
+void segment_set_put(struct segments *segments, enum segment_set set, uint64_t number, bool is_member);
+void segment_changed(struct segments *segments, uint64_t number); /* after the change */
+/* The first member with a number of at least `from`. NULL: none. */
+struct segment *segment_set_next(struct segments *segments, enum segment_set set, uint64_t from);
+void segment_sets_leave(struct segments *segments, uint64_t number);
 
 unsigned grace_enter(struct segments *segments);
 void grace_leave(struct segments *segments, unsigned slot);
@@ -81,7 +108,7 @@ bool grace_over(struct segments *segments, unsigned slot);
 
 /* Length of the next one: a quarter more than the last one's, so that a disk that holds little is not taken by preallocation.
  * last_bytes 0: the first of its kind since the start. */
-uint64_t segment_bytes_next(const struct node_disk *disk, uint64_t last_bytes, uint64_t bytes_min);
+uint64_t segment_bytes_next(const struct node_disk *disk, enum segment_kind kind, uint64_t last_bytes, uint64_t bytes_min);
 /*
  * Makes a segment file of `bytes` (less, but at least `bytes_min`, where the disk has no room), durable with
  * its name, and puts it into the table. use_reserve: even below the disk's reserve.
@@ -90,18 +117,19 @@ uint64_t segment_bytes_next(const struct node_disk *disk, uint64_t last_bytes, u
 MUST_CHECK enum errc segment_make(struct node_disk *disk, enum segment_kind kind, uint64_t bytes,
                                   uint64_t bytes_min, bool use_reserve, struct segment **ret,
                                   struct error *e);
-/* One that exists; its header is checked, and its file closed again. Log executor, at the start. */
-MUST_CHECK enum errc segment_load(struct node_disk *disk, uint64_t number, struct segment **ret,
-                                  struct error *e);
+/* One whose name was found at the start. Its kind is 0 until the index or segment_check() gives it. */
+struct segment *segment_listed(uint64_t number);
+/* Reads its header, unless that has been done. Errors: as segment_open(). */
+MUST_CHECK enum errc segment_check(struct node_disk *disk, struct segment *segment, struct error *e);
 /*
  * The segment's file, opened if it is closed. It stays open until grace_leave(), on the care executor until its task ends.
- * Errors: LIMIT no descriptor is left; IO.
+ * Errors: LIMIT no descriptor is left; CORRUPT its header is damaged; IO, also if it is not this disk's segment.
  */
 MUST_CHECK enum errc segment_open(struct node_disk *disk, struct segment *segment, struct env_file **ret_file,
                                   struct error *e);
 /* A file of the caller's own, which he closes. `flags` of the env. Errors as above. */
-MUST_CHECK enum errc segment_open_own(struct node_disk *disk, const struct segment *segment, unsigned flags,
-                                      struct env_file **ret_file, struct error *e);
+MUST_CHECK enum errc segment_open_own(struct node_disk *disk, struct segment *segment, unsigned flags, struct env_file **ret_file,
+                                      struct error *e);
 void segment_free(struct env *env, struct segment *segment);
 char *segment_path(const struct node_disk *disk, uint64_t number); /* gives */
 /* Deletes the file and syncs the folder. */
@@ -114,6 +142,10 @@ bool segment_dead(const struct segment *segment);
 
 /* Log executor: counters. A missing segment is ignored (it was deleted after the log went on). */
 void segment_account(struct segments *segments, uint64_t number, int64_t bytes, int64_t count);
+/* After a change: the next batch stores its counters. Includes segment_tally(). */
 void segment_touch(struct segments *segments, struct segment *segment);
+/* Brings the table's totals up to date with it, and has the next tick look at it. */
+void segment_tally(struct segments *segments, struct segment *segment);
+void segment_mark_compacting(struct segments *segments, struct segment *segment);
 
 #endif

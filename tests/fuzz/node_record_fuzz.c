@@ -63,6 +63,7 @@ static void fuzz_index(struct slice input)
     struct index_segment segment;
     struct index_position position;
     struct index_scrub scrub;
+    struct index_pace pace;
     struct shard_meta meta;
     if (index_entry_decode(input, &entry) == ERRC_OK) {
         struct enc enc = ENC_INIT;
@@ -74,6 +75,7 @@ static void fuzz_index(struct slice input)
     }
     accepted += index_segment_decode(input, &segment) == ERRC_OK ? 1 : 0;
     accepted += index_position_decode(input, &position) == ERRC_OK ? 1 : 0;
+    accepted += index_pace_decode(input, &pace) == ERRC_OK ? 1 : 0;
     accepted += index_scrub_decode(input, &scrub) == ERRC_OK ? 1 : 0;
     if (shard_meta_decode(input, &meta) == ERRC_OK) {
         struct enc enc = ENC_INIT;
