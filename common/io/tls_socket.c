@@ -6,21 +6,36 @@
 #include "common/io/tls_stream.h"
 #include "common/io/tls_stream_parts.h"
 
+#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define BACKLOG 511
 #define HOST_BYTES 256 /* a DNS name and a terminator */
 
-struct tls_listener {
+/* A loop that takes connections. */
+struct taker {
     struct loop *loop;
     struct tls_context *context;
     tls_accept_fn *accept;
     void *data;
+};
+
+struct tls_listener {
+    struct taker *takers; /* the first is the listener's own loop */
+    unsigned taker_count, taker_next;
     unsigned port;
     uv_tcp_t tcp;
+};
+
+/* An accepted socket on its way to another loop. */
+struct handover {
+    struct task task;
+    struct taker taker;
+    int fd;
 };
 
 /* ---- addresses ---- */
@@ -68,28 +83,80 @@ static void address_text(const struct sockaddr *address, char text[TLS_ADDRESS_B
 
 /* ---- listening ---- */
 
+static void stream_give(const struct taker *taker, struct tls_stream *stream)
+{
+    struct sockaddr_storage peer;
+    int len = sizeof(peer);
+    if (uv_tcp_getpeername(&stream->tcp, (struct sockaddr *)&peer, &len) != 0) {
+        tls_stream_close(stream);
+        return;
+    }
+    address_text((const struct sockaddr *)&peer, stream->address);
+    stream_connected(stream);
+    taker->accept(taker->data, stream);
+}
+
+static void on_handover(struct task *task)
+{
+    struct handover *handover = container_of(task, struct handover, task);
+    struct tls_stream *stream = stream_create(handover->taker.loop, handover->taker.context, true);
+    if (uv_tcp_open(&stream->tcp, handover->fd) == 0) {
+        stream_give(&handover->taker, stream);
+    } else {
+        (void)close(handover->fd);
+        tls_stream_close(stream);
+    }
+    mem_free(handover);
+}
+
+/* libuv cannot move a handle between loops, so the other one gets a copy of the descriptor. False: none is free. */
+static bool stream_hand_over(const struct taker *taker, struct tls_stream *stream)
+{
+    int fd = -1;
+    const int copy = uv_fileno((uv_handle_t *)&stream->tcp, &fd) == 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+    if (copy < 0) {
+        return false;
+    }
+    tls_stream_close(stream);
+    struct handover *handover = mem_alloc(sizeof(*handover));
+    *handover = (struct handover){ .task.run = on_handover, .taker = *taker, .fd = copy };
+    executor_post(loop_executor(taker->loop), &handover->task);
+    return true;
+}
+
+/* Strict turns put the connections that a busy peer opens in a row on different loops. SO_REUSEPORT would leave that to chance. */
 static void on_connection(uv_stream_t *tcp, int status)
 {
     struct tls_listener *self = tcp->data;
     if (status != 0) {
         return; /* it has gone again, or no descriptor is free: libuv tries the next one */
     }
-    struct tls_stream *stream = stream_create(self->loop, self->context, true);
-    struct sockaddr_storage peer;
-    int len = sizeof(peer);
-    if (uv_accept(tcp, (uv_stream_t *)&stream->tcp) != 0 ||
-        uv_tcp_getpeername(&stream->tcp, (struct sockaddr *)&peer, &len) != 0) {
+    const struct taker *own = &self->takers[0];
+    const struct taker *taker = &self->takers[self->taker_next++ % self->taker_count];
+    struct tls_stream *stream = stream_create(own->loop, own->context, true);
+    if (uv_accept(tcp, (uv_stream_t *)&stream->tcp) != 0) {
         tls_stream_close(stream);
-        return;
+    } else if (taker == own || !stream_hand_over(taker, stream)) {
+        stream_give(own, stream);
     }
-    address_text((const struct sockaddr *)&peer, stream->address);
-    stream_connected(stream);
-    self->accept(self->data, stream);
+}
+
+static void taker_add(struct tls_listener *self, struct taker taker)
+{
+    self->takers = mem_realloc(self->takers, (self->taker_count + 1) * sizeof(*self->takers));
+    self->takers[self->taker_count++] = taker;
+}
+
+void tls_listener_share(struct tls_listener *self, struct loop *loop, void *data)
+{
+    taker_add(self, (struct taker){ .loop = loop, .context = self->takers[0].context, .accept = self->takers[0].accept, .data = data });
 }
 
 static void on_listener_closed(uv_handle_t *handle)
 {
-    mem_free(handle->data);
+    struct tls_listener *self = handle->data;
+    mem_free(self->takers);
+    mem_free(self);
 }
 
 void tls_listener_close(struct tls_listener *self)
@@ -131,7 +198,7 @@ enum errc tls_listener_open(struct loop *loop, struct tls_context *context, cons
         return error_set(e, ERRC_INVALID, "cannot listen on %s: %s", address, uv_strerror(failed));
     }
     struct tls_listener *self = mem_zalloc(sizeof(*self));
-    *self = (struct tls_listener){ .loop = loop, .context = context, .accept = accept, .data = data };
+    taker_add(self, (struct taker){ .loop = loop, .context = context, .accept = accept, .data = data });
     failed = uv_tcp_init(loop_uv(loop), &self->tcp);
     ASSERT(failed == 0);
     self->tcp.data = self;

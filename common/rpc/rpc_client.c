@@ -8,7 +8,8 @@
 #include <string.h>
 
 #define SMALL_CONNECTIONS 1
-#define BULK_CONNECTIONS 2
+#define BULK_CONNECTIONS  8 /* at most: another is opened only while all have a call */
+#define SLOTS_FIRST       16
 #define CALLS_MAX 8192
 #define BYTES_MAX (256u << 20)
 #define CONNECT_MS 3000
@@ -149,10 +150,20 @@ static struct link *lane_follow(struct lane *lane, struct rpc_client *client, ui
     return link == NULL && order != 0 ? link_with(&client->retired, lane, order) : link;
 }
 
-/* The ready link with the fewest calls; those with an older certificate than ours are retired. */
+static bool link_is_freer(const struct link *a, const struct link *b)
+{
+    const uint64_t load_a = a->call_bytes + a->call_count, load_b = b->call_bytes + b->call_count;
+    return load_a != load_b ? load_a < load_b : a->last_call_id < b->last_call_id;
+}
+
+/*
+ * The ready link with the least load. Equals take turns, which spreads the work over the server's loops. A lane without calls uses its
+ * first link, so that the others close when they are no longer needed. Those with an older certificate than ours are retired.
+ */
 static struct link *lane_pick(struct lane *lane, struct rpc_client *client)
 {
-    struct link *best = NULL;
+    struct link *first = NULL, *best = NULL;
+    bool is_busy = false;
     uint64_t generation = tls_context_generation(client->config.tls);
     for (struct list *node = lane->links.next; node != &lane->links;) {
         struct link *link = container_of(node, struct link, node);
@@ -161,12 +172,13 @@ static struct link *lane_pick(struct lane *lane, struct rpc_client *client)
             if (link->state == LINK_READY) {
                 link_retire(link);
             }
-        } else if (link->state == LINK_READY &&
-                   (best == NULL || link->call_bytes + link->call_count < best->call_bytes + best->call_count)) {
-            best = link;
+        } else if (link->state == LINK_READY) {
+            first = first != NULL ? first : link;
+            best = best == NULL || link_is_freer(link, best) ? link : best;
+            is_busy = is_busy || link->call_count > 0;
         }
     }
-    return best;
+    return is_busy ? best : first;
 }
 
 static bool lane_is_connecting(const struct lane *lane)
@@ -182,7 +194,7 @@ static bool lane_is_connecting(const struct lane *lane)
 
 static bool can_connect(const struct rpc_client *client)
 {
-    return !client->destroying && client->link_total < RETIRED_MAX + 2 * RPC_LANE_COUNT &&
+    return !client->destroying && client->link_total < RETIRED_MAX + client->config.small_connections + client->config.bulk_connections &&
            (client->backoff_ms == 0 || env_now_ns(client->config.env) >= client->next_try_ns);
 }
 
@@ -270,7 +282,7 @@ void client_link_lost(struct rpc_client *client, struct link *link, const struct
 struct client_call *client_call_find(struct rpc_client *client, uint64_t id)
 {
     uint32_t slot = (uint32_t)id;
-    struct client_call *call = slot < client->config.calls_max ? client->slots[slot] : NULL;
+    struct client_call *call = slot < client->slot_count ? client->slots[slot] : NULL;
     return call != NULL && call->id == id ? call : NULL;
 }
 
@@ -324,7 +336,7 @@ static enum errc call_admit(struct rpc_client *client, const struct rpc_call *ca
     if (client->destroying) {
         return error_set(e, ERRC_CANCELED, "the client is closed");
     }
-    if (client->slots_free_count == 0 ||
+    if (client->slot_count - client->slots_free_count >= config->calls_max ||
         (atomic_load(&client->calls) > 0 && atomic_load(&client->bytes) + bytes > config->bytes_max)) {
         return error_set(e, ERRC_LIMIT, "too many calls to %s are waiting", client->address);
     }
@@ -332,6 +344,22 @@ static enum errc call_admit(struct rpc_client *client, const struct rpc_call *ca
         return error_set(e, ERRC_UNAVAILABLE, "%s to %s: the deadline had already passed", rpc_method_name(call->method), client->address);
     }
     return ERRC_OK;
+}
+
+/* A process has a client for each node, and most of them have few calls at once. */
+static uint32_t slot_take(struct rpc_client *client)
+{
+    if (client->slots_free_count == 0) {
+        const uint32_t count = client->slot_count > 0 ? 2 * client->slot_count : SLOTS_FIRST;
+        client->slots = mem_realloc(client->slots, count * sizeof(struct client_call *));
+        client->slots_free = mem_realloc(client->slots_free, count * sizeof(uint32_t));
+        for (uint32_t slot = count; slot-- > client->slot_count;) {
+            client->slots[slot] = NULL;
+            client->slots_free[client->slots_free_count++] = slot;
+        }
+        client->slot_count = count;
+    }
+    return client->slots_free[--client->slots_free_count];
 }
 
 static void call_begin(struct rpc_client *client, struct rpc_call *call)
@@ -349,7 +377,7 @@ static void call_begin(struct rpc_client *client, struct rpc_call *call)
     self->info = rpc_method_find(call->method);
     self->timer.task.run = on_deadline;
     list_init(&self->node);
-    self->slot = client->slots_free[--client->slots_free_count];
+    self->slot = slot_take(client);
     self->id = ++client->id_count << 32 | self->slot;
     client->slots[self->slot] = self;
     client->client_calls++;
@@ -411,13 +439,6 @@ struct rpc_client *rpc_client_create(const struct rpc_client_config *config)
         list_init(&self->lanes[i].waiting);
         list_init(&self->lanes[i].links);
     }
-    uint32_t slots = self->config.calls_max;
-    self->slots = mem_zalloc(slots * sizeof(struct client_call *));
-    self->slots_free = mem_alloc(slots * sizeof(uint32_t));
-    for (uint32_t i = 0; i < slots; i++) {
-        self->slots_free[i] = slots - 1 - i;
-    }
-    self->slots_free_count = slots;
     return self;
 }
 

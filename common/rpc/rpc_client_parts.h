@@ -55,6 +55,7 @@ struct link {
     struct list calls;   /* struct client_call */
     unsigned call_count;
     uint64_t call_bytes;
+    uint64_t last_call_id; /* ids grow: the lowest has waited longest for a call */
     enum link_state state;
     bool retired;        /* gets no more calls */
     bool silent;         /* a call ended without a sign of the peer: what it was sent may be on its way still */
@@ -82,6 +83,7 @@ struct rpc_client {
     struct rpc_hello hello;
 
     struct client_call **slots;
+    uint32_t slot_count; /* grows up to config.calls_max */
     uint32_t *slots_free;
     uint32_t slots_free_count;
     uint64_t id_count;

@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define CROWDED_DIVISOR 4
+
 /* A HELLO of ours, or a refusal: a write of its own. */
 struct greeting {
     struct enc bytes;
@@ -57,19 +59,21 @@ static void stranger_leave(struct rpc_connection *self)
     if (self->is_stranger) {
         self->is_stranger = false;
         list_remove(&self->stranger_link);
-        self->server->stranger_count--;
+        (void)atomic_fetch_sub(&self->server->stranger_count, 1);
     }
 }
 
 static void connection_free(struct rpc_connection *self)
 {
     struct rpc_server *server = self->server;
-    timer_stop(server->executor, &self->clock);
+    struct rpc_loop *loop = self->loop;
+    timer_stop(loop->executor, &self->clock);
     list_remove(&self->link);
     rpc_reader_done(&self->reader);
     (void)atomic_fetch_sub(&server->connection_count, 1);
+    (void)atomic_fetch_sub(&server->member_count, self->peer.role != ROLE_NONE ? 1 : 0);
     mem_free(self);
-    server_settle(server);
+    server_settle(loop);
 }
 
 void connection_finish(struct rpc_connection *self)
@@ -90,11 +94,19 @@ void connection_refuse(struct rpc_connection *self, const struct error *reason)
     connection_finish(self);
 }
 
+/* On a crowded server each connection gets less, or the connections of one peer could take all and have the others refused. */
+static uint64_t bytes_allowed(const struct rpc_connection *self)
+{
+    const struct rpc_server_limits *limits = &self->server->limits;
+    const bool is_crowded = atomic_load(&self->server->bytes) > limits->bytes / CROWDED_DIVISOR;
+    return is_crowded ? limits->connection_bytes / CROWDED_DIVISOR : limits->connection_bytes;
+}
+
 static void pressure_check(struct rpc_connection *self)
 {
     const struct rpc_server_limits *limits = &self->server->limits;
     unsigned most = self->peer.role == ROLE_NONE ? 1 : limits->connection_requests; /* strangers take no room from members */
-    bool full = self->requests >= most || self->bytes >= limits->connection_bytes;
+    bool full = self->requests >= most || self->bytes >= bytes_allowed(self);
     if (full == self->paused || self->stream == NULL) {
         return;
     }
@@ -120,7 +132,7 @@ void connection_settle(struct rpc_connection *self)
         struct error e = ERROR_INIT;
         (void)server_bar_error(&e);
         connection_refuse(self, &e);
-    } else if (self->server->stopping && self->requests == 0) {
+    } else if (self->loop->stopping && self->requests == 0) {
         connection_finish(self);
     }
 }
@@ -244,8 +256,8 @@ static void on_opened(void *data)
         rc = error_set(&e, ERRC_DENIED, "the peer's certificate belongs to another cluster");
     }
     struct rpc_server *server = self->server;
-    rc = rc == ERRC_OK ? server_bar_check(server, identity.node, &e) : rc;
-    if (rc == ERRC_OK && atomic_load(&server->connection_count) - server->stranger_count >= server->limits.connections) {
+    rc = rc == ERRC_OK ? server_bar_check(self->loop, identity.node, &e) : rc;
+    if (rc == ERRC_OK && atomic_load(&server->member_count) >= server->limits.connections) {
         rc = error_set(&e, ERRC_LIMIT, "more than %u connections", server->limits.connections);
     }
     if (rc != ERRC_OK) {
@@ -253,6 +265,7 @@ static void on_opened(void *data)
         return;
     }
     stranger_leave(self);
+    (void)atomic_fetch_add(&server->member_count, identity.role != ROLE_NONE ? 1 : 0);
     self->peer.role = identity.role;
     self->peer.node = identity.node;
     self->not_after_s = identity.not_after_s;
@@ -296,7 +309,7 @@ static void clock_start(struct rpc_connection *self)
 {
     const struct rpc_server_limits *limits = &self->server->limits;
     uint32_t idle_ms = self->peer.role == ROLE_NONE ? limits->stranger_ms : limits->idle_ms;
-    timer_start(self->server->executor, &self->clock, self->greeted ? idle_ms : limits->hello_ms);
+    timer_start(self->loop->executor, &self->clock, self->greeted ? idle_ms : limits->hello_ms);
 }
 
 static void on_clock(struct task *task)
@@ -328,11 +341,12 @@ static void on_clock(struct task *task)
 }
 
 /* Peers show their certificate within a round trip or two, so a flood of strangers has to be fast to keep one out;
- * those that have shown it are not touched. */
-static void strangers_make_room(struct rpc_server *server)
+ * those that have shown it are not touched. Each loop closes its own, and takes a first one in any case. */
+static void strangers_make_room(struct rpc_loop *loop)
 {
-    while (server->stranger_count >= server->limits.strangers) {
-        struct rpc_connection *oldest = container_of(server->strangers.next, struct rpc_connection, stranger_link);
+    struct rpc_server *server = loop->server;
+    while (atomic_load(&server->stranger_count) >= server->limits.strangers && !list_empty(&loop->strangers)) {
+        struct rpc_connection *oldest = container_of(loop->strangers.next, struct rpc_connection, stranger_link);
         struct error e = ERROR_INIT;
         (void)error_set(&e, ERRC_LIMIT, "more than %u connections without a certificate: the oldest is closed",
                         server->limits.strangers);
@@ -345,19 +359,21 @@ static void strangers_make_room(struct rpc_server *server)
 
 void connection_accept(void *data, struct tls_stream *stream)
 {
-    struct rpc_server *server = data;
-    strangers_make_room(server);
+    struct rpc_loop *loop = data;
+    struct rpc_server *server = loop->server;
+    strangers_make_room(loop);
     struct rpc_connection *self = mem_zalloc(sizeof(*self));
     self->server = server;
+    self->loop = loop;
     self->stream = stream;
     self->clock.task.run = on_clock;
     self->opened_ns = self->last_ns = env_now_ns(server->config.env);
     (void)snprintf(self->peer.address, sizeof(self->peer.address), "%s", tls_stream_address(stream));
     rpc_reader_init(&self->reader, RPC_PROTOCOL_MAX);
-    list_append(&server->connections, &self->link);
-    list_append(&server->strangers, &self->stranger_link);
+    list_append(&loop->connections, &self->link);
+    list_append(&loop->strangers, &self->stranger_link);
     self->is_stranger = true;
-    server->stranger_count++;
+    (void)atomic_fetch_add(&server->stranger_count, 1);
     (void)atomic_fetch_add(&server->connection_count, 1);
     clock_start(self);
     tls_stream_start(stream, &stream_events, self);

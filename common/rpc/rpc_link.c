@@ -262,6 +262,7 @@ void link_send(struct link *self, struct client_call *call)
     call->link = self;
     list_append(&self->calls, &call->node);
     self->call_count++;
+    self->last_call_id = call->id;
     self->call_bytes += call->bytes;
     call->sent_ns = env_now_ns(self->client->config.env);
     call->writing = true;

@@ -61,10 +61,10 @@ static enum errc request_admit(const struct rpc_request *request, const struct r
         return error_set(e, ERRC_DENIED, "%s: %llu bytes without a certificate", info->name,
                          (unsigned long long)rpc_frame_body_bytes(header));
     }
-    if (server->stopping) {
+    if (connection->loop->stopping) {
         return error_set(e, ERRC_UNAVAILABLE, "shutting down");
     }
-    if (request->channel == NULL) {
+    if (request->route == NULL) {
         return error_set(e, ERRC_UNSUPPORTED, "%s is not served here", info->name);
     }
     if (atomic_load(&server->requests) > server->limits.requests ||
@@ -84,9 +84,9 @@ struct rpc_request *request_begin(struct rpc_connection *connection, const struc
     request->call.peer = &connection->peer;
     connection->requests++;
     (void)atomic_fetch_add(&server->requests, 1);
-    request->channel = server_route_find(server, header->method);
+    request->route = server_route_find(server, header->method);
     if (request_admit(request, header, info, &request->call.error) != ERRC_OK) {
-        request->channel = NULL;
+        request->route = NULL;
         rpc_reader_discard(&connection->reader);
         weight_set(request, sizeof(*request));
         if (request->call.error.code == ERRC_DENIED || request->call.error.code == ERRC_UNSUPPORTED) {
@@ -185,16 +185,22 @@ static void on_finished(struct rpc_call *call)
     }
 }
 
+static void on_first_loop(struct task *task)
+{
+    struct rpc_request *request = container_of(task, struct rpc_request, call.task);
+    rpc_call_start(request->route->channel, &request->call);
+}
+
 void request_run(struct rpc_request *request)
 {
     struct rpc_call *call = &request->call;
     struct rpc_server *server = request->connection->server;
     request->run_ns = env_now_ns(server->config.env);
-    if (request->channel != NULL && request->connection->barred) { /* while its body came */
+    if (request->route != NULL && request->connection->barred) { /* while its body came */
         (void)server_bar_error(&call->error);
-        request->channel = NULL;
+        request->route = NULL;
     }
-    if (request->channel == NULL) {
+    if (request->route == NULL) {
         call->status = call->error.code;
         on_finished(call);
         return;
@@ -209,8 +215,13 @@ void request_run(struct rpc_request *request)
     if (frame->header.deadline_ms > 0) {
         call->deadline_ns = request->run_ns + (uint64_t)frame->header.deadline_ms * 1000000u;
     }
-    call->reply_to = server->executor;
+    call->reply_to = request->connection->loop->executor;
     call->done = on_finished;
     (void)atomic_fetch_add(&server->calls, 1);
-    rpc_call_start(request->channel, call);
+    if (request->route->is_parallel || request->connection->loop == &server->loops[0]) {
+        rpc_call_start(request->route->channel, call);
+        return;
+    }
+    call->task.run = on_first_loop;
+    executor_post(server->loops[0].executor, &call->task);
 }

@@ -10,7 +10,7 @@
 #include <string.h>
 
 static const struct rpc_server_limits defaults = {
-    .connections = 2048,
+    .connections = 32768, /* nine from each gateway and storage node of the largest cluster, and some that are being replaced */
     .strangers = 256,
     .requests = 8192,
     .bytes = 512u << 20,
@@ -48,28 +48,38 @@ void server_refused(struct rpc_server *self, const char *address, const struct e
     }
 }
 
-struct rpc_channel *server_route_find(const struct rpc_server *self, uint16_t method)
+const struct route *server_route_find(const struct rpc_server *self, uint16_t method)
 {
     for (unsigned i = self->route_count; i > 0; i--) {
         const struct route *route = &self->routes[i - 1];
         if (method >= route->first && method <= route->last) {
-            return route->channel;
+            return route->channel != NULL ? route : NULL;
         }
     }
     return NULL;
 }
 
-void rpc_server_route(struct rpc_server *self, uint16_t method_first, uint16_t method_last, struct rpc_channel *channel)
+static void route_add(struct rpc_server *self, struct route route)
 {
     ASSERT(self->route_count < RPC_SERVER_ROUTES_MAX);
-    self->routes[self->route_count++] = (struct route){ method_first, method_last, channel };
+    self->routes[self->route_count++] = route;
+}
+
+void rpc_server_route(struct rpc_server *self, uint16_t method_first, uint16_t method_last, struct rpc_channel *channel)
+{
+    route_add(self, (struct route){ method_first, method_last, channel, .is_parallel = false });
+}
+
+void rpc_server_route_parallel(struct rpc_server *self, uint16_t method_first, uint16_t method_last, struct rpc_channel *channel)
+{
+    route_add(self, (struct route){ method_first, method_last, channel, .is_parallel = true });
 }
 
 /* ---- nodes that were removed ---- */
 
 struct bar {
     struct task task;
-    struct rpc_server *server;
+    struct rpc_loop *loop;
     unsigned count;
     struct node_id nodes[];
 };
@@ -79,25 +89,17 @@ enum errc server_bar_error(struct error *e)
     return error_set(e, ERRC_DENIED, RPC_REMOVED_TEXT);
 }
 
-enum errc server_bar_check(const struct rpc_server *self, struct node_id node, struct error *e)
+enum errc server_bar_check(const struct rpc_loop *loop, struct node_id node, struct error *e)
 {
-    for (unsigned i = 0; i < self->barred_count; i++) {
-        if (node_id_equal(self->barred[i], node)) {
-            return server_bar_error(e);
-        }
-    }
-    return ERRC_OK;
+    return id_table_find(&loop->barred, node.bytes) != NULL ? server_bar_error(e) : ERRC_OK;
 }
 
 static void on_bar(struct task *task)
 {
     struct bar *bar = container_of(task, struct bar, task);
-    struct rpc_server *self = bar->server;
-    self->barred = mem_realloc(self->barred, (self->barred_count + bar->count) * sizeof(struct node_id));
+    struct rpc_loop *self = bar->loop;
     for (unsigned i = 0; i < bar->count; i++) {
-        if (server_bar_check(self, bar->nodes[i], NULL) == ERRC_OK) {
-            self->barred[self->barred_count++] = bar->nodes[i];
-        }
+        (void)id_table_put(&self->barred, bar->nodes[i].bytes, sizeof(struct node_id));
     }
     list_for_each(node, &self->connections) {
         struct rpc_connection *connection = container_of(node, struct rpc_connection, link);
@@ -112,13 +114,12 @@ static void on_bar(struct task *task)
 
 void rpc_server_bar(struct rpc_server *self, const struct node_id *nodes, unsigned count)
 {
-    if (count == 0) {
-        return;
+    for (unsigned i = 0; i < self->loop_count && count > 0; i++) {
+        struct bar *bar = mem_alloc(sizeof(*bar) + count * sizeof(*nodes));
+        *bar = (struct bar){ .task = { .run = on_bar }, .loop = &self->loops[i], .count = count };
+        memcpy(bar->nodes, nodes, count * sizeof(*nodes));
+        executor_post(self->loops[i].executor, &bar->task);
     }
-    struct bar *bar = mem_alloc(sizeof(*bar) + count * sizeof(*nodes));
-    *bar = (struct bar){ .task = { .run = on_bar }, .server = self, .count = count };
-    memcpy(bar->nodes, nodes, count * sizeof(*nodes));
-    executor_post(self->executor, &bar->task);
 }
 
 /* ---- programs that are too old ---- */
@@ -136,19 +137,22 @@ enum errc server_level_check(const struct rpc_server *self, unsigned level, stru
 
 /* ---- stopping ---- */
 
-void server_settle(struct rpc_server *self)
+void server_settle(struct rpc_loop *loop)
 {
-    if (!self->stopping || self->stopped_called || !list_empty(&self->connections)) {
+    struct rpc_server *server = loop->server;
+    if (!loop->stopping || loop->stopped || !list_empty(&loop->connections)) {
         return;
     }
-    self->stopped_called = true;
-    timer_stop(self->executor, &self->grace);
-    self->stopped(self->stopped_data);
+    loop->stopped = true;
+    timer_stop(loop->executor, &loop->grace);
+    if (atomic_fetch_sub(&server->running_loops, 1) == 1) {
+        server->stopped(server->stopped_data);
+    }
 }
 
 static void on_grace(struct task *task)
 {
-    struct rpc_server *self = container_of(container_of(task, struct timer, task), struct rpc_server, grace);
+    struct rpc_loop *self = container_of(task, struct rpc_loop, grace.task);
     list_for_each(node, &self->connections) {
         struct rpc_connection *connection = container_of(node, struct rpc_connection, link);
         if (connection->stream != NULL) {
@@ -158,13 +162,11 @@ static void on_grace(struct task *task)
     }
 }
 
-static void on_stop(struct task *task)
+static void on_loop_stop(struct task *task)
 {
-    struct rpc_server *self = container_of(task, struct rpc_server, stop_task);
+    struct rpc_loop *self = container_of(task, struct rpc_loop, stop_task);
     self->stopping = true;
-    tls_listener_close(self->listener);
-    self->listener = NULL;
-    timer_start(self->executor, &self->grace, self->grace_ms);
+    timer_start(self->executor, &self->grace, self->server->grace_ms);
     list_for_each(node, &self->connections) {
         struct rpc_connection *connection = container_of(node, struct rpc_connection, link);
         if (connection->requests == 0) {
@@ -174,6 +176,18 @@ static void on_stop(struct task *task)
     server_settle(self);
 }
 
+/* The listener closes first, so that no loop gets a connection after its stop. */
+static void on_stop(struct task *task)
+{
+    struct rpc_server *self = container_of(task, struct rpc_server, stop_task);
+    tls_listener_close(self->listener);
+    self->listener = NULL;
+    for (unsigned i = 1; i < self->loop_count; i++) {
+        executor_post(self->loops[i].executor, &self->loops[i].stop_task);
+    }
+    on_loop_stop(&self->loops[0].stop_task);
+}
+
 void rpc_server_stop(struct rpc_server *self, uint32_t grace_ms, void (*stopped)(void *data), void *data)
 {
     ASSERT(self->stopped == NULL);
@@ -181,7 +195,7 @@ void rpc_server_stop(struct rpc_server *self, uint32_t grace_ms, void (*stopped)
     self->stopped_data = data;
     self->grace_ms = grace_ms;
     self->stop_task.run = on_stop;
-    executor_post(self->executor, &self->stop_task);
+    executor_post(self->loops[0].executor, &self->stop_task);
 }
 
 void rpc_server_destroy(struct rpc_server *self)
@@ -189,12 +203,31 @@ void rpc_server_destroy(struct rpc_server *self)
     if (self == NULL) {
         return;
     }
-    ASSERT(self->stopped_called);
-    mem_free(self->barred);
+    ASSERT(atomic_load(&self->running_loops) == 0);
+    for (unsigned i = 0; i < self->loop_count; i++) {
+        id_table_free(&self->loops[i].barred);
+    }
+    mem_free(self->loops);
     mem_free(self);
 }
 
 /* ---- opening ---- */
+
+static void loops_init(struct rpc_server *self)
+{
+    self->loop_count = 1 + self->config.more_loop_count;
+    self->loops = mem_zalloc(self->loop_count * sizeof(*self->loops));
+    atomic_store(&self->running_loops, self->loop_count);
+    for (unsigned i = 0; i < self->loop_count; i++) {
+        struct rpc_loop *loop = &self->loops[i];
+        loop->server = self;
+        loop->executor = loop_executor(i == 0 ? self->config.loop : self->config.more_loops[i - 1]);
+        loop->stop_task.run = on_loop_stop;
+        loop->grace.task.run = on_grace;
+        list_init(&loop->connections);
+        list_init(&loop->strangers);
+    }
+}
 
 enum errc rpc_server_open(const struct rpc_server_config *config, const char *address, struct rpc_server **ret_server,
                           struct error *e)
@@ -202,16 +235,17 @@ enum errc rpc_server_open(const struct rpc_server_config *config, const char *ad
     struct rpc_server *self = mem_zalloc(sizeof(*self));
     self->config = *config;
     limits_set(&self->limits, &config->limits);
-    self->executor = loop_executor(config->loop);
-    self->grace.task.run = on_grace;
-    list_init(&self->connections);
-    list_init(&self->strangers);
+    loops_init(self);
     self->hello = (struct rpc_hello){ RPC_PROTOCOL_MIN, RPC_PROTOCOL_MAX, config->cluster, config->node, CAIRN_VERSION,
                                       (uint16_t)level_ours() };
-    enum errc rc = tls_listener_open(config->loop, config->tls, address, connection_accept, self, &self->listener, e);
+    enum errc rc = tls_listener_open(config->loop, config->tls, address, connection_accept, &self->loops[0], &self->listener, e);
     if (rc != ERRC_OK) {
+        mem_free(self->loops);
         mem_free(self);
         return rc;
+    }
+    for (unsigned i = 1; i < self->loop_count; i++) {
+        tls_listener_share(self->listener, config->more_loops[i - 1], &self->loops[i]);
     }
     self->port = tls_listener_port(self->listener);
     *ret_server = self;

@@ -5,6 +5,7 @@
 #ifndef COMMON_RPC_RPC_SERVER_PARTS_H
 #define COMMON_RPC_RPC_SERVER_PARTS_H
 
+#include "common/base/id_table.h"
 #include "common/base/list.h"
 #include "common/io/tls_stream.h"
 #include "common/rpc/rpc_frame.h"
@@ -17,33 +18,42 @@ struct route {
     uint16_t first;
     uint16_t last;
     struct rpc_channel *channel;
+    bool is_parallel;
 };
 
-/* Of the loop's thread, but for the counters. */
+/* The part of a server that belongs to one loop's thread. */
+struct rpc_loop {
+    struct rpc_server *server;
+    struct executor *executor;
+    struct list connections; /* struct rpc_connection: all */
+    struct list strangers;   /* those of them that have shown no certificate, the oldest first */
+    struct id_table barred;  /* struct node_id: nodes that were removed from the cluster */
+    bool stopping;
+    bool stopped;
+    struct task stop_task;
+    struct timer grace;
+};
+
+/* Constant once the first connection is accepted, but for the counters and what a stop sets. */
 struct rpc_server {
     struct rpc_server_config config;
     struct rpc_server_limits limits;
-    struct executor *executor;
+    struct rpc_loop *loops; /* the first listens, and calls the routes that are not parallel */
+    unsigned loop_count;
     struct tls_listener *listener; /* NULL once stopping */
     unsigned port;
     struct route routes[RPC_SERVER_ROUTES_MAX];
     unsigned route_count;
-    struct list connections; /* struct rpc_connection: all */
-    struct list strangers;   /* those of them that have shown no certificate, the oldest first */
-    unsigned stranger_count;
     struct rpc_hello hello;
-    struct node_id *barred;        /* nodes that were removed from the cluster */
-    unsigned barred_count;
 
-    bool stopping;
-    bool stopped_called;
     uint32_t grace_ms;
     struct task stop_task;
-    struct timer grace;
+    atomic_uint running_loops;
     void (*stopped)(void *data);
     void *stopped_data;
 
     atomic_uint_fast64_t connection_count;
+    atomic_uint stranger_count, member_count;
     atomic_uint_fast64_t requests;
     atomic_uint_fast64_t bytes;
     atomic_uint_fast64_t calls;
@@ -53,8 +63,9 @@ struct rpc_server {
 
 struct rpc_connection {
     struct rpc_server *server;
+    struct rpc_loop *loop;
     struct list link;
-    struct list stranger_link; /* in the server's list while is_stranger */
+    struct list stranger_link; /* in the loop's list while is_stranger */
     bool is_stranger;          /* counts as one: no certificate of ours has been seen, and its stream is open */
     struct tls_stream *stream; /* NULL once closed */
     struct rpc_peer peer;
@@ -80,13 +91,13 @@ struct rpc_request {
     struct rpc_frame frame;
     uint64_t weight;             /* bytes that it counts for */
     uint64_t run_ns;             /* when it was whole */
-    struct rpc_channel *channel; /* NULL: `call.error` is the answer */
+    const struct route *route;   /* NULL: `call.error` is the answer */
     struct enc prefix;           /* of the reply */
     struct tls_write write;
     struct slice parts[RPC_PAYLOADS_MAX + 2];
 };
 
-enum errc server_bar_check(const struct rpc_server *self, struct node_id node, struct error *e); /* DENIED: was removed */
+enum errc server_bar_check(const struct rpc_loop *loop, struct node_id node, struct error *e); /* DENIED: was removed */
 enum errc server_bar_error(struct error *e);
 enum errc server_level_check(const struct rpc_server *self, unsigned level, struct error *e); /* FORMAT: the peer is too old */
 
@@ -97,9 +108,9 @@ void connection_settle(struct rpc_connection *self);
 void connection_finish(struct rpc_connection *self);
 void connection_send(struct rpc_connection *self, struct tls_write *write);
 void server_refused(struct rpc_server *self, const char *address, const struct error *reason);
-/* When nothing is left of a stopping server. */
-void server_settle(struct rpc_server *self);
-struct rpc_channel *server_route_find(const struct rpc_server *self, uint16_t method);
+/* When nothing is left of a stopping loop. The server may be gone afterwards. */
+void server_settle(struct rpc_loop *loop);
+const struct route *server_route_find(const struct rpc_server *self, uint16_t method);
 
 /* A request's header is there: decides whether its body is wanted. */
 struct rpc_request *request_begin(struct rpc_connection *connection, const struct rpc_frame_header *header);

@@ -10,24 +10,27 @@ static bool changes_shards(unsigned method)
            method == RPC_NODE_SHARD_LEND || method == RPC_NODE_SHARD_FILL || method == RPC_NODE_SHARD_PERMIT;
 }
 
-static bool is_leader(struct node_fence *fence, struct node_id voter)
+/* The guard is held until the call is queued. Otherwise the next leader's calls could overtake it on another loop. */
+static bool change_start(struct node_fence *fence, struct rpc_call *call)
 {
     (void)pthread_mutex_lock(&fence->guard);
-    bool is = node_id_equal(fence->leader, voter);
+    const bool is_leader = node_id_equal(fence->leader, call->peer->node);
+    if (is_leader) {
+        rpc_call_start(fence->node, call);
+    }
     (void)pthread_mutex_unlock(&fence->guard);
-    return is;
+    return is_leader;
 }
 
 static void on_call(struct rpc_channel *channel, struct rpc_call *call)
 {
     struct node_fence *fence = container_of(channel, struct node_fence, channel);
-    if (call->peer != NULL && call->peer->role == ROLE_METADATA && changes_shards(call->method) &&
-        !is_leader(fence, call->peer->node)) {
+    if (call->peer == NULL || call->peer->role != ROLE_METADATA || !changes_shards(call->method)) {
+        rpc_call_start(fence->node, call);
+    } else if (!change_start(fence, call)) {
         rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE,
                                         "only the leader may change shards, and this voter was not the leader when the node last checked"));
-        return;
     }
-    rpc_call_start(fence->node, call);
 }
 
 static const struct rpc_channel_vt fence_vt = { on_call };

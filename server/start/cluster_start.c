@@ -35,6 +35,10 @@
 #define CLASS_K_DEFAULT 4
 #define CLASS_M_DEFAULT 2
 
+#define PORT_DISKS_BY_DEFAULT  32
+#define PORT_REQUESTS_PER_DISK 256
+#define PORT_BYTES_PER_DISK    (UINT64_C(16) << 20)
+
 /* ---- all roles ---- */
 
 static enum errc step_probe(struct server *server, struct error *e)
@@ -59,12 +63,12 @@ static enum errc step_out_loop(struct server *server, struct error *e)
     return rc == ERRC_OK ? loop_start(cluster->out_loop, e) : rc;
 }
 
-/* A gateway spends up to two thirds of its time on them, with TLS above all (docs/concepts/scaling.md): as many as loops for S3. Voters and
- * storage nodes only repair. Apart from the loop to the voters, so that no metadata wait behind megabytes. */
+/* A gateway spends up to two thirds of its time on them, with TLS above all (docs/concepts/scaling.md): as many as loops for S3. Storage
+ * nodes need as many for repair. Apart from the loop to the voters, so that no metadata wait behind megabytes. */
 static enum errc step_node_loops(struct server *server, struct error *e)
 {
     struct cluster *cluster = server->cluster;
-    unsigned count = server->options.command == SERVER_GATEWAY ? server_threads(server) : 1;
+    unsigned count = server->options.command == SERVER_METADATA ? 1 : server_threads(server);
     return server_loops_start(server, "rpc-nodes", count, cluster->node_loops, &cluster->node_loop_count, e);
 }
 
@@ -85,6 +89,13 @@ static unsigned level_spoken(void *voter)
     return voter_level(voter);
 }
 
+/* Many disks need more calls in flight than the defaults allow. */
+static struct rpc_server_limits port_limits(const struct server *server)
+{
+    const unsigned count = server->dirs.count > PORT_DISKS_BY_DEFAULT ? server->dirs.count : 0;
+    return (struct rpc_server_limits){ .requests = count * PORT_REQUESTS_PER_DISK, .bytes = count * PORT_BYTES_PER_DISK };
+}
+
 static void port_open_there(void *data)
 {
     struct port_open *open = data;
@@ -92,9 +103,16 @@ static void port_open_there(void *data)
     struct cluster *cluster = server->cluster;
     char address[SERVER_ADDRESS_TEXT_BYTES];
     server_address_text(&server->options.listen, address);
-    const struct rpc_server_config config = { .env = server->env, .loop = cluster->in_loop, .tls = cluster->tls,
-                                              .cluster = cluster->identity.cluster, .node = cluster->identity.node,
-                                              .level = server->voter != NULL ? level_spoken : NULL, .data = server->voter };
+    const struct rpc_server_config config = { .env = server->env,
+                                              .loop = cluster->in_loop,
+                                              .more_loops = cluster->port_loops,
+                                              .more_loop_count = cluster->port_loop_count,
+                                              .limits = port_limits(server),
+                                              .tls = cluster->tls,
+                                              .cluster = cluster->identity.cluster,
+                                              .node = cluster->identity.node,
+                                              .level = server->voter != NULL ? level_spoken : NULL,
+                                              .data = server->voter };
     open->rc = rpc_server_open(&config, address, &cluster->port, open->e);
     if (open->rc != ERRC_OK) {
         return;
@@ -108,7 +126,7 @@ static void port_open_there(void *data)
         cluster_node_service_init(server);
         node_permits_init(&cluster->permits, server->env, node_channel(server->node));
         node_fence_init(&cluster->fence, &cluster->permits.channel);
-        service_route(cluster->port, RPC_SERVICE_NODE, &cluster->fence.channel);
+        rpc_server_route_parallel(cluster->port, RPC_SERVICE_NODE, RPC_SERVICE_LAST(RPC_SERVICE_NODE), &cluster->fence.channel);
         rpc_server_route(cluster->port, RPC_ADMIN_REQUEST, RPC_ADMIN_REQUEST, &cluster->service);
         rpc_server_route(cluster->port, RPC_KEY_COPY_PUT, RPC_KEY_COPY_LIST, &cluster->service);
     }
@@ -122,6 +140,9 @@ static enum errc step_port(struct server *server, struct error *e)
     struct port_open open = { .server = server, .e = e };
     enum errc rc = loop_create(server->env, "rpc-in", &cluster->in_loop, e);
     rc = rc == ERRC_OK ? loop_start(cluster->in_loop, e) : rc;
+    if (rc == ERRC_OK && server->node != NULL) {
+        rc = server_loops_start(server, "rpc-in", server_threads(server) - 1, cluster->port_loops, &cluster->port_loop_count, e);
+    }
     if (rc == ERRC_OK) {
         wait_run(loop_executor(cluster->in_loop), port_open_there, &open);
         rc = open.rc;
@@ -446,6 +467,9 @@ void cluster_free(struct server *server)
     enc_free(&cluster->removed.ids);
     cluster_hand_free(cluster->hand);
     loop_end(cluster->in_loop);
+    for (unsigned i = 0; i < cluster->port_loop_count; i++) {
+        loop_end(cluster->port_loops[i]);
+    }
     loop_end(cluster->out_loop);
     for (unsigned i = 0; i < cluster->node_loop_count; i++) {
         loop_end(cluster->node_loops[i]);

@@ -175,7 +175,7 @@ static unsigned connections(void)
 #define ORDERED 400
 #define ORDERS 3 /* odd: two connections taken in turn would part an order */
 
-/* Bulk calls have two connections; those of one order arrive as they were started all the same. */
+/* Bulk calls have several connections; those of one order arrive as they were started all the same. */
 static void order_is_kept(void **state)
 {
     (void)state;
@@ -198,7 +198,7 @@ static void order_is_kept(void **state)
     for (unsigned i = 0; i < ORDERED; i++) {
         rpc_call_release(&calls[i].call);
     }
-    assert_int_equal(connections(), 2);
+    assert_in_range(connections(), 2, 8);
     assert_int_equal(atomic_load(&world.disordered), 0);
     buffer_unref(small);
     buffer_unref(large);
