@@ -158,9 +158,8 @@ struct care_state {                    /* care executor */
     bool scrub_running;
     struct index_scrub scrub;
     struct index_pace pace;
-    uint64_t scrub_unsaved_bytes;
     uint64_t scrub_step_ns; /* when the next step is due at the present rate */
-    uint64_t scrub_flushed_ns;
+    uint64_t scrub_saved_ns, scrub_flushed_ns;
     struct node_op *verifies[VERIFY_ROUND_MAX]; /* SHARD_VERIFY calls that wait for the next round */
     unsigned verify_count;
 };

@@ -10,7 +10,7 @@
 #include "common/base/mem.h"
 #include "storage-node/node_spans.h"
 
-#define SAVE_EVERY_BYTES (256ull << 20)
+#define SAVE_EVERY_NS     (30 * UINT64_C(1000000000))
 #define PASS_PAUSE_MS 30000  /* between two passes, which on a disk with little are short and end with a sync */
 #define STEP_DELAY_MS_MAX 60000
 #define FIND_BYTES (64u << 10)  /* finding a shard takes as long as reading and checking so many bytes: many are small */
@@ -60,7 +60,7 @@ static void scrub_save(struct node_disk *disk)
     save->log.kind = LOG_NOTE;
     save->log.note = save_note;
     save->log.done = save_done;
-    disk->care.scrub_unsaved_bytes = 0;
+    disk->care.scrub_saved_ns = env_now_ns(disk->env);
     atomic_fetch_add(&disk->pending, 1);
     log_submit(disk, &save->log);
 }
@@ -265,8 +265,7 @@ static void step_record(struct node_disk *disk, const struct step *step)
     struct care_state *care = &disk->care;
     care->scrub.next = step->next;
     care->pace.done_cost += step->cost + step->skipped_cost;
-    care->scrub_unsaved_bytes += step->cost;
-    if (care->scrub_unsaved_bytes >= SAVE_EVERY_BYTES) {
+    if (env_now_ns(disk->env) - care->scrub_saved_ns >= SAVE_EVERY_NS) {
         scrub_save(disk);
     }
     scrub_publish(disk);

@@ -538,6 +538,7 @@ static void the_segments_of_another_disk_are_left_alone(void **state)
     assert_int_equal(node_client_stream(&f.client, &shard, 2), ERRC_OK);
     node_fixture_stop(&f);
     assert_int_equal(node_fixture_start(&f), DISK_ONLINE);
+    assert_int_equal(node_client_read(&f.client, &shard), ERRC_OK); /* a file is known by its inode from its first use on */
     shell_in(&f, "mv segments own && cp -a own segments");
     uint64_t id = 1;
     (void)node_client_free(&f.client, &id, 1); /* refused if the disk is out of service before the reply */
@@ -930,6 +931,12 @@ static void a_segment_without_a_header_is_kept_for_what_is_in_it(void **state)
             zero_from(path, 0, 4096 + 400000);
         }
     }
+    assert_int_equal(node_fixture_start(&f), DISK_ONLINE);
+    const struct test_shard second = { .id = 2, .bytes = 400000, .cell_bytes = 64 << 10 };
+    assert_int_equal(node_client_read(&f.client, &second), ERRC_CORRUPT);
+    node_fixture_stop(&f);
+    segments = segment_count(&f); /* the log may have been compacted */
+    shell_in(&f, "rm -r index");
     assert_int_equal(node_fixture_start(&f), DISK_FENCED);
     assert_int_equal(segment_count(&f), segments);
     node_fixture_done(&f);

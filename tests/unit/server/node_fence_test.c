@@ -88,12 +88,29 @@ static void one_that_led(void **state)
     assert_false(passes(RPC_NODE_SHARD_FREE, ROLE_METADATA, b));
 }
 
+static void on_call_guarded(struct rpc_channel *channel, struct rpc_call *call)
+{
+    assert_int_not_equal(pthread_mutex_trylock(&fence.guard), 0);
+    on_call(channel, call);
+}
+
+static void the_leader_stays_until_its_change_is_queued(void **state)
+{
+    static const struct rpc_channel_vt guarded_vt = { on_call_guarded };
+    static struct rpc_channel guarded = { &guarded_vt };
+    (void)state;
+    node_fence_init(&fence, &guarded);
+    node_fence_heard(&fence, a, true, 5);
+    assert_true(passes(RPC_NODE_SHARD_FREE, ROLE_METADATA, a));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nobody_before_one_leads),
         cmocka_unit_test(only_the_leader),
         cmocka_unit_test(one_that_led),
+        cmocka_unit_test(the_leader_stays_until_its_change_is_queued),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
