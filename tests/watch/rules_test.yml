@@ -36,6 +36,23 @@ tests:
               summary: The disk s1:/d1 last completed a scrub 10d 0h 0m 0s ago.
               runbook: operate/alerts.md#cairnscrublate
 
+  - name: a scrub that has missed its period is overdue
+    interval: 1m
+    input_series:
+      - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="v1"}', values: '1x70'}
+      - {series: 'cairn_disk_info{cairn="a",job="j",instance="v1",disk="slow",node="s1",path="/d1"}', values: '1x70'}
+      - {series: 'cairn_disk_info{cairn="a",job="j",instance="v1",disk="fast",node="s1",path="/d2"}', values: '1x70'}
+      - {series: 'cairn_disk_scrub_overdue_seconds{cairn="a",job="j",instance="v1",disk="slow"}', values: '86400x70'}
+      - {series: 'cairn_disk_scrub_overdue_seconds{cairn="a",job="j",instance="v1",disk="fast"}', values: '0x70'}
+    alert_rule_test:
+      - eval_time: 65m
+        alertname: CairnScrubOverdue
+        exp_alerts:
+          - exp_labels: {cairn: a, disk: slow, node: s1, path: /d1, severity: warning}
+            exp_annotations:
+              summary: The scrub of the disk s1:/d1 is overdue by 1d 0h 0m 0s.
+              runbook: operate/alerts.md#cairnscruboverdue
+
   - name: a lost disk is one alert for two voters, and lasts through a minute without a leader
     interval: 1m
     input_series:

@@ -23,7 +23,7 @@ COSTS = (  # role, how it is called, what varies, loads
 # Threads of which a process has only so many, however many cores there are. A gateway has two loops for each core beside them, for S3 and
 # to storage nodes.
 OF_A_VOTER = {"rpc-in": 1, "rpc-out": 1, "meta": 1, "meta-log": 1, "meta-read": 2}
-THREADS = {"gateway": {"rpc-out": 1}, "leader": OF_A_VOTER, "metadata": OF_A_VOTER, "storage-node": {"rpc-in": 1}}
+THREADS = {"gateway": {"rpc-out": 1}, "leader": OF_A_VOTER, "metadata": OF_A_VOTER}
 FULL = 0.7  # of a core or thread that is planned with; beyond it requests wait long for one another
 MIXES = (  # requests or GiB in a second
     ("small objects", {GET: 5000, PUT: 1000, DELETE: 500, LIST: 10}),
@@ -58,7 +58,7 @@ def bounds(figures, load):
     """Requests or GiB in a second that fill a core of a gateway, a gateway, a storage node, and the leader."""
     used = typical(figures, load)
     return [rounded(1 / max(seconds, 1e-6)) for seconds in (cpu(used, "gateway"), fullest(used, "gateway")[0],
-                                                            fullest(used, "storage-node")[0], fullest(used, "leader")[0])]
+                                                            cpu(used, "storage-node"), fullest(used, "leader")[0])]
 
 
 def cost_rows(figures):

@@ -29,6 +29,10 @@ static json_t *disk_json(struct server *server, const struct node_scrub_view *vi
     json_number_set(json, "bytes_checked", view->bytes);
     json_number_set(json, "shards", view->shards_there);
     json_number_set(json, "damaged_shards", view->damaged);
+    json_number_set(json, "period_seconds", server->options.scrub_every_s);
+    json_number_set(json, "due_in_seconds", view->due_wall_ms > now_ms ? (view->due_wall_ms - now_ms) / 1000 : 0);
+    json_number_set(json, "overdue_seconds", view->overdue_s);
+    json_number_set(json, "target_bytes_per_second", view->bytes_per_second);
     return json;
 }
 
