@@ -17,7 +17,7 @@ exclude=
 longest='node_store|node_hang|node_fault|object_stream|log_voter|repair_walk|http_front|kv_rocksdb|background'
 if [ "$preset" = quick ]; then
     preset=release
-    longest+='|kv_dying_disk|repair_clients_sim|repair_scale_sim|node_index|rpc_matrix'
+    longest+='|kv_dying_disk|repair_clients_sim|repair_scale_sim|node_index|node_scale|rpc_matrix'
     export CLUSTER_SEEDS=10 CAIRN_SIM_RUNS=20 JOURNAL_SEEDS=25 NODE_SIM_RUNS=10 VOTER_SIM_RUNS=10 TIER_SEEDS=4
 fi
 if [ "$preset" = tsan ]; then

@@ -55,7 +55,7 @@ def rounded(value):
 
 
 def bounds(figures, load):
-    """Requests or GiB in a second that fill a core of a gateway, a gateway, a storage node, and the leader."""
+    """Requests or GiB in a second that fill a core of a gateway, a gateway, a core of a storage node, and the leader."""
     used = typical(figures, load)
     return [rounded(1 / max(seconds, 1e-6)) for seconds in (cpu(used, "gateway"), fullest(used, "gateway")[0],
                                                             cpu(used, "storage-node"), fullest(used, "leader")[0])]
@@ -122,10 +122,10 @@ def section(figures, source, link):
     return ["## Measured", "", f"{source} Costs: {link}.", "",
             "**Bounds.** What fills a core or a thread in each second, with one gateway, three voters and three storage nodes. Beside it what",
             "a request or GiB takes: entries of the voters' log, and bytes that the gateway receives from all sides.", "",
-            "| | a core of a gateway | a gateway | a storage node | the leader (thread) | entries | received |",
+            "| | a core of a gateway | a gateway | a core of a storage node | the leader (thread) | entries | received |",
             "|---|---|---|---|---|---|---|", *bound_rows(figures), "",
             "**Reads.** How many fill the voters, as a multiple of what fills one that is alone; the thread that is full first.", "",
             "| | voters | by the leader | by each other |", "|---|---|---|---|", *read_rows(figures), "",
             f"**Loads.** What each wants in a second, with cores and threads that are {FULL:.0%} busy.", example(figures), "",
-            "| load in a second | cores of gateways | gateways | storage nodes | the leader is busy | can grow, times |",
+            "| load in a second | cores of gateways | gateways | cores of storage nodes | the leader is busy | can grow, times |",
             "|---|---|---|---|---|---|", *mix_rows(figures)]
