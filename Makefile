@@ -179,6 +179,11 @@ bench-placement: ## CPU time of choosing an extent's disks, at 6, 4,096 and 32,7
 	@tools/build.sh release bench_placement
 	@build/release/tests/bench_placement
 
+.PHONY: bench-node
+bench-node: ## the start of a disk with 300,000 segments, and the shares of a node's two network loops
+	@tools/build.sh release cairn node_scale_test
+	@tests/recovery/large_nodes.py a_disk_with_300000_segments_opens_few two_loops_share_a_gateways_traffic
+
 bench-tail: build ## p99 with a slow disk, and rates under overload (3 minutes)
 	@tools/bench/tail.py
 

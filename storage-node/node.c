@@ -366,7 +366,7 @@ static void op_start(struct node_op *op)
 
 /* ---- status ---- */
 
-static void status_entry(struct node_disk *disk, struct node_disk_status_entry *entry)
+static void status_entry(struct node_disk *disk, bool tells_overdue, struct node_disk_status_entry *entry)
 {
     enum disk_state state = disk_state(disk);
     uint64_t pass = atomic_load(&disk->scrub_pass_wall_ms);
@@ -383,6 +383,7 @@ static void status_entry(struct node_disk *disk, struct node_disk_status_entry *
         .shard_count = atomic_load(&disk->shard_count),
         .write_queue_bytes = atomic_load(&disk->write_queue_bytes),
         .fsync_count = atomic_load(&disk->fsync_count),
+        .scrub_overdue_s = tells_overdue ? scrub_overdue_s(disk) : 0,
         .scrub_age_ms = pass == 0 ? UINT64_MAX : (now > pass ? now - pass : 0),
     };
 }
@@ -398,7 +399,7 @@ static void status_call(struct node *node, struct rpc_call *call)
     for (unsigned i = 0; i < NODE_DISKS_MAX; i++) {
         struct node_disk *disk = atomic_load(&node->disks[i]);
         if (disk != NULL && (disk_id_is_zero(message.disk) || disk_id_equal(message.disk, disk->id))) {
-            status_entry(disk, &reply->entries[reply->count++]);
+            status_entry(disk, call->peer == NULL || call->peer->level >= LEVEL_LARGE, &reply->entries[reply->count++]);
         }
     }
     bool found = reply->count > 0 || disk_id_is_zero(message.disk);

@@ -143,6 +143,32 @@ static FIELDS(node_shard_list_reply,
     PACKED(node_shard_list_reply, count, names, UINT32_MAX, NAME_BYTES),
     BOOL(node_shard_list_reply, more));
 
+/* In place of an age. A disk that is on time thus has the encoding that older releases know. */
+#define SCRUB_OVERDUE_MARK (UINT64_MAX - 0xff)
+
+static void scrub_state_encode(struct enc *enc, const void *in)
+{
+    const struct node_disk_status_entry *entry = in;
+    if (entry->scrub_overdue_s > 0) {
+        enc_u64(enc, SCRUB_OVERDUE_MARK);
+        enc_uint(enc, entry->scrub_overdue_s);
+    }
+    enc_u64(enc, entry->scrub_age_ms);
+}
+
+static void scrub_state_decode(struct dec *dec, void *ret)
+{
+    struct node_disk_status_entry *entry = ret;
+    entry->scrub_age_ms = dec_u64(dec);
+    if (entry->scrub_age_ms == SCRUB_OVERDUE_MARK) {
+        entry->scrub_overdue_s = dec_uint(dec);
+        entry->scrub_age_ms = dec_u64(dec);
+        dec->failed = dec->failed || entry->scrub_overdue_s == 0;
+    }
+}
+
+static const struct fields scrub_state_fields = { .encode = scrub_state_encode, .decode = scrub_state_decode, .least_bytes = 8 };
+
 static FIELDS(node_disk_status, RAW(node_disk_status, disk.bytes));
 static FIELDS(node_disk_status_entry,
     RAW(node_disk_status_entry, disk.bytes),
@@ -158,7 +184,7 @@ static FIELDS(node_disk_status_entry,
     UINT(node_disk_status_entry, shard_count),
     UINT(node_disk_status_entry, write_queue_bytes),
     UINT(node_disk_status_entry, fsync_count),
-    U64(node_disk_status_entry, scrub_age_ms));
+    SAME(scrub_state));
 static FIELDS(node_disk_status_reply,
     LIST(node_disk_status_reply, count, entries, NODE_DISKS_MAX, node_disk_status_entry));
 

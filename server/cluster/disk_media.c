@@ -7,11 +7,14 @@
 #include "server/config/medium_option.h"
 
 /* The option names a directory as it was given, which may be a link or a relative path. */
-static struct disk_medium dir_medium(const struct server *server, unsigned index)
+struct disk_medium disk_medium_of_dir(const struct server *server, const struct data_dir *dir)
 {
     const struct server_options *options = &server->options;
-    const struct data_dir *dir = &server->dirs.dirs[index];
-    const uint8_t given = medium_option_find(options, index < options->dir_count ? options->dirs[index] : dir->path);
+    const char *name = dir->path;
+    for (unsigned i = 0; i < options->dir_count; i++) {
+        name = dir == &server->dirs.dirs[i] ? options->dirs[i] : name;
+    }
+    const uint8_t given = medium_option_find(options, name);
     if (given != MEDIUM_ANY) {
         return (struct disk_medium){ given, MEDIUM_FROM_OPTION };
     }
@@ -24,7 +27,7 @@ static struct disk_medium own_medium(struct server *server, struct disk_id id)
     (void)pthread_mutex_lock(&server->dirs_lock);
     for (unsigned i = 0; i < server->dirs.count; i++) {
         if (server->dirs.dirs[i].kind == DATA_DIR_KNOWN && disk_id_equal(server->dirs.dirs[i].disk, id)) {
-            found = dir_medium(server, i);
+            found = disk_medium_of_dir(server, &server->dirs.dirs[i]);
             break;
         }
     }

@@ -9,12 +9,15 @@
 
 #include "common/messages/metadata_messages.h"
 
+struct data_dir;
 struct server;
 
 struct disk_medium {
     uint8_t medium, source;
 };
 
+/* From --medium, or else as detected. */
+struct disk_medium disk_medium_of_dir(const struct server *server, const struct data_dir *dir);
 /* Copies this process's encoded node_disk_status_reply, and adds the media. Any thread. */
 void disk_media_add(struct server *server, struct slice report, struct enc *out);
 

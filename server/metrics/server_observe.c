@@ -52,6 +52,7 @@ static const struct disk_gauge disk_gauges[] = {
     GAUGE("shards", "gauge", shard_count, "Shards on the disk."),
     GAUGE("write_queue_bytes", "gauge", write_queue_bytes, "Bytes waiting to be synced."),
     GAUGE("fsyncs_total", "counter", fsync_count, "Syncs since the start."),
+    GAUGE("scrub_overdue_seconds", "gauge", scrub_overdue_s, "Time since the current scrub should have been complete, or 0."),
 #undef GAUGE
 };
 

@@ -110,6 +110,7 @@ static json_t *disk_json(struct server *server, const struct meta_cluster_reply 
     json_number_set(json, "shards", entry->shard_count);
     json_number_set(json, "write_queue_bytes", entry->write_queue_bytes);
     json_number_set(json, "fsyncs", entry->fsync_count);
+    json_number_set(json, "scrub_overdue_seconds", entry->scrub_overdue_s);
     (void)json_object_set_new(json, "scrub_age_seconds",
                               entry->scrub_age_ms == UINT64_MAX ? json_null()
                                                                 : json_integer((json_int_t)(entry->scrub_age_ms / 1000)));

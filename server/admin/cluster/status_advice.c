@@ -232,6 +232,10 @@ static void limits_advise(const struct advice *advice)
                "%lld processes have joined; from %d on, new gateways are refused. Let gateways keep their --data when they restart.",
                number_of(status, "processes_joined"), CLUSTER_JOINED_MAX);
     }
+    if (number_of(status, "scrubs_overdue") > 0) {
+        advise(advice->notices, "scrub_overdue", "cairn scrub status", "The scrub of %lld disks has not finished within --scrub-every.",
+               number_of(status, "scrubs_overdue"));
+    }
     if (number_of(status, "voters_full") > 0) {
         advise(advice->notices, "voter_full", "cairn metadata list",
                "The disks of %lld metadata voters are full (their logs say metadata_full). Add space there.",

@@ -133,6 +133,16 @@ static json_t *unknown_processes_json(struct server *server, const struct meta_c
     return search.found;
 }
 
+static unsigned overdue_scrub_count(const struct disk_reports *heard)
+{
+    unsigned count = 0;
+    for (uint32_t i = 0; i < heard->table.count; i++) {
+        const struct node_disk_status_entry *entry = id_table_at(&heard->table, i);
+        count += entry->scrub_overdue_s > 0 ? 1 : 0;
+    }
+    return count;
+}
+
 void status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *heard, json_t *status)
 {
     struct upkeep_setting upkeep;
@@ -141,6 +151,7 @@ void status_facts_add(struct server *server, const struct meta_cluster_reply *ma
     (void)json_object_set_new(status, "repair_paused", json_boolean(is_paused));
     (void)json_object_set_new(status, "disks_away", admin_disks_away_json(server, map));
     codes_add(server, map, status);
+    json_number_set(status, "scrubs_overdue", overdue_scrub_count(heard));
     (void)json_object_set_new(status, "recovery_file_exported", json_boolean(admin_recovery_is_exported(server)));
     if (server->cluster == NULL) {
         return;

@@ -6,6 +6,7 @@
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/disk_media.h"
+#include "server/cluster/disk_sizing.h"
 #include "server/config/environment.h"
 #include "server/server.h"
 
@@ -35,10 +36,9 @@ uint64_t server_uploads_bytes_max(void)
 
 struct node_disk_config server_disk_config(const struct server *server, const struct data_dir *dir)
 {
-    const struct node_disk_options options = {
-        .queue_bytes_max = server_uploads_bytes_max(),
-        .scrub_period_ms = server->options.scrub_every_s * UINT64_C(1000),
-    };
+    struct node_disk_options options = disk_sizing(host_resources(), server->dirs.count, disk_medium_of_dir(server, dir).medium);
+    options.queue_bytes_max = server_uploads_bytes_max();
+    options.scrub_period_ms = server->options.scrub_every_s * UINT64_C(1000);
     return (struct node_disk_config){ .id = dir->disk, .path = dir->path, .options = options };
 }
 

@@ -90,6 +90,8 @@ static void every_message_round_trips(void **state)
     status_reply->entries[1] = (struct node_disk_status_entry){
         .state = DISK_FENCED, .path = slice_str("/d"), .reason = slice_str("gone"), .scrub_age_ms = UINT64_MAX };
     ROUND_TRIP(node_disk_status_reply, status_reply);
+    status_reply->entries[0].scrub_overdue_s = 300;
+    ROUND_TRIP(node_disk_status_reply, status_reply);
     mem_free(status_reply);
 }
 

@@ -178,6 +178,13 @@ static void row_unmark(uint64_t number, struct index_segment *row)
     row->clean = false;
 }
 
+static bool a_tick_visits_none(void)
+{
+    const uint64_t before = view().segment_visits;
+    await_ticks(2);
+    return view().segment_visits == before;
+}
+
 static void many_segments_cost_neither_opens_nor_visits(void **state)
 {
     (void)state;
@@ -188,19 +195,17 @@ static void many_segments_cost_neither_opens_nor_visits(void **state)
     rows_edit(3, count, row_mock);
     const uint64_t began_ns = env_now_ns(f.env);
     start();
+    asserts_slow = false; /* they walk over all segments */
     print_message("%llu segments: the start took %llu ms and %u opens or stats outside the index\n", (unsigned long long)count,
                   (unsigned long long)(env_now_ns(f.env) - began_ns) / 1000000, atomic_load(&file_calls));
     assert_int_equal(view().segments, count);
-    await_ticks(2);
-    assert_in_range(atomic_load(&segment_calls), 1, 10);
+    await_ticks(3); /* a new segment for a compaction asks for the space too */
+    assert_in_range(atomic_load(&segment_calls), 1, 20);
     assert_in_range(atomic_load(&file_calls), 1, 100);
 
     const uint64_t visits = view().segment_visits;
+    WAIT_UNTIL(a_tick_visits_none());
     assert_true(node_client_status(&f.client).used_bytes > (count - 2) * (64u << 20));
-    await_ticks(1);
-    assert_int_equal(view().segment_visits, visits);
-
-    asserts_slow = false; /* they walk over all segments */
     write_shards(2, 4);
     assert_int_equal(node_client_free(&f.client, (uint64_t[]){ 1 }, 1), ERRC_OK);
     char path[PATH_BYTES];

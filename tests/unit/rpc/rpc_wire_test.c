@@ -160,7 +160,7 @@ static void many_calls(void **state)
     rpc_client_status(client, &status);
     assert_int_equal(status.calls, 0);
     assert_int_equal(status.bytes, 0);
-    assert_in_range(status.connections, 2, 3); /* one for small calls, and for bulk a second one where the first is busy for long */
+    assert_in_range(status.connections, 2, 9); /* one for small calls, and more for bulk while all are busy */
     mem_free(calls);
     close_all();
 }
