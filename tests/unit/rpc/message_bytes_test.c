@@ -83,6 +83,8 @@ static const struct {
     { "JOURNAL_READS", 0xac67ffec },
     { "MIGRATION_PUT", 0xf20be525 },
     { "meta_restores_reply", 0xc699fb99 },
+    { "meta_tallies_reply", 0x57d52a54 },
+    { "INDEX_FILL", 0x9176779d },
     { "GROUPS_PUT", 0x53da754a },
     { "VERSION_RESTORE", 0xeb51e61f },
     { "meta_bundles_reply", 0xfc60f87b },
