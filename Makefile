@@ -160,7 +160,7 @@ bench-growth: build ## one bucket at 10 thousand to 10 million objects (half an 
 	@tools/bench/journal_cost.py
 
 .PHONY: bench-state
-bench-state: ## requests, status, a start and the audit at 10 and 100 million objects (15 GB, 10 minutes; ARGS=--help)
+bench-state: ## requests, status, a start and the audit at 10 and 100 million objects (13 GB, 20 minutes; ARGS=--help)
 	@tools/build.sh release cairn bench_state
 	@tools/bench/state.py $(ARGS)
 

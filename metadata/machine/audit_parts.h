@@ -75,6 +75,7 @@ void audit_found(struct audit *a, const char *kind, const char *format, ...) __a
 /* An array that grows; the element is zeroed. */
 void *audit_grow(void *array, size_t *capacity, size_t count, size_t element_bytes);
 struct audit_bucket *audit_bucket_find(struct audit *a, uint64_t id); /* NULL: there is none */
+void audit_body_count(struct audit *a, struct slice key);
 
 /* audit_refs.c: extents and manifests against who names them */
 MUST_CHECK enum errc audit_extents(struct audit *a);

@@ -161,8 +161,11 @@ static enum errc refs_take(struct audit *a, struct pass *pass, struct slice byte
 
 static enum errc on_body_refs(struct audit *a, struct slice key, struct slice value, void *data)
 {
+    const struct pass *pass = data;
     struct body_record body;
-    (void)key;
+    if (pass->is_first) {
+        audit_body_count(a, key);
+    }
     enum errc rc = record_body_decode(value, &body);
     if (rc != ERRC_OK) {
         return record_error(a->e, rc, "a version's body");

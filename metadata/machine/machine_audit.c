@@ -251,17 +251,14 @@ static enum errc on_noncurrent(struct audit *a, struct slice key, struct slice v
     return ERRC_OK;
 }
 
-static enum errc on_body(struct audit *a, struct slice key, struct slice value, void *data)
+void audit_body_count(struct audit *a, struct slice key)
 {
     struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
-    (void)value;
-    (void)data;
     if (bucket != NULL) {
         bucket->bodies++;
     } else {
         a->gone_bodies++;
     }
-    return ERRC_OK;
 }
 
 static enum errc on_attributes(struct audit *a, struct slice key, struct slice value, void *data)
@@ -388,7 +385,7 @@ static enum errc on_state(struct audit *a, struct slice key, struct slice value,
     a->counts.index = position.index;
     const struct meta_status *status = &a->recorded.status;
     if (a->config->total_rows != NULL) {
-        atomic_store(a->config->total_rows, 3 * status->versions + 2 * status->extents + 4 * status->gc_items + 1);
+        atomic_store(a->config->total_rows, 2 * status->versions + 2 * status->extents + 4 * status->gc_items + 1);
     }
     return ERRC_OK;
 }
@@ -407,17 +404,9 @@ static enum errc rows_read(struct audit *a)
         { TABLE_BUCKET, on_bucket }, { TABLE_BUCKET_COUNTS, on_bucket_counts }, { TABLE_GC, on_gc },
     };
     static const struct audit_table rest[] = {
-        { TABLE_CURRENT, on_current },
-        { TABLE_NONCURRENT, on_noncurrent },
-        { TABLE_BODY, on_body },
-        { TABLE_UPLOAD, on_upload },
-        { TABLE_SESSION, on_session },
-        { TABLE_DOCUMENT, on_document },
-        { TABLE_ATTRIBUTES, on_attributes },
-        { TABLE_JOB, on_job },
-        { TABLE_ALIAS, on_replication },
-        { TABLE_LAG, on_replication },
-        { TABLE_TRACE, on_trace },
+        { TABLE_CURRENT, on_current },   { TABLE_NONCURRENT, on_noncurrent }, { TABLE_UPLOAD, on_upload }, { TABLE_SESSION, on_session },
+        { TABLE_DOCUMENT, on_document }, { TABLE_ATTRIBUTES, on_attributes }, { TABLE_JOB, on_job },       { TABLE_ALIAS, on_replication },
+        { TABLE_LAG, on_replication },   { TABLE_TRACE, on_trace },
     };
     const enum errc rc = audit_walk_all(a, first, sizeof(first) / sizeof(first[0]), NULL);
     ids_sort(a->gone_buckets, a->gone_count);

@@ -2,7 +2,7 @@
 """Compares the CPU time of requests, `cairn status`, a start and the audit at two sizes of the metadata.
 
 Each size is a local cluster with one voter, one gateway and three storage nodes, whose objects are made by tests/bench/state.c.
-The clusters stay in --data for later runs, and take about 130 bytes for each object. Do not run fsck on them: most shards do not exist.
+The clusters stay in --data for later runs, and take about 115 bytes for each object. Do not run fsck on them: most shards do not exist.
 The steps are `make`, `requests` and `audit`. The exit status is 1 if a cost grows by more than half.
 """
 import argparse
@@ -160,7 +160,7 @@ def measure_in_turns(clusters: list[Cluster], rounds: int, count: int) -> None:
         for cluster in clusters:
             stack.enter_context(cluster.running())
         for cluster in clusters * rounds:
-            cluster.measure_status("status", count // 20)
+            cluster.measure_status("status", count // 5)
         for name in REQUESTS:
             for cluster in clusters * rounds:
                 cluster.measure_requests(name, count)
@@ -168,7 +168,7 @@ def measure_in_turns(clusters: list[Cluster], rounds: int, count: int) -> None:
             until("the deleted objects are collected", lambda cluster=cluster: cluster.status()["gc_items"] == 0)  # type: ignore[misc]
             cluster.stop_a_node()
         for cluster in clusters * rounds:
-            cluster.measure_status("status with a node offline", count // 20)
+            cluster.measure_status("status with a node offline", count // 5)
 
 
 def report(small: Cluster, large: Cluster, title: str) -> bool:

@@ -310,19 +310,19 @@ static void the_rows_read_grow_linearly(void **state)
         const struct extent extent = fixture_extent(&w->f, 1000);
         object_put(w, "many", &extent);
         if (i == count / 10 || i == count) {
-            assert_in_range(rows_read(w, 16, &findings), 5 * i, 5 * i + other_rows);
+            assert_in_range(rows_read(w, 16, &findings), 4 * i, 4 * i + other_rows);
         }
     }
     key_version(&key, TABLE_BODY, w->bucket, slice_str("kb"), fixture_head(&w->f, w->bucket, "kb").row.seq);
     raw(w, &key, NULL);
-    assert_in_range(rows_read(w, 16, &findings), 8 * count, 8 * count + other_rows);
+    assert_in_range(rows_read(w, 16, &findings), 7 * count, 7 * count + other_rows);
     assert_int_equal(findings.references, 1);
 
     for (unsigned i = 0; i < count; i++) { /* so much damage is not all named, and does not hide the wrong reference */
         row_first(w, TABLE_EXTENT_GROUP, &key, &value);
         raw(w, &key, NULL);
     }
-    assert_in_range(rows_read(w, 600, &findings), 8 * count, 8 * count + other_rows);
+    assert_in_range(rows_read(w, 600, &findings), 7 * count, 7 * count + other_rows);
     assert_true(findings.references == 1 && findings.others >= AUDIT_NAMED_ENOUGH && findings.summaries == 1);
     enc_free(&value);
 }
