@@ -32,7 +32,7 @@ const char *medium_source_name(uint8_t source)
 
 enum errc medium_parse(const char *text, const char *none, uint8_t *ret_medium, struct error *e)
 {
-    for (uint8_t medium = MEDIUM_ANY; medium < MEDIUM_COUNT; medium++) {
+    for (uint8_t medium = MEDIUM_ANY; medium < (uint8_t)MEDIUM_COUNT; medium++) {
         const char *name = medium == MEDIUM_ANY ? none : medium_name(medium);
         if (name != NULL && strcasecmp(text, name) == 0) {
             *ret_medium = medium;

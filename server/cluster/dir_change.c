@@ -594,3 +594,14 @@ enum errc server_dir_judge(struct server *server, const char *path, const struct
     data_dirs_abandon(&looked);
     return rc;
 }
+
+bool server_dir_holds(struct server *server, const char *path, struct disk_id *ret_disk)
+{
+    struct superblock superblock;
+    struct error e = ERROR_INIT;
+    if (superblock_read(server->env, path, NULL, &superblock, &e) != ERRC_OK) {
+        return false;
+    }
+    *ret_disk = superblock.disk;
+    return true;
+}

@@ -29,5 +29,7 @@ MUST_CHECK enum errc server_dir_add(struct server *server, const char *path, con
 /* Would it be taken? The same errors; its size. Nothing of it changes. */
 MUST_CHECK enum errc server_dir_judge(struct server *server, const char *path, const struct disk_id *known, unsigned known_count,
                                       uint64_t *ret_bytes, struct error *e);
+/* False if the directory has no readable superblock. */
+bool server_dir_holds(struct server *server, const char *path, struct disk_id *ret_disk);
 
 #endif

@@ -8,6 +8,7 @@ import json
 import os
 import shutil
 import subprocess
+import tarfile
 from base64 import b64encode
 from hashlib import md5
 from pathlib import Path
@@ -21,6 +22,8 @@ BODY = pattern("media", 300_000)
 OPTIONS = ("--erasure", "2+1", "--medium", "hdd", "--medium", "nvme:*/fast?")
 RULE = b"""<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter><Prefix>aging</Prefix></Filter>
 <Transition><Days>0</Days><StorageClass>FAST</StorageClass></Transition></Rule></LifecycleConfiguration>"""
+REPLICATION = b"""<ReplicationConfiguration><Role>far</Role><Rule><Status>Enabled</Status><Prefix></Prefix>
+<Destination><Bucket>arn:aws:s3:::bucket</Bucket></Destination></Rule></ReplicationConfiguration>"""
 
 
 def cli_of(server):
@@ -47,6 +50,11 @@ def media(cli, key, bucket="bucket"):
 def advice(cli):
     status = ask(cli, "status")
     return {row["id"] for row in status["problems"] + status["notices"]}
+
+
+def configure(s3, bucket, name, document):
+    reply = s3.request("PUT", f"/{bucket}", f"{name}=", document, {"content-md5": b64encode(md5(document).digest()).decode()})
+    equal(reply.status, 200, f"{name}: {reply}")
 
 
 def classes_set(cli, s3):
@@ -76,7 +84,7 @@ def writes_and_moves_honor_the_medium(world):
             equal(media(cli, key), {medium}, f"{key} in {name}")
         get(s3, "bucket", "source", BODY)
     put(s3, "bucket", "aging", BODY)
-    equal(s3.request("PUT", "/bucket", "lifecycle=", RULE, {"content-md5": b64encode(md5(RULE).digest()).decode()}).status, 200, "the rule")
+    configure(s3, "bucket", "lifecycle", RULE)
     s3.make_bucket("later")
     put(s3, "later", "plain", BODY)
     equal(media(cli, "plain", "later"), {"hdd"}, "a new bucket follows STANDARD")
@@ -92,6 +100,28 @@ def writes_and_moves_honor_the_medium(world):
     true(ask(cli, "fsck")["clean"], "fsck")
 
 
+def migrated_and_replicated_objects_honor_the_medium(world):
+    server, cli, s3 = mixed_server(world, 3)
+    other = world.up([world.dir("other")])
+    for near, far in ((server, other), (other, server)):
+        cli_of(near)("remote", "add", "far", f"http://127.0.0.1:{far.port}", f"access-key={far.access}", f"secret-key={far.secret}",
+                     "--default")
+    cli("class", "set", "STANDARD_IA", "2+1", "--medium", "nvme")
+    source = other.s3()
+    source.make_bucket("old")
+    for client, bucket in ((source, "old"), (s3, "bucket")):
+        configure(client, bucket, "versioning", b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+    configure(source, "old", "replication", REPLICATION)
+    wanted = {"STANDARD": "hdd", "STANDARD_IA": "nvme"}
+    for name in wanted:
+        put(source, "old", name, BODY, name)
+    until("the replicas have arrived", lambda: all(s3.get("bucket", name).status == 200 for name in wanted))
+    source.request("DELETE", "/old", "replication=")
+    cli("migrate", "start", "far", "old", "--wait")
+    for name, medium in wanted.items():
+        equal((media(cli, name), media(cli, name, "old")), ({medium}, {medium}), name)
+
+
 def a_medium_is_corrected_and_inherited(world):
     server, cli, s3 = mixed_server(world, 4)
     put(s3, "bucket", "key", BODY, "FAST")
@@ -101,6 +131,8 @@ def a_medium_is_corrected_and_inherited(world):
     has(cli("disk", "medium", "ssd", lost, status=1), "2 nvme disks would be left")
     cli("disk", "medium", "ssd", lost, "--force")
     true("medium_short" in advice(cli), "the status notices it")
+    cli("class", "remove", "FAST")
+    true("medium_short" in advice(cli), "data remains on the medium")
     cli("disk", "medium", "auto", lost)
     equal(server.stop(), 0, "stop")
     server = world.up(sorted(str(path) for path in Path(lost).parent.iterdir()), *OPTIONS)
@@ -205,9 +237,39 @@ def repairs_and_drains(cluster):
     put(cluster.s3(), "bucket", "accepted", BODY)
 
 
+def commands_cope_with_many_disks_and_buckets(_world):
+    with_cluster(many_disks, nodes=3, disks=86, gateways=1)
+
+
+def many_disks(cluster):
+    """There are more disks, buckets and groups than one request, turn or page takes."""
+    cli, s3 = cluster.cli, cluster.s3()
+    for number in range(1001):
+        equal(s3.make_bucket(f"bucket{number}").status, 200, "a bucket")
+    cli("disk", "medium", "hdd", "*")
+    cli("class", "set", "STANDARD", "--medium", "hdd")
+    equal({bucket["medium"] for bucket in ask(cli, "bucket", "list")["buckets"]}, {"hdd"}, "all buckets follow")
+    text = cli("status")
+    has(text, "hdd: 258 of 258 disks online")
+    true(len(text.splitlines()) < 60, text)
+    bundle = os.path.join(cluster.folder, "support.tar.gz")
+    cli("support", "bundle", "--output", bundle)
+    with tarfile.open(bundle) as files:
+        topology = json.load(files.extractfile(next(name for name in files.getnames() if name.endswith("topology.json"))))
+    ids = [group["id"] for group in topology["groups"]]
+    true(len(ids) > 1000 and ids == list(range(1, len(ids) + 1)) and len(topology["disks"]) == 258, "the pages are joined")
+    twin, new = Path(cluster.folder, "twin"), Path(cluster.folder, "new")
+    twin.mkdir()
+    new.mkdir()
+    shutil.copy(Path(cluster.process("node2")["dirs"][0], "disk"), twin)
+    has(cli("disk", "add", "node1", str(twin), status=1), "current or former disk")
+    cli("disk", "add", "node1", str(new))
+
+
 CASES = {case.__name__: case for case in (writes_and_moves_honor_the_medium, a_medium_is_corrected_and_inherited, bad_input_is_refused,
                                           apply_sets_media, a_full_medium_refuses_only_its_own_writes,
-                                          a_cluster_repairs_and_drains_within_a_medium)}
+                                          migrated_and_replicated_objects_honor_the_medium,
+                                          a_cluster_repairs_and_drains_within_a_medium, commands_cope_with_many_disks_and_buckets)}
 
 if __name__ == "__main__":
     run_cases("media", CASES)

@@ -16,7 +16,6 @@
 #include "server/fsck/disk_logs.h"
 #include "service/json_set.h"
 #include "service/wait.h"
-#include "storage-node/superblock.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -76,7 +75,6 @@ static unsigned disk_add(const struct admin_query *query, bool takes, json_t **r
     const char *path = json_string_value(json_object_get(query->body, "path"));
     DISK_IDS(known, json_array_size(json_object_get(query->body, "known")));
     struct disk_id disk;
-    struct superblock superblock;
     uint64_t bytes = 0;
     if (path == NULL || path[0] != '/') {
         return server_fail(e, 400, "specify an absolute path");
@@ -94,8 +92,8 @@ static unsigned disk_add(const struct admin_query *query, bool takes, json_t **r
     if (takes) {
         json_id_set(*ret_json, "id", disk.bytes);
         bytes = disk_bytes(query->server, disk);
-    } else if (superblock_read(query->server->env, path, NULL, &superblock, NULL) == ERRC_OK) {
-        json_id_set(*ret_json, "holds", superblock.disk.bytes);
+    } else if (server_dir_holds(query->server, path, &disk)) {
+        json_id_set(*ret_json, "holds", disk.bytes);
     }
     json_number_set(*ret_json, "bytes", bytes);
     return 200;

@@ -5,6 +5,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
 #include "server/cluster/medium_room.h"
+#include "server/cluster/stripe_strength.h"
 #include "server/cluster/upkeep_setting.h"
 #include "server/server.h"
 #include "service/json_set.h"
@@ -43,6 +44,48 @@ static void suspects_find(struct server *server, const struct meta_cluster_reply
     }
 }
 
+static json_t *trouble_json(const struct meta_cluster_reply *map, struct layout_class code, const char *trouble)
+{
+    return json_pack("{s:s,s:o,s:s,s:i}", "medium", medium_name(code.medium), "erasure", json_sprintf("%u+%u", code.k, code.m), "trouble",
+                     trouble, "disks", (int)medium_room_disks(map, code.medium));
+}
+
+struct stranded_search {
+    const struct meta_cluster_reply *map;
+    unsigned disks[MEDIUM_COUNT];
+    struct code_set *judged;
+    json_t *troubled;
+};
+
+static bool is_short(void *data, const struct meta_group *group)
+{
+    const struct stranded_search *search = data;
+    return group->medium != MEDIUM_ANY && search->disks[group->medium] < (unsigned)group->class_k + group->class_m;
+}
+
+static void on_stranded(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent,
+                        const struct meta_tally_amount *amount)
+{
+    const struct stranded_search *search = data;
+    const struct layout_class code = { group->class_k, group->class_m, group->medium };
+    (void)up;
+    (void)extent;
+    if (amount->extents > 0 && code_set_add(search->judged, code)) {
+        (void)json_array_append_new(search->troubled, trouble_json(search->map, code, "short"));
+    }
+}
+
+/* Data stays on its medium after its class has changed, and can be repaired only there. */
+static void stranded_add(struct server *server, struct stranded_search *search)
+{
+    for (uint8_t medium = MEDIUM_HDD; medium < MEDIUM_COUNT; medium++) {
+        search->disks[medium] = medium_room_disks(search->map, medium);
+    }
+    struct error e = ERROR_INIT;
+    const enum errc rc = strength_tally(server, &(struct strength_survey){ search->map, is_short, on_stranded, .data = search }, &e);
+    (void)rc; /* only a notice is missed: degraded stripes are counted elsewhere */
+}
+
 static void codes_add(struct server *server, const struct meta_cluster_reply *map, json_t *status)
 {
     struct layout_class standard;
@@ -59,13 +102,14 @@ static void codes_add(struct server *server, const struct meta_cluster_reply *ma
         if (trouble == NULL) {
             continue;
         }
-        json_t *erasure = json_sprintf("%u+%u", code.k, code.m);
         if (code.medium == MEDIUM_ANY) {
-            (void)json_object_set_new(status, "code_unwritable", erasure);
+            (void)json_object_set_new(status, "code_unwritable", json_sprintf("%u+%u", code.k, code.m));
         } else {
-            (void)json_array_append_new(troubled, json_pack("{s:s,s:o,s:s,s:i}", "medium", medium_name(code.medium), "erasure", erasure,
-                                                            "trouble", trouble, "disks", (int)medium_room_disks(map, code.medium)));
+            (void)json_array_append_new(troubled, trouble_json(map, code, trouble));
         }
+    }
+    if (suspects.count > 0) {
+        stranded_add(server, &(struct stranded_search){ .map = map, .judged = &suspects, .troubled = troubled });
     }
 }
 

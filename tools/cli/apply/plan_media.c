@@ -46,7 +46,7 @@ enum errc apply_media_plan(struct apply_plan *plan, struct error *e)
     }
     json_object_foreach(json_object_get(file->root, "nodes"), name, machine)
     {
-        for (uint8_t medium = MEDIUM_HDD; medium < MEDIUM_COUNT; medium++) {
+        for (uint8_t medium = MEDIUM_HDD; medium < (uint8_t)MEDIUM_COUNT; medium++) {
             machine_plan(plan, name, machine, medium_name(medium));
         }
     }
