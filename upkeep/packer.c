@@ -16,7 +16,7 @@
 #define PAGE_ARENA_BYTES     (8u << 20)
 #define JOBS_MIN             2
 #define JOBS_MAX             64
-#define BYTES_PER_JOB        (512u << 10) /* each such amount of work allows one more job at a time */
+#define BYTES_PER_JOB        (128u << 10) /* each such amount of work allows one more job at a time */
 #define EARLY_SHARE          16           /* this part of the backlog's limit ends the fixed rest, */
 #define URGENT_SHARE         4            /* and this part ends any rest */
 

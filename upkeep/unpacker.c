@@ -6,7 +6,7 @@
 
 #define PAGE_EXTENTS 512
 #define ARENA_BYTES  (8u << 20)
-#define JOBS_FEW     4 /* at a time, while all sparse extents fit one page */
+#define JOBS_MIN     4 /* at a time; more for a longer page */
 #define JOBS_MAX     32
 
 struct unpacker {
@@ -165,7 +165,8 @@ static void on_timer(struct task *task)
     struct unpacker *unpacker = container_of(task, struct unpacker, timer.task);
     const bool may = !unpacker->stopping && unpacker->config.may(unpacker->config.data);
     const bool more = !unpacker->has_page || unpacker->page_count == PAGE_EXTENTS;
-    while (may && unpacker->page_at < unpacker->page_count && unpacker->job_count < (more ? JOBS_MAX : JOBS_FEW)) {
+    const unsigned jobs_max = JOBS_MIN + (JOBS_MAX - JOBS_MIN) * unpacker->page_count / PAGE_EXTENTS;
+    while (may && unpacker->page_at < unpacker->page_count && unpacker->job_count < jobs_max) {
         job_start(unpacker, &unpacker->page.repair.extents[unpacker->page_at++]);
     }
     if (unpacker->asks || unpacker->job_count > 0) {
