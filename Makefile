@@ -16,7 +16,7 @@ export DESTDIR
 # Not every shell expands the tilde in PREFIX=~/.local.
 install_prefix = $(patsubst ~/%,$(HOME)/%,$(PREFIX))
 
-.PHONY: help deps install uninstall dist build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-placement bench-tail bench-latency bench-repair bench-tenants bench-jobs bench-migration bench-encryption bench-scaling bench-console deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help deps install uninstall dist build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-placement bench-tail bench-latency bench-repair bench-backlog bench-tenants bench-jobs bench-migration bench-encryption bench-scaling bench-console deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 .NOTPARALLEL: # deps must end before build begins; ninja uses every core
 
@@ -192,6 +192,9 @@ bench-latency: ## enforce the limits on time that tests only print: failover, up
 
 bench-repair: build ## a single server's rebuild beside its write rate, on a mock of hard disks
 	@tests/recovery/bench_repair.py
+
+bench-backlog: build ## the backlogs of packing and garbage collection during a minute of full load (ARGS=--help)
+	@tools/bench/backlog.py $(ARGS)
 
 .PHONY: bench-heartbeat
 bench-heartbeat: ## the leader's CPU time for a heartbeat with 6, 4,096 and 32,768 disks

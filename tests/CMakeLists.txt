@@ -31,6 +31,13 @@ foreach(source ${test_sources})
     set_tests_properties(${name} PROPERTIES TIMEOUT 900)
 endforeach()
 
+# Simulations that are too long for ctest: sim/run_upkeep.sh.
+foreach(name rebuild_scale upkeep_load)
+    add_executable(sim_${name} EXCLUDE_FROM_ALL sim/${name}.c)
+    target_compile_options(sim_${name} PRIVATE ${CAIRN_WARNINGS})
+    target_link_libraries(sim_${name} PRIVATE cairn_test_lib cairn_shared PkgConfig::CMOCKA)
+endforeach()
+
 add_custom_target(threaded_tests) # those that also run under ThreadSanitizer
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS threaded.txt)
 file(STRINGS threaded.txt threaded_names REGEX "^[a-z0-9_]+$")

@@ -33,6 +33,7 @@
 
 static const struct traffic_load small = { SHARD_BYTES / 4, { 200, 40 } }; /* 256 KiB */
 static const struct traffic_load large = { K * SHARD_BYTES, { 30, 6 } };   /* 4 MiB */
+static const struct traffic_load light = { SHARD_BYTES / 4, { 20, 2 } };
 
 enum job { REBUILD, DRAIN };
 
@@ -168,9 +169,41 @@ static void a_hundred_nodes_rebuild_beside_clients(void **state)
     rebuild_check(100, EXTENTS, 0.04);
 }
 
+static double rebuild_seconds(bool with_clients)
+{
+    struct cluster_loss *loss = cluster_loss_open(1, 10, GATEWAYS, FEW / 2, K * SHARD_BYTES);
+    struct cluster_sim *c = &loss->cluster;
+    struct cluster_traffic *traffic = cluster_traffic_open(c, &light);
+    env_sim_task_time(c->sim, TASK_NS);
+    net_sim_rate(c->net, PORT_BYTES);
+    if (with_clients) {
+        cluster_traffic_start(traffic);
+    }
+    cluster_loss_begin(loss);
+    const double begun = seconds_now(c);
+    (void)strength_await(loss);
+    const double seconds = seconds_now(c) - begun;
+    if (with_clients) {
+        assert_true(cluster_traffic_stop(traffic).count[TRAFFIC_GET] > 50);
+    }
+    cluster_traffic_close(traffic);
+    cluster_loss_close(loss);
+    return seconds;
+}
+
+static void a_light_load_does_not_slow_the_rebuild(void **state)
+{
+    (void)state;
+    const double idle_seconds = rebuild_seconds(false);
+    const double light_seconds = rebuild_seconds(true);
+    print_message("full strength after %.2f s when idle, and after %.2f s under a light load\n", idle_seconds, light_seconds);
+    assert_true(light_seconds <= 1.2 * idle_seconds);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_light_load_does_not_slow_the_rebuild),
         cmocka_unit_test(six_nodes_fill_a_new_one_beside_clients),
         cmocka_unit_test(ten_nodes_rebuild_beside_clients),
         cmocka_unit_test(a_hundred_nodes_rebuild_beside_clients),

@@ -26,6 +26,7 @@ enum dirtiness { CLEAN, DIRTY, LOST };
 struct sim_node {
     uint64_t inode;
     bool is_dir;
+    bool is_linked;           /* only while space is counted */
     struct sim_name *names;   /* folder */
     struct plane live, durable;
     uint8_t *dirty;           /* one byte for each sector of the live plane's capacity: enum dirtiness */
@@ -276,23 +277,24 @@ size_t disk_sim_read(const struct sim_node *node, void *target, size_t len, uint
     return got;
 }
 
-static bool node_linked(const struct disk_sim *disk, const struct sim_node *node)
+static void links_mark(const struct disk_sim *disk)
 {
     for (const struct sim_node *folder = disk->nodes; folder != NULL; folder = folder->next) {
         for (const struct sim_name *name = folder->names; name != NULL; name = name->next) {
-            if (name->live == node) {
-                return true;
+            if (name->live != NULL) {
+                name->live->is_linked = true;
             }
         }
     }
-    return false;
 }
 
 void disk_sim_space(const struct disk_sim *disk, uint64_t *ret_total, uint64_t *ret_free)
 {
     uint64_t used = 0;
-    for (const struct sim_node *node = disk->nodes; node != NULL; node = node->next) {
-        used += node->live.capacity > 0 && node_linked(disk, node) ? node_allocated_bytes(node) : 0;
+    links_mark(disk);
+    for (struct sim_node *node = disk->nodes; node != NULL; node = node->next) {
+        used += node->live.capacity > 0 && node->is_linked ? node_allocated_bytes(node) : 0;
+        node->is_linked = false;
     }
     *ret_total = disk->bytes;
     *ret_free = used < disk->bytes ? disk->bytes - used : 0;

@@ -172,9 +172,8 @@ static void executor_run_one(struct sim_executor *executor)
     }
     struct task *task = *place;
     *place = task->next;
-    executor->tail = NULL;
-    for (struct task *each = executor->head; each != NULL; each = each->next) {
-        executor->tail = each;
+    if (executor->tail == task) {
+        executor->tail = place != &executor->head ? container_of(place, struct task, next) : NULL;
     }
     task->next = NULL;
     if (executor->fiber != NULL) {

@@ -17,7 +17,7 @@
 #include "common/rpc/rpc.h"
 #include "tests/sim/lib/env_sim.h"
 
-#define NET_SIM_HOSTS 112
+#define NET_SIM_HOSTS 1036
 
 struct net_sim;
 

@@ -19,18 +19,18 @@ struct cluster_id process_sim_cluster(void)
 
 struct node_id process_sim_node(unsigned host)
 {
-    struct node_id id = { { 0xa0, (uint8_t)(host + 1) } };
+    struct node_id id = { { 0xa0, (uint8_t)(host + 1), (uint8_t)((host + 1) >> 8) } };
     return id;
 }
 
 unsigned process_sim_host(struct node_id node)
 {
-    return node.bytes[1] - 1u;
+    return node.bytes[1] + 256u * node.bytes[2] - 1u;
 }
 
 struct disk_id process_sim_disk(unsigned host, unsigned generation)
 {
-    struct disk_id id = { { 0xd1, (uint8_t)(host + 1), (uint8_t)generation } };
+    struct disk_id id = { { 0xd1, (uint8_t)(host + 1), (uint8_t)generation, (uint8_t)((host + 1) >> 8) } };
     return id;
 }
 
@@ -74,6 +74,13 @@ static void must_open(unsigned host, enum errc rc, const struct error *e)
 
 /* ---- voters ---- */
 
+static bool has_large_states;
+
+void voter_sim_expect_large_states(void)
+{
+    has_large_states = true;
+}
+
 static struct rpc_channel *peer_channel(void *data, const char *node)
 {
     struct process_sim *p = data;
@@ -95,12 +102,13 @@ static struct voter_dir voter_dir_of(unsigned host)
     return (struct voter_dir){ process_sim_disk(host, 0), DIR };
 }
 
-static struct voter_sim *voter_begin(struct net_sim *net, unsigned host, struct env *env, bool bootstrap, uint64_t checkpoint_log_bytes)
+static struct voter_sim *voter_begin(struct net_sim *net, unsigned host, struct env *env, bool bootstrap, bool is_large)
 {
     struct voter_sim *v = mem_zalloc(sizeof(*v));
     struct error e = ERROR_INIT;
     const struct voter_dir dir = voter_dir_of(host);
     process_begin(&v->process, net, host, env, "voter");
+    v->process.kv.flush_one_in = is_large ? 0 : v->process.kv.flush_one_in;
     v->process.pool = env->vt->executor_create(env, "query", 2);
     id_hex(process_sim_node(host).bytes, v->node);
     const struct voter_config config = {
@@ -113,7 +121,7 @@ static struct voter_sim *voter_begin(struct net_sim *net, unsigned host, struct 
         .dirs = &dir,
         .mirrors_wanted = 1,
         .bootstrap = bootstrap,
-        .checkpoint_log_bytes = checkpoint_log_bytes,
+        .checkpoint_log_bytes = is_large ? 64u << 20 : 60000,
         .log_segment_bytes = 15000,
         .retention_bytes = 150000,
         .peers = &peers,
@@ -127,14 +135,12 @@ static struct voter_sim *voter_begin(struct net_sim *net, unsigned host, struct 
 
 struct voter_sim *voter_sim_open(struct net_sim *net, unsigned host, struct env *env, bool bootstrap)
 {
-    return voter_begin(net, host, env, bootstrap, 60000);
+    return voter_begin(net, host, env, bootstrap, has_large_states);
 }
 
 struct voter_sim *voter_sim_open_large(struct net_sim *net, unsigned host, struct env *env)
 {
-    struct voter_sim *v = voter_begin(net, host, env, true, 64u << 20);
-    v->process.kv.flush_one_in = 0;
-    return v;
+    return voter_begin(net, host, env, true, true);
 }
 
 void voter_sim_close(struct voter_sim *v)

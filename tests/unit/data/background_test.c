@@ -753,6 +753,10 @@ static void garbage_waits_for_readers_and_absent_disks(void **state)
     run_for(3000);
     assert_int_equal(fake_node_shards(&world.node), 1);
     assert_int_equal(world.meta_service.gc_count, 1);
+    cluster_map_disk_state(world.map, fake_disk_id(3), DISK_ABSENT, 0, 0); /* now it is not even called */
+    run_for(3000);
+    assert_int_equal(world.meta_service.gc_count, 1);
+    cluster_map_disk_state(world.map, fake_disk_id(3), DISK_ONLINE, 0, 0);
     world.node.disks[3].fail = ERRC_OK;
     run_for(3000);
     assert_int_equal(fake_node_shards(&world.node), 0);

@@ -13,9 +13,9 @@
 
 #include <cmocka.h>
 
-#define WORKERS 9
+#define WORKERS 200
 #define SEATS   3
-#define LEADER  100
+#define LEADER  250
 
 static struct data_world world;
 static struct repair_crew *crew;
@@ -28,6 +28,7 @@ static struct worker {
     struct rpc_call ask;
     struct enc head;
     uint8_t slots;
+    bool serves;
     bool asks; /* again, when it is answered */
     unsigned orders;
 } workers[WORKERS];
@@ -103,8 +104,10 @@ static int begin(void **state)
     (void)state;
     data_world_open(&world, 7, &data);
     for (uint8_t i = 0; i < WORKERS; i++) {
-        world.meta_service.disks[i].node = (struct node_id){ { (uint8_t)(i + 1) } };
-        workers[i] = (struct worker){ .peer = { .role = ROLE_STORAGE_NODE, .node = world.meta_service.disks[i].node } };
+        workers[i] = (struct worker){ .peer = { .role = ROLE_STORAGE_NODE, .node = { { (uint8_t)(i + 1) } } } };
+    }
+    for (unsigned i = 0; i < world.meta_service.disk_count; i++) {
+        world.meta_service.disks[i].node = workers[i].peer.node;
     }
     world.meta_service.map_changes++;
     cluster_map_refresh(world.map, NULL, NULL);
@@ -150,7 +153,7 @@ static void on_answer(struct rpc_call *call)
 
 static void ask_send(struct worker *worker)
 {
-    repair_ask_encode(&worker->head, &(struct repair_ask){ worker->slots, false });
+    repair_ask_encode(&worker->head, &(struct repair_ask){ worker->slots, worker->serves });
     worker->ask = (struct rpc_call){ .method = RPC_REPAIR_ASK,
                                      .head = enc_slice(&worker->head),
                                      .peer = &worker->peer,
@@ -410,6 +413,25 @@ static void beside_clients_a_prompt_disk_gets_little(void **state)
     assert_int_equal(borne(0), REBUILD_WINDOW_MAX);
 }
 
+static void a_busy_node_among_many_slows_only_its_own_disks(void **state)
+{
+    (void)state;
+    judged(100, false);
+    workers[100].serves = true;
+    for (unsigned i = 0; i < WORKERS; i++) {
+        comes(i, 4);
+    }
+    assert_int_equal(repair_crew_slots(crew), 4 * WORKERS);
+    assert_int_equal(borne(0), REBUILD_WINDOW_MAX);
+    workers[6].serves = true;
+    run_for(2 * REPAIR_ASK_MS);
+    assert_int_equal(borne(0), REBUILD_WINDOW_SERVING);
+    assert_false(repair_crew_serves_clients(crew));
+    workers[101].serves = workers[102].serves = workers[103].serves = true;
+    run_for(2 * REPAIR_ASK_MS);
+    assert_true(repair_crew_serves_clients(crew));
+}
+
 static void sources_take_turns(void **state)
 {
     (void)state;
@@ -435,6 +457,7 @@ int main(void)
         TEST(a_busy_target_does_not_decode),
         TEST(a_disk_that_is_kept_busy_gets_less),
         TEST(beside_clients_a_prompt_disk_gets_little),
+        TEST(a_busy_node_among_many_slows_only_its_own_disks),
         TEST(sources_take_turns),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -369,6 +369,26 @@ static void a_commit_that_is_not_done_frees_its_extents(void **state)
     pattern_free(bytes);
 }
 
+static void small_objects_become_copies_while_packing_is_behind(void **state)
+{
+    (void)state;
+    struct slice bytes = pattern(4096, 4);
+    struct exchange x;
+    expect("PUT", "/bucket", NULL, NULL, 200, NULL);
+    for (unsigned overflows = 0; overflows < 2; overflows++) {
+        atomic_store(&world.meta.pack_overflows, overflows > 0);
+        expect("PUT", "/bucket/tiny", NULL, "stays inline", 200, NULL);
+        call_bytes(&x, "PUT", "/bucket/k", NULL, bytes);
+        assert_int_equal(x.status, 200);
+        exchange_free(&x);
+        assert_int_equal(fake_node_shards(&world.node), 3 * overflows);
+        call(&x, "GET", "/bucket/k", NULL, NULL);
+        assert_true(slice_equal(enc_slice(&x.out), bytes));
+        exchange_free(&x);
+    }
+    pattern_free(bytes);
+}
+
 /* One PUT of a small object, answered so by the metadata service. */
 static void expect_failure(enum errc fail, enum meta_outcome outcome, unsigned status, bool has_cause)
 {
@@ -1835,6 +1855,7 @@ int main(void)
         WORLD_TEST(a_refused_repeat_is_its_keys_own),
         WORLD_TEST(documents_are_bounded_in_time_and_memory),
         WORLD_TEST(documents_meet_the_bucket_of_now),
+        WORLD_TEST(small_objects_become_copies_while_packing_is_behind),
         WORLD_TEST(copies_share_or_carry_bytes),
         WORLD_TEST(uploads_become_objects),
         WORLD_TEST(a_complete_is_allowed_at_its_end),

@@ -1,6 +1,8 @@
 /* Packing: inline bytes leave for a shared extent and come back; what was deleted or changed meanwhile is passed over. */
 #include "common/base/bytes.h"
+#include "common/base/cluster_size.h"
 #include "metadata/machine/key.h"
+#include "metadata/machine/machine_audit.h"
 #include "tests/lib/kv_memory.h"
 #include "tests/lib/machine_fixture.h"
 
@@ -215,6 +217,124 @@ static void adopted(void **state)
     }
 }
 
+/* ---- the queue ---- */
+
+static struct meta_inline_reply queue_page(struct packing *p, uint64_t bucket_bytes_min)
+{
+    const struct meta_query query = {
+        .type = META_QRY_INLINE, .limit = PACK_OBJECT_BYTES_MIN, .range_length = EXTENT_BYTES, .from = bucket_bytes_min
+    };
+    struct meta_inline_reply reply;
+    assert_int_equal(meta_inline_reply_decode(fixture_query(&p->f, &query), &p->f.arena, &reply), ERRC_OK);
+    return reply;
+}
+
+static void queue_check(struct packing *p, size_t count)
+{
+    assert_int_equal(table_count(&p->f, TABLE_PACK_QUEUE), count);
+    assert_int_equal(queue_page(p, 1).count, count);
+    fixture_audit(&p->f);
+}
+
+static void class_set(struct packing *p, const char *key, const char *class)
+{
+    const struct meta_row row = read_object(p, key).row;
+    struct meta_command move = { .type = META_CMD_VERSION_MOVE };
+    move.version_move = (struct meta_version_move){ .bucket_id = p->bucket,
+                                                    .key = slice_str(key),
+                                                    .seq = row.seq,
+                                                    .nonce = row.nonce,
+                                                    .sets_class = true,
+                                                    .storage_class = slice_str(class) };
+    assert_int_equal(fixture_apply(&p->f, &move).outcome, META_OK);
+}
+
+static void the_queue_follows_the_objects(void **state)
+{
+    (void)state;
+    struct packing p;
+    packing_open(&p, META_VERSIONING_UNSET);
+    assert_int_equal(table_count(&p.f, TABLE_PACK_QUEUE), 0);
+    assert_false(queue_page(&p, 1).is_from_queue);
+    fixture_level(&p.f, LEVEL_LARGE);
+    queue_check(&p, OBJECTS);
+    assert_int_equal(pack(&p, META_CMD_OBJECTS_PACK, OBJECTS).value, OBJECTS);
+    queue_check(&p, 0);
+    assert_int_equal(pack(&p, META_CMD_OBJECTS_UNPACK, OBJECTS).value, OBJECTS);
+    queue_check(&p, OBJECTS);
+    assert_int_equal(queue_page(&p, 1).queued_bytes, OBJECTS * OBJECT_BYTES);
+    assert_int_equal(fixture_delete(&p.f, p.bucket, "a").outcome, META_OK);
+    assert_int_equal(fixture_put(&p.f, p.bucket, "b", "tiny").outcome, META_OK);
+    class_set(&p, "c", "SMALL");
+    queue_check(&p, 1);
+    class_set(&p, "c", "");
+    queue_check(&p, 2);
+    fixture_close(&p.f);
+}
+
+static const struct kv_vt *real_vt;
+static unsigned rows_passed;
+
+static void counting_next(struct kv_iterator *it)
+{
+    rows_passed++;
+    real_vt->iterator_next(it);
+}
+
+static void a_pass_reads_neither_tiny_objects_nor_small_remainders(void **state)
+{
+    (void)state;
+    enum { TINY = 300 };
+    struct packing p;
+    packing_open(&p, META_VERSIONING_ENABLED);
+    fixture_level(&p.f, LEVEL_LARGE);
+    for (unsigned i = 0; i < TINY; i++) {
+        assert_int_equal(fixture_put(&p.f, p.bucket, "a", "tiny").outcome, META_OK);
+    }
+    struct kv_vt counting = *p.f.kv->vt;
+    real_vt = p.f.kv->vt;
+    counting.iterator_next = counting_next;
+    p.f.kv->vt = &counting;
+    assert_int_equal(queue_page(&p, OBJECTS * OBJECT_BYTES + 1).count, 0);
+    assert_int_equal(rows_passed, OBJECTS);
+    assert_int_equal(queue_page(&p, OBJECTS * OBJECT_BYTES).count, OBJECTS);
+    assert_int_equal(rows_passed, 3 * OBJECTS);
+    assert_int_equal(queue_page(&p, 0).count, OBJECTS); /* without the queue */
+    assert_int_equal(rows_passed, 4 * OBJECTS + TINY);
+    p.f.kv->vt = real_vt;
+    fixture_close(&p.f);
+}
+
+static void on_found(void *data, const char *kind, const char *text)
+{
+    (void)text;
+    assert_string_equal(kind, "pack_queue");
+    ++*(unsigned *)data;
+}
+
+static void the_audit_finds_missing_and_surplus_rows(void **state)
+{
+    (void)state;
+    struct packing p;
+    struct key key;
+    struct audit_counts counts;
+    unsigned found = 0;
+    packing_open(&p, META_VERSIONING_UNSET);
+    fixture_level(&p.f, LEVEL_LARGE);
+    struct kv *kv = p.f.kv;
+    struct kv_batch *batch = kv->vt->batch_create(kv);
+    key_version(&key, TABLE_PACK_QUEUE, p.bucket, p.objects[0].key, p.objects[0].seq);
+    kv->vt->batch_delete(batch, key_slice(&key));
+    key_version(&key, TABLE_PACK_QUEUE, p.bucket, slice_str("absent"), 1);
+    kv->vt->batch_put(batch, key_slice(&key), slice_str("x"));
+    assert_int_equal(kv->vt->write(kv, batch, NULL), ERRC_OK);
+    kv->vt->batch_destroy(batch);
+    assert_int_equal(machine_audit(kv, &(struct machine_audit){ .found = on_found, .data = &found }, &counts, NULL), ERRC_OK);
+    assert_int_equal(found, 2);
+    assert_int_equal(queue_page(&p, 1).count, OBJECTS - 1);
+    fixture_close_damaged(&p.f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -223,6 +343,9 @@ int main(void)
         cmocka_unit_test(refused),
         cmocka_unit_test(pages),
         cmocka_unit_test(adopted),
+        cmocka_unit_test(the_queue_follows_the_objects),
+        cmocka_unit_test(a_pass_reads_neither_tiny_objects_nor_small_remainders),
+        cmocka_unit_test(the_audit_finds_missing_and_surplus_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
