@@ -19,7 +19,7 @@ void cluster_hand_stop(struct server *server);
 /* When the disks are closed and the clients have ended, and with them its calls. NULL is fine. */
 void cluster_hand_free(struct cluster_hand *hand);
 
-/* Of a struct server with a gateway: a number that changes while it serves clients. */
+/* Of a struct server with a gateway: its work for clients so far, for upkeep/client_meter.h. */
 uint64_t server_gateway_served(void *data);
 
 #endif

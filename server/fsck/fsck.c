@@ -21,6 +21,7 @@ static const struct {
     { "index_wrong", "repair or garbage collection does not see this extent: report this with the output of 'cairn support bundle'" },
     { "manifest_wrong", "a part cannot be read, or its space is not freed: report this with the output of 'cairn support bundle'" },
     { "version_wrong", "a version cannot be read: restore it, or the metadata, from a backup" },
+    { "pack_queue", "no data is at risk, but an object may stay unpacked: report this with the output of 'cairn support bundle'" },
     { "row_orphan", "an unreferenced row, which is harmless: report this with the output of 'cairn support bundle'" },
     { "disk_unreachable", "its shards were not checked: bring the disk or its node back, then run fsck again" },
     { "extent_nowhere", "its placement group is unknown: restore the metadata from a backup" },
