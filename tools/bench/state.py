@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 """Compares the CPU time of requests, `cairn status`, a start and the audit at two sizes of the metadata.
 
 Each size is a local cluster with one voter, one gateway and three storage nodes, whose objects are made by tests/bench/state.c.
@@ -19,10 +19,9 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import Any
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.dont_write_bytecode = True
-sys.path[:0] = [str(ROOT / "tools" / "bench"), str(ROOT / "tests" / "clients" / "lib")]
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "clients" / "lib"))
 
 import document
 from ports import cluster_environment
@@ -30,8 +29,9 @@ from s3http import S3, Response
 from usage import thread_seconds
 from waiting import until
 
-from server import binary  # type: ignore[attr-defined]
+from server import binary
 
+ROOT = Path(__file__).resolve().parents[2]
 TOOL = ROOT / "build" / "release" / "tests" / "bench_state"
 LAYOUT = ["--voters", "1", "--gateways", "1", "--nodes", "3", "--disks", "2", "--erasure", "4+2", "--repair-wait", "24h"]
 BUCKET = "large"
@@ -59,7 +59,7 @@ class Cluster:
     def __init__(self, data: Path, objects: int) -> None:
         self.objects, self.folder = objects, data / str(objects)
         self.environment = dict(os.environ, **cluster_environment(), CAIRN_BINARY=binary())
-        self.shown: dict = {}
+        self.shown: dict[str, Any] = {}
         self.costs: dict[str, list[tuple[float, float]]] = collections.defaultdict(list)  # µs of all processes, and of the voter
 
     def control(self, *words: str) -> str:
@@ -77,13 +77,13 @@ class Cluster:
         finally:
             self.control("down")
 
-    def process(self, role: str) -> dict:
+    def process(self, role: str) -> Any:
         return next(process for process in self.shown["processes"] if process["role"] == role)
 
     def client(self, address: str) -> S3:
         return S3("127.0.0.1", int(address.rpartition(":")[2]), self.shown["access_key"], self.shown["secret_key"])
 
-    def status(self) -> dict:
+    def status(self) -> Any:
         with contextlib.closing(self.client(self.shown["admin"])) as admin:
             return json.loads(checked(admin.request("GET", "/admin/v1/status")).body)
 
@@ -176,7 +176,7 @@ def report(small: Cluster, large: Cluster, title: str) -> bool:
     lines = [f"## {title}", "", document.source("make bench-state", small.folder), "",
              "CPU time in µs of all processes, and in parentheses of the voter: the median of the rounds.", "",
              f"| | {small.objects:,} objects | {large.objects:,} objects | ratio |", "|---|--:|--:|--:|"]
-    ratios = []
+    ratios: list[float] = []
     for name in small.costs:
         before, voter_before = map(statistics.median, zip(*small.costs[name], strict=True))
         after, voter_after = map(statistics.median, zip(*large.costs[name], strict=True))
