@@ -193,6 +193,7 @@ void machine_close(struct machine *m)
     machine_bucket_slots_free(m);
     read_cache_done(&m->cache);
     enc_free(&m->tally_changes);
+    enc_free(&m->tally_cache);
     enc_free(&m->record);
     enc_free(&m->extents.value);
     mem_free(m->extents.changes);

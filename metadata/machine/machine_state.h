@@ -98,6 +98,7 @@ struct machine {
     struct extent_set extents;
     struct staged_rows staged;
     struct enc tally_changes;                      /* of the command; apply_index.c */
+    struct enc tally_cache;                        /* apply_index.c */
     struct key indexed_until;                      /* index_rows.h */
     struct meta_change changes[APPLY_CHANGES_MAX]; /* the command's, like the next */
     struct meta_reader readers[META_READERS_MAX];

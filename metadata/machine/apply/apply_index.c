@@ -1,10 +1,16 @@
 #include "metadata/machine/apply/apply_index.h"
 
+#include "common/base/crc32c.h"
+
 #include <stdlib.h>
 
-struct tally_change {
+#define CACHE_SLOTS_MIN       256U
+#define CACHE_SLOTS_MAX       (1U << 18)
+#define CACHE_SLOTS_PER_GROUP 32U
+
+struct tally_row {
     uint8_t key[TALLY_KEY_BYTES];
-    struct meta_tally_amount amount; /* modulo 2^64 */
+    struct meta_tally_amount amount; /* or a change of it, modulo 2^64 */
 };
 
 void apply_tally_count(struct apply *a, const struct extent *extent, bool is_added)
@@ -15,7 +21,7 @@ void apply_tally_count(struct apply *a, const struct extent *extent, bool is_add
         return;
     }
     const struct meta_tally_amount amount = tally_key(&key, extent);
-    struct tally_change change = { .amount = amount };
+    struct tally_row change = { .amount = amount };
     if (!is_added) {
         change.amount = (struct meta_tally_amount){ 0 - amount.extents, 0 - amount.stripes, 0 - amount.shard_bytes };
     }
@@ -35,24 +41,53 @@ static bool amount_is_zero(const struct meta_tally_amount *amount)
     return (amount->extents | amount->stripes | amount->shard_bytes) == 0;
 }
 
-static enum errc change_write(struct apply *a, const struct tally_change *change)
+/* The cache saves a PUT the look-up. It needs no rollback, since tallies are written only once a command has succeeded. */
+static struct tally_row *cache_slot(struct machine *m, const uint8_t key[TALLY_KEY_BYTES])
 {
-    struct key key;
+    size_t count = CACHE_SLOTS_MIN;
+    while (count < CACHE_SLOTS_MAX && count / CACHE_SLOTS_PER_GROUP < m->group_count) {
+        count *= 2;
+    }
+    const size_t bytes = count * sizeof(struct tally_row);
+    if (m->tally_cache.len != bytes) {
+        enc_reset(&m->tally_cache);
+        memset(enc_reserve(&m->tally_cache, bytes), 0, bytes);
+    }
+    struct tally_row *slots = (void *)m->tally_cache.data;
+    return &slots[crc32c_update(0, key, TALLY_KEY_BYTES) & (count - 1)];
+}
+
+static enum errc slot_fill(struct apply *a, const struct key *key, struct tally_row *slot)
+{
     struct meta_tally tally = { .group = 0 };
     struct enc *record = machine_record(a->m);
-    key_table_raw(&key, TABLE_TALLY, change->key + 1, TALLY_KEY_BYTES - 1);
-    enum errc rc = apply_get(a, &key, record);
+    enum errc rc = apply_get(a, key, record);
     if (rc == ERRC_OK) {
-        rc = tally_decode(key_slice(&key), enc_slice(record), &tally, a->e);
+        rc = tally_decode(key_slice(key), enc_slice(record), &tally, a->e);
     }
     if (rc != ERRC_OK && rc != ERRC_NOT_FOUND) {
         return rc;
     }
-    amount_add(&tally.amount, &change->amount);
-    if (amount_is_zero(&tally.amount)) {
+    memcpy(slot->key, key->bytes, TALLY_KEY_BYTES);
+    slot->amount = tally.amount;
+    return ERRC_OK;
+}
+
+static enum errc change_write(struct apply *a, const struct tally_row *change)
+{
+    struct key key;
+    struct tally_row *row = cache_slot(a->m, change->key);
+    key_table_raw(&key, TABLE_TALLY, change->key + 1, TALLY_KEY_BYTES - 1);
+    const enum errc rc = memcmp(row->key, change->key, TALLY_KEY_BYTES) == 0 ? ERRC_OK : slot_fill(a, &key, row);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    amount_add(&row->amount, &change->amount);
+    if (amount_is_zero(&row->amount)) {
         apply_delete(a, &key);
     } else {
-        tally_encode(record, &tally.amount);
+        struct enc *record = machine_record(a->m);
+        tally_encode(record, &row->amount);
         apply_put(a, &key, record);
     }
     return ERRC_OK;
@@ -65,7 +100,7 @@ static int change_order(const void *left, const void *right)
 
 enum errc apply_tallies_flush(struct apply *a)
 {
-    struct tally_change *changes = (void *)a->m->tally_changes.data;
+    struct tally_row *changes = (void *)a->m->tally_changes.data;
     const size_t count = a->m->tally_changes.len / sizeof(*changes);
     enum errc rc = ERRC_OK;
     if (count > 1) {
