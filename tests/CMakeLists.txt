@@ -136,7 +136,7 @@ foreach(name limits echo)
 endforeach()
 
 # What planning the placement groups costs, for `make bench-layout`.
-add_executable(bench_layout bench/layout.c lib/layout_world.c)
+add_executable(bench_layout bench/layout_time.c lib/layout_world.c)
 target_compile_options(bench_layout PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(bench_layout PRIVATE cairn_cluster)
 

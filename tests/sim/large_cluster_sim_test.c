@@ -19,7 +19,7 @@
 
 #include <cmocka.h>
 
-#define DISK_SHARDS      2500
+#define DISK_SHARDS      4000
 #define PERCENT_SHARDS   (DISK_SHARDS / 100)
 #define STEP_PERCENT     2 /* written between two reports of free space */
 #define MAP_CHANGE_BYTES 100000

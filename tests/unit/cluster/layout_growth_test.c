@@ -234,6 +234,7 @@ static void a_group_without_free_positions_is_mended_from_its_spares(void **stat
     layout_world_nodes_add(&world, 300, 1, DISK_BYTES);
     layout_world_node_set(&world, 0, LAYOUT_LEAVES);
     layout_world_node_set(&world, 1, LAYOUT_LEAVES);
+    layout_world_node_set(&world, 10, LAYOUT_LEAVES); /* a spare, which may still hold shards */
     layout_world_plan(&world);
     assert_int_equal(world.groups.at[0].primary & 3, 0);
     assert_memory_equal(world.groups.at[0].disks, full.disks, sizeof(full.disks));

@@ -1,5 +1,5 @@
 /*
- * layout - the CPU time and the moves of the planner in large clusters: `make bench-layout`.
+ * layout_time - the CPU time and the moves of the planner in large clusters: `make bench-layout`.
  *
  *   bench_layout [NODES DISKS]     by default 256 x 16 and 1,024 x 32; fails if a new node takes over a second
  */
