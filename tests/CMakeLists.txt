@@ -124,7 +124,7 @@ get_target_property(program_libraries cairn LINK_LIBRARIES)
 target_link_libraries(cairn_next PRIVATE ${program_libraries})
 
 # What a placement costs, for `make bench-placement`.
-add_executable(bench_placement EXCLUDE_FROM_ALL bench/placement.c)
+add_executable(bench_placement EXCLUDE_FROM_ALL bench/placement_cost.c)
 target_compile_options(bench_placement PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(bench_placement PRIVATE cairn_test_lib cairn_gateway_data)
 

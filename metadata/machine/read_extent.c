@@ -1,5 +1,5 @@
 /*
- * Extents, the queues over them, sessions and the cluster map.
+ * Extents, the queues over them, and sessions.
  */
 #include "common/base/bytes.h"
 #include "metadata/machine/read.h"

@@ -1,5 +1,5 @@
 /*
- * placement - the CPU time of choosing the disks for an extent, at 6, 4,096 and 32,768 disks: `make bench-placement`.
+ * placement_cost - the CPU time of choosing the disks for an extent, at 6, 4,096 and 32,768 disks: `make bench-placement`.
  *
  *   bench_placement [PLACEMENTS]     for each figure, the best of five rounds; fails if the time more than doubles up to 4,096 disks
  */
