@@ -420,15 +420,16 @@ static bool is_url(const char *dir)
 static enum errc dirs_expand(struct server_options *options, struct error *e)
 {
     const char *given[SERVER_DIRS_MAX];
+    const unsigned most = server_dirs_max(options->command);
     unsigned count = options->dir_count;
     enum errc rc = ERRC_OK;
     memcpy(given, options->dirs, sizeof(given));
     options->dir_count = 0;
     for (unsigned i = 0; rc == ERRC_OK && i < count; i++) {
         char *made[SERVER_DIRS_MAX];
-        unsigned made_count = 0, room = SERVER_DIRS_MAX - options->dir_count;
+        unsigned made_count = 0, room = most - options->dir_count;
         if (room == 0) {
-            return error_set(e, ERRC_INVALID, "'%s' is one too many: at most %u directories", given[i], SERVER_DIRS_MAX);
+            return error_set(e, ERRC_INVALID, "'%s' is one too many: at most %u directories", given[i], most);
         }
         if (!dir_pattern_is(given[i]) || access(given[i], F_OK) == 0) {
             options->dirs[options->dir_count++] = given[i];

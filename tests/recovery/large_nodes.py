@@ -133,7 +133,7 @@ def a_node_serves_256_directories(world):
     for words, limit in ((["storage-node", "--data", world.folder / "data", *too_many], 256), (["server", *too_many[:65]], 64)):
         said = world.run(*words, status=2).stderr
         true(f"at most {limit}" in said, said)
-    said = cluster.run("disk", "add", too_many[0], "--node", cluster.nodes[0].name, status=1).stderr
+    said = cluster.run("disk", "add", cluster.nodes[0].name, too_many[0], status=1).stderr
     true("at most 256 directories" in said, said)
 
 

@@ -162,7 +162,7 @@ static void wrong_lines_are_named(void **state)
     refused_at(SERVER_METADATA, "[metadata]\nadvertise = 0.0.0.0:7000\n", 2, "reach");
     refused_at(SERVER_METADATA, "[metadata]\nadvertise = 10.0.0.1:0\n", 2, "reach");
     refused_at(SERVER_METADATA, "[metadata]\nerasure = 4\n", 2, "K+M"); /* a key of `cluster init` */
-    refused_at(SERVER_STORAGE_NODE, "[common]\nthreads = 300\n", 2, "256"); /* of other roles */
+    refused_at(SERVER_METADATA, "[common]\nthreads = 300\n", 2, "256"); /* of other roles */
 }
 
 /* Of each kind that has any: the last value that is taken, and the first that is not. */
