@@ -64,6 +64,7 @@ static const struct row {
     { "SHARES_PUT", METADATA },
     { "SURVEY_ASK", METADATA },
     { "SURVEY_PULL", GATEWAY },
+    { "DISK_CHANGES", GATEWAY },
     { "CLUSTER_GREET", METADATA | NODE | GATEWAY },
     { "AUTHORITY_OFFER", STRANGER },
     { "KEY_COPY_PUT", METADATA | GATEWAY },
