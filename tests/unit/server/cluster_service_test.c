@@ -387,6 +387,11 @@ static void extents_show(struct rpc_call *call)
                              .group = 7, .position = { 0, 1, 2 }, .class_k = 2, .class_m = 1, .references = 1, .missing = missing };
     struct meta_query query;
     assert_int_equal(meta_query_decode(call->head, NULL, &query), ERRC_OK);
+    if (query.type == META_QRY_SETTING) { /* no storage class is defined */
+        meta_setting_reply_encode(&call->reply, &(struct meta_setting_reply){ .outcome = META_NO_KEY });
+        rpc_call_finish(call, ERRC_OK);
+        return;
+    }
     if (query.type == META_QRY_TALLIES) {
         struct meta_tally tally = meta_tally_of(&extent);
         meta_tallies_reply_encode(&call->reply, &(struct meta_tallies_reply){ true, query.marker_seq + 1, 1, &tally });
@@ -673,6 +678,7 @@ static void disks_of_the_past_are_not_planned(void **state)
                                 .class_k = 1, .class_m = 1, .primary = 3 };
     const struct meta_cluster_reply map = { .disk_count = PAST + 3, .disks = disks, .group_count = 1, .groups = &group };
     world.server.context.class_k = world.server.context.class_m = 1;
+    commands_serve();
     assert_int_equal(cluster_layout_init(&layout, &world.server, &map, &e), ERRC_OK);
     assert_int_equal(layout.groups.count, 1);
     assert_true(disk_id_equal(layout.disks[layout.groups.at[0].disks[0]].id, disks[PAST - 1].id)); /* not replaced yet */
