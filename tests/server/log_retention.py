@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Slow readers of a cluster's metadata, at the real sizes of log and checkpoints. Needs about 3 GB of disk, and as much again free.
+"""Slow readers of a cluster's metadata. Needs about 3 GB of disk, and as much again free.
 
     tests/server/log_retention.py [CASE...]
 """
+import contextlib
 import json
 import select
 import socket
@@ -12,13 +13,13 @@ import threading
 import urllib.request
 
 from backup import PLACE, Site
-from cluster import BINARY, check, fill
+from cluster import BINARY, Cluster
 from s3http import md5_base64
 from server_world import equal, run_cases, true
-from voters import leader_of, voters_of
+from voters import Writer, leader_of, voters_of
 from waiting import until
 
-GIB = 1 << 30
+MISSED_BYTES = 1 << 30
 FILES_AT_ONCE = 4
 
 
@@ -45,59 +46,78 @@ def metric(voter, name):
         return next(int(float(line.split()[1])) for line in answer.read().decode().splitlines() if line.startswith(f"{name} "))
 
 
-def write_log(cluster, voter, checkpoints):
-    """Replaces a large document, the cheapest way to a long log, until the voter has made that many checkpoints."""
+def write_log(cluster, is_enough):
+    """Replaces a large document again and again, which makes a long log and a small state."""
     s3 = cluster.s3()
+    equal(s3.make_bucket("load").status, 200, "make a bucket")
     rules = "".join(f"<Rule><ID>{i}</ID><Status>Disabled</Status><Filter><Prefix>{i:01000}</Prefix></Filter>"
                     "<Expiration><Days>9</Days></Expiration></Rule>" for i in range(400))
     body = f"<LifecycleConfiguration>{rules}</LifecycleConfiguration>".encode()
     headers = {"content-md5": md5_base64(body)}
-    while checkpoints > 0:
-        before = metric(voter, "cairn_raft_log_bytes")
-        for _ in range(40):
-            equal(s3.request("PUT", "/load", "lifecycle=", body, headers).status, 200, "put the rules")
-        checkpoints -= metric(voter, "cairn_raft_log_bytes") < before
+    for _ in range(4 * MISSED_BYTES // len(body)):
+        equal(s3.request("PUT", "/load", "lifecycle=", body, headers).status, 200, "put the rules")
+        if is_enough():
+            return
+    raise AssertionError("the log is not retained")
 
 
-def a_backup_and_a_follower_outlast_a_gib_of_log(world):
+def a_follower_that_missed_a_gib_needs_no_checkpoint(_world):
+    with contextlib.closing(Cluster(nodes=3, disks=1, gateways=1, voters=3)) as cluster:
+        leader = leader_of(cluster)
+        other, absent = (voter for voter in voters_of(cluster) if voter != leader)
+        cluster.tool("kill", absent["name"])
+        write_log(cluster, lambda: metric(other, "cairn_raft_retained_bytes") > MISSED_BYTES)
+        applied = metric(other, "cairn_raft_applied_index")
+        for voter in (leader, other):
+            cluster.tool("restart", voter["name"])
+        cluster.tool("start", absent["name"])
+        until("the follower catches up", lambda: metric(absent, "cairn_raft_applied_index") >= applied)
+        true("metadata_checkpoint_fetched_from" not in cluster.log(absent["name"]), "the follower fetched a checkpoint")
+        until("the log is released", lambda: metric(leader, "cairn_raft_retained_bytes") + metric(other, "cairn_raft_retained_bytes") == 0)
+
+
+def make_checkpoints(site, voter, count):
+    """Each backup makes the voter replace its checkpoint."""
+    indexes = set()
+    while len(indexes) < count:
+        made = site.cairn("metadata", "backup", "--to", "s3://backups/other", "--json", "--admin", voter["admin"], admin=False)
+        indexes.add(json.loads(made)["index"])
+
+
+def a_backup_outlasts_ten_checkpoints(world):
     with Site(world, nodes=3, disks=1, gateways=1, voters=3) as site, Valve(site.target.port) as valve:
         cluster = site.cluster
-        fill(cluster, "a")
-        equal(cluster.s3().make_bucket("load").status, 200, "make a bucket")
+        writer = Writer(cluster, "a")
+        writer.start()
         leader = leader_of(cluster)
-        source, absent = (voter for voter in voters_of(cluster) if voter != leader)
-        cluster.tool("kill", absent["name"])
-        write_log(cluster, source, checkpoints=2)
+        source = next(voter for voter in voters_of(cluster) if voter != leader)
+        make_checkpoints(site, source, 2)
+        until("some objects are written", lambda: "a100" in writer.acked)
+        acknowledged = list(writer.acked)
 
         argv = [BINARY, "metadata", "backup", "--to", PLACE, "--json", "--admin", cluster.shown["admin"],
                 "--endpoint", f"http://127.0.0.1:{valve.server_address[1]}"]
         with subprocess.Popen(argv, env=site.env, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as backup:
             try:
                 until("the backup sends its first files", valve.reached.is_set)
-                write_log(cluster, source, checkpoints=10)
+                make_checkpoints(site, source, 10)
             finally:
                 valve.opened.set()
-            write_log(cluster, source, checkpoints=5)
             out, err = backup.communicate()
         valve.shutdown()
+        writer.stop()
         equal((backup.returncode, err), (0, ""), "the backup needs no second round")
         equal(json.loads(out)["source"], f"http://{source['admin']}", "the backup's source")
         true(json.loads(out)["files"] > FILES_AT_ONCE, f"some files were read after the checkpoints: {out}")
 
-        cluster.tool("restart", leader["name"])
-        leader = leader_of(cluster)
-        until("the leader has kept the log", lambda: metric(leader, "cairn_raft_retained_bytes") > GIB)
-        applied = metric(source, "cairn_raft_applied_index")
-        cluster.tool("start", absent["name"])
-        until("the follower catches up", lambda: metric(absent, "cairn_raft_applied_index") >= applied)
-        true("metadata_checkpoint_fetched_from" not in cluster.log(absent["name"]), "the follower fetched a checkpoint")
-        until("the log is released", lambda: metric(leader, "cairn_raft_retained_bytes") < GIB // 2)
-
         voter = site.lose_voters()
         site.rebuild(voter, "--i-accept-data-loss")
         site.begin_again(voter)
-        check(cluster, "a")
+        s3 = cluster.s3()
+        equal([key for key in acknowledged if s3.get("bucket", key).body != key.encode()], [], "objects that the backup lacks")
 
+
+CASES = {case.__name__: case for case in (a_follower_that_missed_a_gib_needs_no_checkpoint, a_backup_outlasts_ten_checkpoints)}
 
 if __name__ == "__main__":
-    run_cases("log_retention", {case.__name__: case for case in [a_backup_and_a_follower_outlast_a_gib_of_log]})
+    run_cases("log_retention", CASES)
