@@ -265,6 +265,11 @@ static void who_serves_clients_takes_less(void **state)
     data_sim_enter(c->gateways[0]);
     cluster_loss_write(loss);
     env_sim_run_ms(c->sim, REPAIR_ASK_MS + 800);
+    assert_int_equal(worker_at(c, c->node_hosts[LOSS_NODE]).slots, 4); /* a light load */
+    for (unsigned i = 0; i < 150; i++) {
+        cluster_loss_write(loss);
+    }
+    env_sim_run_ms(c->sim, REPAIR_ASK_MS + 800);
     assert_int_equal(worker_at(c, c->node_hosts[LOSS_NODE]).slots, 1);
     assert_int_equal(worker_at(c, c->gateway_hosts[0]).slots, 0);
     data_sim_leave(c->gateways[0]);
