@@ -36,6 +36,7 @@ struct pack_pass {
     uint64_t packed_bytes;
     uint64_t walked_ns; /* for pages that gave nothing to pack */
     uint64_t ended_ns;
+    bool is_next_wanted;
 };
 
 struct pack_page {
@@ -297,7 +298,7 @@ static bool pass_is_due(const struct packer *packer)
     if (rested_ns < packer->pass.walked_ns * REST_SHARE) {
         return packer->backlog.bytes >= limit_bytes / URGENT_SHARE;
     }
-    return rested_ns / 1000000 >= packer->config.rest_ms || packer->backlog.bytes >= limit_bytes / EARLY_SHARE;
+    return packer->pass.is_next_wanted || packer->backlog.bytes >= limit_bytes / EARLY_SHARE;
 }
 
 /* The next look at the backlog decides when another pass begins. */
@@ -370,6 +371,14 @@ static void on_unpacked(void *data, uint64_t object_count)
     atomic_fetch_add(&((struct packer *)data)->unpacked_count, object_count);
 }
 
+/* A routine pass follows each of the unpacker's, so that what was unpacked shares extents with new objects. */
+static void on_unpacker_pass_end(void *data)
+{
+    struct packer *packer = data;
+    packer->pass.is_next_wanted = may_work(packer);
+    wake(packer);
+}
+
 static void on_unpacker_stopped(void *data)
 {
     struct packer *packer = data;
@@ -391,7 +400,7 @@ struct packer *packer_start(const struct packer_config *config)
     packer->look_timer.task.run = on_look_due;
     packer->pass.ended_ns = now_ns(packer);
     packer->unpacker = unpacker_start(&(struct unpacker_config){ config->store, config->executor, packer->config.rest_ms, may_unpack,
-                                                                 on_unpacked, on_unpacker_stopped, packer });
+                                                                 on_unpacked, on_unpacker_pass_end, on_unpacker_stopped, packer });
     timer_start(config->executor, &packer->look_timer, 0);
     return packer;
 }

@@ -180,6 +180,7 @@ static void on_timer(struct task *task)
     } else {
         unpacker->after = (struct extent_id){ { 0 } };
         timer_start(unpacker->config.executor, &unpacker->timer, unpacker->config.rest_ms);
+        unpacker->config.on_pass_end(unpacker->config.data);
     }
 }
 

@@ -18,6 +18,7 @@ struct unpacker_config {
     uint32_t rest_ms;
     bool (*may)(void *data); /* asked before each extent; false ends the pass */
     void (*on_unpacked)(void *data, uint64_t object_count);
+    void (*on_pass_end)(void *data);
     void (*on_stopped)(void *data); /* the unpacker has been freed */
     void *data;
 };
