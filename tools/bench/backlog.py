@@ -70,7 +70,8 @@ def collection(server: Server, options: argparse.Namespace) -> None:
     count = report["requests"]
     print(f"{count:,} DELETEs, {count / report['seconds']:,.0f} a second")
     print(f"  longest queue: {max(each['gc_queue_items'] for each in samples):,.0f} extents")
-    print(f"  not freed: {count - samples[-1]['gc_extents_freed_total']:,.0f} at the end, " + drain(server, "gc_extents_freed_total", count))
+    print(f"  not freed: {count - samples[-1]['gc_extents_freed_total']:,.0f} at the end, "
+          + drain(server, "gc_extents_freed_total", count))
 
 
 def main() -> None:
