@@ -42,7 +42,8 @@ void plan_drop(struct plan *plan, struct plan_group *group, unsigned disk)
     }
 }
 
-bool plan_fits(const struct plan *plan, const struct plan_group *group, unsigned disk, unsigned without)
+static bool caps_allow(const struct plan *plan, const struct spread_caps *caps, const struct plan_group *group, unsigned disk,
+                       unsigned without)
 {
     const struct spread_place *places = plan->domains->places;
     unsigned beside[SPREAD_LEVELS] = { 0 };
@@ -52,12 +53,17 @@ bool plan_fits(const struct plan *plan, const struct plan_group *group, unsigned
             continue;
         }
         for (unsigned level = 0; level < SPREAD_LEVELS && places[other].domain[level] == places[disk].domain[level]; level++) {
-            if (other == disk || ++beside[level] >= plan->caps.cap[level]) {
+            if (other == disk || ++beside[level] >= caps->cap[level]) {
                 return false;
             }
         }
     }
     return true;
+}
+
+bool plan_fits(const struct plan *plan, const struct plan_group *group, unsigned disk, unsigned without)
+{
+    return caps_allow(plan, &plan->caps, group, disk, without);
 }
 
 double plan_fill_percent(const struct plan_disk *disk)
@@ -129,6 +135,33 @@ void plan_fill(struct plan *plan, unsigned first)
 
 /* ---- primaries that must go ---- */
 
+/* The caps by which a group is mended. Disks that are away can put the first ones out of reach. */
+enum aim {
+    AIM_BEST,     /* those of all disks that stay */
+    AIM_TOLERANT, /* up to m in a domain, which survives the same losses of single domains */
+    AIM_NO_WORSE, /* what the disks that take data allow, as far as that weakens the group no further */
+    AIM_ANY,      /* what those disks allow; this replaces only primaries that leave */
+    AIM_COUNT
+};
+
+static void aims_find(const struct plan *plan, const struct plan_group *group, struct spread_caps ret_aims[AIM_COUNT])
+{
+    struct spread_taken taken;
+    spread_begin(&taken);
+    for (unsigned i = 0; i < group->count; i++) {
+        spread_take(&taken, &plan->domains->places[group->disks[i]]);
+    }
+    ret_aims[AIM_BEST] = plan->caps;
+    ret_aims[AIM_ANY] = plan->caps_now;
+    for (unsigned level = 0; level < SPREAD_LEVELS; level++) {
+        const unsigned most = spread_most(&taken, (enum spread_level)level);
+        const unsigned tolerant = plan->caps.cap[level] > plan->class.m ? plan->caps.cap[level] : plan->class.m;
+        const unsigned no_worse = most < plan->caps_now.cap[level] ? most : plan->caps_now.cap[level];
+        ret_aims[AIM_TOLERANT].cap[level] = (uint16_t)tolerant;
+        ret_aims[AIM_NO_WORSE].cap[level] = (uint16_t)(no_worse > tolerant ? no_worse : tolerant);
+    }
+}
+
 /* A rebuild takes as long as its busiest node, so nodes take turns. */
 static uint64_t successor_key(const struct plan *plan, unsigned index)
 {
@@ -138,12 +171,12 @@ static uint64_t successor_key(const struct plan *plan, unsigned index)
 }
 
 /* Of the primaries that leave or break a cap, the one with the highest load. A disk that leaves has no share, so it comes first. */
-static unsigned misfit_find(const struct plan *plan, const struct plan_group *group)
+static unsigned misfit_find(const struct plan *plan, const struct spread_caps *caps, const struct plan_group *group)
 {
     unsigned worst = PLAN_NO_DISK;
     for (unsigned i = 0; i < group->count; i++) {
         unsigned disk = group->disks[i];
-        bool stays = plan->disks[disk].standing != LAYOUT_LEAVES && plan_fits(plan, group, disk, disk);
+        bool stays = plan->disks[disk].standing != LAYOUT_LEAVES && caps_allow(plan, caps, group, disk, disk);
         if (!stays && (worst == PLAN_NO_DISK || load(&plan->disks[disk]) > load(&plan->disks[worst]))) {
             worst = disk;
         }
@@ -152,28 +185,28 @@ static unsigned misfit_find(const struct plan *plan, const struct plan_group *gr
 }
 
 /* Drops misfits, and takes back those that fit once the others have gone. */
-static void group_prune(struct plan *plan, struct plan_group *group)
+static void group_prune(struct plan *plan, const struct spread_caps *caps, struct plan_group *group)
 {
     unsigned dropped[CODE_SHARDS_MAX];
     unsigned count = 0;
-    for (unsigned disk = misfit_find(plan, group); disk != PLAN_NO_DISK; disk = misfit_find(plan, group)) {
+    for (unsigned disk = misfit_find(plan, caps, group); disk != PLAN_NO_DISK; disk = misfit_find(plan, caps, group)) {
         plan_drop(plan, group, disk);
         dropped[count++] = disk;
     }
     while (count > 0) {
         unsigned disk = dropped[--count];
-        if (plan->disks[disk].standing != LAYOUT_LEAVES && plan_fits(plan, group, disk, PLAN_NO_DISK)) {
+        if (plan->disks[disk].standing != LAYOUT_LEAVES && caps_allow(plan, caps, group, disk, PLAN_NO_DISK)) {
             plan_add(plan, group, disk);
         }
     }
 }
 
-static unsigned spare_find(const struct plan *plan, const struct plan_group *group)
+static unsigned spare_find(const struct plan *plan, const struct spread_caps *caps, const struct plan_group *group)
 {
     unsigned best = PLAN_NO_DISK;
     for (unsigned i = 0; i < group->group->count; i++) {
         unsigned disk = group->group->disks[i];
-        if (plan->disks[disk].takes && plan_fits(plan, group, disk, PLAN_NO_DISK) &&
+        if (plan->disks[disk].takes && caps_allow(plan, caps, group, disk, PLAN_NO_DISK) &&
             (best == PLAN_NO_DISK || successor_key(plan, disk) < successor_key(plan, best))) {
             best = disk;
         }
@@ -181,11 +214,12 @@ static unsigned spare_find(const struct plan *plan, const struct plan_group *gro
     return best;
 }
 
-static bool successor_add(struct plan_queue *takers, struct plan_group *group)
+static bool successor_add(struct plan_queue *takers, const struct spread_caps *caps, struct plan_group *group)
 {
     struct plan *plan = takers->plan;
     primaries_mark(plan, group, true);
-    unsigned disk = group->reserved + group->moved < PLACEMENT_GROUP_DISKS_MAX ? taker_find(takers) : spare_find(plan, group);
+    const bool has_position = group->reserved + group->moved < PLACEMENT_GROUP_DISKS_MAX;
+    unsigned disk = has_position ? plan_queue_fitting(takers, caps) : spare_find(plan, caps, group);
     primaries_mark(plan, group, false);
     if (disk == PLAN_NO_DISK) {
         return false;
@@ -221,21 +255,38 @@ static void group_restore(struct plan_queue *takers, struct plan_group *group, c
     keys_update(takers, group);
 }
 
+/* False: the aim is out of reach, and the group is as it was. Each successor meets the best aim that it can. */
+static bool aim_try(struct plan_queue *takers, struct plan_group *group, const struct spread_caps aims[AIM_COUNT], unsigned aim)
+{
+    static const struct spread_caps no_caps = { { UINT16_MAX, UINT16_MAX, UINT16_MAX } };
+    const struct plan_group before = *group;
+    group_prune(takers->plan, aim == AIM_ANY ? &no_caps : &aims[aim], group);
+    keys_update(takers, &before);
+    for (unsigned tried = AIM_BEST; tried <= aim && group->count < before.count;) {
+        tried += !successor_add(takers, &aims[tried], group);
+    }
+    if (group->count < before.count) {
+        group_restore(takers, group, &before);
+        return false;
+    }
+    return true;
+}
+
 /* A group that cannot be filled stays as it was: data on a disk that leaves is better than none. */
 static unsigned group_mend(struct plan_queue *takers, struct plan_group *group)
 {
-    const struct plan_group before = *group;
-    group_prune(takers->plan, group);
-    unsigned gone = (unsigned)before.count - group->count;
-    if (gone > 0) {
-        keys_update(takers, &before);
+    const struct plan *plan = takers->plan;
+    if (misfit_find(plan, &plan->caps, group) == PLAN_NO_DISK) {
+        return 0;
     }
-    while (group->count < before.count) {
-        if (!successor_add(takers, group)) {
-            group_restore(takers, group, &before);
+    struct spread_caps aims[AIM_COUNT];
+    aims_find(plan, group, aims);
+    for (unsigned aim = AIM_BEST; aim < AIM_COUNT; aim++) {
+        if (aim_try(takers, group, aims, aim)) {
+            return group->moved;
         }
     }
-    return gone;
+    return 0;
 }
 
 unsigned plan_mend(struct plan *plan)

@@ -142,6 +142,41 @@ static void groups_wait_for_a_node_in_maintenance(void **state)
     layout_world_done(&world);
 }
 
+/* Every group survives the loss of any domain, and another plan moves nothing. */
+static void tolerance_check(struct layout_world *world)
+{
+    layout_world_plan(world);
+    const struct layout_input input = layout_world_input(world);
+    struct layout_score *scores = layout_scores(&input, &world->groups);
+    for (unsigned i = 0; i < world->groups.count; i++) {
+        assert_int_equal(scores[i].exposed, 0);
+    }
+    mem_free(scores);
+    layout_world_plan(world);
+    assert_int_equal(world->report.moved, 0);
+}
+
+/* Six nodes call for one shard on each, but one of them cannot take any yet. Its shard must not go to another zone. */
+static void a_node_that_is_away_does_not_weaken_groups(void **state)
+{
+    struct layout_world world = { .class = narrow, .level = LEVEL_LARGE, .zones = 3 };
+    (void)state;
+    world_begin(&world, 3, 4);
+    layout_world_nodes_add(&world, 3, 4, DISK_BYTES);
+    layout_world_node_set(&world, 2, LAYOUT_KEEPS);
+    layout_world_node_set(&world, 5, LAYOUT_KEEPS);
+    tolerance_check(&world);
+    layout_world_node_set(&world, 3, LAYOUT_KEEPS);
+    world.disks[0].standing = LAYOUT_LEAVES;
+    tolerance_check(&world);
+    for (unsigned node = 1; node < world.node_count; node++) {
+        layout_world_node_set(&world, node, LAYOUT_TAKES);
+    }
+    layout_world_plan(&world);
+    settled_check(&world);
+    layout_world_done(&world);
+}
+
 static uint64_t join_steps(unsigned nodes)
 {
     struct layout_world world = { .class = narrow, .level = LEVEL_LARGE, .zones = 3, .racks = 8 };
@@ -249,6 +284,7 @@ int main(void)
         cmocka_unit_test(an_upgrade_adds_groups_and_moves_nothing),
         cmocka_unit_test(groups_wait_if_adding_them_would_move_data),
         cmocka_unit_test(groups_wait_for_a_node_in_maintenance),
+        cmocka_unit_test(a_node_that_is_away_does_not_weaken_groups),
         cmocka_unit_test(ten_times_the_nodes_at_most_triple_the_search),
         cmocka_unit_test(a_lost_node_is_rebuilt_by_many),
         cmocka_unit_test(groups_stay_on_their_medium),
