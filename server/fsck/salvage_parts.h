@@ -165,11 +165,13 @@ struct salvage_list { /* begins as zeros, with `disk` set */
 void salvage_list_next(struct salvage_walk *walk, struct salvage_list *list);
 
 /* salvage_place.c. All but the first may read the map again. */
+/* Sets the extent's group: of those that can name the most of its disks, the one that has most already. False: none fits its code. */
+bool salvage_group_choose(struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket);
 /* The position of the shard's disk, which is added to the group if needed. GROUP_DISKS_MAX: it has none. */
 unsigned salvage_group_position(struct salvage_walk *walk, uint32_t id, const struct salvage_shard *shard);
 /* Sets the extent's positions in its group; of two copies of a shard, the first counts. False: fewer than k have one. */
 bool salvage_group_enter(struct salvage_walk *walk, const struct salvage_shard *shards, uint32_t count, struct extent *extent);
-/* The same in the group that has most of its shards, preferably one whose class is the extent's code. */
+/* The same in the group that salvage_group_choose() finds, preferably one whose class is the extent's code. */
 bool salvage_place(struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket);
 
 /* salvage_relocate.c: records where shards have moved, and retires the surplus copies of intact extents. */

@@ -115,8 +115,24 @@ struct choice {
     const struct salvage_extent *found;
     const struct meta_bucket *bucket;
     struct extent best;
-    unsigned rank, shard_count; /* of the best group so far */
+    unsigned overflow, rank, shard_count; /* of the best group so far */
 };
+
+/* How many shards would be left out because the group has no positions for their disks. It has `here` of them already. */
+static unsigned overflow_count(const struct salvage_extent *found, const struct meta_group *group, unsigned here)
+{
+    const unsigned shards = (unsigned)found->extent.code.k + found->extent.code.m;
+    const unsigned positions = group->disk_count + (found->count < shards ? found->count : shards) - here;
+    return group->class_k > 0 && positions > GROUP_DISKS_MAX ? positions - GROUP_DISKS_MAX : 0;
+}
+
+static bool is_better(const struct choice *choice, uint32_t group, unsigned overflow, unsigned rank)
+{
+    if (choice->rank > 0 && overflow != choice->overflow) {
+        return overflow < choice->overflow;
+    }
+    return rank > choice->rank || (rank == choice->rank && group < choice->best.group);
+}
 
 static void group_consider(const struct salvage_walk *walk, const struct meta_group *group, struct choice *choice)
 {
@@ -132,8 +148,9 @@ static void group_consider(const struct salvage_walk *walk, const struct meta_gr
     /* Shards do not record a medium. Those that all lie on one stay there, and others are not forced onto one. */
     const bool keeps_medium = (group->medium != MEDIUM_ANY) == (here == (unsigned)code.k + code.m);
     const unsigned rank = 2 * fit + keeps_medium;
-    const bool is_better = rank > choice->rank || (rank == choice->rank && group->id < choice->best.group);
-    if (is_better && (group->class_k > 0 || here >= code.k)) {
+    const unsigned overflow = overflow_count(found, group, here);
+    if (is_better(choice, group->id, overflow, rank) && (group->class_k > 0 || here >= code.k)) {
+        choice->overflow = overflow;
         choice->rank = rank;
         choice->shard_count = here;
         choice->best = placed;
@@ -151,7 +168,7 @@ static void groups_index(struct salvage_walk *walk)
     walk->indexed_revision = walk->map.revision;
 }
 
-/* A group with one of the shards outranks all without, so those are tried only if there is none. */
+/* A group with one of the shards and positions for the rest outranks all without a shard, so those are tried only if there is none. */
 static void groups_consider(struct salvage_walk *walk, struct choice *choice)
 {
     if (walk->indexed_revision != walk->map.revision) {
@@ -165,9 +182,20 @@ static void groups_consider(struct salvage_walk *walk, struct choice *choice)
             group_consider(walk, meta_cluster_group(&walk->map, ids[i]), choice);
         }
     }
-    for (uint32_t i = 0; choice->shard_count == 0 && i < walk->map.group_count; i++) {
+    if (choice->shard_count > 0 && choice->overflow == 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < walk->map.group_count; i++) {
         group_consider(walk, &walk->map.groups[i], choice);
     }
+}
+
+bool salvage_group_choose(struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket)
+{
+    struct choice choice = { .found = found, .bucket = bucket, .best = found->extent };
+    groups_consider(walk, &choice);
+    found->extent = choice.best;
+    return choice.rank > 0;
 }
 
 bool salvage_place(struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket)
@@ -176,9 +204,6 @@ bool salvage_place(struct salvage_walk *walk, struct salvage_extent *found, cons
     if (found->extent.code.k == 0 || !salvage_code_choose(walk, RPC_NODE_SHARD_STAT, shards, &found->count, &found->extent.code)) {
         return false;
     }
-    struct choice choice = { .found = found, .bucket = bucket, .best = found->extent };
-    groups_consider(walk, &choice);
-    found->extent = choice.best;
     found->extent.epoch = 1;
-    return choice.rank > 0 && salvage_group_enter(walk, shards, found->count, &found->extent);
+    return salvage_group_choose(walk, found, bucket) && salvage_group_enter(walk, shards, found->count, &found->extent);
 }
