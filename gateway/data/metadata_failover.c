@@ -270,7 +270,8 @@ static bool worth_repeating(const struct meta_op *op)
  * takes such an end for "never proposed" frees the shards of an object that is there. */
 static void end(struct metadata_failover *failover, struct meta_op *op)
 {
-    if (op->unknown && op->call.status != ERRC_OK && op->call.status != ERRC_TIMEOUT) {
+    const bool is_unknown_query = op->call.method == RPC_META_QUERY && op->call.status == ERRC_FORMAT; /* callers then ask an older one */
+    if (op->unknown && !is_unknown_query && op->call.status != ERRC_OK && op->call.status != ERRC_TIMEOUT) {
         op->call.status = ERRC_TIMEOUT;
         error_clear(&op->call.error);
         (void)error_set(&op->call.error, ERRC_TIMEOUT, "no voter accepts the request, but an earlier attempt may have taken effect");

@@ -23,6 +23,7 @@
 
 enum mode {
     LEADS,
+    LEADS_OLD,   /* does not know META_QRY_MAP */
     FOLLOWS,     /* names `hint` as the leader, if that is a voter */
     READS,       /* likewise, but answers META_READ */
     DOWN,        /* no connection */
@@ -66,6 +67,18 @@ static void serve(struct rpc_call *call)
     }
 }
 
+static void old_serve(struct rpc_call *call)
+{
+    struct meta_query query;
+    assert_int_equal(meta_query_decode(call->head, NULL, &query), ERRC_OK);
+    if (query.type == META_QRY_MAP) {
+        rpc_call_finish(call, ERRC_FORMAT);
+        return;
+    }
+    serve(call);
+    rpc_call_finish(call, ERRC_OK);
+}
+
 struct silence {
     struct timer timer;
     struct rpc_call *call;
@@ -94,6 +107,9 @@ static void call_run(struct task *task)
     struct voter *voter = call->service_data;
     voter->calls++;
     switch (voter->mode == READS ? call->method == RPC_META_READ ? LEADS : FOLLOWS : voter->mode) {
+    case LEADS_OLD:
+        old_serve(call);
+        break;
     case READS:
     case LEADS:
         serve(call);
@@ -253,6 +269,22 @@ static void a_command_is_done_once(void **state)
         meta_op_release(&op);
         world_close();
     }
+}
+
+static void an_older_leader_gives_the_map_after_a_silent_voter(void **state)
+{
+    (void)state;
+    struct meta_op op;
+    bool done = false;
+    world_open();
+    w.voters[0].mode = SILENT;
+    w.voters[1].mode = LEADS_OLD;
+    meta_op_init(&op, &w.env.executor.executor, NULL, on_done, &done);
+    meta_query(&w.client, &op, &(struct meta_query){ .type = META_QRY_CLUSTER });
+    (void)op_wait(&op);
+    assert_int_equal(op.status, ERRC_OK);
+    meta_op_release(&op);
+    world_close();
 }
 
 static void elect(struct task *task)
@@ -572,6 +604,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_leader_is_found_and_kept),
         cmocka_unit_test(a_command_is_done_once),
+        cmocka_unit_test(an_older_leader_gives_the_map_after_a_silent_voter),
         cmocka_unit_test(a_failover_is_waited_for),
         cmocka_unit_test(followers_that_name_a_silent_leader_are_not_believed),
         cmocka_unit_test(a_process_that_ends_waits_for_nobody),
