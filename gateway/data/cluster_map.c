@@ -16,6 +16,7 @@ struct cluster_map *cluster_map_create(const struct cluster_map_config *config)
     map->view = map_view_create();
     spin_lock_init(&map->lock);
     list_init(&map->refresh_waits);
+    list_init(&map->answer_waits);
     list_init(&map->quiet_waits);
     return map;
 }

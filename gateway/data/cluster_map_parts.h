@@ -32,7 +32,7 @@ struct cluster_map {
     struct spin_lock lock; /* guards everything to the blank line; held for a few steps, never for a loop over disks or groups */
     struct map_view *view; /* the newest; has a reference of ours */
     struct id_table node_index;
-    struct list refresh_waits;
+    struct list refresh_waits; /* for a query that has not begun yet */
     bool refreshing;
     struct list quiet_waits; /* for the end of refresh and questions */
     unsigned pending;        /* questions and weighings under way */
@@ -40,6 +40,7 @@ struct cluster_map {
 
     struct task refresh_task; /* on the executor */
     struct meta_op op;
+    struct list answer_waits;  /* for that op */
     uint64_t refresh_revision; /* of the view when the query began */
 };
 

@@ -70,6 +70,7 @@ void cluster_map_quiet_take(struct cluster_map *map, struct list *ret_waits)
     }
 }
 
+/* The answer may predate a change that a later caller waits to see, so such a caller gets another query. A failure is shared. */
 static void refresh_done(struct meta_op *op)
 {
     struct cluster_map *map = op->data;
@@ -82,11 +83,18 @@ static void refresh_done(struct meta_op *op)
     struct list waits;
     struct list quiet;
     list_init(&waits);
+    list_move_all(&waits, &map->answer_waits);
     spin_lock_take(&map->lock);
-    map->refreshing = false;
-    list_move_all(&waits, &map->refresh_waits);
+    if (status != ERRC_OK) {
+        list_move_all(&waits, &map->refresh_waits);
+    }
+    const bool asks_again = !list_empty(&map->refresh_waits);
+    map->refreshing = asks_again;
     cluster_map_quiet_take(map, &quiet);
     spin_lock_give(&map->lock);
+    if (asks_again) {
+        executor_post(map->config.executor, &map->refresh_task);
+    }
     cluster_map_waits_end(&waits, status);
     cluster_map_waits_end(&quiet, ERRC_OK);
 }
@@ -95,6 +103,9 @@ static void refresh_run(struct task *task)
 {
     struct cluster_map *map = container_of(task, struct cluster_map, refresh_task);
     struct meta_query query = { .type = META_QRY_CLUSTER };
+    spin_lock_take(&map->lock);
+    list_move_all(&map->answer_waits, &map->refresh_waits);
+    spin_lock_give(&map->lock);
     map->refresh_revision = cluster_map_revision(map);
     meta_op_init(&map->op, map->config.executor, NULL, refresh_done, map);
     meta_query(map->config.meta, &map->op, &query);

@@ -328,6 +328,45 @@ static void a_revision_may_repeat_or_go_back(void **state)
     cluster_map_destroy(map);
 }
 
+struct late_wait {
+    struct cluster_map *map;
+    unsigned disk_count; /* of the map when the wait ended */
+};
+
+static void on_late_refresh(void *data, enum errc status)
+{
+    struct late_wait *wait = data;
+    assert_int_equal(status, ERRC_OK);
+    wait->disk_count = cluster_map_disks(wait->map, NULL, 0);
+}
+
+static void change_behind_first_answer(void *data, const struct meta_cluster_reply *reply)
+{
+    struct late_wait *wait = data;
+    if (w.answer_count == 1) {
+        assert_true(reply->disk_count < DISKS);
+        disks_put(DISKS, 1);
+        cluster_map_refresh(wait->map, on_late_refresh, wait);
+    }
+}
+
+static void a_refresh_shows_what_was_committed_before_it(void **state)
+{
+    (void)state;
+    struct late_wait wait = { 0 };
+    const struct cluster_map_config config = { .env = &w.env.env,
+                                               .executor = &w.env.executor.executor,
+                                               .meta = &w.client,
+                                               .on_nodes = change_behind_first_answer,
+                                               .on_nodes_data = &wait };
+    wait.map = cluster_map_create(&config);
+    cluster_map_refresh(wait.map, NULL, NULL);
+    turn_env_drain(&w.env);
+    assert_true(wait.disk_count >= DISKS);
+    assert_int_equal(w.answer_count, 2);
+    cluster_map_destroy(wait.map);
+}
+
 static void change_and_restart(void)
 {
     disks_put(1, w.answer_count);
@@ -416,6 +455,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_reader_behind_the_log_gets_the_rows, world_open, world_close),
         cmocka_unit_test_setup_teardown(pages_of_two_histories_are_not_mixed, world_open, world_close),
         cmocka_unit_test_setup_teardown(a_revision_may_repeat_or_go_back, world_open, world_close),
+        cmocka_unit_test_setup_teardown(a_refresh_shows_what_was_committed_before_it, world_open, world_close),
         cmocka_unit_test_setup_teardown(a_fetch_that_cannot_finish_fails, world_open, world_close),
         cmocka_unit_test_setup_teardown(an_older_voter_sends_the_whole_map, world_open, world_close),
         cmocka_unit_test_setup_teardown(groups_are_put_together_or_not_at_all, world_open, world_close),
