@@ -193,7 +193,11 @@ enum errc read_buckets_query(struct reader *r)
             return rc;
         }
     }
-    return is_indexed ? classes_read(r) : page_read(r);
+    if (!is_indexed) {
+        return page_read(r);
+    }
+    const enum errc rc = classes_read(r);
+    return rc == ERRC_CONFLICT ? page_read(r) : rc; /* a wrong row of the index must not pass for a damaged store */
 }
 
 enum errc read_setting_query(struct reader *r)

@@ -238,6 +238,24 @@ static void quotas_and_classes_do_not_read_other_buckets(void **state)
     assert_true(classes.buckets[0].class_k == 3 && classes.buckets[1].class_k == 4 && classes.buckets[2].class_k == 8);
 }
 
+static void a_surplus_row_of_the_class_index_hides_no_class(void **state)
+{
+    static const uint8_t key[] = { TABLE_CLASS_BUCKET, 1, 1, 0, 'x' };
+    const struct meta_query query = { .type = META_QRY_BUCKETS, .from = META_BUCKETS_BY_CLASS };
+    struct meta_buckets_reply classes;
+    struct error e = ERROR_INIT;
+    struct kv_batch *batch = f.kv->vt->batch_create(f.kv);
+    quotas_and_classes_do_not_read_other_buckets(state);
+    f.kv->vt->batch_put(batch, slice_of(key, sizeof(key)), slice_str("1"));
+    assert_int_equal(f.kv->vt->write(f.kv, batch, &e), ERRC_OK);
+    assert_int_equal(meta_buckets_reply_decode(fixture_query(&f, &query), &f.arena, &classes), ERRC_OK);
+    assert_true(classes.count > 3); /* the buckets themselves */
+    f.kv->vt->batch_clear(batch);
+    f.kv->vt->batch_delete(batch, slice_of(key, sizeof(key)));
+    assert_int_equal(f.kv->vt->write(f.kv, batch, &e), ERRC_OK);
+    f.kv->vt->batch_destroy(batch);
+}
+
 int main(void)
 {
 #define CASE(name) cmocka_unit_test_setup_teardown(name, world_open, world_close)
@@ -245,6 +263,7 @@ int main(void)
         CASE(older_rows_are_added_in_steps_beside_changes),
         CASE(tallies_cost_the_same_for_more_extents_and_survive_a_rebuild),
         CASE(quotas_and_classes_do_not_read_other_buckets),
+        CASE(a_surplus_row_of_the_class_index_hides_no_class),
     };
 #undef CASE
     return cmocka_run_group_tests(tests, NULL, NULL);
