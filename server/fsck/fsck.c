@@ -23,6 +23,7 @@ static const struct {
     { "version_wrong", "a version cannot be read: restore it, or the metadata, from a backup" },
     { "pack_queue", "no data is at risk, but an object may stay unpacked: report this with the output of 'cairn support bundle'" },
     { "row_orphan", "an unreferenced row, which is harmless: report this with the output of 'cairn support bundle'" },
+    { "voter_damaged", "its copy of the metadata cannot be read: if 'cairn fsck' finds the leader's copy clean, replace this voter" },
     { "disk_unreachable", "its shards were not checked: bring the disk or its node back, then run fsck again" },
     { "extent_nowhere", "its placement group is unknown: restore the metadata from a backup" },
     { "shard_absent", "repair will rebuild it: run fsck again in a few minutes to list any objects that cannot be rebuilt" },
@@ -85,7 +86,9 @@ bool fsck_stopped(struct fsck *fsck)
 
 static void on_audit_found(void *data, const char *kind, const char *text)
 {
-    fsck_found(data, kind, text);
+    struct fsck *fsck = data;
+    fsck->suspects_own_copy = true;
+    fsck_found(fsck, kind, text);
 }
 
 void fsck_phase(struct fsck *fsck, const char *phase)
@@ -145,12 +148,13 @@ static enum errc metadata_audit(struct fsck *fsck, struct error *e)
     struct machine_audit audit = {
         .cancel = &fsck->cancel, .done_rows = &fsck->done, .total_rows = &fsck->total, .found = on_audit_found, .data = fsck
     };
-    enum errc rc = fsck->scope == FSCK_WITH_FOLLOWER ? fsck_follower_audit(fsck, e) : ERRC_UNAVAILABLE;
-    if (rc != ERRC_UNAVAILABLE) {
-        return rc;
+    if (fsck->scope == FSCK_WITH_FOLLOWER && !fsck->suspects_own_copy && fsck_follower_audit(fsck)) {
+        return ERRC_OK;
     }
     env_random(fsck->server->env, &audit.hash_key, sizeof(audit.hash_key));
-    rc = voter_audit(fsck->server->voter, &audit, &counts, e);
+    fsck->suspects_own_copy = false;
+    const enum errc rc = voter_audit(fsck->server->voter, &audit, &counts, e);
+    fsck->suspects_own_copy |= rc != ERRC_OK;
     if (rc == ERRC_OK) {
         checked_set(fsck, &counts);
     }
@@ -294,7 +298,7 @@ json_t *fsck_leader_answer(struct fsck *fsck, bool begins)
     }
     json_t *json = fsck_answer(audit);
     (void)pthread_mutex_lock(&audit->lock);
-    (void)json_object_set_new(json, "damaged", json_boolean(audit->error.code == ERRC_CORRUPT));
+    (void)json_object_set_new(json, "damaged", json_boolean(audit->error.code == ERRC_CORRUPT || audit->error.code == ERRC_IO));
     (void)pthread_mutex_unlock(&audit->lock);
     return json;
 }

@@ -1,6 +1,7 @@
 /*
  * The leader has a follower audit its copy of the metadata, and takes over the result (docs/formats/rpc.md, "Surveys").
- * Voters compare the hashes of all that they write, so a defect that a command made is in every copy.
+ * Voters compare the hashes of all that they write, so a defect that a command made is in every copy. Other defects are in one copy
+ * alone, so a copy with findings is audited again: a clean result from another voter would end the alert.
  */
 #include "common/base/mem.h"
 #include "server/cluster/cluster.h"
@@ -62,19 +63,31 @@ static json_t *follower_run(struct fsck *fsck, const struct metadata_voter *foll
     return answer;
 }
 
+static void finding_add(struct fsck *fsck, const char *voter, const char *kind, const char *text)
+{
+    char *whole = mem_format("on the voter %s: %s", voter, text);
+    fsck_found(fsck, kind, whole);
+    mem_free(whole);
+}
+
 /* Only the first findings come with a text, so the counts are taken over too. */
 static void result_take(struct fsck *fsck, const char *voter, const json_t *answer)
 {
+    const json_t *findings = json_object_get(answer, "findings");
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+        finding_add(fsck, voter, text_of(finding, "kind"), text_of(finding, "text"));
+    }
     (void)pthread_mutex_lock(&fsck->lock);
-    (void)json_array_extend(fsck->findings, json_object_get(answer, "findings"));
     (void)json_object_update(fsck->by_kind, json_object_get(answer, "findings_by_kind"));
     (void)json_object_update(fsck->checked, json_object_get(answer, "checked"));
     (void)json_object_set_new(fsck->checked, "follower", json_string(voter));
-    fsck->finding_count += (uint64_t)number_of(answer, "finding_count");
+    fsck->finding_count += (uint64_t)number_of(answer, "finding_count") - json_array_size(findings);
     (void)pthread_mutex_unlock(&fsck->lock);
 }
 
-static enum errc follower_audit(struct fsck *fsck, const struct metadata_voter *follower, struct error *e)
+/* False if another copy has to be audited. */
+static bool follower_audit(struct fsck *fsck, const struct metadata_voter *follower)
 {
     struct voter_status own;
     char voter[ID_HEX_BYTES];
@@ -82,30 +95,39 @@ static enum errc follower_audit(struct fsck *fsck, const struct metadata_voter *
     voter_status(fsck->server->voter, &own);
     json_t *answer = follower_run(fsck, follower);
     const uint64_t index = (uint64_t)number_of(json_object_get(answer, "checked"), "metadata_index");
-    enum errc rc = ERRC_UNAVAILABLE;
-    if (json_is_true(json_object_get(answer, "damaged"))) {
-        rc = error_set(e, ERRC_CORRUPT, "on the voter %s: %s", voter, text_of(answer, "error"));
-    } else if (strcmp(text_of(answer, "state"), "done") == 0 && index + LAG_ENTRIES_MAX >= own.applied_index) {
+    const bool is_damaged = json_is_true(json_object_get(answer, "damaged"));
+    const bool is_done = strcmp(text_of(answer, "state"), "done") == 0 && index + LAG_ENTRIES_MAX >= own.applied_index;
+    if (is_damaged) {
+        finding_add(fsck, voter, "voter_damaged", text_of(answer, "error"));
+    } else if (is_done) {
         result_take(fsck, voter, answer);
-        rc = ERRC_OK;
+    }
+    if (is_damaged || number_of(answer, "finding_count") > 0) {
+        fsck->suspect_follower = follower->node;
+    } else if (is_done && node_id_equal(fsck->suspect_follower, follower->node)) {
+        fsck->suspect_follower = (struct node_id){ { 0 } };
     }
     json_decref(answer);
-    return rc;
+    return is_done;
 }
 
-enum errc fsck_follower_audit(struct fsck *fsck, struct error *e)
+bool fsck_follower_audit(struct fsck *fsck)
 {
     struct metadata_voter voters[CLUSTER_VOTERS_MAX];
     const unsigned count = fsck->server->cluster != NULL ? voter_links_list(fsck->server, voters) : 0;
-    enum errc rc = ERRC_UNAVAILABLE;
-    for (unsigned i = 0; i < count && rc == ERRC_UNAVAILABLE && !fsck_stopped(fsck); i++) {
+    for (unsigned i = 0; i < count; i++) {
+        if (node_id_equal(voters[i].node, fsck->suspect_follower)) {
+            fsck->next_follower = i;
+        }
+    }
+    for (unsigned i = 0; i < count && !fsck_stopped(fsck); i++) {
         const struct metadata_voter *follower = &voters[fsck->next_follower++ % count];
         char version[IDENTITY_TEXT_BYTES];
         unsigned level = 0;
         (void)voter_links_program(fsck->server, follower->node, version, &level); /* otherwise it stays 0 */
-        if (level >= SURVEY_LEVEL) {
-            rc = follower_audit(fsck, follower, e);
+        if (level >= SURVEY_LEVEL && follower_audit(fsck, follower)) {
+            return true;
         }
     }
-    return rc;
+    return false;
 }

@@ -29,6 +29,8 @@ struct fsck {
     struct timer timer;            /* of the runs that nobody asks for */
     struct fsck *for_leader;       /* kept apart, so that an audit alone never passes for a whole run; NULL until one is asked for */
     unsigned next_follower;
+    struct node_id suspect_follower; /* the last audit of its copy had findings; zero: none */
+    bool suspects_own_copy;          /* likewise */
     atomic_bool cancel;
     _Atomic uint64_t done, total;  /* of the phase */
     _Atomic uint64_t shards, open_session_shards, gc_shards, bundles;
@@ -109,8 +111,8 @@ void fsck_phase(struct fsck *fsck, const char *phase); /* begins */
 void fsck_pause(struct fsck *fsck, unsigned seconds);
 bool fsck_stopped(struct fsck *fsck);
 
-/* fsck_follower.c: the first phase. UNAVAILABLE, without a text, if no follower has done it. */
-MUST_CHECK enum errc fsck_follower_audit(struct fsck *fsck, struct error *e);
+/* fsck_follower.c: the first phase. False if no follower has done it. */
+bool fsck_follower_audit(struct fsck *fsck);
 
 /* fsck_shards.c: the second phase */
 MUST_CHECK enum errc fsck_shards(struct fsck *fsck, struct error *e);

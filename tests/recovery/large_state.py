@@ -8,16 +8,17 @@ import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-from stores import TESTS, Cluster, Single, ok, run_cases
+from stores import ACCESS, SECRET, TESTS, Cluster, Single, ok, run_cases
 
 # isort: split
 import past_program
-from counter import equal, true
+from counter import Skip, equal, true
 from s3http import S3
 from server import binary, read_metric
 from waiting import until
 
 RELEASED = "34b47c5"  # the same program as 97b3db3
+SURPLUS_INDEX_ROW, MALFORMED_ROW = "0x4BFF", "0x49FF"  # keys in the tables USER_BUCKET and TALLY
 
 
 def in_parallel(store, count, work):
@@ -56,22 +57,72 @@ def released_extents_are_counted(world):
     equal(list(strength_without(server, server.disks[5])), walked, "the tallies beside the released program's walk")
 
 
-def followers_take_turns_at_the_daily_audit(world):
+def often_checked_cluster(world):
     cluster = Cluster(world, voters=3)
     for voter in cluster.voters:
-        voter.kill().start("--fsck-every", "5s")
+        voter.options += ["--fsck-every", "5s"]
+        voter.kill().start()
+    return cluster
+
+
+def await_fsck(leader, what, holds):
+    host, port = leader.admin.split(":")
+    results = []
+
+    def has_come():
+        results.append(json.loads(S3(host, int(port), ACCESS, SECRET).request("GET", "/admin/v1/fsck").body))
+        return "run" in results[-1] and holds(results[-1])
+    until(lambda: f"{what}: {results[-1]}", has_come)
+    return results[-1]
+
+
+def next_fsck(leader, previous):
+    return await_fsck(leader, "another run has ended", lambda result: result["run"] > previous["run"] and result["state"] != "running")
+
+
+def followers_take_turns_at_the_daily_audit(world):
+    leader = often_checked_cluster(world).leader()
     auditors = set()
 
-    def both_have_audited():
-        s3 = cluster.s3()
-        host, port = cluster.leader().admin.split(":")
-        result = json.loads(S3(host, int(port), s3.access, s3.secret).request("GET", "/admin/v1/fsck").body)
+    def both_have_audited(result):
         if result.get("clean") and "follower" in result["checked"]:
             equal((result["checked"]["versions"], result["checked"]["shards"] >= 3), (1, True), "what was checked")
             auditors.add(result["checked"]["follower"])
         return len(auditors) == 2
-    until("two followers have audited", both_have_audited)
-    equal(read_metric(cluster.leader().admin, "cairn_fsck_findings"), 0, "the leader's metric")
+    await_fsck(leader, "two followers have audited", both_have_audited)
+    equal(read_metric(leader.admin, "cairn_fsck_findings"), 0, "the leader's metric")
+
+
+def edit_copy(voter, *words):
+    """Changes a row in this voter's database alone."""
+    voter.child.terminate()
+    voter.child.wait()
+    subprocess.run(["ldb", f"--db={next(voter.data.glob('**/store'))}", "--hex", *words], check=True, stdout=subprocess.DEVNULL)
+    voter.start().ready()
+
+
+def a_defect_of_one_copy_stays_reported(world):
+    if shutil.which("ldb") is None:
+        raise Skip("rocksdb-tools is not installed")
+    cluster = often_checked_cluster(world)
+    leader = cluster.leader()
+    follower = next(voter for voter in cluster.voters if voter is not leader)
+
+    def stays_reported(kind):
+        first = await_fsck(leader, kind, lambda result: result["state"] == "done" and kind in result["findings_by_kind"])
+        second = next_fsck(leader, first)
+        equal(second["findings_by_kind"], {kind: 1}, "the findings of the next run")
+        true(second["findings"][0]["text"].startswith("on the voter "), f"the copy is named: {second}")
+        true(second["checked"]["shards"] >= 3, "the shards are checked too")
+    edit_copy(follower, "put", SURPLUS_INDEX_ROW, "0x01")
+    stays_reported("index_wrong")
+    edit_copy(follower, "put", MALFORMED_ROW, "0x01")
+    stays_reported("voter_damaged")
+
+    interrupted = await_fsck(leader, "an audit is under way", lambda result: result.get("phase") == "metadata")
+    follower.kill()
+    result = next_fsck(leader, {"run": interrupted["run"] - 1})
+    equal((result["state"], "follower" in result["checked"]), ("done", True), "the other follower takes over")
 
 
 def many_buckets_are_reported(world):
@@ -112,4 +163,4 @@ def a_generated_state_passes_the_audit(world):
 
 if __name__ == "__main__":
     run_cases("large_state", [released_extents_are_counted, followers_take_turns_at_the_daily_audit, many_buckets_are_reported,
-                              a_generated_state_passes_the_audit])
+                              a_defect_of_one_copy_stays_reported, a_generated_state_passes_the_audit])
