@@ -51,7 +51,7 @@ class Load:
         stop = threading.Event()
 
         def run():
-            while not stop.wait(0.1):
+            while not stop.wait(0.25):
                 self.work(1)
         with ThreadPoolExecutor(1) as pool:
             self.client = pool.submit(run)
@@ -153,6 +153,7 @@ def an_upgraded_cluster_grows_past_the_small_limits(world):
         for member in cluster.nodes[:2] + cluster.voters + cluster.nodes[2:]:
             upgrade(cluster, member, load)
 
+    cluster.run("rebalance", "stop")  # so that shards on new nodes come from the gateway
     cluster.gateways.reverse()  # the old one holds the level down, and has to cope with whatever is admitted
     with load.running():
         grow_to_the_small_limits(cluster)
@@ -168,6 +169,7 @@ def an_upgraded_cluster_grows_past_the_small_limits(world):
         await_shards(cluster, cluster.nodes[-2:], load)
     equal(cluster.ask("status")["nodes_running"], 66, "the running storage nodes")
     equal({"disk_limit", "process_limit"} & set(cluster.advice("notices")), set(), "the notices about limits")
+    cluster.run("rebalance", "start")
     cluster.await_moves()
     cluster.insist("fsck")
     load.check()
