@@ -345,11 +345,11 @@ static void on_clock(struct task *task)
 static void strangers_make_room(struct rpc_loop *loop)
 {
     struct rpc_server *server = loop->server;
-    while (atomic_load(&server->stranger_count) >= server->limits.strangers && !list_empty(&loop->strangers)) {
+    const unsigned allowed = server->limits.strangers + atomic_load(&server->expected_count);
+    while (atomic_load(&server->stranger_count) >= allowed && !list_empty(&loop->strangers)) {
         struct rpc_connection *oldest = container_of(loop->strangers.next, struct rpc_connection, stranger_link);
         struct error e = ERROR_INIT;
-        (void)error_set(&e, ERRC_LIMIT, "more than %u connections without a certificate: the oldest is closed",
-                        server->limits.strangers);
+        (void)error_set(&e, ERRC_LIMIT, "more than %u connections without a certificate: the oldest is closed", allowed);
         server_refused(server, oldest->peer.address, &e);
         oldest->finishing = true;
         stranger_leave(oldest);

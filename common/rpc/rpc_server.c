@@ -112,6 +112,11 @@ static void on_bar(struct task *task)
     mem_free(bar);
 }
 
+void rpc_server_expect(struct rpc_server *server, unsigned connection_count)
+{
+    atomic_store(&server->expected_count, connection_count);
+}
+
 void rpc_server_bar(struct rpc_server *self, const struct node_id *nodes, unsigned count)
 {
     for (unsigned i = 0; i < self->loop_count && count > 0; i++) {

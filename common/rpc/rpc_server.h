@@ -78,6 +78,9 @@ void rpc_server_route_parallel(struct rpc_server *server, uint16_t method_first,
 /* Nodes that were removed from the cluster, beside those named before, for ever: their connections are refused DENIED. One that
  * stands takes no more calls and ends when those under way are answered. Any thread, not after rpc_server_stop. */
 void rpc_server_bar(struct rpc_server *server, const struct node_id *nodes, unsigned count);
+/* Adds room for this many handshakes to limits.strangers, so that peers which all connect at once do not displace one another. Any thread.
+ */
+void rpc_server_expect(struct rpc_server *server, unsigned connection_count);
 
 /* Takes no new connections and answers new requests UNAVAILABLE; those in flight finish and are answered, at most
  * `grace_ms` long, then connections are closed. `stopped` runs once, on one of the loops, when the services have

@@ -54,6 +54,7 @@ struct rpc_server {
 
     atomic_uint_fast64_t connection_count;
     atomic_uint stranger_count, member_count;
+    atomic_uint expected_count; /* strangers that are allowed beyond the limit */
     atomic_uint_fast64_t requests;
     atomic_uint_fast64_t bytes;
     atomic_uint_fast64_t calls;

@@ -223,6 +223,29 @@ bool voter_own_map(struct server *server, struct arena *arena, struct enc *ret_b
     return rc == ERRC_OK && meta_cluster_reply_decode(enc_slice(ret_bytes), arena, ret_map) == ERRC_OK;
 }
 
+/* After a restart, every process connects to this voter at once: for its heartbeat, and perhaps for a greeting. */
+static void peers_expect(struct cluster *cluster, unsigned process_count)
+{
+    (void)pthread_mutex_lock(&cluster->guard);
+    if (cluster->port != NULL && !cluster->port_ended) {
+        rpc_server_expect(cluster->port, 2 * (process_count < CLUSTER_PROCESSES_MAX ? process_count : CLUSTER_PROCESSES_MAX));
+    }
+    (void)pthread_mutex_unlock(&cluster->guard);
+}
+
+void voter_links_expect_peers(struct server *server)
+{
+    struct meta_cluster_reply map;
+    struct enc reply = ENC_INIT;
+    struct arena arena;
+    arena_init(&arena, MAP_ARENA_BYTES);
+    if (voter_own_map(server, &arena, &reply, &map)) {
+        peers_expect(server->cluster, map.node_count);
+    }
+    arena_done(&arena);
+    enc_free(&reply);
+}
+
 void voter_links_read(struct server *server)
 {
     struct meta_cluster_reply map;
@@ -230,6 +253,7 @@ void voter_links_read(struct server *server)
     struct arena arena;
     arena_init(&arena, MAP_ARENA_BYTES);
     if (voter_own_map(server, &arena, &reply, &map)) {
+        peers_expect(server->cluster, map.node_count);
         voter_links_map(server, &map, false); /* just started, it may not know yet who joined: the leader may be that one */
     }
     arena_done(&arena);

@@ -59,5 +59,7 @@ struct rpc_channel *cluster_voter_channel(struct server *server, const char *nod
 /* No call is under way: their clients end. */
 void voter_links_end(struct server *server);
 void voter_links_free(struct cluster *cluster);
+/* On a voter whose port has just opened: makes room there for the handshakes of all processes that its own state knows. */
+void voter_links_expect_peers(struct server *server);
 
 #endif

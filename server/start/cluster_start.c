@@ -147,6 +147,9 @@ static enum errc step_port(struct server *server, struct error *e)
         wait_run(loop_executor(cluster->in_loop), port_open_there, &open);
         rc = open.rc;
     }
+    if (rc == ERRC_OK && server->voter != NULL) {
+        voter_links_expect_peers(server);
+    }
     return rc;
 }
 

@@ -492,6 +492,22 @@ static int open_small_world(void **state)
     return 0;
 }
 
+static void expected_peers_do_not_displace_one_another(void **state)
+{
+    (void)state;
+    int fds[6];
+    struct error e;
+    rpc_server_expect(world.server, 3);
+    for (unsigned i = 0; i < 6; i++) {
+        fds[i] = raw_connect(world.address);
+    }
+    wire_world_await_refused(&world, 1, &e);
+    assert_non_null(strstr(e.text, "more than 5 connections"));
+    for (unsigned i = 0; i < 6; i++) {
+        (void)close(fds[i]);
+    }
+}
+
 /* Who shows no certificate takes no place of those that do: the oldest of them goes. */
 static void strangers_give_way(void **state)
 {
@@ -531,13 +547,26 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
     const struct CMUnitTest tests[] = {
-        TEST(plain_text), TEST(foreign_ca), TEST(expired), TEST(not_yet_valid),
-        TEST(other_cluster), TEST(client_checks_the_server),  TEST(roles),   TEST(stranger),
-        TEST(replay),        TEST(wrong_hellos), TEST(wrong_frames), TEST(cut_frame),
+        TEST(plain_text),
+        TEST(foreign_ca),
+        TEST(expired),
+        TEST(not_yet_valid),
+        TEST(other_cluster),
+        TEST(client_checks_the_server),
+        TEST(roles),
+        TEST(stranger),
+        TEST(replay),
+        TEST(wrong_hellos),
+        TEST(wrong_frames),
+        TEST(cut_frame),
         TEST(programs_below_the_clusters_level),
-        TEST(a_peer_with_our_own_id), TEST(a_stranger_asks_one_thing_at_a_time), TEST(a_node_that_was_removed), TEST(an_idle_node_that_was_removed),
+        TEST(a_peer_with_our_own_id),
+        TEST(a_stranger_asks_one_thing_at_a_time),
+        TEST(a_node_that_was_removed),
+        TEST(an_idle_node_that_was_removed),
         cmocka_unit_test_setup_teardown(silence, open_impatient_world, close_world),
         cmocka_unit_test_setup_teardown(strangers_give_way, open_small_world, close_world),
+        cmocka_unit_test_setup_teardown(expected_peers_do_not_displace_one_another, open_small_world, close_world),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
