@@ -64,6 +64,8 @@ class Load:
     def await_progress(self):
         wanted = self.count + 3
         until("the client makes progress", lambda: self.client.done() or self.count >= wanted)
+        if self.client.done():
+            self.client.result()
 
 
 def sparse_cluster(world, **shape):
