@@ -24,7 +24,7 @@
 
 #define UNIT_BYTES_MAX (2u << 20)     /* data of one unit */
 #define TICK_MS 10
-#define LOCATE_RETRIES_MAX 50         /* ticks that an unknown group is waited for while the map is refreshed */
+#define LOCATE_RETRIES_MAX 300        /* ticks that an unknown group is waited for while the map is refreshed */
 #define MORE_ARENA_BYTES (1u << 20)
 #define PIN_MS 180000                 /* metadata/README.md, "Sessions" */
 #define DELETED_MS 600000
