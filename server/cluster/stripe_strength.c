@@ -161,6 +161,9 @@ static void group_show(struct server *server, const struct strength_survey *surv
 
 enum errc strength_tally(struct server *server, const struct strength_survey *survey, struct error *e)
 {
+    if (survey->always_walks) {
+        return survey_walk(server, *survey, 0, e);
+    }
     META_CALL(call);
     const struct meta_cluster_reply *map = survey->map;
     const struct meta_tallies_reply *page = &call.op.tallies;

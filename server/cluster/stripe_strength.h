@@ -46,6 +46,7 @@ struct strength_survey {
     void *data;
     bool wants_degraded; /* of the other groups, also show at least the extents that need repair */
     bool never_walks;    /* where there are no tallies, fail with NOT_FOUND instead of reading every extent */
+    bool always_walks;   /* read every extent of the wanted groups instead of the tallies */
 };
 
 /* Shows the extents of the wanted groups in sums. During a sweep, every shard at its position may appear to await it. */

@@ -19,6 +19,7 @@ from waiting import until
 
 RELEASED = "34b47c5"  # the same program as 97b3db3
 SURPLUS_INDEX_ROW, MALFORMED_ROW = "0x4BFF", "0x49FF"  # keys in the tables USER_BUCKET and TALLY
+TALLY_TABLE = ("0x49", "0x4A")
 
 
 def in_parallel(store, count, work):
@@ -125,6 +126,21 @@ def a_defect_of_one_copy_stays_reported(world):
     equal((result["state"], "follower" in result["checked"]), ("done", True), "the other follower takes over")
 
 
+def wrong_tallies_allow_no_removal(world):
+    if shutil.which("ldb") is None:
+        raise Skip("rocksdb-tools is not installed")
+    cluster = Cluster(world)
+    ok(cluster.s3().make_bucket("bucket"))
+    ok(cluster.s3().put("bucket", "key", bytes(200_000)))
+    disk = cluster.ask("disk", "list")["disks"][0]["id"]
+    edit_copy(cluster.voters[0], "deleterange", *TALLY_TABLE)
+    cluster.insist("durability")
+    equal(cluster.ask("durability")["stripes_by_strength"]["full"], 0, "stripes according to the tallies")
+    for words in (("disk", "remove", disk), ("node", "remove", cluster.nodes[0].name)):
+        refusal = cluster.run(*words, status=1).stderr
+        true("1 shards of 1 extents are still on" in refusal, refusal)
+
+
 def many_buckets_are_reported(world):
     count = 2100
     server = Single(world, "s", 1).up()
@@ -163,4 +179,4 @@ def a_generated_state_passes_the_audit(world):
 
 if __name__ == "__main__":
     run_cases("large_state", [released_extents_are_counted, followers_take_turns_at_the_daily_audit, many_buckets_are_reported,
-                              a_defect_of_one_copy_stays_reported, a_generated_state_passes_the_audit])
+                              a_defect_of_one_copy_stays_reported, wrong_tallies_allow_no_removal, a_generated_state_passes_the_audit])

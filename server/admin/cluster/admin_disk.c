@@ -317,7 +317,7 @@ static unsigned state_change(const struct admin_query *query, const struct meta_
     if (status != 200) {
         return status;
     }
-    struct disk_holdings held = { .map = map, .disks = &disk->id, .disk_count = 1 };
+    struct disk_holdings held = { .map = map, .disks = &disk->id, .disk_count = 1, .is_for_removal = state == META_DISK_REMOVED };
     if (disk_holdings_count(server, &held, e) != ERRC_OK) {
         return 503;
     }

@@ -101,6 +101,7 @@ static unsigned change(const struct admin_query *query, const struct meta_cluste
     }
     DISK_IDS(disks, map->disk_count);
     struct disk_holdings held = { .map = map, .disks = disks, .disk_count = disks_of(map, node->id, disks) };
+    held.is_for_removal = state == META_NODE_REMOVED_FOR_EVER;
     if (disk_holdings_count(server, &held, e) != ERRC_OK) {
         return 503;
     }

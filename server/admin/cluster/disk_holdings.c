@@ -84,7 +84,12 @@ static void on_tally(void *data, const struct meta_group *group, uint64_t up, co
 enum errc disk_holdings_count(struct server *server, struct disk_holdings *held, struct error *e)
 {
     struct look look = { .server = server, .held = held, .disks = disks_index(held) };
-    const enum errc rc = strength_tally(server, &(struct strength_survey){ held->map, is_concerned, on_tally, .data = &look }, e);
+    struct strength_survey survey = { held->map, is_concerned, on_tally, .data = &look };
+    enum errc rc = strength_tally(server, &survey, e);
+    if (rc == ERRC_OK && held->is_for_removal && held->shards == 0) {
+        survey.always_walks = true;
+        rc = strength_tally(server, &survey, e);
+    }
     id_table_free(&look.disks);
     return rc;
 }

@@ -21,6 +21,7 @@ struct disk_holdings {
     const struct meta_cluster_reply *map;
     const struct disk_id *disks;
     unsigned disk_count;
+    bool is_for_removal; /* which cannot be undone, so the extents themselves must confirm a count of zero */
     /* counted */
     uint64_t extents, shards, bytes;
     uint64_t unsafe; /* extents that have fewer than k shards in service without these disks and nodes in maintenance */
