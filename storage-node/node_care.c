@@ -248,9 +248,8 @@ static void care_sort_changed(struct node_disk *disk)
 static void care_flush_index(struct node_disk *disk)
 {
     struct care_state *care = &disk->care;
-    struct error e = ERROR_INIT;
     const uint64_t next = atomic_load(&disk->segments->next);
-    if (care->unflushed_at_start + next - care->flushed_next >= UNFLUSHED_SEGMENTS_MAX && disk_flush_index(disk, &e) == ERRC_OK) {
+    if (care->unflushed_at_start + next - care->flushed_next >= UNFLUSHED_SEGMENTS_MAX && disk_flush_index_if_room(disk)) {
         care->flushed_next = next;
         care->unflushed_at_start = 0;
     }

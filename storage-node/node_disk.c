@@ -176,6 +176,18 @@ enum errc disk_flush_index(struct node_disk *disk, struct error *e)
     return disk_fault(disk, rc, e, FAULT_INDEX);
 }
 
+static uint64_t reserve_bytes(const struct node_disk *disk)
+{
+    return atomic_load(&disk->total_bytes) / 100 * disk->options.reserve_percent;
+}
+
+/* After a flush without space the index refuses writes, and that would fence a disk that can still be read. */
+bool disk_flush_index_if_room(struct node_disk *disk)
+{
+    struct error e = ERROR_INIT;
+    return disk_free_bytes(disk, true) > reserve_bytes(disk) / 2 && disk_flush_index(disk, &e) == ERRC_OK;
+}
+
 void disk_set_full(struct node_disk *disk, bool full)
 {
     int expected = full ? DISK_ONLINE : DISK_FULL;
@@ -188,7 +200,7 @@ void disk_set_full(struct node_disk *disk, bool full)
 uint64_t disk_free_bytes(const struct node_disk *disk, bool use_reserve)
 {
     uint64_t free_bytes = atomic_load(&disk->free_bytes);
-    uint64_t reserve = atomic_load(&disk->total_bytes) / 100 * disk->options.reserve_percent;
+    uint64_t reserve = reserve_bytes(disk);
     if (use_reserve) {
         return free_bytes;
     }

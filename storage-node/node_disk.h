@@ -229,6 +229,7 @@ enum errc disk_refusal(const struct node_disk *disk, struct error *e);
 #define FAULT_INDEX "index" /* `what` of failures of the index */
 void disk_fence(struct node_disk *disk, const struct error *cause, const char *what);
 MUST_CHECK enum errc disk_flush_index(struct node_disk *disk, struct error *e); /* fences on failure */
+bool disk_flush_index_if_room(struct node_disk *disk);                          /* for a flush that can wait. False: it was not done */
 /* Has the next start rebuild the index from the log; durable on OK. */
 enum errc disk_condemn_index(struct node_disk *disk, struct error *e);
 /* Fences on what a failed file or index call says, except NO_SPACE and LIMIT (the process has no descriptor left: no fault of

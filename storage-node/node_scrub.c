@@ -273,9 +273,8 @@ static void step_record(struct node_disk *disk, const struct step *step)
 
 static void scrub_flush(struct node_disk *disk)
 {
-    struct error e = ERROR_INIT;
     const uint64_t now_ns = env_now_ns(disk->env);
-    if (now_ns - disk->care.scrub_flushed_ns >= FLUSH_EVERY_NS && disk_flush_index(disk, &e) == ERRC_OK) {
+    if (now_ns - disk->care.scrub_flushed_ns >= FLUSH_EVERY_NS && disk_flush_index_if_room(disk)) {
         disk->care.scrub_flushed_ns = now_ns;
     }
 }

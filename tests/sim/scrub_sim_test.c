@@ -167,6 +167,22 @@ static void a_late_pass_says_so_until_it_ends(void **state)
     assert_int_equal(view().overdue_s, 0);
 }
 
+/* After a flush that fails, RocksDB refuses the next write, and that would fence a disk that can still be read. */
+static void it_flushes_nothing_on_a_disk_that_others_have_filled(void **state)
+{
+    (void)state;
+    struct env *env = env_sim_env(sim);
+    struct env_file *file = NULL;
+    struct env_space space;
+    assert_int_equal(env->vt->open(env, "/filler", ENV_OPEN_CREATE, &file, NULL), ERRC_OK);
+    assert_int_equal(env->vt->space(env, DIR_PATH, &space, NULL), ERRC_OK);
+    assert_int_equal(env->vt->fallocate(env, file, 0, space.free_bytes, NULL), ERRC_OK);
+    env->vt->close(env, file);
+    factory.full_flushes = 1;
+    pass_ends_in_time(began_ms);
+    assert_int_equal(factory.full_flushes, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -175,6 +191,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_power_cut_loses_minutes_of_progress, setup, teardown),
         cmocka_unit_test_setup_teardown(writers_do_not_delay_it, setup, teardown),
         cmocka_unit_test_setup_teardown(a_late_pass_says_so_until_it_ends, setup, teardown),
+        cmocka_unit_test_setup_teardown(it_flushes_nothing_on_a_disk_that_others_have_filled, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
