@@ -666,6 +666,30 @@ static void every_torn_message_is_refused(void **state)
     enc_free(&enc);
 }
 
+/* A leader that cannot read the next entries sends an empty APPEND with its commit index, also to a follower with a stale tail. */
+static void an_empty_append_commits_and_confirms_no_stale_entry(void **state)
+{
+    (void)state;
+    struct enc change = ENC_INIT;
+    struct raft_core *core = NULL;
+    struct raft_core_update update;
+    assert_int_equal(raft_core_change(&members, &change, NULL), ERRC_OK);
+    const struct raft_core_entry entries[] = { { 1, RAFT_CORE_CHANGE, enc_slice(&change) },
+                                               { 2, RAFT_CORE_COMMAND, slice_str("agreed") },
+                                               { 2, RAFT_CORE_COMMAND, slice_str("stale") } };
+    const struct raft_core_start start = { .id = ids[0], .term = 2, .first_index = 1, .count = 3, .entries = entries };
+    assert_int_equal(raft_core_open(&start, &core, &update, NULL), ERRC_OK);
+    const struct core_message append = {
+        .kind = CORE_APPEND, .from = ids[1], .to = ids[0], .term = 3, .index = 2, .index_term = 2, .commit = 100
+    };
+    assert_int_equal(raft_core_receive(core, 1, &append, &update, NULL), ERRC_OK);
+    assert_int_equal(update.commit_index, 2);
+    assert_int_equal(update.message_count, 1);
+    assert_int_equal(update.messages[0].index, 2);
+    raft_core_close(core);
+    enc_free(&change);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -675,6 +699,7 @@ int main(void)
         cmocka_unit_test(a_named_candidate_may_disturb_once),
         cmocka_unit_test(two_changes_may_wait_to_be_applied),
         cmocka_unit_test(a_start_knows_the_last_change_but_one),
+        cmocka_unit_test(an_empty_append_commits_and_confirms_no_stale_entry),
         cmocka_unit_test(every_torn_message_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
