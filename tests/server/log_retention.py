@@ -4,6 +4,7 @@
     tests/server/log_retention.py [CASE...]
 """
 import contextlib
+import itertools
 import json
 import select
 import socket
@@ -24,16 +25,16 @@ FILES_AT_ONCE = 4
 
 
 class Valve(socketserver.ThreadingTCPServer):
-    """Passes requests on to the backup's server, but holds those for files until it is opened."""
+    """Passes connections on to some ports in turn, but holds requests for a backup's files until it is opened."""
     daemon_threads = True
 
-    def __init__(self, port):
+    def __init__(self, *ports):
         super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
-        self.port, self.reached, self.opened = port, threading.Event(), threading.Event()
+        self.ports, self.reached, self.opened = itertools.cycle(ports), threading.Event(), threading.Event()
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def finish_request(self, request, client_address):
-        with socket.create_connection(("127.0.0.1", self.port)) as target:
+        with socket.create_connection(("127.0.0.1", next(self.ports))) as target:
             while data := (source := select.select([request, target], [], [])[0][0]).recv(1 << 20):
                 if source is request and b"/files/" in data[:200]:
                     self.reached.set()
@@ -117,7 +118,36 @@ def a_backup_outlasts_ten_checkpoints(world):
         equal([key for key in acknowledged if s3.get("bucket", key).body != key.encode()], [], "objects that the backup lacks")
 
 
-CASES = {case.__name__: case for case in (a_follower_that_missed_a_gib_needs_no_checkpoint, a_backup_outlasts_ten_checkpoints)}
+def a_backup_works_through_a_load_balancer(world):
+    with Site(world, nodes=3, disks=1, gateways=1, voters=3) as site:
+        ports = [int(voter["admin"].rpartition(":")[2]) for voter in voters_of(site.cluster)]
+        with Valve(*ports) as balancer:
+            site.cluster.shown["admin"] = f"127.0.0.1:{balancer.server_address[1]}"
+            equal(site.backup()["source"], "leader", "the backup's source")
+            balancer.shutdown()
+
+
+def a_voter_from_before_a_recovery_is_no_source(world):
+    with Site(world, nodes=3, disks=1, gateways=1, voters=3) as site:
+        cluster = site.cluster
+        lost = leader_of(cluster)
+        recovered, stale = (voter for voter in voters_of(cluster) if voter != lost)
+        equal(site.backup()["source"], f"http://{recovered['admin']}", "the first follower is the source")
+        cluster.tool("kill", recovered["name"])
+        for i in range(100):
+            equal(cluster.s3().make_bucket(f"lost-{i}").status, 200, "make a bucket")
+        cluster.tool("kill", lost["name"])
+        site.cairn("metadata", "recover", "--data", recovered["data"], "--i-accept-data-loss", admin=False)
+        cluster.tool("start", recovered["name"])
+        until("the recovered voter leads", lambda: metric(recovered, "cairn_metadata_leader") == 1)
+        cluster.shown["admin"] = f"{recovered['admin']},{stale['admin']}"
+        made = site.backup()
+        equal(made["source"], f"http://{recovered['admin']}", "the backup's source")
+        true(metric(stale, "cairn_raft_applied_index") > made["index"], "the stale voter seemed to be ahead")
+
+
+CASES = [a_follower_that_missed_a_gib_needs_no_checkpoint, a_backup_outlasts_ten_checkpoints,
+         a_backup_works_through_a_load_balancer, a_voter_from_before_a_recovery_is_no_source]
 
 if __name__ == "__main__":
-    run_cases("log_retention", CASES)
+    run_cases("log_retention", {case.__name__: case for case in CASES})

@@ -112,6 +112,17 @@ static unsigned describe(struct server *server, uint64_t wanted, json_t **ret_js
     return rc == ERRC_OK ? 200 : status_of(rc);
 }
 
+/* Equal at all voters that follow the same leader. NULL: this one knows of none. */
+static json_t *leadership_json(const struct voter_status *status)
+{
+    for (unsigned i = 0; i < status->member_count; i++) {
+        if (status->members[i].leads) {
+            return json_sprintf("%s/%llu", status->members[i].node, (unsigned long long)status->term);
+        }
+    }
+    return NULL;
+}
+
 unsigned admin_checkpoint(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
@@ -124,9 +135,10 @@ unsigned admin_checkpoint(const struct admin_query *query, json_t **ret_json, st
     }
     struct voter_status *status = mem_zalloc(sizeof(*status));
     voter_status(server->voter, status);
-    uint64_t wanted = status->applied_index;
+    const unsigned answer = not_ready(status->applied_index, ret_json);
+    (void)json_object_set_new(*ret_json, "leadership", leadership_json(status)); /* NULL is left out */
     mem_free(status);
-    return not_ready(wanted, ret_json);
+    return answer;
 }
 
 unsigned admin_checkpoint_files(const struct admin_query *query, json_t **ret_json, struct error *e)

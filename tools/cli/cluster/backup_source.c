@@ -28,7 +28,14 @@ static uint64_t number_of(const json_t *json, const char *name)
 
 enum candidate { CANDIDATE_UNUSABLE, CANDIDATE_LEADER, CANDIDATE_FOLLOWER };
 
-static enum candidate candidate_probe(const struct connection *all, unsigned address, uint64_t wanted)
+/* The index alone proves nothing: a voter of another cluster, or one that a recovery left out, may have a higher one. */
+static bool has_caught_up(const json_t *voter, const json_t *leader)
+{
+    return json_equal(json_object_get(voter, "leadership"), json_object_get(leader, "leadership")) &&
+           number_of(voter, "wanted") >= number_of(leader, "wanted");
+}
+
+static enum candidate candidate_probe(const struct connection *all, unsigned address, const json_t *leader)
 {
     struct connection one = connection_only(all, address);
     one.timeout_s = PROBE_TIMEOUT_S;
@@ -39,7 +46,7 @@ static enum candidate candidate_probe(const struct connection *all, unsigned add
             break;
         }
         const bool leads = json_is_true(json_object_get(json, "leader"));
-        const bool is_current = number_of(json, "wanted") >= wanted;
+        const bool is_current = has_caught_up(json, leader);
         json_decref(json);
         if (is_current) {
             return leads ? CANDIDATE_LEADER : CANDIDATE_FOLLOWER;
@@ -50,12 +57,11 @@ static enum candidate candidate_probe(const struct connection *all, unsigned add
 }
 
 /* The first follower, not any: each voter has files of its own, so only backups from the same voter are incremental. */
-static void voter_choose(struct backup_source *source, const struct connection *all, uint64_t wanted)
+static void voter_choose(struct backup_source *source, const struct connection *all, const json_t *leader)
 {
     enum candidate best = CANDIDATE_UNUSABLE;
-    source->connection = *all;
     for (unsigned i = 0; i < all->admin_count && best != CANDIDATE_FOLLOWER; i++) {
-        const enum candidate candidate = candidate_probe(all, i, wanted);
+        const enum candidate candidate = candidate_probe(all, i, leader);
         if (candidate > best) {
             best = candidate;
             source->connection = connection_only(all, i);
@@ -98,16 +104,20 @@ static enum errc checkpoint_await(const struct backup_source *source, const char
                      "the voters did not create a checkpoint within two minutes: check 'cairn metadata list', and try again");
 }
 
-enum errc backup_source_open(struct backup_source *source, const struct connection *connection, struct backup *ret_backup, struct error *e)
+enum errc backup_source_open(struct backup_source *source, const struct connection *connection, bool may_be_direct,
+                             struct backup *ret_backup, struct error *e)
 {
     json_t *json = NULL;
+    *source = (struct backup_source){ .connection = *connection };
     enum errc rc = admin_request(connection, "GET", ROUTE, NULL, &json, e); /* only the leader knows what was acknowledged */
     if (rc != ERRC_OK) {
         return rc;
     }
     const uint64_t wanted = number_of(json, "wanted");
+    if (may_be_direct && json_object_get(json, "leadership") != NULL) { /* an earlier release does not name it */
+        voter_choose(source, connection, json);
+    }
     json_decref(json);
-    voter_choose(source, connection, wanted);
     char *target = mem_format(ROUTE "%s?index=%llu", source->is_direct ? "/files" : "", (unsigned long long)wanted);
     rc = checkpoint_await(source, target, ret_backup, e);
     mem_free(target);

@@ -7,13 +7,13 @@
 
 struct backup_source {
     struct connection connection;
-    bool is_direct; /* false: no address can serve raw bytes, so requests are forwarded to the leader and answered in base64 */
+    bool is_direct; /* false: requests are forwarded to the leader and answered in base64 */
     uint64_t index; /* of the checkpoint */
 };
 
 /* Waits for a checkpoint with everything that is acknowledged now. `ret_backup` is empty, and must be freed even after an error. */
-MUST_CHECK enum errc backup_source_open(struct backup_source *source, const struct connection *connection, struct backup *ret_backup,
-                                        struct error *e);
+MUST_CHECK enum errc backup_source_open(struct backup_source *source, const struct connection *connection, bool may_be_direct,
+                                        struct backup *ret_backup, struct error *e);
 /* Replaces `ret_bytes` with the next piece, which is empty at the end of the file. Thread: any. */
 MUST_CHECK enum errc backup_source_read(const struct backup_source *source, const char *name, uint64_t offset, struct enc *ret_bytes,
                                         struct error *e);

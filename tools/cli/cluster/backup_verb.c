@@ -162,12 +162,25 @@ static void known_extend(struct backup_run *run)
     }
 }
 
-static enum errc round_run(struct backup_run *run, bool first, struct error *e)
+/* The chosen voter may be unable to make a checkpoint, while the leader is not. */
+static enum errc source_open(struct backup_run *run, bool may_be_direct, struct error *e)
+{
+    backup_free(&run->backup);
+    const enum errc rc = backup_source_open(&run->source, &run->call->connection, may_be_direct, &run->backup, e);
+    if (rc == ERRC_OK || !run->source.is_direct) {
+        return rc;
+    }
+    (void)fprintf(stderr, "cairn: continuing with the leader: %s\n", e->text);
+    error_clear(e);
+    backup_free(&run->backup);
+    return backup_source_open(&run->source, &run->call->connection, false, &run->backup, e);
+}
+
+static enum errc round_run(struct backup_run *run, unsigned round, struct error *e)
 {
     known_extend(run);
-    backup_free(&run->backup);
-    enum errc rc = backup_source_open(&run->source, &run->call->connection, &run->backup, e);
-    if (rc == ERRC_OK && first) {
+    enum errc rc = source_open(run, round < ROUNDS_MAX, e);
+    if (rc == ERRC_OK && round == 0) {
         rc = known_read(run, e);
     }
     run->behind = false;
@@ -194,13 +207,12 @@ static enum errc backup_make(struct backup_run *run, char **ret_name, struct err
     if (rc != ERRC_OK) {
         return rc;
     }
-    run->behind = true;
-    for (unsigned round = 0; round < ROUNDS_MAX && (round == 0 || (rc != ERRC_OK && run->behind)); round++) {
-        if (round > 0) {
-            (void)fprintf(stderr, "cairn: continuing with a newer checkpoint: %s\n", e->text);
-        }
+    rc = round_run(run, 0, e);
+    /* One more round goes through the leader: the voter may have a damaged file, or its address may be a load balancer's. */
+    for (unsigned round = 1; rc != ERRC_OK && run->behind && (round < ROUNDS_MAX || run->source.is_direct); round++) {
+        (void)fprintf(stderr, "cairn: continuing with %s: %s\n", round < ROUNDS_MAX ? "a newer checkpoint" : "the leader", e->text);
         error_clear(e);
-        rc = round_run(run, round == 0, e);
+        rc = round_run(run, round, e);
     }
     if (rc == ERRC_OK) {
         backup_stamp((time_t)(env_wall_ms(env_real()) / 1000), run->backup.made);
