@@ -58,27 +58,39 @@ static struct cluster_watch *watch_of(struct server *server)
     return server->look.watch;
 }
 
-/* Since when the disk is out of service; now, if it was not before. */
-static uint64_t away_since(struct cluster_watch *watch, struct disk_id id, uint64_t now_ns)
+/* Guards the table. The status of a cluster adds to it without topology_lock, which planning may hold for long. */
+static pthread_mutex_t away_lock = PTHREAD_MUTEX_INITIALIZER;
+
+/* For how long the disk has been out of service. The clock is read under the lock, or another thread could enter a later time. */
+static uint64_t away_seconds(struct server *server, struct disk_id id)
 {
+    (void)pthread_mutex_lock(&away_lock);
+    const uint64_t now_ns = env_now_ns(server->env);
+    struct cluster_watch *watch = watch_of(server);
     struct cluster_away *away = id_table_find(&watch->away, id.bytes);
     if (away == NULL) {
         away = id_table_put(&watch->away, id.bytes, sizeof(*away));
         away->since_ns = now_ns;
     }
-    return away->since_ns;
+    const uint64_t away_ns = now_ns - away->since_ns;
+    (void)pthread_mutex_unlock(&away_lock);
+    return away_ns / UINT64_C(1000000000);
 }
 
 void cluster_watch_forget(struct cluster_watch *watch)
 {
     if (watch != NULL) {
+        (void)pthread_mutex_lock(&away_lock);
         id_table_free(&watch->away);
+        (void)pthread_mutex_unlock(&away_lock);
     }
 }
 
 static void away_forget(struct cluster_watch *watch, struct disk_id id)
 {
+    (void)pthread_mutex_lock(&away_lock);
     id_table_remove(&watch->away, id.bytes);
+    (void)pthread_mutex_unlock(&away_lock);
 }
 
 /* Has `cairn server` enough disks in service to write every code in full? A disk that it gave up would be missed otherwise. */
@@ -144,7 +156,6 @@ struct cluster_watch_view cluster_watch_see(struct server *server, const struct 
                                             const struct meta_disk *disk)
 {
     const struct meta_node *node = meta_cluster_node(map, disk->node);
-    uint64_t now_ns = env_now_ns(server->env);
     uint64_t wait_s = server->options.repair_wait_s;
     if (disk->state == META_DISK_REMOVED || serves(server, disk->id)) {
         return (struct cluster_watch_view){ .away = false };
@@ -154,7 +165,7 @@ struct cluster_watch_view cluster_watch_see(struct server *server, const struct 
         .given_up = disk->state == META_DISK_OUT || disk->state == META_DISK_DRAINING,
         .maintenance = node != NULL && node->state == META_NODE_MAINTENANCE,
         .lacks_spare = server->cluster == NULL && !has_spare(server, map, disk->medium),
-        .away_s = (now_ns - away_since(watch_of(server), disk->id, now_ns)) / UINT64_C(1000000000),
+        .away_s = away_seconds(server, disk->id),
     };
     view.left_s = !view.given_up && !view.maintenance && wait_s > view.away_s ? wait_s - view.away_s : 0;
     return view;
