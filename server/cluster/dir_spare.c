@@ -4,16 +4,33 @@
 #include "common/io/log.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/dir_change.h"
+#include "server/cluster/disk_media.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_disks.h"
 #include "server/server.h"
 
+static bool has_groups(const struct meta_cluster_reply *map, uint8_t medium)
+{
+    for (uint32_t i = 0; i < map->group_count; i++) {
+        if (map->groups[i].medium == medium) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A replacement gets all shards of the lost disk, so it must not be of another medium if some of them ask for theirs. */
+static bool medium_suits(const struct meta_cluster_reply *map, uint8_t of_lost, uint8_t of_spare)
+{
+    return of_spare == MEDIUM_ANY || medium_fits(of_lost, of_spare) || !has_groups(map, of_lost);
+}
+
 /* An empty directory where a disk used to be is no spare: it may be the mount point of a disk that is not mounted. */
-static const char *spare_path(const struct server *server, const struct meta_cluster_reply *map)
+static const char *spare_path(const struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *lost)
 {
     for (unsigned i = 0; i < server->dirs.count; i++) {
         const struct data_dir *dir = &server->dirs.dirs[i];
-        bool is_spare = dir->kind == DATA_DIR_EMPTY;
+        bool is_spare = dir->kind == DATA_DIR_EMPTY && medium_suits(map, lost->medium, disk_medium_of_dir(server, dir).medium);
         for (uint32_t d = 0; d < map->disk_count && is_spare; d++) {
             is_spare = !slice_equal_str(map->disks[d].path, dir->path);
         }
@@ -30,7 +47,7 @@ static bool spare_use(struct server *server, const struct meta_cluster_reply *ma
     struct disk_id added;
     struct disk_id replaced;
     char id[ID_HEX_BYTES];
-    const char *spare = spare_path(server, map);
+    const char *spare = spare_path(server, map, lost);
     if (spare == NULL || cluster_watch_replaceable(server, map, lost->id, false, &e) != ERRC_OK) {
         return false;
     }

@@ -49,26 +49,32 @@ void disk_media_add(struct server *server, struct slice report, struct enc *out)
     mem_free(disks);
 }
 
+struct report_search {
+    struct disk_id disk;
+    struct disk_medium found;
+};
+
+static void on_heard(void *data, const struct cluster_heard *heard)
+{
+    struct report_search *search = data;
+    struct node_disk_status_reply *disks = mem_alloc(sizeof(*disks));
+    const bool is_valid = node_disk_status_reply_decode(enc_slice(&heard->disks), disks) == ERRC_OK;
+    for (uint32_t i = 0; is_valid && i < disks->count; i++) {
+        if (disk_id_equal(disks->entries[i].disk, search->disk)) {
+            search->found = (struct disk_medium){ disks->entries[i].medium, disks->entries[i].medium_source };
+        }
+    }
+    mem_free(disks);
+}
+
 struct disk_medium disk_medium_reported(struct server *server, const struct meta_disk *disk)
 {
     if (server->cluster == NULL) {
         return own_medium(server, disk->id);
     }
-    struct disk_medium found = { 0 };
-    struct cluster_heard heard;
-    if (!cluster_hearing_find(server->cluster, disk->node, &heard)) {
-        return found;
-    }
-    struct node_disk_status_reply *disks = mem_alloc(sizeof(*disks));
-    const bool is_valid = node_disk_status_reply_decode(enc_slice(&heard.disks), disks) == ERRC_OK;
-    for (uint32_t i = 0; is_valid && i < disks->count; i++) {
-        if (disk_id_equal(disks->entries[i].disk, disk->id)) {
-            found = (struct disk_medium){ disks->entries[i].medium, disks->entries[i].medium_source };
-        }
-    }
-    mem_free(disks);
-    enc_free(&heard.disks);
-    return found;
+    struct report_search search = { .disk = disk->id };
+    cluster_hearing_show(server->cluster, disk->node, on_heard, &search);
+    return search.found;
 }
 
 void disk_medium_inherit(struct meta_disk *disk, const struct meta_disk *from)
