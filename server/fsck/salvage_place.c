@@ -114,6 +114,7 @@ static void class_take(const struct salvage_walk *walk, const struct meta_group 
 struct choice {
     const struct salvage_extent *found;
     const struct meta_bucket *bucket;
+    uint8_t medium; /* that all its disks share */
     struct extent best;
     unsigned overflow, rank, shard_count; /* of the best group so far */
 };
@@ -146,8 +147,8 @@ static void group_consider(const struct salvage_walk *walk, const struct meta_gr
     class_take(walk, group, choice->bucket, &placed);
     const unsigned fit = 2 * here + (placed.class_k == code.k && placed.class_m == code.m ? 2 : 1);
     /* Shards do not record a medium. Those that all lie on one stay there, and others are not forced onto one. */
-    const bool keeps_medium = (group->medium != MEDIUM_ANY) == (here == (unsigned)code.k + code.m);
-    const unsigned rank = 2 * fit + keeps_medium;
+    const bool keeps_medium = group->medium == choice->medium;
+    const unsigned rank = 3 * fit + keeps_medium + medium_fits(group->medium, choice->medium);
     const unsigned overflow = overflow_count(found, group, here);
     if (is_better(choice, group->id, overflow, rank) && (group->class_k > 0 || here >= code.k)) {
         choice->overflow = overflow;
@@ -190,9 +191,23 @@ static void groups_consider(struct salvage_walk *walk, struct choice *choice)
     }
 }
 
+static uint8_t shared_medium(const struct salvage_walk *walk, const struct salvage_shard *shards, uint32_t count)
+{
+    uint8_t medium = MEDIUM_ANY;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct meta_disk *disk = meta_cluster_disk(&walk->map, walk->disks[shards[i].disk].id);
+        if (disk == NULL || (i > 0 && disk->medium != medium)) {
+            return MEDIUM_ANY;
+        }
+        medium = disk->medium;
+    }
+    return medium;
+}
+
 bool salvage_group_choose(struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket)
 {
     struct choice choice = { .found = found, .bucket = bucket, .best = found->extent };
+    choice.medium = shared_medium(walk, &walk->shards[found->first], found->count);
     groups_consider(walk, &choice);
     found->extent = choice.best;
     return choice.rank > 0;
