@@ -133,6 +133,9 @@ bool restore_queues_have_room(const struct restore_queues *queues, const struct 
     list_for_each(node, &queues->all)
     {
         const struct restore_queue *other = queue_at(node);
+        if (!medium_fits(queue->class_medium, other->class_medium)) {
+            continue;
+        }
         const uint64_t held_bytes = with_parity(other, other->restored_bytes + other->copy_bytes);
         coming_bytes += with_parity(other, other->copy_bytes);
         own_bytes += other->account == queue->account ? held_bytes : 0;

@@ -50,7 +50,7 @@ void restore_queues_sweep(struct restore_queues *queues);
 /* Gives the next turn to a queue that can continue or begin a copy. NULL: there is none. */
 struct restore_queue *restore_queues_next(struct restore_queues *queues, uint64_t now_ns);
 /*
- * Whether the queue may begin a copy of `size` bytes, given the free bytes of all disks. Afterwards, as much space must be free as the
+ * Whether the queue may begin a copy of `size` bytes, given the free bytes of its medium. Afterwards, as much space must be free as the
  * account's copies take, and a third of what all copies take. So restores cannot fill the disks, and one account leaves room for others.
  */
 bool restore_queues_have_room(const struct restore_queues *queues, const struct restore_queue *queue, uint64_t size, uint64_t free_bytes);

@@ -4,6 +4,7 @@
 #include "common/base/digest.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "gateway/data/cluster_map_disks.h"
 #include "remote/http/backoff.h"
 #include "tiering/restore_copy.h"
 #include "tiering/restore_queue.h"
@@ -36,7 +37,7 @@ struct restore_worker {
     struct restore_queue *asked; /* the queue that the call is about */
     bool is_asking, is_survey_due;
     bool is_active; /* it leads, and is not stopping */
-    uint64_t free_bytes;
+    uint64_t free_bytes[MEDIUM_COUNT]; /* on the disks that fit each medium */
     uint64_t quiet_until_ns;
     void (*stop_done)(void *data);
     void *stop_data;
@@ -190,7 +191,7 @@ static bool request_offer(struct restore_worker *worker, struct restore_queue *q
     if (!slice_equal_str(request->storage_class, queue->class_name) || has_begun(queue, request) || is_resting(worker, request->id)) {
         return false;
     }
-    if (!restore_queues_have_room(&worker->queues, queue, request->size - request->offset, worker->free_bytes)) {
+    if (!restore_queues_have_room(&worker->queues, queue, request->size - request->offset, worker->free_bytes[queue->class_medium])) {
         queue->lacks_space = queue->pass_lacks_space = true;
         queue_pause(worker, queue);
         return false;
@@ -279,17 +280,18 @@ static void next_bucket_ask(struct restore_worker *worker)
     }
 }
 
-static uint64_t free_bytes_sum(struct cluster_map *map)
+static void free_bytes_count(struct restore_worker *worker)
 {
-    const unsigned limit = cluster_map_disks(map, NULL, 0);
-    struct cluster_map_disk *disks = mem_zalloc((limit + 1) * sizeof(*disks));
-    uint64_t bytes = 0;
-    (void)cluster_map_disks(map, disks, limit); /* entries that stay zero do not count */
-    for (unsigned i = 0; i < limit; i++) {
-        bytes += disks[i].map_state == META_DISK_IN && disks[i].state == DISK_ONLINE ? disks[i].free_bytes : 0;
+    unsigned count;
+    struct cluster_map_disk *disks = cluster_map_disks_copy(worker->site.store->map, &count);
+    memset(worker->free_bytes, 0, sizeof(worker->free_bytes));
+    for (const struct cluster_map_disk *disk = disks; disk < disks + count; disk++) {
+        if (disk->map_state == META_DISK_IN && disk->state == DISK_ONLINE) {
+            worker->free_bytes[MEDIUM_ANY] += disk->free_bytes;
+            worker->free_bytes[disk->medium] += disk->medium != MEDIUM_ANY ? disk->free_bytes : 0;
+        }
     }
     mem_free(disks);
-    return bytes;
 }
 
 static void survey_end(struct restore_worker *worker)
@@ -328,7 +330,7 @@ static void on_usage(struct meta_op *op)
         usage_ask(worker, page->usages[page->count - 1].bucket_id);
         return;
     }
-    worker->free_bytes = free_bytes_sum(worker->site.store->map);
+    free_bytes_count(worker);
     survey_end(worker);
     answer_end(worker);
 }

@@ -95,12 +95,27 @@ static void an_account_takes_at_most_half_and_all_three_quarters(void **state)
     }
 }
 
+static void copies_on_another_medium_take_no_room(void **state)
+{
+    struct restore_queues queues = { .turn = 0 };
+    (void)state;
+    list_init(&queues.all);
+    struct restore_queue *fast = queue_add(&queues, 1, "COLD", 0), *other = queue_add(&queues, 2, "COLD", 0);
+    fast->class_medium = other->class_medium = MEDIUM_NVME;
+    other->restored_bytes = DISK_BYTES;
+    assert_false(restore_queues_have_room(&queues, fast, 4, DISK_BYTES));
+    other->class_medium = MEDIUM_HDD;
+    assert_true(restore_queues_have_room(&queues, fast, 4, DISK_BYTES));
+    queues_end(&queues);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(more_buckets_give_an_account_no_more_turns),
         cmocka_unit_test(a_busy_class_or_a_paused_queue_is_skipped),
         cmocka_unit_test(an_account_takes_at_most_half_and_all_three_quarters),
+        cmocka_unit_test(copies_on_another_medium_take_no_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
