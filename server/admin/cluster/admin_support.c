@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define PAGE_GROUPS 1000 /* at most 2.4 MB */
 
@@ -159,10 +160,10 @@ static json_t *voters_json(const struct server *server)
 }
 
 /* Returns where the next page begins, or null. */
-static json_t *groups_page(const struct meta_cluster_reply *map, unsigned long after_id, json_t *groups)
+static json_t *groups_page(const struct meta_cluster_reply *map, unsigned long after_id, size_t limit, json_t *groups)
 {
     for (uint32_t i = 0; i < map->group_count; i++) {
-        if (json_array_size(groups) == PAGE_GROUPS) {
+        if (json_array_size(groups) == limit) {
             return json_sprintf("%u", map->groups[i - 1].id);
         }
         if (after_id == 0 || map->groups[i].id > after_id) {
@@ -172,7 +173,7 @@ static json_t *groups_page(const struct meta_cluster_reply *map, unsigned long a
     return json_null();
 }
 
-/* The first page has all disks. */
+/* The first page has all disks. Clients that do not know of pages get everything. */
 unsigned admin_topology(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
@@ -181,13 +182,14 @@ unsigned admin_topology(const struct admin_query *query, json_t **ret_json, stru
     json_t *disks = json_array();
     json_t *groups = json_array();
     const char *after = admin_param_or(query, "after", "");
+    const size_t limit = strcmp(admin_param_or(query, "paged", ""), "true") == 0 ? PAGE_GROUPS : SIZE_MAX;
     *ret_json = json;
     enum errc rc = meta_call_map(&server->context, &call, e);
     for (uint32_t i = 0; rc == ERRC_OK && after[0] == '\0' && i < call.op.cluster.disk_count; i++) {
         (void)json_array_append_new(disks, disk_json(&call.op.cluster.disks[i]));
     }
     if (rc == ERRC_OK) {
-        (void)json_object_set_new(json, "next", groups_page(&call.op.cluster, strtoul(after, NULL, 10), groups));
+        (void)json_object_set_new(json, "next", groups_page(&call.op.cluster, strtoul(after, NULL, 10), limit, groups));
     }
     (void)json_object_set_new(json, "revision", json_integer(rc == ERRC_OK ? (json_int_t)call.op.cluster.revision : 0));
     (void)json_object_set_new(json, "voter", voters_json(server));

@@ -126,7 +126,7 @@ static enum errc answer_fetch(const struct connection *one, const char *target, 
         return admin_fetch(one, target, answer, e);
     }
     json_t *joined = NULL;
-    const enum errc rc = admin_pages_join(one, target, &joined, e);
+    const enum errc rc = admin_pages_join(one, "/admin/v1/topology?paged=true", &joined, e);
     if (rc == ERRC_OK) {
         const size_t len = json_dumpb(joined, NULL, 0, JSON_COMPACT);
         (void)json_dumpb(joined, (char *)enc_reserve(answer, len), len, JSON_COMPACT);
