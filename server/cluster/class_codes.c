@@ -4,13 +4,19 @@
 
 #define BUCKETS_PAGE 1000
 
+enum errc class_list_of(const struct meta_setting_reply *setting, struct storage_classes *ret)
+{
+    *ret = (struct storage_classes){ .count = 0 };
+    return setting->outcome == META_OK ? storage_classes_decode(setting->value, ret) : ERRC_OK;
+}
+
 enum errc class_list_get(struct server *server, struct storage_classes *ret, struct error *e)
 {
     META_CALL(call);
     *ret = (struct storage_classes){ .count = 0 };
     enum errc rc = meta_call_setting(&server->context, &call, STORAGE_CLASSES_SETTING, e);
-    if (rc == ERRC_OK && call.op.setting.outcome == META_OK) {
-        rc = storage_classes_decode(call.op.setting.value, ret);
+    if (rc == ERRC_OK) {
+        rc = class_list_of(&call.op.setting, ret);
         rc = rc != ERRC_OK ? error_set(e, rc, "the list of storage classes cannot be read: %s", errc_text(rc)) : rc;
     }
     return rc;

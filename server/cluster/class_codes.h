@@ -9,10 +9,13 @@
 #include "common/base/storage_class.h"
 #include "common/cluster/layout.h"
 
+struct meta_setting_reply;
 struct server;
 
 /* The operator's storage classes. */
 MUST_CHECK enum errc class_list_get(struct server *server, struct storage_classes *ret, struct error *e);
+/* Likewise from an answer, for threads that must not wait. */
+MUST_CHECK enum errc class_list_of(const struct meta_setting_reply *setting, struct storage_classes *ret);
 /* Calls add(data, code) for each code of a storage class or a bucket; the same one may come often. Reads all buckets. */
 MUST_CHECK enum errc class_codes_walk(struct server *server, void (*add)(void *data, struct layout_class code), void *data,
                                       struct error *e);

@@ -103,6 +103,28 @@ static void media_write(struct server *server, const struct cluster_map_disk *di
     by_medium(text, "cairn_medium_free_bytes", "gauge", "Free space on the medium's online disks.", unused);
 }
 
+static enum errc placement_try(struct server *server, uint8_t k, uint8_t m, uint8_t medium)
+{
+    static const struct extent_id any;
+    struct cluster_map_placement placed;
+    return cluster_map_place(server->map, any, k, m, (uint8_t)(k + m), medium, NULL, 0, &placed);
+}
+
+static void refusals_write(struct server *server, const struct storage_classes *list, struct enc *text)
+{
+    uint64_t refused[MEDIUM_COUNT] = { 0 };
+    refused[list->standard_medium] =
+        list->standard_medium != MEDIUM_ANY &&
+        placement_try(server, server->context.class_k, server->context.class_m, list->standard_medium) != ERRC_OK;
+    for (unsigned i = 0; i < list->count; i++) {
+        const struct storage_class *class = &list->classes[i];
+        refused[class->medium] |= class->medium != MEDIUM_ANY && placement_try(server, class->k, class->m, class->medium) != ERRC_OK;
+    }
+    single(text, "cairn_writes_refused", "gauge", "1 while new objects cannot be stored.",
+           server_writes_refused(server, list->standard_medium) != NULL);
+    by_medium(text, "cairn_medium_writes_refused", "gauge", "1 while a class that asks for the medium cannot store new objects.", refused);
+}
+
 /* The states are of this moment; a disk of the map that is not here counts too. */
 static void disks_write(struct server *server, const struct server_poll_view *view, struct enc *text)
 {
@@ -322,7 +344,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
         fsck_write(server, text);
         single(text, "cairn_disk_log_checks_total", "counter", "Checks after which the metadata recorded each disk's log position.",
                disk_logs_checks(server->proof.disk_logs));
-        single(text, "cairn_writes_refused", "gauge", "1 while new objects cannot be stored.", server_writes_refused(server) != NULL);
+        refusals_write(server, &view->classes, text);
         name_watch_write(server->admin.names, names, text);
         price_write(names ? server->options.cost_per_gib_month : 0, text);
         quota_watch_write(server->admin.quotas, names, text);
@@ -380,13 +402,9 @@ static const char *metadata_refusal(struct server *server)
                                    : "the disks are full: delete objects, or add disks";
 }
 
-const char *server_writes_refused(struct server *server)
+const char *server_writes_refused(struct server *server, uint8_t standard_medium)
 {
-    static const struct extent_id any;
-    struct cluster_map_placement placed;
-    unsigned width = (unsigned)server->context.class_k + server->context.class_m;
-    switch (cluster_map_place(server->map, any, server->context.class_k, server->context.class_m, (uint8_t)width, MEDIUM_ANY, NULL, 0,
-                              &placed)) {
+    switch (placement_try(server, server->context.class_k, server->context.class_m, standard_medium)) {
     case ERRC_OK:
         return metadata_refusal(server);
     case ERRC_NO_SPACE:

@@ -9,7 +9,7 @@
 struct server;
 
 /* Why a new object of an ordinary bucket could not be stored, or NULL. On voters, from any thread. */
-const char *server_writes_refused(struct server *server);
+const char *server_writes_refused(struct server *server, uint8_t standard_medium);
 /* for_root: the caller has proved the root keys, and is told names. */
 void server_metrics_write(struct server *server, bool for_root, struct enc *text);
 json_t *server_mirrors_json(struct server *server);

@@ -6,6 +6,7 @@
 #include "common/io/log.h"
 #include "gateway/s3/s3_request.h"
 #include "server/admin/admin_api.h"
+#include "server/cluster/class_codes.h"
 #include "server/minio/minio_admin.h"
 #include "server/minio/minio_metrics.h"
 #include "server/minio/minio_token.h"
@@ -52,6 +53,7 @@ struct door_call {
     struct timer timer; /* of the wait for the metadata */
     struct task task;   /* to the admin loop and back */
     struct enc text;
+    uint8_t standard_medium;
     bool metadata_answers; /* it has, in time */
     bool is_whole;         /* the text */
     bool settled;        /* the request has its answer, or is on its way to it */
@@ -100,20 +102,20 @@ static void ready(struct door_call *call)
 }
 
 /* Would a new object find its disks now? */
-static bool writes_find_disks(struct server *server)
+static bool writes_find_disks(struct server *server, uint8_t medium)
 {
     struct extent_id id;
     struct cluster_map_placement placement;
     uint8_t k = server->context.class_k, m = server->context.class_m;
     env_random(server->env, id.bytes, sizeof(id.bytes));
-    return server_ready(server) && cluster_map_place(server->map, id, k, m, (uint8_t)(k + m), MEDIUM_ANY, NULL, 0, &placement) == ERRC_OK;
+    return server_ready(server) && cluster_map_place(server->map, id, k, m, (uint8_t)(k + m), medium, NULL, 0, &placement) == ERRC_OK;
 }
 
 static void cluster(struct door_call *call)
 {
     struct server *server = call->door->server;
     const struct slice target = call->http->target;
-    bool healthy = call->metadata_answers && writes_find_disks(server);
+    bool healthy = call->metadata_answers && writes_find_disks(server, call->standard_medium);
     bool leaves = memmem(target.data, target.len, "maintenance=true", strlen("maintenance=true")) != NULL;
     if (healthy && leaves && server->cluster == NULL) { /* all of it is this one process */
         reply(call, 412, "text/plain", SLICE_EMPTY);
@@ -131,12 +133,15 @@ static bool reads_find_shards(struct server *server)
     unsigned count = cluster_map_groups(server->map, groups, room);
     bool all = server_ready(server);
     for (unsigned i = 0; all && i < count; i++) {
-        unsigned lost = 0;
+        unsigned lost = 0, removed = 0;
         unsigned positions = cluster_map_group(server->map, groups[i], shards);
         for (unsigned k = 0; k < positions; k++) {
             lost += shards[k].primary && !shards[k].readable ? 1 : 0;
+            removed += shards[k].primary && shards[k].removed ? 1 : 0;
         }
-        all = lost <= cluster_map_group_bears(server->map, groups[i]);
+        const unsigned bearable = cluster_map_group_bears(server->map, groups[i]);
+        /* The groups of a medium outlive its disks, which could be removed only because no data needed them. */
+        all = lost <= bearable || (removed > bearable && cluster_map_group_medium(server->map, groups[i]) != MEDIUM_ANY);
     }
     mem_free(groups);
     return all;
@@ -274,12 +279,35 @@ static void on_late(struct task *task)
     settle(call); /* the question is still under way, and keeps the call */
 }
 
+static void question_end(struct door_call *call, bool is_answered)
+{
+    call->metadata_answers = is_answered;
+    call->asked = true;
+    if (call->settled) {
+        call_free(call);
+    } else {
+        timer_stop(call->http->executor, &call->timer);
+        settle(call);
+    }
+}
+
+static void on_classes(struct meta_op *op)
+{
+    struct door_call *call = op->data;
+    struct storage_classes list;
+    const bool is_answered = op->status == ERRC_OK;
+    if (is_answered && class_list_of(&op->setting, &list) == ERRC_OK) {
+        call->standard_medium = list.standard_medium;
+    }
+    meta_op_release(op);
+    question_end(call, is_answered);
+}
+
 static void on_answer(struct meta_op *op)
 {
     struct door_call *call = op->data;
     struct minio_door *door = call->door;
     bool known = op->status == ERRC_OK;
-    call->metadata_answers = known;
     bool there = known && op->buckets.count > 0;
     if (known && atomic_exchange(&door->bucket_is_there, there) != there && there) {
         LOG_WARN(
@@ -289,13 +317,13 @@ static void on_answer(struct meta_op *op)
                 "/minio/health and /minio/v2/metrics now refer to objects in this bucket: use /readyz and /metrics on the admin port"));
     }
     meta_op_release(op);
-    call->asked = true;
-    if (call->settled) {
-        call_free(call);
-    } else {
-        timer_stop(call->http->executor, &call->timer);
-        settle(call);
+    if (!known || there || call->settled || call->path->answer != cluster) {
+        question_end(call, known);
+        return;
     }
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(STORAGE_CLASSES_SETTING) };
+    meta_op_init(&call->op, call->http->executor, &call->arena, on_classes, call);
+    meta_query(&door->server->meta, &call->op, &query);
 }
 
 static void ask(struct minio_door *door, struct http_request *http, const struct door_path *path)

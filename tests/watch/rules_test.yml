@@ -53,6 +53,21 @@ tests:
               summary: The scrub of the disk s1:/d1 is overdue by 1d 0h 0m 0s.
               runbook: operate/alerts.md#cairnscruboverdue
 
+  - name: a full medium is named
+    interval: 1m
+    input_series:
+      - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="v1"}', values: '1x5'}
+      - {series: 'cairn_medium_writes_refused{cairn="a",job="j",instance="v1",medium="nvme"}', values: '1x5'}
+      - {series: 'cairn_medium_writes_refused{cairn="a",job="j",instance="v1",medium="hdd"}', values: '0x5'}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: CairnMediumRefusesWrites
+        exp_alerts:
+          - exp_labels: {cairn: a, medium: nvme, severity: critical}
+            exp_annotations:
+              summary: "A class cannot store new objects: the nvme disks are full, or too few are writable."
+              runbook: operate/alerts.md#cairnmediumrefuseswrites
+
   - name: a lost disk is one alert for two voters, and lasts through a minute without a leader
     interval: 1m
     input_series:

@@ -12,6 +12,7 @@
 #include "server/admin/cluster/tier_view.h"
 #include "server/admin/security/admin_kms.h"
 #include "server/admin/security/admin_master_key.h"
+#include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_level.h"
@@ -243,7 +244,10 @@ static void status_fill(struct server *server, const struct meta_status *status,
     uint64_t degraded = strength->stripes - strength->stripes_full + voter.replicas_behind;
     (void)snprintf(code, sizeof(code), "%u+%u", server->context.class_k, server->context.class_m);
     unsigned doubts = disk_logs_doubts(server->proof.disk_logs, NULL);
-    const char *refused = server_writes_refused(server);
+    struct layout_class standard;
+    struct error e = ERROR_INIT;
+    const uint8_t medium = class_code_standard(server, &standard, &e) == ERRC_OK ? standard.medium : MEDIUM_ANY;
+    const char *refused = server_writes_refused(server, medium);
     (void)json_object_set_new(json, "state", json_string(state_text(strength, degraded + doubts + (refused != NULL ? 1 : 0))));
     (void)json_object_set_new(json, "writes_refused", refused != NULL ? json_string(refused) : json_null());
     (void)json_object_set_new(json, "version", json_string(CAIRN_VERSION));

@@ -1,11 +1,12 @@
 /*
- *   SLEEPING -> ASKING THE NODE -> ASKING METADATA -> ASKING FOR THE UPKEEP -> SLEEPING       (a stop waits for the question under way)
+ *   SLEEPING -> ASKING THE NODE -> METADATA -> UPKEEP -> CLASSES -> SLEEPING       (a stop waits for the question under way)
  */
 #include "server/cluster/roles/server_poll.h"
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/dir_change.h"
@@ -13,6 +14,7 @@
 
 #define POLL_MS 3000
 #define UPKEEP_ARENA_BYTES 4096
+#define CLASSES_ARENA_BYTES (64u << 10)
 
 struct server_poll {
     struct server *server;
@@ -21,7 +23,7 @@ struct server_poll {
     struct enc head;
     struct rpc_call call;
     struct meta_op op;
-    struct arena arena;            /* of the upkeep's answer */
+    struct arena arena; /* of a setting's answer */
     void (*on_upkeep)(void *data, struct upkeep_setting upkeep);
     void *on_upkeep_data;
     void (*on_disks_told)(struct server *server);
@@ -55,15 +57,37 @@ static void poll_sleep(struct server_poll *poll)
     }
 }
 
-static void on_upkeep(struct meta_op *op)
+static void on_classes(struct meta_op *op)
 {
     struct server_poll *poll = op->data;
-    if (op->status == ERRC_OK && !poll->stopping) {
-        poll->on_upkeep(poll->on_upkeep_data, upkeep_setting_of(&op->setting));
+    struct storage_classes classes;
+    if (op->status == ERRC_OK && class_list_of(&op->setting, &classes) == ERRC_OK) {
+        (void)pthread_mutex_lock(&poll->lock);
+        poll->view.classes = classes;
+        (void)pthread_mutex_unlock(&poll->lock);
     }
     meta_op_release(op);
     arena_done(&poll->arena);
     poll_sleep(poll);
+}
+
+static void on_upkeep(struct meta_op *op)
+{
+    struct server_poll *poll = op->data;
+    const bool goes_on = op->status == ERRC_OK && !poll->stopping;
+    if (goes_on) {
+        poll->on_upkeep(poll->on_upkeep_data, upkeep_setting_of(&op->setting));
+    }
+    meta_op_release(op);
+    arena_done(&poll->arena);
+    if (!goes_on) {
+        poll_sleep(poll);
+        return;
+    }
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(STORAGE_CLASSES_SETTING) };
+    arena_init(&poll->arena, CLASSES_ARENA_BYTES);
+    meta_op_init(&poll->op, poll->executor, &poll->arena, on_classes, poll);
+    meta_query(&poll->server->meta, &poll->op, &query);
 }
 
 static void on_meta(struct meta_op *op)
