@@ -3,6 +3,8 @@
 
     tests/server/media.py [CASE...]
 """
+import contextlib
+import http.client
 import itertools
 import json
 import os
@@ -147,6 +149,42 @@ def a_medium_is_corrected_and_inherited(world):
     get(server.s3(), "bucket", "key", BODY)
 
 
+def a_spare_has_the_medium_of_the_lost_disk(world):
+    server, cli, s3 = mixed_server(world, 3)
+    put(s3, "bucket", "key", BODY, "FAST")
+    dirs, lost = [disk["path"] for disk in server.status()["disks"]], shards(cli, "key")[0]["path"]
+    equal(server.stop(), 0, "stop")
+    shutil.rmtree(lost)
+    slow, fast = world.dir("slow"), world.dir("fast9")
+    cli = cli_of(world.up([*dirs, slow, fast], *OPTIONS, "--repair-wait", "5s"))
+    used = until("a spare is used", lambda: {disk["path"] for disk in ask(cli, "disk", "list")["disks"]} - set(dirs))
+    equal(used, {fast}, "the spare")
+    until("the shard is rebuilt", lambda: media(cli, "key") == {"nvme"})
+
+
+def health_checks_know_the_medium(world):
+    server, cli, s3 = mixed_server(world, 3)
+
+    def health():
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", s3.port)) as connection:
+            connection.request("GET", "/minio/health/cluster")
+            return connection.getresponse().status, server.status()["writes_refused"] is not None
+
+    def await_metrics(*lines):
+        until(f"the metrics have {lines}", lambda: set(lines) <= set(server.http("/metrics")[1].splitlines()))
+
+    cli("class", "set", "STANDARD", "--medium", "nvme")
+    equal(health(), (200, False), "at first")
+    for disk in ask(cli, "disk", "list", "--medium", "nvme")["disks"][:2]:
+        shutil.rmtree(disk["path"])
+    until("the status names the medium", lambda: "medium_offline" in advice(cli))
+    equal(health(), (503, True), "while the medium of STANDARD is offline")
+    await_metrics("cairn_writes_refused 1")
+    cli("class", "set", "STANDARD", "--medium", "hdd")
+    equal(health(), (200, False), "while only FAST is affected")
+    await_metrics("cairn_writes_refused 0", 'cairn_medium_writes_refused{medium="nvme"} 1', 'cairn_medium_writes_refused{medium="hdd"} 0')
+
+
 def bad_input_is_refused(world):
     world.refused(world.dirs(4), "'tape' is not a medium", "--medium", "tape", code=2)
     world.refused(world.dirs(4), "matches none", "--medium", "ssd:/nowhere", code=2)
@@ -267,6 +305,7 @@ def many_disks(cluster):
 
 
 CASES = {case.__name__: case for case in (writes_and_moves_honor_the_medium, a_medium_is_corrected_and_inherited, bad_input_is_refused,
+                                          a_spare_has_the_medium_of_the_lost_disk, health_checks_know_the_medium,
                                           apply_sets_media, a_full_medium_refuses_only_its_own_writes,
                                           migrated_and_replicated_objects_honor_the_medium,
                                           a_cluster_repairs_and_drains_within_a_medium, commands_cope_with_many_disks_and_buckets)}
