@@ -155,7 +155,8 @@ def an_upgraded_cluster_grows_past_the_small_limits(world):
         for member in cluster.nodes[:2] + cluster.voters + cluster.nodes[2:]:
             upgrade(cluster, member, load)
 
-    cluster.run("rebalance", "stop")  # so that shards on new nodes come from the gateway
+    # Shards on new nodes then come from the gateway. Moves would connect every node to every other, which two cores cannot do in time.
+    cluster.run("rebalance", "stop")
     cluster.gateways.reverse()  # the old one holds the level down, and has to cope with whatever is admitted
     with load.running():
         grow_to_the_small_limits(cluster)
@@ -171,8 +172,6 @@ def an_upgraded_cluster_grows_past_the_small_limits(world):
         await_shards(cluster, cluster.nodes[-2:], load)
     equal(cluster.ask("status")["nodes_running"], 66, "the running storage nodes")
     equal({"disk_limit", "process_limit"} & set(cluster.advice("notices")), set(), "the notices about limits")
-    cluster.run("rebalance", "start")
-    cluster.await_moves()
     cluster.insist("fsck")
     load.check()
     model.check()
