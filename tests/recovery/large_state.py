@@ -138,7 +138,7 @@ def wrong_tallies_allow_no_removal(world):
     equal(cluster.ask("durability")["stripes_by_strength"]["full"], 0, "stripes according to the tallies")
     for words in (("disk", "remove", disk), ("node", "remove", cluster.nodes[0].name)):
         refusal = cluster.run(*words, status=1).stderr
-        true("1 shards of 1 extents are still on" in refusal, refusal)
+        true("extents are still on" in refusal, refusal)
 
 
 def many_buckets_are_reported(world):

@@ -153,7 +153,7 @@ static void only_problems_change_the_state(void **state)
         { "{\"ca\":{\"days_left\":3}}", false },
         { "{\"needs_salvage\":true}", false },
         { "{\"disks_refused\":4}", false },
-        { "{\"nodes_running\":64}", false },
+        { "{\"process_limit\":\"the limit is reached\"}", false },
     };
     for (unsigned round = 0; round < ROUNDS; round++) {
         json_t *status = json_pack("{s:s,s:{},s:i,s:i,s:b}", "state", "ok", "links", "versions", 1, "gateways_running", 1,
