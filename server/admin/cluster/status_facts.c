@@ -78,8 +78,8 @@ static void on_stranded(void *data, const struct meta_group *group, uint64_t up,
 /* Data stays on its medium after its class has changed, and can be repaired only there. */
 static void stranded_add(struct server *server, struct stranded_search *search)
 {
-    for (uint8_t medium = MEDIUM_HDD; medium < MEDIUM_COUNT; medium++) {
-        search->disks[medium] = medium_room_disks(search->map, medium);
+    for (unsigned medium = MEDIUM_HDD; medium < MEDIUM_COUNT; medium++) {
+        search->disks[medium] = medium_room_disks(search->map, (uint8_t)medium);
     }
     struct error e = ERROR_INIT;
     const enum errc rc = strength_tally(server, &(struct strength_survey){ search->map, is_short, on_stranded, .data = search }, &e);
