@@ -29,7 +29,10 @@ KEYS = {f"CAIRN_{root}{name}_KEY": value for root in ("", "ROOT_") for name, val
 HOST = "LocalHost"  # a name that is looked up; "localhost" is known without that
 CONTRADICTIONS = {
     "mode=cluster,storage.replicas=5": "erasure 4+2 needs 6 storage nodes",
-    "mode=cluster,storage.replicas=63": "more than 64 together",
+    "mode=cluster,storage.replicas=1025": "/storage/replicas",
+    "mode=cluster,storage.disks=257": "/storage/disks",
+    "mode=cluster,gateways.replicas=1025": "/gateways/replicas",
+    "mode=cluster,storage.replicas=129,storage.disks=256": "at most 32768",
     "mode=cluster,voters.replicas=2": "/voters/replicas",
     "storage.replicas=8": "add mode=cluster",
     "storage.replica=8": "'replica' not allowed",
@@ -58,6 +61,7 @@ def helm(*arguments):
 
 def chart_renders(_):
     for values, sets in ((EVERYTHING, ["server"]),
+                         (EVERYTHING + ",mode=cluster,storage.replicas=128,storage.disks=256", ["gateway", "storage", "voter"]),
                          (EVERYTHING + ",mode=cluster,zones.enabled=true,tls.voters=true", ["gateway", "storage", "voter"])):
         linted = helm("lint", "--strict", CHART, "--set", values)
         equal(linted.returncode, 0, linted.stdout + linted.stderr)

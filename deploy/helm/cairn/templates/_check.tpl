@@ -44,10 +44,10 @@
 {{- if lt (int $v.storage.replicas) $shards }}
 {{- fail (printf "erasure %s needs %d storage nodes, and storage.replicas is %v: raise it, or install with a smaller erasure scheme." $v.erasure $shards $v.storage.replicas) }}
 {{- end }}
-{{- if gt (add $v.storage.replicas ($v.gateways.replicas | default 1)) 64 }}
-{{- fail "storage.replicas and gateways.replicas are more than 64 together, which is the limit of a cluster: use fewer replicas, with more storage.disks." }}
-{{- end }}
 {{- $shards = mul $v.storage.replicas $v.storage.disks }}
+{{- if gt $shards 32768 }}
+{{- fail (printf "storage.replicas and storage.disks give %d disks, and a cluster can have at most 32768: use fewer, larger volumes." $shards) }}
+{{- end }}
 {{- else if or $v.zones.enabled (ne $v.erasure "4+2") (ne (int $v.storage.replicas) 6) (ne (int $v.storage.disks) 1) (ne (int $v.voters.replicas) 3) (ne (toString $v.gateways.replicas) "2") }}
 {{- fail "mode is single, which is one pod with one volume, but erasure, zones, replicas or disks are set: add mode=cluster, or leave them out." }}
 {{- end }}
