@@ -78,7 +78,7 @@ def chart_is_of_this_release(world):
 def contradictions_are_refused(_):
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         answers = pool.map(lambda values: helm("template", "cairn", CHART, "--set", values), CONTRADICTIONS)
-    for (values, words), done in zip(CONTRADICTIONS.items(), answers):
+    for (values, words), done in zip(CONTRADICTIONS.items(), answers, strict=True):
         equal((done.returncode, done.stdout), (1, ""), values)
         has(done.stderr, words, values)
 
