@@ -19,7 +19,7 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
       .more = "A server takes 1 to 64, and a storage node up to 256. On the command line, directories are the arguments.",
       .example = "/srv/cairn/d1" },
     { "medium", "MEDIUM[:DIR]", OPTION_TEXT, .commands = SERVER_ALL | SERVER_STORAGE_NODE, LIST(media, media_count, SERVER_DIRS_MAX),
-      .help = "hdd, ssd or nvme: the medium of all directories, or of those that match DIR; may be repeated", .otherwise = "detected",
+      .help = "the medium (hdd, ssd, nvme) for all directories, or of those that match DIR; may be repeated", .otherwise = "detected",
       .more = "DIR may be a parent directory, and may contain wildcards. 'cairn disk medium' overrides this option.", .example = "hdd" },
     { "listen", "ADDR:PORT", OPTION_ADDRESS, .commands = SERVER_PORTS | SERVER_METADATA_REBUILD, TO(listen),
       .help = "address to listen on for the other processes of the cluster", .example = "10.0.0.2:7000" },
