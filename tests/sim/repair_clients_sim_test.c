@@ -179,7 +179,9 @@ static double rebuild_seconds(bool with_clients)
     if (with_clients) {
         cluster_traffic_start(traffic);
     }
-    cluster_loss_begin(loss);
+    cluster_loss_silence(loss);
+    env_sim_run_ms(c->sim, QUIET_MS); /* requests that waited for the lost node go on in a burst, which is no light load */
+    cluster_loss_give_up(loss);
     const double begun = seconds_now(c);
     (void)strength_await(loss);
     const double seconds = seconds_now(c) - begun;
