@@ -74,7 +74,9 @@ static float weight_adjust(const struct group_weights_input *input, uint32_t gro
         const double load = (double)loads[disk];
         sum += load;
         squares += load * load;
-        least_bytes = input->free_bytes[disk] < least_bytes ? input->free_bytes[disk] : least_bytes;
+        if (input->free_bytes[disk] < least_bytes) {
+            least_bytes = input->free_bytes[disk];
+        }
     }
     const float adjusted = weight * (float)(sum / squares);
     return adjusted < least_bytes ? adjusted : least_bytes;

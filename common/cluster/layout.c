@@ -197,7 +197,7 @@ static void class_report(const struct plan *plan, struct layout_report *report)
     report->steps += plan->steps;
 }
 
-/* Groups that are made while disks are away have to change when those return. That is accepted only if data moves anyway, and if the
+/* Groups that are made while disks are offline have to change when those return. That is accepted only if data moves anyway, and if the
  * groups keep the caps. */
 static bool awaits_keepers(const struct plan *plan, const struct census *census, bool data_moves)
 {

@@ -135,7 +135,7 @@ void plan_fill(struct plan *plan, unsigned first)
 
 /* ---- primaries that must go ---- */
 
-/* The caps by which a group is mended. Disks that are away can put the first ones out of reach. */
+/* The caps by which a group is repaired. Offline disks can put the first ones out of reach. */
 enum aim {
     AIM_BEST,     /* those of all disks that stay */
     AIM_TOLERANT, /* up to m in a domain, which survives the same losses of single domains */

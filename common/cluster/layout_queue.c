@@ -83,8 +83,12 @@ unsigned plan_queue_first(const struct plan_queue *queue, struct plan_range rang
 {
     struct plan_queue_entry best = no_entry;
     for (unsigned low = queue->leaves + range.first, end = queue->leaves + range.end; low < end; low = (low + 1) / 2, end /= 2) {
-        best = queue->entries[low].key < best.key ? queue->entries[low] : best;
-        best = queue->entries[end - 1].key < best.key ? queue->entries[end - 1] : best;
+        if (queue->entries[low].key < best.key) {
+            best = queue->entries[low];
+        }
+        if (queue->entries[end - 1].key < best.key) {
+            best = queue->entries[end - 1];
+        }
     }
     return best.disk;
 }

@@ -50,7 +50,9 @@ unsigned spread_most(const struct spread_taken *taken, enum spread_level level)
     unsigned most = 0;
     for (unsigned i = 0; i < taken->count; i++) {
         unsigned count = spread_count(taken, level, &taken->places[i]);
-        most = count > most ? count : most;
+        if (count > most) {
+            most = count;
+        }
     }
     return most;
 }

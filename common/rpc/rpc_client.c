@@ -174,7 +174,9 @@ static struct link *lane_pick(struct lane *lane, struct rpc_client *client)
             }
         } else if (link->state == LINK_READY) {
             first = first != NULL ? first : link;
-            best = best == NULL || link_is_freer(link, best) ? link : best;
+            if (best == NULL || link_is_freer(link, best)) {
+                best = link;
+            }
             is_busy = is_busy || link->call_count > 0;
         }
     }

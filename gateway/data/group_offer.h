@@ -24,7 +24,7 @@ struct group_offer {
 struct group_offer group_offer_read(const struct offer_terms *terms, const struct map_view_group *group, uint64_t positions);
 /* Looks at the spares only if a primary is not usable. A group that is not writable offers nothing. */
 struct group_offer group_offer_for_write(const struct offer_terms *terms, const struct map_view_group *group);
-/* Primaries that are away say nothing about room: spares stand in for them, and they come back. */
+/* Offline primaries say nothing about room: spares stand in for them, and they come back. */
 bool group_offer_has_room(const struct group_offer *offer, const struct map_view_group *group);
 /* Orders the groups for an extent of so many shards: by the shards that they can take, then by whether they have room. */
 unsigned group_offer_grade(const struct group_offer *offer, const struct map_view_group *group, unsigned shards);

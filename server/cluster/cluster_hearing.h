@@ -55,7 +55,7 @@ void cluster_hearing_free(struct cluster *cluster);
  * another one may have this id, or has it. */
 MUST_CHECK enum errc cluster_heartbeat_take(struct server *server, const struct rpc_peer *peer, const struct node_heartbeat *message,
                                             bool *ret_kick, struct error *e);
-/* The disks that are away, or the offer to fetch them, so that a gateway of this level need not find out by calls that fail. */
+/* The offline disks, or the offer to fetch them, so that a gateway of this level need not find out by calls that fail. */
 void cluster_away_fill(struct server *server, unsigned level, struct node_heartbeat_reply *reply);
 /* Answers RPC_DISK_CHANGES. */
 MUST_CHECK enum errc cluster_disk_changes_answer(struct server *server, struct rpc_call *call);

@@ -30,7 +30,7 @@ struct cluster_watch {
     uint64_t logged_ns;            /* when it was last said that nothing is given up */
 };
 
-/* Nobody is away as far as is known: who is, is watched from now on. Frees the table; NULL is fine. */
+/* Forgets which disks are offline, so their waits start again. Frees the table; NULL is fine. */
 void cluster_watch_forget(struct cluster_watch *watch);
 
 /* A disk that does not serve, as the watch sees it. */
