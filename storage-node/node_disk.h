@@ -289,6 +289,8 @@ void data_abort_all(struct node_disk *disk);                 /* data executor */
 /* node_read.c */
 void read_start(struct node_op *op);                         /* any thread: page cache first */
 void read_fetch(struct node_op *op);                         /* on the care executor */
+void read_prefetch(struct node_op *op);                      /* answers at once, and reads on the care executor */
+bool read_from_memory(struct node_op *op);                   /* any thread; true: the reply is set. Does not finish the op */
 void read_submit(struct node_op *op);                        /* stat, list: on the readers; verify: as fetch */
 struct shard_check {
     struct shard_meta meta;     /* borrows memory */

@@ -45,6 +45,7 @@ struct gateway {
     struct rate_meters *rates;
     struct bucket_meters *meters;
     struct listing_turns *listings;
+    struct range_runs *range_runs;
     struct transform_view transforms;
     _Atomic(const char *) not_ready;     /* static text; NULL: ready */
     atomic_bool stops;                   /* requests that wait for changes end */
