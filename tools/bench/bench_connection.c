@@ -10,13 +10,14 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define READS_PER_EVENT 8 /* then the other connections get their turn */
+#define READ_BYTES_PER_EVENT (2u << 20) /* then the other connections get their turn */
 
 void bench_connection_init(struct bench_connection *connection, int epoll, const struct bench_body *body,
                            const struct bench_body *verify)
 {
     connection->fd = -1;
     connection->epoll = epoll;
+    connection->tls = NULL;
     connection->state = CONNECTION_CLOSED;
     connection->events = 0;
     connection->body = body;
@@ -26,6 +27,8 @@ void bench_connection_init(struct bench_connection *connection, int epoll, const
 
 void bench_connection_close(struct bench_connection *connection)
 {
+    bench_tls_destroy(connection->tls);
+    connection->tls = NULL;
     if (connection->fd >= 0) {
         (void)close(connection->fd); /* leaves the epoll set by itself */
     }
@@ -53,28 +56,27 @@ static void events_want(struct bench_connection *connection, uint32_t events)
     connection->events = events;
 }
 
+static ssize_t send_next(struct bench_connection *connection)
+{
+    const struct bench_request *request = &connection->request;
+    const struct slice head = slice_skip(slice_of(request->head, request->head_len), (size_t)connection->sent_bytes);
+    const uint64_t body_sent = connection->sent_bytes + head.len - request->head_len;
+    const struct slice window = body_sent < request->body_bytes ? bench_request_window(request, connection->body, body_sent) : SLICE_EMPTY;
+    if (connection->tls != NULL) {
+        return bench_tls_send(connection->tls, head.len > 0 ? head : window);
+    }
+    struct iovec parts[] = { { (void *)(uintptr_t)head.data, head.len }, { (void *)(uintptr_t)window.data, window.len } };
+    const struct msghdr message = { .msg_iov = parts, .msg_iovlen = 2 };
+    return sendmsg(connection->fd, &message, MSG_NOSIGNAL);
+}
+
 /* Offers head and body to the kernel until it takes no more. */
 static enum connection_progress send_some(struct bench_connection *connection)
 {
     struct bench_request *request = &connection->request;
     uint64_t total = request->head_len + request->body_bytes;
     while (connection->sent_bytes < total) {
-        struct iovec parts[2];
-        int count = 0;
-        uint64_t body_sent = 0;
-        if (connection->sent_bytes < request->head_len) {
-            parts[count++] = (struct iovec){ request->head + connection->sent_bytes,
-                                             request->head_len - (size_t)connection->sent_bytes };
-        } else {
-            body_sent = connection->sent_bytes - request->head_len;
-        }
-        if (body_sent < request->body_bytes) {
-            struct slice window = bench_body_window(connection->body, request->object, body_sent,
-                                                    request->body_bytes - body_sent);
-            parts[count++] = (struct iovec){ (void *)(uintptr_t)window.data, window.len };
-        }
-        struct msghdr message = { .msg_iov = parts, .msg_iovlen = (size_t)count };
-        ssize_t sent = sendmsg(connection->fd, &message, MSG_NOSIGNAL);
+        ssize_t sent = send_next(connection);
         if (sent < 0 && errno == EAGAIN) {
             events_want(connection, EPOLLIN | EPOLLOUT);
             return CONNECTION_WAITING;
@@ -86,6 +88,10 @@ static enum connection_progress send_some(struct bench_connection *connection)
         connection->sent_bytes += sent > 0 ? (uint64_t)sent : 0;
         connection->last_ns = env_now_ns(env_real());
     }
+    if (connection->tls != NULL && bench_tls_flush(connection->tls) != 0 && errno == EAGAIN) {
+        events_want(connection, EPOLLIN | EPOLLOUT);
+        return CONNECTION_WAITING;
+    }
     connection->state = CONNECTION_RECEIVING;
     events_want(connection, EPOLLIN);
     return CONNECTION_WAITING;
@@ -94,8 +100,9 @@ static enum connection_progress send_some(struct bench_connection *connection)
 static enum connection_progress answered(struct bench_connection *connection, bool has_rest)
 {
     uint64_t total = connection->request.head_len + connection->request.body_bytes;
+    const bool is_sent = connection->state == CONNECTION_RECEIVING && connection->sent_bytes == total;
     connection->state = CONNECTION_IDLE;
-    if (connection->response.close || has_rest || connection->sent_bytes < total) {
+    if (connection->response.close || has_rest || !is_sent) {
         bench_connection_close(connection);
     } else {
         events_want(connection, EPOLLIN);
@@ -106,8 +113,9 @@ static enum connection_progress answered(struct bench_connection *connection, bo
 static enum connection_progress receive_some(struct bench_connection *connection, uint8_t *scratch,
                                              size_t scratch_bytes)
 {
-    for (unsigned i = 0; i < READS_PER_EVENT; i++) {
-        ssize_t got = recv(connection->fd, scratch, scratch_bytes, 0);
+    for (size_t read_bytes = 0; read_bytes < READ_BYTES_PER_EVENT;) {
+        ssize_t got = connection->tls != NULL ? bench_tls_receive(connection->tls, scratch, scratch_bytes)
+                                              : recv(connection->fd, scratch, scratch_bytes, 0);
         if (got < 0 && errno == EAGAIN) {
             return CONNECTION_WAITING;
         }
@@ -119,6 +127,7 @@ static enum connection_progress receive_some(struct bench_connection *connection
         }
         if (got > 0) {
             size_t used = 0;
+            read_bytes += (size_t)got;
             connection->last_ns = env_now_ns(env_real());
             if (bench_response_feed(&connection->response, slice_of(scratch, (size_t)got), &used) != ERRC_OK) {
                 return fail(connection, "the response is not HTTP/1.1");
@@ -126,7 +135,7 @@ static enum connection_progress receive_some(struct bench_connection *connection
             if (connection->response.state == RESPONSE_DONE) {
                 return answered(connection, used < (size_t)got);
             }
-            if ((size_t)got < scratch_bytes) {
+            if (connection->tls == NULL && (size_t)got < scratch_bytes) {
                 return CONNECTION_WAITING; /* level-triggered: epoll tells when there is more */
             }
         }
@@ -144,6 +153,9 @@ static enum connection_progress connect_start(struct bench_connection *connectio
     (void)setsockopt(connection->fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one)); /* only slower without */
     if (connect(connection->fd, (const struct sockaddr *)&address->address, address->len) != 0 && errno != EINPROGRESS) {
         return fail(connection, "cannot connect");
+    }
+    if (address->tls != NULL) {
+        connection->tls = bench_tls_create(address->tls, connection->fd);
     }
     connection->state = CONNECTION_CONNECTING;
     events_want(connection, EPOLLOUT);
@@ -165,6 +177,21 @@ enum connection_progress bench_connection_begin(struct bench_connection *connect
     return send_some(connection);
 }
 
+static enum connection_progress handshake_continue(struct bench_connection *connection)
+{
+    const char *failure = NULL;
+    const enum bench_handshake handshake = bench_tls_handshake(connection->tls, &failure);
+    if (handshake == BENCH_HANDSHAKE_FAILED) {
+        return fail(connection, failure);
+    }
+    if (handshake == BENCH_HANDSHAKE_DONE) {
+        connection->state = CONNECTION_SENDING;
+        return send_some(connection);
+    }
+    events_want(connection, handshake == BENCH_HANDSHAKE_READS ? EPOLLIN : EPOLLOUT);
+    return CONNECTION_WAITING;
+}
+
 enum connection_progress bench_connection_run(struct bench_connection *connection, uint8_t *scratch,
                                               size_t scratch_bytes)
 {
@@ -174,7 +201,10 @@ enum connection_progress bench_connection_run(struct bench_connection *connectio
         if (getsockopt(connection->fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0 || error != 0) {
             return fail(connection, error == ECONNREFUSED ? "connection refused" : "cannot connect");
         }
-        connection->state = CONNECTION_SENDING;
+        connection->state = connection->tls != NULL ? CONNECTION_HANDSHAKING : CONNECTION_SENDING;
+    }
+    if (connection->state == CONNECTION_HANDSHAKING) {
+        return handshake_continue(connection);
     }
     if (connection->state == CONNECTION_SENDING) {
         enum connection_progress progress = send_some(connection);
@@ -186,5 +216,10 @@ enum connection_progress bench_connection_run(struct bench_connection *connectio
         bench_connection_close(connection);
         return CONNECTION_WAITING;
     }
-    return receive_some(connection, scratch, scratch_bytes);
+    const enum connection_progress progress = receive_some(connection, scratch, scratch_bytes);
+    if (connection->state == CONNECTION_RECEIVING && connection->tls != NULL) {
+        /* The socket is writable, so EPOLLOUT brings another turn for input that has already left the kernel. */
+        events_want(connection, bench_tls_has_input(connection->tls) ? EPOLLIN | EPOLLOUT : EPOLLIN);
+    }
+    return progress;
 }

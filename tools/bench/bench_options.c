@@ -67,14 +67,15 @@ static enum errc parse_duration(const char *text, uint64_t *ret_ms, struct error
 
 static enum errc apply_endpoint(struct bench_options *options, const char *value, struct error *e)
 {
-    static const char scheme[] = "http://";
-    if (strncmp(value, scheme, sizeof(scheme) - 1) != 0) {
-        return error_set(e, ERRC_INVALID, "'%s': the endpoint must be http://HOST:PORT (bench does not support TLS)", value);
+    options->is_https = strncmp(value, "https://", strlen("https://")) == 0;
+    const char *scheme = options->is_https ? "https://" : "http://";
+    if (strncmp(value, scheme, strlen(scheme)) != 0) {
+        return error_set(e, ERRC_INVALID, "'%s': the endpoint must be http://HOST:PORT or https://HOST:PORT", value);
     }
-    const char *authority = value + sizeof(scheme) - 1;
+    const char *authority = value + strlen(scheme);
     size_t len = strcspn(authority, "/");
     if (len == 0 || len >= BENCH_HOST_BYTES || strlen(authority + len) > 1) {
-        return error_set(e, ERRC_INVALID, "'%s' is not http://HOST:PORT", value);
+        return error_set(e, ERRC_INVALID, "'%s' is not %sHOST:PORT", value, scheme);
     }
     (void)snprintf(options->host_header, sizeof(options->host_header), "%.*s", (int)len, authority);
     const char *host = options->host_header;
@@ -86,7 +87,7 @@ static enum errc apply_endpoint(struct bench_options *options, const char *value
         host_len -= 2;
     }
     (void)snprintf(options->host, sizeof(options->host), "%.*s", (int)host_len, host);
-    uint64_t port = 80;
+    uint64_t port = options->is_https ? 443 : 80;
     if (colon != NULL && parse_count(colon + 1, UINT16_MAX, &port, NULL) != ERRC_OK) {
         return error_set(e, ERRC_INVALID, "'%s' has no valid port", value);
     }
@@ -122,6 +123,40 @@ static enum errc apply_prefix(struct bench_options *options, const char *value, 
 static enum errc apply_size(struct bench_options *options, const char *value, struct error *e)
 {
     return parse_size(value, &options->object_bytes, e);
+}
+
+static enum errc apply_part_size(struct bench_options *options, const char *value, struct error *e)
+{
+    enum errc rc = parse_size(value, &options->part_bytes, e);
+    if (rc == ERRC_OK && options->part_bytes < BENCH_PART_BYTES_MIN) {
+        return error_set(e, ERRC_INVALID, "--part-size must be at least 5MiB, not '%s'", value);
+    }
+    return rc;
+}
+
+static enum errc apply_range_size(struct bench_options *options, const char *value, struct error *e)
+{
+    if (options->op != BENCH_GET) {
+        return error_set(e, ERRC_INVALID, "--range-size works only with get");
+    }
+    enum errc rc = parse_size(value, &options->range_bytes, e);
+    if (rc == ERRC_OK && (options->range_bytes == 0 || options->range_bytes > options->object_bytes)) {
+        return error_set(e, ERRC_INVALID, "--range-size must be from 1 byte to the object size (--size), not '%s'", value);
+    }
+    return rc;
+}
+
+static enum errc apply_range_order(struct bench_options *options, const char *value, struct error *e)
+{
+    if (options->range_bytes == 0) {
+        return error_set(e, ERRC_INVALID, "--range-order needs --range-size");
+    }
+    if (strcmp(value, "sequential") == 0) {
+        options->range_order = BENCH_RANGE_SEQUENTIAL;
+    } else if (strcmp(value, "random") != 0) {
+        return error_set(e, ERRC_INVALID, "--range-order must be 'random' or 'sequential', not '%s'", value);
+    }
+    return ERRC_OK;
 }
 
 static enum errc apply_objects(struct bench_options *options, const char *value, struct error *e)
@@ -186,11 +221,15 @@ static enum errc apply_server_pid(struct bench_options *options, const char *val
     return rc;
 }
 
+/* Applied in this order, so a row can check its value against those above it. */
 static const struct option_row rows[] = {
     { "--endpoint", apply_endpoint },
     { "--bucket", apply_bucket },
     { "--prefix", apply_prefix },
     { "--size", apply_size },
+    { "--part-size", apply_part_size },
+    { "--range-size", apply_range_size },
+    { "--range-order", apply_range_order },
     { "--objects", apply_objects },
     { "--duration", apply_duration },
     { "--concurrency", apply_concurrency },
@@ -238,6 +277,7 @@ enum errc bench_options_parse(const struct command_call *call, struct bench_opti
     if (exported.region != NULL) {
         options.region = exported.region;
     }
+    options.ca_file = command_has(call, "--ca") ? command_value(call, "--ca") : exported.ca_file;
     options.keep = command_has(call, "--keep");
     options.prepared = command_has(call, "--prepared");
     options.verify = command_has(call, "--verify");

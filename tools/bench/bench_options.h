@@ -15,6 +15,7 @@
 #define BENCH_CONCURRENCY_MAX 16384u
 #define BENCH_THREADS_MAX 64u
 #define BENCH_OBJECT_BYTES_MAX (5ull << 30) /* S3's limit of one PUT */
+#define BENCH_PART_BYTES_MIN   (5u << 20)   /* S3's limit for every part except the last */
 #define BENCH_PREFIX_BYTES_MAX 512
 #define BENCH_BUCKET_BYTES_MAX 63
 #define BENCH_HOST_BYTES 128
@@ -31,17 +32,23 @@ enum bench_op {
     BENCH_MAKE_BUCKET, /* before a run; not measured */
 };
 enum bench_sign { BENCH_SIGN_PAYLOAD, BENCH_SIGN_UNSIGNED };
+enum bench_range_order { BENCH_RANGE_RANDOM, BENCH_RANGE_SEQUENTIAL };
 
 struct bench_options {
     enum bench_op op;
     char host[BENCH_HOST_BYTES];    /* of --endpoint; IPv6 without brackets */
     char service[8];                /* port, decimal */
     char host_header[BENCH_HOST_BYTES + 16];
+    bool is_https;
+    const char *ca_file; /* NULL: only the system's authorities */
     const char *bucket;
     const char *prefix;             /* letters, digits and -_./ only, so that it needs no escapes */
     const char *region;
     const char *access_key, *secret_key;
     uint64_t object_bytes;
+    uint64_t part_bytes;  /* 0: objects are written with one PUT */
+    uint64_t range_bytes; /* 0: objects are read whole */
+    enum bench_range_order range_order;
     uint64_t objects;               /* 0: not given */
     uint64_t duration_ms;           /* 0: not given */
     unsigned concurrency;           /* connections, one request at a time on each */

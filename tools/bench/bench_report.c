@@ -31,6 +31,11 @@ static const char *sign_name(const struct bench_options *options)
     return options->sign == BENCH_SIGN_PAYLOAD ? "payload" : "unsigned";
 }
 
+static const char *range_order_name(const struct bench_options *options)
+{
+    return options->range_order == BENCH_RANGE_RANDOM ? "random" : "sequential";
+}
+
 void bench_report_text(const struct bench_report *report)
 {
     const struct bench_options *options = report->options;
@@ -40,6 +45,12 @@ void bench_report_text(const struct bench_report *report)
     (void)printf("%s: size %" PRIu64 " B, %u connections, %u thread%s, bodies signed: %s\n", bench_op_name(options->op),
                  options->object_bytes, options->concurrency, options->threads, options->threads == 1 ? "" : "s",
                  sign_name(options));
+    if (options->part_bytes > 0) {
+        (void)printf("  parts      %" PRIu64 " B; a whole upload counts as one request\n", options->part_bytes);
+    }
+    if (options->range_bytes > 0) {
+        (void)printf("  ranges     %" PRIu64 " B, %s\n", options->range_bytes, range_order_name(options));
+    }
     (void)printf("  requests   %" PRIu64 " ok, %" PRIu64 " failed in %.2f s\n", ok, result->failed, report->seconds);
     if (result->refused > 0) {
         (void)printf("  refused    %" PRIu64 " with SlowDown, sent again after a second\n", result->refused);
@@ -89,6 +100,10 @@ static void add_options(json_t *json, const struct bench_options *options)
     (void)json_object_set_new(json, "concurrency", json_integer((json_int_t)options->concurrency));
     (void)json_object_set_new(json, "threads", json_integer((json_int_t)options->threads));
     (void)json_object_set_new(json, "sign", json_string(sign_name(options)));
+    (void)json_object_set_new(json, "https", json_boolean(options->is_https));
+    (void)json_object_set_new(json, "part_bytes", json_integer((json_int_t)options->part_bytes));
+    (void)json_object_set_new(json, "range_bytes", json_integer((json_int_t)options->range_bytes));
+    (void)json_object_set_new(json, "range_order", options->range_bytes > 0 ? json_string(range_order_name(options)) : json_null());
 }
 
 void bench_report_json(const struct bench_report *report)

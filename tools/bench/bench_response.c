@@ -21,6 +21,7 @@ void bench_response_init(struct bench_response *response, const struct bench_req
     response->head_len = 0;
     response->error_len = 0;
     response->error[0] = '\0';
+    response->etag[0] = '\0';
 }
 
 /* The value of a header in a terminated head, or NULL; up to its CRLF. */
@@ -36,6 +37,19 @@ static const char *head_value(const char *head, const char *name)
     return NULL;
 }
 
+static void etag_take(struct bench_response *response)
+{
+    const char *etag = head_value(response->head, "etag");
+    if (etag == NULL) {
+        return;
+    }
+    const size_t len = strcspn(etag, "\r");
+    if (len < sizeof(response->etag)) {
+        memcpy(response->etag, etag, len);
+        response->etag[len] = '\0';
+    }
+}
+
 static enum errc head_parse(struct bench_response *response)
 {
     const char *head = response->head;
@@ -49,6 +63,9 @@ static enum errc head_parse(struct bench_response *response)
     if (response->status < 200) {
         response->head_len = 0; /* interim: the real head follows */
         return ERRC_OK;
+    }
+    if (response->request->step == BENCH_STEP_PART) {
+        etag_take(response);
     }
     const char *connection = head_value(head, "connection");
     const char *coding = head_value(head, "transfer-encoding");
@@ -84,7 +101,7 @@ static void keys_count(struct bench_response *response, struct slice bytes)
 
 static void body_compare(struct bench_response *response, struct slice bytes)
 {
-    uint64_t offset = response->body_bytes;
+    uint64_t offset = response->request->offset + response->body_bytes;
     while (bytes.len > 0) {
         struct slice window = bench_body_window(response->verify, response->request->object, offset, bytes.len);
         if (memcmp(window.data, bytes.data, window.len) != 0) {
@@ -98,7 +115,7 @@ static void body_compare(struct bench_response *response, struct slice bytes)
 
 static void body_take(struct bench_response *response, struct slice bytes)
 {
-    if (response->status >= 400) {
+    if (response->status >= 400 || response->request->step != BENCH_STEP_SINGLE) {
         size_t room = BENCH_ERROR_BYTES - response->error_len;
         size_t len = bytes.len < room ? bytes.len : room;
         memcpy(response->error + response->error_len, bytes.data, len);

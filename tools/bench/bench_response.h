@@ -10,7 +10,8 @@
 #include "tools/bench/bench_request.h"
 
 #define BENCH_RESPONSE_HEAD_BYTES 8192
-#define BENCH_ERROR_BYTES 512
+#define BENCH_ERROR_BYTES         2048
+#define BENCH_ETAG_BYTES          128
 
 enum response_state {
     RESPONSE_HEAD,
@@ -35,7 +36,8 @@ struct bench_response {
     size_t head_len;
     size_t error_len;
     char head[BENCH_RESPONSE_HEAD_BYTES]; /* the head; then lines of chunk framing */
-    char error[BENCH_ERROR_BYTES + 1];
+    char error[BENCH_ERROR_BYTES + 1];    /* also the body of any response in a multipart upload */
+    char etag[BENCH_ETAG_BYTES];          /* of a part; empty if it is missing or too long */
 };
 
 void bench_response_init(struct bench_response *response, const struct bench_request *request,

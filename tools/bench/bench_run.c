@@ -12,6 +12,7 @@
 #include <inttypes.h>
 #include <netdb.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -256,6 +257,11 @@ int bench_command(const struct command_call *call)
     if (!address_find(&bench)) {
         return 1;
     }
+    if (bench.options.is_https && bench_tls_context_create(bench.options.host, bench.options.ca_file, &bench.address.tls, &e) != ERRC_OK) {
+        (void)fprintf(stderr, "cairn bench: %s\n", e.text);
+        return 2;
+    }
+    (void)signal(SIGPIPE, SIG_IGN); /* OpenSSL writes without MSG_NOSIGNAL */
     descriptors_raise();
     bench.server_pid = bench.options.server_pid;
     if (bench.server_pid == 0 && is_local(&bench.options)) {
@@ -267,6 +273,7 @@ int bench_command(const struct command_call *call)
         status = measure(&bench);
     }
     clean_up(&bench);
+    bench_tls_context_destroy(bench.address.tls);
     bench_body_done(&bench.body);
     return status;
 }

@@ -41,6 +41,9 @@ static uint64_t random_next(struct worker_state *state)
 static void failure_note(struct worker_state *state, const struct bench_request *request, const char *text)
 {
     struct bench_result *result = &state->worker->result;
+    if (request->step == BENCH_STEP_ABORT) {
+        return; /* the failure that led to it has been counted */
+    }
     result->failed++;
     if (result->failure[0] == '\0') {
         (void)snprintf(result->failure, sizeof(result->failure), "%s of object %llu: %s",
@@ -84,7 +87,7 @@ static bool is_over(const struct bench_job *job)
 static bool request_choose(struct worker_state *state, struct bench_request *request)
 {
     struct bench_job *job = state->job;
-    if (is_over(job)) {
+    if (is_over(job) || state->worker->result.failed >= BENCH_FAILURES_MAX) {
         return false;
     }
     uint64_t turn = atomic_fetch_add(&job->next, 1);
@@ -93,11 +96,51 @@ static bool request_choose(struct worker_state *state, struct bench_request *req
     }
     if (job->op == BENCH_MIXED) {
         mixed_choose(state, request);
-        return true;
+    } else {
+        request->op = job->op;
+        request->object = job->random ? random_next(state) % job->objects : turn;
     }
-    request->op = job->op;
-    request->object = job->random ? random_next(state) % job->objects : turn;
+    const struct bench_options *options = job->options;
+    request->step = request->op == BENCH_PUT && options->part_bytes > 0 ? BENCH_STEP_CREATE : BENCH_STEP_SINGLE;
+    request->offset = 0;
+    if (request->op == BENCH_GET && options->range_bytes > 0 && options->range_order == BENCH_RANGE_RANDOM) {
+        request->offset = random_next(state) % (options->object_bytes - options->range_bytes + 1);
+    }
     return true;
+}
+
+/* Moves to the next range of a sequential read. False: there is none. */
+static bool range_advance(const struct bench_job *job, struct bench_request *request)
+{
+    if (request->range_bytes == 0 || job->options->range_order != BENCH_RANGE_SEQUENTIAL || is_over(job)) {
+        return false;
+    }
+    request->offset += request->range_bytes;
+    return request->offset < job->options->object_bytes;
+}
+
+static bool has_wrong_range(const struct bench_response *response)
+{
+    const uint64_t range_bytes = response->request->range_bytes;
+    return range_bytes > 0 && response->status < 300 && (response->status != 206 || response->body_bytes != range_bytes);
+}
+
+static const char *failure_detail(const struct bench_response *response)
+{
+    if (has_wrong_range(response)) {
+        return "without the requested range";
+    }
+    if (response->request->step == BENCH_STEP_PART && response->status < 300) {
+        return "without an ETag";
+    }
+    return response->mismatch ? "with wrong bytes" : response->error;
+}
+
+static void response_fail(struct worker_state *state, const struct bench_response *response)
+{
+    char text[BENCH_FAILURE_BYTES];
+    (void)snprintf(text, sizeof(text), "status %u %.180s", response->status, failure_detail(response));
+    failure_note(state, response->request, text);
 }
 
 static bool is_success(const struct bench_response *response)
@@ -105,35 +148,63 @@ static bool is_success(const struct bench_response *response)
     if (response->request->op == BENCH_MAKE_BUCKET && response->status == 409) {
         return strstr(response->error, "BucketAlreadyOwnedByYou") != NULL;
     }
-    return response->status >= 200 && response->status < 300 && !response->mismatch;
+    return response->status >= 200 && response->status < 300 && !response->mismatch && !has_wrong_range(response);
 }
 
+/* A multipart upload counts as one put, when it is complete. */
 static void response_count(struct worker_state *state, struct bench_connection *connection)
 {
     const struct bench_response *response = &connection->response;
     struct bench_result *result = &state->worker->result;
     enum bench_op op = connection->request.op;
-    uint64_t now_ns = env_now_ns(env_real());
-    atomic_store(&state->job->last_ns, now_ns); /* of several workers, any of the last ones will do */
-    if (!is_success(response)) {
-        char text[BENCH_FAILURE_BYTES];
-        (void)snprintf(text, sizeof(text), "status %u %.180s", response->status,
-                       response->mismatch ? "with wrong bytes" : response->error);
-        failure_note(state, &connection->request, text);
-        return;
-    }
+    const uint64_t start_ns = connection->request.step == BENCH_STEP_SINGLE ? connection->start_ns : connection->upload_ns;
+    const uint64_t sent_bytes = op == BENCH_PUT ? state->job->options->object_bytes : 0;
     if (op < BENCH_OP_COUNT) {
-        bench_histogram_add(&result->latency[op], now_ns - connection->start_ns);
+        bench_histogram_add(&result->latency[op], connection->last_ns - start_ns);
         result->ok[op]++;
     }
     if (op == BENCH_PUT && state->job->op == BENCH_MIXED) {
         own_push(state, connection->request.object);
     }
-    result->sent_bytes += connection->request.body_bytes;
+    result->sent_bytes += sent_bytes;
     result->received_bytes += response->body_bytes;
     result->keys += response->keys;
     atomic_fetch_add(&state->job->done, 1);
-    atomic_fetch_add(&state->job->moved_bytes, connection->request.body_bytes + response->body_bytes);
+    atomic_fetch_add(&state->job->moved_bytes, sent_bytes + response->body_bytes);
+}
+
+static bool upload_response_take(struct worker_state *state, struct bench_connection *connection)
+{
+    if (connection->request.step == BENCH_STEP_ABORT) {
+        return false;
+    }
+    if (connection->request.step == BENCH_STEP_CREATE) {
+        connection->upload_ns = connection->start_ns;
+    }
+    const enum bench_upload_progress progress =
+        bench_upload_advance(&connection->upload, state->job->options, &connection->response, &connection->request);
+    if (progress == BENCH_UPLOAD_COMPLETE) {
+        response_count(state, connection);
+        connection->request.step = BENCH_STEP_SINGLE; /* nothing is left to abort */
+    } else if (progress == BENCH_UPLOAD_FAILED) {
+        response_fail(state, &connection->response);
+    }
+    return progress == BENCH_UPLOAD_CONTINUES;
+}
+
+/* True: the connection's request is now the next one for the same object. */
+static bool response_take(struct worker_state *state, struct bench_connection *connection)
+{
+    atomic_store(&state->job->last_ns, connection->last_ns); /* of several workers, any of the last ones will do */
+    if (!is_success(&connection->response)) {
+        response_fail(state, &connection->response);
+        return false;
+    }
+    if (connection->request.step != BENCH_STEP_SINGLE) {
+        return upload_response_take(state, connection);
+    }
+    response_count(state, connection);
+    return range_advance(state->job, &connection->request);
 }
 
 /* False: it was refused because others wait; to be sent again. */
@@ -148,13 +219,12 @@ static bool was_taken(struct worker_state *state, struct bench_connection *conne
     return false;
 }
 
-/* Begins requests on an idle connection until one has to wait or the job is done. */
-static void connection_next(struct worker_state *state, struct bench_connection *connection)
+/* Begins requests on an idle connection until one has to wait or the job is done. is_chosen: the first is already in `request`. */
+static void connection_next(struct worker_state *state, struct bench_connection *connection, bool is_chosen)
 {
-    bool again = connection->again_ns != 0 && !is_over(state->job);
     connection->again_ns = 0;
-    for (;; again = false) {
-        if (state->worker->result.failed >= BENCH_FAILURES_MAX || !(again || request_choose(state, &connection->request))) {
+    for (;; is_chosen = false) {
+        if (!is_chosen && !bench_upload_abort(&connection->request) && !request_choose(state, &connection->request)) {
             bench_connection_close(connection);
             state->active--;
             return;
@@ -176,16 +246,15 @@ static void connection_event(struct worker_state *state, struct bench_connection
     case CONNECTION_WAITING:
         return;
     case CONNECTION_ANSWERED:
-        if (!was_taken(state, connection)) {
-            return;
+        if (was_taken(state, connection)) {
+            connection_next(state, connection, response_take(state, connection));
         }
-        response_count(state, connection);
-        break;
+        return;
     case CONNECTION_FAILED:
         failure_note(state, &connection->request, connection->failure);
-        break;
+        connection_next(state, connection, false);
+        return;
     }
-    connection_next(state, connection);
 }
 
 static void stalled_fail(struct worker_state *state)
@@ -197,7 +266,7 @@ static void stalled_fail(struct worker_state *state)
             now - connection->last_ns > BENCH_STALL_MS * 1000000ull) {
             failure_note(state, &connection->request, "no progress for 60 seconds");
             bench_connection_close(connection);
-            connection_next(state, connection);
+            connection_next(state, connection, false);
         }
     }
 }
@@ -209,7 +278,7 @@ static void refused_repeat(struct worker_state *state)
         struct bench_connection *connection = &state->connections[i];
         if (connection->again_ns != 0 && now >= connection->again_ns) {
             state->refused--;
-            connection_next(state, connection);
+            connection_next(state, connection, !is_over(state->job));
         }
     }
 }
@@ -251,9 +320,12 @@ void *bench_worker_run(void *data)
                               worker->job->options->verify ? worker->job->body : NULL);
     }
     for (unsigned i = 0; i < worker->connections; i++) {
-        connection_next(&state, &state.connections[i]);
+        connection_next(&state, &state.connections[i], false);
     }
     loop_run(&state);
+    for (unsigned i = 0; i < worker->connections; i++) {
+        bench_upload_done(&state.connections[i].upload);
+    }
     mem_free(state.connections);
     mem_free(state.scratch);
     mem_free(state.own);

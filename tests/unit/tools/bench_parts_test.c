@@ -154,9 +154,9 @@ static void options_are_checked(void **state)
     assert_string_equal(options.host_header, "[::1]:9100");
     assert_true(options.object_bytes == 10485760);
     assert_true(options.duration_ms == 2000);
-    char *bad[][2] = { { "--size", "6GiB" },      { "--size", "-1" },      { "--endpoint", "https://a" },
-                       { "--duration", "5" },     { "--prefix", "a b" },   { "--bucket", "A" },
-                       { "--concurrency", "0" },  { "--sign", "no" },      { "--nothing", "x" } };
+    char *bad[][2] = { { "--size", "6GiB" },     { "--size", "-1" },    { "--endpoint", "ftp://a" },
+                       { "--duration", "5" },    { "--prefix", "a b" }, { "--bucket", "A" },
+                       { "--concurrency", "0" }, { "--sign", "no" },    { "--nothing", "x" } };
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         char *argv[] = { "bench", "get", bad[i][0], bad[i][1] };
         error_clear(&e);
