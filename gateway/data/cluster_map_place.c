@@ -48,14 +48,42 @@ static void positions_choose(const struct offer_terms *terms, struct group_choic
     placed->crowded = !has_primaries && placement_crowded(&view, positions, shards) != 0;
 }
 
+/* The node of an avoided disk, unless the disk was only busy or full. */
+static const struct node_id *failed_node(const struct offer_terms *terms, unsigned avoided)
+{
+    const struct map_view_disk *disk = map_view_disk(terms->view, terms->avoid[avoided]);
+    return disk != NULL && !disk_health_is_readable(disk->health, terms->now_ns) ? &disk->node : NULL;
+}
+
+/* The leader reports a dead node only after seconds. Until then, a write would use up its attempts on that node's other disks. */
+static const struct node_id *node_that_failed_twice(const struct offer_terms *terms)
+{
+    for (unsigned i = 1; i < terms->avoid_count; i++) {
+        const struct node_id *node = failed_node(terms, i);
+        for (unsigned earlier = 0; node != NULL && earlier < i; earlier++) {
+            const struct node_id *other = failed_node(terms, earlier);
+            if (other != NULL && node_id_equal(*node, *other)) {
+                return node;
+            }
+        }
+    }
+    return NULL;
+}
+
 enum errc cluster_map_place(struct cluster_map *map, struct extent_id id, uint8_t k, uint8_t m, uint8_t width, uint8_t medium,
                             const struct disk_id *avoid, unsigned avoid_count, struct cluster_map_placement *ret)
 {
     struct group_choice choice;
     struct cluster_map_placement placed = { .k = k, .m = m };
     struct map_view *view = cluster_map_view(map);
-    const struct offer_terms terms = { view, env_now_ns(map->config.env), avoid, avoid_count };
-    enum errc rc = cluster_map_choose(map, view, &terms, &(struct group_wish){ id, k, m, width, medium }, &choice);
+    const struct group_wish wish = { id, k, m, width, medium };
+    struct offer_terms terms = { view, env_now_ns(map->config.env), avoid, avoid_count, NULL };
+    terms.avoid_node = node_that_failed_twice(&terms);
+    enum errc rc = cluster_map_choose(map, view, &terms, &wish, &choice);
+    if (rc != ERRC_OK && terms.avoid_node != NULL) { /* its other disks are the only chance, as in a single server */
+        terms.avoid_node = NULL;
+        rc = cluster_map_choose(map, view, &terms, &wish, &choice);
+    }
     if (rc == ERRC_OK) {
         rc = placement_code(k, m, (unsigned)__builtin_popcountll(choice.usable), &placed.k, &placed.m);
     }

@@ -3,10 +3,13 @@
 #include "common/base/medium.h"
 #include "gateway/data/cluster_map_parts.h"
 
-static bool is_avoided(const struct offer_terms *terms, struct disk_id id)
+static bool is_avoided(const struct offer_terms *terms, const struct map_view_disk *disk)
 {
+    if (terms->avoid_node != NULL && node_id_equal(*terms->avoid_node, disk->node)) {
+        return true;
+    }
     for (unsigned i = 0; i < terms->avoid_count; i++) {
-        if (disk_id_equal(terms->avoid[i], id)) {
+        if (disk_id_equal(terms->avoid[i], disk->id)) {
             return true;
         }
     }
@@ -26,7 +29,7 @@ struct group_offer group_offer_read(const struct offer_terms *terms, const struc
         const bool answers = disk_health_is_readable(disk->health, terms->now_ns);
         if (disk_health_is_full(disk->health, terms->now_ns)) {
             offer.full |= (uint64_t)answers << at;
-        } else if (answers && !is_avoided(terms, disk->id)) {
+        } else if (answers && !is_avoided(terms, disk)) {
             offer.usable |= UINT64_C(1) << at;
         } else {
             offer.away |= UINT64_C(1) << at;

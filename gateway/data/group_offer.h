@@ -11,6 +11,7 @@ struct offer_terms {
     uint64_t now_ns;
     const struct disk_id *avoid;
     unsigned avoid_count;
+    const struct node_id *avoid_node; /* may be NULL */
 };
 
 /* Bits by position. */

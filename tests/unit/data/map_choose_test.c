@@ -93,6 +93,47 @@ static void a_lost_node_makes_nobody_compare_groups(void **state)
     assert_int_equal(cluster_map_health(w.map), health);
 }
 
+/* Places an extent as its writer does, while calls to the first node fail. Returns the number of attempts. */
+static unsigned attempts_count(uint8_t k, uint8_t m, unsigned node_disks)
+{
+    struct disk_id avoid[64];
+    unsigned avoid_count = 0;
+    for (unsigned attempts = 1;; attempts++) {
+        const unsigned avoided_before = avoid_count;
+        struct extent_id id = { { 1 } };
+        store_be64(id.bytes + 8, ++w.extent_count);
+        assert_int_equal(cluster_map_place(w.map, id, k, m, (uint8_t)(k + m), MEDIUM_ANY, avoid, avoid_count, &w.placed), ERRC_OK);
+        for (unsigned i = 0; i < (unsigned)w.placed.k + w.placed.m; i++) {
+            if (load_le64(w.placed.shards[i].disk.bytes) <= node_disks) {
+                avoid[avoid_count++] = w.placed.shards[i].disk;
+                cluster_map_disk_failed(w.map, w.placed.shards[i].disk, ERRC_UNAVAILABLE);
+            }
+        }
+        if (avoid_count == avoided_before) {
+            return attempts;
+        }
+    }
+}
+
+static void retries_leave_a_node_that_nobody_has_reported_dead(void **state)
+{
+    for (uint8_t m = 1; m <= 2; m++) {
+        map_open(planned_map_world(3, 12, (uint8_t)(2 * m), m));
+        for (unsigned i = 0; i < DRAWS; i++) {
+            w.env.now_ns += 2 * SECOND_NS; /* earlier failures are forgotten */
+            assert_in_range(attempts_count((uint8_t)(2 * m), m, 12), 2, 3);
+        }
+        map_close(state);
+    }
+}
+
+static void the_only_node_is_used_although_two_disks_fail(void **state)
+{
+    (void)state;
+    map_open(planned_map_world(1, 6, 4, 2));
+    assert_int_equal(attempts_count(4, 2, 2), 2);
+}
+
 static void last_group_find(uint8_t state, enum errc refusal)
 {
     const struct layout_group *last = &w.world.groups.at[777];
@@ -170,6 +211,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_lost_node_makes_nobody_compare_groups, map_close),
+        cmocka_unit_test(retries_leave_a_node_that_nobody_has_reported_dead),
+        cmocka_unit_test_teardown(the_only_node_is_used_although_two_disks_fail, map_close),
         cmocka_unit_test_teardown(the_last_usable_group_is_found, map_close),
         cmocka_unit_test_teardown(data_stays_on_its_medium, map_close),
         cmocka_unit_test_teardown(disks_of_three_sizes_fill_within_5_percent, map_close),
