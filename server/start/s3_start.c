@@ -1,6 +1,7 @@
 /* Start and end of the S3 port: loops, gateway, listeners. */
 #include "common/base/crypto/md5_feed.h"
 #include "common/base/mem.h"
+#include "common/io/host_resources.h"
 #include "common/io/log.h"
 #include "common/io/thread_priority.h"
 #include "gateway/request/access/limits_watch.h"
@@ -186,8 +187,8 @@ enum errc server_step_gateway(struct server *server, struct error *e)
 
 unsigned server_threads(const struct server *server)
 {
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    unsigned count = server->options.threads > 0 ? server->options.threads : cores > 0 ? (unsigned)cores : 1;
+    const struct host_resources host = host_resources();
+    unsigned count = server->options.threads > 0 ? server->options.threads : host_core_count(&host);
     return count < SERVER_LOOPS_MAX ? count : SERVER_LOOPS_MAX;
 }
 

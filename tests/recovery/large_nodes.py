@@ -72,7 +72,7 @@ def a_node_goes_back_to_the_release(world):
     for turn, program in enumerate((binary(), cluster.program, binary()), 1):
         stop(node)
         node.program = program
-        node.start()
+        node.start().ready()
         cluster.settle()
         put(cluster, range(3 * turn, 3 * turn + 3))
         check(cluster, range(3 * turn + 3))
@@ -124,6 +124,26 @@ def two_loops_share_a_gateways_traffic(world):
     true(min(sent) > 16 * MIB, f"bytes sent: {sent}")  # the share depends on the scheduler here; rpc_loops_test asserts it
 
 
+def loops_follow_the_usable_cores(world):
+    node = Cluster(world, nodes=1, code="1+0").nodes[0].kill()
+    cores = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {min(cores)})
+    try:
+        node.start().ready()
+    finally:
+        os.sched_setaffinity(0, cores)
+    names = [(task / "comm").read_text() for task in Path(f"/proc/{node.child.pid}/task").iterdir()]
+    equal(sum(name.startswith("rpc-in") for name in names), 1, "loops")
+
+
+def writes_succeed_right_after_a_node_with_many_disks_dies(world):
+    cluster = Cluster(world, nodes=3, disks=12, code="2+1")
+    put(cluster, [0])
+    cluster.nodes[0].kill()
+    for number in range(10):
+        ok(cluster.s3().put("probe", f"after{number}", bytes(MIB)))
+
+
 def a_node_serves_256_directories(world):
     cluster = Cluster(world, nodes=1, disks=256)
     put(cluster, range(4))
@@ -139,7 +159,7 @@ def a_node_serves_256_directories(world):
 
 CASES = (a_disk_with_300000_segments_opens_few, segments_that_were_damaged_during_a_stop_are_repaired, a_node_goes_back_to_the_release,
          an_overdue_scrub_is_reported, a_released_voter_hears_a_node_with_an_overdue_scrub, two_loops_share_a_gateways_traffic,
-         a_node_serves_256_directories)
+         loops_follow_the_usable_cores, writes_succeed_right_after_a_node_with_many_disks_dies, a_node_serves_256_directories)
 
 if __name__ == "__main__":
     run_cases("large_nodes", CASES)
