@@ -35,8 +35,9 @@ struct slice s3_trim(struct slice text)
 
 bool s3_header_get(const struct s3_request *request, const char *name, struct slice *ret_value)
 {
+    const struct slice wanted = slice_str(name);
     for (size_t i = 0; i < request->header_count; i++) {
-        if (s3_name_equal(request->headers[i].name, name)) {
+        if (s3_names_equal(request->headers[i].name, wanted)) {
             *ret_value = request->headers[i].value;
             return true;
         }
@@ -90,7 +91,7 @@ bool s3_value_get(const struct s3_request *request, const char *name, struct sli
         *ret_value = s3_trim(value);
         return true;
     }
-    if (!s3_param_is_header(request, slice_str(name))) {
+    if (request->param_count == 0 || !s3_param_is_header(request, slice_str(name))) {
         return false;
     }
     for (size_t i = 0; i < request->param_count; i++) {
