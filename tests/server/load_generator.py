@@ -59,7 +59,10 @@ def mock_s3(created="<UploadId>a/b</UploadId>", etag='"1"'):
             self.rfile.read(int(self.headers.get("Content-Length", 0)))
             requests.append(f"{self.command} {self.path.partition('?')[2]}")
             body = created if self.path.endswith("?uploads") else "<Error>InternalError</Error>"
-            self.wfile.write(f"HTTP/1.1 200 OK\r\nETag: {etag}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+            status = "200 OK"
+            if self.path == "/cairn-bench":  # as SeaweedFS answers a bucket's owner
+                status, body = "409 Conflict", "<Code>BucketAlreadyExists</Code>"
+            self.wfile.write(f"HTTP/1.1 {status}\r\nETag: {etag}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
 
         do_GET = do_PUT = do_POST = do_DELETE = respond  # noqa: N815
 

@@ -146,7 +146,8 @@ static void response_fail(struct worker_state *state, const struct bench_respons
 static bool is_success(const struct bench_response *response)
 {
     if (response->request->op == BENCH_MAKE_BUCKET && response->status == 409) {
-        return strstr(response->error, "BucketAlreadyOwnedByYou") != NULL;
+        /* SeaweedFS gives the second code to the owner too. Without access to the bucket, the next request fails. */
+        return strstr(response->error, "BucketAlreadyOwnedByYou") != NULL || strstr(response->error, "BucketAlreadyExists") != NULL;
     }
     return response->status >= 200 && response->status < 300 && !response->mismatch && !has_wrong_range(response);
 }
