@@ -164,11 +164,10 @@ bench-state: ## requests, status, a start and the audit at 10 and 100 million ob
 	@tools/build.sh release cairn bench_state
 	@tools/bench/state.py $(ARGS)
 
-bench-peers: ## Cairn beside other servers and the hardware (about 40 minutes)
+bench-peers: ## Cairn beside MinIO, SeaweedFS and the processor's floor (about 18 minutes; ARGS=--help)
 	@tools/install.sh build bench
-	@tools/build.sh release cairn bench_limits bench_echo
-	@tools/bench/bench_peers.py
-	@tools/bench/cluster_peers.py
+	@tools/build.sh release cairn bench_floor
+	@tools/bench/bench_peers.py $(ARGS)
 
 .PHONY: bench-layout
 bench-layout: ## the time to plan placement groups for 4,096 and 32,768 disks (ARGS="NODES DISKS")

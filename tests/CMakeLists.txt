@@ -128,12 +128,10 @@ add_executable(bench_placement EXCLUDE_FROM_ALL bench/placement_cost.c)
 target_compile_options(bench_placement PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(bench_placement PRIVATE cairn_test_lib cairn_gateway_data)
 
-# What the hardware allows, for tools/bench/limits.py.
-foreach(name limits echo)
-    add_executable(bench_${name} bench/${name}.c)
-    target_compile_options(bench_${name} PRIVATE ${CAIRN_WARNINGS})
-    target_link_libraries(bench_${name} PRIVATE cairn_http cairn_erasure)
-endforeach()
+# The CPU time that moving an object cannot avoid, for `make bench-peers`.
+add_executable(bench_floor bench/floor.c)
+target_compile_options(bench_floor PRIVATE ${CAIRN_WARNINGS})
+target_link_libraries(bench_floor PRIVATE cairn_erasure OpenSSL::Crypto)
 
 # What planning the placement groups costs, for `make bench-layout`.
 add_executable(bench_layout bench/layout_time.c lib/layout_world.c)

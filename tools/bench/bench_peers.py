@@ -1,208 +1,197 @@
 #!/usr/bin/env python3
-"""Cairn beside other S3 servers, and beside what the hardware allows: writes two sections of the summary report, and details/peers.md.
+"""Measures Cairn, MinIO and SeaweedFS in turns, and writes peers.json, peers.md and peers.svg. See tools/bench/README.md.
 
-    tools/bench/bench_peers.py [--rounds N] [--seconds N] [--only TEXT] [--peer NAME]... [--data DIR] [--output FILE]
-
-The servers take turns at every group of workloads on one bucket, --rounds times (default 3), each workload for --seconds (default 2): a
-slow minute of the machine hits all. The load comes from warp, which takes three seconds more to begin. Without Go there are neither peers
-nor warp, and only the section on the hardware is written, in which Cairn is alone. --only: the workloads whose names contain TEXT, with
-those that share their bucket, and no hardware.
+The raw results are saved after every measurement. A row that fails is reported, the run continues, and the exit status is 1.
 """
 import argparse
-import collections
-import contextlib
+import dataclasses
+import json
 import os
 import re
-import shutil
-import subprocess
+import shlex
 import sys
+import tempfile
 import time
+from pathlib import Path
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.dont_write_bytecode = True
 sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
 
-import document  # noqa: E402
-import limits  # noqa: E402
-import peers_report  # noqa: E402
-import warp  # noqa: E402
-from counter import Skip  # noqa: E402
-from peers import PEERS, Cairn  # noqa: E402
-from peers_report import AT_REST  # noqa: E402
-from s3http import S3  # noqa: E402
-from space import unwritten_bytes  # noqa: E402
-from usage import Watch  # noqa: E402
+import document
+import peers_apps
+import peers_chart
+import peers_report
+import warp
+from counter import Skip
+from peers import NODE_ADDRESSES, Cairn, CairnCluster, Minio, MinioCluster, Peer, SeaweedFs
+from peers_loads import Settings
+from peers_results import OTHER_BUILD, Results, Turn, figure
+from peers_rows import APPLICATIONS, GROUPS, SYNCS, WARP_GROUPS, Group, Row
+from process import run
 
-MIB, GIB = 1 << 20, 1 << 30
-VERSIONED = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
-
-Workload = collections.namedtuple("Workload", "name verb arguments")
-# Workloads that follow one another on one bucket: what the PUTs leave, the others use. once: preparing takes too long for more rounds.
-Group = collections.namedtuple("Group", "workloads versioned once opaque", defaults=(False, False, False))
+FLOOR_PROGRAM = os.path.join(ROOT, "build", "release", "tests", "bench_floor")
+INSIDE = "CAIRN_BENCH_NAMESPACE"
+SMOKE_SECONDS = 0.1
 
 
-def of_size(size, connections, objects):
-    common = ["--obj.size", size, "--concurrent", str(connections)]
-    some = [*common, "--objects", str(objects)]
-    there = [*some, "--list-existing"]
-    return [Workload(f"PUT {size}", "put", common), Workload(f"GET {size}", "get", there), Workload(f"STAT {size}", "stat", there),
-            Workload(f"mixed {size}", "mixed", some),
-            Workload(f"DELETE {size}", "delete", [*common, "--objects", "100000", "--list-existing", "--batch", "1"])]
+@dataclasses.dataclass
+class Comparison:
+    results: Results
+    path: Path
+    settings: Settings
+    servers: list[Peer]
+    began: float = dataclasses.field(default_factory=time.monotonic)
+
+    def record(self, row: Row, turn: Turn) -> None:
+        self.results.turns.append(turn)
+        self.results.save(self.path)
+        outcome = f"FAILED: {turn.failure}" if turn.failure else str(turn.sample)
+        if "seconds" in turn.sample:
+            rate, cpu = self.results.rate(row, turn.server)[turn.round], self.results.cpu(row, turn.server)[turn.round]
+            outcome = f"{figure(rate)} {row.unit.rate}, {figure(cpu)} {row.unit.cpu}"
+        print(f"{time.monotonic() - self.began:4.0f} s  round {turn.round}  {turn.server:12}  {row.name:36}  {outcome}", flush=True)
+
+    def measure(self, row: Row, server: Peer, number: int) -> Turn:
+        try:
+            return Turn(row.name, server.name, number, row.measure(server, self.settings))
+        except Exception as error:
+            return Turn(row.name, server.name, number, {}, f"{type(error).__name__}: {error}")
+
+    def missing_rows(self, group: Group, server: Peer, number: int) -> list[Row]:
+        if isinstance(server, CairnCluster | MinioCluster) != group.is_cluster:
+            return []
+        return [row for row in group.rows
+                if number not in self.results.samples(row, server.name) and (server.has_parity or not row.needs_parity)]
+
+    def run_server(self, group: Group, server: Peer, number: int) -> None:
+        rows = self.missing_rows(group, server, number)
+        with tempfile.TemporaryDirectory(dir=self.settings.inputs) as folder:
+            try:
+                server.start(folder, group.is_https)
+            except Exception as error:
+                for row in rows:
+                    self.record(row, Turn(row.name, server.name, number, {}, f"the server did not start: {error}"))
+            else:
+                for row in rows:
+                    self.record(row, self.measure(row, server, number))
+            finally:
+                server.stop()
+
+    def run_group(self, group: Group, number: int) -> None:
+        """Only one server runs at a time, and a different one goes first in each round."""
+        servers = [server for server in self.servers if self.missing_rows(group, server, number)]
+        if servers and any(row.floor for row in group.rows) and not (self.settings.is_smoke and self.results.floors):
+            os.sync()
+            self.results.floors.append(json.loads(run([FLOOR_PROGRAM, self.settings.inputs], None)))
+        for place in range(len(servers)):
+            self.run_server(group, servers[(place + number - 1) % len(servers)], number)
 
 
-GROUPS = [
-    Group(of_size("4KiB", 16, 400)),
-    Group(of_size("64KiB", 16, 400)),
-    Group(of_size("1MiB", 4, 100)),
-    Group(of_size("10MiB", 4, 16)),
-    Group([Workload(f"PUT {size}, opaque ETags", "put", ["--obj.size", size, "--concurrent", "4"]) for size in ("1MiB", "10MiB")], opaque=True),
-    Group([Workload("GET 128KiB of 64MiB", "get", ["--obj.size", "64MiB", "--range-size", "128KiB", "--objects", "8", "--concurrent", "16"]),
-           *of_size("64MiB", 4, 8)]),
-    Group([Workload("multipart, 8 parts of 8MiB", "multipart-put",
-                    ["--parts", "8", "--part.size", "8MiB", "--part.concurrent", "2", "--concurrent", "2"])]),
-    Group([Workload("PUT 4KiB, versioned", "put", ["--obj.size", "4KiB", "--concurrent", "16"])], versioned=True),
-    Group([Workload("LIST 100,000 keys", "list",
-                    ["--obj.size", "1B", "--objects", "100000", "--max-keys", "1000", "--concurrent", "16"])], once=True),
-]
-
-
-def disk_bytes(folder):
-    """What its files and directories take, without blocks that are reserved and not written (of large files: others reserve none)."""
-    out = subprocess.run(["du", "-s", "--block-size=1", folder], capture_output=True, text=True, check=True).stdout
-    large = subprocess.run(["find", folder, "-type", "f", "-size", "+1M"], capture_output=True, text=True, check=True).stdout
-    return int(out.split()[0]) - sum(unwritten_bytes(path) for path in large.splitlines())
-
-
-@contextlib.contextmanager
-def serving(kind, data, versioned=False, opaque=False):
-    """A server on empty directories, with a bucket."""
-    server, folder = kind(), os.path.join(data, kind.name)
-    os.makedirs(folder)
-    server.start(folder)
-    try:
-        s3 = S3("127.0.0.1", server.port, server.access, server.secret)
-        answers = [s3.request("PUT", f"/{warp.BUCKET}")]
-        if versioned:
-            answers.append(s3.request("PUT", f"/{warp.BUCKET}", "versioning", body=VERSIONED))
-        if any(answer.status != 200 for answer in answers):
-            raise SystemExit(f"{kind.name}: no bucket: {answers}")
-        if opaque:
-            server.opaque_etags(warp.BUCKET)
-        yield server, folder
-    finally:
-        server.stop()
-        shutil.rmtree(folder)
-        os.sync()  # what it left unwritten is not the next one's load
-
-
-def measure(server, folder, workload, seconds):
-    """{figure: value}"""
-    before = disk_bytes(folder) if workload.verb == "put" else 0
-    with Watch(*server.pids) as watch:
-        result = warp.run(server, workload.verb, workload.arguments, seconds)
-    cpu = watch.cpu_seconds(result.start, result.end)
-    figures = {"objects/s": result.objects / result.seconds, "p50 ms": result.percentile(50) * 1e3, "p99 ms": result.percentile(99) * 1e3,
-               "CPU s per 1,000": cpu * 1e3 / result.objects, "peak MiB": watch.peak_bytes() / MIB, "failed": result.failed}
-    if result.bytes:
-        figures.update({"MiB/s": result.bytes / MIB / result.seconds, "CPU s per GiB": cpu * GIB / result.bytes})
-    if workload.verb == "put":
-        figures["disk bytes per byte"] = (disk_bytes(folder) - before) / result.bytes
-    return figures
-
-
-REST_SECONDS, REST_SECONDS_MAX = 100, 500
-
-
-def disk_bytes_at_rest(kinds, data, seconds):
-    """{server: disk bytes for each byte of objects of 4 KiB}, once none has changed its folder for REST_SECONDS."""
-    with contextlib.ExitStack() as stack:
-        servers = {kind.name: stack.enter_context(serving(kind, data)) for kind in kinds}
-        empty = {name: disk_bytes(folder) for name, (_, folder) in servers.items()}
-        put = {name: warp.run(server, "put", ["--obj.size", "4KiB", "--concurrent", "16"], seconds).bytes
-               for name, (server, _) in servers.items()}
-        used, since, begin = None, time.monotonic(), time.monotonic()
-        while time.monotonic() - since < REST_SECONDS and time.monotonic() - begin < REST_SECONDS_MAX:
-            time.sleep(5)
-            now = {name: disk_bytes(folder) for name, (_, folder) in servers.items()}
-            if now != used:
-                used, since = now, time.monotonic()
-        return {name: (used[name] - empty[name]) / put[name] for name in servers}
-
-
-# Also a file opened so that each write is synced. A call that another thread interrupts is two lines, of which the first counts.
-SYNCS = re.compile(r" (fsync|fdatasync|sync_file_range|syncfs)\(| openat\(.*\bO_D?SYNC\b")
-
-
-def syncs_per_write(kind, data, seconds):
-    """How often the kernel is asked to sync for each acknowledged PUT of 4 KiB, 16 at a time: strace tells."""
-    calls = os.path.join(data, "strace")
-    with serving(kind, data) as (server, _):
-        with subprocess.Popen(["strace", "-fqq", "-e", "trace=fsync,fdatasync,sync_file_range,syncfs,openat", "-o", calls, "-p",
-                               str(server.pids[0])]) as tracer:
-            result = warp.run(server, "put", ["--obj.size", "4KiB", "--concurrent", "16"], seconds)
-            tracer.terminate()
-    with open(calls, encoding="ascii", errors="replace") as f:
-        return sum(SYNCS.search(line) is not None for line in f) / result.objects
-
-
-def take_turns(kinds: list, groups: list[Group], options: argparse.Namespace) -> tuple[dict, list[str]]:
-    """{workload: {server: the figures of each round}}, and what took too long."""
-    seen: dict = collections.defaultdict(lambda: collections.defaultdict(list))
-    cut = []
-    for group in groups:
-        if not any(options.only in workload.name for workload in group.workloads):
-            continue
-        for _ in range(1 if group.once else options.rounds):
-            for kind in kinds:
-                with serving(kind, options.data, group.versioned, group.opaque) as (server, folder):
-                    for workload in group.workloads:
-                        try:
-                            figures = measure(server, folder, workload, options.seconds)
-                        except warp.TooLong:
-                            cut.append(f"{workload.name} of {kind.name}")
-                            break
-                        seen[workload.name][kind.name].append(figures)
-                        print(workload.name, kind.name, {name: round(value, 3) for name, value in figures.items()}, flush=True)
-    return seen, cut
-
-
-def compare(options, least):
-    peers = [peer for peer in PEERS if options.peer is None or peer.name in options.peer]
-    kinds = [Cairn, *peers]
-    warp.install()
-    versions = {kind.name: kind().install() for kind in kinds}
-    seen, cut = take_turns(kinds, GROUPS, options)
-    if options.only in AT_REST:
-        for name, times in disk_bytes_at_rest(kinds, options.data, 10 * options.seconds).items():
-            seen[AT_REST][name].append({"disk bytes per byte": times, "failed": 0})
-            print(AT_REST, name, round(times, 3), flush=True)
-    syncs = {kind.name: syncs_per_write(kind, options.data, options.seconds) for kind in kinds}
-    link = document.write_raw("peers", peers_report.figures_page(options, seen, cut), options.output)
-    document.replace(peers_report.section(link, kinds, versions, syncs, seen, least), options.output)
-
-
-def main():
+def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=int, default=2)
-    parser.add_argument("--only", default="")
-    parser.add_argument("--peer", action="append")
-    parser.add_argument("--data", default=os.path.join(ROOT, "build", "bench-peers"))
-    parser.add_argument("--output", default=document.PERFORMANCE)
+    parser.add_argument("--rounds", type=int, default=3, help="default: 3")
+    parser.add_argument("--seconds", type=float, default=2, help="the duration of each generated load (default: 2)")
+    parser.add_argument("--only", default="", metavar="REGEX", help="measure only the rows whose names match")
+    parser.add_argument("--server", action="append", choices=("cairn", "minio", "seaweedfs"), help="measure only this one; repeatable")
+    parser.add_argument("--before", metavar="PROGRAM", help="an earlier build of cairn, which takes turns too")
+    parser.add_argument("--warp", action="store_true", help="also measure the rows that have targets with warp")
+    parser.add_argument("--smoke", action="store_true", help="test the benchmark itself, with one short round and little data")
+    parser.add_argument("--resume", action="store_true", help="keep the saved results, and measure only what they lack")
+    parser.add_argument("--render", action="store_true", help="only write the report and the chart from the saved results")
+    parser.add_argument("--data", type=Path, default=Path(ROOT, "build"), metavar="DIR", help="on the disk to measure (default: build)")
+    parser.add_argument("--output", type=Path, default=Path(document.REPORTS), metavar="DIR", help="default: build/bench-reports")
     options = parser.parse_args()
-    shutil.rmtree(options.data, ignore_errors=True)
-    least = {}
-    if not options.only:
-        lines, least = limits.section(options.data, options.rounds, options.seconds)
-        document.replace(lines, options.output)
-    os.makedirs(options.data, exist_ok=True)
+    if options.rounds < 1 or options.seconds < SMOKE_SECONDS:
+        parser.error(f"at least one round of {SMOKE_SECONDS} seconds is needed")
+    if options.smoke:
+        options.rounds, options.seconds = 1, SMOKE_SECONDS
+    return options
+
+
+def chosen_groups(options: argparse.Namespace) -> list[Group]:
+    groups = [dataclasses.replace(group, rows=[row for row in group.rows if re.search(options.only, row.name)])
+              for group in (SYNCS, *GROUPS, *(WARP_GROUPS if options.warp else []))]
+    if not any(group.rows for group in groups):
+        raise SystemExit(f"no row matches '{options.only}'")
+    return [group for group in groups if group.rows]
+
+
+def chosen_servers(options: argparse.Namespace) -> list[Peer]:
+    servers = [server for server in (Cairn(), CairnCluster(), Minio(), MinioCluster(), SeaweedFs())
+               if options.server is None or server.name.lower() in options.server]
+    if options.before:
+        servers += [Cairn(OTHER_BUILD, options.before), CairnCluster(OTHER_BUILD, options.before)]
+    return servers
+
+
+def install_clients(options: argparse.Namespace, groups: list[Group]) -> dict[str, str]:
+    versions = peers_apps.install() if any(group.title == APPLICATIONS.title for group in groups) else {}
+    if options.warp:
+        warp.install()
+        versions["warp"] = warp.VERSION
+    return versions
+
+
+def enter_namespace() -> None:
+    """Starts this script again in a network of its own: MinIO's nodes refuse loopback addresses, and no program can reach the internet."""
+    if INSIDE not in os.environ:
+        os.environ[INSIDE] = "1"
+        os.execvp("unshare", ["unshare", "--net", *([] if os.geteuid() == 0 else ["--map-root-user"]), sys.executable, *sys.argv])
+    run(["ip", "link", "set", "lo", "up"], None)
+    for address in NODE_ADDRESSES:
+        run(["ip", "address", "add", f"{address}/32", "dev", "lo"], None)
+
+
+def open_results(options: argparse.Namespace, path: Path, versions: dict[str, str]) -> Results:
+    if not options.resume:
+        command = "make bench-peers" + (f' ARGS="{shlex.join(sys.argv[1:])}"' if sys.argv[1:] else "")
+        return Results(document.source(command, options.data), options.seconds, options.smoke, versions)
+    results = Results.load(path)
+    is_same_build = all(results.servers.get(name, version) == version for name, version in versions.items())
+    if not is_same_build or (results.seconds, results.is_smoke) != (options.seconds, options.smoke):
+        raise SystemExit(f"{path} was measured with other versions or another duration, so it cannot be resumed")
+    results.servers.update(versions)
+    return results
+
+
+def render(results: Results, path: Path) -> None:
+    path.with_suffix(".md").write_text(peers_report.page(results), encoding="utf-8")
+    path.with_suffix(".svg").write_text(peers_chart.chart(results), encoding="utf-8")
+    print(f"wrote {path.with_suffix('.md')}")
+
+
+def compare(options: argparse.Namespace, path: Path) -> int:
+    groups, servers = chosen_groups(options), chosen_servers(options)
+    for folder in (options.data, options.output):
+        folder.mkdir(parents=True, exist_ok=True)
+    results = open_results(options, path, {server.name: server.install() for server in servers})
+    results.clients.update(install_clients(options, groups))
+    enter_namespace()
+    earlier_count = len(results.turns)
+    with tempfile.TemporaryDirectory(prefix="bench-peers-", dir=options.data.resolve()) as folder:
+        comparison = Comparison(results, path, Settings(options.seconds, options.smoke, Path(folder)), servers)
+        try:
+            for number in range(1, options.rounds + 1):
+                for group in groups:
+                    if number == 1 or group.title != SYNCS.title:
+                        comparison.run_group(group, number)
+        finally:
+            render(results, path)
+    return 1 if any(turn.failure for turn in results.turns[earlier_count:]) else 0
+
+
+def main() -> int:
+    options = parse_options()
+    path = options.output / "peers.json"
     try:
-        compare(options, least)
-    except Skip as e:
-        print(f"Neither peers nor warp here, so Cairn was measured alone, beside the hardware: {e}")
-    finally:
-        shutil.rmtree(options.data, ignore_errors=True)
+        if not options.render:
+            return compare(options, path)
+        render(Results.load(path), path)
+        return 0
+    except (Skip, FileNotFoundError, re.error) as error:
+        raise SystemExit(f"bench_peers.py: {error}") from None
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

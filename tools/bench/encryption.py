@@ -6,8 +6,6 @@
 Each server has a bucket without encryption and one whose default is SSE-S3; they take turns. --alone: without MinIO. --dry: prints only.
 """
 import argparse
-import base64
-import hashlib
 import os
 import statistics
 import sys
@@ -22,30 +20,15 @@ import conda  # type: ignore[import-not-found]
 import document
 from local_cluster import bench
 from peers import Cairn, Minio
-from s3http import S3  # type: ignore[import-not-found]
 
 LOADS = (("10MiB", 8, 24, 0.85), ("4KiB", 32, 1000, 0.95))  # size, connections, objects, the share that is to be kept
 BUCKETS = ("plain", "sealed")
-SSE_S3 = (b"<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm>"
-          b"</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>")
 
 
-class MinioWithKey(Minio):
-    """conda-forge's build, with the static key that SSE-S3 needs there."""
-
-    def command(self, folder: str) -> tuple[list[str], dict[str, str]]:
+class CondaMinio(Minio):
+    def launch(self) -> None:
         self.program = os.path.join(conda.programs("minio-server"), "minio")
-        words, environment = super().command(folder)
-        return words, {**environment, "MINIO_KMS_SECRET_KEY": "bench:" + base64.b64encode(os.urandom(32)).decode()}
-
-
-def buckets_make(server: Any) -> None:
-    s3 = S3("127.0.0.1", server.port, server.access, server.secret)
-    for bucket in BUCKETS:
-        s3.make_bucket(bucket)
-    s3.request("PUT", "/sealed", "encryption=", SSE_S3, {"content-md5": base64.b64encode(hashlib.md5(SSE_S3).digest()).decode()})
-    if ["x-amz-server-side-encryption" in s3.put(bucket, "probe", b"x").headers for bucket in BUCKETS] != [False, True]:
-        raise SystemExit(f"{server.name} does not encrypt in just one of its buckets")
+        super().launch()
 
 
 def rate(server: Any, bucket: str, *words: str) -> float:
@@ -67,16 +50,16 @@ def row(server: Any, rounds: int, *words: str) -> tuple[str, float]:
 def rows(server: Any, rounds: int, seconds: float) -> list[str]:
     lines = []
     with tempfile.TemporaryDirectory() as folder:
-        server.start(folder)
         try:
-            buckets_make(server)
+            server.start(folder)
+            server.make_encrypted_bucket("sealed")
             for size, connections, objects, goal in LOADS:
                 load = ("--size", size, "--concurrency", str(connections), "--objects", str(objects), "--prefix", f"{size}/")
                 for bucket in BUCKETS:
                     rate(server, bucket, "put", *load)
                 for operation, *more in (("get", "--prepared"), ("put",)):
                     figures, kept = row(server, rounds, operation, *more, *load, "--duration", f"{seconds * 1000:.0f}ms")
-                    verdict = f"{goal:.2f}: {'yes' if kept >= goal else '**no**'}" if server.name == "cairn" else ""
+                    verdict = f"{goal:.2f}: {'yes' if kept >= goal else '**no**'}" if server.name == "Cairn" else ""
                     lines.append(f"| {server.name} | {operation.upper()} {size}, {connections} connections | {figures} | {verdict} |")
                     print(lines[-1], file=sys.stderr, flush=True)
         finally:
@@ -100,7 +83,7 @@ def main() -> None:
               f"{options.rounds} rounds of {options.seconds:g} s in turns: requests a second as the median, and the ratio round by round.")
     lines = ["## Encryption", "", document.source("make bench-encryption", tempfile.gettempdir()), "", method, "",
              "| server | load | plain | encrypted | ratio | goal |", "|---|---|---|---|---|---|"]
-    for server in [Cairn()] + ([] if options.alone else [MinioWithKey()]):
+    for server in [Cairn()] + ([] if options.alone else [CondaMinio()]):
         lines += rows(server, options.rounds, options.seconds)
     vaes = "VAES" if has_vaes() else "no VAES"
     lines += ["", f"A large GET pays for AES and little else. This processor has {vaes}, which makes that faster."]

@@ -1,116 +1,242 @@
-"""The servers that bench_peers.py compares: each starts on fresh directories below a folder, and says how it keeps data."""
+"""The servers that bench_peers.py compares. Each starts on fresh directories below a folder."""
+import base64
+import json
 import os
 import secrets
+import ssl
 import subprocess
 import sys
-import time
-import urllib.error
 import urllib.request
+from pathlib import Path
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
 
-import gomod  # noqa: E402
-from ports import free_ports  # noqa: E402
-from server import Server, binary  # noqa: E402
+import conda
+import gomod
+from local_cluster import Cluster
+from ports import free_port, free_ports
+from process import run
+from s3http import S3, Broken, md5_base64
+from server import binary, client_environment
+from tls_server import TlsS3
+from waiting import until
 
 START_SECONDS = 60
-
-
-class Cairn:
-    name = "cairn"
-    keeps = "4+2, every acknowledgement synced"
-
-    def install(self):
-        return "this commit"
-
-    def start(self, folder):
-        self.server = Server([os.path.join(folder, f"disk{i}") for i in range(1, 7)]).start()
-        self.access, self.secret, self.port = self.server.access, self.server.secret, self.server.port
-        self.pids, self.admin = [self.server.process.pid], f"127.0.0.1:{self.server.admin_port}"
-
-    def opaque_etags(self, bucket: str) -> None:
-        subprocess.run([binary(), "bucket", "etag", bucket, "opaque", "--admin", self.admin], check=True, stdout=subprocess.DEVNULL,
-                       env=dict(os.environ, CAIRN_ACCESS_KEY=self.access, CAIRN_SECRET_KEY=self.secret))
-
-    def stop(self):
-        self.server.remove()
+DISKS = 6
+BUCKET = "bench"
+NODE_ADDRESSES = [f"192.0.2.{number}" for number in range(1, DISKS + 1)]  # local in the benchmark's own network namespace
+SSE_S3 = (b"<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm>"
+          b"</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>")
 
 
 class Peer:
-    """One program that is told its keys and its port."""
-    package, version, replace = None, None, ()
+    """After start(), it has stored an object in BUCKET. Call stop() even if the start failed."""
+    name: str
+    program: str
+    has_parity = True
 
-    def install(self):
-        type(self).program = gomod.build(self.name, self.package, self.version, self.replace)
-        return self.version
-
-    def start(self, folder):
+    def __init__(self) -> None:
         self.access, self.secret = "BENCH" + secrets.token_hex(6).upper(), secrets.token_hex(20)
-        self.port = free_ports(1)[0]
-        self.log = os.path.join(folder, "log")
-        command, env = self.command(folder)
-        with open(self.log, "wb") as log:
-            self.process = subprocess.Popen(command, env=dict(os.environ, **env), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        self.pids = [self.process.pid]
-        deadline = time.monotonic() + START_SECONDS
-        while not self.answers():
-            if self.process.poll() is not None or time.monotonic() > deadline:
-                self.stop()
-                with open(self.log, encoding="utf-8", errors="replace") as log:
-                    raise SystemExit(f"{self.name} did not start:\n{log.read()[-2000:]}")
-            time.sleep(0.1)
+        self.processes: list[subprocess.Popen[bytes]] = []
 
-    def opaque_etags(self, bucket: str) -> None:
-        """It goes on as it is installed."""
+    def install(self) -> str:
+        """Fetches the program if necessary, and returns its version."""
+        raise NotImplementedError
 
-    def answers(self):
-        """Any answer of S3's front but that it is still starting."""
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    def launch(self) -> None:
+        raise NotImplementedError
+
+    def start(self, folder: str, https: bool = False) -> None:
+        self.folder, self.https, self.port = Path(folder), https, free_port()
+        self.disks = [self.folder / f"disk{number}" for number in range(1, DISKS + 1)]
+        self.cert, self.key = self.folder / "certs" / "public.crt", self.folder / "certs" / "private.key"  # the names that MinIO needs
+        self.cert.parent.mkdir()
+        if https:
+            run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", self.key,
+                 "-out", self.cert, "-days", "2", "-subj", "/CN=bench", "-addext", "subjectAltName=IP:127.0.0.1"], None)
+        self.launch()
+        until(f"{self.name} accepts a PUT", self.is_ready, START_SECONDS, 0.1)
+
+    def spawn(self, command: list[str | Path], variables: dict[str, str]) -> None:
+        environment = {"PATH": os.environ["PATH"], "HOME": str(self.folder), "TMPDIR": str(self.folder), **variables}
+        with open(self.folder / "log", "ab") as log:
+            self.processes.append(subprocess.Popen(command, env=environment, cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log,
+                                                   stderr=log))
+
+    def is_ready(self) -> bool:
+        if any(process.poll() is not None for process in self.processes):
+            raise RuntimeError(f"{self.name} has exited:\n{(self.folder / 'log').read_text(errors='replace')[-2000:]}")
         try:
-            opener.open(f"http://127.0.0.1:{self.port}/", timeout=5)
-            return True
-        except urllib.error.HTTPError as e:
-            return e.code != 503
-        except OSError:
+            self.s3().make_bucket(BUCKET)
+            return bool(self.s3().put(BUCKET, "probe", b"x").status == 200)
+        except (OSError, Broken):
             return False
 
-    def stop(self):
-        if self.process.poll() is None:
-            self.process.terminate()
-            try:
-                self.process.wait(20)
-            except subprocess.TimeoutExpired:
-                self.process.kill()
-                self.process.wait()
+    def stop(self) -> None:
+        for process in self.processes:
+            process.kill()
+            process.wait()
+        self.processes = []
+
+    @property
+    def pids(self) -> list[int]:
+        return [process.pid for process in self.processes]
+
+    @property
+    def url(self) -> str:
+        return f"{'https' if self.https else 'http'}://127.0.0.1:{self.port}"
+
+    def s3(self) -> S3:
+        if not self.https:
+            return S3("127.0.0.1", self.port, self.access, self.secret)
+        s3 = TlsS3("127.0.0.1", self.port, self.access, self.secret)
+        s3.context = ssl.create_default_context(cafile=self.cert)
+        return s3
+
+    def client_environment(self) -> dict[str, str]:
+        trust = dict.fromkeys(("SSL_CERT_FILE", "AWS_CA_BUNDLE"), str(self.cert)) if self.https else {}
+        return {**client_environment(self.folder, self.url, self.access, self.secret), **trust}
+
+    def make_encrypted_bucket(self, bucket: str) -> None:
+        s3 = self.s3()
+        s3.make_bucket(bucket)
+        s3.request("PUT", f"/{bucket}", "encryption=", SSE_S3, {"content-md5": md5_base64(SSE_S3)})
+        s3.put(bucket, "probe", b"x")
+        if ["x-amz-server-side-encryption" in s3.stat(name, "probe").headers for name in (BUCKET, bucket)] != [False, True]:
+            raise RuntimeError(f"{self.name} does not encrypt in just one of its buckets")
+
+    def lose_disks(self, count: int) -> None:
+        """A file takes each directory's place, so that the server cannot rebuild the disk."""
+        for disk in self.disks[-count:]:
+            disk.rename(disk.with_suffix(".lost"))
+            disk.touch()
+
+
+class Cairn(Peer):
+    def __init__(self, name: str = "Cairn", program: str | None = None) -> None:
+        super().__init__()
+        self.name, self.program = name, os.path.abspath(program or binary())
+
+    def install(self) -> str:
+        return str(run([self.program, "version"], None).splitlines()[0].removeprefix("cairn "))
+
+    def launch(self) -> None:
+        self.admin = f"127.0.0.1:{free_port()}"
+        for disk in self.disks:
+            disk.mkdir()
+        tls = [f"--tls-cert={self.cert}", f"--tls-key={self.key}"] if self.https else []
+        self.spawn([self.program, "server", "--s3-listen", f"127.0.0.1:{self.port}", "--admin-listen", self.admin, *tls, *self.disks],
+                   {"CAIRN_ROOT_ACCESS_KEY": self.access, "CAIRN_ROOT_SECRET_KEY": self.secret})
+
+    def lose_disks(self, count: int) -> None:
+        """Until the server has noticed, it could still read the files that it has open."""
+        super().lose_disks(count)
+        status = [self.program, "status", "--json", "--admin", self.admin]
+        until("the disks are offline", lambda: len(json.loads(run(status, self.client_environment(), status=None))["disks_away"]) == count)
+
+
+class CairnCluster(Cairn):
+    cluster: Cluster | None = None
+
+    def launch(self) -> None:
+        self.cluster = Cluster("--nodes", str(DISKS), "--disks", "1", "--gateways", "1", below=self.folder, program=self.program)
+        self.access, self.secret = self.cluster.shown["access_key"], self.cluster.shown["secret_key"]
+        self.port = int(self.cluster.url.rpartition(":")[2])
+
+    @property
+    def pids(self) -> list[int]:
+        assert self.cluster is not None
+        return [process["pid"] for process in self.cluster.shown["processes"]]
+
+    def stop(self) -> None:
+        if self.cluster is not None:
+            self.cluster.__exit__()
+        self.cluster = None
 
 
 class Minio(Peer):
-    name = "minio"
-    keeps = "4+2, synced"
-    package = "github.com/minio/minio"
+    name = "MinIO"
     version = "v0.0.0-20260212201848-7aac2a2c5b7c"  # the last commit of the open edition
+    master_key = "bench:" + base64.b64encode(os.urandom(32)).decode()
 
-    def command(self, folder):
-        disks = [os.path.join(folder, f"disk{i}") for i in range(1, 7)]
-        return ([self.program, "server", "--quiet", "--address", f"127.0.0.1:{self.port}", *disks],
-                {"MINIO_ROOT_USER": self.access, "MINIO_ROOT_PASSWORD": self.secret, "MINIO_STORAGE_CLASS_STANDARD": "EC:2",
-                 "MINIO_BROWSER": "off", "MINIO_UPDATE": "off",
-                 "MINIO_CI_CD": "1"})  # else it refuses directories on the disk of the system
+    def install(self) -> str:
+        self.program = gomod.build("minio", "github.com/minio/minio", self.version)
+        return self.version
 
+    def spawn_node(self, address: str, disks: list[str]) -> None:
+        self.spawn([self.program, "server", "--quiet", "--address", address, "--certs-dir", self.cert.parent, *disks],
+                   {"MINIO_ROOT_USER": self.access, "MINIO_ROOT_PASSWORD": self.secret, "MINIO_STORAGE_CLASS_STANDARD": "EC:2",
+                    "MINIO_KMS_SECRET_KEY": self.master_key, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off",
+                    "MINIO_CI_CD": "1"})  # else it refuses directories on the disk of the system
 
-class Versitygw(Peer):
-    name = "versitygw"
-    keeps = "one plain file, not synced"
-    package = "github.com/versity/versitygw/cmd/versitygw"
-    version = "v1.8.0"
-
-    def command(self, folder):
-        data, versions, sidecar = (os.path.join(folder, name) for name in ("data", "versions", "sidecar"))
-        for path in (data, versions, sidecar):
-            os.makedirs(path)
-        return ([self.program, "--port", f"127.0.0.1:{self.port}", "--access", self.access, "--secret", self.secret, "--quiet",
-                 "posix", "--versioning-dir", versions, data], {})
+    def launch(self) -> None:
+        self.spawn_node(f"127.0.0.1:{self.port}", [str(disk) for disk in self.disks])
 
 
-PEERS = (Minio, Versitygw)
+class MinioCluster(Minio):
+    def launch(self) -> None:
+        self.ports = [self.port, *free_ports(DISKS - 1)]
+        disks = [f"http://{address}:{port}{disk}" for address, port, disk in zip(NODE_ADDRESSES, self.ports, self.disks, strict=True)]
+        for port in self.ports:
+            self.spawn_node(f":{port}", disks)
+
+    def is_ready(self) -> bool:
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        try:
+            for port in self.ports:
+                opener.open(f"http://127.0.0.1:{port}/minio/health/cluster?maintenance=true", timeout=5).close()
+        except OSError:
+            return False
+        return super().is_ready()
+
+
+class SeaweedFs(Peer):
+    """Master, volume server, filer and S3 gateway in one process, with the default of one copy.
+
+    For 15 seconds after a start it delays the creation of volumes, and fails PUTs that wait for them. So the first start waits for a
+    bucket's volumes, and later starts begin with copies of these nearly empty files.
+    """
+    name = "SeaweedFS"
+    has_parity = False
+    volumes_per_bucket = 7
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.volume_files: dict[str, bytes] = {}
+        self.grpc_ports: dict[str, int] = {}
+
+    def install(self) -> str:
+        self.program = os.path.join(conda.programs("seaweedfs"), "weed")
+        return str(run([self.program, "version"], None).split()[2])
+
+    def launch(self) -> None:
+        identity = {"name": "root", "credentials": [{"accessKey": self.access, "secretKey": self.secret}], "actions": ["Admin"]}
+        (self.folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
+        for name, contents in self.volume_files.items():
+            (self.folder / name).write_bytes(contents)
+        self.grpc_ports = {role: free_port() for role in ("master", "volume", "filer", "s3")}
+        ports = [f"-{role}.port={free_port()}" for role in ("master", "volume", "filer")]
+        ports += [f"-{role}.port.grpc={port}" for role, port in self.grpc_ports.items()]
+        tls = [f"-s3.cert.file={self.cert}", f"-s3.key.file={self.key}"] if self.https else []
+        self.spawn([self.program, "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", *ports, "-master.telemetry=false",
+                    "-master.peers=none", "-volume.max=100", "-filer.localSocket=filer.sock", "-s3", f"-s3.port={self.port}",
+                    "-s3.port.iceberg=0", "-s3.config=s3.json", "-s3.localSocket=s3.sock", *tls], {})
+
+    def await_volumes(self, bucket: str) -> None:
+        until("the volumes exist", lambda: len(list(self.folder.glob(f"{bucket}_*.vif"))) >= self.volumes_per_bucket, START_SECONDS)
+        for path in self.folder.glob(f"{bucket}_*"):
+            self.volume_files.setdefault(path.name, path.read_bytes())
+
+    def start(self, folder: str, https: bool = False) -> None:
+        super().start(folder, https)
+        self.await_volumes(BUCKET)
+
+    def make_encrypted_bucket(self, bucket: str) -> None:
+        super().make_encrypted_bucket(bucket)
+        self.await_volumes(bucket)
+
+    def stop(self) -> None:
+        super().stop()
+        for role, port in self.grpc_ports.items():
+            Path(f"/tmp/seaweedfs-{role}-grpc-{port}.sock").unlink(missing_ok=True)  # no option moves them

@@ -1,117 +1,128 @@
-"""What bench_peers.py found, as a section of the summary report and a page of all figures. seen[workload][server] has those of each round."""
-import statistics
+"""The results of bench_peers.py as Markdown."""
+import operator
+from collections.abc import Callable
 
-import document
-import warp
+from peers_results import OTHER_BUILD, OURS, REFERENCE, Results, Series, figure, median, ratios
+from peers_rows import BYTES, GET_ENCRYPTED, GET_HTTP, SYNCS, Row
 
-AT_REST = "4KiB, left alone"
-FIGURES = ["objects/s", "MiB/s", "p50 ms", "p99 ms", "CPU s per 1,000", "CPU s per GiB", "peak MiB", "disk bytes per byte"]
-# Cairn's figure as a multiple of MinIO's: at least this for rates, at most this for what is used.
-TARGETS = [("PUT 4KiB", "objects/s", 8), ("GET 4KiB", "objects/s", 4), ("STAT 4KiB", "objects/s", 4), ("PUT 1MiB", "objects/s", 4),
-           ("PUT 10MiB", "objects/s", 4), ("PUT 1MiB, opaque ETags", "objects/s", 4), ("PUT 10MiB, opaque ETags", "objects/s", 4),
-           ("GET 10MiB", "objects/s", 1.3), ("DELETE 4KiB", "objects/s", 6),
-           ("LIST 100,000 keys", "objects/s", 8), ("PUT 4KiB", "CPU s per 1,000", 1 / 10), ("GET 4KiB", "CPU s per 1,000", 1 / 10),
-           ("LIST 100,000 keys", "CPU s per 1,000", 1 / 30), ("PUT 1MiB", "CPU s per GiB", 1 / 2), ("PUT 10MiB", "CPU s per GiB", 1 / 2),
-           ("PUT 1MiB, opaque ETags", "CPU s per GiB", 1 / 4), ("PUT 10MiB, opaque ETags", "CPU s per GiB", 1 / 4),
-           ("GET 10MiB", "CPU s per GiB", 0.6),
-           (AT_REST, "disk bytes per byte", 1 / 5)]
-TARGETS_HEAD = ["| beside | workload | figure | times the other's | target | reached |", "|---|---|---|---|---|---|"]
-HARDWARE_SHARE = 0.7
-BEHIND = 1.5  # at most so many times slower than one that does not sync; never slower than one that does
+FLOOR_TARGET = 1.3
+ENCRYPTED_TARGET = 0.85
+NOTHING = "–"
 
 
-def number(value):
-    return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
-
-
-def spread(values):
-    """The median, and the least and the most."""
-    text = number(statistics.median(values))
-    return text if len(values) == 1 else f"{text} ({number(min(values))} to {number(max(values))})"
-
-
-def ratios(ours, theirs, figure):
-    """Cairn's figure as a multiple of the peer's, round by round; empty where one of them has none."""
-    return [our[figure] / their[figure] for our, their in zip(ours, theirs) if our.get(figure) and their.get(figure)]
-
-
-def target_row(beside, workload, figure, values, target, share=None):
-    """share: of what the hardware allows; enough of it will do where the target is missed."""
-    middle, is_rate = statistics.median(values), figure == "objects/s"
-    reached, why = middle >= target if is_rate else middle <= target, ""
-    if not reached and share is not None:
-        reached, why = share >= HARDWARE_SHARE, f": {share:.0%} of the hardware's limit"
-    return (f"| {beside} | {workload} | {figure} | {spread(values)} | {'at least' if is_rate else 'at most'} {target:.3g} | "
-            f"{'yes' if reached else '**no**'}{why} |")
-
-
-def hardware_share(runs, workload, figure, least):
-    """least: limits.section(). None: it is not known, as for small objects, whose clients differ too much."""
-    verb, size = workload.split()[:2]
-    limit = least.get(f"{verb} 10MiB") if size in ("1MiB", "10MiB") and figure == "objects/s" else None
-    return statistics.median(run["MiB/s"] for run in runs["cairn"]) / limit if limit else None
-
-
-def minio_rows(seen, least):
-    rows = []
-    for workload, figure, target in TARGETS:
-        values = ratios(seen[workload]["cairn"], seen[workload].get("minio", []), figure) if workload in seen else []
-        share = hardware_share(seen[workload], workload, figure, least) if values else None
-        rows += [target_row("minio", workload, figure, values, target, share)] if values else []
-    ours, theirs = (max(run.get("peak MiB", 0) for runs in seen.values() for run in runs.get(name, [])) for name in ("cairn", "minio"))
-    return rows + ([target_row("minio", "all", "peak MiB", [ours / theirs], 1 / 2)] if theirs else [])
-
-
-def slowest_row(seen, peer, target):
-    """The workload in which Cairn is slowest beside the peer stands for all of them."""
-    found = {workload: ratios(runs["cairn"], runs.get(peer, []), "objects/s") for workload, runs in seen.items()}
-    found = {workload: values for workload, values in found.items() if values}
-    if not found:
+def table(head: list[str], rows: list[list[str]], text_columns: int = 1) -> list[str]:
+    if not rows:
         return []
-    slowest = min(found, key=lambda workload: statistics.median(found[workload]))
-    return [target_row(peer, f"{slowest}, the slowest of {len(found)}", "objects/s", found[slowest], target)]
+    lines = [f"| {' | '.join(cells)} |" for cells in (head, *rows)]
+    return [lines[0], "|---" * text_columns + "|--:" * (len(head) - text_columns) + "|", *lines[1:], ""]
 
 
-def targets_table(seen, syncs, least):
-    lines = list(TARGETS_HEAD)
-    for peer in syncs:
-        if peer == "minio":
-            lines += minio_rows(seen, least)
-        elif peer != "cairn":
-            lines += slowest_row(seen, peer, 1 if syncs[peer] >= 1 else 1 / BEHIND)
-    if AT_REST in seen:
-        used = [run["disk bytes per byte"] for run in seen[AT_REST]["cairn"]]
-        lines.append(target_row("the objects' bytes", AT_REST, "disk bytes", used, 2.2))
+def spread(series: Series) -> str:
+    if not series:
+        return NOTHING
+    extremes = f" ({figure(min(series.values()))}–{figure(max(series.values()))})" if len(series) > 1 else ""
+    return figure(median(series)) + extremes
+
+
+def verdict(series: Series, meets: Callable[[float, float], bool], target: float) -> str:
+    if not series:
+        return NOTHING
+    return f"{target:g}: {'met' if meets(median(series), target) else '**missed**'}"
+
+
+def compared(results: Results, row: Row, other: str) -> tuple[Series, Series]:
+    return ratios(results.rate(row, OURS), results.rate(row, other)), ratios(results.cpu(row, OURS), results.cpu(row, other))
+
+
+def rate_and_cpu(results: Results, row: Row, server: str) -> str:
+    has_failed = results.has_failed(row, server)
+    if not results.samples(row, server):
+        return "**failed**" if has_failed else NOTHING
+    return f"{figure(median(results.rate(row, server)))} ({figure(median(results.cpu(row, server)))})" + (" †" if has_failed else "")
+
+
+def rates_table(results: Results, rows: list[Row]) -> list[str]:
+    servers = [server for server in results.servers if server != OTHER_BUILD]
+    return table(["Workload", "Rate (server CPU)", *servers, f"Rate ÷ {REFERENCE}", f"CPU ÷ {REFERENCE}"],
+                 [[row.name, f"{row.unit.rate} ({row.unit.cpu})", *(rate_and_cpu(results, row, server) for server in servers),
+                   *map(spread, compared(results, row, REFERENCE))] for row in rows], 2)
+
+
+def targets_section(results: Results, rows: list[Row]) -> list[str]:
+    cells = []
+    for row in rows:
+        if row.target is not None:
+            rate, cpu = compared(results, row, REFERENCE)
+            cells.append([row.name, spread(rate), verdict(rate, operator.ge, row.target.rate),
+                          spread(cpu), verdict(cpu, operator.le, row.target.cpu)])
+    lines = table(["Workload", f"Rate ÷ {REFERENCE}", "At least", f"CPU ÷ {REFERENCE}", "At most"], cells)
+    if kept := ratios(results.rate(GET_ENCRYPTED, OURS), results.rate(GET_HTTP, OURS)):
+        lines += [f"Encrypted GETs ran at {spread(kept)} of the plain rate (at least {verdict(kept, operator.ge, ENCRYPTED_TARGET)}).", ""]
     return lines
 
 
-def figures_table(seen):
-    lines = ["| workload | server | " + " | ".join(FIGURES) + " | failed |", "|---" * (len(FIGURES) + 3) + "|"]
-    for workload, runs in seen.items():
-        for name, theirs in runs.items():
-            cells = []
-            for figure in FIGURES:
-                values = [run[figure] for run in theirs if figure in run]
-                times = ratios(runs["cairn"], theirs, figure) if name != "cairn" else []
-                cells.append((spread(values) if values else "-") + (f"; **{spread(times)}**" if times else ""))
-            lines.append(f"| {workload} | {name} | " + " | ".join(cells) + f" | {sum(run['failed'] for run in theirs)} |")
-    return lines
+def floor_section(results: Results, rows: list[Row]) -> list[str]:
+    if not results.floors:
+        return []
+    cells = []
+    for row in rows:
+        if row.floor is not None:
+            cpu, floor = results.cpu(row, OURS), results.floor(row)
+            multiples = {number: value / floor for number, value in cpu.items()}
+            steps = ", ".join(step if share == 1 else f"{share:.2g} × {step}" for step, share in row.floor.items())
+            cells.append([row.name, steps, figure(floor), spread(cpu), spread(multiples), verdict(multiples, operator.le, FLOOR_TARGET)])
+    return [*table(["Workload", "Steps", "Floor, s/GiB", "Cairn, s/GiB", "Cairn ÷ floor", "At most"], cells, 2),
+            *table(["Step", "CPU s/GiB"], [[step, spread(results.step(step))] for step in results.floors[0]])]
 
 
-def figures_page(options, seen, cut):
-    lost = [f"Cut off after {warp.SECONDS_MAX} s: {', '.join(cut)}."] if cut else []
-    return ["# Beside other servers: all figures", "", document.source("make bench-peers", options.data), "",
-            f"The client is minio/warp {warp.VERSION}, which signs bodies in chunks. The servers took turns, each on empty directories,",
-            f"{options.seconds} s a workload. Rounds: {options.rounds}; one of the listing and of the disk bytes of servers left alone.",
-            "Each cell is the median (least to most), and in bold Cairn's as a multiple of it.",
-            "CPU seconds are the server's own, during the measured requests; peak memory counts from warp's preparation on. Disk bytes are",
-            f"counted right after the PUTs, and for small objects also once no server changes its folder any more ({AT_REST}):",
-            "Cairn packs them by then.",
-            *lost, "", *figures_table(seen)]
+def other_build_table(results: Results, rows: list[Row]) -> list[str]:
+    return table(["Workload", "Before", "Now", "Rate ÷ before", "CPU ÷ before"],
+                 [[row.name, rate_and_cpu(results, row, OTHER_BUILD), rate_and_cpu(results, row, OURS),
+                   *map(spread, compared(results, row, OTHER_BUILD))] for row in rows if results.samples(row, OTHER_BUILD)])
 
 
-def section(link, kinds, versions, syncs, seen, least):
-    return ["## Beside other servers", "", f"{document.source('make bench-peers')} All figures: {link}.", "",
-            "| server | version | how it keeps an object | syncs for each 4 KiB PUT, 16 at a time |", "|---|---|---|---|",
-            *(f"| {kind.name} | {versions[kind.name]} | {kind.keeps} | {syncs[kind.name]:.2f} |" for kind in kinds), "",
-            *targets_table(seen, syncs, least)]
+def servers_table(results: Results) -> list[str]:
+    cells = []
+    for server, version in results.servers.items():
+        syncs = [results.per_amount(row, server, "syncs") for row in SYNCS.rows]
+        answer = NOTHING
+        if all(syncs):
+            answer = "yes" if min(map(median, syncs)) >= 1 else "**no**"
+        cells.append([server, version, answer, *map(spread, syncs)])
+    return table(["Server", "Version", "Syncs every PUT", *(row.name for row in SYNCS.rows)], cells, 3)
+
+
+def details_table(results: Results, rows: list[Row]) -> list[str]:
+    return table(["Workload", "Server", "Rate", "Server CPU", "Client CPU", "p99, ms", "Bytes read from disk per byte", "SlowDown"],
+                 [[row.name, server, spread(results.rate(row, server)), spread(results.cpu(row, server)),
+                   spread(results.per_amount(row, server, "client_cpu", row.unit.cpu_scale)), spread(results.series(row, server, "p99_ms")),
+                   spread(results.per_amount(row, server, "disk_read")) if row.unit == BYTES else NOTHING,
+                   f"{sum(results.series(row, server, 'refused').values()):.0f}"]
+                  for row in rows for server in results.servers if results.samples(row, server)], 2)
+
+
+def failures_table(results: Results) -> list[str]:
+    return table(["Workload", "Server", "Round", "Failure"],
+                 [[turn.row, turn.server, str(turn.round), " ".join(turn.failure.replace("|", " ").split())[:300]]
+                  for turn in results.turns if turn.failure], 4)
+
+
+def introduction(results: Results) -> list[str]:
+    rounds = len({turn.round for turn in results.turns})
+    lines = ["# Cairn beside other servers", "", results.source, ""]
+    if results.is_smoke:
+        lines += ["**This was a smoke test with reduced sizes. Its figures mean nothing.**", ""]
+    clients = ", ".join(["`cairn bench`", *(f"{name} {version}" for name, version in results.clients.items())])
+    return [*lines, f"Rounds: {rounds}, with {results.seconds:g} s for each generated load. Clients: {clients}.",
+            "Figures are medians, and ranges go from the lowest round to the highest. Ratios are Cairn's figure divided by the other",
+            "server's in the same round. Cairn and MinIO use 4+2 erasure coding, and SeaweedFS keeps one copy.", "",
+            "![Rate and server CPU time of each workload](peers.svg)", ""]
+
+
+def page(results: Results) -> str:
+    rows = [row for section in results.sections().values() for row in section]
+    sections = {"Failures (†)": failures_table(results), SYNCS.title: servers_table(results),
+                **{title: rates_table(results, section) for title, section in results.sections().items()},
+                "Targets": targets_section(results, rows), "The floor": floor_section(results, rows),
+                "Compared with the earlier build": other_build_table(results, rows), "All figures": details_table(results, rows)}
+    return "\n".join([*introduction(results), *(line for title, body in sections.items() if body for line in (f"## {title}", "", *body))])

@@ -1,4 +1,4 @@
-"""What running processes use together: CPU time between two moments, and their highest memory since the watch began."""
+"""What running processes use together: CPU time between two moments."""
 import os
 import threading
 import time
@@ -10,9 +10,6 @@ LOOK_SECONDS = 0.05
 class Watch:
     def __init__(self, *pids):
         self.pids, self.seen, self.over = pids, [], threading.Event()
-        for pid in pids:
-            with open(f"/proc/{pid}/clear_refs", "w", encoding="ascii") as f:
-                f.write("5")  # forgets the highest memory so far
         self.thread = threading.Thread(target=self.look)
         self.thread.start()
 
@@ -33,19 +30,11 @@ class Watch:
         inside = [cpu for at, cpu in self.seen if start - LOOK_SECONDS <= at <= end + LOOK_SECONDS]
         return inside[-1] - inside[0] if inside else 0
 
-    def peak_bytes(self):
-        return sum(map(peak_bytes, self.pids))
-
 
 def process_seconds(pid: int) -> float:
     with open(f"/proc/{pid}/stat", encoding="ascii", errors="replace") as f:
         fields = f.read().rsplit(")", 1)[1].split()
     return (int(fields[11]) + int(fields[12])) / TICKS
-
-
-def peak_bytes(pid: int) -> int:
-    with open(f"/proc/{pid}/status", encoding="ascii", errors="replace") as f:
-        return next(int(line.split()[1]) << 10 for line in f if line.startswith("VmHWM"))
 
 
 def thread_seconds(pid):

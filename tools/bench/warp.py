@@ -12,16 +12,11 @@ import gomod  # noqa: E402
 
 VERSION = "v1.3.1"
 BUCKET = "bench"
-SECONDS_MAX = 900  # of one benchmark, its preparation included
-KINDS = {"mixed": ("GET", "PUT", "STAT", "DELETE"), "multipart-put": ("PUTPART",)}  # measured requests; else that of the verb
+SECONDS_MAX = 180  # of one benchmark, its preparation included
 
 
 def install():
     return gomod.build("warp", "github.com/minio/warp", VERSION)
-
-
-class TooLong(Exception):
-    pass
 
 
 class Result:
@@ -46,7 +41,7 @@ class Result:
             self.objects += int(op["n_objects"])
             self.bytes += int(op["bytes"])
         if not self.durations:
-            raise SystemExit(f"no {'/'.join(kinds)} succeeded: {self.failure}")
+            raise RuntimeError(f"no {'/'.join(kinds)} succeeded: {self.failure}")
         self.durations.sort()
         self.start, self.end = (datetime.datetime.fromisoformat(t).timestamp() for t in (self.start, self.end))
         self.seconds = self.end - self.start
@@ -61,12 +56,10 @@ def run(server, verb, arguments, seconds):
         data = os.path.join(folder, "requests")
         command = [install(), verb, "--host", f"127.0.0.1:{server.port}", "--access-key", server.access, "--secret-key", server.secret,
                    "--region", "us-east-1", "--lookup", "path", "--bucket", BUCKET, "--noclear", "--duration", f"{seconds}s",
-                   "--no-color", "--full", "--benchdata", data, *arguments]
-        try:
-            done = subprocess.run(command, capture_output=True, text=True, cwd=folder, errors="replace", timeout=SECONDS_MAX)
-        except subprocess.TimeoutExpired as e:
-            raise TooLong from e
+                   "--no-color", "--full", "--benchdata", data, *(["--tls"] if server.https else []), *arguments]
+        done = subprocess.run(command, env=server.client_environment(), capture_output=True, text=True, cwd=folder, errors="replace",
+                              timeout=SECONDS_MAX)
         if done.returncode != 0 or not os.path.exists(data + ".csv.zst"):
-            raise SystemExit(f"warp {verb} {' '.join(arguments)}: status {done.returncode}\n{(done.stdout + done.stderr)[-2000:]}")
+            raise RuntimeError(f"warp {verb} {' '.join(arguments)}: status {done.returncode}\n{(done.stdout + done.stderr)[-2000:]}")
         with subprocess.Popen(["zstd", "-dcq", data + ".csv.zst"], stdout=subprocess.PIPE, text=True) as text:
-            return Result(text.stdout, KINDS.get(verb, (verb.upper(),)))
+            return Result(text.stdout, (verb.upper(),))
