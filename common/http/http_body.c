@@ -2,6 +2,8 @@
 #include "common/base/assert.h"
 #include "common/http/http_conn.h"
 
+#define BODY_READ_EXTRA_BYTES 4096 /* beyond the end of a body, for the overhead of TLS */
+
 static void on_deliver(struct task *task);
 
 void body_post(struct http_exchange *self)
@@ -24,43 +26,36 @@ void body_fail(struct http_exchange *self, enum errc code)
     }
 }
 
+static void body_drop_used(struct http_exchange *self)
+{
+    byte_queue_consume(&self->piece, &self->conn->owner->spares, self->piece_used);
+    self->piece_used = 0;
+}
+
 /* The bytes at hand, in the order of the stream: the piece taken from the socket, then the socket's. */
 static bool body_source(struct http_exchange *self)
 {
-    h2o_buffer_consume(&self->piece, self->piece_used);
-    self->piece_used = 0;
-    if (self->piece->size > 0) {
-        return true;
+    body_drop_used(self);
+    if (self->piece.len == 0) {
+        self->piece = self->conn->sock.input;
+        self->conn->sock.input = (struct byte_queue){ 0 };
     }
-    if (self->conn == NULL || self->conn->sock->input->size == 0) {
-        return false;
-    }
-    h2o_buffer_t *empty = self->piece;
-    self->piece = self->conn->sock->input;
-    self->conn->sock->input = empty;
-    return true;
+    return self->piece.len > 0;
 }
 
 void body_give_back(struct http_exchange *self)
 {
-    size_t rest = self->piece->size - self->piece_used;
-    if (rest > 0) {
-        h2o_buffer_t **input = &self->conn->sock->input;
-        size_t later = (*input)->size;
-        h2o_buffer_t *joined;
-        h2o_buffer_init(&joined, &h2o_socket_buffer_prototype);
-        h2o_iovec_t room = h2o_buffer_reserve(&joined, rest + later + 4096); /* room for a read behind it */
-        memcpy(room.base, self->piece->bytes + self->piece_used, rest);
-        if (later > 0) {
-            memcpy(room.base + rest, (*input)->bytes, later);
-        }
-        joined->size = rest + later;
-        h2o_buffer_dispose(input);
-        *input = joined;
-        self->piece->size = self->piece_used;
+    struct http_socket *sock = &self->conn->sock;
+    if (self->piece.len > self->piece_used) {
+        struct byte_queue joined = { 0 };
+        byte_queue_append(&joined, sock->spares, slice_skip(byte_queue_slice(&self->piece), self->piece_used));
+        byte_queue_append(&joined, sock->spares, byte_queue_slice(&sock->input));
+        byte_queue_clear(&sock->input, sock->spares);
+        sock->input = joined;
+        self->piece.len = self->piece_used;
     }
     if (self->skip_bytes > 0) {
-        h2o_buffer_consume(&self->conn->sock->input, self->skip_bytes);
+        http_socket_consume(sock, self->skip_bytes);
         self->skip_bytes = 0;
     }
 }
@@ -70,7 +65,7 @@ bool body_skip_rest(struct http_exchange *self)
     if (self->body_end) {
         return true;
     }
-    size_t here = self->piece->size - self->piece_used + self->conn->sock->input->size;
+    size_t here = self->piece.len - self->piece_used + self->conn->sock.input.len;
     if (self->is_chunked || self->body_code != ERRC_OK || self->body_left > here) {
         return false;
     }
@@ -82,10 +77,10 @@ bool body_skip_rest(struct http_exchange *self)
 
 static void pull_plain(struct http_exchange *self, struct http_piece *piece)
 {
-    uint64_t n = self->piece->size;
+    uint64_t n = self->piece.len;
     n = n < self->body_left ? n : self->body_left;
     n = n < HTTP_PIECE_BYTES_MAX ? n : HTTP_PIECE_BYTES_MAX;
-    piece->data = slice_of(self->piece->bytes, (size_t)n);
+    piece->data = slice_of(byte_queue_slice(&self->piece).data, (size_t)n);
     self->piece_used = (size_t)n;
     self->body_left -= n;
     piece->is_end = self->body_left == 0;
@@ -94,8 +89,8 @@ static void pull_plain(struct http_exchange *self, struct http_piece *piece)
 /* False: framing only, and more is needed. */
 static bool pull_chunked(struct http_exchange *self, struct http_piece *piece)
 {
-    size_t room = self->piece->size < HTTP_PIECE_BYTES_MAX ? self->piece->size : HTTP_PIECE_BYTES_MAX;
-    struct slice bytes = slice_of(self->piece->bytes, room);
+    size_t room = self->piece.len < HTTP_PIECE_BYTES_MAX ? self->piece.len : HTTP_PIECE_BYTES_MAX;
+    struct slice bytes = slice_of(byte_queue_slice(&self->piece).data, room);
     size_t used = 0;
     enum chunk_result result = http_chunk_next(&self->chunk, bytes, &used, &piece->data);
     if (result == CHUNK_BAD) {
@@ -139,10 +134,11 @@ static bool body_pull(struct http_exchange *self, struct http_piece *piece)
         if (piece->is_end) {
             self->body_end = true;
             body_give_back(self);
+            http_socket_read_start(&self->conn->sock); /* to notice if the client leaves */
         }
         return true;
     }
-    if (self->conn->is_eof) {
+    if (self->conn->sock.is_eof) {
         body_fail(self, ERRC_CANCELED);
         piece->code = ERRC_CANCELED;
         return true;
@@ -150,31 +146,26 @@ static bool body_pull(struct http_exchange *self, struct http_piece *piece)
     return false;
 }
 
-/* How much may lie in the socket's buffer, beside the piece that was taken from it. */
-static size_t body_input_limit(const struct http_exchange *self)
+/* A body is read only when its handler waits for it, so the handler gets the bytes while they are in the processor's cache. Until then
+ * the kernel buffers them. */
+size_t body_read_bytes(const struct http_exchange *self)
 {
-    return self->body_end || !self->body_begun ? CONN_PIPELINE_BYTES_MAX : CONN_INPUT_BYTES_MAX;
-}
-
-/* Reads on: into a large buffer when much is to come; not at all while the last one is full. */
-static void body_read_on(struct http_exchange *self)
-{
-    struct http_conn *conn = self->conn;
-    if (conn->sock->input->size + 4096 > body_input_limit(self)) {
-        return;
+    if (self->body_end || !self->body_begun) {
+        return conn_read_ahead_bytes(self->conn);
     }
-    if (conn->sock->input->size == 0 && (self->is_chunked || self->body_left > CONN_PIPELINE_BYTES_MAX)) {
-        uint64_t bytes = self->is_chunked ? CONN_INPUT_BYTES_MAX : self->body_left + 4096;
-        (void)h2o_buffer_reserve(&conn->sock->input,
-                                 (size_t)(bytes < CONN_INPUT_BYTES_MAX ? bytes : CONN_INPUT_BYTES_MAX));
+    if (self->on_piece == NULL || self->piece.len > 0 || self->conn->sock.input.len > 0) {
+        return 0;
     }
-    conn_read_start(conn);
+    if (self->is_chunked || self->body_left > HTTP_SOCKET_BATCH_BYTES - BODY_READ_EXTRA_BYTES) {
+        return HTTP_SOCKET_BATCH_BYTES;
+    }
+    return (size_t)self->body_left + BODY_READ_EXTRA_BYTES;
 }
 
 static void body_wait(struct http_exchange *self)
 {
     struct http_conn *conn = self->conn;
-    body_read_on(self);
+    http_socket_read_start(&conn->sock);
     conn_set_deadline(conn, conn_options(conn)->body_deadline_ms);
     if (self->body_end_ns != 0 && self->body_end_ns < conn->deadline_ns) {
         conn->deadline_ns = self->body_end_ns;
@@ -189,14 +180,8 @@ void http_body_deadline(struct http_request *req, uint32_t delay_ms)
     }
 }
 
-static void on_deliver(struct task *task)
+static void body_deliver(struct http_exchange *self)
 {
-    struct http_exchange *self = container_of(task, struct http_exchange, deliver);
-    self->deliver_posted = false;
-    if (self->on_piece == NULL) { /* released meanwhile */
-        exchange_free_if_done(self);
-        return;
-    }
     struct http_piece piece;
     if (!body_pull(self, &piece)) {
         body_wait(self);
@@ -207,13 +192,21 @@ static void on_deliver(struct task *task)
     if (self->conn != NULL && !self->is_writing) {
         conn_set_deadline(self->conn, 0);
     }
-    if (self->conn != NULL && !self->body_end && self->body_code == ERRC_OK) {
-        body_read_on(self); /* the next piece may come in while the handler looks at this one */
-    }
     self->hold++;
     on_piece(self->on_piece_data, &self->req, &piece);
     self->hold--;
     exchange_free_if_done(self);
+}
+
+static void on_deliver(struct task *task)
+{
+    struct http_exchange *self = container_of(task, struct http_exchange, deliver);
+    self->deliver_posted = false;
+    if (self->on_piece == NULL) { /* released meanwhile */
+        exchange_free_if_done(self);
+        return;
+    }
+    body_deliver(self);
 }
 
 void http_body_read(struct http_request *req, http_on_piece *on_piece, void *data)
@@ -223,9 +216,12 @@ void http_body_read(struct http_request *req, http_on_piece *on_piece, void *dat
     ASSERT(!self->is_released);
     self->on_piece = on_piece;
     self->on_piece_data = data;
+    if (self->conn != NULL) {
+        body_drop_used(self); /* the next connection that reads gets the same block */
+    }
     if (!self->body_begun) {
         self->body_begun = true;
-        bool nothing_here = self->conn != NULL && self->conn->sock->input->size == 0;
+        bool nothing_here = self->conn != NULL && self->conn->sock.input.len == 0;
         if (req->expects_continue && nothing_here && !self->is_responded) {
             response_interim(self);
         }
@@ -235,12 +231,7 @@ void http_body_read(struct http_request *req, http_on_piece *on_piece, void *dat
 
 void body_on_input(struct http_exchange *self)
 {
-    struct http_conn *conn = self->conn;
-    if (self->on_piece != NULL) {
-        body_post(self);
-    }
-    /* Also while a piece is wanted: libuv reads many times in a row, faster than pieces are taken. */
-    if (conn->sock->input->size + 4096 > body_input_limit(self)) {
-        conn_read_stop(conn);
+    if (self->on_piece != NULL && !self->deliver_posted) {
+        body_deliver(self);
     }
 }

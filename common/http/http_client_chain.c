@@ -1,27 +1,27 @@
 #include "common/http/http_client_chain.h"
 
+#include "common/base/codec.h"
 #include "common/http/http_conn.h"
 
 #include <openssl/ssl.h>
 
 #define CHAIN_BYTES_MAX 16384
 
-/* h2o shows no SSL of a socket; its BIO leads the other way. A request is read only after the handshake has succeeded. */
+/* A request is read only after the handshake has succeeded. */
 static int on_chain(X509_STORE_CTX *shown, void *data)
 {
     const SSL *ssl = X509_STORE_CTX_get_ex_data(shown, SSL_get_ex_data_X509_STORE_CTX_idx());
-    const h2o_socket_t *sock = BIO_get_data(SSL_get_rbio(ssl));
-    struct http_conn *conn = sock->data;
+    struct enc *kept = SSL_get_app_data(ssl);                     /* set by https_session.c */
     STACK_OF(X509) *chain = X509_STORE_CTX_get0_untrusted(shown); /* as it came: his own first */
     (void)data;
-    enc_reset(&conn->client_chain);
+    enc_reset(kept);
     for (int i = 0; i < sk_X509_num(chain); i++) {
         uint8_t *der = NULL;
         const int len = i2d_X509(sk_X509_value(chain, i), &der);
         if (len <= 0) {
             return 0;
         }
-        enc_raw(&conn->client_chain, der, (size_t)len);
+        enc_raw(kept, der, (size_t)len);
         OPENSSL_free(der);
     }
     return 1;

@@ -2,16 +2,16 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
-#include "common/http/http_tls.h"
 #include "common/http/tcp_progress.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/in.h>
-#include <openssl/ssl.h>
 #include <stdio.h>
+#include <unistd.h>
 
-static void on_input(h2o_socket_t *sock, const char *err);
+STATIC_ASSERT(CONN_PIPELINE_BYTES_MAX >= HTTP_HEAD_BYTES_MAX, "the largest head can be read");
+
 static void conn_try_head(struct http_conn *conn);
 
 void conn_set_deadline(struct http_conn *conn, uint32_t delay_ms)
@@ -19,66 +19,37 @@ void conn_set_deadline(struct http_conn *conn, uint32_t delay_ms)
     conn->deadline_ns = delay_ms == 0 ? 0 : env_now_ns(conn->owner->env) + (uint64_t)delay_ms * 1000000u;
 }
 
-void conn_read_start(struct http_conn *conn)
+size_t conn_read_ahead_bytes(const struct http_conn *conn)
 {
-    if (!conn->is_reading && !conn->is_eof) {
-        conn->is_reading = true;
-        h2o_socket_read_start(conn->sock, on_input);
+    const size_t held_bytes = conn->sock.input.len;
+    if (held_bytes == 0) {
+        return BYTE_QUEUE_SMALL_BYTES;
     }
-}
-
-void conn_read_stop(struct http_conn *conn)
-{
-    if (conn->is_reading) {
-        conn->is_reading = false;
-        h2o_socket_read_stop(conn->sock);
+    if (held_bytes >= CONN_PIPELINE_BYTES_MAX) {
+        return 0;
     }
+    const size_t allowed_bytes = CONN_PIPELINE_BYTES_MAX - held_bytes;
+    const size_t room_bytes = byte_queue_room_bytes(&conn->sock.input);
+    return room_bytes > 0 && room_bytes < allowed_bytes ? room_bytes : allowed_bytes; /* the input moves only when its block is full */
 }
 
 bool conn_is_idle(const struct http_conn *conn)
 {
-    return conn->state == CONN_HANDSHAKE || (conn->state == CONN_HEAD && conn->sock->input->size == 0);
+    return conn->state == CONN_HANDSHAKE || (conn->state == CONN_HEAD && conn->sock.input.len == 0);
 }
 
-bool conn_is_broken(const struct http_conn *conn)
+static void conn_free_if_done(struct http_conn *conn)
 {
-    return !uv_is_writable((const uv_stream_t *)conn->tcp);
-}
-
-static void conn_free(struct http_conn *conn)
-{
-    if (conn->advance_posted || conn->sock != NULL) {
-        return; /* the task frees it, or the socket's end */
-    }
-    enc_free(&conn->client_chain);
-    mem_free(conn->bad_reply);
-    mem_free(conn);
-}
-
-/* The socket is gone: at once without TLS, maybe later with it. */
-static void on_sock_closed(void *data)
-{
-    struct http_conn *conn = data;
-    conn->sock = NULL;
-    if (conn->state == CONN_CLOSED && !list_empty(&conn->node)) { /* it was waited for */
-        list_remove(&conn->node);
-        conn_free(conn);
+    if (conn->is_sock_released && !conn->advance_posted) {
+        mem_free(conn);
     }
 }
 
-/* What the end of one connection leaves in the thread's queue of errors would be taken for another's:
- * http_tls_read_was_empty() looks there. */
-static void sock_close(h2o_socket_t *sock)
+static void on_sock_closed(struct http_socket *sock)
 {
-    h2o_socket_close(sock);
-    http_tls_forget_errors();
-}
-
-void conn_check_closing(struct http_conn *conn, uint64_t now_ns, bool at_once)
-{
-    if (at_once || now_ns >= conn->deadline_ns) {
-        sock_close(conn->sock); /* a second time: without waiting for the client */
-    }
+    struct http_conn *conn = container_of(sock, struct http_conn, sock);
+    conn->is_sock_released = true;
+    conn_free_if_done(conn);
 }
 
 void conn_close(struct http_conn *conn, bool reset)
@@ -91,20 +62,10 @@ void conn_close(struct http_conn *conn, bool reset)
     if (exchange != NULL) {
         (void)atomic_fetch_sub(&conn->owner->active, 1);
     }
-    if (reset) {
-        struct linger at_once = { .l_onoff = 1, .l_linger = 0 };
-        (void)setsockopt(h2o_socket_get_fd(conn->sock), SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
-    }
-    conn_read_stop(conn);
-    sock_close(conn->sock); /* from here on the kernel takes nothing more of what is being written */
-    if (conn->sock != NULL) {
-        conn_set_deadline(conn, conn_options(conn)->drain_deadline_ms);
-        list_append(&conn->owner->closing, &conn->node);
-    }
+    http_socket_close(&conn->sock, reset); /* from here on the kernel takes nothing more of what is being written */
     if (exchange != NULL) {
         exchange_lost(exchange, true);
     }
-    conn_free(conn);
 }
 
 /* ---- the end: half-close, drop what the client still sends, close ----
@@ -115,17 +76,15 @@ void conn_close(struct http_conn *conn, bool reset)
 static void conn_linger_begin(struct http_conn *conn)
 {
     conn->state = CONN_LINGER;
-    if (conn->is_eof) {
+    if (conn->sock.is_eof) {
         conn_close(conn, false);
         return;
     }
-    conn->is_shut = true;
-    (void)shutdown(h2o_socket_get_fd(conn->sock), SHUT_WR);
-    h2o_buffer_consume(&conn->sock->input, conn->sock->input->size);
+    http_socket_end(&conn->sock);
     uint32_t linger_ms = conn->owner->draining ? conn_options(conn)->drain_deadline_ms : conn_options(conn)->linger_ms;
     conn->linger_end_ns = env_now_ns(conn->owner->env) + (uint64_t)linger_ms * 1000000u;
     conn_set_deadline(conn, conn_options(conn)->drain_deadline_ms);
-    conn_read_start(conn);
+    http_socket_read_start(&conn->sock);
 }
 
 void conn_hurry(struct http_conn *conn)
@@ -138,20 +97,21 @@ void conn_hurry(struct http_conn *conn)
 
 static void conn_linger_input(struct http_conn *conn)
 {
-    h2o_buffer_consume(&conn->sock->input, conn->sock->input->size);
     conn_set_deadline(conn, conn_options(conn)->drain_deadline_ms);
     if (conn->deadline_ns > conn->linger_end_ns) {
         conn->deadline_ns = conn->linger_end_ns;
     }
 }
 
-static void on_bad_sent(h2o_socket_t *sock, const char *err)
+static void on_written(struct http_socket *sock)
 {
-    struct http_conn *conn = sock->data;
-    if (err != NULL) {
+    struct http_conn *conn = container_of(sock, struct http_conn, sock);
+    if (sock->is_broken) {
         conn_close(conn, false);
+    } else if (conn->state == CONN_REQUEST) {
+        response_on_written(conn->exchange);
     } else {
-        conn_linger_begin(conn);
+        conn_linger_begin(conn); /* the reply of conn_bad() is out */
     }
 }
 
@@ -171,17 +131,21 @@ static void conn_bad(struct http_conn *conn, enum http_bad_kind kind)
                                       .headers = reply.headers,
                                       .header_count = reply.header_count,
                                       .content_length = (int64_t)reply.body.len };
-    size_t head_len = response_format(conn->owner, &response, false, false, 1, &conn->bad_reply);
-    conn->bad_reply = mem_realloc(conn->bad_reply, head_len + reply.body.len);
+    char *text = NULL;
+    size_t head_len = response_format(conn->owner, &response, false, false, 1, &text);
+    text = mem_realloc(text, head_len + reply.body.len);
     if (reply.body.len > 0) {
-        memcpy(conn->bad_reply + head_len, reply.body.data, reply.body.len);
+        memcpy(text + head_len, reply.body.data, reply.body.len);
     }
-    h2o_iovec_t bytes = h2o_iovec_init(conn->bad_reply, head_len + reply.body.len);
+    http_socket_queue(&conn->sock, slice_of(text, head_len + reply.body.len));
+    mem_free(text);
     arena_done(&arena);
     conn->state = CONN_LINGER;
-    conn_read_stop(conn);
+    http_socket_read_stop(&conn->sock);
     conn_set_deadline(conn, conn_options(conn)->body_deadline_ms);
-    h2o_socket_write(conn->sock, &bytes, 1, on_bad_sent);
+    if (http_socket_write(&conn->sock, NULL, 0, false)) {
+        on_written(&conn->sock);
+    }
 }
 
 /* ---- requests ---- */
@@ -191,8 +155,9 @@ static void on_advance(struct task *task)
     struct http_conn *conn = container_of(task, struct http_conn, advance);
     conn->advance_posted = false;
     if (conn->state == CONN_CLOSED) {
-        conn_free(conn);
+        conn_free_if_done(conn);
     } else if (conn->state == CONN_HEAD) {
+        http_socket_read_start(&conn->sock); /* a full input may have stopped it since this was posted */
         conn_try_head(conn);
     }
 }
@@ -203,8 +168,8 @@ static void conn_expect_head(struct http_conn *conn)
     conn->scanned = 0;
     conn->skipped_line = conn->head_begun = false;
     conn_set_deadline(conn, conn_options(conn)->idle_deadline_ms);
-    conn_read_start(conn);
-    if ((conn->sock->input->size > 0 || conn->is_eof) && !conn->advance_posted) {
+    http_socket_read_start(&conn->sock);
+    if ((conn->sock.input.len > 0 || conn->sock.is_eof) && !conn->advance_posted) {
         conn->advance_posted = true;
         conn->advance.run = on_advance;
         executor_post(loop_executor(conn->owner->loop), &conn->advance);
@@ -219,6 +184,9 @@ void conn_exchange_done(struct http_conn *conn)
         body_fail(exchange, ERRC_CANCELED); /* the answer is out: nobody may read on */
     } else if (!close) {
         body_give_back(exchange);
+    }
+    if (exchange->is_released) {
+        byte_queue_clear(&exchange->piece, &conn->owner->spares);
     }
     conn->exchange = NULL;
     exchange->conn = NULL;
@@ -235,7 +203,7 @@ static void conn_begin_request(struct http_conn *conn, const struct http_head *h
 {
     const struct http_handler *handler = &conn_options(conn)->handler;
     struct http_exchange *exchange = exchange_create(conn, head);
-    h2o_buffer_consume(&conn->sock->input, head_len);
+    http_socket_consume(&conn->sock, head_len);
     conn->exchange = exchange;
     conn->state = CONN_REQUEST;
     conn->scanned = 0;
@@ -250,11 +218,11 @@ static void conn_begin_request(struct http_conn *conn, const struct http_head *h
 
 static void conn_head_incomplete(struct http_conn *conn)
 {
-    if (conn->sock->input->size >= HTTP_HEAD_BYTES_MAX) {
+    if (conn->sock.input.len >= HTTP_HEAD_BYTES_MAX) {
         conn_bad(conn, HTTP_BAD_HEAD_TOO_LARGE);
-    } else if (conn->is_eof) {
+    } else if (conn->sock.is_eof) {
         conn_close(conn, false);
-    } else if (!conn->head_begun && conn->sock->input->size > 0) {
+    } else if (!conn->head_begun && conn->sock.input.len > 0) {
         conn->head_begun = true;
         conn_set_deadline(conn, conn_options(conn)->head_deadline_ms);
     }
@@ -262,16 +230,16 @@ static void conn_head_incomplete(struct http_conn *conn)
 
 static void conn_try_head(struct http_conn *conn)
 {
-    h2o_buffer_t *input = conn->sock->input;
-    if (!conn->skipped_line && input->size >= 2 && memcmp(input->bytes, "\r\n", 2) == 0) {
+    struct slice input = byte_queue_slice(&conn->sock.input);
+    if (!conn->skipped_line && input.len >= 2 && memcmp(input.data, "\r\n", 2) == 0) {
         conn->skipped_line = true; /* some clients send one behind a body */
         conn->scanned = 0;
-        h2o_buffer_consume(&conn->sock->input, 2);
-        input = conn->sock->input;
+        http_socket_consume(&conn->sock, 2);
+        input = byte_queue_slice(&conn->sock.input);
     }
     struct http_head head;
     size_t head_len = 0;
-    enum head_result result = http_head_find(slice_of(input->bytes, input->size), &conn->scanned, &head_len);
+    enum head_result result = http_head_find(input, &conn->scanned, &head_len);
     if (result == HEAD_INCOMPLETE) {
         conn_head_incomplete(conn);
         return;
@@ -281,7 +249,7 @@ static void conn_try_head(struct http_conn *conn)
         return;
     }
     if (result == HEAD_OK) {
-        result = http_head_parse(slice_of(input->bytes, head_len), &head);
+        result = http_head_parse(slice_of(input.data, head_len), &head);
     }
     if (result == HEAD_OK) {
         conn_begin_request(conn, &head, head_len);
@@ -292,35 +260,39 @@ static void conn_try_head(struct http_conn *conn)
     }
 }
 
-static void on_input(h2o_socket_t *sock, const char *err)
+static void conn_on_input(struct http_conn *conn)
 {
-    struct http_conn *conn = sock->data;
-    if (err != NULL && sock->ssl != NULL && http_tls_read_was_empty(h2o_socket_get_fd(sock))) {
-        return;
+    if (conn->state == CONN_HANDSHAKE && https_session_is_established(conn->sock.session)) {
+        conn_expect_head(conn);
     }
-    if (err != NULL) {
-        conn->is_eof = true;
-        conn_read_stop(conn);
-        if (conn->state != CONN_REQUEST) {
-            conn_close(conn, false);
-        } else {
-            body_on_input(conn->exchange); /* the answer goes on: a client may end its side early */
-        }
-        return;
-    }
-    switch (conn->state) {
-    case CONN_HEAD:
-        conn_try_head(conn);
-        break;
-    case CONN_REQUEST:
-        body_on_input(conn->exchange);
-        break;
-    case CONN_LINGER:
+    if (conn->state == CONN_REQUEST) {
+        body_on_input(conn->exchange); /* the answer goes on: a client may end its side early */
+    } else if (conn->state == CONN_HEAD && !conn->sock.is_broken) {
+        conn_try_head(conn); /* with TLS, one read can bring both a request and the end */
+    } else if (conn->sock.is_eof || conn->sock.is_broken) {
+        conn_close(conn, false);
+    } else if (conn->state == CONN_LINGER) {
         conn_linger_input(conn);
-        break;
-    case CONN_HANDSHAKE:
-    case CONN_CLOSED:
-        UNREACHABLE();
+    }
+}
+
+static size_t conn_read_bytes(const struct http_conn *conn)
+{
+    if (conn->state == CONN_REQUEST) {
+        return body_read_bytes(conn->exchange);
+    }
+    return conn->state == CONN_LINGER ? HTTP_SOCKET_BATCH_BYTES : conn_read_ahead_bytes(conn);
+}
+
+/* One read for each event, so that the connections of a loop take turns. */
+static void on_readable(struct http_socket *sock)
+{
+    struct http_conn *conn = container_of(sock, struct http_conn, sock);
+    const size_t bytes = conn_read_bytes(conn);
+    if (bytes == 0) {
+        http_socket_read_stop(sock);
+    } else if (http_socket_read(sock, bytes)) {
+        conn_on_input(conn);
     }
 }
 
@@ -335,9 +307,8 @@ static void conn_request_overdue(struct http_conn *conn)
         body_fail(exchange, ERRC_TIMEOUT);
         return;
     }
-    size_t unsent = uv_stream_get_write_queue_size((uv_stream_t *)conn->tcp);
-    if (tcp_reader_may_be_reading(&conn->reader, tcp_acked_bytes(h2o_socket_get_fd(conn->sock))) || unsent < conn->unsent_bytes) {
-        conn->unsent_bytes = unsent;
+    if (tcp_reader_may_be_reading(&conn->reader, tcp_acked_bytes(conn->sock.fd)) || conn->sock.sent_bytes > conn->sent_bytes) {
+        conn->sent_bytes = conn->sock.sent_bytes;
         conn_set_deadline(conn, conn_options(conn)->body_deadline_ms);
         return;
     }
@@ -367,7 +338,8 @@ static void conn_name_peer(struct http_conn *conn)
     struct sockaddr_storage address;
     memset(&address, 0, sizeof(address));
     char host[INET6_ADDRSTRLEN] = "";
-    (void)h2o_socket_getpeername(conn->sock, (struct sockaddr *)&address);
+    socklen_t len = sizeof(address);
+    (void)getpeername(conn->sock.fd, (struct sockaddr *)&address, &len);
     if (address.ss_family == AF_INET) {
         const struct sockaddr_in *in = (const struct sockaddr_in *)&address;
         (void)inet_ntop(AF_INET, &in->sin_addr, host, sizeof(host));
@@ -379,30 +351,12 @@ static void conn_name_peer(struct http_conn *conn)
     }
 }
 
-static void on_handshake(h2o_socket_t *sock, const char *err)
-{
-    struct http_conn *conn = sock->data;
-    if (err != NULL) {
-        conn_close(conn, false);
-    } else {
-        conn_expect_head(conn);
-    }
-}
-
-static void on_tcp_closed(uv_handle_t *handle)
-{
-    mem_free(handle);
-}
-
 static void conn_begin(struct http_conn *conn, uint64_t open)
 {
-    struct http_tls *tls = conn_options(conn)->tls;
-    if (tls != NULL) {
-        SSL_CTX *ctx = http_tls_get(tls);
+    if (conn->sock.session != NULL) {
         conn->state = CONN_HANDSHAKE;
         conn_set_deadline(conn, conn_options(conn)->head_deadline_ms);
-        h2o_socket_ssl_handshake(conn->sock, ctx, NULL, on_handshake);
-        SSL_CTX_free(ctx); /* the connection has its own reference */
+        http_socket_read_start(&conn->sock);
     } else if (open > conn_options(conn)->connections_max) {
         conn_bad(conn, HTTP_BAD_OVERLOADED);
     } else {
@@ -410,39 +364,31 @@ static void conn_begin(struct http_conn *conn, uint64_t open)
     }
 }
 
-static void conn_take(struct front_loop *owner, uv_tcp_t *tcp)
+static void conn_take(struct front_loop *owner, int fd)
 {
+    static const struct http_socket_callbacks callbacks = { on_readable, on_written, on_sock_closed };
+    struct http_tls *tls = owner->front->options.tls;
     uint64_t open = atomic_fetch_add(&owner->open, 1) + 1;
     uint64_t max = owner->front->options.connections_max;
     if (open > max) {
         (void)atomic_fetch_add(&owner->refused, 1);
     }
-    if (open > max + CONN_OVER_LIMIT_MAX || (open > max && owner->front->options.tls != NULL)) {
+    const bool is_dropped = open > max + CONN_OVER_LIMIT_MAX || (open > max && tls != NULL);
+    struct http_conn *conn = mem_zalloc(sizeof(*conn));
+    if (is_dropped || !http_socket_open(&conn->sock, loop_uv(owner->loop), fd, tls, &owner->spares, &callbacks)) {
         (void)atomic_fetch_sub(&owner->open, 1);
-        uv_close((uv_handle_t *)tcp, on_tcp_closed);
+        (void)close(fd);
+        mem_free(conn);
         return;
     }
     (void)atomic_fetch_add(&owner->accepted, 1);
-    struct http_conn *conn = mem_zalloc(sizeof(*conn));
     conn->owner = owner;
-    conn->tcp = tcp;
-    conn->sock = h2o_uv_socket_create((uv_stream_t *)tcp, on_tcp_closed);
-    conn->sock->data = conn;
-    conn->sock->on_close.cb = on_sock_closed;
-    conn->sock->on_close.data = conn;
     list_append(&owner->conns, &conn->node);
     conn_name_peer(conn);
     conn_begin(conn, open);
 }
 
 /* ---- to the loop that has the fewest ---- */
-
-static uv_tcp_t *tcp_new(struct front_loop *owner)
-{
-    uv_tcp_t *tcp = mem_alloc(sizeof(*tcp));
-    (void)uv_tcp_init(loop_uv(owner->loop), tcp);
-    return tcp;
-}
 
 struct handover {
     struct task task;
@@ -458,10 +404,7 @@ static void on_handed_over(struct task *task)
     if (owner->draining) {
         (void)close(self->fd);
     } else {
-        uv_tcp_t *tcp = tcp_new(owner);
-        int failed = uv_tcp_open(tcp, self->fd);
-        ASSERT(failed == 0);
-        conn_take(owner, tcp);
+        conn_take(owner, self->fd);
     }
     (void)atomic_fetch_sub(&owner->coming, 1);
     mem_free(self);
@@ -483,21 +426,34 @@ static struct front_loop *loop_of_fewest(struct front_loop *self)
     return best;
 }
 
+static void on_tcp_closed(uv_handle_t *handle)
+{
+    mem_free(handle);
+}
+
+/* libuv accepts only into a handle of its own, which closes the descriptor with it. Returns a duplicate, or -1. */
+static int listener_accept(uv_stream_t *listener)
+{
+    uv_tcp_t *tcp = mem_alloc(sizeof(*tcp));
+    (void)uv_tcp_init(listener->loop, tcp);
+    uv_os_fd_t fd = -1;
+    const bool is_accepted = uv_accept(listener, (uv_stream_t *)tcp) == 0 && uv_fileno((uv_handle_t *)tcp, &fd) == 0;
+    const int own_fd = is_accepted ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+    uv_close((uv_handle_t *)tcp, on_tcp_closed);
+    return own_fd;
+}
+
 void conn_accept(struct front_loop *listening, uv_stream_t *listener)
 {
-    uv_tcp_t *tcp = tcp_new(listening);
-    uv_os_fd_t fd = -1;
-    if (uv_accept(listener, (uv_stream_t *)tcp) != 0) {
-        uv_close((uv_handle_t *)tcp, on_tcp_closed);
+    const int own_fd = listener_accept(listener);
+    if (own_fd < 0) {
         return;
     }
     struct front_loop *owner = loop_of_fewest(listening);
-    int own_fd = owner != listening && uv_fileno((uv_handle_t *)tcp, &fd) == 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
-    if (own_fd < 0) {
-        conn_take(listening, tcp);
+    if (owner == listening) {
+        conn_take(listening, own_fd);
         return;
     }
-    uv_close((uv_handle_t *)tcp, on_tcp_closed);
     struct handover *handover = mem_alloc(sizeof(*handover));
     *handover = (struct handover){ .task.run = on_handed_over, .owner = owner, .fd = own_fd };
     (void)atomic_fetch_add(&listening->front->handing_over, 1);

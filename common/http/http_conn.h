@@ -16,19 +16,17 @@
 #ifndef COMMON_HTTP_CONN_H
 #define COMMON_HTTP_CONN_H
 
-#include "common/base/codec.h"
 #include "common/base/env.h"
 #include "common/base/list.h"
 #include "common/http/http_chunk.h"
 #include "common/http/http_front.h"
 #include "common/http/http_head.h"
 #include "common/http/http_request.h"
+#include "common/http/http_socket.h"
 #include "common/http/tcp_progress.h"
 
-#include <h2o.h>
 #include <stdatomic.h>
 
-#define CONN_INPUT_BYTES_MAX (256u * 1024)   /* of a body that nobody has asked for yet */
 #define CONN_PIPELINE_BYTES_MAX (16u * 1024) /* of requests behind the one being answered */
 #define CONN_OVER_LIMIT_MAX 1000             /* connections that get a 503 instead of a plain close */
 #define HTTP_DATE_BYTES 32
@@ -43,7 +41,7 @@ struct front_loop {
     bool listening;
     bool draining;
     struct list conns;
-    struct list closing;        /* connections whose TLS end is still being said */
+    struct byte_queue_spares spares;
     struct timer tick;          /* deadlines of all connections */
     uint32_t tick_ms;
     struct task start;
@@ -78,24 +76,19 @@ enum conn_state { CONN_HANDSHAKE, CONN_HEAD, CONN_REQUEST, CONN_LINGER, CONN_CLO
 struct http_conn {
     struct list node;
     struct front_loop *owner;
-    h2o_socket_t *sock;         /* CLOSED: NULL, or at its TLS end */
-    uv_tcp_t *tcp;              /* owned by sock */
+    struct http_socket sock;
     struct http_exchange *exchange;
     enum conn_state state;
-    bool is_reading;
-    bool is_eof;                /* the client has ended its side */
-    bool is_shut;               /* LINGER: our side has ended */
+    bool is_sock_released; /* CLOSED: the loop no longer refers to `sock` */
     bool advance_posted;
     bool skipped_line;          /* the empty line that may stand before a head */
     bool head_begun;            /* its first byte is here: the head deadline runs */
     uint64_t linger_end_ns;
-    size_t scanned;             /* of the head in sock->input */
-    size_t unsent_bytes;        /* at the last look, to see progress */
+    size_t scanned;      /* of the head in sock.input */
+    uint64_t sent_bytes; /* at the last look, to see progress */
     struct tcp_reader reader;
     uint64_t deadline_ns;       /* 0: none */
     struct task advance;        /* looks for the next request */
-    char *bad_reply;            /* sent to what is no request; freed with the connection */
-    struct enc client_chain;    /* http_client_chain.h */
     char peer[HTTP_PEER_TEXT_BYTES];
 };
 
@@ -115,7 +108,7 @@ struct http_exchange {
     uint64_t body_left;      /* not chunked: bytes not yet given */
     uint64_t body_end_ns;    /* http_body_deadline(); 0: none */
     struct http_chunk chunk;
-    h2o_buffer_t *piece;     /* taken from the socket; holds the view that the handler borrows */
+    struct byte_queue piece; /* taken from the socket; holds the view that the handler borrows */
     size_t piece_used;       /* its first bytes are done with at the next pull */
     size_t skip_bytes;       /* of the body, in the buffers, nobody wants them */
     http_on_piece *on_piece;
@@ -127,8 +120,6 @@ struct http_exchange {
     bool is_responded;
     bool is_ended;
     bool is_writing;
-    bool interim_writing;    /* 100 Continue is on its way */
-    bool flush_waiting;      /* ... and iov behind it */
     bool out_chunked;
     bool out_terminated;
     bool out_dropped;        /* HEAD: no body bytes */
@@ -139,7 +130,7 @@ struct http_exchange {
     size_t head_len;
     char *head_sent;         /* under way */
     char chunk_line[24];
-    h2o_iovec_t iov[HTTP_WRITE_PARTS_MAX + 4];
+    struct iovec iov[HTTP_WRITE_PARTS_MAX + 4];
     size_t iov_count;
     struct buffer *refs[HTTP_WRITE_PARTS_MAX];
     size_t ref_count;
@@ -165,21 +156,17 @@ static inline const struct http_front_options *conn_options(const struct http_co
 /* http_conn.c */
 /* The kernel spreads connections over the listeners by chance; they then go to the loop with the fewest. */
 void conn_accept(struct front_loop *listening, uv_stream_t *listener);
-void conn_read_start(struct http_conn *conn);
-void conn_read_stop(struct http_conn *conn);
+/* How much to read of heads, or of a body that nobody has asked for yet; 0 if the input is full. */
+size_t conn_read_ahead_bytes(const struct http_conn *conn);
 void conn_set_deadline(struct http_conn *conn, uint32_t delay_ms); /* 0: none */
 void conn_check_deadline(struct http_conn *conn, uint64_t now_ns);
 /* The exchange's response is out: on to the next request, or the end. */
 void conn_exchange_done(struct http_conn *conn);
 /* Closes the socket; a running exchange is told so. `reset`: with RST. */
 void conn_close(struct http_conn *conn, bool reset);
-/* A closed connection of owner->closing: ends it for good once its time is over, or now. */
-void conn_check_closing(struct http_conn *conn, uint64_t now_ns, bool at_once);
 bool conn_is_idle(const struct http_conn *conn);
 /* The front ends: who sends on after his answer is not waited for longer than for one who is silent. */
 void conn_hurry(struct http_conn *conn);
-/* Reading met an error, and not just the end of the client's side: libuv then refuses writes, which h2o does not tell. */
-bool conn_is_broken(const struct http_conn *conn);
 
 /* http_exchange.c */
 struct http_exchange *exchange_create(struct http_conn *conn, const struct http_head *head);
@@ -187,6 +174,7 @@ void exchange_lost(struct http_exchange *exchange, bool tell); /* the connection
 void exchange_free_if_done(struct http_exchange *exchange);
 
 /* http_body.c */
+size_t body_read_bytes(const struct http_exchange *exchange); /* how much to read from the socket now; may be 0 */
 void body_on_input(struct http_exchange *exchange); /* more bytes, or the end of them */
 void body_fail(struct http_exchange *exchange, enum errc code);
 void body_post(struct http_exchange *exchange);
@@ -196,6 +184,7 @@ void body_give_back(struct http_exchange *exchange); /* bytes of the next reques
 /* http_response.c */
 const char *response_date(struct front_loop *owner);
 void response_interim(struct http_exchange *exchange);
+void response_on_written(struct http_exchange *exchange);
 void response_cancel(struct http_exchange *exchange);
 size_t response_format(struct front_loop *owner, const struct http_response *response, bool chunked, bool keep,
                        unsigned minor_version, char **ret_head);

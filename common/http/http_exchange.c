@@ -30,20 +30,31 @@ static void exchange_copy_head(struct http_exchange *self, const struct http_hea
     req->header_count = head->field_count;
 }
 
+static void exchange_describe_tls(struct http_exchange *self, const struct https_session *session)
+{
+    const struct slice chain = https_session_client_chain(session);
+    self->req.is_tls = true;
+    self->req.tls_version = https_session_version(session);
+    self->req.tls_cipher = https_session_cipher(session);
+    if (chain.len > 0) {
+        self->client_chain = arena_copy(&self->req.arena, chain);
+    }
+}
+
 struct http_exchange *exchange_create(struct http_conn *conn, const struct http_head *head)
 {
     struct http_exchange *self = mem_zalloc(sizeof(*self));
     struct http_request *req = &self->req;
     self->conn = conn;
+    self->client_chain = SLICE_EMPTY;
     arena_init(&req->arena, HTTP_REQUEST_ARENA_BYTES);
     exchange_copy_head(self, head);
     req->content_length = head->is_chunked ? -1 : (int64_t)head->content_length;
     req->minor_version = head->minor_version;
     req->loop_index = conn->owner->index;
-    req->is_tls = conn_options(conn)->tls != NULL;
-    req->tls_version = req->is_tls ? h2o_socket_get_ssl_protocol_version(conn->sock) : NULL;
-    req->tls_cipher = req->is_tls ? h2o_socket_get_ssl_cipher(conn->sock) : NULL;
-    self->client_chain = conn->client_chain.len > 0 ? arena_copy(&req->arena, enc_slice(&conn->client_chain)) : SLICE_EMPTY;
+    if (conn->sock.session != NULL) {
+        exchange_describe_tls(self, conn->sock.session);
+    }
     req->is_head = slice_equal_str(req->method, "HEAD");
     req->expects_continue = head->expects_continue;
     req->started_ns = env_now_ns(conn->owner->env);
@@ -53,7 +64,6 @@ struct http_exchange *exchange_create(struct http_conn *conn, const struct http_
     self->body_left = head->content_length;
     self->body_end = !head->is_chunked && head->content_length == 0;
     self->close_after = !head->keeps_alive;
-    h2o_buffer_init(&self->piece, &h2o_socket_buffer_prototype);
     return self;
 }
 
@@ -63,7 +73,7 @@ void exchange_free_if_done(struct http_exchange *self)
     if (!self->is_released || self->conn != NULL || self->hold > 0 || is_posted) {
         return;
     }
-    h2o_buffer_dispose(&self->piece);
+    byte_queue_clear(&self->piece, NULL); /* the front may be gone */
     mem_free(self->head);
     mem_free(self->head_sent);
     arena_done(&self->req.arena);

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #define LISTEN_BACKLOG 1024
@@ -130,24 +129,14 @@ static enum errc bind_all(struct http_front *front, int *fds, struct error *e)
 
 /* ---- loops ---- */
 
-/* Gives back the input buffers that h2o keeps for this thread: nobody else would when it ends. */
-static void input_buffers_trim(void)
-{
-    h2o_mem_recycle_t *kept = &h2o_socket_buffer_prototype.allocator;
-    while (kept->cnt > 0) {
-        free(h2o_mem_alloc_recycle(kept, 1)); /* takes a kept one, of whatever size */
-    }
-}
-
 static void loop_check_drained(struct front_loop *self)
 {
     struct http_front *front = self->front;
-    if (!self->draining || self->listening || !list_empty(&self->conns) || !list_empty(&self->closing) ||
-        atomic_load(&front->handing_over) > 0) {
+    if (!self->draining || self->listening || !list_empty(&self->conns) || atomic_load(&front->handing_over) > 0) {
         return;
     }
     timer_stop(loop_executor(self->loop), &self->tick);
-    input_buffers_trim();
+    byte_queue_spares_done(&self->spares);
     if (atomic_fetch_sub(&front->loops_draining, 1) == 1) {
         front->on_drained(front->on_drained_data); /* may not destroy the front from here */
     }
@@ -157,11 +146,6 @@ static void loop_close_all(struct front_loop *self)
 {
     while (!list_empty(&self->conns)) {
         conn_close(container_of(self->conns.next, struct http_conn, node), true);
-    }
-    struct list *next;
-    for (struct list *node = self->closing.next; node != &self->closing; node = next) {
-        next = node->next;
-        conn_check_closing(container_of(node, struct http_conn, node), 0, true);
     }
 }
 
@@ -173,10 +157,6 @@ static void on_tick(struct task *task)
     for (struct list *node = self->conns.next; node != &self->conns; node = next) {
         next = node->next; /* a check closes at most its own connection */
         conn_check_deadline(container_of(node, struct http_conn, node), now);
-    }
-    for (struct list *node = self->closing.next; node != &self->closing; node = next) {
-        next = node->next;
-        conn_check_closing(container_of(node, struct http_conn, node), now, false);
     }
     if (self->draining && now >= self->drain_deadline_ns) {
         loop_close_all(self);
@@ -260,7 +240,6 @@ static void loop_init(struct front_loop *self, struct http_front *front, unsigne
     self->listener.data = self;
     self->listening = true;
     list_init(&self->conns);
-    list_init(&self->closing);
 }
 
 enum errc http_front_start(const struct http_front_options *options, struct http_front **ret_front, struct error *e)

@@ -5,10 +5,11 @@
 #include "common/http/tcp_progress.h"
 
 #include <stdio.h>
+#include <strings.h>
+#include <time.h>
 
 #define CONTINUE_TEXT "HTTP/1.1 100 Continue\r\n\r\n"
 
-static void on_write_done(h2o_socket_t *sock, const char *err);
 static void on_sent(struct task *task);
 static void out_finish(struct http_exchange *self);
 
@@ -169,7 +170,7 @@ void http_respond(struct http_request *req, const struct http_response *response
 static void out_push(struct http_exchange *self, const void *bytes, size_t len)
 {
     ASSERT(self->iov_count < sizeof(self->iov) / sizeof(self->iov[0]));
-    self->iov[self->iov_count++] = h2o_iovec_init(bytes, len);
+    self->iov[self->iov_count++] = (struct iovec){ (void *)(uintptr_t)bytes, len };
 }
 
 static void out_push_head(struct http_exchange *self)
@@ -181,74 +182,25 @@ static void out_push_head(struct http_exchange *self)
     }
 }
 
-/* Straight to the kernel, which mostly takes all of it: libuv would change its watch of the socket for each
- * write. True: everything went. Otherwise the parts from *ret_first on are left to libuv, errors too. */
-static bool out_send(struct http_exchange *self, size_t *ret_first)
-{
-    struct iovec parts[HTTP_WRITE_PARTS_MAX + 4];
-    for (size_t i = 0; i < self->iov_count; i++) {
-        parts[i] = (struct iovec){ self->iov[i].base, self->iov[i].len };
-    }
-    struct msghdr message = { .msg_iov = parts, .msg_iovlen = self->iov_count };
-    ssize_t sent = sendmsg(h2o_socket_get_fd(self->conn->sock), &message, MSG_NOSIGNAL | MSG_DONTWAIT);
-    size_t left = sent > 0 ? (size_t)sent : 0;
-    size_t first = 0;
-    while (first < self->iov_count && left >= self->iov[first].len) {
-        left -= self->iov[first].len;
-        first++;
-    }
-    if (first < self->iov_count) {
-        self->iov[first].base += left;
-        self->iov[first].len -= left;
-    }
-    *ret_first = first;
-    return first == self->iov_count;
-}
-
 static void out_flush(struct http_exchange *self)
 {
     struct http_conn *conn = self->conn;
+    const bool has_sequel = self->out_left != 0 && !self->is_ended;
     self->is_writing = true;
-    if (self->interim_writing) {
-        self->flush_waiting = true;
-        return;
-    }
-    size_t first = 0;
-    self->sent_lost = conn_is_broken(conn);
-    if (self->sent_lost || (!self->req.is_tls && out_send(self, &first))) {
+    if (http_socket_write(&conn->sock, self->iov, self->iov_count, has_sequel)) {
+        self->sent_lost = conn->sock.is_broken;
         self->sent_posted = true;
         self->sent.run = on_sent;
         executor_post(self->req.executor, &self->sent);
         return;
     }
     conn_set_deadline(conn, conn_options(conn)->body_deadline_ms);
-    h2o_socket_write(conn->sock, self->iov + first, self->iov_count - first, on_write_done);
-    conn->unsent_bytes = uv_stream_get_write_queue_size((uv_stream_t *)conn->tcp);
-}
-
-static void on_interim_done(h2o_socket_t *sock, const char *err)
-{
-    struct http_conn *conn = sock->data;
-    struct http_exchange *self = conn->exchange;
-    if (err != NULL) {
-        conn_close(conn, false);
-        return;
-    }
-    self->interim_writing = false;
-    if (self->flush_waiting) {
-        self->flush_waiting = false;
-        out_flush(self);
-    }
+    conn->sent_bytes = conn->sock.sent_bytes;
 }
 
 void response_interim(struct http_exchange *self)
 {
-    h2o_iovec_t text = h2o_iovec_init(H2O_STRLIT(CONTINUE_TEXT));
-    if (conn_is_broken(self->conn)) {
-        return; /* the end of the body says it */
-    }
-    self->interim_writing = true;
-    h2o_socket_write(self->conn->sock, &text, 1, on_interim_done);
+    http_socket_queue(&self->conn->sock, slice_str(CONTINUE_TEXT)); /* if it fails, the end of the body says so */
 }
 
 /* What the last write held is no longer needed. */
@@ -301,7 +253,7 @@ void response_cancel(struct http_exchange *self)
     written_post(self, ERRC_CANCELED);
 }
 
-static void out_done(struct http_exchange *self)
+void response_on_written(struct http_exchange *self)
 {
     self->is_writing = false;
     out_clear(self);
@@ -316,16 +268,6 @@ static void out_done(struct http_exchange *self)
     exchange_free_if_done(self);
 }
 
-static void on_write_done(h2o_socket_t *sock, const char *err)
-{
-    struct http_conn *conn = sock->data;
-    if (err != NULL) {
-        conn_close(conn, false);
-    } else {
-        out_done(conn->exchange);
-    }
-}
-
 static void on_sent(struct task *task)
 {
     struct http_exchange *self = container_of(task, struct http_exchange, sent);
@@ -333,7 +275,7 @@ static void on_sent(struct task *task)
     if (self->conn != NULL && self->sent_lost) {
         conn_close(self->conn, false); /* frees the exchange, if nobody else holds it */
     } else if (self->conn != NULL) {
-        out_done(self);
+        response_on_written(self);
     } else {
         exchange_free_if_done(self);
     }
@@ -449,11 +391,11 @@ uint64_t http_sent_bytes(const struct http_request *req)
 uint64_t http_acked_bytes(const struct http_request *req)
 {
     const struct http_conn *conn = container_of(req, const struct http_exchange, req)->conn;
-    return conn != NULL && conn->sock != NULL ? tcp_acked_bytes(h2o_socket_get_fd(conn->sock)) : 0;
+    return conn != NULL ? tcp_acked_bytes(conn->sock.fd) : 0;
 }
 
 bool http_client_has_ended(const struct http_request *req)
 {
     const struct http_conn *conn = container_of(req, const struct http_exchange, req)->conn;
-    return conn != NULL && conn->is_eof;
+    return conn != NULL && conn->sock.is_eof;
 }

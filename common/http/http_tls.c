@@ -9,7 +9,6 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #define PEM_LOOK_BYTES  32768
@@ -111,7 +110,6 @@ static enum errc tls_load(const struct http_tls *tls, SSL_CTX **ret_ctx, struct 
     }
     (void)SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION);
     (void)SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
-    (void)SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS); /* idle connections stay small */
     SSL_CTX_set_alpn_select_cb(ctx, select_alpn, NULL);
     SSL_CTX_set_default_passwd_cb(ctx, no_passphrase);
     SSL_CTX_set_default_passwd_cb_userdata(ctx, &is_encrypted);
@@ -197,18 +195,4 @@ void http_tls_close(struct http_tls *tls)
     mem_free(tls->cert_path);
     mem_free(tls->key_path);
     mem_free(tls);
-}
-
-void http_tls_forget_errors(void)
-{
-    ERR_clear_error();
-}
-
-bool http_tls_read_was_empty(int fd)
-{
-    char byte;
-    bool failed = ERR_peek_error() != 0; /* OpenSSL refused what came */
-    ERR_clear_error();
-    ssize_t n = recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-    return !failed && (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR)));
 }

@@ -23,17 +23,4 @@ struct ssl_ctx_st *http_tls_get(struct http_tls *tls);
 void http_tls_close(struct http_tls *tls);
 const char *http_tls_certificate_path(const struct http_tls *tls);
 
-/*
- * After h2o said that reading a TLS connection failed: was it only told that there is nothing to read?
- *
- * libuv calls the reader with 0 bytes where read() says EAGAIN, as it does when the read before filled the buffer to its last
- * byte. h2o 2.2.5 takes that for an error on TLS connections (not on plain ones) and reads on when it is left alone.
- * True: the connection is sound. Also empties this thread's queue of OpenSSL errors, which the next connection's would be
- * mistaken for. Thread: the connection's loop.
- */
-bool http_tls_read_was_empty(int fd);
-
-/* After the end of a connection, which may leave errors in this thread's queue: no other connection may find them. */
-void http_tls_forget_errors(void);
-
 #endif
