@@ -64,7 +64,7 @@ def mock_s3(created="<UploadId>a/b</UploadId>", etag='"1"'):
                 status, body = "409 Conflict", "<Code>BucketAlreadyExists</Code>"
             self.wfile.write(f"HTTP/1.1 {status}\r\nETag: {etag}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
 
-        do_GET = do_PUT = do_POST = do_DELETE = respond  # noqa: N815
+        do_GET = do_PUT = do_POST = do_DELETE = respond
 
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, args=(0.01,)).start()

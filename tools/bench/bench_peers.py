@@ -4,6 +4,7 @@
 The raw results are saved after every measurement. A row that fails is reported, the run continues, and the exit status is 1.
 """
 import argparse
+import contextlib
 import dataclasses
 import json
 import os
@@ -12,6 +13,7 @@ import shlex
 import sys
 import tempfile
 import time
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -25,7 +27,7 @@ import peers_report
 import warp
 from counter import Skip
 from peers import NODE_ADDRESSES, Cairn, CairnCluster, Minio, MinioCluster, Peer, SeaweedFs
-from peers_loads import Settings
+from peers_loads import Sample, Settings
 from peers_results import OTHER_BUILD, Results, Turn, figure
 from peers_rows import APPLICATIONS, GROUPS, SYNCS, WARP_GROUPS, Group, Row
 from process import run
@@ -33,6 +35,15 @@ from process import run
 FLOOR_PROGRAM = os.path.join(ROOT, "build", "release", "tests", "bench_floor")
 INSIDE = "CAIRN_BENCH_NAMESPACE"
 SMOKE_SECONDS = 0.1
+
+
+def failure_of(action: Callable[[], None]) -> str:
+    """Whatever goes wrong with one server or client must not end the run."""
+    try:
+        action()
+    except Exception as error:
+        return f"{type(error).__name__}: {error}"
+    return ""
 
 
 @dataclasses.dataclass
@@ -53,10 +64,9 @@ class Comparison:
         print(f"{time.monotonic() - self.began:4.0f} s  round {turn.round}  {turn.server:12}  {row.name:36}  {outcome}", flush=True)
 
     def measure(self, row: Row, server: Peer, number: int) -> Turn:
-        try:
-            return Turn(row.name, server.name, number, row.measure(server, self.settings))
-        except Exception as error:
-            return Turn(row.name, server.name, number, {}, f"{type(error).__name__}: {error}")
+        sample: Sample = {}
+        failure = failure_of(lambda: sample.update(row.measure(server, self.settings)))
+        return Turn(row.name, server.name, number, sample, failure)
 
     def missing_rows(self, group: Group, server: Peer, number: int) -> list[Row]:
         if isinstance(server, CairnCluster | MinioCluster) != group.is_cluster:
@@ -64,33 +74,46 @@ class Comparison:
         return [row for row in group.rows
                 if number not in self.results.samples(row, server.name) and (server.has_parity or not row.needs_parity)]
 
-    def run_server(self, group: Group, server: Peer, number: int) -> None:
-        rows = self.missing_rows(group, server, number)
+    @contextlib.contextmanager
+    def launched(self, group: Group, server: Peer) -> Iterator[str]:
+        """Yields why the launch failed, or an empty text."""
         with tempfile.TemporaryDirectory(dir=self.settings.inputs) as folder:
             try:
-                server.start(folder, group.is_https)
-            except Exception as error:
-                for row in rows:
-                    self.record(row, Turn(row.name, server.name, number, {}, f"the server did not start: {error}"))
-            else:
-                for row in rows:
-                    self.record(row, self.measure(row, server, number))
+                yield failure_of(lambda: server.begin_start(folder, group.is_https))
             finally:
                 server.stop()
 
+    def run_rows(self, group: Group, server: Peer, number: int, launch_failure: str) -> None:
+        failure = launch_failure or failure_of(server.await_ready)
+        for row in self.missing_rows(group, server, number):
+            self.record(row, Turn(row.name, server.name, number, {}, failure) if failure else self.measure(row, server, number))
+
+    def measure_floor(self) -> None:
+        if self.settings.is_smoke and self.results.floors:
+            return
+        os.sync()
+        self.results.floors.append(json.loads(run([FLOOR_PROGRAM, self.settings.inputs], None)))
+
     def run_group(self, group: Group, number: int) -> None:
-        """Only one server runs at a time, and a different one goes first in each round."""
+        """A different server goes first in each round. One that starts slowly is launched early, waits empty and idle, and goes last."""
         servers = [server for server in self.servers if self.missing_rows(group, server, number)]
-        if servers and any(row.floor for row in group.rows) and not (self.settings.is_smoke and self.results.floors):
-            os.sync()
-            self.results.floors.append(json.loads(run([FLOOR_PROGRAM, self.settings.inputs], None)))
-        for place in range(len(servers)):
-            self.run_server(group, servers[(place + number - 1) % len(servers)], number)
+        quick = [server for server in servers if not server.starts_slowly]
+        with contextlib.ExitStack() as stack:
+            waiting = {server: stack.enter_context(self.launched(group, server)) for server in servers if server.starts_slowly}
+            if servers and any(row.floor for row in group.rows):
+                self.measure_floor()
+            for place in range(len(quick)):
+                server = quick[(place + number - 1) % len(quick)]
+                with self.launched(group, server) as failure:
+                    self.run_rows(group, server, number, failure)
+            for server, failure in waiting.items():
+                self.run_rows(group, server, number, failure)
 
 
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=3, help="default: 3")
+    parser.add_argument("--application-rounds", type=int, default=1, help="how many of the rounds include the applications (default: 1)")
     parser.add_argument("--seconds", type=float, default=2, help="the duration of each generated load (default: 2)")
     parser.add_argument("--only", default="", metavar="REGEX", help="measure only the rows whose names match")
     parser.add_argument("--server", action="append", choices=("cairn", "minio", "seaweedfs"), help="measure only this one; repeatable")
@@ -118,8 +141,8 @@ def chosen_groups(options: argparse.Namespace) -> list[Group]:
 
 
 def chosen_servers(options: argparse.Namespace) -> list[Peer]:
-    servers = [server for server in (Cairn(), CairnCluster(), Minio(), MinioCluster(), SeaweedFs())
-               if options.server is None or server.name.lower() in options.server]
+    servers: list[Peer] = [server for server in (Cairn(), CairnCluster(), Minio(), MinioCluster(), SeaweedFs())
+                           if options.server is None or server.name.lower() in options.server]
     if options.before:
         servers += [Cairn(OTHER_BUILD, options.before), CairnCluster(OTHER_BUILD, options.before)]
     return servers
@@ -168,13 +191,14 @@ def compare(options: argparse.Namespace, path: Path) -> int:
     results = open_results(options, path, {server.name: server.install() for server in servers})
     results.clients.update(install_clients(options, groups))
     enter_namespace()
+    last_rounds = {SYNCS.title: 1, APPLICATIONS.title: options.application_rounds}
     earlier_count = len(results.turns)
     with tempfile.TemporaryDirectory(prefix="bench-peers-", dir=options.data.resolve()) as folder:
         comparison = Comparison(results, path, Settings(options.seconds, options.smoke, Path(folder)), servers)
         try:
             for number in range(1, options.rounds + 1):
                 for group in groups:
-                    if number == 1 or group.title != SYNCS.title:
+                    if number <= last_rounds.get(group.title, options.rounds):
                         comparison.run_group(group, number)
         finally:
             render(results, path)

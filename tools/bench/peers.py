@@ -35,6 +35,7 @@ class Peer:
     name: str
     program: str
     has_parity = True
+    starts_slowly = False
 
     def __init__(self) -> None:
         self.access, self.secret = "BENCH" + secrets.token_hex(6).upper(), secrets.token_hex(20)
@@ -48,6 +49,10 @@ class Peer:
         raise NotImplementedError
 
     def start(self, folder: str, https: bool = False) -> None:
+        self.begin_start(folder, https)
+        self.await_ready()
+
+    def begin_start(self, folder: str, https: bool) -> None:
         self.folder, self.https, self.port = Path(folder), https, free_port()
         self.disks = [self.folder / f"disk{number}" for number in range(1, DISKS + 1)]
         self.cert, self.key = self.folder / "certs" / "public.crt", self.folder / "certs" / "private.key"  # the names that MinIO needs
@@ -56,6 +61,8 @@ class Peer:
             run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", self.key,
                  "-out", self.cert, "-days", "2", "-subj", "/CN=bench", "-addext", "subjectAltName=IP:127.0.0.1"], None)
         self.launch()
+
+    def await_ready(self) -> None:
         until(f"{self.name} accepts a PUT", self.is_ready, START_SECONDS, 0.1)
 
     def spawn(self, command: list[str | Path], variables: dict[str, str]) -> None:
@@ -192,18 +199,14 @@ class MinioCluster(Minio):
 
 
 class SeaweedFs(Peer):
-    """Master, volume server, filer and S3 gateway in one process, with the default of one copy.
-
-    For 15 seconds after a start it delays the creation of volumes, and fails PUTs that wait for them. So the first start waits for a
-    bucket's volumes, and later starts begin with copies of these nearly empty files.
-    """
+    """Master, volume server, filer and S3 gateway in one process, with the default of one copy."""
     name = "SeaweedFS"
     has_parity = False
+    starts_slowly = True  # its master delays or fails writes for 15 seconds
     volumes_per_bucket = 7
 
     def __init__(self) -> None:
         super().__init__()
-        self.volume_files: dict[str, bytes] = {}
         self.grpc_ports: dict[str, int] = {}
 
     def install(self) -> str:
@@ -213,8 +216,6 @@ class SeaweedFs(Peer):
     def launch(self) -> None:
         identity = {"name": "root", "credentials": [{"accessKey": self.access, "secretKey": self.secret}], "actions": ["Admin"]}
         (self.folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
-        for name, contents in self.volume_files.items():
-            (self.folder / name).write_bytes(contents)
         self.grpc_ports = {role: free_port() for role in ("master", "volume", "filer", "s3")}
         ports = [f"-{role}.port={free_port()}" for role in ("master", "volume", "filer")]
         ports += [f"-{role}.port.grpc={port}" for role, port in self.grpc_ports.items()]
@@ -222,14 +223,13 @@ class SeaweedFs(Peer):
         self.spawn([self.program, "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", *ports, "-master.telemetry=false",
                     "-master.peers=none", "-volume.max=100", "-filer.localSocket=filer.sock", "-s3", f"-s3.port={self.port}",
                     "-s3.port.iceberg=0", "-s3.config=s3.json", "-s3.localSocket=s3.sock", *tls], {})
+        until("SeaweedFS listens", lambda: (self.folder / "s3.sock").exists() or self.processes[0].poll() is not None, START_SECONDS)
 
     def await_volumes(self, bucket: str) -> None:
         until("the volumes exist", lambda: len(list(self.folder.glob(f"{bucket}_*.vif"))) >= self.volumes_per_bucket, START_SECONDS)
-        for path in self.folder.glob(f"{bucket}_*"):
-            self.volume_files.setdefault(path.name, path.read_bytes())
 
-    def start(self, folder: str, https: bool = False) -> None:
-        super().start(folder, https)
+    def await_ready(self) -> None:
+        super().await_ready()
         self.await_volumes(BUCKET)
 
     def make_encrypted_bucket(self, bucket: str) -> None:

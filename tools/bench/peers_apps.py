@@ -30,10 +30,11 @@ def install() -> dict[str, str]:
 
 @functools.cache
 def large_file(settings: Settings) -> Path:
-    path, source = settings.inputs / "large", random.Random(1)
+    """Every MiB is another rotation of one random block, so a misplaced part is noticed."""
+    path, block = settings.inputs / "large", random.Random(1).randbytes(MIB)
     with path.open("wb") as file:
-        for _ in range(settings.scaled(FILE_BYTES) // MIB):
-            file.write(source.randbytes(MIB))
+        for shift in range(settings.scaled(FILE_BYTES) // MIB):
+            file.write(block[shift:] + block[:shift])
     return path
 
 

@@ -1,0 +1,56 @@
+#!/usr/bin/env python3
+"""The arithmetic of `make bench-peers` on invented samples, and its checks against a real server."""
+import contextlib
+import sys
+import xml.etree.ElementTree
+from pathlib import Path
+
+from server_world import ROOT, equal, has, run_cases
+
+sys.path.insert(0, str(Path(ROOT, "tools", "bench")))
+
+import peers_chart
+import peers_report
+from bench_peers import Comparison
+from peers import BUCKET, Cairn
+from peers_loads import GIB, Settings
+from peers_results import Results, Turn
+from peers_rows import GET_HTTP, SMALL, Group, Row
+
+
+def ratios_pair_the_same_rounds(_world):
+    def turn(server, number, seconds, cpu):
+        return Turn(GET_HTTP.name, server, number, {"amount": GIB, "seconds": seconds, "server_cpu": cpu})
+
+    results = Results("", 2, False, {"Cairn": "1", "MinIO": "2"}, floors=[{"cached read": 0.25, "CRC": 0.05, "send": 0.5}], turns=[
+        turn("Cairn", 1, 8, 1), Turn(GET_HTTP.name, "MinIO", 1, {}, "status 500"),
+        turn("Cairn", 2, 1, 1), turn("MinIO", 2, 2, 2), turn("Cairn", 3, 2, 1), turn("MinIO", 3, 8, 2)])
+    has(peers_report.page(results), ["| 512 (1.00) | 320 (2.00) † |", "| MinIO | 1 | status 500 |",
+                                     "| 3.00 (2.00–4.00) | 1.5: met | 0.50 (0.50–0.50) | 0.45: **missed** |",
+                                     "| 0.80 | 1.00 (1.00–1.00) | 1.25 (1.25–1.25) | 1.3: met |"])
+    has(list(xml.etree.ElementTree.fromstring(peers_chart.chart(results)).itertext()), ["512 MiB/s", "2.00"])
+
+
+def failures_are_saved_and_the_run_continues(world):
+    def get_after_replacing(body):
+        def measure(server, settings):
+            SMALL.fill(server, settings)
+            server.s3().put(BUCKET, "read-4096-payload/000000000003", body)
+            return SMALL.get(server, settings)
+        return measure
+
+    path = Path(world.base, "peers.json")
+    group = Group("", [Row("wrong", get_after_replacing(bytes(4096))), Row("short", get_after_replacing(b"")), Row("put", SMALL.put)])
+    servers = [Cairn("broken", "/bin/false"), Cairn()]
+    comparison = Comparison(Results("", 0.1, True, {}), path, Settings(0.1, True, path.parent), servers)
+    with contextlib.redirect_stdout(None):
+        comparison.run_group(group, 1)
+    failures = {(turn.server, turn.row): turn.failure for turn in Results.load(path).turns}
+    has(failures["broken", "put"], "has exited")
+    has(failures["Cairn", "wrong"], "with wrong bytes")
+    has(failures["Cairn", "short"], "instead of 4096")
+    equal([row.name for row in comparison.missing_rows(group, servers[1], 1)], ["wrong", "short"], "what --resume would repeat")
+
+
+if __name__ == "__main__":
+    run_cases("peer_comparison", {case.__name__: case for case in (ratios_pair_the_same_rounds, failures_are_saved_and_the_run_continues)})
