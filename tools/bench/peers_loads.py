@@ -17,6 +17,7 @@ from usage import Watch, process_seconds
 
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 SMOKE_DIVISOR = 32
+WARM_UP_BYTES_MAX = 32 * MIB
 CLIENT_SECONDS_MAX = 180
 # Also a file opened so that each write is synced. A call that another thread interrupts is two lines, of which the first counts.
 SYNCS = re.compile(r" (fsync|fdatasync|syncfs)\(| openat\(.*\bO_D?SYNC\b")
@@ -97,6 +98,9 @@ class Load:
         return count
 
     def put(self, server: Peer, settings: Settings) -> Sample:
+        """A few PUTs come first, so that the server's memory has grown before the clock starts."""
+        warm_up = dataclasses.replace(self, size=settings.scaled(min(self.size, WARM_UP_BYTES_MAX)), sign="unsigned")
+        run_client(server, warm_up.command("put", "warm", f"--objects={self.connections}"))
         sample, report = self.timed(server, settings, "put", "written")
         self.verify(server, "written", min(self.connections, report["requests"]))
         return sample
