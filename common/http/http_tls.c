@@ -15,6 +15,9 @@
 #define PEM_CERTIFICATE "CERTIFICATE-----"
 #define PEM_KEY         "PRIVATE KEY-----"
 
+#define SECURITY_LEVEL_128_BITS 3
+#define CIPHER_ID_BASE          0x03000000u /* OpenSSL adds this to the two bytes on the wire */
+
 struct http_tls {
     char *cert_path;
     char *key_path;
@@ -36,6 +39,53 @@ static int select_alpn(SSL *ssl, const unsigned char **ret, unsigned char *ret_l
     }
     *ret = selected;
     return SSL_TLSEXT_ERR_OK;
+}
+
+/* A system that sets an order of its own, omits the cipher or demands more than 128 bits is not overruled. */
+static bool policy_allows_aes_128(const SSL *ssl)
+{
+    if ((SSL_get_options(ssl) & SSL_OP_CIPHER_SERVER_PREFERENCE) != 0 || SSL_get_security_level(ssl) > SECURITY_LEVEL_128_BITS) {
+        return false;
+    }
+    STACK_OF(SSL_CIPHER) *allowed = SSL_get_ciphers(ssl);
+    for (int i = 0; i < sk_SSL_CIPHER_num(allowed); i++) {
+        if (SSL_CIPHER_get_id(sk_SSL_CIPHER_value(allowed, i)) == TLS1_3_CK_AES_128_GCM_SHA256) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A client that lists ChaCha20 first probably has no AES instructions. */
+static bool client_would_get_aes_256_but_offers_128(SSL *ssl)
+{
+    const unsigned char *offered = NULL;
+    const size_t len = SSL_client_hello_get0_ciphers(ssl, &offered);
+    bool is_aes_256_first = false;
+    for (size_t at = 0; at + 2 <= len; at += 2) {
+        const uint32_t id = CIPHER_ID_BASE | (uint32_t)offered[at] << 8 | offered[at + 1];
+        if (id == TLS1_3_CK_AES_128_GCM_SHA256) {
+            return is_aes_256_first;
+        }
+        if (id == TLS1_3_CK_CHACHA20_POLY1305_SHA256 && !is_aes_256_first) {
+            return false;
+        }
+        is_aes_256_first = is_aes_256_first || id == TLS1_3_CK_AES_256_GCM_SHA384;
+    }
+    return false;
+}
+
+/* OpenSSL's clients list AES-256 first, which is slower. SSL_OP_CIPHER_SERVER_PREFERENCE would also change the choice of groups,
+ * of signatures and of the ciphers of TLS 1.2. */
+static int on_client_hello(SSL *ssl, int *ret_alert, void *data)
+{
+    (void)data;
+    if (client_would_get_aes_256_but_offers_128(ssl) && policy_allows_aes_128(ssl) &&
+        SSL_set_ciphersuites(ssl, TLS1_3_RFC_AES_128_GCM_SHA256) != 1) {
+        *ret_alert = SSL_AD_INTERNAL_ERROR;
+        return SSL_CLIENT_HELLO_ERROR;
+    }
+    return SSL_CLIENT_HELLO_SUCCESS;
 }
 
 /* An encrypted key is refused: nobody is there to type. */
@@ -110,6 +160,7 @@ static enum errc tls_load(const struct http_tls *tls, SSL_CTX **ret_ctx, struct 
     }
     (void)SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION);
     (void)SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
+    SSL_CTX_set_client_hello_cb(ctx, on_client_hello, NULL);
     SSL_CTX_set_alpn_select_cb(ctx, select_alpn, NULL);
     SSL_CTX_set_default_passwd_cb(ctx, no_passphrase);
     SSL_CTX_set_default_passwd_cb_userdata(ctx, &is_encrypted);
