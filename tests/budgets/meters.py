@@ -121,7 +121,9 @@ class Calls:
                 thread, when, what = line.split(None, 2)
                 call = what.split("(")[0]
                 is_call = call.isidentifier()  # not: <... resumed>, +++ exited +++
-                if call == "epoll_ctl":
+                if "EPOLL_CTL_DEL" in what:  # libuv changes a watch by removing and adding it, which counts once
+                    is_call = False
+                elif call == "epoll_ctl":
                     was_blocked, is_blocked[thread] = is_blocked.get(thread), "EPOLLOUT" in what
                     is_call = not was_blocked and not is_blocked[thread]
                 if int(thread) in names and is_call and call not in self.WAITS and not what.startswith(self.LOG):

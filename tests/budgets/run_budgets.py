@@ -19,6 +19,7 @@ sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib")]
 from counter import Counter, Skip, equal, true  # noqa: E402
 from meters import Calls, Clock, Instructions, Memory  # noqa: E402
 from server import Server  # noqa: E402
+from tls_server import TlsServer  # noqa: E402
 
 BUDGETS = os.path.join(HERE, "budgets.txt")
 LIBRARY = os.path.join(ROOT, "build", "release", "tests", "libbudget_counters.so")
@@ -62,7 +63,7 @@ class Requests:
     def sender(self, verb, size):
         length, _, keys = SIZES[size]
         body = os.urandom(length)
-        if verb == "PUT":
+        if verb.endswith("PUT"):
             while self.stored[size] < keys:
                 self.put(size, body)
             return lambda: self.put(size, body)
@@ -83,22 +84,23 @@ class Suite:
         self.figures = {row: {} for row in self.budgets}
         self.counter = Counter("budgets")
 
-    def measure(self, meter, clock):
-        """Every row that has a budget for what this meter counts, on a server of its own."""
-        rows = [row for row, budget in self.budgets.items() if meter.WHAT[0] in budget]
+    def measure(self, meter, clock, is_https):
+        """Every row of one protocol that has a budget for what this meter counts, on a server of its own."""
+        rows = [row for row, budget in self.budgets.items() if meter.WHAT[0] in budget and row[0].startswith("TLS-") == is_https]
         if not rows:
             return
         if isinstance(meter, Instructions):
-            rows.sort(key=lambda row: row[0] != "GET")  # the keys of earlier PUTs would lengthen a GET's search in RocksDB's table
+            rows.sort(key=lambda row: "PUT" in row[0])  # the keys of earlier PUTs would lengthen a GET's search in RocksDB's table
         if meter.needs and not shutil.which(meter.needs):
             self.counter.case(", ".join(meter.WHAT), missing, meter.needs)
             return
-        with Server(wrap=meter.server.get("wrap", ()), env=clock.environment | meter.server.get("env", {})) as server:
+        server_class = TlsServer if is_https else Server
+        with server_class(wrap=meter.server.get("wrap", ()), env=clock.environment | meter.server.get("env", {})) as server:
             requests = Requests(server)
             clock.stop()
             for verb, size in rows:
                 self.counter.case(f"{verb} {size}: {', '.join(meter.WHAT)}", self.check, meter, requests, verb, size)
-            if "instructions" in self.figures.get(("PUT", "4KiB"), ()) and isinstance(meter, Instructions):
+            if ("PUT", "4KiB") in rows and "instructions" in self.figures["PUT", "4KiB"] and isinstance(meter, Instructions):
                 self.counter.case("PUT 4KiB: a reader of the journal costs a tenth more, within the margin", self.with_reader, meter,
                                   requests)
 
@@ -128,7 +130,7 @@ class Suite:
     def finish(self):
         print("measured, as budgets.txt has it:")
         for (verb, size), figures in self.figures.items():
-            print(f"{verb} {size:<7}" + "".join(f"{figures.get(what, '-'):>{max(10, len(what) + 2)}}" for what in COLUMNS))
+            print(f"{verb} {size}".ljust(14) + "".join(f"{figures.get(what, '-'):>{max(10, len(what) + 2)}}" for what in COLUMNS))
         self.counter.finish()
 
 
@@ -146,7 +148,8 @@ def main():
     need_library()
     with tempfile.TemporaryDirectory(prefix="cairn-budgets-") as folder:
         for meter in Memory(folder, LIBRARY), Calls(folder), Instructions(folder, LIBRARY):
-            suite.measure(meter, Clock(folder, LIBRARY))
+            for is_https in False, True:
+                suite.measure(meter, Clock(folder, LIBRARY), is_https)
     suite.finish()
 
 
