@@ -1,4 +1,4 @@
-# Builds the few files of h2o that Cairn uses: sockets, TLS, buffers and the parser of request heads.
+# Builds the one file of h2o that Cairn uses: the parser of request heads.
 # Debian 13 has no libh2o, and Debian 12 no static one.
 set(CAIRN_H2O_SOURCE "" CACHE PATH "the unpacked source of h2o 2.2; by default Debian 12's source package is fetched")
 set(h2o_source ${CAIRN_H2O_SOURCE})
@@ -12,13 +12,7 @@ if(NOT h2o_source)
     endif()
 endif()
 
-set(h2o_files lib/common/cache.c lib/common/memory.c lib/common/socket.c lib/common/string.c lib/common/timeout.c
-              deps/picohttpparser/picohttpparser.c)
-list(TRANSFORM h2o_files PREPEND ${h2o_source}/)
-add_library(h2o_parts STATIC ${h2o_files})
+add_library(h2o_parts STATIC ${h2o_source}/deps/picohttpparser/picohttpparser.c)
 set_target_properties(h2o_parts PROPERTIES C_EXTENSIONS ON)
-target_include_directories(h2o_parts SYSTEM PUBLIC ${h2o_source}/include
-                           PRIVATE ${h2o_source}/deps/klib ${h2o_source}/deps/picohttpparser)
 target_compile_options(h2o_parts PRIVATE -w -UNDEBUG -fno-sanitize=all) # as Debian builds it
-target_link_libraries(h2o_parts PUBLIC PkgConfig::UV OpenSSL::SSL)
 add_library(PkgConfig::H2O ALIAS h2o_parts)

@@ -32,7 +32,6 @@ def run_case(preset, suite, case):
         log = f"log_path={reports}/report"
         environment = {**suite.environment(), "CAIRN_BINARY": str(catalog.ROOT / "build" / preset / "cairn"),
                        "ASAN_OPTIONS": f"{log}:quarantine_size_mb=4:verify_asan_link_order=0",
-                       "LSAN_OPTIONS": f"suppressions={catalog.TESTS}/server/lsan.supp:print_suppressions=0",
                        "UBSAN_OPTIONS": f"{log}:print_stacktrace=1",
                        "TSAN_OPTIONS": f"{log}:suppressions={catalog.TESTS}/tsan.supp"}
         status = subprocess.run(suite.command(case), env=environment, check=False).returncode

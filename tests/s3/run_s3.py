@@ -45,9 +45,8 @@ def main():
     cluster = "--cluster" in names
     asan = "--asan" in names
     wanted = set(names) - {"--cluster", "--asan"}
-    if asan:  # libh2o keeps memory for reuse; a large quarantine would look like growth to the cases that measure it
-        os.environ.update(CAIRN_BINARY=os.path.join(ROOT, "build", "asan", "cairn"), ASAN_OPTIONS="quarantine_size_mb=4",
-                          LSAN_OPTIONS="suppressions=" + os.path.join(ROOT, "tests", "server", "lsan.supp"))
+    if asan:  # a large quarantine would look like growth to the cases that measure it
+        os.environ.update(CAIRN_BINARY=os.path.join(ROOT, "build", "asan", "cairn"), ASAN_OPTIONS="quarantine_size_mb=4")
     cases = named_cases()
     if wanted == {"--list"}:
         choose([f"{name} {description}" for name, (description, _) in cases.items()], ["--list"])

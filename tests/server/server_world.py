@@ -178,8 +178,7 @@ class World:
         plain = {k: v for k, v in os.environ.items() if not k.startswith(("CAIRN_", "AWS_", "MINIO_"))}
         home = os.path.join(self.base, "home")
         os.makedirs(home, exist_ok=True)
-        supp = "suppressions=" + os.path.join(HERE, "lsan.supp") + ":print_suppressions=0"  # of a build with ASan
-        return {**plain, "HOME": home, "LSAN_OPTIONS": supp, **(env or {})}
+        return {**plain, "HOME": home, **(env or {})}
 
     def cairn(self, *args, env=None, wrap=(), timeout=300):
         return subprocess.run([*wrap, binary(), *args], env=self.environment(env), capture_output=True, text=True,

@@ -17,17 +17,9 @@ def compile_alone(path, flags):
     return path, run.returncode, run.stderr
 
 
-def h2o_flags() -> list[str]:
-    """Where libh2o is not installed, as on Debian 13, the build fetches its source (cmake/h2o.cmake)."""
-    installed = subprocess.run(["pkg-config", "--cflags", "libh2o"], check=False, capture_output=True, text=True)
-    if installed.returncode == 0:
-        return installed.stdout.split()
-    return [f"-I{tree.ROOT}/build/sources/h2o/include"]
-
-
 def main():
     flags = subprocess.run(["pkg-config", "--cflags", *PACKAGES], check=True, capture_output=True,
-                           text=True).stdout.split() + h2o_flags()
+                           text=True).stdout.split()
     flags = [f.replace("-I", "-isystem", 1) if f.startswith("-I") else f for f in flags]
     findings = []
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count() or 1) as pool:
