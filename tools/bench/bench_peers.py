@@ -191,6 +191,8 @@ def compare(options: argparse.Namespace, path: Path) -> int:
     results = open_results(options, path, {server.name: server.install() for server in servers})
     results.clients.update(install_clients(options, groups))
     enter_namespace()
+    if path.exists() and not options.resume:
+        path.replace(path.with_suffix(".previous.json"))
     last_rounds = {SYNCS.title: 1, APPLICATIONS.title: options.application_rounds}
     earlier_count = len(results.turns)
     with tempfile.TemporaryDirectory(prefix="bench-peers-", dir=options.data.resolve()) as folder:

@@ -1,5 +1,6 @@
 """The servers that bench_peers.py compares. Each starts on fresh directories below a folder."""
 import base64
+import hashlib
 import json
 import os
 import secrets
@@ -126,7 +127,9 @@ class Cairn(Peer):
         self.name, self.program = name, os.path.abspath(program or binary())
 
     def install(self) -> str:
-        return str(run([self.program, "version"], None).splitlines()[0].removeprefix("cairn "))
+        """The hash tells builds of one version apart."""
+        version = run([self.program, "version"], None).split()[1]
+        return f"{version}, SHA-256 {hashlib.sha256(Path(self.program).read_bytes()).hexdigest()[:8]}"
 
     def launch(self) -> None:
         self.admin = f"127.0.0.1:{free_port()}"
