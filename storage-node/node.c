@@ -8,6 +8,7 @@
 #include "common/base/bytes.h"
 #include "common/base/crc32c.h"
 #include "common/base/mem.h"
+#include "common/rpc/rpc_direct.h"
 #include "common/rpc/rpc_schema.h"
 #include "storage-node/node_disk.h"
 
@@ -20,7 +21,7 @@
 #define SEGMENT_BYTES_MAX (1ull << 40)
 
 struct node {
-    struct rpc_channel channel;
+    struct rpc_direct direct;
     struct node_config config;
     _Atomic(struct node_disk *) disks[NODE_DISKS_MAX];
     _Atomic uint64_t served;       /* node_served() */
@@ -412,9 +413,9 @@ static void status_call(struct node *node, struct rpc_call *call)
     mem_free(reply);
 }
 
-static void channel_call(struct rpc_channel *channel, struct rpc_call *call)
+static void channel_call(struct rpc_direct *direct, struct rpc_call *call)
 {
-    struct node *node = container_of(channel, struct node, channel);
+    struct node *node = container_of(direct, struct node, direct);
     if (call->method == RPC_NODE_DISK_STATUS) {
         status_call(node, call);
         return;
@@ -439,7 +440,21 @@ static void channel_call(struct rpc_channel *channel, struct rpc_call *call)
     call_refuse(call, rc, rc == ERRC_UNAVAILABLE ? "this node has no such disk" : "not a message of a storage node");
 }
 
-static const struct rpc_channel_vt channel_vt = { .call = channel_call };
+static bool channel_try(struct rpc_direct *direct, struct rpc_call *call)
+{
+    struct node_op op = { .call = call };
+    if (call->method != RPC_NODE_SHARD_READ || node_shard_read_decode(call->head, &op.m.read) != ERRC_OK) {
+        return false;
+    }
+    op.disk = node_disk_find(container_of(direct, struct node, direct), op.m.read.disk);
+    if (op.disk == NULL) {
+        return false;
+    }
+    atomic_fetch_add(&op.disk->pending, 1); /* as in op_start() */
+    const bool is_answered = !atomic_load(&op.disk->closing) && disk_readable(op.disk) && read_from_memory(&op);
+    atomic_fetch_sub(&op.disk->pending, 1);
+    return is_answered;
+}
 
 /* ---- life cycle, on home ---- */
 
@@ -757,7 +772,7 @@ enum errc node_open(const struct node_config *config, struct node **ret_node, st
         }
     }
     struct node *node = mem_zalloc(sizeof(*node));
-    node->channel.vt = &channel_vt;
+    node->direct = (struct rpc_direct){ .channel.vt = &rpc_direct_vt, .call = channel_call, .try_call = channel_try };
     node->config = *config;
     node->config.disks = NULL; /* borrowed for this call */
     for (unsigned i = 0; i < config->disk_count; i++) {
@@ -772,7 +787,7 @@ enum errc node_open(const struct node_config *config, struct node **ret_node, st
 
 struct rpc_channel *node_channel(struct node *node)
 {
-    return &node->channel;
+    return &node->direct.channel;
 }
 
 uint64_t node_served(struct node *node)

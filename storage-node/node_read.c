@@ -256,6 +256,12 @@ static void read_run(struct task *task)
     read_finish(op, read_try(op, false, &op->error), &name);
 }
 
+bool read_from_memory(struct node_op *op)
+{
+    struct error ignored = ERROR_INIT; /* the ordinary read that follows finds and reports it */
+    return read_try(op, true, &ignored) == ERRC_OK;
+}
+
 void read_start(struct node_op *op)
 {
     struct error e = ERROR_INIT;

@@ -6,6 +6,11 @@
  * so far end; then more are asked for. Only a reader without any unit waits for the budget: what is read ahead is taken
  * where there is room, so whoever waits has nothing to hand out.
  *
+ * Reading ahead only hides waiting. As long as a node of this process has the cells in memory, a client's reader instead reads one
+ * unit when its caller asks for it, so that the bytes are copied, verified and sent while they are in the processor's cache.
+ *
+ *   ON_DEMAND <-> YIELDING          ON_DEMAND -> AHEAD, for good, at the first unit that has to wait
+ *
  * The pin moves on from time to time, for the collector frees nothing that was deleted after the oldest one: a client that takes a byte now
  * and then would stop it for days. When all that is planned has been read, the version is looked up again, and what is planned from then on
  * stands on that answer.
@@ -35,6 +40,12 @@
 #define TIER_WINDOW_BYTES      (15u << 20)
 #define TIER_WAIT_CHECK_MS     1000
 
+enum reader_pace {
+    PACE_AHEAD,
+    PACE_ON_DEMAND,
+    PACE_YIELDING, /* a unit has ended: the caller is to send it, and others are to have their turn, before the next is read */
+};
+
 struct object_reader {
     struct data_store *store;
     struct object_reader_params params;
@@ -43,6 +54,7 @@ struct object_reader {
     uint32_t extent_count;
     uint32_t extent_next;             /* holds `planned` */
     uint64_t extents_until;
+    enum reader_pace pace;
     struct list units;                /* in order */
     uint64_t unit_bytes;              /* data of all units: read ahead */
     struct read_unit *pending;        /* planned, waits for the budget */
@@ -288,7 +300,13 @@ static void unit_begin(struct object_reader *reader, struct read_unit *unit)
         return;
     }
     read_unit_hurry(unit);
+    if (reader->pace != PACE_AHEAD) {
+        read_unit_take_from_memory(unit);
+    }
     read_unit_start(unit);
+    if (unit->state == UNIT_READING) {
+        reader->pace = PACE_AHEAD;
+    }
 }
 
 static struct data_budget *unit_budget(const struct object_reader *reader, const struct read_unit *unit)
@@ -569,6 +587,9 @@ static bool window_has_room(const struct object_reader *reader)
     if (list_empty(&reader->units)) {
         return true;
     }
+    if (reader->pace != PACE_AHEAD) {
+        return false;
+    }
     const struct extent *head = unit_head(reader)->extent, *last = container_of(reader->units.prev, struct read_unit, node)->extent;
     if (!extent_is_tiered(head)) {
         return reader->unit_bytes < reader->store->config.read_window_bytes;
@@ -596,6 +617,7 @@ struct object_reader *object_reader_open(struct data_store *store, const struct 
     struct object_reader *reader = mem_zalloc(sizeof(*reader));
     reader->store = store;
     reader->params = *params;
+    reader->pace = params->is_for_client && params->cache == NULL ? PACE_ON_DEMAND : PACE_AHEAD;
     reader->at = reader->planned = params->first;
     reader->end = params->first + params->length;
     if (params->seal != NULL && params->seal->is_small && params->length > 0) {
@@ -633,7 +655,11 @@ static void head_finish(struct object_reader *reader)
     aead_free(reader->opener);
     reader->opener = NULL;
     unit_drop(reader, unit_head(reader));
-    reader_plan(reader);
+    if (reader->pace == PACE_AHEAD) {
+        reader_plan(reader);
+    } else {
+        reader->pace = PACE_YIELDING;
+    }
 }
 
 static bool opener_make(struct object_reader *reader, const struct meta_data_extent *ref)
@@ -701,16 +727,30 @@ static enum errc head_fail(struct object_reader *reader, const struct read_unit 
     return reader->status;
 }
 
+static enum errc reader_yield(struct object_reader *reader)
+{
+    reader->pace = PACE_ON_DEMAND;
+    reader->waits = true;
+    reader_wake(reader);
+    return ERRC_WOULD_BLOCK;
+}
+
 static enum errc piece_next(struct object_reader *reader, struct slice *ret_bytes, struct buffer **ret_buffer)
 {
     ASSERT(!reader->waits || reader->ready_posted);
     reader->waits = false;
-    struct read_unit *head = unit_head(reader);
     if (reader->at == reader->end) {
         *ret_bytes = SLICE_EMPTY;
         *ret_buffer = NULL;
         return ERRC_OK;
     }
+    if (reader->pace == PACE_YIELDING) {
+        return reader_yield(reader);
+    }
+    if (reader->pace == PACE_ON_DEMAND && list_empty(&reader->units)) {
+        reader_plan(reader);
+    }
+    struct read_unit *head = unit_head(reader);
     if (head != NULL && head->state == UNIT_FAILED) {
         return head_fail(reader, head);
     }

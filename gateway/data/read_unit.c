@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/crc32c.h"
 #include "common/base/mem.h"
+#include "common/rpc/rpc_direct.h"
 #include "common/rpc/rpc_schema.h"
 #include "erasure/erasure_codec.h"
 #include "gateway/data/bundle.h"
@@ -176,7 +177,6 @@ static void shard_good(struct read_unit *unit, struct shard_call *call)
     s->have_first = call->first_cell;
     s->have_end = call->first_cell + call->cell_count;
     s->state = UNIT_GOOD;
-    latency_note(unit->store, env_now_ns(unit->store->env) - call->started_ns);
 }
 
 static void read_done(struct shard_call *call)
@@ -189,6 +189,7 @@ static void read_done(struct shard_call *call)
     }
     if (rc == ERRC_OK) {
         shard_good(unit, call);
+        latency_note(unit->store, env_now_ns(unit->store->env) - call->started_ns);
     } else if (rc == ERRC_LIMIT && ++s->limited < LIMITED_MAX) {
         s->state = UNIT_LIMITED;
     } else {
@@ -203,9 +204,8 @@ static void read_done(struct shard_call *call)
     }
 }
 
-static void shard_ask(struct read_unit *unit, unsigned shard, uint32_t first, uint32_t end)
+static struct shard_call *read_call_new(struct read_unit *unit, unsigned shard, uint32_t first, uint32_t end)
 {
-    struct unit_shard *s = &unit->shards[shard];
     uint16_t method = unit->fetches ? RPC_NODE_SHARD_FETCH : RPC_NODE_SHARD_READ;
     struct shard_call *call = shard_call_new(unit->store, unit->executor, method, &unit->where[shard], shard, unit, read_done);
     call->first_cell = first;
@@ -220,6 +220,13 @@ static void shard_ask(struct read_unit *unit, unsigned shard, uint32_t first, ui
         .cell_count = end - first,
     };
     node_shard_read_encode(&call->head, &message);
+    return call;
+}
+
+static void shard_ask(struct read_unit *unit, unsigned shard, uint32_t first, uint32_t end)
+{
+    struct unit_shard *s = &unit->shards[shard];
+    struct shard_call *call = read_call_new(unit, shard, first, end);
     s->state = UNIT_ASKED;
     s->ask_first = first;
     s->ask_end = end;
@@ -310,13 +317,19 @@ static int source_next(const struct read_unit *unit, uint32_t first, uint32_t en
     return -1;
 }
 
+static void run_include_wanted(const struct unit_shard *s, uint32_t *first, uint32_t *end)
+{
+    if (wanted(s) && s->want_first < *first) {
+        *first = s->want_first;
+    }
+    if (wanted(s) && s->want_end > *end) {
+        *end = s->want_end;
+    }
+}
+
 static void source_ask(struct read_unit *unit, unsigned shard, uint32_t first, uint32_t end)
 {
-    const struct unit_shard *s = &unit->shards[shard];
-    if (wanted(s)) {
-        first = s->want_first < first ? s->want_first : first;
-        end = s->want_end > end ? s->want_end : end;
-    }
+    run_include_wanted(&unit->shards[shard], &first, &end);
     shard_ask(unit, shard, first, end);
 }
 
@@ -533,6 +546,50 @@ void read_unit_hurry(struct read_unit *unit)
 void read_unit_start(struct read_unit *unit)
 {
     unit_step(unit);
+}
+
+/* ---- reading without waiting ---- */
+
+/* A failure leaves no trace: the ordinary call that follows reports it. A disk that was late needs such a call to clear its record. */
+static bool shard_take_from_memory(struct read_unit *unit, unsigned shard, uint32_t first, uint32_t end)
+{
+    struct rpc_direct *node = rpc_direct_of(unit->where[shard].channel);
+    if (node == NULL || unit->where[shard].late) {
+        return false;
+    }
+    struct shard_call *call = read_call_new(unit, shard, first, end);
+    call->call.head = enc_slice(&call->head);
+    const bool is_good = node->try_call(node, &call->call) && reply_check(unit, call) == ERRC_OK;
+    if (is_good) {
+        shard_good(unit, call);
+    }
+    shard_call_free(call);
+    return is_good;
+}
+
+void read_unit_take_from_memory(struct read_unit *unit)
+{
+    if (unit->store->ended || span_is_wanted(&unit->span)) { /* a trace shows every call */
+        return;
+    }
+    uint32_t lost_first, lost_end;
+    unsigned sources_needed = lost_run(unit, &lost_first, &lost_end) != 0 ? unit->extent->code.k : 0;
+    for (unsigned i = 0; i < shard_count(unit); i++) {
+        const struct unit_shard *s = &unit->shards[i];
+        if (s->state != UNIT_UNTRIED) {
+            continue;
+        }
+        uint32_t first = UINT32_MAX, end = 0;
+        if (sources_needed > 0) {
+            sources_needed--;
+            first = lost_first;
+            end = lost_end;
+        }
+        run_include_wanted(s, &first, &end);
+        if (first < end && !shard_take_from_memory(unit, i, first, end)) {
+            return;
+        }
+    }
 }
 
 /* ---- the cache ---- */

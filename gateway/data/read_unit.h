@@ -91,6 +91,8 @@ void read_unit_want(struct read_unit *unit, unsigned shard, uint32_t first, uint
 uint64_t read_unit_bytes(const struct read_unit *unit);
 /* Before the start: does without slow disks where others have all that is wanted. For who would rather decode than wait. */
 void read_unit_hurry(struct read_unit *unit);
+/* Before the start: takes the cells that a node of this process has in memory. If they suffice, the start makes the unit READY. */
+void read_unit_take_from_memory(struct read_unit *unit);
 /* Start and tick may change the state at once, without on_change: the owner looks. */
 void read_unit_start(struct read_unit *unit);
 /* Instead of hurry and start, for clients' reads: those follow only where unit->cached does not have it all, and the cache then gets it. */

@@ -7,6 +7,8 @@
 #define SLOW_BYTES (64u << 10) /* as of uploads: less than this in each of so many checks is slow (object_writer.c) */
 #define SLOW_CHECKS_MAX 5
 
+#define SEND_DECRYPTED_PARTS_MAX 2 /* pieces are decrypted as they are gathered, and two stay in the processor's cache */
+
 void object_stream_pin(struct object_stream *stream)
 {
     session_read_begin(request_store(stream->request)->session, &stream->pin);
@@ -172,8 +174,9 @@ static bool part_take(struct object_stream *stream, struct http_part *ret_part)
 static enum errc parts_gather(struct object_stream *stream, struct http_part *parts, size_t *ret_count)
 {
     enum errc code = ERRC_OK;
+    const size_t count_max = request_seal_of(&stream->seal) != NULL ? SEND_DECRYPTED_PARTS_MAX : SEND_PARTS_MAX;
     *ret_count = 0;
-    while (*ret_count < SEND_PARTS_MAX && !stream->at_end) {
+    while (*ret_count < count_max && !stream->at_end) {
         if (stream->unpaid.bytes.len == 0) {
             struct http_part piece;
             code = object_stream_next(stream, &piece.bytes, &piece.buffer);
