@@ -90,14 +90,28 @@ bool aead_ipsec_mb_agrees(IMB_MGR *candidate)
 }
 
 /* The library asks only the processor. The compiler's check also asks whether the kernel has enabled the registers. */
+static bool has_avx2(void)
+{
+    return __builtin_cpu_supports("avx2") && (imb_get_feature_flags() & IMB_CPUFLAGS_AVX2) == IMB_CPUFLAGS_AVX2;
+}
+
+static bool has_wide_vaes(void)
+{
+    return __builtin_cpu_supports("avx512f") && (imb_get_feature_flags() & IMB_CPUFLAGS_AVX512_T2) == IMB_CPUFLAGS_AVX512_T2;
+}
+
 static void manager_create(void)
 {
-    if (!__builtin_cpu_supports("avx512f") || (imb_get_feature_flags() & IMB_CPUFLAGS_AVX512_T2) != IMB_CPUFLAGS_AVX512_T2) {
+    if (!has_avx2()) {
         return;
     }
     IMB_MGR *candidate = alloc_mb_mgr(0);
     ASSERT(candidate != NULL);
-    init_mb_mgr_auto(candidate, NULL);
+    if (has_wide_vaes()) {
+        init_mb_mgr_auto(candidate, NULL);
+    } else {
+        init_mb_mgr_avx2(candidate); /* without VAES, its AVX-512 code is no faster */
+    }
     if (aead_ipsec_mb_agrees(candidate)) {
         manager = candidate;
     } else {
@@ -105,41 +119,42 @@ static void manager_create(void)
     }
 }
 
-static bool has_vaes(void)
+static bool has_manager(void)
 {
     (void)pthread_once(&manager_once, manager_create);
     return manager != NULL;
 }
 
-static void vaes_key(struct aead *aead, const uint8_t *key)
+static void manager_key(struct aead *aead, const uint8_t *key)
 {
     (aead->is_256 ? manager->gcm256_pre : manager->gcm128_pre)(key, &aead->key);
 }
 
-static void vaes_begin(struct aead *aead, const uint8_t *nonce, struct slice associated)
+static void manager_begin(struct aead *aead, const uint8_t *nonce, struct slice associated)
 {
     (aead->is_256 ? manager->gcm256_init : manager->gcm128_init)(&aead->key, &aead->message, nonce, associated.data, associated.len);
 }
 
-static void vaes_update(struct aead *aead, struct slice bytes, uint8_t *target)
+static void manager_update(struct aead *aead, struct slice bytes, uint8_t *target)
 {
     aes_gcm_enc_dec_update_t seal = aead->is_256 ? manager->gcm256_enc_update : manager->gcm128_enc_update;
     aes_gcm_enc_dec_update_t open = aead->is_256 ? manager->gcm256_dec_update : manager->gcm128_dec_update;
     (aead->way == AEAD_SEAL ? seal : open)(&aead->key, &aead->message, target, bytes.data, bytes.len);
 }
 
-static void vaes_end(struct aead *aead, uint8_t *ret_tag)
+static void manager_end(struct aead *aead, uint8_t *ret_tag)
 {
     aes_gcm_enc_dec_finalize_t seal = aead->is_256 ? manager->gcm256_enc_finalize : manager->gcm128_enc_finalize;
     aes_gcm_enc_dec_finalize_t open = aead->is_256 ? manager->gcm256_dec_finalize : manager->gcm128_dec_finalize;
     (aead->way == AEAD_SEAL ? seal : open)(&aead->key, &aead->message, ret_tag, AEAD_TAG_BYTES);
 }
 #else
-#define has_vaes() false
-#define vaes_key(...) UNREACHABLE()
-#define vaes_begin(...) UNREACHABLE()
-#define vaes_update(...) UNREACHABLE()
-#define vaes_end(...) UNREACHABLE()
+#define has_manager()       false
+#define has_wide_vaes()     false
+#define manager_key(...)    UNREACHABLE()
+#define manager_begin(...)  UNREACHABLE()
+#define manager_update(...) UNREACHABLE()
+#define manager_end(...)    UNREACHABLE()
 #endif
 
 /* ---- which ---- */
@@ -162,7 +177,10 @@ enum aead_kind aead_fastest(void)
 
 const char *aead_fastest_name(void)
 {
-    return has_vaes() ? "AES-128-GCM (VAES)" : aead_fastest() == AEAD_AES_128_GCM ? "AES-128-GCM" : "ChaCha20-Poly1305";
+    if (has_manager() && has_wide_vaes()) {
+        return "AES-128-GCM (VAES)";
+    }
+    return aead_fastest() == AEAD_AES_128_GCM ? "AES-128-GCM" : "ChaCha20-Poly1305";
 }
 
 /* ---- doors: OpenSSL fails for lack of memory only ---- */
@@ -174,7 +192,7 @@ static struct aead *aead_new_by(enum aead_library library, enum aead_kind kind, 
     aead->evp = NULL;
     aead->is_256 = kind == AEAD_AES_256_GCM;
     if (library == BY_IPSEC_MB) {
-        vaes_key(aead, key);
+        manager_key(aead, key);
         return aead;
     }
     aead->evp = EVP_CIPHER_CTX_new();
@@ -187,7 +205,7 @@ static struct aead *aead_new_by(enum aead_library library, enum aead_kind kind, 
 
 struct aead *aead_new(enum aead_kind kind, enum aead_way way, const uint8_t *key)
 {
-    return aead_new_by(kind != AEAD_CHACHA20_POLY1305 && has_vaes() ? BY_IPSEC_MB : BY_OPENSSL, kind, way, key);
+    return aead_new_by(kind != AEAD_CHACHA20_POLY1305 && has_manager() ? BY_IPSEC_MB : BY_OPENSSL, kind, way, key);
 }
 
 void aead_free(struct aead *aead)
@@ -211,7 +229,7 @@ static void evp_update(struct aead *aead, struct slice bytes, uint8_t *target)
 void aead_begin(struct aead *aead, const uint8_t nonce[AEAD_NONCE_BYTES], struct slice associated)
 {
     if (aead->evp == NULL) {
-        vaes_begin(aead, nonce, associated);
+        manager_begin(aead, nonce, associated);
         return;
     }
     int done = EVP_CipherInit_ex(aead->evp, NULL, NULL, NULL, nonce, -1);
@@ -224,7 +242,7 @@ void aead_begin(struct aead *aead, const uint8_t nonce[AEAD_NONCE_BYTES], struct
 void aead_update(struct aead *aead, struct slice bytes, uint8_t *target)
 {
     if (bytes.len > 0 && aead->evp == NULL) {
-        vaes_update(aead, bytes, target);
+        manager_update(aead, bytes, target);
     } else if (bytes.len > 0) {
         evp_update(aead, bytes, target);
     }
@@ -235,7 +253,7 @@ void aead_seal_end(struct aead *aead, uint8_t ret_tag[AEAD_TAG_BYTES])
     int len = 0;
     ASSERT(aead->way == AEAD_SEAL);
     if (aead->evp == NULL) {
-        vaes_end(aead, ret_tag);
+        manager_end(aead, ret_tag);
         return;
     }
     bool done = EVP_CipherFinal_ex(aead->evp, ret_tag, &len) == 1 &&
@@ -249,7 +267,7 @@ bool aead_open_end(struct aead *aead, const uint8_t tag[AEAD_TAG_BYTES])
     int len = 0;
     ASSERT(aead->way == AEAD_OPEN);
     if (aead->evp == NULL) {
-        vaes_end(aead, own);
+        manager_end(aead, own);
         return CRYPTO_memcmp(own, tag, AEAD_TAG_BYTES) == 0;
     }
     memcpy(own, tag, AEAD_TAG_BYTES);
