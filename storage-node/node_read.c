@@ -1,7 +1,7 @@
 /*
  * Reads: the calling thread tries the index cache and the page cache first; what is not in memory goes to the
- * disk's readers. No cell is handed out before its checksum was compared with the one in the index, and the
- * first cells of a small shard only together with the record header that names it.
+ * disk's readers. No cell is handed out before its checksum was compared with the one in the index, unless the gateway
+ * does that (gateway_checks_cells), and the first cells of a small shard only together with the record header that names it.
  */
 #include "storage-node/node_disk.h"
 
@@ -16,6 +16,7 @@
 #define JOINT_DISK_READ_BYTES_MAX (256u << 10) /* if they are not cached: a second read costs more than moving the cells */
 #define RELOCATED_RETRIES_MAX 4          /* compaction moved the record while it was being read */
 #define LIST_LIMIT_MAX 10000
+#define LEVEL_RECHECKS            11u /* gateways ask again with SHARD_FETCH when a cell does not match its checksum */
 
 static enum errc file_read(struct node_disk *disk, struct env_file *file, void *target, size_t len,
                            uint64_t offset, bool nowait, struct error *e)
@@ -60,6 +61,7 @@ struct shard_place {
     struct place_segment cells[1]; /* where the cells lie */
     uint64_t cells_offset;
     bool nowait;
+    bool skips_checksums;
     bool direct;                   /* files of its own, that read the disk and not memory (place_close) */
     struct spans *spans;           /* may be NULL */
 };
@@ -148,8 +150,8 @@ static enum errc cells_read_one(const struct shard_place *place, uint32_t first,
     if (rc == ERRC_OK && header) {
         rc = record_matches(&place->name, entry, place->log, head, e);
     }
-    if (rc == ERRC_OK && cells_verify(buffer_slice(buffer), slice_skip(entry->cell_crcs, 4 * (size_t)first),
-                                      entry->cell_bytes, count) != count) {
+    if (rc == ERRC_OK && !place->skips_checksums &&
+        cells_verify(buffer_slice(buffer), slice_skip(entry->cell_crcs, 4 * (size_t)first), entry->cell_bytes, count) != count) {
         rc = error_set(e, ERRC_CORRUPT, "a stored cell does not match its checksum on %s", place->disk->path);
     }
     if (rc != ERRC_OK) {
@@ -194,7 +196,7 @@ static enum errc read_cells(struct node_op *op, const struct shard_place *place,
         .shard_cell_count = entry->cell_count,
     };
     node_shard_read_reply_encode(&call->reply, &reply);
-    call->reply_checked = true;
+    call->reply_checked = !place->skips_checksums;
     return ERRC_OK;
 }
 
@@ -209,12 +211,21 @@ static bool place_changed(const struct shard_place *place)
     return changed;
 }
 
+/* Every gateway checks what it receives. Only one that asks again after a mismatch lets this node learn of the damage. */
+static bool gateway_checks_cells(const struct rpc_call *call)
+{
+    const struct rpc_peer *peer = call->peer;
+    return call->method == RPC_NODE_SHARD_READ && peer != NULL && peer->role == ROLE_GATEWAY && peer->level >= LEVEL_RECHECKS;
+}
+
 static enum errc read_try(struct node_op *op, bool nowait, struct error *e)
 {
     struct shard_place place = {
         .disk = op->disk,
         .name = { .extent = op->m.read.extent, .index = op->m.read.index },
         .nowait = nowait,
+        /* A gateway drops a late answer unread, so what had to wait for the disk is checked here. */
+        .skips_checksums = nowait && gateway_checks_cells(op->call),
     };
     struct enc memory = ENC_INIT;
     enum errc rc = ERRC_OK;

@@ -14,6 +14,7 @@
 #define LOOKUP_NS UINT64_C(1000000000) /* that a cache's disk is waited for */
 
 static void unit_step(struct read_unit *unit);
+static void shard_ask(struct read_unit *unit, unsigned shard, uint32_t first, uint32_t end);
 
 static unsigned shard_count(const struct read_unit *unit)
 {
@@ -190,6 +191,9 @@ static void read_done(struct shard_call *call)
     if (rc == ERRC_OK) {
         shard_good(unit, call);
         latency_note(unit->store, env_now_ns(unit->store->env) - call->started_ns);
+    } else if (call->status == ERRC_OK && call->call.method == RPC_NODE_SHARD_READ && !call->call.reply_checked) {
+        s->is_rechecked = true;
+        shard_ask(unit, call->shard, s->ask_first, s->ask_end);
     } else if (rc == ERRC_LIMIT && ++s->limited < LIMITED_MAX) {
         s->state = UNIT_LIMITED;
     } else {
@@ -206,7 +210,7 @@ static void read_done(struct shard_call *call)
 
 static struct shard_call *read_call_new(struct read_unit *unit, unsigned shard, uint32_t first, uint32_t end)
 {
-    uint16_t method = unit->fetches ? RPC_NODE_SHARD_FETCH : RPC_NODE_SHARD_READ;
+    uint16_t method = unit->fetches || unit->shards[shard].is_rechecked ? RPC_NODE_SHARD_FETCH : RPC_NODE_SHARD_READ;
     struct shard_call *call = shard_call_new(unit->store, unit->executor, method, &unit->where[shard], shard, unit, read_done);
     call->first_cell = first;
     call->span = unit->span;

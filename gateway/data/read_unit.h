@@ -11,7 +11,8 @@
  * marked are made from any k good ones; shards are asked until k are good or none is left.
  *
  * Every cell is checked against the CRC32C that came with it, unless a node of this process has just done so (rpc.h), and the reply
- * against the extent's record before use.
+ * against the extent's record before use. A node in another process may leave the check to us, so a wrong answer is asked for once more
+ * with SHARD_FETCH, which the node always checks. It then reports the damage, or sends good cells if they were damaged on the way.
  * A tiered extent counts as a single shard whose cells are its blocks, and is fetched by tier_read.h.
  * Thread: its executor. on_change runs there, never inside a call of the owner.
  */
@@ -38,6 +39,7 @@ struct unit_shard {
     uint32_t have_first, have_end; /* of the buffer */
     struct buffer *buffer;
     unsigned limited;              /* times that the node said LIMIT */
+    bool is_rechecked;             /* an answer was wrong, so the node is asked to check the cells itself */
     uint64_t asked_ns;
 };
 

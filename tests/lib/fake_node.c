@@ -343,6 +343,7 @@ static enum errc serve(struct fake_node *node, struct rpc_call *call)
     case RPC_NODE_SHARD_WRITE:  return serve_write(node, call);
     case RPC_NODE_SHARD_COMMIT: return serve_commit(node, call);
     case RPC_NODE_SHARD_ABORT:  return serve_abort(node, call);
+    case RPC_NODE_SHARD_FETCH:
     case RPC_NODE_SHARD_READ:   return serve_read(node, call);
     case RPC_NODE_SHARD_STAT:   return serve_stat(node, call);
     case RPC_NODE_SHARD_VERIFY: return serve_verify(node, call);
