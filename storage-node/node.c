@@ -212,6 +212,7 @@ static enum errc op_decode(struct node_op *op, struct disk_id *ret_disk)
         return rc;
     case RPC_NODE_SHARD_READ:
     case RPC_NODE_SHARD_FETCH:
+    case RPC_NODE_SHARD_PREFETCH:
         rc = node_shard_read_decode(head, &op->m.read);
         *ret_disk = op->m.read.disk;
         return rc;
@@ -299,7 +300,8 @@ static bool op_enqueue(struct node_op *op)
 {
     struct node_disk *disk = op->disk;
     uint64_t bytes = op->call->head.len + call_payload_bytes(op->call);
-    bool cells = op->call->method == RPC_NODE_SHARD_READ || op->call->method == RPC_NODE_SHARD_FETCH;
+    bool cells =
+        op->call->method == RPC_NODE_SHARD_READ || op->call->method == RPC_NODE_SHARD_FETCH || op->call->method == RPC_NODE_SHARD_PREFETCH;
     op->reading = cells || op->call->method == RPC_NODE_SHARD_STAT || op->call->method == RPC_NODE_SHARD_VERIFY ||
                   op->call->method == RPC_NODE_SHARD_LIST;
     if (cells) {
@@ -336,6 +338,9 @@ static void op_dispatch(struct node_op *op)
         break;
     case RPC_NODE_SHARD_FETCH:
         read_fetch(op);
+        break;
+    case RPC_NODE_SHARD_PREFETCH:
+        read_prefetch(op);
         break;
     default:
         read_submit(op);

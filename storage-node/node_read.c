@@ -16,6 +16,9 @@
 #define JOINT_DISK_READ_BYTES_MAX (256u << 10) /* if they are not cached: a second read costs more than moving the cells */
 #define RELOCATED_RETRIES_MAX 4          /* compaction moved the record while it was being read */
 #define LIST_LIMIT_MAX 10000
+#define PREFETCH_BYTES_MAX        (16u << 20) /* of one call */
+#define PREFETCH_READ_BYTES       (2u << 20)
+#define PREFETCH_QUEUE_DIVISOR    8   /* prefetches are dropped when the read queue is fuller than this part of its limit */
 #define LEVEL_RECHECKS            11u /* gateways ask again with SHARD_FETCH when a cell does not match its checksum */
 
 static enum errc file_read(struct node_disk *disk, struct env_file *file, void *target, size_t len,
@@ -295,6 +298,63 @@ void read_fetch(struct node_op *op)
     if (node_op_await(op)) {
         executor_post(op->disk->care_executor, &op->task);
     }
+}
+
+/* ---- prefetching ---- */
+
+/* Reads and discards the bytes, unless the last one is in memory already. */
+static enum errc prefetch_piece(const struct shard_place *place, uint64_t offset, size_t len, struct error *e)
+{
+    uint8_t last;
+    if (file_read(place->disk, place->cells->file, &last, 1, offset + len - 1, true, e) == ERRC_OK) {
+        return ERRC_OK;
+    }
+    struct buffer *scratch = buffer_new(len);
+    enum errc rc = file_read(place->disk, place->cells->file, scratch->data, len, offset, false, e);
+    buffer_unref(scratch);
+    return rc;
+}
+
+static void prefetch_cells(const struct shard_place *place, const struct node_shard_read *message, struct error *e)
+{
+    const uint64_t first = (uint64_t)message->first_cell * place->entry.cell_bytes;
+    const uint64_t bytes = (uint64_t)message->cell_count * place->entry.cell_bytes;
+    uint64_t end = first + (bytes < PREFETCH_BYTES_MAX ? bytes : PREFETCH_BYTES_MAX);
+    if (end > place->entry.shard_bytes) {
+        end = place->entry.shard_bytes;
+    }
+    enum errc rc = ERRC_OK;
+    for (uint64_t at = first; at < end && rc == ERRC_OK; at += PREFETCH_READ_BYTES) {
+        rc = prefetch_piece(place, place->cells_offset + at, end - at < PREFETCH_READ_BYTES ? end - at : PREFETCH_READ_BYTES, e);
+    }
+}
+
+/* A failure shows again in the read that follows, which reports it. */
+static void prefetch_run(struct task *task)
+{
+    struct node_op *op = container_of(task, struct node_op, task);
+    struct shard_place place = { .disk = op->disk, .name = { .extent = op->m.read.extent, .index = op->m.read.index } };
+    struct enc memory = ENC_INIT;
+    const unsigned slot = grace_enter(op->disk->segments);
+    if (!atomic_load(&op->disk->closing) && disk_readable(op->disk) && place_find(&place, &memory, &op->error) == ERRC_OK) {
+        prefetch_cells(&place, &op->m.read, &op->error);
+    }
+    grace_leave(op->disk->segments, slot);
+    enc_free(&memory);
+    node_op_finish(op, ERRC_OK);
+}
+
+/* Like repairs, prefetches leave the disk's readers free for clients that are waiting. */
+void read_prefetch(struct node_op *op)
+{
+    if (atomic_load(&op->disk->read_queue_bytes) > op->disk->options.queue_bytes_max / PREFETCH_QUEUE_DIVISOR) {
+        node_op_finish(op, ERRC_LIMIT);
+        return;
+    }
+    rpc_call_finish(op->call, ERRC_OK);
+    op->call = NULL;
+    op->task.run = prefetch_run;
+    executor_post(op->disk->care_executor, &op->task);
 }
 
 /* ---- whole shards ---- */

@@ -14,6 +14,7 @@
 #define BYTES_MAX (256u << 20)
 #define CONNECT_MS 3000
 #define IDLE_MS 60000
+#define LEVEL_PREFETCH    11u
 #define RETIRED_MAX 16 /* beyond them, nothing new is connected before one has ended */
 
 /* ---- the end of a call ---- */
@@ -209,14 +210,24 @@ static void lane_fail(struct lane *lane, enum errc code, const char *what, const
     }
 }
 
+/* An older node would log every prefetch as a refused call, and only the link knows the node's level. */
+static void call_send(struct client_call *self, struct link *link)
+{
+    list_remove(&self->node);
+    if (self->call->method == RPC_NODE_SHARD_PREFETCH && link->peer_level < LEVEL_PREFETCH) {
+        call_fail(self, ERRC_UNSUPPORTED, "the peer is of an older release", NULL);
+        return;
+    }
+    link_send(link, self);
+}
+
 void lane_pump(struct lane *lane, struct rpc_client *client)
 {
     while (!list_empty(&lane->waiting)) {
         struct client_call *call = container_of(lane->waiting.next, struct client_call, node);
         struct link *link = lane_follow(lane, client, call->call->order);
         if (link != NULL) {
-            list_remove(&call->node);
-            link_send(link, call);
+            call_send(call, link);
             continue;
         }
         link = lane_pick(lane, client);
@@ -231,8 +242,7 @@ void lane_pump(struct lane *lane, struct rpc_client *client)
         if (link == NULL) {
             return; /* goes on when the link is ready or has failed */
         }
-        list_remove(&call->node);
-        link_send(link, call);
+        call_send(call, link);
     }
 }
 

@@ -61,6 +61,7 @@ struct link {
     bool silent;         /* a call ended without a sign of the peer: what it was sent may be on its way still */
     struct tls_stream *stream;
     struct rpc_served peer; /* role and node, from its certificate */
+    uint16_t peer_level;    /* from its HELLO */
     uint64_t generation; /* of the TLS context */
     uint64_t received_ns; /* last time that bytes came */
     struct rpc_reader reader;

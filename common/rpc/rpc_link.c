@@ -131,6 +131,7 @@ static void hello_received(struct link *self, const struct rpc_frame *frame)
     } else if (rpc_hello_decode(slice_of(frame->head, frame->header.head_bytes), &theirs, &e) == ERRC_OK &&
                rpc_hello_agree(&self->client->hello, &theirs, &version, &e) == ERRC_OK) {
         self->reader.version = version;
+        self->peer_level = theirs.level;
         self->state = LINK_READY;
         (void)atomic_fetch_add(&self->client->connections, 1);
         timer_start(self->client->executor, &self->clock, self->client->config.idle_ms);

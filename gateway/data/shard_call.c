@@ -49,6 +49,10 @@ void shard_call_free(struct shard_call *call)
 static void call_on_done(struct rpc_call *rpc)
 {
     struct shard_call *call = rpc->data;
+    if (rpc->method == RPC_NODE_SHARD_PREFETCH) { /* its outcome says nothing about the disk */
+        shard_call_free(call);
+        return;
+    }
     call->status = rpc->status;
     if (span_is_wanted(&call->span)) {
         rpc_span_tell(&call->span, rpc, call->started_ns, &call->disk);

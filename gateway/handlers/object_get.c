@@ -21,6 +21,8 @@
 #include "gateway/request/website.h"
 
 #include "common/base/assert.h"
+#include "common/base/crc64nvme.h"
+#include "gateway/data/shard_prefetch.h"
 #include "gateway/s3/s3_multipart.h"
 #include "gateway/s3/s3_range.h"
 
@@ -44,6 +46,7 @@ struct get_state {
     struct meta_object_reply reply; /* its slices live as long as the request */
     struct s3_range range;
     bool is_partial;
+    struct byte_range ahead; /* to prefetch, because the range continues earlier ones */
 
     struct object_stream stream;
     unsigned tries;              /* starts over after an overwrite in between */
@@ -174,6 +177,44 @@ static void get_not_modified(struct request *r, const struct get_state *state)
     request_reply_empty(r, 304);
 }
 
+/* ---- sequential ranges ---- */
+
+STATIC_ASSERT(RANGE_RUN_BYTES_MIN >= INLINE_BYTES_MAX, "a query that is extended returns no inline bytes");
+
+static uint64_t object_hash(const struct request *r)
+{
+    return crc64nvme_update(crc64nvme(r->s3.bucket.data, r->s3.bucket.len), r->s3.key.data, r->s3.key.len);
+}
+
+/* Extends the stretch to ask for, so that the same query finds the extents to prefetch. A gateway's cache may have the bytes already. */
+static void ahead_plan(struct request *r, struct get_state *state, struct s3_range *stretch)
+{
+    const struct byte_range range = { stretch->offset, stretch->offset + stretch->len };
+    if (!state->asked_data || range.first == range.end || range.end >= WHOLE || request_config(r)->edge_cache != NULL) {
+        return;
+    }
+    state->ahead = range_runs_plan(r->gateway->range_runs, object_hash(r), range);
+    if (state->ahead.end > range.end) {
+        stretch->len = state->ahead.end - range.first;
+    }
+}
+
+/* Runs when the range's first bytes are here, so it cannot delay them, and a request that is refused causes no reads. */
+static void ahead_start(struct request *r, const struct get_state *state)
+{
+    const struct byte_range range = { state->range.offset, state->range.offset + state->range.len };
+    if (state->is_partial && range.end < state->reply.row.size) {
+        range_runs_note(r->gateway->range_runs, object_hash(r), range, state->ahead);
+        shard_prefetch(request_store(r), r->executor, &state->reply, state->ahead);
+    }
+}
+
+static void get_send(struct request *r)
+{
+    ahead_start(r, r->state);
+    get_start(r);
+}
+
 /* ---- from the record to the answer ---- */
 
 static void get_answer(struct request *r, struct get_state *state)
@@ -193,7 +234,7 @@ static void get_answer(struct request *r, struct get_state *state)
     if (state->reply.inline_bytes.len == state->reply.row.size) { /* at an edge, or sealed: more than was asked for */
         state->reply.inline_bytes = slice_of(state->reply.inline_bytes.data + state->range.offset, state->range.len);
     }
-    object_stream_send(&state->stream, &state->reply, &more, &state->range, get_start);
+    object_stream_send(&state->stream, &state->reply, &more, &state->range, get_send);
 }
 
 static void get_ask(struct request *r, struct get_state *state);
@@ -399,6 +440,7 @@ static void get_ask(struct request *r, struct get_state *state)
 {
     struct s3_range stretch = { 0, WHOLE };
     state->asked_data = state->edge.wants_all || (state->wants_data && stretch_guess(state, &stretch));
+    ahead_plan(r, state, &stretch);
     struct meta_query query = {
         .type = META_QRY_OBJECT,
         .bucket = r->s3.bucket,

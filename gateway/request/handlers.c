@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/base64.h"
 #include "common/base/mem.h"
+#include "gateway/data/range_runs.h"
 #include "gateway/request/dispatch.h"
 #include "gateway/request/gateway_state.h"
 #include "gateway/request/handler_request.h"
@@ -25,6 +26,7 @@ struct gateway *gateway_create(const struct gateway_config *config)
     gateway->cipher = block_cipher_create(config->version_key);
     gateway->rates = rate_meters_create();
     gateway->meters = bucket_meters_create();
+    gateway->range_runs = range_runs_create();
     gateway->listings = listing_turns_create(config->loop_count);
     transform_view_init(&gateway->transforms, config->transform_caller != NULL);
     account_canonical_id(gateway->config.account, gateway->canonical_id);
@@ -64,6 +66,7 @@ void gateway_destroy(struct gateway *gateway)
     }
     ASSERT(gateway->watch == NULL);
     rate_meters_destroy(gateway->rates);
+    range_runs_destroy(gateway->range_runs);
     listing_turns_destroy(gateway->listings);
     bucket_meters_destroy(gateway->meters);
     transform_view_done(&gateway->transforms);
