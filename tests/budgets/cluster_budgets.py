@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What a large PUT and GET cost all processes of a cluster together, in copies and in calls to the system.
+"""What a large PUT and GET cost all processes of a cluster together, in copies, checksums and calls to the system.
 
     tests/budgets/cluster_budgets.py
 
@@ -7,8 +7,10 @@ How many reads a socket takes is the scheduler's choice, so these are bounds of 
 """
 import os
 import shutil
+import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 sys.dont_write_bytecode = True
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -17,18 +19,30 @@ sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib"), os.path.join(ROOT
 from counter import Counter, Skip, equal, true  # noqa: E402
 from local_cluster import Cluster  # noqa: E402
 from meters import Calls, Memory, threads  # noqa: E402
+from page_cache import need_reads_from_memory  # noqa: E402
 from run_budgets import LIBRARY, need_library  # noqa: E402
 from s3http import S3  # noqa: E402
 
 MIB = 32
 BODY = os.urandom(MIB << 20)
-WIRE = {"PUT": 1.5, "GET": 1}  # bytes between gateway and storage nodes for each of the object, at 4+2
-INTO_CELLS = {"PUT": 1, "GET": 0}  # copies
+WIRE = {"PUT": 1.5, "GET": 1, "ranges": 1}  # bytes between gateway and storage nodes for each of the object, at 4+2
+INTO_CELLS = {"PUT": 1, "GET": 0, "ranges": 0}  # copies
 RESTS = 1 / 3  # of the bytes on the wire: a read of 64 KiB or more may end in a record of 16 KiB, which is moved to the front
 CALLS_A_MIB = 32  # of the gateway's loops to the nodes, for each on the wire; one for each record would be 64
+RANGE_BYTES = 4 << 20
+CHECKS_MAX = 1.5  # of each byte of a GET, with room for hedged reads; a check at the node too would make it 2
+
+
+def read_ranges(s3: S3) -> None:
+    """They are sequential, so they cause prefetches."""
+    for first in range(0, len(BODY), RANGE_BYTES):
+        end = first + RANGE_BYTES
+        true(s3.get("budgets", "k", {"range": f"bytes={first}-{end - 1}"}).body == BODY[first:end], "a range")
 
 
 def sender(s3, verb):
+    if verb == "ranges":
+        return lambda: read_ranges(s3)
     if verb == "PUT":
         return lambda: equal(s3.put("budgets", "k", BODY).status, 200, "PUT")
     return lambda: true(s3.get("budgets", "k").body == BODY, "GET")
@@ -55,17 +69,38 @@ def calls(meter, cluster, s3, verb):
     true(0 < found <= CALLS_A_MIB, f"{found:.1f} calls for each MiB")
 
 
+def with_crc_counter(environment: dict[str, str], crc_file: Path) -> dict[str, str]:
+    library = crc_file.with_suffix(".so")
+    subprocess.run(["cc", "-shared", "-fPIC", "-O2", "-o", library, Path(__file__).with_name("crc_counter.c")], check=True)
+    crc_file.write_bytes(bytes(8))
+    return environment | {"LD_PRELOAD": f"{environment['LD_PRELOAD']} {library}", "CAIRN_CRC_COUNTER": str(crc_file)}
+
+
+def checks(crc_file: Path, s3: S3) -> None:
+    need_reads_from_memory(crc_file)
+    found = []
+    for _ in range(3):
+        before = int.from_bytes(crc_file.read_bytes(), sys.byteorder)
+        sender(s3, "GET")()
+        found.append((int.from_bytes(crc_file.read_bytes(), sys.byteorder) - before) / len(BODY))
+    print(f"GET: each byte is checked {min(found):.2f} times")
+    true(1 <= min(found) <= CHECKS_MAX, f"each byte is checked {min(found):.2f} times")
+
+
 def main():
     counter = Counter("cluster budgets")
     need_library()
     with tempfile.TemporaryDirectory(prefix="cairn-budgets-") as folder:
         memory = Memory(folder, LIBRARY)
-        with Cluster("--voters", "1", "--disks", "1", "--gateways", "1", environment=memory.server["env"]) as cluster:
+        crc_file = Path(folder, "crc")
+        environment = with_crc_counter(memory.server["env"], crc_file)
+        with Cluster("--voters", "1", "--disks", "1", "--gateways", "1", environment=environment) as cluster:
             s3 = S3("127.0.0.1", int(cluster.url.rpartition(":")[2]), cluster.shown["access_key"], cluster.shown["secret_key"])
             equal(s3.make_bucket("budgets").status, 200, "make bucket")
             for verb in WIRE:
                 counter.case(f"{verb}: copies", copies, memory, cluster, s3, verb)
                 counter.case(f"{verb}: calls", calls, Calls(folder), cluster, s3, verb)
+            counter.case("GET: checksums", checks, crc_file, s3)
     counter.finish()
 
 
