@@ -18,6 +18,7 @@
 #include <string.h>
 
 #define BLOOM_BITS_PER_KEY 10
+#define MEMTABLE_BLOOM_RATIO   0.01
 #define BLOCK_BYTES (16u << 10)
 #define BLOCKS_PER_TABLE_MIN 32      /* of tables that were asked to be small */
 #define BLOB_FILE_BYTES (64ull << 20)
@@ -445,9 +446,26 @@ static void rocks_log_silence(rocksdb_options_t *options)
 #endif
 }
 
+/*
+ * Searching the memtable is most of the cost of a write, and of a get of a new key. A key's first byte names its table, within which
+ * consecutive writes tend to be close, so each table remembers where it inserted last. The C API has that option only as text.
+ */
+static rocksdb_options_t *rocks_memtable_options(void)
+{
+    rocksdb_options_t *defaults = rocksdb_options_create();
+    rocksdb_options_t *options = rocksdb_options_create();
+    char *text = NULL;
+    rocksdb_get_options_from_string(defaults, "memtable_insert_with_hint_prefix_extractor=capped:1", options, &text);
+    (void)rocks_check(text, NULL, "insert hints"); /* without them, writes are only slower */
+    rocksdb_options_destroy(defaults);
+    rocksdb_options_set_memtable_whole_key_filtering(options, 1);
+    rocksdb_options_set_memtable_prefix_bloom_size_ratio(options, MEMTABLE_BLOOM_RATIO);
+    return options;
+}
+
 static rocksdb_options_t *rocks_options(const struct kv_options *given)
 {
-    rocksdb_options_t *options = rocksdb_options_create();
+    rocksdb_options_t *options = rocks_memtable_options();
     rocksdb_options_set_create_if_missing(options, given->create ? 1 : 0);
     rocksdb_options_set_paranoid_checks(options, 1);
     rocksdb_options_set_write_buffer_size(
