@@ -78,11 +78,6 @@ struct port_open {
     struct error *e;
 };
 
-static void service_route(struct rpc_server *port, uint16_t service, struct rpc_channel *channel)
-{
-    rpc_server_route(port, service, RPC_SERVICE_LAST(service), channel);
-}
-
 /* Of this voter's state: what it answers may say more than an older program can read. */
 static unsigned level_spoken(void *voter)
 {
@@ -119,8 +114,8 @@ static void port_open_there(void *data)
     }
     if (server->voter != NULL) {
         cluster_service_init(server, admin_forwarded);
-        service_route(cluster->port, RPC_SERVICE_META, voter_channel(server->voter));
-        service_route(cluster->port, RPC_SERVICE_CLUSTER, &cluster->service);
+        rpc_server_route_parallel(cluster->port, RPC_SERVICE_META, RPC_SERVICE_LAST(RPC_SERVICE_META), voter_channel(server->voter));
+        rpc_server_route(cluster->port, RPC_SERVICE_CLUSTER, RPC_SERVICE_LAST(RPC_SERVICE_CLUSTER), &cluster->service);
     } else {
         removed_gateways_load(server);
         cluster_node_service_init(server);
@@ -140,7 +135,7 @@ static enum errc step_port(struct server *server, struct error *e)
     struct port_open open = { .server = server, .e = e };
     enum errc rc = loop_create(server->env, "rpc-in", &cluster->in_loop, e);
     rc = rc == ERRC_OK ? loop_start(cluster->in_loop, e) : rc;
-    if (rc == ERRC_OK && server->node != NULL) {
+    if (rc == ERRC_OK) {
         rc = server_loops_start(server, "rpc-in", server_threads(server) - 1, cluster->port_loops, &cluster->port_loop_count, e);
     }
     if (rc == ERRC_OK) {

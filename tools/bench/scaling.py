@@ -57,7 +57,9 @@ class Meter:
     def read(self):
         seen = collections.Counter({("leader", "entries"): read_metric(self.admin, "cairn_raft_commit_index")})
         for pid, role in self.processes:
-            seen.update({(role, thread): seconds for thread, seconds in thread_seconds(pid).items() if thread != SCRUB})
+            for thread, seconds in thread_seconds(pid).items():
+                if thread != SCRUB:
+                    seen[role, "rpc-in" if thread.startswith("rpc-in") else thread] += seconds
             with open(f"/proc/{pid}/io", encoding="ascii") as f:
                 seen[role, "received"] += int(next(f).split()[1])  # read by system calls
         return seen
