@@ -4,11 +4,12 @@
  *   decode -> done before? -> apply_NAME() of apply_*.c -> outcome OK: extents, counters, result by name join the batch
  *                                   -> any other: the batch is emptied, memory goes back
  *          -> chain hash, position and counters join -> one kv write -> result
+ *
+ * Within a draft (machine_draft.h), the hash and the write are left to its later steps.
  */
 #include "metadata/machine/machine.h"
 
 #include "common/base/assert.h"
-#include "common/base/bytes.h"
 #include "common/base/mem.h"
 #include "metadata/machine/disk_groups.h"
 #include "metadata/machine/index_rows.h"
@@ -125,20 +126,17 @@ void machine_kv_ranges(struct kv_options *options)
     options->ranges_end = slice_of(&end, 1);
 }
 
-static void journals_stamp(struct machine *m)
-{
-    atomic_store(&m->journals_stamp, (m->position.index << 20) + m->position.sub + 1); /* an entry has fewer than 2^20 commands */
-}
-
 enum errc machine_open(struct kv *kv, struct machine **ret_machine, struct error *e)
 {
     struct machine *m = mem_zalloc(sizeof(*m));
-    m->kv = kv;
-    m->batch = kv->vt->batch_create(kv);
+    m->kv = m->store = kv;
+    m->batch = m->store_batch = kv->vt->batch_create(kv);
+    m->drafts = machine_drafts_create(kv);
     spin_lock_init(&m->view);
     read_cache_init(&m->cache);
     arena_init(&m->arena, MACHINE_ARENA_BYTES);
     digest_init(&m->digest, DIGEST_SHA256);
+    digest_init(&m->chain_digest, DIGEST_SHA256);
     enum errc rc = state_load(m, e);
     if (rc == ERRC_OK) {
         rc = machine_level_load(m, e);
@@ -174,7 +172,10 @@ enum errc machine_open(struct kv *kv, struct machine **ret_machine, struct error
     m->scratch_used = 0;
     machine_bucket_caches_fit(m);
     atomic_store(&m->applied_index, m->position.index);
-    journals_stamp(m);
+    m->decided = (struct machine_place){ m->position.index, m->position.sub };
+    memcpy(m->chain, m->position.chain, sizeof(m->chain));
+    atomic_store(&m->journals_stamp, machine_place_stamp(m->decided));
+    atomic_store(&m->written_level, machine_level(m));
     *ret_machine = m;
     return ERRC_OK;
 }
@@ -184,8 +185,11 @@ void machine_close(struct machine *m)
     if (m == NULL) {
         return;
     }
-    m->kv->vt->batch_destroy(m->batch);
+    machine_drafts_destroy(m->drafts);
+    m->store->vt->batch_destroy(m->store_batch);
+    enc_free(&m->state_record);
     digest_done(&m->digest);
+    digest_done(&m->chain_digest);
     arena_done(&m->arena);
     for (unsigned i = 0; i < SCRATCH_MAX; i++) {
         enc_free(&m->scratch[i]);
@@ -297,56 +301,28 @@ static enum errc finish_effects(struct apply *a)
     return rc;
 }
 
-static void chain_advance(struct machine *m, uint64_t index, uint32_t sub, struct slice batch)
+static enum errc commit_directly(struct machine *m, struct slice counters, struct error *e)
 {
-    uint8_t at[12];
-    uint8_t hash[SHA256_BYTES];
-    store_le64(at, index);
-    store_le32(at + 8, sub);
-    digest_update(&m->digest, m->position.chain, sizeof(m->position.chain));
-    digest_update(&m->digest, at, sizeof(at));
-    digest_update(&m->digest, batch.data, batch.len);
-    struct enc *counters = machine_record(m);
-    record_counters_append(counters, &m->counters);
-    digest_update(&m->digest, counters->data, counters->len);
-    digest_final(&m->digest, hash);
-    memcpy(m->position.chain, hash, sizeof(m->position.chain));
+    struct machine_update update = { .buckets_changed = false };
+    machine_update_add(m, &update);
+    machine_chain_advance(m, m->decided, m->store->vt->batch_bytes(m->store_batch), counters, &update);
+    const enum errc rc = machine_update_write(m, &update, e);
+    m->position = update.position;
+    enc_free(&update.map_changes);
+    return rc;
 }
 
-/* Adds position and counters to the batch and writes it: the command has happened. */
+/* The command has happened: the next one sees its effects. */
 static enum errc commit(struct machine *m, uint64_t index, uint32_t sub, struct error *e)
 {
-    struct key key;
-    struct enc *value = machine_scratch(m);
     enum errc rc = map_log_prepare(m->map_log, m->kv, e);
     if (rc != ERRC_OK) {
         return rc;
     }
-    chain_advance(m, index, sub, m->kv->vt->batch_bytes(m->batch));
-    m->position.index = index;
-    m->position.sub = sub;
-    key_begin(&key, TABLE_STATE);
-    record_state_encode(value, machine_level(m), &m->position, &m->counters);
-    m->kv->vt->batch_put(m->batch, key_slice(&key), enc_slice(value));
-    if (m->buckets_changed) {
-        read_cache_clear(&m->cache);
-    }
-    machine_view_lock(m);
-    atomic_fetch_add(&m->writes, 1);
-    rc = m->kv->vt->write(m->kv, m->batch, e);
-    if (rc == ERRC_OK) {
-        map_log_publish(m->map_log, m->counters.revision);
-    }
-    if (m->buckets_changed) { /* what was read before the write: gone before any query can be told the new index */
-        read_cache_clear(&m->cache);
-    }
-    if (m->journals_changed) {
-        journals_stamp(m);
-    }
-    atomic_store(&m->applied_index, index);
-    atomic_fetch_add(&m->writes, 1);
-    machine_view_unlock(m);
-    return rc;
+    struct enc *counters = machine_record(m);
+    record_counters_append(counters, &m->counters);
+    m->decided = (struct machine_place){ index, sub };
+    return m->draft != NULL ? machine_draft_commit(m->draft, enc_slice(counters), e) : commit_directly(m, enc_slice(counters), e);
 }
 
 static enum errc apply_command(struct machine *m, uint64_t index, uint32_t sub, struct slice command,
@@ -395,6 +371,7 @@ static enum errc apply_command(struct machine *m, uint64_t index, uint32_t sub, 
 
 static void command_begin(struct machine *m)
 {
+    ASSERT(m->draft != NULL || machine_drafts_are_closed(m->drafts));
     m->scratch_used = 0;
     m->buckets_changed = false;
     m->journals_changed = false;
@@ -408,7 +385,7 @@ static void command_begin(struct machine *m)
 
 static bool behind(const struct machine *m, uint64_t index, uint32_t sub)
 {
-    return index < m->position.index || (index == m->position.index && sub <= m->position.sub);
+    return index < m->decided.index || (index == m->decided.index && sub <= m->decided.sub);
 }
 
 enum errc machine_apply(struct machine *m, uint64_t index, uint32_t sub, struct slice command,
@@ -417,7 +394,7 @@ enum errc machine_apply(struct machine *m, uint64_t index, uint32_t sub, struct 
     if (m->broken) {
         return error_set(e, ERRC_INTERNAL, "the state machine stopped at an earlier error");
     }
-    if (m->position.index > 0 && behind(m, index, sub)) {
+    if (m->decided.index > 0 && behind(m, index, sub)) {
         return ERRC_OK;
     }
     ASSERT(index > 0);
@@ -432,7 +409,7 @@ enum errc machine_skip_to(struct machine *m, uint64_t index, uint32_t sub, struc
     if (m->broken) {
         return error_set(e, ERRC_INTERNAL, "the state machine stopped at an earlier error");
     }
-    if (m->position.index > 0 && behind(m, index, sub)) {
+    if (m->decided.index > 0 && behind(m, index, sub)) {
         return ERRC_OK;
     }
     ASSERT(index > 0);

@@ -56,7 +56,7 @@ void machine_check(struct apply *a)
     const struct machine *m = a->m;
     const struct meta_status *before = &a->counters_before.status;
     const struct meta_status *now = &m->counters.status;
-    ASSERT(m->position.index == a->index && atomic_load(&m->applied_index) == a->index);
+    ASSERT(m->decided.index == a->index && (m->draft != NULL || atomic_load(&m->applied_index) == a->index));
     ids_check(&a->counters_before, &m->counters);
     ASSERT(now->extents - before->extents == extents_by_state(now) - extents_by_state(before));
     bucket_check(a, before, now);

@@ -88,7 +88,7 @@ enum errc read_bucket(struct reader *r, struct meta_bucket *ret_bucket)
     uint64_t generation;
     uint64_t tag = read_cache_tag(r->query->bucket, r->query->bucket_id);
     enc_reset(&r->name);
-    if (read_cache_get(&r->m->cache, tag, &r->name, &generation) &&
+    if (read_cache_get(&r->m->cache, tag, &r->name, &generation) && !r->skips_cache &&
         record_bucket_decode(enc_slice(&r->name), ret_bucket) == ERRC_OK && bucket_is(r, ret_bucket)) {
         return ERRC_OK;
     }
@@ -164,13 +164,33 @@ static enum errc attempt(struct reader *r, read_fn read, size_t reply_at, bool *
     return rc;
 }
 
+/*
+ * A large batch takes milliseconds to write, but becomes visible at one instant, and with a new state row. If that row is unchanged, the
+ * attempt has read one state and need not wait for the writer. Only the cache could still hold an older one.
+ */
+static enum errc attempt_again(struct reader *r, read_fn read, size_t reply_at, bool *ret_moved)
+{
+    struct key key;
+    struct enc before = ENC_INIT, after = ENC_INIT;
+    key_begin(&key, TABLE_STATE);
+    r->skips_cache = true;
+    const bool is_known = r->kv->vt->get(r->kv, key_slice(&key), r->cached_only, &before, NULL) == ERRC_OK;
+    const enum errc rc = attempt(r, read, reply_at, ret_moved);
+    if (rc == ERRC_OK && *ret_moved && is_known && r->kv->vt->get(r->kv, key_slice(&key), r->cached_only, &after, NULL) == ERRC_OK) {
+        *ret_moved = !slice_equal(enc_slice(&before), enc_slice(&after));
+    }
+    enc_free(&before);
+    enc_free(&after);
+    return rc;
+}
+
 static enum errc run(struct reader *r, read_fn read)
 {
     size_t reply_at = r->reply->len;
     bool moved = true;
-    enum errc rc = ERRC_OK;
-    for (unsigned i = 0; moved && i < READ_ATTEMPTS; i++) {
-        rc = attempt(r, read, reply_at, &moved);
+    enum errc rc = attempt(r, read, reply_at, &moved);
+    for (unsigned i = 1; moved && i < READ_ATTEMPTS; i++) {
+        rc = attempt_again(r, read, reply_at, &moved);
     }
     if (moved) {
         machine_view_lock(r->m);
@@ -200,8 +220,9 @@ enum errc machine_query(struct machine *m, struct slice query, bool cached_only,
     if (read == NULL) {
         return error_set(e, ERRC_FORMAT, "metadata query of unknown type %u", decoded.type);
     }
-    struct reader r = { .m = m, .kv = m->kv, .cached_only = cached_only, .e = e, .arena = &arena,
-                        .query = &decoded, .reply = ret_reply };
+    struct reader r = {
+        .m = m, .kv = m->store, .cached_only = cached_only, .e = e, .arena = &arena, .query = &decoded, .reply = ret_reply
+    };
     rc = run(&r, read);
     enc_free(&r.row);
     enc_free(&r.body);

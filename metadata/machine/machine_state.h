@@ -5,7 +5,7 @@
  * working set; machine.c writes all of it at the end when the outcome is META_OK, and nothing but the
  * position otherwise. Reads see the map as it was before the command, so a command that must see its own
  * changes keeps them in memory (extents, bucket counters).
- * Thread: everything but `cache`, `applied_index`, `journals_stamp`, `writes` and `view` belongs to the applying thread.
+ * Thread: the applying one, except for `store`, `cache`, `view`, the atomics, and the members that name another.
  */
 #ifndef METADATA_MACHINE_MACHINE_STATE_H
 #define METADATA_MACHINE_MACHINE_STATE_H
@@ -16,7 +16,7 @@
 #include "common/base/id_table.h"
 #include "common/base/spin_lock.h"
 #include "metadata/machine/key.h"
-#include "metadata/machine/machine.h"
+#include "metadata/machine/machine_draft.h"
 #include "metadata/machine/read_cache.h"
 #include "metadata/machine/record.h"
 
@@ -76,13 +76,38 @@ struct staged_rows { /* apply_rows.c */
     size_t count, capacity;
 };
 
-struct machine {
-    struct kv *kv;
-    struct kv_batch *batch;
+/* Where a command stands in the log. */
+struct machine_place {
+    uint64_t index;
+    uint32_t sub;
+};
+
+/* What one or more commands change besides their rows. */
+struct machine_update {
     struct position_record position;
     struct machine_counters counters;
+    unsigned level;
+    bool buckets_changed;
+    uint64_t journals_stamp; /* 0: no journal changed */
+    struct enc map_changes;  /* map_log_take() */
+};
+
+struct machine {
+    struct kv *store;             /* what is written, and all that queries may read */
+    struct kv_batch *store_batch; /* the writing thread's, like the next */
+    struct enc state_record;
+    uint8_t chain[MACHINE_CHAIN_BYTES]; /* the hashing thread's, like the next */
+    struct digest chain_digest;
+
+    struct machine_drafts *drafts;
+    struct machine_draft *draft; /* that takes the current command; NULL: it is written at once */
+    struct kv *kv;               /* what the command reads and writes: the store, or the overlay of the drafts */
+    struct kv_batch *batch;
+    struct machine_place decided;    /* the last command, which counters and caches include */
+    struct position_record position; /* the last command that is known to be written */
+    struct machine_counters counters;
     bool broken;
-    struct digest digest;
+    struct digest digest; /* for commands */
     struct arena arena; /* of the command being applied */
     struct enc scratch[SCRATCH_MAX];
     unsigned scratch_used;
@@ -117,6 +142,7 @@ struct machine {
     struct read_cache cache;
     _Atomic uint64_t pack_queued_bytes; /* since the open, including those of refused commands; not part of the state */
     _Atomic uint64_t applied_index;
+    _Atomic unsigned written_level;
     _Atomic uint64_t journals_stamp; /* where in the log a journal changed last, or the state was opened */
     _Atomic uint64_t writes; /* odd while a batch is being written */
     struct spin_lock view;       /* held around a write, and by a query that needs the map to stand still */
@@ -193,6 +219,19 @@ static inline bool apply_ok(const struct apply *a)
 {
     return a->result.outcome == META_OK;
 }
+
+/* ---- machine_update.c: a command passes the last three in this order ---- */
+uint64_t machine_place_stamp(struct machine_place place);
+void machine_update_add(struct machine *m, struct machine_update *update); /* the command that was just decided */
+void machine_chain_advance(struct machine *m, struct machine_place place, struct slice batch, struct slice counters,
+                           struct machine_update *update);                                                          /* sets its position */
+MUST_CHECK enum errc machine_update_write(struct machine *m, const struct machine_update *update, struct error *e); /* with store_batch */
+
+/* ---- machine_draft.c ---- */
+struct machine_drafts *machine_drafts_create(struct kv *store);
+void machine_drafts_destroy(struct machine_drafts *drafts);
+bool machine_drafts_are_closed(const struct machine_drafts *drafts);
+MUST_CHECK enum errc machine_draft_commit(struct machine_draft *draft, struct slice counters, struct error *e); /* takes the batch */
 
 /* ---- machine_check.c ---- */
 void machine_check(struct apply *a); /* its batch is written */

@@ -18,6 +18,7 @@ struct map_log {
     struct enc marks; /* an array of struct mark */
 
     /* Only the applying thread reads the rest, which includes the command that is being applied. */
+    struct map_stamp taken;
     uint64_t digest;
     size_t row_count;
     struct enc staged;   /* keys and values */
@@ -56,7 +57,7 @@ enum errc map_log_open(struct kv *kv, uint64_t revision, struct map_log **ret_lo
         map_log_close(log);
         return rc;
     }
-    log->stamp = (struct map_stamp){ revision, log->digest };
+    log->stamp = log->taken = (struct map_stamp){ revision, log->digest };
     *ret_log = log;
     return ERRC_OK;
 }
@@ -167,9 +168,9 @@ static void front_drop(struct enc *enc, size_t bytes)
 }
 
 /* Waits until it can drop half, so that each byte is moved about once. */
-static void log_trim(struct map_log *log)
+static void log_trim(struct map_log *log, size_t row_count)
 {
-    const size_t kept_bytes = KEPT_BYTES_MIN + log->row_count * KEPT_BYTES_PER_ROW;
+    const size_t kept_bytes = KEPT_BYTES_MIN + row_count * KEPT_BYTES_PER_ROW;
     if (bytes_from(log, 0) <= 2 * kept_bytes) {
         return;
     }
@@ -185,17 +186,28 @@ static void log_trim(struct map_log *log)
     }
 }
 
-void map_log_publish(struct map_log *log, uint64_t revision)
+void map_log_take(struct map_log *log, uint64_t revision, struct enc *ret_taken)
 {
     const struct map_stamp stamp = { revision, log->digest };
-    if (!map_stamp_equal(stamp, log->stamp)) {
-        const struct mark mark = { log->stamp, log->changes.len };
-        enc_raw(&log->marks, &mark, sizeof(mark));
-        enc_raw(&log->changes, log->prepared.data, log->prepared.len);
-        log->stamp = stamp;
-        log_trim(log);
+    if (!map_stamp_equal(stamp, log->taken)) {
+        enc_raw(ret_taken, &stamp, sizeof(stamp));
+        enc_bytes(ret_taken, enc_slice(&log->prepared));
+        enc_u64(ret_taken, log->row_count);
+        log->taken = stamp;
     }
     map_log_discard(log);
+}
+
+void map_log_publish(struct map_log *log, struct slice taken)
+{
+    for (struct dec dec = dec_of(taken); dec_left(&dec) > 0;) {
+        const struct mark mark = { log->stamp, log->changes.len };
+        enc_raw(&log->marks, &mark, sizeof(mark));
+        dec_copy(&dec, &log->stamp, sizeof(log->stamp));
+        const struct slice changes = dec_bytes(&dec);
+        enc_raw(&log->changes, changes.data, changes.len);
+        log_trim(log, dec_u64(&dec));
+    }
 }
 
 /* ---- readers ---- */

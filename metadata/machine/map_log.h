@@ -21,9 +21,11 @@ void map_log_stage(struct map_log *log, struct slice key, struct slice value);
 void map_log_discard(struct map_log *log);
 /* Before the batch is written: compares what is staged with the stored rows. */
 MUST_CHECK enum errc map_log_prepare(struct map_log *log, struct kv *kv, struct error *e);
+/* Ends the command, and appends what map_log_publish() needs of it. Most commands append nothing. */
+void map_log_take(struct map_log *log, uint64_t revision, struct enc *ret_taken);
 
 /* The rest under machine_view_lock(). */
-void map_log_publish(struct map_log *log, uint64_t revision); /* the batch is written */
+void map_log_publish(struct map_log *log, struct slice taken); /* those commands are written */
 struct map_stamp map_log_stamp(const struct map_log *log);
 /* The next changes after a state, borrowed until the unlock. False if the log does not have that state. */
 bool map_log_page(const struct map_log *log, struct map_stamp since, struct map_page *ret_page);

@@ -21,6 +21,7 @@ struct reader {
     struct kv *kv;
     bool cached_only;
     bool unsure;
+    bool skips_cache;
     bool locked;       /* machine_view_lock() is held */
     uint64_t index;
     struct error *e;

@@ -1,7 +1,7 @@
 /*
  * read_cache - the records of buckets that queries ask for again and again.
  *
- * Filled by queries, emptied by the applying thread before and after it writes a batch that changes a
+ * Filled by queries, emptied by the writing thread before and after it writes a batch that changes a
  * bucket. A query may fill in only what it read since the last emptying (generation), so that nothing
  * read before a write stays behind it. Counters are not in these records.
  * Thread: any; a spin lock held for a copy of some 300 bytes.

@@ -201,7 +201,7 @@ enum errc read_inline_query(struct reader *r)
     }
     in->r = r;
     in->reply.objects = in->objects;
-    in->reply.is_from_queue = r->query->from > 0 && machine_level(r->m) >= LEVEL_LARGE;
+    in->reply.is_from_queue = r->query->from > 0 && machine_written_level(r->m) >= LEVEL_LARGE;
     in->reply.queued_bytes = atomic_load(&r->m->pack_queued_bytes);
     const enum key_table table = in->reply.is_from_queue ? TABLE_PACK_QUEUE : TABLE_INLINE;
     if (r->query->key.len > 0) {

@@ -302,7 +302,7 @@ void voter_status_publish(struct voter *voter)
     status->term = voter->lead.term;
     status->commit_index = voter->raft.commit_index;
     status->applied_index = voter->applied.index;
-    status->level = voter->stores.now != NULL ? machine_level(voter->stores.now->machine) : status->level;
+    status->level = voter->stores.now != NULL ? machine_written_level(voter->stores.now->machine) : status->level;
     atomic_store(&voter->shown.level, status->level);
     status->generation = voter->dirs.state.generation;
     status->log_bytes = voter->checkpoints.log_bytes;

@@ -2,7 +2,8 @@
  * What is committed and durable here becomes state, in order; who asked for it is answered.
  *
  * An entry is applied while later ones are being written. A long row (a follower that catches up) is applied piece by
- * piece, so that raft's time does not stand still meanwhile. Thread: the voter's executor.
+ * piece, so that raft's time does not stand still meanwhile. A backlog goes through voter_pipeline.c.
+ * Thread: the voter's executor.
  */
 #include "common/base/assert.h"
 #include "common/base/list.h"
@@ -39,6 +40,16 @@ enum errc voter_applied_find(struct voter *voter, struct error *e)
     return voter->raft.first_update.leader && position > voter->log.durable_index ? error_set(e, ERRC_CONFLICT, VOTER_AHEAD_TEXT) : ERRC_OK;
 }
 
+/* The entry after the applied ones failed with `cause`. */
+static enum errc store_replace(struct voter *voter, enum errc cause, const char *text, struct error *e)
+{
+    if (cause == ERRC_FORMAT || cause == ERRC_LIMIT) { /* the command's fault, not the DIR's */
+        return error_set(e, cause, "%s", text);
+    }
+    voter_mirror_drop(voter, voter->stores.now->mirror, text);
+    return voter_store_move(voter, voter->applied.index, e);
+}
+
 /* Applies the entry; moves the store where its DIR fails meanwhile. */
 static enum errc entry_apply(struct voter *voter, uint64_t index, const struct voter_entry *entry, struct enc *results,
                              size_t *ends, struct error *e)
@@ -50,11 +61,7 @@ static enum errc entry_apply(struct voter *voter, uint64_t index, const struct v
     if (rc == ERRC_OK) {
         return rc;
     }
-    if (rc == ERRC_FORMAT || rc == ERRC_LIMIT) { /* the command's fault, not the DIR's */
-        return error_set(e, rc, "%s", why.text);
-    }
-    voter_mirror_drop(voter, voter->stores.now->mirror, why.text);
-    rc = voter_store_move(voter, index - 1, e);
+    rc = store_replace(voter, rc, why.text, e);
     if (rc == ERRC_OK) {
         enc_reset(results);
         rc = voter_entry_apply(voter->stores.now, index, entry->type, enc_slice(&entry->data), results, own, entry->call_count, e);
@@ -62,9 +69,8 @@ static enum errc entry_apply(struct voter *voter, uint64_t index, const struct v
     return rc;
 }
 
-static void entry_answer(uint8_t type, struct rpc_call *call, const struct enc *results, const size_t *ends)
+static void entry_answer(uint8_t type, struct rpc_call *call, const struct enc *results, size_t at, const size_t *ends)
 {
-    size_t at = 0;
     for (unsigned i = 0; call != NULL; i++) {
         struct rpc_call *next = call->next;
         if (type == RAFT_CORE_COMMAND) {
@@ -73,6 +79,22 @@ static void entry_answer(uint8_t type, struct rpc_call *call, const struct enc *
         }
         rpc_call_finish(call, ERRC_OK);
         call = next;
+    }
+}
+
+void voter_entry_applied(struct voter *voter, uint64_t index, const struct enc *results, size_t offset, const size_t *ends)
+{
+    ASSERT(index == voter->applied.index + 1);
+    const uint8_t type = window_at(&voter->window, index)->type;
+    voter->applied.index = index;
+    voter_read_applied(voter);
+    voter_compare_note(voter);
+    if (type == RAFT_CORE_CHANGE) {
+        voter_change_applied(voter, index);
+    }
+    entry_answer(type, window_calls_take(&voter->window, index), results, offset, ends);
+    if (voter->peers == NULL) {
+        window_drop_front(&voter->window, index + 1);
     }
 }
 
@@ -90,26 +112,32 @@ static void next_apply(struct voter *voter)
         voter_die(voter, e.text); /* fails the entry's calls, too */
         voter_read_applied(voter);
     } else {
-        uint8_t type = entry->type;
-        voter->applied.index = index;
-        voter_read_applied(voter);
-        voter_compare_note(voter);
-        if (type == RAFT_CORE_CHANGE) {
-            voter_change_applied(voter, index);
-        }
-        entry_answer(type, window_calls_take(&voter->window, index), &results, ends);
-        if (voter->peers == NULL) {
-            window_drop_front(&voter->window, index + 1);
-        }
+        voter_entry_applied(voter, index, &results, 0, ends);
     }
     mem_free(ends);
     enc_free(&results);
 }
 
+bool voter_may_apply(const struct voter *voter, uint64_t index)
+{
+    return !voter->life.dead && voter->stores.now != NULL && index <= voter->raft.commit_index && index <= voter->log.durable_index;
+}
+
 static bool can_apply(const struct voter *voter)
 {
-    return !voter->life.dead && voter->stores.now != NULL && voter->applied.index < voter->raft.commit_index &&
-           voter->applied.index < voter->log.durable_index;
+    return voter_may_apply(voter, voter->applied.index + 1);
+}
+
+/* Without a pause, because leases have already followed the sessions that those entries open and close. */
+void voter_apply_again(struct voter *voter, uint64_t until, const struct error *why)
+{
+    struct error e = ERROR_INIT;
+    if (store_replace(voter, why->code, why->text, &e) != ERRC_OK) {
+        voter_die(voter, e.text);
+    }
+    while (can_apply(voter) && voter->applied.index < until) {
+        next_apply(voter);
+    }
 }
 
 static void on_apply(struct task *task)
@@ -135,7 +163,7 @@ void voter_apply(struct voter *voter)
     uint64_t until_ns = env_now_ns(voter->env) + APPLY_MS * (uint64_t)NS_PER_MS;
     bool any = can_apply(voter);
     voter_change_settle(voter);
-    while (can_apply(voter) && !voter->applied.posted) {
+    while (can_apply(voter) && !voter->applied.posted && !voter_pipeline_fill(voter)) {
         next_apply(voter);
         if (can_apply(voter) && env_now_ns(voter->env) >= until_ns) {
             voter->applied.posted = true;

@@ -13,6 +13,7 @@ static void index_check(const struct voter *voter)
     const struct voter_log *log = &voter->log;
     const struct voter_window *window = &voter->window;
     ASSERT(voter->applied.index <= log->durable_index); /* 1 */
+    ASSERT(voter->pipeline.decided_index <= log->durable_index);
     ASSERT(log->durable_index <= log->written_index);
     ASSERT(log->durable_index < window->next);
     ASSERT(voter->raft.commit_index < window->next);

@@ -9,7 +9,7 @@ bool voter_idle(const struct voter *voter)
 {
     bool applied = voter->applied.index >= voter->raft.commit_index || voter->applied.index >= voter->log.durable_index;
     return voter->log.phase == PHASE_IDLE && !voter->log.write_under_way && !voter->checkpoints.under_way && voter->join.mirror < 0 &&
-           !voter->fetch.under_way && !voter->retention.is_sweeping &&
+           !voter->fetch.under_way && !voter->retention.is_sweeping && voter->pipeline.first == NULL &&
            (voter->life.dead || (voter_log_is_written(voter) && applied && !voter->applied.posted));
 }
 
@@ -26,6 +26,7 @@ void voter_reads_end(struct voter *voter)
 void voter_free(struct voter *voter)
 {
     voter_entries_abandon(voter, "this voter is stopping; the command may have been applied");
+    voter_pipeline_done(voter);
     voter_log_done(voter);
     voter_raft_close(voter);
     voter_checkpoints_done(voter);

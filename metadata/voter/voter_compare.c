@@ -35,11 +35,16 @@ static struct voter_sample *sample_place(struct voter_compare *compare, uint64_t
     return &compare->samples[index / SAMPLE_ENTRIES % VOTER_SAMPLES];
 }
 
+bool voter_compare_wants(uint64_t index)
+{
+    return index % SAMPLE_ENTRIES == 0;
+}
+
 /* Entries that the state had when it came from another voter are passed over: its hash is that of a later one. */
 void voter_compare_note(struct voter *voter)
 {
     uint64_t index = voter->applied.index;
-    if (voter->peers != NULL && index % SAMPLE_ENTRIES == 0 && voter_store_position(voter->stores.now) == index) {
+    if (voter->peers != NULL && voter_compare_wants(index) && voter_store_position(voter->stores.now) == index) {
         struct voter_sample *sample = sample_place(&voter->compare, index);
         sample->index = index;
         machine_chain(voter->stores.now->machine, sample->chain);

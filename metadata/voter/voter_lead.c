@@ -230,13 +230,19 @@ bool voter_yield(struct voter *voter)
     return true;
 }
 
+static bool disk_hangs(struct voter *voter)
+{
+    const bool writes = voter->log.phase == PHASE_WRITING || voter->log.phase == PHASE_FENCING;
+    const uint64_t limit_ns = HANGS_ELECTIONS * voter->election_ms * NS_PER_MS;
+    const uint64_t now_ns = env_now_ns(voter->env);
+    return (writes && now_ns - voter->log.phase_since_ns >= limit_ns) ||
+           (voter->pipeline.first != NULL && now_ns - voter->pipeline.progress_ns >= limit_ns);
+}
+
 /* Heartbeats need no disk: without this a leader whose disk hangs would keep the lead and commit nothing. */
 bool voter_yields_to_disks(struct voter *voter)
 {
-    bool writes = voter->log.phase == PHASE_WRITING || voter->log.phase == PHASE_FENCING;
-    uint64_t limit_ns = HANGS_ELECTIONS * voter->election_ms * NS_PER_MS;
-    if (!voter->lead.leading || voter->lead.yields || !writes || env_now_ns(voter->env) - voter->log.phase_since_ns < limit_ns ||
-        !voter_yield(voter)) {
+    if (!voter->lead.leading || voter->lead.yields || !disk_hangs(voter) || !voter_yield(voter)) {
         return false;
     }
     voter_event(voter, "metadata_disk_hangs", voter->dirs.mirrors[0].path, "leadership is being transferred to another voter");

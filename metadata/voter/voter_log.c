@@ -17,6 +17,7 @@
 #include "common/base/list.h"
 
 #define UNCOMMITTED_MAX 32 /* entries that other voters have not confirmed; libraft has no more on their way */
+#define UNAPPLIED_MAX   64
 #define SEAL_IDLE_MS    200
 
 /* ---- writing ---- */
@@ -309,11 +310,17 @@ static void seal_look(struct voter *voter)
     }
 }
 
+/* Commands then stay in the queue, which has a limit. */
+static bool pipeline_lags(const struct voter *voter)
+{
+    return voter->pipeline.first != NULL && voter->window.next - 1 - voter->applied.index >= UNAPPLIED_MAX && voter_term_is_open(voter);
+}
+
 /* Entries of this voter's own. */
 static void entries_make(struct voter *voter)
 {
     bool may = voter->lead.leading && !voter->lead.yields && voter_log_is_written(voter) &&
-               voter->window.next - 1 - voter->raft.commit_index < UNCOMMITTED_MAX;
+               voter->window.next - 1 - voter->raft.commit_index < UNCOMMITTED_MAX && !pipeline_lags(voter);
     if (may && (voter->queue.first != NULL || voter->log.roll_wanted || !voter_term_is_open(voter))) {
         entry_make(voter, voter->queue.first != NULL);
     } else if (may) {
@@ -348,6 +355,7 @@ static void write_begin(struct voter *voter)
 
 void voter_advance(struct voter *voter)
 {
+    voter_pipeline_advance(voter); /* first: an install, a move of the store or the next entry may be waiting for it */
     if (voter->fetch.install_wanted != 0 && voter_idle(voter) && !voter->closing.begun) {
         voter_install(voter);
     }

@@ -11,7 +11,7 @@
 #include "metadata/log/checkpoint_stage.h"
 #include "metadata/log/log_reader.h"
 #include "metadata/log/mirror.h"
-#include "metadata/machine/machine.h"
+#include "metadata/machine/machine_draft.h"
 #include "metadata/voter/raft_core.h"
 #include "metadata/voter/voter.h"
 #include "metadata/voter/voter_session.h"
@@ -19,6 +19,8 @@
 
 #include <stdatomic.h>
 
+struct index_wait;
+struct pipeline_run;
 struct read_batch;
 struct voter_send;
 struct voter_store;
@@ -115,6 +117,18 @@ struct voter_applied {
     bool posted;
 };
 
+/* Committed entries that are being applied with the help of other threads. Written by voter_pipeline.c. */
+struct voter_pipeline {
+    struct executor *readers, *hasher, *writer;
+    struct pipeline_run *first, *last; /* while there are any, the store stays and nothing is applied directly */
+    unsigned run_count;
+    bool is_stopping;       /* no run is begun or decided until all have ended */
+    uint64_t decided_index; /* queries may see entries up to this one before they count as applied; 0: none */
+    uint64_t progress_ns;   /* when `first` became the oldest */
+    _Atomic unsigned threshold;
+    _Atomic uint64_t entry_count;
+};
+
 /* The live state: queries hold a reference while they read, so it can be replaced under them. Written by voter_store.c. */
 struct voter_stores {
     struct spin_lock lock;         /* of `now`: held for a pointer copy only */
@@ -169,12 +183,13 @@ struct voter_lead {
 struct voter_reads {
     struct spin_lock lock;         /* guards the next five */
     uint64_t index, term;          /* of the last entry that is applied whole */
-    bool is_applying;              /* the one behind it */
+    bool is_applying;              /* queries may see later ones */
     struct rpc_call *gathered;     /* queries that wait for the next question */
     bool is_busy;                  /* one is under way, or `task` is about to ask it */
 
     struct task task;
     struct read_batch *waiting;    /* have their index; oldest first */
+    struct index_wait *index_waits;   /* questions of followers that wait for the pipeline */
     _Atomic uint64_t answered, asked; /* queries; questions to the leader */
 };
 

@@ -74,6 +74,8 @@ unsigned voter_queue_gather(struct voter *voter, struct enc *data, struct rpc_ca
     struct rpc_call *last = NULL;
     unsigned count = 0;
     uint64_t wall_ms = env_wall_ms(voter->env);
+    (void)enc_reserve(data, queue->bytes < VOTER_ENTRY_BYTES_MAX ? queue->bytes : VOTER_ENTRY_BYTES_MAX); /* growing would copy */
+    enc_reset(data);
     enc_u32(data, 0); /* the count, below */
     while (queue->first != NULL && count < ENTRY_COMMANDS_MAX) {
         if (count > 0 && data->len + queue->first->head.len + 4 > VOTER_ENTRY_BYTES_MAX) {

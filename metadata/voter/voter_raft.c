@@ -518,7 +518,7 @@ static enum errc message_check(struct voter *voter, struct rpc_call *call, const
     if (vote_is_early(voter, message)) {
         return error_set(&call->error, ERRC_UNAVAILABLE, "this voter started a moment ago");
     }
-    const bool applies_slowly = voter->applied.posted && voter->window.bytes > UNAPPLIED_BYTES_MAX;
+    const bool applies_slowly = (voter->applied.posted || voter->pipeline.first != NULL) && voter->window.bytes > UNAPPLIED_BYTES_MAX;
     if (message->entry_count > 0 && (applies_slowly || unwritten_bytes(voter) > UNWRITTEN_BYTES_MAX)) {
         return error_set(&call->error, ERRC_LIMIT, "too many entries are waiting for this voter's disk");
     }

@@ -23,6 +23,13 @@ struct read_batch {
     uint64_t index, term;        /* of the entry that the leader had applied last; 0: it has not said */
 };
 
+/* A follower's question that is answered once `index` is applied. */
+struct index_wait {
+    struct index_wait *next;
+    struct rpc_call *call;
+    uint64_t index;
+};
+
 /* ---- at the leader ---- */
 
 void voter_read_applying(struct voter *voter)
@@ -36,7 +43,7 @@ void voter_read_applied(struct voter *voter)
 {
     struct voter_reads *reads = &voter->reads;
     spin_lock_take(&reads->lock);
-    reads->is_applying = false;
+    reads->is_applying = voter->pipeline.decided_index > voter->applied.index;
     if (voter->applied.index > reads->index) { /* a start in place applies old entries again */
         reads->index = voter->applied.index;
         reads->term = window_term(&voter->window, reads->index);
@@ -44,9 +51,44 @@ void voter_read_applied(struct voter *voter)
     spin_lock_give(&reads->lock);
 }
 
+static void index_answer(struct rpc_call *call, uint64_t index, uint64_t term)
+{
+    enc_u64(&call->reply, index);
+    enc_u64(&call->reply, term);
+    rpc_call_finish(call, ERRC_OK);
+}
+
+static void index_refuse(struct rpc_call *call)
+{
+    rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter is not the leader"));
+}
+
+static void index_waits_answer(struct voter *voter)
+{
+    for (struct index_wait **link = &voter->reads.index_waits; *link != NULL;) {
+        struct index_wait *wait = *link;
+        if (voter->life.dead || !voter_leads(voter)) {
+            index_refuse(wait->call);
+        } else if (wait->index <= voter->applied.index) {
+            index_answer(wait->call, voter->reads.index, voter->reads.term);
+        } else {
+            link = &wait->next;
+            continue;
+        }
+        *link = wait->next;
+        mem_free(wait);
+    }
+}
+
+/* The pipeline may never be empty. But no query before this question has seen more than is decided now. */
 static void on_index_again(struct task *task)
 {
-    voter_on_read_index(container_of(task, struct rpc_call, task));
+    struct rpc_call *call = container_of(task, struct rpc_call, task);
+    struct voter *voter = call->service_data;
+    struct index_wait *wait = mem_alloc(sizeof(*wait));
+    *wait = (struct index_wait){ voter->reads.index_waits, call, voter->pipeline.decided_index };
+    voter->reads.index_waits = wait;
+    index_waits_answer(voter);
 }
 
 /* Any thread. A query here may have seen a part of the entry that is being applied: then the answer waits for its end. */
@@ -61,7 +103,7 @@ void voter_on_read_index(struct rpc_call *call)
     uint64_t term = reads->term;
     spin_lock_give(&reads->lock);
     if (!led || !voter_leads(voter)) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter is not the leader"));
+        index_refuse(call);
         return;
     }
     if (is_applying) {
@@ -69,9 +111,7 @@ void voter_on_read_index(struct rpc_call *call)
         executor_post(voter->executor, &call->task);
         return;
     }
-    enc_u64(&call->reply, index);
-    enc_u64(&call->reply, term);
-    rpc_call_finish(call, ERRC_OK);
+    index_answer(call, index, term);
 }
 
 /* ---- answers ---- */
@@ -271,6 +311,7 @@ void voter_read_commit(struct voter *voter)
 void voter_read_answer(struct voter *voter)
 {
     struct read_batch *batch;
+    index_waits_answer(voter);
     while ((batch = voter->reads.waiting) != NULL && (batch->calls == NULL || !can_answer(voter) || batch->index <= voter->applied.index)) {
         voter->reads.waiting = batch->next;
         batch_end(batch, can_answer(voter) ? read_answer : voter_refuse);

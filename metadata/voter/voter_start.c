@@ -413,6 +413,7 @@ struct voter *start_voter_create(const struct voter_config *config)
     voter->peers_data = config->peers_data;
     voter->election_ms = config->election_ms > 0 ? config->election_ms : ELECTION_MS;
     (void)snprintf(voter->node, sizeof(voter->node), "%s", config->node != NULL ? config->node : "");
+    voter_pipeline_open(voter);
     voter_join_open(voter);
     voter_dirs_open(voter, config);
     return voter;

@@ -43,6 +43,7 @@ struct voter {
     struct voter_window window;    /* entries that are not applied; with peers also older ones */
     struct voter_log log;
     struct voter_applied applied;
+    struct voter_pipeline pipeline;
     struct voter_dirs dirs;
     struct voter_stores stores;
     struct voter_checkpoints checkpoints;
@@ -134,6 +135,17 @@ void voter_apply(struct voter *voter); /* what is committed and durable */
 MUST_CHECK enum errc voter_applied_find(struct voter *voter, struct error *e);
 void voter_calls_fail(struct rpc_call *call, enum errc status, const char *text);
 void voter_entries_abandon(struct voter *voter, const char *text); /* who waits for one hears TIMEOUT: it may come to be */
+bool voter_may_apply(const struct voter *voter, uint64_t index);   /* it is committed and durable here, and there is a state */
+/* The next entry is in the store. Its commands' results begin at `offset` and end at `ends`. */
+void voter_entry_applied(struct voter *voter, uint64_t index, const struct enc *results, size_t offset, const size_t *ends);
+/* The pipeline failed and is empty: opens the state elsewhere and applies up to `until` directly, or lets the voter die. */
+void voter_apply_again(struct voter *voter, uint64_t until, const struct error *why);
+
+/* voter_pipeline.c */
+void voter_pipeline_open(struct voter *voter);
+void voter_pipeline_done(struct voter *voter);
+void voter_pipeline_advance(struct voter *voter); /* decides and answers what other threads have returned */
+bool voter_pipeline_fill(struct voter *voter);    /* false: it is empty, and leaves the next entry to the caller */
 
 /* voter_raft.c */
 MUST_CHECK enum errc voter_raft_open(struct voter *voter, const struct raft_core_start *start, struct error *e);
@@ -188,6 +200,7 @@ void voter_read_answer(struct voter *voter);     /* those whose index is applied
 /* voter_compare.c */
 void voter_compare_begin(struct voter *voter);
 void voter_compare_end(struct voter *voter);
+bool voter_compare_wants(uint64_t index);       /* the chain after this entry */
 void voter_compare_note(struct voter *voter);   /* an entry was applied */
 void voter_on_chain(struct rpc_call *call);     /* RAFT_CHAIN, on the voter's executor */
 /* CONFLICT: this voter has left because its state was wrong. */
@@ -222,7 +235,8 @@ void voter_stores_done(struct voter *voter);
 bool voter_store_ahead(struct voter *voter, uint64_t last);
 /* The active DIR is gone: the same elsewhere, reading the log from a live mirror. */
 MUST_CHECK enum errc voter_store_move(struct voter *voter, uint64_t until, struct error *e);
-/* Moves the store if it is unreadable, or lies in a DIR that is no mirror any more; not while a checkpoint is being made. */
+bool voter_store_must_move(const struct voter *voter); /* it is unreadable, or its DIR is no longer a mirror */
+/* Moves such a store, unless a checkpoint or the pipeline is using it. */
 void voter_store_follow(struct voter *voter);
 void voter_store_unread(struct voter *voter, enum errc rc, const char *text); /* a query could not read it, and waits */
 void voter_store_was_read(struct voter *voter);  /* by a query that had waited */

@@ -33,6 +33,7 @@ void voter_store_release(struct voter_store *store)
 
 static void store_switch(struct voter *voter, struct voter_store *store)
 {
+    ASSERT(voter->pipeline.first == NULL);
     spin_lock_take(&voter->stores.lock);
     struct voter_store *old = voter->stores.now;
     voter->stores.now = store;
@@ -46,6 +47,7 @@ static void store_switch(struct voter *voter, struct voter_store *store)
 
 bool voter_store_drop(struct voter *voter)
 {
+    ASSERT(voter->pipeline.first == NULL);
     spin_lock_take(&voter->stores.lock);
     voter->stores.retired = voter->stores.now != NULL ? voter->stores.now : voter->stores.retired;
     voter->stores.now = NULL;
@@ -327,16 +329,19 @@ static void store_remove(struct voter *voter, const struct voter_mirror *mirror)
     mem_free(path);
 }
 
+bool voter_store_must_move(const struct voter *voter)
+{
+    const struct voter_store *store = voter->stores.now;
+    return store != NULL && (store->unreadable || voter->dirs.mirrors[store->mirror].state != MIRROR_LIVE);
+}
+
 void voter_store_follow(struct voter *voter)
 {
     struct error e = ERROR_INIT;
-    if (voter->stores.now == NULL || voter->checkpoints.under_way || voter->join.rests) {
+    if (!voter_store_must_move(voter) || voter->pipeline.first != NULL || voter->checkpoints.under_way || voter->join.rests) {
         return;
     }
     struct voter_mirror *mirror = &voter->dirs.mirrors[voter->stores.now->mirror];
-    if (mirror->state == MIRROR_LIVE && !voter->stores.now->unreadable) {
-        return;
-    }
     if (voter_store_move(voter, voter->applied.index, &e) != ERRC_OK) {
         voter_event(voter, "metadata_store_not_moved", mirror->path, e.text);
         if (voter->stores.now->unreadable) {

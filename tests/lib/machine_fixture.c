@@ -3,10 +3,14 @@
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
 #include "metadata/machine/machine_audit.h"
+#include "tests/lib/draft_replay.h"
 #include "tests/lib/kv_memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+
+#define LOG_COMMANDS_MAX 4000
+#define LOG_BYTES_MAX    (1U << 20)
 
 static void must(enum errc rc, const struct error *e)
 {
@@ -50,6 +54,7 @@ void fixture_audit(struct fixture *f)
 void fixture_close(struct fixture *f)
 {
     fixture_audit(f);
+    draft_replay(enc_slice(&f->log), kv_memory_create(), kv_memory_create());
     fixture_close_damaged(f);
 }
 
@@ -58,6 +63,7 @@ void fixture_close_damaged(struct fixture *f)
     machine_close(f->machine);
     f->kv->vt->close(f->kv);
     arena_done(&f->arena);
+    enc_free(&f->log);
     enc_free(&f->command);
     enc_free(&f->result);
 }
@@ -77,6 +83,9 @@ struct meta_result fixture_apply(struct fixture *f, const struct meta_command *c
     enc_reset(&f->result);
     meta_command_encode(&f->command, cmd);
     f->index++;
+    if (f->index <= LOG_COMMANDS_MAX && f->log.len < LOG_BYTES_MAX) {
+        enc_bytes(&f->log, enc_slice(&f->command));
+    }
     must(machine_apply(f->machine, f->index, 0, enc_slice(&f->command), &f->result, &e), &e);
     must(meta_result_decode(arena_copy(&f->arena, enc_slice(&f->result)), &f->arena, &result), &e);
     ASSERT(result.index == f->index || (cmd->request.number > 0 && result.index < f->index)); /* done before */

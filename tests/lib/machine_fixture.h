@@ -18,11 +18,12 @@ struct fixture {
     uint64_t clock_ms;    /* grows with every command that carries a time */
     struct arena arena;
     struct enc command, result;
+    struct enc log; /* the first commands, for draft_replay() */
 };
 
 void fixture_open(struct fixture *f);   /* with one open session */
 void fixture_open_on(struct fixture *f, struct kv *kv); /* takes kv */
-void fixture_close(struct fixture *f);  /* ends the program if the audit finds anything */
+void fixture_close(struct fixture *f);                  /* ends the program if the audit or draft_replay() finds anything */
 void fixture_close_damaged(struct fixture *f); /* without looking */
 void fixture_audit(struct fixture *f);  /* metadata/machine/machine_audit.h: every counter, reference and index is right */
 void fixture_reopen(struct fixture *f); /* closes the machine and opens the map again */

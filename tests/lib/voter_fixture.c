@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/messages/metadata_messages.h"
 #include "common/rpc/rpc_schema.h"
+#include "metadata/voter/voter_pipeline.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -116,7 +117,11 @@ enum errc vf_open(struct vf *f, bool bootstrap)
     };
     error_clear(&f->error);
     ASSERT(f->voter == NULL);
-    return voter_open(&config, &f->voter, &f->error);
+    const enum errc rc = voter_open(&config, &f->voter, &f->error);
+    if (rc == ERRC_OK) {
+        voter_pipeline_set_threshold(f->voter, 2);
+    }
+    return rc;
 }
 
 static void on_closed(void *data)

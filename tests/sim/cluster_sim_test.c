@@ -11,6 +11,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "metadata/voter/voter_pipeline.h"
 #include "tests/sim/lib/cluster_faults.h"
 #include "tests/sim/lib/cluster_leftovers.h"
 #include "tests/sim/lib/cluster_move.h"
@@ -305,6 +306,7 @@ static void a_gateway_that_slept_is_refused(void **state)
     }
     w->through = NULL;
     print_message("late commits refused %u, reads cut %u\n", w->late, w->cut);
+    assert_true(voter_pipeline_entry_count(c->voters[0]->voter) > 0);
     assert_true(w->late > 0);
     assert_true(w->cut > 0);
     env_sim_run_ms(c->sim, HEALED_MS); /* it opens another session */

@@ -6,6 +6,7 @@
  */
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "metadata/voter/voter_pipeline.h"
 #include "tests/sim/lib/cluster_sim.h"
 
 #include <setjmp.h>
@@ -188,6 +189,72 @@ static void no_follower_is_ahead_of_a_leader_with_a_slow_disk(void **state)
     cluster_close();
 }
 
+/* The count is 1, and a write of 2 is decided at the leader, whose writer stands still. */
+static void writer_hold(uint64_t seed, struct ask *put)
+{
+    const uint8_t two = 2;
+    const struct meta_command command = count_command(&two);
+    cluster_open(seed);
+    count_put(1);
+    env_sim_run_ms(c->sim, 500);
+    voter_pipeline_set_threshold(c->voters[leader]->voter, 1);
+    env_sim_executors_pause(c->voters[leader]->process.env, "meta-write", true);
+    meta_command_encode(&put->head, &command);
+    ask_send(put, leader, RPC_META_PROPOSE);
+    env_sim_run_ms(c->sim, 150);
+    assert_int_equal(count_get(leader), 1);
+}
+
+static void a_follower_sees_what_the_leader_has_written_but_not_answered(void **state)
+{
+    (void)state;
+    struct ask put = { .head = ENC_INIT }, get;
+    writer_hold(6, &put);
+    struct env *env = c->voters[leader]->process.env;
+    env_sim_executors_pause(env, "voter", true);
+    env_sim_executors_pause(env, "meta-write", false);
+    env_sim_run_ms(c->sim, 10);
+    assert_int_equal(count_get(leader), 2);
+    assert_false(atomic_load(&put.done));
+    ask_begin(&get, follower);
+    env_sim_run_ms(c->sim, 50);
+    env_sim_executors_pause(env, "voter", false);
+    assert_int_equal(ask_end(&get), 2);
+    ask_free(&put);
+    cluster_close();
+}
+
+/* The leader cannot tell whether its writer has just finished. */
+static void a_followers_question_waits_for_the_leaders_writer(void **state)
+{
+    (void)state;
+    struct ask put = { .head = ENC_INIT }, get;
+    writer_hold(7, &put);
+    ask_begin(&get, follower);
+    env_sim_run_ms(c->sim, 50);
+    env_sim_executors_pause(c->voters[leader]->process.env, "meta-write", false);
+    assert_int_equal(ask_end(&get), 2);
+    ask_free(&put);
+    cluster_close();
+}
+
+static void a_leader_whose_writer_hangs_hands_over(void **state)
+{
+    (void)state;
+    struct ask put = { .head = ENC_INIT };
+    writer_hold(8, &put);
+    assert_int_equal(count_get(follower), REFUSED);
+    env_sim_run_ms(c->sim, 6000);
+    assert_int_not_equal(cluster_sim_leader(c), leader);
+    assert_int_equal(put.call.status, ERRC_TIMEOUT);
+    assert_int_equal(count_get(follower), 2);
+    assert_int_equal(count_get(leader), REFUSED);
+    env_sim_executors_pause(c->voters[leader]->process.env, "meta-write", false);
+    assert_int_equal(count_get(leader), 2);
+    ask_free(&put);
+    cluster_close();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +262,9 @@ int main(void)
         cmocka_unit_test(queries_share_a_question),
         cmocka_unit_test(a_follower_that_is_cut_off_refuses),
         cmocka_unit_test(no_follower_is_ahead_of_a_leader_with_a_slow_disk),
+        cmocka_unit_test(a_follower_sees_what_the_leader_has_written_but_not_answered),
+        cmocka_unit_test(a_followers_question_waits_for_the_leaders_writer),
+        cmocka_unit_test(a_leader_whose_writer_hangs_hands_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,8 +25,8 @@ from server import Server, binary  # type: ignore[attr-defined]
 
 STEP = 100_000
 STEPS_OF_A_ROW = 3  # compactions come in bursts
-PARTS = {"s3": "requests", "meta": "apply", "meta-log": "log", "meta-copy": "checkpoints", "rocksdb:high": "flushes",
-         "rocksdb:low": "compactions"}
+PARTS = {"s3": "requests", "meta-ahead": "look-ups", "meta": "deciding", "meta-hash": "chain", "meta-write": "writing",
+         "meta-log": "log", "meta-copy": "checkpoints", "rocksdb:high": "flushes", "rocksdb:low": "compactions"}
 REST = "packing, scrub"
 
 

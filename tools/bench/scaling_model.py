@@ -21,8 +21,8 @@ COSTS = (  # role, how it is called, what varies, loads
     ("metadata", "each other voter", [Shape(voters=n) for n in (1, 3, 5)], (PUT, GET, LIST, DELETE)))
 
 # Threads of which a process has only so many, however many cores there are. A gateway has two loops for each core beside them, for S3 and
-# to storage nodes.
-OF_A_VOTER = {"rpc-in": 1, "rpc-out": 1, "meta": 1, "meta-log": 1, "meta-read": 2}
+# to storage nodes. A voter has an `rpc-in` for each core, but a gateway uses only one of them.
+OF_A_VOTER = {"rpc-in": 1, "rpc-out": 1, "meta": 1, "meta-ahead": 2, "meta-hash": 1, "meta-write": 1, "meta-log": 1, "meta-read": 2}
 THREADS = {"gateway": {"rpc-out": 1}, "leader": OF_A_VOTER, "metadata": OF_A_VOTER}
 FULL = 0.7  # of a core or thread that is planned with; beyond it requests wait long for one another
 MIXES = (  # requests or GiB in a second

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "metadata/voter/voter_pipeline.h"
 #include "server/datadir/voter_book.h"
 #include "storage-node/superblock.h"
 
@@ -129,6 +130,7 @@ static struct voter_sim *voter_begin(struct net_sim *net, unsigned host, struct 
         .node = v->node,
     };
     must_open(host, voter_open(&config, &v->voter, &e), &e);
+    voter_pipeline_set_threshold(v->voter, 1 + host % 2); /* some use only the pipeline, and the others both paths */
     net_sim_serve(net, host, voter_channel(v->voter));
     return v;
 }

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "metadata/voter/voter_pipeline.h"
 #include "storage-node/superblock.h"
 
 #include <inttypes.h>
@@ -149,6 +150,7 @@ static void voter_begin(struct server_sim *s, bool bootstrap)
     };
     error_clear(&s->error);
     must(s, voter_open(&config, &s->voter, &s->error));
+    voter_pipeline_set_threshold(s->voter, 2);
     metadata_client_init(&s->meta, voter_channel(s->voter), s->env, 60000);
 }
 

@@ -12,6 +12,7 @@
 #include "common/messages/metadata_messages.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter.h"
+#include "metadata/voter/voter_pipeline.h"
 #include "tests/lib/waiting.h"
 
 #include <setjmp.h>
@@ -106,6 +107,7 @@ static void bench_open(struct bench *bench, bool bootstrap, uint64_t checkpoint_
     if (voter_open(&config, &bench->voter, &e) != ERRC_OK) {
         fail_msg("%s", e.text);
     }
+    voter_pipeline_set_threshold(bench->voter, 2);
 }
 
 static void on_closed(void *data)
@@ -290,6 +292,7 @@ static void callers_readers_and_mirrors_at_once(void **state)
     mirror_exchange(&bench, 1);
     mirror_exchange(&bench, 0); /* with the store */
     callers_wait(&bench);
+    assert_true(voter_pipeline_entry_count(bench.voter) > 0);
     assert_int_equal(atomic_load(&bench.failed), 0);
     assert_int_equal(atomic_load(&bench.answered), CALLERS * COMMANDS_PER_CALLER);
     assert_int_equal(settings_there(&bench), CALLERS * COMMANDS_PER_CALLER);

@@ -18,6 +18,7 @@
 #include "metadata/machine/record.h"
 #include "metadata/voter/voter.h"
 #include "metadata/voter/voter_member.h"
+#include "metadata/voter/voter_pipeline.h"
 #include "metadata/voter/voter_state.h"
 #include "tests/sim/lib/env_sim.h"
 #include "tests/sim/lib/kv_sim.h"
@@ -169,7 +170,11 @@ static enum errc member_try_open(struct member *m, bool bootstrap, struct error 
         .peers_data = m,
         .node = m->node,
     };
-    return voter_open(&config, &m->voter, e);
+    const enum errc rc = voter_open(&config, &m->voter, e);
+    if (rc == ERRC_OK) {
+        voter_pipeline_set_threshold(m->voter, 1 + (unsigned)(m - w->members) % 2);
+    }
+    return rc;
 }
 
 static void member_open(struct member *m, bool bootstrap)
