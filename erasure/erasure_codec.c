@@ -4,6 +4,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/base/vector_state.h"
 
 #include <stdatomic.h>
 
@@ -48,6 +49,7 @@ static void encode_with(size_t bytes, unsigned sources, unsigned targets, const 
     memcpy(from, source_cells, sources * sizeof(from[0]));
     memcpy(to, target_cells, targets * sizeof(to[0]));
     ec_encode_data((int)bytes, (int)sources, (int)targets, (unsigned char *)(uintptr_t)tables, from, to);
+    vector_state_clear();
 }
 
 void codec_encode(const struct extent_code *code, size_t cell_bytes, const uint8_t *const data[],

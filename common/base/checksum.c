@@ -5,6 +5,7 @@
 #include "common/base/bytes.h"
 #include "common/base/crc32c.h"
 #include "common/base/crc64nvme.h"
+#include "common/base/vector_state.h"
 
 #include <isa-l/crc.h>
 #include <stdio.h>
@@ -26,7 +27,9 @@ static const struct {
 
 uint32_t crc32_ieee_update(uint32_t crc, const void *data, size_t len)
 {
-    return crc32_gzip_refl(crc, data, len);
+    crc = crc32_gzip_refl(crc, data, len);
+    vector_state_clear();
+    return crc;
 }
 
 static bool checksum_is_xxhash(enum checksum_kind kind)

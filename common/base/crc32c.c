@@ -1,6 +1,7 @@
 #include "common/base/crc32c.h"
 
 #include "common/base/assert.h"
+#include "common/base/vector_state.h"
 
 #include <isa-l/crc.h>
 #include <limits.h>
@@ -18,6 +19,7 @@ uint32_t crc32c_update(uint32_t crc, const void *data, size_t len)
         at += n;
         len -= n;
     }
+    vector_state_clear();
     return ~state;
 }
 
