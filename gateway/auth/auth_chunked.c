@@ -1,6 +1,7 @@
 #include "gateway/auth/auth_chunked.h"
 
 #include "common/base/assert.h"
+#include "common/base/crypto/chunk_hasher.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "gateway/auth/auth_canonical.h"
@@ -36,8 +37,17 @@ void auth_chunked_init(struct auth_chunked *decoder, const struct auth_result *r
     }
 }
 
+void auth_chunked_defer(struct auth_chunked *decoder, struct chunk_hasher *hasher)
+{
+    ASSERT(decoder->is_signed && decoder->chunk_number == 0 && hasher != NULL);
+    decoder->hasher = hasher;
+    decoder->deferred = mem_alloc(CHUNK_HASHER_CHUNKS_MAX * sizeof(*decoder->deferred));
+}
+
 void auth_chunked_done(struct auth_chunked *decoder)
 {
+    mem_free(decoder->deferred);
+    decoder->deferred = NULL;
     digest_done(&decoder->sha);
     mem_wipe(decoder->signing_key, sizeof(decoder->signing_key));
 }
@@ -78,17 +88,68 @@ static enum s3_error chunked_verify(struct auth_chunked *decoder, const char *al
     return S3_ERROR_NONE;
 }
 
+static enum s3_error chunked_verify_claim(struct auth_chunked *decoder, const struct auth_chunk_claim *claim,
+                                          const uint8_t hash[SHA256_BYTES], struct s3_error_info *err)
+{
+    char body[2 * AUTH_SIGNATURE_BYTES + 2] = EMPTY_SHA256 "\n";
+    hex_encode(hash, SHA256_BYTES, body + AUTH_SIGNATURE_BYTES + 1);
+    return chunked_verify(decoder, "AWS4-HMAC-SHA256-PAYLOAD", body, slice_of(claim->text, claim->len), err);
+}
+
 static enum s3_error chunked_verify_chunk(struct auth_chunked *decoder, struct s3_error_info *err)
 {
     uint8_t hash[SHA256_BYTES];
-    char body[2 * AUTH_SIGNATURE_BYTES + 2] = EMPTY_SHA256 "\n";
     if (!decoder->is_signed) {
         return S3_ERROR_NONE;
     }
     digest_final(&decoder->sha, hash);
-    hex_encode(hash, sizeof(hash), body + AUTH_SIGNATURE_BYTES + 1);
-    return chunked_verify(decoder, "AWS4-HMAC-SHA256-PAYLOAD", body,
-                          slice_of(decoder->claimed, decoder->claimed_len), err);
+    return chunked_verify_claim(decoder, &decoder->claim, hash, err);
+}
+
+/* Verifies the deferred chunks whose digests are ready. */
+static enum s3_error chunked_verify_hashed(struct auth_chunked *decoder, struct s3_error_info *err)
+{
+    uint8_t hash[SHA256_BYTES];
+    while (decoder->hasher != NULL && chunk_hasher_take(decoder->hasher, hash)) {
+        const struct auth_chunk_claim *claim = &decoder->deferred[decoder->verified_count % CHUNK_HASHER_CHUNKS_MAX];
+        const enum s3_error code = chunked_verify_claim(decoder, claim, hash, err);
+        if (code != S3_ERROR_NONE) {
+            decoder->hasher = NULL; /* later chunks must not replace this error */
+            return code;
+        }
+        decoder->verified_count++;
+    }
+    return S3_ERROR_NONE;
+}
+
+/* Verifies all deferred chunks that are complete. */
+static enum s3_error chunked_catch_up(struct auth_chunked *decoder, struct s3_error_info *err)
+{
+    if (decoder->hasher != NULL) {
+        chunk_hasher_flush(decoder->hasher);
+    }
+    return chunked_verify_hashed(decoder, err);
+}
+
+/* A wrong signature earlier in the stream takes precedence over `code`, as it would if it had been verified at once. */
+static enum s3_error chunked_first_error(struct auth_chunked *decoder, enum s3_error code, struct s3_error_info *err)
+{
+    const enum s3_error earlier = chunked_catch_up(decoder, err);
+    return earlier != S3_ERROR_NONE ? earlier : code;
+}
+
+static enum s3_error chunked_last_chunk(struct auth_chunked *decoder, struct s3_error_info *err)
+{
+    if (decoder->seen_bytes != decoder->decoded_bytes) {
+        return chunked_fail(decoder, S3_ERROR_INCOMPLETE_BODY, err);
+    }
+    const enum s3_error code = chunked_catch_up(decoder, err);
+    if (code != S3_ERROR_NONE) {
+        return code;
+    }
+    ASSERT(IMPLIES(decoder->deferred != NULL, decoder->verified_count == decoder->chunk_number));
+    decoder->state = AUTH_CHUNKED_TRAILER;
+    return chunked_verify_chunk(decoder, err);
 }
 
 /* `;chunk-signature=HEX` behind the size, with blanks around `;` and `=`. False: there is none, or more than that. */
@@ -107,8 +168,8 @@ static bool chunked_claim(struct auth_chunked *decoder, struct slice rest)
     if (rest.len == 0 || memchr(rest.data, ';', rest.len) != NULL) {
         return false;
     }
-    decoder->claimed_len = rest.len < sizeof(decoder->claimed) ? rest.len : sizeof(decoder->claimed);
-    memcpy(decoder->claimed, rest.data, decoder->claimed_len);
+    decoder->claim.len = rest.len < sizeof(decoder->claim.text) ? rest.len : sizeof(decoder->claim.text);
+    memcpy(decoder->claim.text, rest.data, decoder->claim.len);
     return true;
 }
 
@@ -150,17 +211,17 @@ static enum s3_error chunked_size_line(struct auth_chunked *decoder, struct slic
         return code;
     }
     if (bytes == 0) {
-        if (decoder->seen_bytes != decoder->decoded_bytes) {
-            return chunked_fail(decoder, S3_ERROR_INCOMPLETE_BODY, err);
-        }
-        decoder->state = AUTH_CHUNKED_TRAILER;
-        return chunked_verify_chunk(decoder, err);
+        return chunked_last_chunk(decoder, err);
     }
     if (decoder->after_small) {
         return chunked_too_small(decoder, err); /* the small chunk was not the last one */
     }
     if (bytes > decoder->decoded_bytes - decoder->seen_bytes) {
         return chunked_fail(decoder, S3_ERROR_INCOMPLETE_BODY, err);
+    }
+    if (decoder->hasher != NULL) {
+        decoder->deferred[decoder->chunk_number % CHUNK_HASHER_CHUNKS_MAX] = decoder->claim;
+        chunk_hasher_begin(decoder->hasher, bytes);
     }
     decoder->chunk_number++;
     decoder->after_small = bytes < AUTH_CHUNK_BYTES_MIN;
@@ -287,14 +348,15 @@ static enum s3_error chunked_data(struct auth_chunked *decoder, struct slice *in
 {
     size_t len = input->len < decoder->chunk_left ? input->len : (size_t)decoder->chunk_left;
     struct slice payload = slice_of(input->data, len);
-    if (decoder->is_signed) {
+    const bool verifies_now = decoder->is_signed && decoder->hasher == NULL;
+    if (verifies_now) {
         digest_update(&decoder->sha, payload.data, payload.len);
     }
     *input = slice_skip(*input, len);
     decoder->chunk_left -= len;
     if (decoder->chunk_left == 0) {
         decoder->state = AUTH_CHUNKED_DATA_CR;
-        enum s3_error code = chunked_verify_chunk(decoder, err);
+        enum s3_error code = verifies_now ? chunked_verify_chunk(decoder, err) : S3_ERROR_NONE;
         if (code != S3_ERROR_NONE) {
             return code;
         }
@@ -324,7 +386,7 @@ static enum s3_error chunked_behind(struct auth_chunked *decoder, struct slice *
 enum s3_error auth_chunked_push(struct auth_chunked *decoder, struct slice *input, struct slice *ret_payload,
                                 struct s3_error_info *err)
 {
-    enum s3_error code = S3_ERROR_NONE;
+    enum s3_error code = chunked_verify_hashed(decoder, err);
     *ret_payload = SLICE_EMPTY;
     while (input->len > 0 && ret_payload->len == 0 && code == S3_ERROR_NONE) {
         switch (decoder->state) {
@@ -349,14 +411,14 @@ enum s3_error auth_chunked_push(struct auth_chunked *decoder, struct slice *inpu
             break;
         }
     }
-    return code;
+    return code == S3_ERROR_NONE ? code : chunked_first_error(decoder, code, err);
 }
 
 enum s3_error auth_chunked_finish(struct auth_chunked *decoder, struct s3_error_info *err)
 {
     bool is_cut_line = decoder->line_len > 1 || (decoder->line_len == 1 && decoder->line[0] != '\r');
     if (decoder->state != AUTH_CHUNKED_END && (decoder->state != AUTH_CHUNKED_TRAILER || is_cut_line)) {
-        return chunked_fail(decoder, S3_ERROR_INCOMPLETE_BODY, err);
+        return chunked_first_error(decoder, chunked_fail(decoder, S3_ERROR_INCOMPLETE_BODY, err), err);
     }
     if (!chunked_trailer_whole(decoder)) {
         return chunked_fail(decoder, S3_ERROR_MALFORMED_TRAILER, err);

@@ -7,7 +7,7 @@
  *
  *   SIZE_LINE -> DATA -> DATA_CR -> DATA_LF -> SIZE_LINE ... size 0 -> TRAILER lines -> DONE
  *
- * Source: S3-SURFACE 2.5.  Thread: one owner.  Memory: fixed, but for one digest context that
+ * Source: S3-SURFACE 2.5.  Thread: one owner.  Memory: fixed, except for a digest context and the deferred claims, which
  * auth_chunked_done() gives back.
  */
 #ifndef GATEWAY_AUTH_CHUNKED_H
@@ -38,6 +38,14 @@ enum auth_chunked_state {
     AUTH_CHUNKED_FAILED,
 };
 
+struct chunk_hasher;
+
+/* The signature that a chunk came with. */
+struct auth_chunk_claim {
+    char text[AUTH_SIGNATURE_BYTES + 1]; /* a longer one is cut behind the first byte too many */
+    size_t len;
+};
+
 struct auth_chunked {
     enum auth_chunked_state state;
     enum auth_payload mode;
@@ -54,8 +62,10 @@ struct auth_chunked {
     char date[AUTH_DATE_BYTES + 1];
     char scope[AUTH_SCOPE_BYTES];
     char previous[AUTH_SIGNATURE_BYTES + 1];
-    char claimed[AUTH_SIGNATURE_BYTES + 1]; /* a longer one is cut behind the first byte too many */
-    size_t claimed_len;
+    struct auth_chunk_claim claim;     /* of the running chunk */
+    struct chunk_hasher *hasher;       /* NULL without auth_chunked_defer() */
+    struct auth_chunk_claim *deferred; /* a ring, for the chunks in the hasher */
+    uint64_t verified_count;           /* of deferred chunks */
     struct arena *arena;         /* for what a refusal shows; NULL: nothing */
     struct slice access_key;
     struct slice canonical;
@@ -74,6 +84,9 @@ struct auth_chunked {
 
 /* result: of auth_check(), of a chunk mode. */
 void auth_chunked_init(struct auth_chunked *decoder, const struct auth_result *result);
+/* Call this before the first push of a signed stream to have its chunks hashed in lanes. The caller then adds each payload to the hasher
+ * (borrowed) before it pushes again. A wrong signature is reported up to CHUNK_HASHER_CHUNKS_MAX chunks later, or by the finish. */
+void auth_chunked_defer(struct auth_chunked *decoder, struct chunk_hasher *hasher);
 void auth_chunked_done(struct auth_chunked *decoder); /* wipes */
 
 /*

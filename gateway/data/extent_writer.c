@@ -1,6 +1,7 @@
 #include "gateway/data/extent_writer.h"
 
 #include "common/base/assert.h"
+#include "common/base/crypto/hash_feed.h"
 #include "common/base/mem.h"
 #include "common/cluster/placement.h"
 #include "common/rpc/rpc_schema.h"
@@ -9,7 +10,7 @@
 #include "gateway/data/write_batch.h"
 
 #define ATTEMPTS_MAX 3
-#define CLEAR_BYTES_MAX (256u << 10) /* of one buffer of bytes that wait for their MD5 */
+#define CLEAR_BYTES_MAX (256u << 10) /* of one buffer of bytes that wait to be hashed */
 #define AVOID_MAX (ATTEMPTS_MAX * CODE_SHARDS_MAX)
 
 enum shard_state { SHARD_IDLE, SHARD_OPENING, SHARD_OPEN, SHARD_CLOSING, SHARD_DURABLE, SHARD_FAILED };
@@ -40,7 +41,7 @@ struct extent_writer {
     bool dropped;              /* a batch of this attempt is gone: its data are with its shards alone */
     uint64_t filled;           /* stored bytes so far */
     struct aead *sealer;       /* NULL: what is pushed is stored as it is */
-    struct buffer *clear;      /* with a sealer and MD5: takes the next bytes for that */
+    struct buffer *clear;      /* with a sealer and a feed: takes the next bytes for that */
     bool finishing;            /* footer is given */
     struct enc footer;
     unsigned attempts;
@@ -96,31 +97,28 @@ static void batch_drop(struct extent_writer *writer, struct write_batch *batch)
 /* Where in the stream that is hashed the unit or byte at this stored offset begins. */
 static uint64_t hashed_offset(const struct extent_writer *writer, uint64_t stored)
 {
-    return writer->params.md5_first + (writer->sealer != NULL ? sealed_logical_bytes(stored) : stored);
+    return writer->params.feed_first + (writer->sealer != NULL ? sealed_logical_bytes(stored) : stored);
 }
 
-/* Copies into the batch that is filling, and hands on what is new in it, also after a second attempt, to MD5. */
+/* Copies into the batch that is filling, and hands on what is new in it, also after a second attempt, to the feed. */
 static size_t batch_fill(struct extent_writer *writer, struct slice bytes)
 {
     struct write_batch *batch = writer->filling;
-    struct md5_feed *md5 = writer->params.md5;
+    struct hash_feed *feed = writer->params.feed;
     size_t taken = 0;
     enum errc rc = write_batch_fill(batch, writer->filled, bytes, writer->store->config.verify_encode, &taken);
     writer->filled += taken;
-    while (md5 != NULL && writer->sealer == NULL && md5_feed_added(md5) < writer->params.md5_first + writer->filled) {
-        uint64_t at = md5_feed_added(md5) - writer->params.md5_first;
+    while (feed != NULL && writer->sealer == NULL && hash_feed_added(feed) < writer->params.feed_first + writer->filled) {
+        uint64_t at = hash_feed_added(feed) - writer->params.feed_first;
         struct buffer *buffer;
         struct slice piece = write_batch_peek(batch, at, &buffer);
         piece.len = piece.len < writer->filled - at ? piece.len : (size_t)(writer->filled - at);
-        md5_feed_add(md5, buffer, piece);
+        hash_feed_add(feed, buffer, piece);
     }
     if (rc != ERRC_OK) {
         writer_fail(writer, rc, "encoded cells do not decode");
     } else if (write_batch_full(batch)) {
         writer->filling = NULL;
-        if (md5 != NULL) { /* those before it, so that they are hashed when their nodes have them */
-            (void)md5_feed_want(md5, hashed_offset(writer, write_batch_begin(batch)));
-        }
     }
     return taken;
 }
@@ -136,7 +134,7 @@ static void clear_keep(struct extent_writer *writer, struct slice bytes)
     uint8_t *target = writer->clear->data + writer->clear->len;
     memcpy(target, bytes.data, bytes.len);
     writer->clear->len += bytes.len;
-    md5_feed_add(writer->params.md5, writer->clear, slice_of(target, bytes.len));
+    hash_feed_add(writer->params.feed, writer->clear, slice_of(target, bytes.len));
 }
 
 /* Seals some of one unit into the batch that is filling, in which all of that unit lies. */
@@ -151,7 +149,7 @@ static size_t batch_seal(struct extent_writer *writer, struct slice bytes)
     }
     bytes.len = bytes.len < text_end - writer->filled ? bytes.len : (size_t)(text_end - writer->filled);
     uint8_t *target = write_batch_place(writer->filling, writer->filled, &bytes.len);
-    if (writer->params.md5 != NULL) {
+    if (writer->params.feed != NULL) {
         clear_keep(writer, bytes);
     }
     aead_update(writer->sealer, bytes, target);
@@ -170,7 +168,7 @@ static bool batch_hashed(const struct extent_writer *writer, const struct write_
 {
     uint64_t end = write_batch_end(batch);
     end = end < writer->params.bytes ? end : writer->params.bytes;
-    return writer->params.md5 == NULL || md5_feed_want(writer->params.md5, hashed_offset(writer, end));
+    return writer->params.feed == NULL || hash_feed_want(writer->params.feed, hashed_offset(writer, end));
 }
 
 static void batch_add(struct extent_writer *writer, uint64_t budget_bytes)

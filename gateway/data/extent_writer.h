@@ -15,9 +15,10 @@
 #ifndef GATEWAY_DATA_EXTENT_WRITER_H
 #define GATEWAY_DATA_EXTENT_WRITER_H
 
-#include "common/base/crypto/md5_feed.h"
 #include "common/base/span.h"
 #include "gateway/data/data_store.h"
+
+struct hash_feed;
 
 /* Buffers of one stream that its nodes have not taken yet, or that are not hashed, over its extents. */
 struct write_window {
@@ -39,8 +40,8 @@ struct extent_writer_params {
     uint8_t medium;                /* of those groups */
     bool whole_class;              /* UNAVAILABLE rather than a smaller code, or fewer than all shards (rebuild) */
     struct extent_owner owner;     /* key borrowed until the end */
-    struct md5_feed *md5;          /* of the stream that this extent is some of; NULL: none. Borrowed until the end */
-    uint64_t md5_first;            /* offset of the extent in it */
+    struct hash_feed *feed;        /* of the stream that this extent is some of; NULL: none. Borrowed until the end */
+    uint64_t feed_first;           /* offset of the extent in it */
     void (*on_change)(void *data); /* more room, DONE or FAILED */
     void *data;
 };
@@ -52,7 +53,7 @@ struct extent_writer *extent_writer_new(struct data_store *store, const struct e
 size_t extent_writer_push(struct extent_writer *writer, struct slice bytes);
 /* The footer (copied) of each shard; what is pushed in full is then stored. Once; may be before the last push. */
 void extent_writer_finish(struct extent_writer *writer, struct slice footer);
-/* More of `md5` is hashed: batches that only it needed are given back. */
+/* More of `feed` is hashed: batches that only it needed are given back. */
 void extent_writer_hashed(struct extent_writer *writer);
 /* Fails shards whose node has not answered for call_timeout_ms, or for gone_call_ms where their disk is gone and the extent can
  * be had without them, and asks nodes that keep it waiting whether they are there. Fails an extent that has waited as long

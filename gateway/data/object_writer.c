@@ -13,6 +13,7 @@
 #include "gateway/data/object_writer.h"
 
 #include "common/base/assert.h"
+#include "common/base/crypto/hash_feed.h"
 #include "common/base/mem.h"
 #include "gateway/data/extent_writer.h"
 
@@ -228,8 +229,8 @@ static void writer_evict(struct object_writer *writer)
         extent_writer_end(writer->writers[i], true);
     }
     writer->begun = 0;
-    if (writer->params.md5 != NULL) {
-        md5_feed_drop(writer->params.md5);
+    if (writer->params.feed != NULL) {
+        hash_feed_drop(writer->params.feed);
     }
 }
 
@@ -283,8 +284,8 @@ static void extent_begin(struct object_writer *writer)
         .medium = writer->params.class_medium,
         .width = (uint8_t)(writer->params.class_k + writer->params.class_m),
         .owner = writer->params.owner,
-        .md5 = writer->params.md5,
-        .md5_first = extent_first(writer, index),
+        .feed = writer->params.feed,
+        .feed_first = extent_first(writer, index),
         .on_change = extent_changed,
         .data = writer,
     };
@@ -326,7 +327,7 @@ static void writer_begin(struct object_writer *writer)
     bool is_small = writer->sure <= writer->store->config.inline_bytes_max && !writer->params.never_inline && !writer->holds;
     if (writer->sure == 0 || is_small) {
         writer->is_inline = !writer->holds;
-        ASSERT(IMPLIES(writer->is_inline, writer->params.md5 == NULL));
+        ASSERT(IMPLIES(writer->is_inline, writer->params.feed == NULL));
         return;
     }
     uint64_t count = (writer->sure + extent_bytes_max(writer) - 1) / extent_bytes_max(writer);
@@ -369,7 +370,7 @@ struct object_writer *object_writer_open(struct data_store *store, const struct 
 {
     ASSERT(params->class_k >= 1 && params->class_k <= CODE_K_MAX);
     ASSERT(params->class_m <= CODE_M_MAX);
-    ASSERT(IMPLIES(params->md5 != NULL, params->slack_bytes == 0));
+    ASSERT(IMPLIES(params->feed != NULL, params->slack_bytes == 0));
     ASSERT(IMPLIES(params->sealed_as.kind != TRANSFORM_NONE, params->key == NULL && params->length <= EXTENT_BYTES_MAX));
     struct object_writer *writer = mem_zalloc(sizeof(*writer));
     writer->store = store;
@@ -423,6 +424,9 @@ static size_t bytes_push(struct object_writer *writer, struct slice bytes)
     }
     if (writer->status != ERRC_OK) {
         taken = bytes.len;
+    }
+    if (taken < bytes.len && writer->params.feed != NULL) {
+        hash_feed_hurry(writer->params.feed);
     }
     writer->pushed += taken;
     return taken;

@@ -16,11 +16,12 @@
 #ifndef GATEWAY_DATA_OBJECT_WRITER_H
 #define GATEWAY_DATA_OBJECT_WRITER_H
 
-#include "common/base/crypto/md5_feed.h"
+#include "common/base/digest.h"
 #include "common/base/span.h"
 #include "gateway/data/data_store.h"
 #include "gateway/data/object_seal.h"
 
+struct hash_feed;
 struct object_writer;
 
 /* Of a stream with slack, in memory until its end is known. Not counted in the budget: a client that never ends would keep
@@ -36,7 +37,7 @@ struct object_writer_params {
                                          more room, of large objects an eighth */
     uint8_t class_k, class_m;         /* of the bucket, or of the object's storage class */
     uint8_t class_medium;             /* likewise */
-    struct md5_feed *md5;             /* gets the bytes of a stream without slack that is too large to be inline; NULL: none.
+    struct hash_feed *feed;           /* gets the bytes of a stream without slack that is too large to be inline; NULL: none.
                                          Borrowed; its on_hashed must call object_writer_hashed() */
     const struct object_key *key;     /* extents are sealed; inline bytes are the caller's to seal. NULL: no. Borrowed */
     struct extent_transform sealed_as; /* without a key: the bytes are whole units of one sealed extent (sealed_units_of) */

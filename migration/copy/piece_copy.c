@@ -1,5 +1,6 @@
 #include "migration/copy/piece_copy.h"
 
+#include "common/base/crypto/hash_feed.h"
 #include "common/base/list.h"
 #include "common/messages/node_messages.h"
 
@@ -15,13 +16,13 @@ static bool is_hashed_by_writer(const struct piece_copy *piece)
 
 static void md5_try_finish(struct piece_copy *piece)
 {
-    struct md5_feed *feed = piece->params.md5;
+    struct hash_feed *feed = piece->params.feed;
     const enum errc rc = object_writer_status(piece->writer);
-    if (rc == ERRC_OK && !md5_feed_want(feed, piece->params.length)) {
+    if (rc == ERRC_OK && !hash_feed_want(feed, piece->params.length)) {
         return;
     }
     if (rc == ERRC_OK) {
-        md5_feed_final(feed, piece->md5);
+        hash_feed_final(feed, HASH_MD5, piece->md5);
     }
     piece->awaits_md5 = false;
     waiter_wake(&piece->waiter, rc);
@@ -63,7 +64,12 @@ static struct piece_copy *writer_need(struct task *task)
 {
     struct piece_copy *piece = container_of(task, struct piece_copy, task);
     if (piece->writer == NULL) {
-        piece->params.md5 = is_hashed_by_writer(piece) ? md5_feed_new(piece->params.executor, on_hashed, piece) : NULL;
+        const struct hash_feed_params hashes = { .executor = piece->params.executor,
+                                                 .length = piece->params.length,
+                                                 .computes[HASH_MD5] = true,
+                                                 .on_hashed = on_hashed,
+                                                 .data = piece };
+        piece->params.feed = is_hashed_by_writer(piece) ? hash_feed_new(&hashes) : NULL;
         piece->writer = object_writer_open(piece->lane->copier->config.store, &piece->params);
     }
     return piece;
@@ -93,7 +99,7 @@ static void end_run(void *data)
 {
     const struct piece_copy *piece = data;
     (piece->is_kept ? object_writer_keep : object_writer_discard)(piece->writer);
-    md5_feed_end(piece->params.md5);
+    hash_feed_end(piece->params.feed);
 }
 
 /* ---- on the lane ---- */

@@ -1,5 +1,5 @@
 /* Start and end of the S3 port: loops, gateway, listeners. */
-#include "common/base/crypto/md5_feed.h"
+#include "common/base/crypto/hash_feed.h"
 #include "common/base/mem.h"
 #include "common/io/host_resources.h"
 #include "common/io/log.h"
@@ -210,8 +210,8 @@ enum errc server_step_loops(struct server *server, struct error *e)
 {
     unsigned count = server_threads(server);
     if (count > 1) {
-        server->s3.hashing = server->env->vt->executor_create(server->env, "md5", 1);
-        md5_feed_help(server->s3.hashing);
+        server->s3.hashing = server->env->vt->executor_create(server->env, "hash", count);
+        hash_feed_use_pool(server->s3.hashing, count);
     }
     const enum errc rc = server_admin_loop_start(server, e);
     if (rc != ERRC_OK) {
@@ -316,7 +316,7 @@ void server_s3_join(struct server *server)
 void server_s3_end(struct server *server)
 {
     server_cache_end(server);
-    md5_feed_help(NULL);
+    hash_feed_use_pool(NULL, 0);
     if (server->s3.hashing != NULL) {
         executor_destroy(server->s3.hashing);
     }

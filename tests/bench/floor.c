@@ -8,7 +8,7 @@
  */
 #include "common/base/crc32c.h"
 #include "common/base/crypto/aead.h"
-#include "common/base/crypto/md5_lanes.h"
+#include "common/base/crypto/hash_lanes.h"
 #include "common/base/mem.h"
 #include "erasure/erasure_codec.h"
 
@@ -190,14 +190,14 @@ static size_t cipher_run(struct fixture *fixture)
 
 static size_t md5_run(struct fixture *fixture)
 {
-    struct md5_stream streams[MD5_LANES_MAX];
-    struct md5_input inputs[MD5_LANES_MAX];
+    struct hash_stream streams[HASH_LANES_MAX];
+    struct hash_input inputs[HASH_LANES_MAX];
     const size_t stream_bytes = BLOCK_BYTES / fixture->stream_count;
     for (size_t i = 0; i < fixture->stream_count; i++) {
-        md5_stream_init(&streams[i]);
-        inputs[i] = (struct md5_input){ &streams[i], slice_of(fixture->memory + i * stream_bytes, stream_bytes) };
+        hash_stream_init(&streams[i], HASH_MD5);
+        inputs[i] = (struct hash_input){ &streams[i], slice_of(fixture->memory + i * stream_bytes, stream_bytes) };
     }
-    md5_streams_update(inputs, fixture->stream_count);
+    hash_streams_update(inputs, fixture->stream_count);
     return BLOCK_BYTES;
 }
 

@@ -55,6 +55,14 @@ class Requests:
         equal(answer.status, 200, "PUT")
         self.stored[size] += 1
 
+    def put_chunks(self, size, body):
+        path = f"/{BUCKET}/{size}-{self.stored[size]:06}"
+        headers = self.s3.sign("PUT", path, "", {"x-amz-decoded-content-length": str(len(body))}, "STREAMING-AWS4-HMAC-SHA256-PAYLOAD")
+        chunks = self.s3.chunks(body)
+        head = self.s3.head("PUT", path, headers | {"content-length": str(len(chunks))})
+        equal(self.s3.raw(head + chunks, "PUT").status, 200, "PUT in signed chunks")
+        self.stored[size] += 1
+
     def get(self, size, keys):
         self.turn += 1
         answer = self.s3.get(READ, f"{size}-{self.turn % keys:06}")
@@ -63,6 +71,8 @@ class Requests:
     def sender(self, verb, size):
         length, _, keys = SIZES[size]
         body = os.urandom(length)
+        if verb == "CHUNKS":
+            return lambda: self.put_chunks(size, body)
         if verb.endswith("PUT"):
             while self.stored[size] < keys:
                 self.put(size, body)

@@ -1,6 +1,7 @@
 #include "tests/lib/data_world.h"
 
 #include "common/base/assert.h"
+#include "common/base/crypto/hash_feed.h"
 #include "common/base/mem.h"
 
 #include <stdlib.h>
@@ -145,9 +146,12 @@ void world_writer_open(struct world_writer *w, struct data_world *world, unsigne
     *w = (struct world_writer){ .world = world, .length = length, .seed = seed, .slice_bytes = 100000,
                                 .result = result, .k = k, .m = m };
     memset(result, 0, sizeof(*result));
-    w->md5 = world->with_md5 ? md5_feed_new(&world->env.executor.executor, writer_hashed, w) : NULL;
+    const struct hash_feed_params hashes = {
+        .executor = &world->env.executor.executor, .length = length, .computes[HASH_MD5] = true, .on_hashed = writer_hashed, .data = w
+    };
+    w->md5 = world->with_md5 ? hash_feed_new(&hashes) : NULL;
     struct object_writer_params params = {
-        .md5 = w->md5,
+        .feed = w->md5,
         .executor = &world->env.executor.executor,
         .length = length + world->declared_more,
         .slack_bytes = world->slack_bytes,
@@ -172,7 +176,7 @@ void world_write(struct data_world *world, unsigned k, unsigned m, uint64_t leng
     world_writer_open(&w, world, k, m, length, seed, result);
     world_writer_pump(&w);
     ASSERT(turn_env_run(&world->env, world_writer_finished, &w, LIMIT_MS));
-    md5_feed_end(w.md5);
+    hash_feed_end(w.md5);
     if (result->status == ERRC_OK) {
         object_writer_keep(w.writer);
     } else {

@@ -53,7 +53,7 @@ struct world_writer {
     bool finish_called;
     struct written *result;
     unsigned k, m;
-    struct md5_feed *md5;
+    struct hash_feed *md5;
 };
 void world_writer_open(struct world_writer *w, struct data_world *world, unsigned k, unsigned m, uint64_t length,
                        uint64_t seed, struct written *result);

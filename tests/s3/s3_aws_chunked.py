@@ -1,6 +1,7 @@
 """aws-chunked bodies: signed and unsigned chunks, trailers, and every way in which they can be broken."""
 import base64
 import hashlib
+import random
 
 from checksum_values import ALGORITHMS, FULL, header, text
 from s3_world import answered, case, equal, refused, true
@@ -117,6 +118,22 @@ def chunk_signature(world):
         request = Chunked(world, bucket, SIGNED)
         answered(request.send(request.client.chunks(BODY, spoil=spoiled)), 403, "SignatureDoesNotMatch")
     gone(world, bucket)
+
+
+@case("PutObject", "a changed byte anywhere in a large signed body is refused, with or without chunks and encryption", PAGE)
+def large_signed_bodies(world):
+    data = random.Random(1).randbytes((3 << 20) + 70001)
+    modes = ((SIGNED, 403, "SignatureDoesNotMatch"), (hashlib.sha256(data).hexdigest(), 400, "XAmzContentSHA256Mismatch"))
+    for mode, status, code in modes:
+        for encryption in (None, "AES256"):
+            bucket = world.bucket()
+            request = Chunked(world, bucket, mode, data, content_encoding=None, x_amz_server_side_encryption=encryption)
+            body = request.client.chunks(data) if mode == SIGNED else data
+            for at in (1000, len(body) // 2, len(body) - 1000):
+                answered(request.send(body[:at] + bytes([body[at] ^ 1]) + body[at + 1:]), status, code)
+            gone(world, bucket)
+            equal(answered(request.send(body), 200).headers.get("etag"), f'"{hashlib.md5(data).hexdigest()}"', "ETag")
+            true(stored(world, bucket) == data, "the object is not what was sent")
 
 
 @case("PutObject", "B5: a refused chunk or trailer shows what was to be signed, and the canonical request", PAGE)

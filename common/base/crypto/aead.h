@@ -3,8 +3,7 @@
  *
  *   aead_begin -> aead_update ... -> aead_seal_end or aead_open_end
  *
- * OpenSSL does it, but for AES on processors with VAES and AVX-512, where intel-ipsec-mb is four times as fast
- * (docs/internals/decisions.md).
+ * intel-ipsec-mb does AES on processors with AVX2, where it is faster (docs/internals/decisions.md). OpenSSL does the rest.
  * Thread: an aead has one owner.  Memory: aead_free() wipes the key.
  */
 #ifndef COMMON_BASE_CRYPTO_AEAD_H

@@ -51,7 +51,7 @@ void object_upload_open(struct request *r, struct object_upload *upload, const u
         .class_medium = r->class_medium,
         .owner = { .bucket_id = r->bucket.id, .key = r->s3.key, .part_number = part_number, .proposer_wall_ms = r->wall_ms },
         .never_inline = data_store_bypasses_packer(request_store(r), r->body.length - r->body.slack_bytes, r->class_k),
-        .md5 = r->body.md5_feed,
+        .feed = r->body.feed,
         .key = request_seal_key(&upload->seal),
         .on_ready = upload_ready,
         .data = upload,

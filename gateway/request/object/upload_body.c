@@ -5,15 +5,18 @@
  *                                WAITING
  *
  * One thing is pending while the body runs: a piece asked of HTTP, the writer's on_ready, the caller's rate, or, when all bytes are here,
- * what is left of their MD5.
+ * what is left of their hashing.
  */
 #include "gateway/request/object/upload_body.h"
 
 #include "common/base/assert.h"
 #include "common/base/base64.h"
+#include "common/base/crypto/hash_feed.h"
 #include "common/base/hex.h"
 #include "gateway/request/gateway_state.h"
 #include "gateway/request/handler_request.h"
+
+#define SHA_LANES_BYTES_MIN (256u << 10) /* A shorter body has too few chunks, and rarely overlaps with another. */
 
 /* ---- what the head says ---- */
 
@@ -109,7 +112,51 @@ static void kind_choose(struct upload_body *body, enum checksum_kind kind_defaul
     }
 }
 
+static bool hash_is_claimed(const struct request *r)
+{
+    return r->auth.payload == AUTH_PAYLOAD_SHA256 || r->auth.payload == AUTH_PAYLOAD_NO_HASH;
+}
+
+static bool sha_suits_feed(const struct request *r)
+{
+    return hash_is_claimed(r) && r->body.length >= SHA_LANES_BYTES_MIN && hash_feed_pays_off(HASH_SHA256);
+}
+
+static bool sha_is_inline(const struct request *r)
+{
+    return r->body.hashes_sha && (r->body.feed == NULL || !sha_suits_feed(r));
+}
+
+static bool chunks_suit_feed(const struct request *r)
+{
+    return auth_payload_has_chunk_signatures(r->auth.payload) && r->body.length >= SHA_LANES_BYTES_MIN && hash_lanes(HASH_SHA256) > 1;
+}
+
 static void on_hashed(void *data);
+
+/* Returns NULL if no hash of this body gains from vector lanes. */
+static struct hash_feed *feed_open(struct request *r)
+{
+    const struct upload_body *body = &r->body;
+    if (body->slack_bytes > 0 || body->length < HASH_FEED_BYTES_MIN || body->length <= request_store(r)->config.inline_bytes_max) {
+        return NULL;
+    }
+    const struct hash_feed_params params = {
+        .executor = r->executor,
+        .length = body->length,
+        .computes = { [HASH_MD5] = !body->is_opaque, [HASH_SHA256] = sha_suits_feed(r) },
+        .hashes_chunks = chunks_suit_feed(r),
+        .on_hashed = on_hashed,
+        .data = r,
+    };
+    return params.computes[HASH_MD5] || params.computes[HASH_SHA256] || params.hashes_chunks ? hash_feed_new(&params) : NULL;
+}
+
+static void feed_close(struct upload_body *body)
+{
+    hash_feed_end(body->feed);
+    body->feed = NULL;
+}
 
 enum s3_error upload_body_prepare(struct request *r, uint64_t bytes_max, enum checksum_kind kind_default)
 {
@@ -128,10 +175,7 @@ enum s3_error upload_body_prepare(struct request *r, uint64_t bytes_max, enum ch
     if (code == S3_ERROR_NONE) {
         kind_choose(&r->body, kind_default);
         r->body.is_opaque = request_wants_opaque_etag(r) && !r->body.has_md5;
-    }
-    if (code == S3_ERROR_NONE && !r->body.is_opaque && r->body.slack_bytes == 0 && r->body.length >= MD5_FEED_BYTES_MIN &&
-        r->body.length > request_store(r)->config.inline_bytes_max) {
-        r->body.md5_feed = md5_feed_new(r->executor, on_hashed, r);
+        r->body.feed = feed_open(r);
     }
     return code;
 }
@@ -140,9 +184,9 @@ void upload_body_hide_md5(struct upload_body *body)
 {
     body->hides_md5 = true;
     body->is_opaque = !body->has_md5;
-    if (body->is_opaque) {
-        md5_feed_end(body->md5_feed);
-        body->md5_feed = NULL;
+    if (body->is_opaque && body->feed != NULL) {
+        feed_close(body);
+        body->feed = feed_open(container_of(body, struct request, body));
     }
 }
 
@@ -171,11 +215,6 @@ enum s3_error upload_body_prepare_document(struct request *r, uint64_t bytes_max
 
 /* ---- the end: everything is compared ---- */
 
-static bool hash_is_claimed(const struct request *r)
-{
-    return r->auth.payload == AUTH_PAYLOAD_SHA256 || r->auth.payload == AUTH_PAYLOAD_NO_HASH;
-}
-
 static enum s3_error sha_judge(struct request *r, const uint8_t sha[SHA256_BYTES])
 {
     bool is_hash = r->auth.payload == AUTH_PAYLOAD_SHA256;
@@ -196,7 +235,11 @@ static enum s3_error compare_sha(struct request *r)
     if (!body->hashes_sha) {
         return S3_ERROR_NONE;
     }
-    digest_final(&body->sha_digest, body->sha);
+    if (sha_is_inline(r)) {
+        digest_final(&body->sha_digest, body->sha);
+    } else {
+        hash_feed_final(body->feed, HASH_SHA256, body->sha);
+    }
     return sha_judge(r, body->sha);
 }
 
@@ -313,10 +356,10 @@ static enum s3_error body_compare(struct request *r)
     }
     if (body->is_opaque) {
         request_opaque_etag(r, body->md5);
-    } else if (body->md5_feed != NULL) {
-        md5_feed_final(body->md5_feed, body->md5);
+    } else if (body->feed != NULL) {
+        hash_feed_final(body->feed, HASH_MD5, body->md5);
     } else {
-        md5_stream_final(&body->md5_stream, body->md5);
+        hash_stream_final(&body->md5_stream, body->md5);
     }
     code = compare_md5(r);
     if (code == S3_ERROR_NONE) {
@@ -359,10 +402,10 @@ static enum s3_error payload_take(struct request *r, struct slice payload)
     }
     body->seen_bytes += payload.len;
     request_meter_progress(r);
-    if (body->md5_feed == NULL && !body->is_opaque) {
-        md5_stream_update(&body->md5_stream, payload);
+    if (body->feed == NULL && !body->is_opaque) {
+        hash_stream_update(&body->md5_stream, payload);
     }
-    if (body->hashes_sha) {
+    if (sha_is_inline(r)) {
         digest_update(&body->sha_digest, payload.data, payload.len);
     }
     if (has_sum(body, body->kind)) {
@@ -415,7 +458,7 @@ static void on_piece(void *data, struct http_request *http, const struct http_pi
 static void body_end(struct request *r)
 {
     struct upload_body *body = &r->body;
-    body->hashing = body->md5_feed != NULL && !md5_feed_want(body->md5_feed, md5_feed_added(body->md5_feed));
+    body->hashing = body->feed != NULL && !hash_feed_want(body->feed, hash_feed_added(body->feed));
     if (!body->hashing) {
         (void)body_compare(r); /* the verdict stands in r->err */
         body_finish(r);
@@ -439,6 +482,12 @@ static bool input_take(struct request *r)
     return bytes > 0;
 }
 
+/* A writer that has failed discards its bytes, so that they can no longer be hashed. */
+static bool receiver_is_over(const struct upload_body *body)
+{
+    return body->sink_is_over || (body->writer != NULL && object_writer_status(body->writer) != ERRC_OK);
+}
+
 static void body_pump(struct request *r)
 {
     struct upload_body *body = &r->body;
@@ -447,7 +496,7 @@ static void body_pump(struct request *r)
             body->waiting = true;
             return;
         }
-        if (body->sink_is_over || (body->input.len == 0 && body->unpaid.len == 0)) {
+        if (receiver_is_over(body) || (body->input.len == 0 && body->unpaid.len == 0)) {
             break;
         }
         if (body->input.len == 0 && !input_take(r)) {
@@ -458,7 +507,7 @@ static void body_pump(struct request *r)
             return;
         }
     }
-    if (body->sink_is_over || (body->writer != NULL && object_writer_status(body->writer) != ERRC_OK)) {
+    if (receiver_is_over(body)) {
         body_finish(r); /* no use in reading on: the handler asks the writer why */
         return;
     }
@@ -517,14 +566,17 @@ void upload_body_run(struct request *r, struct object_writer *writer, void (*nex
 {
     struct upload_body *body = &r->body;
     ASSERT(body->is_document == (writer == NULL && body->sink == NULL));
+    if (writer == NULL) { /* only a writer fills the feed */
+        feed_close(body);
+    }
     body->writer = writer;
     body->next = next;
     body->budget = body->is_document ? &r->gateway->documents[r->auth.principal->kind == PRINCIPAL_ANONYMOUS] : NULL;
     http_body_deadline(r->http, body->is_document ? document_ms(body) : 0);
     body->is_chunked = auth_payload_is_chunked(r->auth.payload);
     body->hashes_sha = hash_is_claimed(r);
-    md5_stream_init(&body->md5_stream);
-    if (body->hashes_sha) {
+    hash_stream_init(&body->md5_stream, HASH_MD5);
+    if (sha_is_inline(r)) {
         digest_init(&body->sha_digest, DIGEST_SHA256);
     }
     if (has_sum(body, body->kind)) {
@@ -536,6 +588,9 @@ void upload_body_run(struct request *r, struct object_writer *writer, void (*nex
     }
     if (body->is_chunked) {
         auth_chunked_init(&body->chunked, &r->auth);
+    }
+    if (body->feed != NULL && chunks_suit_feed(r)) {
+        auth_chunked_defer(&body->chunked, hash_feed_chunks(body->feed));
     }
     request_hold(r);
     if (body->form != NULL) {
@@ -549,7 +604,7 @@ void upload_body_run(struct request *r, struct object_writer *writer, void (*nex
 
 void upload_body_done(struct upload_body *body)
 {
-    md5_feed_end(body->md5_feed);
+    feed_close(body);
     digest_done(&body->sha_digest);
     checksum_done(&body->sum);
     checksum_done(&body->also_sum);

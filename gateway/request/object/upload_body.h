@@ -9,7 +9,7 @@
  *
  * Everything that can be compared is compared before `next` runs without an error: length, Content-MD5,
  * x-amz-content-sha256, chunk signatures, checksum header or trailer. Nothing may be committed otherwise.
- * Thread: the request's loop; hashing runs inline on it, but for the MD5 of what the writer keeps for a while (md5_feed.h).
+ * Thread: the request's loop. MD5 and SHA-256 may be computed later, from the writer's buffers (hash_feed.h).
  * Memory: no copy besides the writer's; pieces are borrowed from the connection.
  */
 #ifndef GATEWAY_REQUEST_OBJECT_UPLOAD_BODY_H
@@ -17,8 +17,7 @@
 
 #include "common/base/checksum.h"
 #include "common/base/codec.h"
-#include "common/base/crypto/md5_feed.h"
-#include "common/base/crypto/md5_lanes.h"
+#include "common/base/crypto/hash_lanes.h"
 #include "common/base/digest.h"
 #include "common/base/env.h"
 #include "common/http/http_request.h"
@@ -65,9 +64,9 @@ struct upload_body {
     struct object_writer *writer;       /* the handler's, NULL for documents */
     struct enc collected;
     struct data_budget *budget;         /* that holds as many bytes of it; NULL: no document */
-    struct md5_feed *md5_feed;          /* which the writer fills; NULL: md5_stream has all */
-    struct md5_stream md5_stream;
-    bool hashing;                       /* all bytes are here, md5_feed is not done with them */
+    struct hash_feed *feed;             /* filled by the writer; NULL if everything is hashed inline */
+    struct hash_stream md5_stream;
+    bool hashing; /* all bytes are here, the feed is not done with them */
     struct digest sha_digest;
     bool hashes_sha;
     uint8_t sha[SHA256_BYTES];          /* hashes_sha: at the end */

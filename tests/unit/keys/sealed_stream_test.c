@@ -3,6 +3,7 @@
  * Method: fakes of node and metadata service on virtual time (tests/lib/data_world.h); every byte compared. Changed units are written as
  * extents of their own, so that their CRCs hold and only the tags can tell.
  */
+#include "common/base/crypto/hash_feed.h"
 #include "common/base/mem.h"
 #include "gateway/data/bundle.h"
 #include "tests/lib/data_world.h"
@@ -64,7 +65,10 @@ static struct meta_data_extent extent_write(struct object_writer_params params, 
     uint8_t md5[MD5_BYTES], wanted[MD5_BYTES];
     struct object_writer *writer = NULL;
     params.executor = &world.env.executor.executor;
-    params.md5 = params.key != NULL ? md5_feed_new(params.executor, on_hashed, &writer) : NULL;
+    const struct hash_feed_params hashes = {
+        .executor = params.executor, .length = bytes.len, .computes[HASH_MD5] = true, .on_hashed = on_hashed, .data = &writer
+    };
+    params.feed = params.key != NULL ? hash_feed_new(&hashes) : NULL;
     params.length = bytes.len;
     params.never_inline = true;
     params.owner.key = slice_str("key");
@@ -79,7 +83,7 @@ static struct meta_data_extent extent_write(struct object_writer_params params, 
             news_await();
         }
     }
-    while (params.md5 != NULL && !md5_feed_want(params.md5, bytes.len)) {
+    while (params.feed != NULL && !hash_feed_want(params.feed, bytes.len)) {
         news_await();
     }
     object_writer_finish(writer, SLICE_EMPTY, on_written);
@@ -89,13 +93,13 @@ static struct meta_data_extent extent_write(struct object_writer_params params, 
     is_hashed = true;
     assert_int_equal(written->status, ERRC_OK);
     assert_int_equal(written->extent_count, 1);
-    if (params.md5 != NULL) {
-        md5_feed_final(params.md5, md5);
+    if (params.feed != NULL) {
+        hash_feed_final(params.feed, HASH_MD5, md5);
         digest_once(DIGEST_MD5, bytes.data, bytes.len, wanted);
         assert_memory_equal(md5, wanted, MD5_BYTES);
     }
     const struct meta_data_extent ref = { .extent = written->extents[0], .length = written->refs[0].length };
-    md5_feed_end(params.md5);
+    hash_feed_end(params.feed);
     object_writer_keep(writer);
     (void)turn_env_drain(&world.env);
     return ref;
