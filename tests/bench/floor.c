@@ -188,23 +188,27 @@ static size_t cipher_run(struct fixture *fixture)
     return BLOCK_BYTES;
 }
 
-static size_t md5_run(struct fixture *fixture)
+static size_t hash_run(struct fixture *fixture, enum hash_kind kind)
 {
     struct hash_stream streams[HASH_LANES_MAX];
     struct hash_input inputs[HASH_LANES_MAX];
     const size_t stream_bytes = BLOCK_BYTES / fixture->stream_count;
     for (size_t i = 0; i < fixture->stream_count; i++) {
-        hash_stream_init(&streams[i], HASH_MD5);
+        hash_stream_init(&streams[i], kind);
         inputs[i] = (struct hash_input){ &streams[i], slice_of(fixture->memory + i * stream_bytes, stream_bytes) };
     }
     hash_streams_update(inputs, fixture->stream_count);
     return BLOCK_BYTES;
 }
 
+static size_t md5_run(struct fixture *fixture)
+{
+    return hash_run(fixture, HASH_MD5);
+}
+
 static size_t sha256_run(struct fixture *fixture)
 {
-    digest_once(DIGEST_SHA256, fixture->memory, BLOCK_BYTES, fixture->memory + BLOCK_BYTES);
-    return BLOCK_BYTES;
+    return hash_run(fixture, HASH_SHA256);
 }
 
 static size_t crc_run(struct fixture *fixture)
