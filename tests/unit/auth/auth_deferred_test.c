@@ -2,6 +2,7 @@
  * Goal: hashing signed chunks in lanes changes no verdict, and keeps the lanes full.
  * Method: seeded streams, whole, damaged or cut, go through the decoder with and without a chunk_hasher.
  */
+#include "common/base/assert.h"
 #include "common/base/crypto/chunk_hasher.h"
 #include "common/base/hex.h"
 #include "gateway/auth/auth_chunked.h"
@@ -30,6 +31,7 @@ static unsigned seed;
 
 static size_t below(size_t limit)
 {
+    ASSERT(limit > 0);
     return (size_t)rand_r(&seed) % limit;
 }
 
