@@ -18,7 +18,7 @@
 #define LIST_LIMIT_MAX 10000
 #define PREFETCH_BYTES_MAX        (16u << 20) /* of one call */
 #define PREFETCH_READ_BYTES       (2u << 20)
-#define PREFETCH_QUEUE_DIVISOR    8   /* prefetches are dropped when the read queue is fuller than this part of its limit */
+#define PREFETCH_QUEUE_BYTES_MAX  (8u << 20) /* about eight large reads; repairs wait behind every prefetch that is accepted */
 #define LEVEL_RECHECKS            11u /* gateways ask again with SHARD_FETCH when a cell does not match its checksum */
 
 static enum errc file_read(struct node_disk *disk, struct env_file *file, void *target, size_t len,
@@ -315,7 +315,7 @@ static enum errc prefetch_piece(const struct shard_place *place, uint64_t offset
     return rc;
 }
 
-static void prefetch_cells(const struct shard_place *place, const struct node_shard_read *message, struct error *e)
+static enum errc prefetch_cells(const struct shard_place *place, const struct node_shard_read *message, struct error *e)
 {
     const uint64_t first = (uint64_t)message->first_cell * place->entry.cell_bytes;
     const uint64_t bytes = (uint64_t)message->cell_count * place->entry.cell_bytes;
@@ -327,27 +327,36 @@ static void prefetch_cells(const struct shard_place *place, const struct node_sh
     for (uint64_t at = first; at < end && rc == ERRC_OK; at += PREFETCH_READ_BYTES) {
         rc = prefetch_piece(place, place->cells_offset + at, end - at < PREFETCH_READ_BYTES ? end - at : PREFETCH_READ_BYTES, e);
     }
+    return rc;
 }
 
-/* A failure shows again in the read that follows, which reports it. */
+/* What looks like damage may be a shard that has just moved, so it is left to the read that follows. */
 static void prefetch_run(struct task *task)
 {
     struct node_op *op = container_of(task, struct node_op, task);
     struct shard_place place = { .disk = op->disk, .name = { .extent = op->m.read.extent, .index = op->m.read.index } };
+    if (atomic_load(&op->disk->closing) || !disk_readable(op->disk)) {
+        node_op_finish(op, ERRC_CANCELED);
+        return;
+    }
     struct enc memory = ENC_INIT;
     const unsigned slot = grace_enter(op->disk->segments);
-    if (!atomic_load(&op->disk->closing) && disk_readable(op->disk) && place_find(&place, &memory, &op->error) == ERRC_OK) {
-        prefetch_cells(&place, &op->m.read, &op->error);
+    enum errc rc = place_find(&place, &memory, &op->error);
+    if (rc == ERRC_OK) {
+        rc = prefetch_cells(&place, &op->m.read, &op->error);
     }
     grace_leave(op->disk->segments, slot);
     enc_free(&memory);
-    node_op_finish(op, ERRC_OK);
+    if (rc == ERRC_IO) {
+        disk_fence(op->disk, &op->error, "read");
+    }
+    node_op_finish(op, rc);
 }
 
 /* Like repairs, prefetches leave the disk's readers free for clients that are waiting. */
 void read_prefetch(struct node_op *op)
 {
-    if (atomic_load(&op->disk->read_queue_bytes) > op->disk->options.queue_bytes_max / PREFETCH_QUEUE_DIVISOR) {
+    if (atomic_load(&op->disk->read_queue_bytes) > PREFETCH_QUEUE_BYTES_MAX) {
         node_op_finish(op, ERRC_LIMIT);
         return;
     }
