@@ -2,6 +2,7 @@
 import base64
 import hashlib
 import random
+import socket
 
 from checksum_values import ALGORITHMS, FULL, header, text
 from s3_world import answered, case, equal, refused, true
@@ -134,6 +135,21 @@ def large_signed_bodies(world):
             gone(world, bucket)
             equal(answered(request.send(body), 200).headers.get("etag"), f'"{hashlib.md5(data).hexdigest()}"', "ETag")
             true(stored(world, bucket) == data, "the object is not what was sent")
+
+
+@case("PutObject", "a wrong chunk signature is reported even if the connection ends before the body does", PAGE)
+def wrong_signature_before_cut(world):
+    bucket, data = world.bucket(), BODY * 5
+    for spoil, status, code in ((None, 400, "IncompleteBody"), (0, 403, "SignatureDoesNotMatch")):
+        request = Chunked(world, bucket, SIGNED, data)
+        body = request.client.chunks(data, spoil=spoil)
+        head = request.client.head("PUT", request.path, {**request.headers, "content-length": str(len(body))})
+        connection = request.client.connect()
+        connection.sendall(head + body[:70000])
+        connection.shutdown(socket.SHUT_WR)
+        answered(request.client.read_response(), status, code)
+        request.client.close()
+    gone(world, bucket)
 
 
 @case("PutObject", "B5: a refused chunk or trailer shows what was to be signed, and the canonical request", PAGE)

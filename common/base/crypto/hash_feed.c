@@ -18,7 +18,7 @@
 #define WAKE_BYTES_MIN   (512u << 10) /* pending in each lane; less is not worth a context switch */
 #define TURN_PASSES      4            /* a few tenths of a millisecond, then the executor's other tasks run */
 #define WORKERS_MAX      32           /* of one queue */
-#define SHA256_LANES_MAX 8            /* With more, each stream would be slower than it is alone. */
+#define SHA256_LANES_MAX 8            /* With more, each stream would be far slower than it is alone. */
 
 struct hash_run {
     struct buffer *buffer;

@@ -530,14 +530,23 @@ static void on_hashed(void *data)
     }
 }
 
+/* Chunks that arrived before the connection failed may still be unverified. A wrong signature among them is the earlier error. */
+static void read_error_set(struct request *r, enum errc cause)
+{
+    if (r->body.is_chunked && auth_chunked_finish(&r->body.chunked, &r->err) == S3_ERROR_SIGNATURE_DOES_NOT_MATCH) {
+        return;
+    }
+    const enum s3_error code = cause == ERRC_TIMEOUT ? S3_ERROR_REQUEST_TIMEOUT : S3_ERROR_INCOMPLETE_BODY;
+    (void)s3_fail(&r->err, code, NULL); /* returns the code that was given */
+}
+
 static void on_piece(void *data, struct http_request *http, const struct http_piece *piece)
 {
     (void)http;
     struct request *r = data;
     struct upload_body *body = &r->body;
     if (piece->code != ERRC_OK) {
-        enum s3_error code = piece->code == ERRC_TIMEOUT ? S3_ERROR_REQUEST_TIMEOUT : S3_ERROR_INCOMPLETE_BODY;
-        (void)s3_fail(&r->err, code, NULL); /* returns the code that was given */
+        read_error_set(r, piece->code);
         body_finish(r);
         return;
     }
