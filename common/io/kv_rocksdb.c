@@ -449,6 +449,7 @@ static void rocks_log_silence(rocksdb_options_t *options)
 /*
  * Searching the memtable is most of the cost of a write, and of a get of a new key. A key's first byte names its table, within which
  * consecutive writes tend to be close, so each table remembers where it inserted last. The C API has that option only as text.
+ * With these hints, a range deletion corrupts the memtable of RocksDB 7.8 (rocksdb#12558). kv_rocksdb_batch.c never writes one.
  */
 static rocksdb_options_t *rocks_memtable_options(void)
 {
