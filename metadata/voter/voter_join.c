@@ -202,6 +202,12 @@ static void join_run(struct task *task)
     executor_post(voter->executor, task);
 }
 
+/* The store's move may still be waiting for the pipeline or for a generation, and a join would delete its files. */
+static bool holds_store(const struct voter *voter, unsigned index)
+{
+    return voter->stores.now != NULL && voter->stores.now->mirror == index;
+}
+
 /* A DIR that can become a mirror, or -1. A DIR that failed in this run is not tried again. */
 static int candidate_find(const struct voter *voter, bool may_use_reserve)
 {
@@ -210,7 +216,7 @@ static int candidate_find(const struct voter *voter, bool may_use_reserve)
         const uint32_t place = voter_state_place(state, voter->dirs.mirrors[i].mirror.disk);
         const bool is_nameable = place < state->dir_count || state->dir_count < MIRROR_DIRS_MAX; /* by a generation */
         const bool is_still_named = place < state->dir_count && state->dirs[place].is_mirror;    /* a join would wipe it */
-        if (voter->dirs.mirrors[i].state == MIRROR_OUT && is_nameable && !is_still_named &&
+        if (voter->dirs.mirrors[i].state == MIRROR_OUT && is_nameable && !is_still_named && !holds_store(voter, i) &&
             voter_space_fits_mirror(voter, i, may_use_reserve)) {
             return (int)i;
         }

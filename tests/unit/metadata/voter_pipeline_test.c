@@ -7,6 +7,7 @@
 #include "common/base/assert.h"
 #include "common/base/level.h"
 #include "common/base/list.h"
+#include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/machine/machine_draft.h"
 #include "metadata/voter/voter_pipeline.h"
@@ -252,6 +253,31 @@ static void a_move_waits_for_the_pipeline(void **state)
     assert_true(vf_event(&f, "metadata_store_moved"));
 }
 
+static bool has_store_folder(unsigned dir)
+{
+    char *path = NULL;
+    const unsigned count = vf_files(&f, dir, "", "store", &path, 1);
+    mem_free(path);
+    return count > 0;
+}
+
+/* A join empties its directory first. */
+static void a_returning_disk_joins_after_the_store_has_left_it(void **state)
+{
+    (void)state;
+    begin(3, 0);
+    pile_up();
+    voter_mirror_failed(f.voter, vf_disk(0), "test");
+    vf_run_ms(&f, 1000);
+    voter_mirror_replace(f.voter, vf_disk(0), vf_disk(0), vf_path(0));
+    vf_run_ms(&f, 1000);
+    assert_true(has_store_folder(0));
+    resume();
+    vf_run_ms(&f, 1000);
+    assert_true(vf_event(&f, "metadata_store_moved"));
+    assert_int_equal(vf_status(&f)->replicas_behind, 0);
+}
+
 static void a_start_in_place_waits_for_the_pipeline(void **state)
 {
     (void)state;
@@ -320,6 +346,7 @@ int main(void)
         cmocka_unit_test_teardown(a_failed_read_moves_the_store, end),
         cmocka_unit_test_teardown(the_only_disk_is_full_for_a_while, end),
         cmocka_unit_test_teardown(a_move_waits_for_the_pipeline, end),
+        cmocka_unit_test_teardown(a_returning_disk_joins_after_the_store_has_left_it, end),
         cmocka_unit_test_teardown(a_start_in_place_waits_for_the_pipeline, end),
         cmocka_unit_test_teardown(a_shutdown_waits_for_the_pipeline, end),
         cmocka_unit_test_teardown(an_entry_may_outgrow_its_draft, end),
