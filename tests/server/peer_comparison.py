@@ -4,6 +4,7 @@ import contextlib
 import sys
 import xml.etree.ElementTree
 from pathlib import Path
+from unittest import mock
 
 from server_world import ROOT, equal, has, run_cases
 
@@ -43,7 +44,7 @@ def failures_are_saved_and_the_run_continues(world):
     group = Group("", [Row("wrong", get_after_replacing(bytes(4096))), Row("short", get_after_replacing(b"")), Row("put", SMALL.put)])
     servers = [Cairn("broken", "/bin/false"), Cairn()]
     comparison = Comparison(Results("", 0.1, True, {}), path, Settings(0.1, True, path.parent), servers)
-    with contextlib.redirect_stdout(None):
+    with contextlib.redirect_stdout(None), mock.patch("os.cpu_count", return_value=128):  # more than --threads allows
         comparison.run_group(group, 1)
     failures = {(turn.server, turn.row): turn.failure for turn in Results.load(path).turns}
     has(failures["broken", "put"], "has exited")

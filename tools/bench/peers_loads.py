@@ -70,7 +70,7 @@ class Load:
     def command(self, operation: str, prefix: str, *words: str) -> list[str]:
         """`cairn bench` exits with an error if any request fails."""
         # A thread that hashes a large body would stall its other connections.
-        threads = self.connections if self.sign == "payload" and self.size >= MIB else os.cpu_count()
+        threads = self.connections if self.sign == "payload" and self.size >= MIB else min(self.connections, os.cpu_count() or 1)
         return [binary(), "bench", operation, f"--bucket={self.bucket}", f"--prefix={prefix}-{self.size}-{self.sign}/",
                 f"--size={self.size}", f"--concurrency={self.connections}", f"--threads={threads}", f"--sign={self.sign}", "--keep",
                 "--json", *words]
