@@ -34,6 +34,7 @@ CONTRADICTIONS = {
     "mode=cluster,gateways.replicas=1025": "/gateways/replicas",
     "mode=cluster,storage.replicas=129,storage.disks=256": "at most 32768",
     "mode=cluster,voters.replicas=2": "/voters/replicas",
+    "mode=cluster,voters.replicas=7": "/voters/replicas",
     "storage.replicas=8": "add mode=cluster",
     "storage.replica=8": "'replica' not allowed",
     "classes.ARCHIVE=2+1": "classes.ARCHIVE is 2+1",

@@ -35,7 +35,7 @@ zones:
   enabled: false          # Spreads pods over zones and tells Cairn each pod's zone. Needs a ClusterRole to read nodes. Fixed.
   label: topology.kubernetes.io/zone
 voters:
-  replicas: 3             # 1, 3, 5 or 7.
+  replicas: 3             # 1, 3 or 5.
   volume: {size: 20Gi, storageClass: ""}
   resources:
     requests: {cpu: 250m, memory: 512Mi}

@@ -94,6 +94,10 @@ static void refusals_name_the_line_and_no_value(void **state)
         { "policies: [[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]\n", "f:1: ", "too deeply" },
         { "erasure: 4+2\n", "f:1: ", "requires 'nodes'" },
         { "nodes:\n", "f:1: ", "the role metadata" },
+        { VOTER "  a: {address: 10.0.0.2, roles: [metadata]}\n  b: {address: 10.0.0.3, roles: [metadata]}\n"
+                "  c: {address: 10.0.0.4, roles: [metadata]}\n  d: {address: 10.0.0.5, roles: [metadata]}\n"
+                "  e: {address: 10.0.0.6, roles: [metadata]}\n",
+          "f:", "1 to 5 machines" },
         { VOTER "  w: {address: 10.0.0.1, roles: [gateway]}\n", "f:3: ", "the address of v" },
         { VOTER "  w: {address: '10.0.0.2:7000', roles: []}\n", "f:3: ", "without a port" },
         { VOTER "  w: {address: 10.0.0.2, roles: [storage-node]}\n", "f:3: ", "must be given together" },
