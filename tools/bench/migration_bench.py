@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import document
-from encryption import MinioWithKey  # It also puts the test helpers on the path.
+from encryption import CondaMinio  # It also puts the test helpers on the path.
 from local_cluster import ROOT, bench
 
 # isort: split
@@ -40,7 +40,7 @@ class Result:
     server_mib: float
 
 
-def tool_environment(source: MinioWithKey, target: Server) -> dict[str, str]:
+def tool_environment(source: CondaMinio, target: Server) -> dict[str, str]:
     environment: dict[str, str] = target.client_environment()
     for name, provider, store in (("old", "Minio", source), ("new", "Other", target)):
         environment[f"MC_HOST_{name}"] = f"http://{store.access}:{store.secret}@127.0.0.1:{store.port}"
@@ -50,7 +50,7 @@ def tool_environment(source: MinioWithKey, target: Server) -> dict[str, str]:
     return environment
 
 
-def prepare_command(tool: str, source: MinioWithKey, target: Server, bucket: str) -> list[str]:
+def prepare_command(tool: str, source: CondaMinio, target: Server, bucket: str) -> list[str]:
     if tool == "cairn migrate":
         target.cli("remote", "add", "old", f"http://127.0.0.1:{source.port}", f"access-key={source.access}", f"secret-key={source.secret}")
         return [binary(), "migrate", "start", "old", bucket, "--wait", *target.admin_words()]
@@ -61,7 +61,7 @@ def prepare_command(tool: str, source: MinioWithKey, target: Server, bucket: str
             "--s3-no-head", f"old:{bucket}", f"new:{bucket}"]
 
 
-def measure(tool: str, source: MinioWithKey, load: Load, data: str) -> Result:
+def measure(tool: str, source: CondaMinio, load: Load, data: str) -> Result:
     with tempfile.TemporaryDirectory(dir=data) as folder, Server([os.path.join(folder, f"disk{i}") for i in range(6)]) as target:
         command = prepare_command(tool, source, target, load.bucket)
         os.sync()
@@ -75,7 +75,7 @@ def measure(tool: str, source: MinioWithKey, load: Load, data: str) -> Result:
     return Result(seconds, peak_kib / 1024)
 
 
-def fill_source(source: MinioWithKey, load: Load) -> None:
+def fill_source(source: CondaMinio, load: Load) -> None:
     environment = dict(os.environ, CAIRN_ACCESS_KEY=source.access, CAIRN_SECRET_KEY=source.secret)
     result = bench(f"http://127.0.0.1:{source.port}", environment, "put", "--bucket", load.bucket, "--size", load.size,
                    "--objects", str(load.object_count), "--concurrency", "16", "--sign", "unsigned", "--keep")
@@ -87,7 +87,7 @@ def spread(values: list[float]) -> str:
     return f"{statistics.median(values):.2f} ({min(values):.2f} to {max(values):.2f})"
 
 
-def table_rows(source: MinioWithKey, load: Load, round_count: int, data: str) -> list[str]:
+def table_rows(source: CondaMinio, load: Load, round_count: int, data: str) -> list[str]:
     fill_source(source, load)
     orders = [TOOLS[number % len(TOOLS):] + TOOLS[:number % len(TOOLS)] for number in range(round_count)]
     rounds = [{tool: measure(tool, source, load, data) for tool in order} for order in orders]
@@ -109,7 +109,7 @@ def parse_options() -> argparse.Namespace:
 
 
 def main() -> None:
-    options, source = parse_options(), MinioWithKey()
+    options, source = parse_options(), CondaMinio()
     loads = {Load("large", options.large, "64MiB"): options.rounds, Load("small", options.small, "4KiB"): options.rounds,
              Load("many", options.many, "4KiB"): 1}
     with tempfile.TemporaryDirectory(prefix="bench-migration-", dir=options.data) as data:
