@@ -67,14 +67,28 @@ class Repository:
         equal(done.returncode, 0, f"without the fault: {done.stdout}{done.stderr}")
 
 
-def this_tree_is_clean(_repository):
-    done = subprocess.run(LINT, cwd=ROOT, capture_output=True, text=True, check=False)
+def lint_this_tree(*options):
+    done = subprocess.run([*LINT, *options], cwd=ROOT, capture_output=True, text=True, check=False)
     print(done.stdout + done.stderr)
     equal(done.returncode, 0, "the status of make lint")
 
 
+def this_tree_is_clean(_repository):
+    lint_this_tree("--quick")
+
+
+def this_tree_passes_the_analyzer(_repository):
+    lint_this_tree()
+
+
 def clang_tidy_finds_a_use_after_free(repository):
     repository.finds("new.c", USE_AFTER_FREE % "found + *numbers", USE_AFTER_FREE % "found", "clang-tidy failed", "unix.Malloc")
+
+
+def the_quick_run_keeps_the_other_checks(repository):
+    repository.write("new.c", "#define TWICE(x) x * 2\n" + USE_AFTER_FREE % "found + *numbers")
+    output = repository.lint("--quick").stdout
+    true("macro-parentheses" in output and "unix.Malloc" not in output, output)
 
 
 def clang_tidy_reads_headers(repository):
@@ -121,7 +135,7 @@ def main():
     cases = {case.__name__: case for case in (
         this_tree_is_clean, clang_tidy_finds_a_use_after_free, clang_tidy_reads_headers, ruff_finds_an_undefined_name,
         mypy_finds_a_wrong_type, shellcheck_finds_an_unquoted_variable, tsc_and_biome_find_faults_in_the_console,
-        an_old_file_stays_exempt_through_moves_and_edits)}
+        an_old_file_stays_exempt_through_moves_and_edits, the_quick_run_keeps_the_other_checks, this_tree_passes_the_analyzer)}
     counter = Counter("lint")
     for name in choose(cases, sys.argv[1:]):
         with tempfile.TemporaryDirectory() as folder:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the linters on every file that is new since the release 97b3db3.
 
-    tools/lint/lint.py [--list]      --list prints the new files instead
+    tools/lint/lint.py [--quick] [--list]
 
 clang-tidy reads C, ruff reads Python, and shellcheck reads scripts. mypy reads Python outside tests/. A file that existed in that
 release is exempt, also after a move. It works on the checkout of the current directory, and includes files that are not committed.
@@ -98,15 +98,16 @@ def compile_commands() -> str:
     return str(PROJECT / "build" / "release")
 
 
-def commands(files: dict[str, list[str]]) -> Iterator[list[str]]:
+def commands(files: dict[str, list[str]], is_quick: bool) -> Iterator[list[str]]:
     if files["typescript"]:
         subprocess.run([PROJECT / "console" / "install.sh", "development"], check=True)
         yield ["npm", "--prefix=console", "--silent", "run", "types"]
         yield ["npm", "--prefix=console", "--silent", "run", "lint"]
     database = compile_commands() if files["c"] else ""
+    checks = ["--checks=-clang-analyzer-*"] if is_quick else []
     for name in files["c"]:
         alone = ["--extra-arg=-Wno-unused-function", "--extra-arg=-Wno-empty-translation-unit"] if name.endswith(".h") else []
-        yield ["clang-tidy", "--quiet", f"--config-file={PROJECT / '.clang-tidy'}", "-p", database, *alone, name]
+        yield ["clang-tidy", "--quiet", f"--config-file={PROJECT / '.clang-tidy'}", "-p", database, *checks, *alone, name]
     if files["shell"]:
         yield ["shellcheck", "--external-sources", *files["shell"]]
     if files["python"]:
@@ -129,6 +130,7 @@ def findings_of(command: list[str]) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--list", action="store_true", help="print the files that are linted")
+    parser.add_argument("--quick", action="store_true", help="leave out clang's static analyzer, which takes most of the time")
     parser.add_argument("--release", default=RELEASE, help="the commit whose files are exempt (default: %(default)s)")
     options = parser.parse_args()
     os.chdir(git("rev-parse", "--show-toplevel").strip())
@@ -137,7 +139,7 @@ def main() -> int:
         print("".join(f"{name}\n" for names in files.values() for name in names), end="")
         return 0
     with ThreadPoolExecutor(os.cpu_count()) as threads:
-        findings = "".join(threads.map(findings_of, commands(files)))
+        findings = "".join(threads.map(findings_of, commands(files, options.quick)))
     counts = ", ".join(f"{len(names)} {language}" for language, names in files.items())
     print(f"{findings}lint: {'failed' if findings else 'clean'}; new files: {counts}")
     return 1 if findings else 0
