@@ -155,7 +155,7 @@ def an_upgraded_cluster_grows_past_the_small_limits(world):
         for member in cluster.nodes[:2] + cluster.voters + cluster.nodes[2:]:
             upgrade(cluster, member, load)
 
-    # Shards on new nodes then come from the gateway. Moves would connect every node to every other, which two cores cannot do in time.
+    # Shards on new nodes then come from the gateway. Moves would connect every node to every other, which times out on a busy machine.
     cluster.run("rebalance", "stop")
     cluster.gateways.reverse()  # the old one holds the level down, and has to cope with whatever is admitted
     with load.running():
