@@ -465,6 +465,16 @@ def mock_other_contents_are_not_forgotten(world):
     verify(target)  # After a clean comparison, the contents are no longer read.
 
 
+def mock_commands_do_not_lose_to_the_worker(world):
+    """Each start cancels a short job, often just while its worker ends it."""
+    target = target_of(world, MockSource(world, [Version("key", [b"contents"])]))
+    copy(target)
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        list(pool.map(lambda options: target.verb("migrate", "start", "old", "bucket", *options), [[], ["--prune"]] * 50))
+    copy(target)
+    verify(target)
+
+
 def mock_a_failed_probe_grants_no_right(world):
     source = MockSource(world, [Version("first", [b"one"]), Version("second", [b"two"])])
     target = target_of(world, source)
@@ -541,7 +551,7 @@ CASES = (everything_arrives_from_cairn, everything_arrives_from_minio, everythin
          mock_bad_objects_are_reported, mock_only_bytes_show_other_contents, mock_aws_keeps_its_order_within_a_second,
          mock_a_bad_listing_verifies_nothing, locks_that_cannot_be_read_stop_the_copy, small_pages_of_seaweedfs_are_in_order,
          mock_nothing_is_lost_silently, mock_other_contents_are_not_forgotten, mock_a_failed_probe_grants_no_right,
-         mock_keys_and_errors_are_escaped)
+         mock_keys_and_errors_are_escaped, mock_commands_do_not_lose_to_the_worker)
 
 if __name__ == "__main__":
     run_cases("migration_copying", {case.__name__: case for case in CASES})

@@ -16,7 +16,6 @@
 
 #define PAGE_ROWS 250
 #define NUMBER_MAX (UINT64_C(1) << 39) /* ids of its rows have room for it */
-#define TRIES 5                        /* a worker may take its closing meanwhile */
 
 void admin_job_end(struct admin_job_view *view)
 {
@@ -259,7 +258,7 @@ unsigned admin_job_state(const struct admin_query *query, json_t **ret_json, str
     }
     unsigned status = 200;
     bool lost = true;
-    for (unsigned i = 0; i < TRIES && lost; i++) {
+    for (unsigned i = 0; i < ADMIN_JOB_TRIES && lost; i++) {
         lost = false;
         *e = (struct error)ERROR_INIT;
         status = state_try(query, state, &lost, e);

@@ -11,6 +11,8 @@
 #include "server/admin/admin_routes.h"
 #include "service/meta_call.h"
 
+#define ADMIN_JOB_TRIES 5 /* to change a job's state, because its worker may write the head between the read and the change */
+
 struct admin_job_view {
     struct meta_call call;
     struct job_rows job; /* of one that has ended: its head alone, and rows NULL */

@@ -7,7 +7,7 @@
 
 #define PAGE_ROWS 250
 
-static unsigned state_set(struct server *server, const struct job_rows *job, enum job_state state, struct error *e)
+static unsigned state_try(struct server *server, const struct job_rows *job, enum job_state state, struct error *e)
 {
     struct job_head head = job->head;
     if (head.state == state || head.state >= JOB_DONE) {
@@ -17,6 +17,21 @@ static unsigned state_set(struct server *server, const struct job_rows *job, enu
     head.lease = (struct job_lease){ .beat = 0 };
     head.why = SLICE_EMPTY;
     return admin_job_put(server, job, &head, NULL, 0, e);
+}
+
+static unsigned state_set(struct server *server, const struct job_rows *job, enum job_state state, struct error *e)
+{
+    unsigned status = state_try(server, job, state, e);
+    for (unsigned tries = 1; status == 409 && tries < ADMIN_JOB_TRIES; tries++) {
+        struct admin_job_view *current;
+        error_clear(e);
+        status = admin_job_get(server, job->number, &current, e);
+        if (status == 200) {
+            status = state_try(server, &current->job, state, e);
+        }
+        admin_job_end(current);
+    }
+    return status;
 }
 
 static bool belongs_to(const struct job_rows *job, const struct migration_view *view)
