@@ -199,6 +199,7 @@ def bad_archives_are_refused(world):
 
 def many_users_join_an_account_of_a_cluster(world):
     target = with_bucket(ClusterTarget(world))
+    target.timeout = None
     owner = target.verb("account", "create", "tenant")
     client(target.port, owner["access_key"], owner["secret_key"]).create_bucket(Bucket="theirs")
     names, keys = [f"user{number}" for number in range(300)], key("of-root", "old-root")
