@@ -334,6 +334,36 @@ static void an_entry_may_outgrow_its_draft(void **state)
     assert_int_equal(result_of(2).index, result_of(sent_count - ENTRIES - 1).index);
 }
 
+static unsigned level_at_answer;
+
+static void on_answer_posted(struct executor *executor, struct task *task)
+{
+    (void)executor;
+    level_at_answer = voter_level(f.voter);
+    executor_post(f.home, task);
+}
+
+/* The mock executor stands for a caller whose thread runs as soon as the answer is posted. */
+static void a_new_level_shows_before_its_answer(void **state)
+{
+    (void)state;
+    const uint8_t level = (uint8_t)level_ours();
+    vf_init(&f, 1, 1, 1);
+    assert_int_equal(vf_open(&f, true), ERRC_OK);
+    assert_true(voter_level(f.voter) < level);
+    struct executor caller = { &(const struct executor_vt){ .post = on_answer_posted }, f.home->env };
+    sent_count = 0;
+    command_send(
+        &(struct meta_command){ .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(META_SETTING_LEVEL), slice_of(&level, 1) } });
+    sent[0].call.reply_to = &caller;
+    (void)result_of(0);
+    sent[0].call.reply_to = f.home;
+    assert_int_equal(level_at_answer, level);
+    rpc_call_release(&sent[0].call);
+    enc_free(&sent[0].head);
+    vf_done(&f);
+}
+
 int main(void)
 {
     static const char *const steps[] = { "meta-ahead", "meta-hash", "meta-write" };
@@ -350,6 +380,7 @@ int main(void)
         cmocka_unit_test_teardown(a_start_in_place_waits_for_the_pipeline, end),
         cmocka_unit_test_teardown(a_shutdown_waits_for_the_pipeline, end),
         cmocka_unit_test_teardown(an_entry_may_outgrow_its_draft, end),
+        cmocka_unit_test(a_new_level_shows_before_its_answer),
     };
     int failures = 0;
     asserts_slow = true;
