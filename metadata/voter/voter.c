@@ -287,6 +287,13 @@ static void members_publish(struct voter *voter, struct voter_status *status)
     }
 }
 
+void voter_level_publish(struct voter *voter)
+{
+    if (voter->stores.now != NULL) {
+        atomic_store(&voter->shown.level, machine_written_level(voter->stores.now->machine));
+    }
+}
+
 void voter_status_publish(struct voter *voter)
 {
     spin_lock_take(&voter->shown.lock);
@@ -302,8 +309,8 @@ void voter_status_publish(struct voter *voter)
     status->term = voter->lead.term;
     status->commit_index = voter->raft.commit_index;
     status->applied_index = voter->applied.index;
-    status->level = voter->stores.now != NULL ? machine_written_level(voter->stores.now->machine) : status->level;
-    atomic_store(&voter->shown.level, status->level);
+    voter_level_publish(voter);
+    status->level = voter_level(voter);
     status->generation = voter->dirs.state.generation;
     status->log_bytes = voter->checkpoints.log_bytes;
     status->checkpoint_index = voter->checkpoints.newest.index;

@@ -88,7 +88,7 @@ void voter_entry_applied(struct voter *voter, uint64_t index, const struct enc *
     const uint8_t type = window_at(&voter->window, index)->type;
     voter->applied.index = index;
     /* A caller that raised the level acts on it at once, before the next status is published. */
-    atomic_store(&voter->shown.level, machine_written_level(voter->stores.now->machine));
+    voter_level_publish(voter);
     voter_read_applied(voter);
     voter_compare_note(voter);
     if (type == RAFT_CORE_CHANGE) {

@@ -275,6 +275,7 @@ void voter_free(struct voter *voter);
 
 /* voter.c */
 void voter_channel_init(struct rpc_channel *channel);
+void voter_level_publish(struct voter *voter);
 void voter_status_publish(struct voter *voter);
 
 #endif
