@@ -465,6 +465,32 @@ def mock_other_contents_are_not_forgotten(world):
     verify(target)  # After a clean comparison, the contents are no longer read.
 
 
+def unfinished_comparison(world):
+    """Leaves a comparison that has reported other contents for the first key, and waits for the last."""
+    source = MockSource(world, [Version("first", [b"one"]), Version("last", [b"two"])], page_rows=1)
+    target = target_of(world, source)
+    copy(target)
+    source.versions[0].spoil = flipped
+    source.intercept = lambda key, _query: key == "last" and refusal(503, "SlowDown")
+    verify(target, "--bytes", "--no-wait")
+    until("the finding", lambda: json.loads(target.run("migrate", "status", "--json").stdout)["migrations"][0]["verify"]["failed"])
+    return source, target
+
+
+def mock_a_canceled_comparison_keeps_its_finding(world):
+    source, target = unfinished_comparison(world)
+    target.verb("migrate", "start", "old", "bucket")
+    source.intercept = lambda _key, _query: None
+    copy(target)
+    assert_report(target, verify(target, status=1), [("first", "differs", "contents")])
+
+
+def mock_a_finding_outlives_the_address(world):
+    source, target = unfinished_comparison(world)
+    target.connect(MockSource(world, source.versions), "--replace", "--moved")
+    assert_report(target, verify(target, status=1), [("first", "differs", "contents")])
+
+
 def mock_commands_do_not_lose_to_the_worker(world):
     """Each start cancels a short job, often just while its worker ends it."""
     target = target_of(world, MockSource(world, [Version("key", [b"contents"])]))
@@ -551,6 +577,7 @@ CASES = (everything_arrives_from_cairn, everything_arrives_from_minio, everythin
          mock_bad_objects_are_reported, mock_only_bytes_show_other_contents, mock_aws_keeps_its_order_within_a_second,
          mock_a_bad_listing_verifies_nothing, locks_that_cannot_be_read_stop_the_copy, small_pages_of_seaweedfs_are_in_order,
          mock_nothing_is_lost_silently, mock_other_contents_are_not_forgotten, mock_a_failed_probe_grants_no_right,
+         mock_a_canceled_comparison_keeps_its_finding, mock_a_finding_outlives_the_address,
          mock_keys_and_errors_are_escaped, mock_commands_do_not_lose_to_the_worker)
 
 if __name__ == "__main__":

@@ -2,7 +2,6 @@
 #include "common/base/revision.h"
 #include "identity/store/users_change.h"
 #include "migration/buckets/held_rules.h"
-#include "migration/copy/migration_job.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/admin/migration/migration_jobs.h"
 #include "server/admin/migration/report_place.h"
@@ -76,21 +75,10 @@ unsigned admin_migration_state(const struct admin_query *query, json_t **ret_jso
 
 /* ---- verify ---- */
 
-static bool compares_bytes(const struct admin_job_view *verify)
-{
-    return verify != NULL && (verify->job.head.number & MIGRATION_VERIFY_BYTES) != 0;
-}
-
-/* A quicker comparison must not hide what one of the contents has found. */
-static bool contents_are_in_doubt(const struct migration_view *view)
-{
-    return view->notes.doubts_contents || (compares_bytes(view->verify) && view->verify->job.head.ended_ms == 0);
-}
-
 static unsigned verify_begin(const struct admin_query *query, struct migration_view *view, struct error *e)
 {
     struct migration_job_order order = { .kind = JOB_MIGRATE_VERIFY,
-                                         .compares_bytes = flag_of(query, "bytes") || contents_are_in_doubt(view) };
+                                         .compares_bytes = flag_of(query, "bytes") || migration_view_doubts_contents(view) };
     if (view->record.phase != META_MIGRATION_LIVE || view->state == MIGRATION_COPYING) {
         return state_refuse(view, e);
     }

@@ -103,8 +103,7 @@ unsigned migration_jobs_pause(struct migration_view *view, bool pauses, struct e
         return 200;
     }
     if (!pauses && job == view->copy && view->notes.verify_job > view->notes.copy_job) {
-        view->notes.verify_job = 0; /* it compared an unfinished copy */
-        const unsigned status = migration_view_step(view, META_MIGRATION_NOTE, e);
+        const unsigned status = migration_view_verification_forget(view, e); /* it compared an unfinished copy */
         if (status != 200) {
             return status;
         }

@@ -33,15 +33,33 @@ static const struct job_head *head_of(const struct admin_job_view *job)
     return job != NULL ? &job->job.head : NULL;
 }
 
+static bool compares_bytes(const struct job_head *verify)
+{
+    return verify != NULL && (verify->number & MIGRATION_VERIFY_BYTES) != 0;
+}
+
+bool migration_view_doubts_contents(const struct migration_view *view)
+{
+    const struct job_head *verify = head_of(view->verify);
+    return view->notes.doubts_contents || (compares_bytes(verify) && verify->ended_ms == 0);
+}
+
 /* The notes are stored whenever they stop naming this job, so its result outlives it. */
 static void contents_judge(struct migration_notes *notes, const struct job_head *verify)
 {
-    if (verify == NULL || verify->ended_ms == 0 || (verify->number & MIGRATION_VERIFY_BYTES) == 0) {
+    if (!compares_bytes(verify) || verify->ended_ms == 0) {
         return;
     }
     if (verify->state != JOB_CANCELED || verify->counts.results[ROW_DIFFERS] > 0) {
         notes->doubts_contents = !migration_job_is_clean(verify);
     }
+}
+
+unsigned migration_view_verification_forget(struct migration_view *view, struct error *e)
+{
+    view->notes.doubts_contents = migration_view_doubts_contents(view); /* an unfinished job will never be judged */
+    view->notes.verify_job = 0;
+    return migration_view_step(view, META_MIGRATION_NOTE, e);
 }
 
 static bool runs_at_primary(const struct meta_migration *record)
@@ -273,8 +291,7 @@ unsigned migrations_remote_check(struct server *server, struct slice remote, con
 static unsigned verification_forget(struct walk *walk, struct migration_view *view, struct error *e)
 {
     (void)walk;
-    view->notes.verify_job = 0;
-    return migration_view_step(view, META_MIGRATION_NOTE, e);
+    return migration_view_verification_forget(view, e);
 }
 
 unsigned migrations_verifications_forget(struct server *server, struct slice remote, struct error *e)
