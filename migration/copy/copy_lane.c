@@ -123,6 +123,19 @@ static enum errc bucket_load(struct copy_lane *lane, struct lane_bucket *bucket)
     return classes_load(lane, &bucket->classes);
 }
 
+/* A job may start right after the remote has moved, and must not take the cached address for the new one. */
+static enum errc lane_connect(struct copy_lane *lane)
+{
+    struct source_pool *pool = lane->copier->config.process->sources;
+    const struct slice remote = lane->bucket.migration.remote;
+    if (lane->crew == NULL || lane->has_connected) {
+        return source_open(pool, remote, lane->stops, &lane->source, &lane->error);
+    }
+    const enum errc rc = source_open_fresh(pool, remote, lane->stops, &lane->source, &lane->error);
+    lane->has_connected = rc == ERRC_OK;
+    return rc;
+}
+
 static enum errc lane_prepare(struct copy_lane *lane)
 {
     struct lane_bucket *bucket = &lane->bucket;
@@ -137,7 +150,7 @@ static enum errc lane_prepare(struct copy_lane *lane)
         }
         bucket->loaded_ns = now_ns;
     }
-    if (source_open(lane->copier->config.process->sources, bucket->migration.remote, lane->stops, &lane->source, &lane->error) != ERRC_OK) {
+    if (lane_connect(lane) != ERRC_OK) {
         return ERRC_TIMEOUT;
     }
     if (lane->crew != NULL && !lane->only_lists) {

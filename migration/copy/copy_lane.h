@@ -59,6 +59,7 @@ struct copy_lane {
     struct error error;
     bool has_ended;    /* the migration */
     bool has_advanced; /* the step has stored something that the next attempt keeps */
+    bool has_connected;
     bool is_waiting;
     uint64_t moved_bytes; /* its share of crew->moving_bytes */
 };

@@ -488,7 +488,21 @@ def mock_a_canceled_comparison_keeps_its_finding(world):
 def mock_a_finding_outlives_the_address(world):
     source, target = unfinished_comparison(world)
     target.connect(MockSource(world, source.versions), "--replace", "--moved")
+    until("the end of the dropped job", lambda: {job["state"] for job in target.verb("job", "list")["jobs"]} == {"done", "canceled"})
     assert_report(target, verify(target, status=1), [("first", "differs", "contents")])
+    has(target.run("migrate", "status").stdout, ["delete the version here and upload it again"])
+
+
+def mock_a_comparison_reads_the_new_address(world):
+    source = MockSource(world, [Version("first", [b"one"])])
+    moved = MockSource(world, [*source.versions, Version("second", [b"two"])])
+    target = target_of(world, source)
+    copy(target)
+    for _ in range(3):  # An address is cached for only a second, which one round could miss.
+        target.connect(source, "--replace", "--moved")
+        verify(target)
+        target.connect(moved, "--replace", "--moved")
+        equal(verify(target, status=1)["failures"]["missing"], 1)
 
 
 def mock_commands_do_not_lose_to_the_worker(world):
@@ -577,7 +591,7 @@ CASES = (everything_arrives_from_cairn, everything_arrives_from_minio, everythin
          mock_bad_objects_are_reported, mock_only_bytes_show_other_contents, mock_aws_keeps_its_order_within_a_second,
          mock_a_bad_listing_verifies_nothing, locks_that_cannot_be_read_stop_the_copy, small_pages_of_seaweedfs_are_in_order,
          mock_nothing_is_lost_silently, mock_other_contents_are_not_forgotten, mock_a_failed_probe_grants_no_right,
-         mock_a_canceled_comparison_keeps_its_finding, mock_a_finding_outlives_the_address,
+         mock_a_canceled_comparison_keeps_its_finding, mock_a_finding_outlives_the_address, mock_a_comparison_reads_the_new_address,
          mock_keys_and_errors_are_escaped, mock_commands_do_not_lose_to_the_worker)
 
 if __name__ == "__main__":

@@ -66,6 +66,14 @@ unsigned migration_jobs_cancel(const struct migration_view *view, struct error *
     return others_cancel(view, 0, e);
 }
 
+unsigned migration_jobs_verification_forget(struct migration_view *view, struct error *e)
+{
+    view->notes.doubts_contents = migration_view_doubts_contents(view); /* an unfinished job will never be judged */
+    view->notes.verify_job = 0;
+    const unsigned status = migration_view_step(view, META_MIGRATION_NOTE, e);
+    return status == 200 ? others_cancel(view, view->notes.copy_job, e) : status;
+}
+
 static uint64_t flags_of(const struct migration_job_order *order)
 {
     return (order->prunes ? MIGRATION_PRUNE : 0) | (order->compares_bytes ? MIGRATION_VERIFY_BYTES : 0);
@@ -103,7 +111,7 @@ unsigned migration_jobs_pause(struct migration_view *view, bool pauses, struct e
         return 200;
     }
     if (!pauses && job == view->copy && view->notes.verify_job > view->notes.copy_job) {
-        const unsigned status = migration_view_verification_forget(view, e); /* it compared an unfinished copy */
+        const unsigned status = migration_jobs_verification_forget(view, e); /* it compared an unfinished copy */
         if (status != 200) {
             return status;
         }

@@ -19,6 +19,8 @@ unsigned migration_jobs_begin(struct migration_view *view, const struct migratio
 /* Pauses or resumes the job that has not ended, if there is one. */
 unsigned migration_jobs_pause(struct migration_view *view, bool pauses, struct error *e);
 unsigned migration_jobs_cancel(const struct migration_view *view, struct error *e);
+/* Stores that the last comparison no longer counts, and cancels it. A doubt about the contents remains. */
+unsigned migration_jobs_verification_forget(struct migration_view *view, struct error *e);
 
 static inline bool migration_job_is_open(const struct admin_job_view *job)
 {

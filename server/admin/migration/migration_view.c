@@ -4,6 +4,7 @@
 #include "gateway/s3/s3_name.h"
 #include "identity/store/users_change.h"
 #include "migration/copy/migration_job.h"
+#include "server/admin/migration/migration_jobs.h"
 #include "server/server.h"
 #include "service/json_set.h"
 
@@ -53,13 +54,6 @@ static void contents_judge(struct migration_notes *notes, const struct job_head 
     if (verify->state != JOB_CANCELED || verify->counts.results[ROW_DIFFERS] > 0) {
         notes->doubts_contents = !migration_job_is_clean(verify);
     }
-}
-
-unsigned migration_view_verification_forget(struct migration_view *view, struct error *e)
-{
-    view->notes.doubts_contents = migration_view_doubts_contents(view); /* an unfinished job will never be judged */
-    view->notes.verify_job = 0;
-    return migration_view_step(view, META_MIGRATION_NOTE, e);
 }
 
 static bool runs_at_primary(const struct meta_migration *record)
@@ -291,7 +285,7 @@ unsigned migrations_remote_check(struct server *server, struct slice remote, con
 static unsigned verification_forget(struct walk *walk, struct migration_view *view, struct error *e)
 {
     (void)walk;
-    return migration_view_verification_forget(view, e);
+    return migration_jobs_verification_forget(view, e);
 }
 
 unsigned migrations_verifications_forget(struct server *server, struct slice remote, struct error *e)

@@ -31,8 +31,6 @@ unsigned migration_view_answer(struct server *server, struct slice bucket, json_
 unsigned migration_view_step(const struct migration_view *view, enum meta_migration_step step, struct error *e);
 /* Whether the next comparison must read the contents, so that it cannot hide what an earlier one has found. */
 bool migration_view_doubts_contents(const struct migration_view *view);
-/* Stores that the last comparison no longer counts. A doubt about the contents remains. */
-unsigned migration_view_verification_forget(struct migration_view *view, struct error *e);
 
 /* Adds "migrations" to the answer of `cairn status`. */
 MUST_CHECK enum errc migrations_status_add(struct server *server, json_t *status, struct error *e);
