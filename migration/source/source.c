@@ -183,6 +183,8 @@ enum errc source_open_fresh(struct source_pool *pool, struct slice name, const a
 {
     META_CALL(call);
     struct target_list list;
+    /* The lease begins before the query, so that a slow answer cannot prolong settings that were replaced meanwhile. */
+    const uint64_t asked_ns = env_now_ns(pool->process->env);
     if (meta_call_setting(pool->process, &call, REMOTES_SETTING, NULL) != ERRC_OK ||
         target_list_decode(call.op.setting.value, &call.arena, &list) != ERRC_OK) {
         return error_set(e, ERRC_UNAVAILABLE, "the list of remotes cannot be read");
@@ -190,7 +192,7 @@ enum errc source_open_fresh(struct source_pool *pool, struct slice name, const a
     (void)pthread_mutex_lock(&pool->lock);
     struct source_remote *remote = remote_confirm(pool, &list, name, e);
     if (remote != NULL) {
-        remote->confirmed_ns = env_now_ns(pool->process->env);
+        remote->confirmed_ns = asked_ns;
         *ret = source_take(pool, remote, stops);
     }
     (void)pthread_mutex_unlock(&pool->lock);
