@@ -490,7 +490,10 @@ def mock_a_finding_outlives_the_address(world):
     target.connect(MockSource(world, source.versions), "--replace", "--moved")
     until("the end of the dropped job", lambda: {job["state"] for job in target.verb("job", "list")["jobs"]} == {"done", "canceled"})
     assert_report(target, verify(target, status=1), [("first", "differs", "contents")])
-    has(target.run("migrate", "status").stdout, ["delete the version here and upload it again"])
+    has(target.run("migrate", "status").stdout, ["does not repair a version's contents"])
+    target.s3.delete_object(Bucket="bucket", Key="first", VersionId="null")
+    target.s3.put_object(Bucket="bucket", Key="first", Body=b"right")
+    verify(target)
 
 
 def mock_a_comparison_reads_the_new_address(world):

@@ -49,8 +49,7 @@ static unsigned state_refuse(const struct migration_view *view, struct error *e)
         [MIGRATION_INCOMPLETE] = "its copy is incomplete: repeat 'cairn migrate start', and then run 'cairn migrate verify'",
         [MIGRATION_COPIED] = "it has not been verified since the last copy, or in the last 24 hours: run 'cairn migrate verify'",
         [MIGRATION_VERIFYING] = "it is still being verified: wait with 'cairn migrate status --wait'",
-        [MIGRATION_DIFFERS] =
-            "it differs from the source: repeat 'cairn migrate start' and 'cairn migrate verify', or accept that with --force",
+        [MIGRATION_DIFFERS] = "it differs from the source: see 'cairn migrate status' for the next step, or accept that with --force",
         [MIGRATION_VERIFIED] = "it is verified",
         [MIGRATION_FINISHED] = "its migration has finished",
         [MIGRATION_ABANDONED] = "its migration was abandoned",
