@@ -122,6 +122,21 @@ static struct source_remote *remote_confirm(struct source_pool *pool, const stru
     return remote_add(pool, target, e);
 }
 
+/* `asked_ns` is when the query for `list` began. A slow answer must not replace the settings from a later query. */
+static struct source_remote *remote_refresh(struct source_pool *pool, const struct target_list *list, struct slice name, uint64_t asked_ns,
+                                            struct error *e)
+{
+    struct source_remote *remote = remote_find(pool, name);
+    if (remote != NULL && remote->confirmed_ns > asked_ns) {
+        return remote;
+    }
+    remote = remote_confirm(pool, list, name, e);
+    if (remote != NULL) {
+        remote->confirmed_ns = asked_ns;
+    }
+    return remote;
+}
+
 static struct source *source_create(struct source_pool *pool, struct source_remote *remote)
 {
     struct source *source = mem_alloc(sizeof(*source));
@@ -183,16 +198,14 @@ enum errc source_open_fresh(struct source_pool *pool, struct slice name, const a
 {
     META_CALL(call);
     struct target_list list;
-    /* The lease begins before the query, so that a slow answer cannot prolong settings that were replaced meanwhile. */
     const uint64_t asked_ns = env_now_ns(pool->process->env);
     if (meta_call_setting(pool->process, &call, REMOTES_SETTING, NULL) != ERRC_OK ||
         target_list_decode(call.op.setting.value, &call.arena, &list) != ERRC_OK) {
         return error_set(e, ERRC_UNAVAILABLE, "the list of remotes cannot be read");
     }
     (void)pthread_mutex_lock(&pool->lock);
-    struct source_remote *remote = remote_confirm(pool, &list, name, e);
+    struct source_remote *remote = remote_refresh(pool, &list, name, asked_ns, e);
     if (remote != NULL) {
-        remote->confirmed_ns = asked_ns;
         *ret = source_take(pool, remote, stops);
     }
     (void)pthread_mutex_unlock(&pool->lock);
