@@ -887,6 +887,10 @@ struct meta_query {
     struct slice name;             /* SETTING */
 };
 
+/* As the `part_number` of META_QRY_BUCKET: the caller does not use `objects` and `bytes`, which saves the only read that is not cached.
+ * Voters of level 10 ignore it. */
+#define META_BUCKET_WITHOUT_COUNTERS 1
+
 /* What a reader has before it, behind its cursor and behind `after`; answer: meta_changes_reply. */
 static inline struct meta_query meta_changes_query(uint64_t bucket_id, enum meta_reader_kind kind, struct slice name, uint64_t after,
                                                    uint32_t limit)

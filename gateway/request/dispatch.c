@@ -294,7 +294,7 @@ static void bucket_looked_up(struct request *r)
 
 void request_bucket(struct request *r, request_step *next)
 {
-    struct meta_query query = { .type = META_QRY_BUCKET, .bucket = r->s3.bucket };
+    struct meta_query query = { .type = META_QRY_BUCKET, .bucket = r->s3.bucket, .part_number = META_BUCKET_WITHOUT_COUNTERS };
     r->access_next = next;
     foresight_ask(r, bucket_looked_up);
     (void)request_query(r, &query, bucket_looked_up); /* found again as r->calls */

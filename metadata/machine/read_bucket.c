@@ -31,7 +31,7 @@ enum errc read_bucket_query(struct reader *r)
     struct meta_buckets_reply reply = { .buckets = &bucket };
     enum errc rc = read_bucket(r, &bucket);
     if (rc == ERRC_OK) {
-        rc = counters_read(r, &bucket);
+        rc = r->query->part_number == META_BUCKET_WITHOUT_COUNTERS ? ERRC_OK : counters_read(r, &bucket);
         if (rc == ERRC_NOT_FOUND) {
             return ERRC_CONFLICT; /* deleted in between */
         }
