@@ -18,6 +18,8 @@
 #define SEGMENT_MAGIC 0x31474f4c4e524143u /* "CARNLOG1" */
 #define SEGMENT_FORMAT 1
 #define RECORD_MAGIC 0x31524c43u /* "CLR1" */
+#define ZERO_STEPS_PER_SEGMENT 32
+#define ZERO_AHEAD_WRITE_MAX (64u << 10) /* longer writes do not gain enough to pay for writing every block twice */
 
 enum { DIR_MIRROR = 1, DIR_COUNTED = 2 };
 
@@ -220,6 +222,8 @@ enum errc mirror_segment_adopt(struct mirror *mirror, uint64_t first, uint64_t e
         mirror->segment_inode = stat.inode;
         mirror->segment_first = first;
         mirror->segment_end = end;
+        mirror->zeros_end = 0;
+        mirror->rolls = false;
     }
     return rc;
 }
@@ -231,10 +235,7 @@ static enum errc segment_begin(struct mirror *mirror, uint64_t first, uint32_t c
     uint8_t header[SEGMENT_HEADER_BYTES];
     const struct iovec part = { header, sizeof(header) };
     char *path = mirror_segment_path(mirror, first);
-    if (mirror->segment != NULL) {
-        env->vt->close(env, mirror->segment);
-        mirror->segment = NULL;
-    }
+    mirror_close(mirror);
     mirror_segment_header(mirror, first, chain_seed, header);
     enum errc rc = env->vt->open(env, path, ENV_OPEN_CREATE | ENV_OPEN_TRUNCATE, &mirror->segment, e);
     rc = rc == ERRC_OK ? env->vt->pwritev(env, mirror->segment, &part, 1, 0, e) : rc;
@@ -257,18 +258,55 @@ static enum errc segment_reachable(const struct mirror *mirror, struct error *e)
     return rc;
 }
 
+/* A sync is much cheaper if the file does not grow, so a short write at its end is followed by zeros for the next writes to replace.
+ * Loading cuts them off like a torn write. A full segment has none left, and a short one gets none, so they never outweigh the records. */
+static enum errc zeros_write_ahead(struct mirror *mirror, size_t written_bytes, struct error *e)
+{
+    static uint8_t zeros[LOG_SEGMENT_BYTES / ZERO_STEPS_PER_SEGMENT]; /* not const, which would store it in the binary */
+    const uint64_t step = mirror->segment_bytes / ZERO_STEPS_PER_SEGMENT;
+    const uint64_t end = mirror->segment_end + written_bytes;
+    ASSERT(step <= sizeof(zeros));
+    if (written_bytes > ZERO_AHEAD_WRITE_MAX || end <= mirror->zeros_end || end < step || end >= mirror->segment_bytes) {
+        return ERRC_OK;
+    }
+    mirror->zeros_end = end + step < mirror->segment_bytes ? end + step : mirror->segment_bytes;
+    const struct iovec part = { zeros, (size_t)(mirror->zeros_end - end) };
+    struct error why = ERROR_INIT;
+    const enum errc rc = mirror->env->vt->pwritev(mirror->env, mirror->segment, &part, 1, end, &why);
+    if (rc == ERRC_OK || rc == ERRC_NO_SPACE) { /* the records did fit */
+        return ERRC_OK;
+    }
+    return error_set(e, rc, "%s", why.text);
+}
+
+/* Zeros count as damage in any segment but the last, so their removal must be durable before another segment exists. */
+static enum errc zeros_remove(struct mirror *mirror, struct error *e)
+{
+    struct env *env = mirror->env;
+    if (mirror->zeros_end <= mirror->segment_end) {
+        return ERRC_OK;
+    }
+    ASSERT(mirror->segment != NULL); /* see mirror_close() */
+    const enum errc rc = env->vt->truncate(env, mirror->segment, mirror->segment_end, e);
+    return rc == ERRC_OK ? env->vt->fdatasync(env, mirror->segment, e) : rc;
+}
+
 enum errc mirror_append(struct mirror *mirror, struct slice records, uint64_t first_index, uint32_t chain_seed,
                         struct error *e)
 {
     struct env *env = mirror->env;
-    if (mirror->segment == NULL || mirror->segment_end >= mirror->segment_bytes) {
-        enum errc rc = segment_begin(mirror, first_index, chain_seed, e);
+    if (mirror->segment == NULL || mirror->rolls || mirror->segment_end >= mirror->segment_bytes) {
+        enum errc rc = zeros_remove(mirror, e);
+        if (rc == ERRC_OK) {
+            rc = segment_begin(mirror, first_index, chain_seed, e);
+        }
         if (rc != ERRC_OK) {
             return rc;
         }
     }
     const struct iovec part = { (void *)(uintptr_t)records.data, records.len };
     enum errc rc = env->vt->pwritev(env, mirror->segment, &part, 1, mirror->segment_end, e);
+    rc = rc == ERRC_OK ? zeros_write_ahead(mirror, records.len, e) : rc;
     rc = rc == ERRC_OK ? env->vt->fdatasync(env, mirror->segment, e) : rc;
     rc = rc == ERRC_OK ? segment_reachable(mirror, e) : rc;
     if (rc == ERRC_OK) {
@@ -278,6 +316,11 @@ enum errc mirror_append(struct mirror *mirror, struct slice records, uint64_t fi
 }
 
 void mirror_roll(struct mirror *mirror)
+{
+    mirror->rolls = true;
+}
+
+void mirror_close(struct mirror *mirror)
 {
     if (mirror->segment != NULL) {
         mirror->env->vt->close(mirror->env, mirror->segment);
@@ -312,12 +355,16 @@ static enum errc segment_copy(struct mirror *mirror, const struct mirror *source
     struct enc bytes = ENC_INIT;
     struct env_file *file = NULL;
     enum errc rc = mirror_file_read(env, from, SEGMENT_BYTES_MAX, &bytes, e) == ERRC_OK ? ERRC_OK : ERRC_CORRUPT;
+    const bool is_open = first == source->segment_first && source->segment != NULL;
+    if (is_open && bytes.len > source->segment_end) {
+        bytes.len = (size_t)source->segment_end; /* the next record must not land behind the source's zeros */
+    }
     rc = rc == ERRC_OK ? env->vt->open(env, to, ENV_OPEN_CREATE | ENV_OPEN_TRUNCATE, &file, e) : rc;
     if (rc == ERRC_OK) {
         const struct iovec part = { bytes.data, bytes.len };
         rc = env->vt->pwritev(env, file, &part, 1, 0, e);
         rc = rc == ERRC_OK ? env->vt->fdatasync(env, file, e) : rc;
-        if (rc == ERRC_OK && first == source->segment_first && source->segment != NULL) {
+        if (rc == ERRC_OK && is_open) {
             mirror->segment = file;
             rc = mirror_segment_adopt(mirror, first, bytes.len, e);
         } else {
@@ -348,7 +395,7 @@ static enum errc segment_truncate(struct mirror *mirror, uint64_t first, uint64_
     struct env *env = mirror->env;
     struct enc bytes = ENC_INIT;
     char *path = mirror_segment_path(mirror, first);
-    mirror_roll(mirror);
+    mirror_close(mirror);
     enum errc rc = mirror_file_read(env, path, SEGMENT_BYTES_MAX, &bytes, e);
     size_t end = rc == ERRC_OK ? record_place(enc_slice(&bytes), first, index) : 0;
     if (rc == ERRC_OK && end == 0) {
@@ -370,7 +417,7 @@ enum errc mirror_truncate(struct mirror *mirror, uint64_t index, struct error *e
     size_t kept = names.count;
     for (; kept > 0 && names.indexes[kept - 1] >= index && rc == ERRC_OK; kept--) { /* the last first: no gap */
         char *path = mirror_segment_path(mirror, names.indexes[kept - 1]);
-        mirror_roll(mirror);
+        mirror_close(mirror);
         rc = mirror->env->vt->unlink(mirror->env, path, e);
         rc = rc == ERRC_OK ? mirror->env->vt->fsync_dir(mirror->env, mirror->dir, e) : rc;
         mem_free(path);
@@ -386,10 +433,8 @@ enum errc mirror_truncate(struct mirror *mirror, uint64_t index, struct error *e
 enum errc mirror_log_wipe(struct mirror *mirror, struct error *e)
 {
     struct index_names names = { .count = 0 };
-    if (mirror->segment != NULL) {
-        mirror->env->vt->close(mirror->env, mirror->segment);
-        mirror->segment = NULL;
-    }
+    mirror_close(mirror);
+    mirror->zeros_end = 0;
     enum errc rc = mirror_segments_list(mirror, &names, e);
     for (size_t i = 0; i < names.count && rc == ERRC_OK; i++) {
         char *path = mirror_segment_path(mirror, names.indexes[i]);

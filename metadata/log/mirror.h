@@ -73,6 +73,8 @@ struct mirror {
     uint64_t segment_bytes;       /* a segment of this size is left for a new one; LOG_SEGMENT_BYTES, less in tests */
     uint64_t segment_first;
     uint64_t segment_end;         /* bytes */
+    uint64_t zeros_end;           /* the file may hold zeros from segment_end up to here */
+    bool rolls;                   /* the next append begins a segment, although this one is not full */
     uint64_t segment_inode;       /* a file of another inode under its name: the folder vanished */
 };
 
@@ -104,6 +106,8 @@ MUST_CHECK enum errc mirror_append(struct mirror *mirror, struct slice records, 
                                    uint32_t chain_seed, struct error *e);
 /* The next append begins a segment. */
 void mirror_roll(struct mirror *mirror);
+/* Closes the last segment, which may end in zeros. The log must be loaded, truncated or wiped before the next append. */
+void mirror_close(struct mirror *mirror);
 /* Removes segments all of whose records are below index; the record at index stays, so a log is never empty. */
 MUST_CHECK enum errc mirror_cut(struct mirror *mirror, uint64_t index, struct error *e);
 /* Removes what the log has from `index` on, durably: another leader's entries come in its place. An entry before it stays.

@@ -202,6 +202,7 @@ enum errc mirror_log_load(struct mirror *mirror, struct log_contents *ret_conten
 {
     struct loader loader = { .mirror = mirror, .contents = ret_contents, .until = UINT64_MAX };
     ASSERT(mirror->segment == NULL);
+    mirror->zeros_end = 0;
     return log_read(&loader, e);
 }
 

@@ -76,7 +76,7 @@ void voter_dirs_forget(struct voter *voter)
 {
     for (unsigned i = 0; i < voter->dirs.count; i++) {
         struct voter_mirror *mirror = &voter->dirs.mirrors[i];
-        mirror_roll(&mirror->mirror);
+        mirror_close(&mirror->mirror);
         mirror->state = mirror->replaced ? MIRROR_FAILED : MIRROR_OUT;
         mirror->condemned = false;
     }
@@ -127,7 +127,7 @@ void voter_mirror_become(struct voter *voter, unsigned index, enum voter_mirror_
 void voter_mirror_retire(struct voter *voter, unsigned index)
 {
     ASSERT(voter->dirs.mirrors[index].state == MIRROR_LIVE && voter_live_count(voter) > 1);
-    mirror_roll(&voter->dirs.mirrors[index].mirror);
+    mirror_close(&voter->dirs.mirrors[index].mirror);
     voter->dirs.mirrors[index].state = MIRROR_OUT;
     voter_fence_ask(voter);
 }

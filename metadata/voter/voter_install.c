@@ -37,7 +37,7 @@ static enum errc install_in(struct voter_mirror *mirror, uint64_t index, struct 
         (void)log_record_encode(&record, mirror->mirror.cluster, index, description.entry.term, description.entry.type,
                                 index, 0, description.entry.data);
         rc = mirror_append(&mirror->mirror, enc_slice(&record), index, 0, e);
-        mirror_roll(&mirror->mirror); /* the start opens it again */
+        mirror_close(&mirror->mirror); /* the start opens it again */
     }
     enc_free(&record);
     enc_free(&bytes);

@@ -153,7 +153,7 @@ static enum errc bootstrap(struct start *start, struct error *e)
         rc = start_mirror_clear(voter, mirror, e);
         rc = rc == ERRC_OK && i < wanted ? mirror_append(mirror, enc_slice(&record), 1, 0, e) : rc;
         rc = rc == ERRC_OK ? mirror_state_write(mirror, state, e) : rc;
-        mirror_roll(mirror); /* the normal start opens it again */
+        mirror_close(mirror); /* the normal start opens it again */
     }
     enc_free(&record);
     enc_free(&data);
