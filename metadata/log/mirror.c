@@ -279,16 +279,21 @@ static enum errc zeros_write_ahead(struct mirror *mirror, size_t written_bytes, 
     return error_set(e, rc, "%s", why.text);
 }
 
+static enum errc segment_shorten(struct mirror *mirror, uint64_t size, struct error *e)
+{
+    struct env *env = mirror->env;
+    const enum errc rc = env->vt->truncate(env, mirror->segment, size, e);
+    return rc == ERRC_OK ? env->vt->fdatasync(env, mirror->segment, e) : rc;
+}
+
 /* Zeros count as damage in any segment but the last, so their removal must be durable before another segment exists. */
 static enum errc zeros_remove(struct mirror *mirror, struct error *e)
 {
-    struct env *env = mirror->env;
     if (mirror->zeros_end <= mirror->segment_end) {
         return ERRC_OK;
     }
     ASSERT(mirror->segment != NULL); /* see mirror_close() */
-    const enum errc rc = env->vt->truncate(env, mirror->segment, mirror->segment_end, e);
-    return rc == ERRC_OK ? env->vt->fdatasync(env, mirror->segment, e) : rc;
+    return segment_shorten(mirror, mirror->segment_end, e);
 }
 
 enum errc mirror_append(struct mirror *mirror, struct slice records, uint64_t first_index, uint32_t chain_seed,
@@ -390,6 +395,25 @@ static size_t record_place(struct slice bytes, uint64_t first, uint64_t index)
     return at <= bytes.len ? at : 0;
 }
 
+/* Shortens the open segment, which holds `bytes`, to `end`, one write at a time. After a power cut, a truncated file may have its old size
+ * but zeros at the cut. With a later write behind them, they would look like damage to an acknowledged record. */
+static enum errc writes_remove(struct mirror *mirror, struct slice bytes, size_t end, struct error *e)
+{
+    const uint32_t mark = log_record_mark(mirror->cluster);
+    ASSERT(bytes.len >= SEGMENT_HEADER_BYTES);
+    for (size_t at = bytes.len - LOG_RECORD_HEADER_BYTES; at > end; at--) {
+        struct log_record record;
+        if (!log_record_header_parse(bytes.data + at, mark, &record) || record.index != record.batch_first) {
+            continue;
+        }
+        const enum errc rc = segment_shorten(mirror, at, e);
+        if (rc != ERRC_OK) {
+            return rc;
+        }
+    }
+    return segment_shorten(mirror, end, e);
+}
+
 static enum errc segment_truncate(struct mirror *mirror, uint64_t first, uint64_t index, struct error *e)
 {
     struct env *env = mirror->env;
@@ -402,8 +426,7 @@ static enum errc segment_truncate(struct mirror *mirror, uint64_t first, uint64_
         rc = error_set(e, ERRC_CORRUPT, "'%s' has no record %llu", path, (unsigned long long)index - 1);
     }
     rc = rc == ERRC_OK ? env->vt->open(env, path, 0, &mirror->segment, e) : rc;
-    rc = rc == ERRC_OK ? env->vt->truncate(env, mirror->segment, end, e) : rc;
-    rc = rc == ERRC_OK ? env->vt->fdatasync(env, mirror->segment, e) : rc;
+    rc = rc == ERRC_OK ? writes_remove(mirror, enc_slice(&bytes), end, e) : rc;
     rc = rc == ERRC_OK ? mirror_segment_adopt(mirror, first, end, e) : rc;
     enc_free(&bytes);
     mem_free(path);

@@ -91,7 +91,10 @@ static void test_log_close(struct test_log *log)
 static void expect_records(const struct test_log *log, struct mirror *mirror)
 {
     struct log_contents contents;
-    assert_int_equal(mirror_log_load(mirror, &contents, NULL), ERRC_OK);
+    struct error e = ERROR_INIT;
+    if (mirror_log_load(mirror, &contents, &e) != ERRC_OK) {
+        fail_msg("%s", e.text);
+    }
     assert_true(contents.count >= log->last);
     assert_int_equal(contents.chain, log->chains[contents.count]);
     log_contents_free(&contents);
