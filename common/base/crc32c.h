@@ -1,4 +1,4 @@
-/* crc32c - CRC-32C (Castagnoli, RFC 3720 B.4) over isa-l: the checksum of cells and records. */
+/* crc32c - CRC-32C (Castagnoli, RFC 3720 B.4): the checksum of cells and records. */
 #ifndef COMMON_BASE_CRC32C_H
 #define COMMON_BASE_CRC32C_H
 

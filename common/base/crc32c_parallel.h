@@ -10,11 +10,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Whether this is expected to be faster than ISA-L for `len` bytes on this processor. */
+/* False if ISA-L is expected to be at least as fast: for short inputs, and on processors for which it has wider code. */
 bool crc32c_parallel_is_preferred(size_t len);
 
 /* Advances *state, which is the inverted CRC, over a prefix of the bytes, and returns the length of that prefix. It is 0 if the processor
- * lacks the instructions. Otherwise fewer than 224 bytes remain. */
+ * lacks the instructions. Otherwise fewer than 224 bytes remain, which may be the whole input. */
 size_t crc32c_parallel_advance(uint32_t *state, const uint8_t *bytes, size_t len);
 
 #endif

@@ -874,7 +874,8 @@ struct meta_query {
     bool skips_twins;              /* answer with tiered extents even if they have twins. Voters of level 10 answer INVALID */
     uint64_t range_first, range_length; /* cut to the object's end */
     uint8_t upload_id[16];
-    uint16_t part_number;          /* OBJECT: only this part's data, of a finished object from 1 on; LIST_PARTS: marker */
+    uint16_t part_number;          /* OBJECT: only this part's data, of a finished object from 1 on; LIST_PARTS: marker;
+                                      BUCKET: 0 or META_BUCKET_WITHOUT_COUNTERS */
     struct slice prefix, delimiter, marker;
     bool marker_inclusive;         /* start at the marker itself (v2 tokens carry positions) */
     uint64_t marker_seq;           /* LIST_VERSIONS: continue after this version of `marker`, whose nonce is version.nonce if this is

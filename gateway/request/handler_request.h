@@ -88,7 +88,7 @@ struct request {
     char host_id[REQUEST_HOST_ID_BYTES + 1];
     struct span_context span, span_parent; /* request_span.h */
 
-    struct meta_bucket bucket;     /* after the bucket check, where the operation wants it */
+    struct meta_bucket bucket;     /* after the bucket check, where the operation wants it; `objects` and `bytes` are not valid */
     struct request_accounts *accounts; /* request_accounts.c's own */
 
     struct access_check access;    /* of the operation (access_check.h) */

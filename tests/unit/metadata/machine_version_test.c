@@ -326,6 +326,23 @@ static void bucket_life(void **state)
     fixture_close(&f);
 }
 
+static void a_bucket_query_can_leave_out_the_counters(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct meta_buckets_reply reply;
+    struct meta_query query = { .type = META_QRY_BUCKET, .bucket = slice_str("bucket"), .part_number = META_BUCKET_WITHOUT_COUNTERS };
+    fixture_open(&f);
+    const uint64_t bucket = fixture_bucket(&f, "bucket", META_VERSIONING_ENABLED);
+    fixture_put(&f, bucket, "k", "A");
+    assert_int_equal(meta_buckets_reply_decode(fixture_query(&f, &query), &f.arena, &reply), ERRC_OK);
+    assert_true(reply.count == 1 && reply.buckets[0].id == bucket && reply.buckets[0].objects == 0);
+    query.part_number = 0;
+    assert_int_equal(meta_buckets_reply_decode(fixture_query(&f, &query), &f.arena, &reply), ERRC_OK);
+    assert_true(reply.count == 1 && reply.buckets[0].objects == 1);
+    fixture_close(&f);
+}
+
 static void applied_positions_are_skipped(void **state)
 {
     (void)state;
@@ -551,6 +568,7 @@ int main(void)
         cmocka_unit_test(conditions),
         cmocka_unit_test(delete_conditions_on_size_and_time),
         cmocka_unit_test(bucket_life),
+        cmocka_unit_test(a_bucket_query_can_leave_out_the_counters),
         cmocka_unit_test(applied_positions_are_skipped),
         cmocka_unit_test(unknown_commands_stop),
         cmocka_unit_test(cold_reads_would_block),
