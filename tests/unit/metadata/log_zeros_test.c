@@ -41,27 +41,30 @@ static void mirror_make(struct mirror *mirror, struct env *env, const char *path
     assert_int_equal(mirror_create(mirror, NULL), ERRC_OK);
 }
 
-static enum errc record_append(struct test_log *log)
+/* Appends that many records in one write. */
+static enum errc batch_append(struct test_log *log, uint64_t count)
 {
-    uint8_t data[DATA_BYTES];
-    struct enc record = ENC_INIT;
-    const uint64_t index = log->last + 1;
-    const uint32_t chain = log->chains[log->last];
-    assert_true(index < RECORDS_MAX);
-    memset(data, (uint8_t)env_sim_random(log->sim), sizeof(data));
-    log->chains[index] = log_record_encode(&record, log->mirror.cluster, index, 1, 1, index, chain, slice_of(data, sizeof(data)));
-    const enum errc rc = mirror_append(&log->mirror, enc_slice(&record), index, chain, NULL);
-    if (rc == ERRC_OK) {
-        log->last = index;
+    struct enc records = ENC_INIT;
+    const uint64_t first = log->last + 1;
+    assert_true(first + count <= RECORDS_MAX);
+    for (uint64_t index = first; index < first + count; index++) {
+        uint8_t data[DATA_BYTES];
+        memset(data, (uint8_t)env_sim_random(log->sim), sizeof(data));
+        log->chains[index] =
+            log_record_encode(&records, log->mirror.cluster, index, 1, 1, first, log->chains[index - 1], slice_of(data, sizeof(data)));
     }
-    enc_free(&record);
+    const enum errc rc = mirror_append(&log->mirror, enc_slice(&records), first, log->chains[log->last], NULL);
+    if (rc == ERRC_OK) {
+        log->last += count;
+    }
+    enc_free(&records);
     return rc;
 }
 
 static void records_append(struct test_log *log, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
-        assert_int_equal(record_append(log), ERRC_OK);
+        assert_int_equal(batch_append(log, 1), ERRC_OK);
     }
 }
 
@@ -129,7 +132,7 @@ static void most_appends_do_not_grow_the_file(void **state)
 static void power_cuts_keep_every_acknowledged_record(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 4; seed++) {
+    for (uint64_t seed = 1; seed <= 8; seed++) {
         struct test_log log;
         test_log_open(&log, seed, LARGE_DISK_BYTES);
         env_sim_on_change(log.sim, expect_records_after_power_cut, &log);
@@ -148,7 +151,8 @@ static void power_cuts_keep_every_acknowledged_record(void **state)
                 mirror_close(&log.mirror);
                 expect_records(&log, &log.mirror);
             }
-            records_append(&log, 1 + (unsigned)(env_sim_random(log.sim) % 10));
+            assert_int_equal(batch_append(&log, 1 + env_sim_random(log.sim) % 6), ERRC_OK);
+            records_append(&log, (unsigned)(env_sim_random(log.sim) % 6));
         }
         test_log_close(&log);
     }
@@ -177,7 +181,7 @@ static void records_can_use_the_last_free_bytes(void **state)
         enum errc rc = ERRC_OK;
         test_log_open(&log, 1, disk_bytes);
         while (rc == ERRC_OK) {
-            rc = record_append(&log);
+            rc = batch_append(&log, 1);
         }
         assert_int_equal(rc, ERRC_NO_SPACE);
         assert_int_equal(log.last, (disk_bytes - SEGMENT_HEADER_BYTES) / (LOG_RECORD_HEADER_BYTES + DATA_BYTES));
