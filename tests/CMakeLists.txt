@@ -123,6 +123,12 @@ target_compile_options(cairn_next PRIVATE ${CAIRN_WARNINGS})
 get_target_property(program_libraries cairn LINK_LIBRARIES)
 target_link_libraries(cairn_next PRIVATE ${program_libraries})
 
+# The program with a counter of checksummed bytes, for budgets/cluster_budgets.py.
+add_executable(cairn_counted EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/main.c budgets/crc_counter.c)
+target_compile_options(cairn_counted PRIVATE ${CAIRN_WARNINGS})
+target_link_options(cairn_counted PRIVATE LINKER:--wrap=crc32c,--wrap=crc32c_update)
+target_link_libraries(cairn_counted PRIVATE ${program_libraries})
+
 # What a placement costs, for `make bench-placement`.
 add_executable(bench_placement EXCLUDE_FROM_ALL bench/placement_cost.c)
 target_compile_options(bench_placement PRIVATE ${CAIRN_WARNINGS})

@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
 """What a large PUT and GET cost all processes of a cluster together, in copies, checksums and calls to the system.
 
-    tests/budgets/cluster_budgets.py
+    pytest --suite=cluster_budgets
 
 How many reads a socket takes is the scheduler's choice, so these are bounds of the design, not measured figures with a margin.
 """
 import os
 import shutil
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -23,6 +22,7 @@ from page_cache import need_reads_from_memory  # noqa: E402
 from run_budgets import LIBRARY, need_library  # noqa: E402
 from s3http import S3  # noqa: E402
 
+PROGRAM = os.path.join(os.path.dirname(LIBRARY), "cairn_counted")
 MIB = 32
 BODY = os.urandom(MIB << 20)
 WIRE = {"PUT": 1.5, "GET": 1, "ranges": 1}  # bytes between gateway and storage nodes for each of the object, at 4+2
@@ -69,13 +69,6 @@ def calls(meter, cluster, s3, verb):
     true(0 < found <= CALLS_A_MIB, f"{found:.1f} calls for each MiB")
 
 
-def with_crc_counter(environment: dict[str, str], crc_file: Path) -> dict[str, str]:
-    library = crc_file.with_suffix(".so")
-    subprocess.run(["cc", "-shared", "-fPIC", "-O2", "-o", library, Path(__file__).with_name("crc_counter.c")], check=True)
-    crc_file.write_bytes(bytes(8))
-    return environment | {"LD_PRELOAD": f"{environment['LD_PRELOAD']} {library}", "CAIRN_CRC_COUNTER": str(crc_file)}
-
-
 def checks(crc_file: Path, s3: S3) -> None:
     need_reads_from_memory(crc_file)
     found = []
@@ -93,8 +86,9 @@ def main():
     with tempfile.TemporaryDirectory(prefix="cairn-budgets-") as folder:
         memory = Memory(folder, LIBRARY)
         crc_file = Path(folder, "crc")
-        environment = with_crc_counter(memory.server["env"], crc_file)
-        with Cluster("--voters", "1", "--disks", "1", "--gateways", "1", environment=environment) as cluster:
+        crc_file.write_bytes(bytes(8))
+        environment = memory.server["env"] | {"CAIRN_CRC_COUNTER": str(crc_file)}
+        with Cluster("--voters", "1", "--disks", "1", "--gateways", "1", program=PROGRAM, environment=environment) as cluster:
             s3 = S3("127.0.0.1", int(cluster.url.rpartition(":")[2]), cluster.shown["access_key"], cluster.shown["secret_key"])
             equal(s3.make_bucket("budgets").status, 200, "make bucket")
             for verb in WIRE:

@@ -1,8 +1,4 @@
-/* Preloaded into servers: adds the bytes of every CRC32C to a 64-bit counter in the file $CAIRN_CRC_COUNTER. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE
-#endif
-#include <dlfcn.h>
+/* Linked into a test build of the program: adds the bytes of every CRC32C to a 64-bit counter in the file $CAIRN_CRC_COUNTER. */
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <stdint.h>
@@ -10,9 +6,11 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-unsigned crc32_iscsi(unsigned char *bytes, int len, unsigned state);
+/* The linker's --wrap option gives these symbol names their meaning. */
+uint32_t real_update(uint32_t crc, const void *data, size_t len) __asm__("__real_crc32c_update");
+uint32_t counted_update(uint32_t crc, const void *data, size_t len) __asm__("__wrap_crc32c_update");
+uint32_t counted_crc(const void *data, size_t len) __asm__("__wrap_crc32c");
 
-static unsigned (*real_crc)(unsigned char *bytes, int len, unsigned state);
 static _Atomic uint64_t *counted_bytes;
 
 __attribute__((constructor)) static void counter_open(void)
@@ -24,11 +22,15 @@ __attribute__((constructor)) static void counter_open(void)
         abort();
     }
     (void)close(fd);
-    *(void **)&real_crc = dlsym(RTLD_NEXT, "crc32_iscsi");
 }
 
-unsigned crc32_iscsi(unsigned char *bytes, int len, unsigned state)
+uint32_t counted_update(uint32_t crc, const void *data, size_t len)
 {
-    (void)atomic_fetch_add(counted_bytes, (uint64_t)len);
-    return real_crc(bytes, len, state);
+    (void)atomic_fetch_add(counted_bytes, len);
+    return real_update(crc, data, len);
+}
+
+uint32_t counted_crc(const void *data, size_t len)
+{
+    return counted_update(0, data, len);
 }
