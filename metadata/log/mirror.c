@@ -311,7 +311,9 @@ enum errc mirror_append(struct mirror *mirror, struct slice records, uint64_t fi
     }
     const struct iovec part = { (void *)(uintptr_t)records.data, records.len };
     enum errc rc = env->vt->pwritev(env, mirror->segment, &part, 1, mirror->segment_end, e);
-    rc = rc == ERRC_OK ? zeros_write_ahead(mirror, records.len, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = zeros_write_ahead(mirror, records.len, e);
+    }
     rc = rc == ERRC_OK ? env->vt->fdatasync(env, mirror->segment, e) : rc;
     rc = rc == ERRC_OK ? segment_reachable(mirror, e) : rc;
     if (rc == ERRC_OK) {
@@ -426,7 +428,9 @@ static enum errc segment_truncate(struct mirror *mirror, uint64_t first, uint64_
         rc = error_set(e, ERRC_CORRUPT, "'%s' has no record %llu", path, (unsigned long long)index - 1);
     }
     rc = rc == ERRC_OK ? env->vt->open(env, path, 0, &mirror->segment, e) : rc;
-    rc = rc == ERRC_OK ? writes_remove(mirror, enc_slice(&bytes), end, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = writes_remove(mirror, enc_slice(&bytes), end, e);
+    }
     rc = rc == ERRC_OK ? mirror_segment_adopt(mirror, first, end, e) : rc;
     enc_free(&bytes);
     mem_free(path);
