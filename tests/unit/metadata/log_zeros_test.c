@@ -1,11 +1,12 @@
 /*
  * Goal: the zeros that a mirror writes ahead of its records never cost a record, and never look like damage.
  *
- * Method: a log with small segments on a simulated disk, whose power is cut before every change of a file.
+ * Method: a log with small segments on a simulated disk. Its power is cut before every change of a file, and changes can fail.
  */
 #include "common/base/mem.h"
 #include "metadata/log/mirror.h"
 #include "metadata/log/mirror_files.h"
+#include "tests/lib/dir_fault.h"
 #include "tests/sim/lib/env_sim.h"
 
 #include <setjmp.h>
@@ -158,6 +159,54 @@ static void power_cuts_keep_every_acknowledged_record(void **state)
     }
 }
 
+/* Removes six writes while the nth change of a file fails. Returns false if the truncation needs fewer changes than that. */
+static bool truncation_with_error(uint64_t seed, long nth)
+{
+    struct test_log log;
+    struct dir_fault fault;
+    test_log_open(&log, seed, LARGE_DISK_BYTES);
+    const uint64_t last_kept = log.last;
+    for (unsigned i = 0; i < 6; i++) {
+        assert_int_equal(batch_append(&log, 12), ERRC_OK);
+    }
+    mirror_done(&log.mirror);
+    dir_fault_init(&fault, log.env);
+    fault.sync_failed = env_sim_sync_failed;
+    mirror_setup(&log.mirror, &fault.env, "/d0");
+    expect_records(&log, &log.mirror);
+
+    log.last = last_kept;
+    env_sim_on_change(log.sim, expect_records_after_power_cut, &log);
+    atomic_store(&fault.changes, 0);
+    atomic_store(&fault.fail_change, nth);
+    const enum errc rc = mirror_truncate(&log.mirror, last_kept + 1, NULL);
+    const bool has_failed = atomic_load(&fault.changes) >= nth;
+    assert_int_equal(rc, has_failed ? ERRC_IO : ERRC_OK);
+    expect_records_after_power_cut(&log);
+
+    /* The voter restarts without a power cut, and the leader repeats its request. */
+    atomic_store(&fault.fail_change, 0);
+    mirror_close(&log.mirror);
+    expect_records(&log, &log.mirror);
+    assert_int_equal(mirror_truncate(&log.mirror, last_kept + 1, NULL), ERRC_OK);
+    records_append(&log, 3);
+    expect_records_after_power_cut(&log);
+    test_log_close(&log);
+    return has_failed;
+}
+
+static void a_failed_truncation_is_reported_and_can_be_repeated(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 8; seed++) {
+        long nth = 1;
+        while (truncation_with_error(seed, nth)) {
+            nth++;
+        }
+        assert_true(nth > 6);
+    }
+}
+
 static void a_copy_continues_after_the_last_record(void **state)
 {
     (void)state;
@@ -195,6 +244,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(most_appends_do_not_grow_the_file),
         cmocka_unit_test(power_cuts_keep_every_acknowledged_record),
+        cmocka_unit_test(a_failed_truncation_is_reported_and_can_be_repeated),
         cmocka_unit_test(a_copy_continues_after_the_last_record),
         cmocka_unit_test(records_can_use_the_last_free_bytes),
     };
