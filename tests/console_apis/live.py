@@ -82,6 +82,12 @@ def bytes_count_during_a_transfer(world):
     until("every byte is counted once", lambda: totals(admin, ["received_bytes", "sent_bytes"]) == [2 * len(half)] * 2)
 
 
+def answered_pages(admin, **params):
+    pages = list(admin.pages("audit", **params))
+    equal([process for page in pages for process in page["silent"]], [], "processes that did not answer")
+    return pages
+
+
 def a_search_crosses_pieces_and_rotations(world):
     """The files are written by the test."""
     path, rng = Path(world.base, "audit.json"), random.Random(3)
@@ -93,12 +99,12 @@ def a_search_crosses_pieces_and_rotations(world):
     path.write_text("".join(lines[200:]))
     up = world.up(world.dirs(1), "--audit-file", str(path))
     admin = Admin(up.admin_port, up)
-    equal([page["records"] for page in admin.pages("audit", key="none")], [[]] * 8, "bounded pages")
-    equal([len(page["records"]) for page in admin.pages("audit", since="2026-01-20", limit=500)], [100], "older records are not read")
-    equal(len(keys_of(admin.pages("audit", limit=500))), 2000, "pages that are limited by their size")
+    equal([page["records"] for page in answered_pages(admin, key="none")], [[]] * 8, "bounded pages")
+    equal([len(page["records"]) for page in answered_pages(admin, since="2026-01-20", limit=500)], [100], "older records are not read")
+    equal(len(keys_of(answered_pages(admin, limit=500))), 2000, "pages that are limited by their size")
     first = admin.call("audit", bucket="a")
     path.rename(f"{path}.1")
-    pages = [first, *admin.pages("audit", bucket="a", limit=500, after=first["next"])]
+    pages = [first, *answered_pages(admin, bucket="a", limit=500, after=first["next"])]
     equal(keys_of(pages), [record["key"] for record in reversed(records) if record["bucket"] == "a"], "every match once")
     equal([sum(page[name] for page in pages) for name in ("lost", "unreadable", "skipped_files")], [4, 1, 1], "gaps")
     os.remove(f"{path}.1")
