@@ -127,6 +127,9 @@ def a_hanging_remote_gives_503(world):
     remote.link.hold(is_download)
     with ThreadPoolExecutor(100) as pool:
         equal(set(pool.map(lambda _: status_of(store.s3, "key"), range(100))), {503}, "the statuses")
+    remote.link.refuses = is_download  # or the remote would serve all abandoned downloads at once, and the next one could time out
+    remote.link.release()
+    until("the abandoned downloads are dropped", lambda: not remote.link.held)
     remote.link.heal()
     equal(status_of(store.s3, "key"), 200, "the status afterwards")
 
