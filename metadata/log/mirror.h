@@ -89,7 +89,8 @@ MUST_CHECK enum errc mirror_state_read(struct mirror *mirror, struct mirror_stat
 MUST_CHECK enum errc mirror_state_write(struct mirror *mirror, const struct mirror_state *state, struct error *e);
 
 /* Reads the log from its first segment to its end and cuts a torn tail off. CORRUPT: acknowledged records are damaged
- * or missing. The contents must be freed. */
+ * or missing. The contents must be freed. Call mirror_state_write() before serving requests: it syncs the directory, in which
+ * the previous process may have created or removed a segment without a sync. */
 MUST_CHECK enum errc mirror_log_load(struct mirror *mirror, struct log_contents *ret_contents, struct error *e);
 /* Only reads: records up to `until`, while others may be appended. CORRUPT: one of those is damaged or missing. */
 MUST_CHECK enum errc mirror_log_read(struct mirror *mirror, uint64_t until, struct log_contents *ret_contents,

@@ -159,7 +159,16 @@ static void power_cuts_keep_every_acknowledged_record(void **state)
     }
 }
 
-/* Removes six writes while the nth change of a file fails. Returns false if the truncation needs fewer changes than that. */
+/* Takes the steps of start_finish(). Writing the state syncs the directory, so that a removed segment cannot return later. */
+static void test_log_restart(struct test_log *log)
+{
+    static const struct mirror_state state;
+    mirror_close(&log->mirror);
+    expect_records(log, &log->mirror);
+    assert_int_equal(mirror_state_write(&log->mirror, &state, NULL), ERRC_OK);
+}
+
+/* Removes six writes and two segments while the nth change of a file fails. Returns false if that needs fewer changes. */
 static bool truncation_with_error(uint64_t seed, long nth)
 {
     struct test_log log;
@@ -168,6 +177,11 @@ static bool truncation_with_error(uint64_t seed, long nth)
     const uint64_t last_kept = log.last;
     for (unsigned i = 0; i < 6; i++) {
         assert_int_equal(batch_append(&log, 12), ERRC_OK);
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        mirror_roll(&log.mirror);
+        records_append(&log, 1);
+        assert_int_equal(log.mirror.segment_first, log.last);
     }
     mirror_done(&log.mirror);
     dir_fault_init(&fault, log.env);
@@ -186,8 +200,7 @@ static bool truncation_with_error(uint64_t seed, long nth)
 
     /* The voter restarts without a power cut, and the leader repeats its request. */
     atomic_store(&fault.fail_change, 0);
-    mirror_close(&log.mirror);
-    expect_records(&log, &log.mirror);
+    test_log_restart(&log);
     assert_int_equal(mirror_truncate(&log.mirror, last_kept + 1, NULL), ERRC_OK);
     records_append(&log, 3);
     expect_records_after_power_cut(&log);
@@ -203,7 +216,7 @@ static void a_failed_truncation_is_reported_and_can_be_repeated(void **state)
         while (truncation_with_error(seed, nth)) {
             nth++;
         }
-        assert_true(nth > 6);
+        assert_true(nth > 8);
     }
 }
 
