@@ -103,6 +103,7 @@ def a_search_crosses_pieces_and_rotations(world):
     equal([len(page["records"]) for page in answered_pages(admin, since="2026-01-20", limit=500)], [100], "older records are not read")
     equal(len(keys_of(answered_pages(admin, limit=500))), 2000, "pages that are limited by their size")
     first = admin.call("audit", bucket="a")
+    equal(first["silent"], [], "processes that did not answer")
     path.rename(f"{path}.1")
     pages = [first, *answered_pages(admin, bucket="a", limit=500, after=first["next"])]
     equal(keys_of(pages), [record["key"] for record in reversed(records) if record["bucket"] == "a"], "every match once")

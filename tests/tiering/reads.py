@@ -127,7 +127,8 @@ def a_hanging_remote_gives_503(world):
     remote.link.hold(is_download)
     with ThreadPoolExecutor(100) as pool:
         equal(set(pool.map(lambda _: status_of(store.s3, "key"), range(100))), {503}, "the statuses")
-    remote.link.refuses = is_download  # or the remote would serve all abandoned downloads at once, and the next one could time out
+    # Drop the abandoned downloads. Serving them all at once could make the next read time out.
+    remote.link.refuses = is_download
     remote.link.release()
     until("the abandoned downloads are dropped", lambda: not remote.link.held)
     remote.link.heal()
