@@ -140,8 +140,9 @@ static bool reads_find_shards(struct server *server)
             removed += shards[k].primary && shards[k].removed ? 1 : 0;
         }
         const unsigned bearable = cluster_map_group_bears(server->map, groups[i]);
-        /* The groups of a medium outlive its disks, which could be removed only because no data needed them. */
-        all = lost <= bearable || (removed > bearable && cluster_map_group_medium(server->map, groups[i]) != MEDIUM_ANY);
+        /* Only empty disks can be removed, so no data depends on them. A group names them until the next plan, or forever if its
+         * medium has no other disks. */
+        all = lost <= bearable || removed > bearable;
     }
     mem_free(groups);
     return all;

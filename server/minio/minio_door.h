@@ -5,7 +5,7 @@
  *   /minio/health/ready           200: it serves requests
  *   /minio/health/cluster         200: the metadata answers, and writes find their disks
  *   ... ?maintenance=true         200: also without this process; else 412
- *   /minio/health/cluster/read    200: no group of the code of new buckets has lost more disks than that can do without
+ *   /minio/health/cluster/read    200: no placement group has lost more disks than its erasure scheme tolerates
  *   /minio/v2/metrics/...         for a token (minio_token.h), unless MINIO_PROMETHEUS_AUTH_TYPE=public
  *   /minio/admin/v3/...           the admin API (minio_admin.h)
  *

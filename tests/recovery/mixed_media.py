@@ -102,20 +102,30 @@ def a_salvage_keeps_objects_on_their_media(world):
         true(cluster.s3().get("bucket", key).body == BODY[:size], f"the bytes of {key}")
 
 
+def read_health(cluster):
+    cluster.gateways[0].kill().start().ready()  # so that it has the last map
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(f"http://{cluster.endpoint()}/minio/health/cluster/read") as answer:
+        return answer.status
+
+
 def a_medium_is_removed(world):
     cluster = applied_cluster(world)
     ok(cluster.s3().put("bucket", "key", BODY, {"x-amz-storage-class": "FAST"}))
     cluster.change_class("bucket", "STANDARD")
     cluster.run("class", "remove", "FAST")
+    disks = cluster.ask("disk", "list", "--medium", "nvme")["disks"]
+    # Wait for any pending plan. The next one then comes seconds after the first drain, so the first check usually precedes it.
+    cluster.await_moves()
     for verb in ("drain", "remove"):
-        for disk in cluster.ask("disk", "list", "--medium", "nvme")["disks"]:
+        for disk in disks:
             cluster.insist("disk", verb, disk["id"])
-    cluster.gateways[0].kill().start()  # so that it has the last map
+    equal(read_health(cluster), 200, "the health check right after the removal")
+    cluster.await_moves()
+    equal(read_health(cluster), 200, "the health check after the next plan")
     cluster.settle()
-    equal(cluster.advice("problems"), {}, "the problems")
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(f"http://{cluster.endpoint()}/minio/health/cluster/read") as answer:
-        equal(answer.status, 200, "the health check")
+    # The leader accepts a restarted gateway only after the killed one has timed out, and counts none until the next heartbeat.
+    equal(set(cluster.advice("problems")) - {"no_gateway"}, set(), "the problems")
 
 
 def restored_copies_wait_for_room_on_their_medium(world):
