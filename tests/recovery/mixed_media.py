@@ -103,7 +103,6 @@ def a_salvage_keeps_objects_on_their_media(world):
 
 
 def read_health(cluster):
-    cluster.gateways[0].kill().start().ready()  # so that it has the last map
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with opener.open(f"http://{cluster.endpoint()}/minio/health/cluster/read") as answer:
         return answer.status
@@ -120,12 +119,18 @@ def a_medium_is_removed(world):
     for verb in ("drain", "remove"):
         for disk in disks:
             cluster.insist("disk", verb, disk["id"])
+    gateway = cluster.gateways[0].kill().start().ready()  # so that it has the last map
     equal(read_health(cluster), 200, "the health check right after the removal")
+
+    # The leader accepts a restarted gateway only after the killed one has timed out.
+    gateway.kill()
+    until("the leader misses the gateway", lambda: cluster.ask("status")["gateways_running"] == 0)
     cluster.await_moves()
+    gateway.start().ready()
+    until("the leader hears the gateway", lambda: cluster.ask("status")["gateways_running"] == 1)
     equal(read_health(cluster), 200, "the health check after the next plan")
     cluster.settle()
-    # The leader accepts a restarted gateway only after the killed one has timed out, and counts none until the next heartbeat.
-    equal(set(cluster.advice("problems")) - {"no_gateway"}, set(), "the problems")
+    equal(cluster.advice("problems"), {}, "the problems")
 
 
 def restored_copies_wait_for_room_on_their_medium(world):
