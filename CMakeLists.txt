@@ -1,6 +1,6 @@
 # Cairn. One library target per module; the layers are checked by tools/check/check_layers.py.
 cmake_minimum_required(VERSION 3.25)
-project(cairn VERSION 0.9.0 LANGUAGES C)
+project(cairn VERSION 0.10.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)

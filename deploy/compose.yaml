@@ -1,7 +1,7 @@
 # One server with one disk. Who has such a file for MinIO changes the line `image`, and names a new volume: MinIO's own data is refused.
 services:
   minio:
-    image: cairn:0.9.0
+    image: cairn:0.10.0
     command: server /data --console-address ":9001"
     environment:
       MINIO_ROOT_USER: ${MINIO_ROOT_USER:?choose a name}

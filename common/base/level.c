@@ -1,6 +1,6 @@
 #include "common/base/level.h"
 
-#define LEVEL_OURS 11u
+#define LEVEL_OURS 12u
 
 unsigned level_ours(void)
 {

@@ -111,7 +111,7 @@ def the_files_of_a_replaced_voter_restore_an_upgraded_cluster(world):
     for member in cluster.members():
         member.kill().program = cluster.program
         member.start().ready()
-    until("the level is raised", lambda: "level=11" in first.log())
+    until("the level is raised", lambda: "level=12" in first.log())
     for _ in range(2):
         cluster.add_voter()
     first.kill()
@@ -758,7 +758,7 @@ def a_removed_gateway_gets_no_secrets(world):
 def answer_to_hello(node, caller):
     """Opens a connection as `caller` does (docs/formats/rpc.md). Returns the text of a refusal, or an empty one."""
     identity = dict(line.split("=", 1) for line in (caller.data / "identity").read_text().splitlines() if "=" in line)
-    hello = struct.pack("<HH16s16sBH", 1, 2, bytes.fromhex(identity["cluster"]), bytes.fromhex(identity["node"]), 0, 11)
+    hello = struct.pack("<HH16s16sBH", 1, 2, bytes.fromhex(identity["cluster"]), bytes.fromhex(identity["node"]), 0, 12)
     header = struct.pack("<4sHBxQHHIIHHII4x", b"CRC1", 2, 1, 0, 0, 0, len(hello), 0, 0, 0, 0, crc32c(hello))
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False

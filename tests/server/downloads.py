@@ -12,12 +12,13 @@ from typing import Any
 from cluster import BINARY, Cluster, with_cluster
 from scrub import flip, rebuilt
 from server_world import S3, equal, has, run_cases, true
-from versions import releases
 from counter import Skip
 from page_cache import evict, is_cached, need_reads_from_memory
+from past_program import program_of
 from server import Server
 from waiting import until
 
+BEFORE_PREFETCH = "34b47c5"
 MIB = 1 << 20
 PART_BYTES = 6 * MIB
 BODY = os.urandom(3 * PART_BYTES)
@@ -110,7 +111,7 @@ def check_mixed(upgraded: list[str]) -> None:
         read_blocks(cluster.s3(), range(8))
         check_repair(cluster)
         true(all("0x0211" not in cluster.log(node) for node in cluster.homes().values()), "no node has refused a prefetch")
-    with_cluster(check, binary=releases()[-1][0], **SMALL_CLUSTER)
+    with_cluster(check, binary=program_of(BEFORE_PREFETCH), **SMALL_CLUSTER)
 
 
 def a_new_gateway_reads_from_old_nodes(_world: object) -> None:

@@ -5,7 +5,7 @@ on the way answers right.
     tests/server/versions.py [CASE...]
 
 `previous` is a program that made a golden set, built from the repository's history: the first release, and for the way through a
-cluster the last one too; with CAIRN_ALL_RELEASES=1 each one with a lower level than this. `next`
+cluster the last two too; with CAIRN_ALL_RELEASES=1 each one with a lower level than this. `next`
 is this program as the release after it may be (next_release.patch): a level
 higher, with a command, a method and a field that this one does not know.
 
@@ -38,7 +38,7 @@ PROCESSES = {"voters": 3, "nodes": 3, "disks": 1, "gateways": 2}
 # ---- the other programs ----
 
 def releases():
-    """Program and level of the first and the last release that has a golden set and a lower level than this one: each is a build."""
+    """Program and level of the first and the last two releases that have a golden set and a lower level: each is a build."""
     found = []
     for path in glob.glob(os.path.join(ROOT, "tests", "golden", "*", "manifest.json")):
         with open(path, encoding="utf-8") as file:
@@ -48,7 +48,7 @@ def releases():
             found.append((level, commit))
     true(found, "there is no golden set of an earlier release")
     found.sort()
-    found = found if os.environ.get("CAIRN_ALL_RELEASES") else sorted({found[0], found[-1]})
+    found = found if os.environ.get("CAIRN_ALL_RELEASES") else sorted({found[0], *found[-2:]})
     return [(program_of(commit), level) for level, commit in found]
 
 

@@ -32,7 +32,7 @@ def two_tenants(world, *options):
 
 
 def with_release():
-    """In this block, servers and commands are those of the last release."""
+    """In this block, servers and commands are those of the release with format level 10."""
     return mock.patch.dict(os.environ, {"CAIRN_BINARY": program_of("34b47c5")})
 
 
