@@ -9,6 +9,7 @@
 #include "common/base/crc32c.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_direct.h"
+#include "common/rpc/rpc_echo.h"
 #include "common/rpc/rpc_schema.h"
 #include "storage-node/node_disk.h"
 
@@ -423,6 +424,10 @@ static void channel_call(struct rpc_direct *direct, struct rpc_call *call)
     struct node *node = container_of(direct, struct node, direct);
     if (call->method == RPC_NODE_DISK_STATUS) {
         status_call(node, call);
+        return;
+    }
+    if (call->method == RPC_NODE_ECHO) {
+        rpc_echo_serve(call);
         return;
     }
     if (call->peer != NULL && call->peer->role == ROLE_GATEWAY &&

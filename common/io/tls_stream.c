@@ -10,6 +10,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #define GATHER_BYTES 4096u             /* smaller parts share a record, copied */
@@ -404,6 +405,26 @@ size_t tls_stream_waiting_bytes(const struct tls_stream *self)
 {
     return self->plain_bytes + (self->output != NULL ? self->output->len : 0) +
            (self->flying != NULL ? self->flying->len : 0);
+}
+
+size_t tls_stream_undelivered_bytes(const struct tls_stream *self)
+{
+    int fd = -1, in_socket = 0;
+    if (uv_fileno((const uv_handle_t *)&self->tcp, &fd) != 0 || ioctl(fd, TIOCOUTQ, &in_socket) != 0) {
+        in_socket = 0;
+    }
+    const size_t encrypted =
+        (self->output != NULL ? self->output->len : 0) + uv_stream_get_write_queue_size((const uv_stream_t *)&self->tcp);
+    return self->plain_bytes + encrypted + (size_t)in_socket;
+}
+
+uint32_t tls_stream_round_trip_us(const struct tls_stream *self)
+{
+    int fd = -1;
+    struct tcp_info info = { .tcpi_rtt = 0 };
+    socklen_t len = sizeof(info);
+    return uv_fileno((const uv_handle_t *)&self->tcp, &fd) == 0 && getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 ? info.tcpi_rtt
+                                                                                                                           : 0;
 }
 
 /* ---- reading ---- */

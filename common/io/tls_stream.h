@@ -74,6 +74,10 @@ void tls_stream_write(struct tls_stream *stream, struct tls_write *write);
 bool tls_stream_take_back(struct tls_stream *stream, struct tls_write *write);
 /* Plain and encrypted bytes that the socket has not taken yet. */
 size_t tls_stream_waiting_bytes(const struct tls_stream *stream);
+/* Those, and the bytes that the peer has not acknowledged. It costs a system call. */
+size_t tls_stream_undelivered_bytes(const struct tls_stream *stream);
+/* TCP's smoothed estimate; 0 if there is none. */
+uint32_t tls_stream_round_trip_us(const struct tls_stream *stream);
 
 void tls_stream_pause(struct tls_stream *stream);
 void tls_stream_resume(struct tls_stream *stream);

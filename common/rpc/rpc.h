@@ -17,6 +17,8 @@
 #include "common/base/error.h"
 #include "common/base/id.h"
 
+#include <stdatomic.h>
+
 #define RPC_PAYLOADS_MAX 64
 
 #define RPC_ADDRESS_BYTES 64
@@ -29,6 +31,21 @@ struct rpc_peer {
     uint16_t level;                  /* that its program speaks: common/base/level.h */
 };
 
+enum rpc_transit {
+    RPC_TRANSIT_NONE,    /* the request has arrived, or nothing is known */
+    RPC_TRANSIT_MOVING,  /* it is on its way, perhaps behind others */
+    RPC_TRANSIT_BLOCKED, /* neither it nor any other transfer to the peer has moved for a while */
+};
+
+/* For calls whose deadline measures progress (README.md, "Deadlines"). The atomics may be used while the call is under way. */
+struct rpc_progress {
+    uint32_t stall_ms;                /* the caller's: each progress moves the deadline this far ahead. 0: it is fixed */
+    atomic_bool is_abandoned;         /* the caller's: the transport may cancel the call if it has not begun to send it */
+    _Atomic enum rpc_transit transit; /* the transport's */
+    _Atomic uint64_t moved_ns;        /* the transport's: the last progress, or 0 */
+    uint32_t round_trip_us;           /* the transport's, with the reply to an echo: of the small calls' connection; 0: unknown */
+};
+
 struct rpc_call {
     /* request, set by the caller, borrowed until done */
     uint16_t method;                            /* enum rpc_method */
@@ -36,6 +53,7 @@ struct rpc_call {
     struct buffer *payloads[RPC_PAYLOADS_MAX];  /* borrowed references */
     unsigned payload_count;
     uint64_t deadline_ns;                       /* env_now_ns base; 0 = none */
+    struct rpc_progress progress;
     uint64_t order;                             /* not 0: reaches the service after earlier calls of this number in the same lane */
     struct executor *reply_to;
     void (*done)(struct rpc_call *call);

@@ -43,6 +43,7 @@ void client_call_detach(struct client_call *self)
         link->call_bytes -= self->bytes;
         if (self->writing && tls_stream_take_back(link->stream, &self->write)) {
             self->writing = false;
+            progress_withdrawn(link, self);
         }
         link_settle(link);
     }
@@ -93,6 +94,7 @@ void client_call_reply(struct client_call *self, struct rpc_frame *frame)
     struct rpc_call *call = self->call;
     call->served = self->link->peer;
     call->served.us = frame->header.served_us;
+    progress_answered(self->link, self);
     client_call_detach(self);
     enum errc status = (enum errc)frame->header.status;
     if (status != ERRC_OK) {
@@ -113,7 +115,7 @@ static void on_deadline(struct task *task)
     struct client_call *self = container_of(container_of(task, struct timer, task), struct client_call, timer);
     struct rpc_client *client = self->client;
     struct link *link = self->link;
-    bool silent = link != NULL && link->received_ns < self->sent_ns;
+    bool silent = link != NULL && (link->received_ns < self->sent_ns || link->received_ns <= self->moved_ns);
     client_call_detach(self);
     if (link != NULL && (self->writing || self->write.started)) {
         call_fail(self, ERRC_TIMEOUT, "no response before the timeout", NULL);
@@ -125,6 +127,19 @@ static void on_deadline(struct task *task)
     if (silent) {
         link->silent = true;
         link_retire(link);
+    }
+}
+
+static void on_progress_tick(struct task *task)
+{
+    struct client_call *self = container_of(task, struct client_call, timer.task);
+    if (atomic_load(&self->call->progress.is_abandoned) && !self->write.started) {
+        client_call_detach(self);
+        call_fail(self, ERRC_CANCELED, "abandoned before it was sent", NULL);
+    } else if (progress_check(self)) {
+        timer_start(self->client->executor, &self->timer, PROGRESS_TICK_MS);
+    } else {
+        on_deadline(task);
     }
 }
 
@@ -210,11 +225,12 @@ static void lane_fail(struct lane *lane, enum errc code, const char *what, const
     }
 }
 
-/* An older node would log every prefetch as a refused call, and only the link knows the node's level. */
+/* An older node would log every prefetch and echo as a refused call, and only the link knows the node's level. */
 static void call_send(struct client_call *self, struct link *link)
 {
     list_remove(&self->node);
-    if (self->call->method == RPC_NODE_SHARD_PREFETCH && link->peer_level < LEVEL_PREFETCH) {
+    if ((self->call->method == RPC_NODE_SHARD_PREFETCH && link->peer_level < LEVEL_PREFETCH) ||
+        (self->call->method == RPC_NODE_ECHO && link->peer_level < LEVEL_MACHINES)) {
         call_fail(self, ERRC_UNSUPPORTED, "the peer is of an older release", NULL);
         return;
     }
@@ -352,7 +368,7 @@ static enum errc call_admit(struct rpc_client *client, const struct rpc_call *ca
         (atomic_load(&client->calls) > 0 && atomic_load(&client->bytes) + bytes > config->bytes_max)) {
         return error_set(e, ERRC_LIMIT, "too many calls to %s are waiting", client->address);
     }
-    if (call->deadline_ns != 0 && call->deadline_ns <= env_now_ns(config->env)) {
+    if (call->progress.stall_ms == 0 && call->deadline_ns != 0 && call->deadline_ns <= env_now_ns(config->env)) {
         return error_set(e, ERRC_UNAVAILABLE, "%s to %s: the deadline had already passed", rpc_method_name(call->method), client->address);
     }
     return ERRC_OK;
@@ -400,7 +416,11 @@ static void call_begin(struct rpc_client *client, struct rpc_call *call)
         call_finish(self, rc);
         return;
     }
-    if (call->deadline_ns != 0) {
+    if (call->progress.stall_ms != 0) {
+        self->moved_ns = env_now_ns(client->config.env);
+        self->timer.task.run = on_progress_tick;
+        timer_start(client->executor, &self->timer, PROGRESS_TICK_MS);
+    } else if (call->deadline_ns != 0) {
         timer_start(client->executor, &self->timer, client_left_ms(client, call->deadline_ns));
     }
     struct lane *lane = &client->lanes[self->info != NULL ? self->info->lane : RPC_LANE_SMALL];

@@ -24,6 +24,8 @@ struct client_call {
     struct link *link;                  /* NULL while waiting */
     uint64_t bytes;
     uint64_t sent_ns;
+    uint64_t end_offset; /* of its request, counted as link.flow.queued_bytes is */
+    uint64_t moved_ns;   /* its start, or its last progress */
     bool repeated;
     bool writing;                       /* the stream has `write` */
     struct timer timer;
@@ -47,6 +49,15 @@ struct lane {
 
 enum link_state { LINK_CONNECTING, LINK_GREETING, LINK_READY, LINK_CLOSED };
 
+/* How far a connection's requests have come. Offsets count the bytes of all of them. */
+struct link_flow {
+    uint64_t queued_bytes;
+    uint64_t delivered_bytes; /* acknowledged by the peer's TCP, as of sampled_ns */
+    uint64_t answered_bytes;  /* the end of the latest request that was answered */
+    uint64_t sampled_ns;
+    uint64_t delivered_ns; /* when delivered_bytes was last seen to grow */
+};
+
 /* One connection. */
 struct link {
     struct rpc_client *client;
@@ -64,6 +75,7 @@ struct link {
     uint16_t peer_level;    /* from its HELLO */
     uint64_t generation; /* of the TLS context */
     uint64_t received_ns; /* last time that bytes came */
+    struct link_flow flow;
     struct rpc_reader reader;
     struct timer clock;  /* deadline of the connection attempt, then idleness */
     struct error reason; /* what the peer said before it closed, or what we found wrong */
@@ -113,6 +125,16 @@ void link_send(struct link *link, struct client_call *call);
 void link_retire(struct link *link);
 /* A call has left the link. */
 void link_settle(struct link *link);
+
+/* rpc_progress.c */
+#define PROGRESS_TICK_MS 250
+/* Before the call joins the link. */
+void progress_sent(struct link *link, struct client_call *call);
+/* Its request was taken back before any of it was sent. */
+void progress_withdrawn(struct link *link, const struct client_call *call);
+void progress_answered(struct link *link, const struct client_call *call);
+/* Updates call->call->progress. False: the call has stalled for too long. */
+bool progress_check(struct client_call *call);
 
 /* rpc_client.c */
 void lane_pump(struct lane *lane, struct rpc_client *client);

@@ -260,6 +260,7 @@ void link_create(struct rpc_client *client, struct lane *lane)
 
 void link_send(struct link *self, struct client_call *call)
 {
+    progress_sent(self, call);
     call->link = self;
     list_append(&self->calls, &call->node);
     self->call_count++;
@@ -268,7 +269,9 @@ void link_send(struct link *self, struct client_call *call)
     call->sent_ns = env_now_ns(self->client->config.env);
     call->writing = true;
     struct rpc_frame_header header = rpc_frame_header_for(call->header, self->reader.version, call->payloads);
-    if (call->call->deadline_ns != 0) {
+    if (call->call->progress.stall_ms != 0) {
+        header.deadline_ms = call->call->progress.stall_ms;
+    } else if (call->call->deadline_ns != 0) {
         uint32_t left_ms = client_left_ms(self->client, call->call->deadline_ns);
         header.deadline_ms = left_ms > 0 ? left_ms : 1; /* 0 is for none; its timer is about to run */
     }

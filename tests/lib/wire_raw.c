@@ -167,6 +167,10 @@ static bool forward(struct raw_proxy *proxy, const int pair[2], int side)
     if (len > 0 && side == 0) {
         record(proxy, block, (size_t)len);
     }
+    void (*on_forward)(size_t bytes) = atomic_load(&proxy->on_forward);
+    if (on_forward != NULL) {
+        on_forward((size_t)len);
+    }
     return len > 0 && send(pair[1 - side], block, (size_t)len, MSG_NOSIGNAL) == len;
 }
 

@@ -40,6 +40,7 @@ struct raw_proxy {
     atomic_bool frozen;    /* nothing is forwarded; connections stay */
     atomic_bool spoil;     /* set: sends every client what is no TLS, then clears it */
     atomic_bool cut;       /* set: closes every connection, then clears it */
+    _Atomic(void (*)(size_t bytes)) on_forward; /* on the proxy's thread; may be NULL */
     atomic_bool stopping;
     atomic_uint accepted;
     atomic_uint ended;     /* connections that one side has closed, after all that it sent was forwarded */

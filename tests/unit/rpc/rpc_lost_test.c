@@ -259,14 +259,85 @@ static void no_handshake(void **state)
     assert_int_equal(atomic_load(&proxy.accepted), 2); /* the call during the pause made no attempt */
 }
 
+#define STALL_MS       20000
+#define TRANSFERS      16
+#define TRANSFER_BYTES (1u << 20)
+
+static void transfers_start(struct wire_call calls[TRANSFERS], struct buffer *payload)
+{
+    memset(payload->data, 0, TRANSFER_BYTES);
+    payload->len = TRANSFER_BYTES;
+    assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_WRITE, "e", NULL), ERRC_OK);
+    atomic_store(&proxy.frozen, true);
+    wire_world_run_loops(&world, 2);
+    for (unsigned i = 0; i < TRANSFERS; i++) {
+        calls[i].call = (struct rpc_call){ .payloads = { payload }, .payload_count = 1, .order = 1, .progress.stall_ms = STALL_MS };
+        wire_call_start(&calls[i], &world, client, RPC_NODE_SHARD_WRITE, "e", 1);
+    }
+}
+
+/* By the client's clock, the link carries 500 kB a second. The pause lets the client's timers see that. */
+static void link_crawl(size_t bytes)
+{
+    atomic_fetch_add(&client_now_ns, bytes * 2000);
+    (void)usleep((useconds_t)(bytes / 32));
+}
+
+static void a_queue_that_moves_is_no_timeout(void **state)
+{
+    (void)state;
+    struct wire_call calls[TRANSFERS];
+    struct buffer *payload = buffer_new(TRANSFER_BYTES);
+    const uint64_t began_ns = atomic_load(&client_now_ns);
+    transfers_start(calls, payload);
+    atomic_store(&proxy.on_forward, link_crawl);
+    atomic_store(&proxy.frozen, false);
+    for (unsigned i = 0; i < TRANSFERS; i++) {
+        assert_int_equal(wire_call_wait(&calls[i]), ERRC_OK);
+        rpc_call_release(&calls[i].call);
+    }
+    assert_true(atomic_load(&client_now_ns) - began_ns > 3 * STALL_MS * UINT64_C(1000000));
+    buffer_unref(payload);
+}
+
+static bool ends_as_time_passes(void)
+{
+    struct rpc_client_status status;
+    atomic_fetch_add(&client_now_ns, UINT64_C(1000000000));
+    rpc_client_status(client, &status);
+    return status.calls == 0;
+}
+
+static void a_queue_that_stands_still_times_out(void **state)
+{
+    (void)state;
+    struct wire_call calls[TRANSFERS];
+    struct buffer *payload = buffer_new(TRANSFER_BYTES);
+    transfers_start(calls, payload);
+    atomic_store(&calls[TRANSFERS - 2].call.progress.is_abandoned, true);
+    assert_int_equal(wire_call_wait(&calls[TRANSFERS - 2]), ERRC_CANCELED);
+    WAIT_UNTIL(ends_as_time_passes());
+    assert_int_equal(wire_call_wait(&calls[0]), ERRC_TIMEOUT);
+    assert_int_equal(wire_call_wait(&calls[TRANSFERS - 1]), ERRC_UNAVAILABLE); /* never sent */
+    assert_int_equal(atomic_load(&calls[TRANSFERS - 1].call.progress.transit), RPC_TRANSIT_BLOCKED);
+    wire_world_run_loops(&world, 2);
+    buffer_unref(payload);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
     const struct CMUnitTest tests[] = {
-        TEST(retry_classes), TEST(one_repeat),        TEST(server_killed),
-        TEST(deadlines),     TEST(silent_connection),
+        TEST(retry_classes),
+        TEST(one_repeat),
+        TEST(server_killed),
+        TEST(deadlines),
+        TEST(silent_connection),
         cmocka_unit_test_setup_teardown(no_handshake, open_impatient_world, close_world),
-        TEST(broken_connection), TEST(nothing_arrives_late),
+        TEST(broken_connection),
+        TEST(nothing_arrives_late),
+        cmocka_unit_test_setup_teardown(a_queue_that_moves_is_no_timeout, open_impatient_world, close_world),
+        cmocka_unit_test_setup_teardown(a_queue_that_stands_still_times_out, open_impatient_world, close_world),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
