@@ -7,6 +7,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/crc32c.h"
+#include "common/base/level.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "storage-node/node_spans.h"
@@ -193,10 +194,10 @@ static enum errc read_cells(struct node_op *op, const struct shard_place *place,
         return rc;
     }
     struct node_shard_read_reply reply = {
-        .cell_crcs = slice_of(entry->cell_crcs.data + 4 * (size_t)message->first_cell,
-                              4 * (size_t)message->cell_count),
+        .cell_crcs = slice_of(entry->cell_crcs.data + 4 * (size_t)message->first_cell, 4 * (size_t)message->cell_count),
         .cell_bytes = entry->cell_bytes,
         .shard_cell_count = entry->cell_count,
+        .shard_bytes = call->peer == NULL || call->peer->level >= LEVEL_MACHINES ? entry->shard_bytes : 0,
     };
     node_shard_read_reply_encode(&call->reply, &reply);
     call->reply_checked = !place->skips_checksums;

@@ -120,10 +120,30 @@ static bool read_has_whole_crcs(const void *message)
     return ((const struct node_shard_read_reply *)message)->cell_crcs.len % 4 == 0;
 }
 
+static void shard_bytes_encode(struct enc *enc, const void *in)
+{
+    const struct node_shard_read_reply *reply = in;
+    if (reply->shard_bytes != 0) {
+        enc_u32(enc, reply->shard_bytes);
+    }
+}
+
+static void shard_bytes_decode(struct dec *dec, void *ret)
+{
+    struct node_shard_read_reply *reply = ret;
+    if (dec_left(dec) > 0) {
+        reply->shard_bytes = dec_u32(dec);
+        dec->failed |= reply->shard_bytes == 0;
+    }
+}
+
+static const struct fields shard_bytes_fields = { .encode = shard_bytes_encode, .decode = shard_bytes_decode };
+
 static FIELDS(node_shard_read_reply,
     BYTES(node_shard_read_reply, cell_crcs, BYTES_ANY),
     UINT(node_shard_read_reply, cell_bytes),
     UINT(node_shard_read_reply, shard_cell_count),
+    SAME(shard_bytes),
     CHECK(read_has_whole_crcs));
 static FIELDS(node_shard_stat_reply,
     PART(node_shard_stat_reply, header, shard_header),

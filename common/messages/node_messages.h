@@ -79,6 +79,7 @@ struct node_shard_read_reply {
     struct slice cell_crcs;
     uint32_t cell_bytes;       /* of the header: lets the reader check that it holds the right extent */
     uint32_t shard_cell_count;
+    uint32_t shard_bytes; /* tells apart schemes that agree in both; 0 from or for a program below level 12 */
 };
 
 struct node_shard_stat_reply { /* also of SHARD_VERIFY, whose status is CORRUPT when bytes do not match */

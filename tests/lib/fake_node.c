@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/crc32c.h"
 #include "common/base/mem.h"
+#include "common/rpc/rpc_echo.h"
 #include "common/rpc/rpc_schema.h"
 #include "erasure/geometry.h"
 
@@ -232,8 +233,8 @@ static enum errc serve_read(struct fake_node *node, struct rpc_call *call)
     for (uint32_t i = 0; i < m.cell_count; i++) {
         store_le32(crcs + (size_t)i * 4, shard->crcs[m.first_cell + i]);
     }
-    struct node_shard_read_reply reply = { slice_of(crcs, (size_t)m.cell_count * 4), shard->code.cell_bytes,
-                                           shard->cell_count };
+    struct node_shard_read_reply reply = { slice_of(crcs, (size_t)m.cell_count * 4), shard->code.cell_bytes, shard->cell_count,
+                                           (uint32_t)g.shard_bytes };
     node_shard_read_reply_encode(&call->reply, &reply);
     call->reply_payloads[call->reply_payload_count++] = buffer;
     return ERRC_OK;
@@ -410,6 +411,10 @@ static void call_run(struct task *task)
 static void channel_call(struct rpc_channel *channel, struct rpc_call *call)
 {
     struct fake_node *node = (struct fake_node *)(void *)channel;
+    if (call->method == RPC_NODE_ECHO) {
+        rpc_echo_serve(call);
+        return;
+    }
     call->service_data = node;
     call->task.run = call_run;
     executor_post(node->executor, &call->task);
