@@ -335,6 +335,7 @@ void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from,
         .class_k = class_k,
         .class_m = class_m,
         .class_medium = class_medium,
+        .is_move = true,
         .never_inline = true,
         .owner = { .bucket_id = act->run->head.source.bucket_id, .key = act->row.entry->key, .object_offset = from->object_offset },
     };

@@ -118,6 +118,7 @@ void pack_job_start(const struct pack_job_params *params)
         .class_k = page->class_k,
         .class_m = page->class_m,
         .class_medium = page->class_medium,
+        .is_move = true,
         .never_inline = true,
         .on_ready = push,
         .data = job,

@@ -1,7 +1,8 @@
 #include "upkeep/rebuild_plan.h"
 
+#include "common/cluster/placement.h"
 #include "erasure/geometry.h"
-#include "gateway/data/cluster_map.h"
+#include "gateway/data/cluster_map_durability.h"
 
 /* What a plan is made from, and where it goes. */
 struct asked {
@@ -9,6 +10,9 @@ struct asked {
     const struct extent *extent;
     uint32_t leaving, misplaced;
     struct rebuild_plan *plan;
+    struct group_site site;
+    bool is_crowded;
+    bool move_was_unsafe; /* of the shards that leave */
 };
 
 static unsigned count_of(const struct extent *extent)
@@ -35,6 +39,73 @@ static bool positions_differ(const struct extent *extent)
     return (unsigned)__builtin_popcountll(seen) == count_of(extent);
 }
 
+/* ---- no plan leaves an extent less safe ---- */
+
+static struct placement_view view_of(const struct group_site *site, uint8_t m)
+{
+    return (struct placement_view){ site->disk_count, m, site->primary, site->places };
+}
+
+static struct loss_tolerance tolerance_of(const struct group_site *site, const struct extent *extent)
+{
+    return durability_tolerance(site->places, extent_positions(extent, ~extent->missing, site->disk_count), extent->code.k);
+}
+
+/* What the extent would survive on its group's primaries. That is less than now if the operator is shrinking the cluster. */
+static struct loss_tolerance planned_tolerance(const struct group_site *site, const struct extent *extent)
+{
+    struct extent planned = *extent;
+    const struct placement_view view = view_of(site, extent->code.m);
+    planned.missing = 0;
+    if ((unsigned)__builtin_popcountll(site->primary) >= count_of(extent)) {
+        placement_spread(extent->id, &view, site->primary, count_of(extent), planned.position);
+    }
+    return tolerance_of(site, &planned);
+}
+
+/* Only a drain may lower a tolerance, because it must end: to one if the layout still allows that, and otherwise to none. */
+static bool move_is_safe(const struct asked *a, bool is_drain)
+{
+    const struct loss_tolerance before = tolerance_of(&a->site, a->extent), after = tolerance_of(&a->site, &a->plan->after);
+    if (!a->site.counts_machines || (after.nodes >= before.nodes && after.zones >= before.zones)) {
+        return true;
+    }
+    if (!is_drain) {
+        return false;
+    }
+    const struct loss_tolerance planned = planned_tolerance(&a->site, a->extent);
+    const bool keeps_node = before.nodes > 0 && (planned.nodes > 0 || a->site.goal.wanted >= DURABILITY_NODE);
+    const bool keeps_zone = before.zones > 0 && (planned.zones > 0 || a->site.goal.wanted >= DURABILITY_ZONE);
+    return (!keeps_node || after.nodes > 0) && (!keeps_zone || after.zones > 0);
+}
+
+/* The least that a new set of shards must survive. */
+static enum durability recode_floor(const struct group_site *site, const struct extent *extent)
+{
+    const enum durability required = durability_goal_of(site->goal.wanted, false).required;
+    const struct scheme scheme = { extent->code.k, extent->code.m };
+    const enum durability now = durability_of(site->places, extent_positions(extent, ~extent->missing, site->disk_count), scheme);
+    return site->counts_machines && now > required ? now : required;
+}
+
+/* Whether the class's own scheme would be safe once the disks that are merely offline are back. */
+static bool class_will_fit(const struct group_site *site, const struct extent *extent)
+{
+    const unsigned width = durability_width(recode_floor(site, extent), site->places, site->usable | site->expected, extent->class_m);
+    return width >= (unsigned)extent->class_k + extent->class_m;
+}
+
+bool rebuild_stays_narrow(const struct group_site *site, const struct extent *extent)
+{
+    const uint64_t disks = site->usable | site->expected | site->full;
+    const bool has_several_nodes = durability_width(DURABILITY_NODE, site->places, disks, 1) > 0;
+    return meta_extent_smaller(extent) && extent->missing == 0 && extent->code.m == extent->class_m && has_several_nodes &&
+           __builtin_popcountll(disks) >= extent->class_k + extent->class_m && !class_will_fit(site, extent) &&
+           !extent_is_crowded(extent, site->places, site->disk_count, site->goal);
+}
+
+/* ---- plans ---- */
+
 /* Missing shards, and those of `move` that find a better place; those that leave take any. */
 static bool plan_mend_try(struct asked *a, const struct cluster_map_shard *group, uint32_t move)
 {
@@ -56,7 +127,13 @@ static bool plan_mend_try(struct asked *a, const struct cluster_map_shard *group
             a->plan->targets |= 1u << i;
         }
     }
-    return a->plan->targets != 0 && positions_differ(&a->plan->after); /* one that stays may stand where another was to go */
+    if (a->plan->targets == 0 || !positions_differ(&a->plan->after)) { /* one that stays may stand where another was to go */
+        return false;
+    }
+    const bool is_drain = move != 0 && move == a->leaving;
+    const bool is_safe = move_is_safe(a, is_drain);
+    a->move_was_unsafe |= is_drain && !is_safe;
+    return is_safe;
 }
 
 static bool plan_mend(struct asked *a, const struct cluster_map_shard *group)
@@ -78,24 +155,42 @@ static bool plan_apart(struct asked *a, const uint8_t *positions, unsigned count
     return true;
 }
 
-static bool plan_recode(struct asked *a)
+static bool plan_recode_on(struct asked *a, uint64_t usable, enum durability level)
 {
     const struct extent *old = a->extent;
-    unsigned k = old->code.matrix == MATRIX_COPIES && old->code.k == 1 && old->class_k == 1 ? 1 : old->class_k;
-    unsigned count = k + old->class_m;
+    const struct scheme class = { old->class_k, old->class_m };
+    struct scheme scheme;
     uint8_t positions[CODE_SHARDS_MAX];
-    if (cluster_map_spread(a->map, old, count, positions) != ERRC_OK) {
+    if (class.k == 0 || placement_fit(old->id, view_of(&a->site, class.m), usable, level, class, &scheme, positions) != ERRC_OK) {
         return false;
     }
+    const unsigned count = (unsigned)scheme.k + scheme.m;
+    *a->plan = (struct rebuild_plan){ .after = *old, .targets = (1u << count) - 1, .recode = true };
     bool apart = false;
     for (unsigned shift = 0; shift < count && !apart; shift++) {
         apart = plan_apart(a, positions, count, shift);
     }
-    a->plan->after.code = geometry_code(old->stored_bytes, k, old->class_m);
+    a->plan->after.code = geometry_code(old->stored_bytes, scheme.k, scheme.m);
     a->plan->after.missing = 0;
-    a->plan->targets = (uint32_t)((1u << count) - 1);
-    a->plan->recode = true;
+    a->plan->after.is_stopgap |= scheme.k == 1 && class.k > 1;
     return apart;
+}
+
+/* A second set in the class's scheme. */
+static bool plan_recode(struct asked *a)
+{
+    return plan_recode_on(a, a->site.usable, recode_floor(&a->site, a->extent)) && !meta_extent_smaller(&a->plan->after);
+}
+
+/* A second set in a narrower scheme that survives a node. It takes more space, so it leaves the last of that to clients. */
+static bool plan_narrow(struct asked *a)
+{
+    const enum durability level = recode_floor(&a->site, a->extent);
+    if (level < DURABILITY_NODE || !plan_recode_on(a, a->site.roomy, level)) {
+        return false;
+    }
+    const uint8_t m_before = a->extent->code.m, m_after = a->plan->after.code.m;
+    return m_after > m_before || (m_after == m_before && (a->is_crowded || a->move_was_unsafe));
 }
 
 /* Marked shards whose own disk is there: they are looked at in their places. */
@@ -132,16 +227,28 @@ static bool plan_make(struct asked *a, const struct cluster_map_shard *group, un
         return true;
     }
     a->plan->recode = false;
-    return plan_mend(a, group);
+    if (plan_mend(a, group)) {
+        return true;
+    }
+    const bool must_change = a->is_crowded || a->move_was_unsafe;
+    if (must_change && plan_recode(a)) {
+        return true;
+    }
+    const bool lacks_parity = a->extent->code.m < a->extent->class_m;
+    return (lacks_parity || (must_change && !class_will_fit(&a->site, a->extent))) && plan_narrow(a);
 }
 
 bool rebuild_plan_make(struct cluster_map *map, const struct extent *extent, uint32_t leaving, uint32_t misplaced, struct rebuild_plan *ret)
 {
     struct cluster_map_shard group[GROUP_DISKS_MAX];
-    struct asked asked = { map, extent, leaving, misplaced, ret };
+    struct asked asked = { .map = map, .extent = extent, .leaving = leaving, .misplaced = misplaced, .plan = ret };
     unsigned group_count = cluster_map_group(map, extent->group, group);
     *ret = (struct rebuild_plan){ .after = *extent };
-    return group_count > 0 && plan_make(&asked, group, group_count);
+    if (group_count == 0 || !cluster_map_site(map, extent->group, &asked.site)) {
+        return false;
+    }
+    asked.is_crowded = extent_is_crowded(extent, asked.site.places, asked.site.disk_count, asked.site.goal);
+    return plan_make(&asked, group, group_count);
 }
 
 bool rebuild_possible(struct cluster_map *map, const struct extent *extent, uint32_t leaving, uint32_t misplaced)
@@ -149,4 +256,10 @@ bool rebuild_possible(struct cluster_map *map, const struct extent *extent, uint
     struct cluster_map_shard group[GROUP_DISKS_MAX];
     struct rebuild_plan plan;
     return rebuild_plan_make(map, extent, leaving, misplaced, &plan) || cluster_map_group(map, extent->group, group) == 0;
+}
+
+bool rebuild_comes_first(struct cluster_map *map, const struct extent *extent)
+{
+    struct group_site site;
+    return rebuild_wanted(extent) && !(cluster_map_site(map, extent->group, &site) && rebuild_stays_narrow(&site, extent));
 }

@@ -9,11 +9,12 @@
 #include "common/base/extent.h"
 
 struct cluster_map;
+struct group_site;
 
 struct rebuild_plan {
     struct extent after;    /* the record as it shall be */
     uint32_t targets;       /* shards of `after` to be made */
-    bool recode;            /* a whole second set, in the class's code */
+    bool recode;            /* a whole second set, in the class's scheme or a narrower safe one */
     bool adopt_only;        /* too few unmarked shards can be read, or more than m are marked: `targets` are looked at in their places */
 };
 
@@ -21,6 +22,10 @@ struct rebuild_plan {
 bool rebuild_lost(const struct extent *extent);
 /* Does the record itself ask for anything? */
 bool rebuild_wanted(const struct extent *extent);
+/* It is narrower than its class but has all its parity, and full or failed disks leave no safe place for a wider scheme. */
+bool rebuild_stays_narrow(const struct group_site *site, const struct extent *extent);
+/* Whether a move of the extent must wait for its repair. */
+bool rebuild_comes_first(struct cluster_map *map, const struct extent *extent);
 /* leaving, misplaced: shards that are to move from good disks (struct cluster_map_stand). False: nothing can be done now, or the group is
  * unknown here. */
 bool rebuild_plan_make(struct cluster_map *map, const struct extent *extent, uint32_t leaving, uint32_t misplaced,

@@ -90,7 +90,9 @@ static void job_plan(struct pool_job *job)
     struct cluster_map *map = job->pool->config.store->map;
     struct rebuild_plan plan;
     job->stand = job->kind == REBUILD_REPAIR ? (struct cluster_map_stand){ 0 } : cluster_map_stand(map, &job->extent);
-    job->stand.misplaced = job->kind == REBUILD_BALANCE ? job->stand.misplaced : 0;
+    if (job->kind != REBUILD_BALANCE && !job->stand.is_crowded) {
+        job->stand.misplaced = 0;
+    }
     if (rebuild_plan_make(map, &job->extent, job->stand.leaving, job->stand.misplaced, &plan)) {
         rebuild_claim_make(&job->pool->load, map, &job->extent, &plan, &job->claim);
     } else {
@@ -186,9 +188,10 @@ static void on_record(struct meta_op *op)
     meta_op_release(op);
     job_plan(job);
     bool moves = job->kind != REBUILD_REPAIR;
-    if (job->canceled || !known || (there && moves && rebuild_wanted(&job->extent))) {
+    const bool should_move = (job->stand.leaving | job->stand.misplaced) != 0 || job->stand.is_crowded;
+    if (job->canceled || !known || (there && moves && rebuild_comes_first(job->pool->config.store->map, &job->extent))) {
         job_end(job, &canceled);
-    } else if (!there || !(moves ? (job->stand.leaving | job->stand.misplaced) != 0 : rebuild_wanted(&job->extent))) {
+    } else if (!there || !(moves ? should_move : rebuild_wanted(&job->extent))) {
         job_end(job, NULL);
     } else if (job_enter(job)) {
         job_rebuild(job);

@@ -177,7 +177,7 @@ static bool extent_take(struct walk_turn *turn, const struct extent *extent)
 {
     struct repair_walk *walk = turn->walk;
     struct cluster_map_stand stand = cluster_map_stand(walk->config.store->map, extent);
-    uint32_t misplaced = walk->agenda.balance ? stand.misplaced : 0;
+    uint32_t misplaced = walk->agenda.balance || stand.is_crowded ? stand.misplaced : 0;
     if ((stand.lost & ~extent->missing) != 0) {
         if ((unsigned)__builtin_popcount(stand.lost | extent->missing) <= extent->code.m) {
             mark(turn, extent->id, stand.lost & ~extent->missing);
@@ -186,12 +186,12 @@ static bool extent_take(struct walk_turn *turn, const struct extent *extent)
         }
         return true;
     }
-    if (walk->run.queue == WALK_MARK || (stand.leaving | misplaced) == 0) {
+    if (walk->run.queue == WALK_MARK || ((stand.leaving | misplaced) == 0 && !stand.is_crowded)) {
         return true;
     }
-    bool repair_first = rebuild_wanted(extent);
+    bool repair_first = rebuild_comes_first(walk->config.store->map, extent);
     bool possible = !repair_first && rebuild_possible(walk->config.store->map, extent, stand.leaving, misplaced);
-    if (repair_first || (!possible && stand.leaving != 0)) {
+    if (repair_first || (!possible && (stand.leaving != 0 || stand.is_crowded))) {
         walk_agenda_retry(&walk->agenda, extent->group);
     }
     if (possible && !rebuild_pool_has_room(walk->config.pool)) {
@@ -359,6 +359,9 @@ void repair_walk_moved(struct repair_walk *walk, const struct extent *extent, co
     if (result != NULL && result->status == ERRC_OK) {
         walk->counts.moved_bytes += result->bytes_written;
         walk->counts.moved_shards += result->moved_shards;
+        if (cluster_map_stand(walk->config.store->map, extent).is_crowded) {
+            walk_agenda_retry(&walk->agenda, extent->group); /* one move may not have been enough */
+        }
     } else if (result != NULL) {
         walk_agenda_retry(&walk->agenda, extent->group);
         walk->counts.failed += result->status != ERRC_CONFLICT && result->status != ERRC_CANCELED;

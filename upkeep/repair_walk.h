@@ -4,6 +4,7 @@
  * A shard on a disk that is given up (removed, or out and silent) is marked missing: the repair queue has it from then on. One
  * on a good disk that leaves, or on a position that is no primary any more, is copied to where it belongs, verified by
  * read-back and switched by compare-and-set (rebuild_pool.h); the old copy is freed when no read can know it.
+ * A crowded extent (gateway/data/cluster_map_durability.h) is moved or encoded again, also while rebalancing is stopped.
  * First all groups are looked through for what is to be marked, then again for what is to be moved, so that nothing waits in
  * the queue behind moves. The groups take turns: what one has to do is for the same few disks, and many are to work at once.
  * A group is read when it or the health of its disks has changed, once more half a minute after that (a gateway that had not

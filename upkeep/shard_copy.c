@@ -322,7 +322,7 @@ static void on_tick(struct task *task)
         read_unit_tick(copy->unit, now_ns, HEDGE_NS);
     }
     list_for_each(node, &copy->writes) {
-        if (now_ns > container_of(node, struct shard_call, node)->call.deadline_ns) { /* a node of this process keeps none */
+        if (shard_call_idle_ms(container_of(node, struct shard_call, node), now_ns) > copy->store->config.call_timeout_ms) {
             copy_fail(copy, ERRC_UNAVAILABLE, "a disk did not store its shard");
         }
     }

@@ -51,7 +51,7 @@ static void group_restart(struct walk_agenda *agenda, struct agenda_group *group
     struct list *moves = &agenda->queues[is_routine && !empties ? WALK_ROUTINE : WALK_MOVE];
     group->has_leftovers = false;
     cursor_restart(&group->mark, stand.lost, &agenda->queues[WALK_MARK]);
-    cursor_restart(&group->move, empties || (stand.misplaced && agenda->balance), moves);
+    cursor_restart(&group->move, empties || stand.crowded || (stand.misplaced && agenda->balance), moves);
 }
 
 /* To a new leader every group looks changed. In a large cluster that is no reason to put all of them first, or to read them twice. */

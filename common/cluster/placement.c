@@ -82,6 +82,24 @@ void placement_spread(struct extent_id id, const struct placement_view *group, u
     ASSERT(found == shards); /* spread.h: any order finds room */
 }
 
+enum errc placement_fit(struct extent_id id, struct placement_view group, uint64_t usable, enum durability level, struct scheme wanted,
+                        struct scheme *ret_scheme, uint8_t ret_positions[CODE_SHARDS_MAX])
+{
+    const enum errc rc = durability_scheme(level, group.places, usable, wanted, ret_scheme);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    const unsigned shards = (unsigned)ret_scheme->k + ret_scheme->m;
+    if (level >= DURABILITY_NODE) {
+        group.m = ret_scheme->m;
+        if (durability_width(level, group.places, group.primary, group.m) < shards) {
+            group.primary = 0; /* they were planned for another layout */
+        }
+    }
+    placement_spread(id, &group, usable, shards, ret_positions);
+    return ERRC_OK;
+}
+
 static bool emptier(const struct spread_taken *taken, const struct spread_place *a, const struct spread_place *b)
 {
     for (int level = SPREAD_NODE; level >= 0; level--) {
@@ -163,16 +181,15 @@ unsigned placement_crowded(const struct placement_view *group, const uint8_t *po
     return levels;
 }
 
-/* Orders groups: more tolerated losses first, then wider codes, then those with room. 0: no code. */
+/* Orders groups: higher levels first, then more tolerated losses, then wider codes, then those with room. 0: no code. */
 static unsigned strength(const struct placement_candidate *group, unsigned k, unsigned m)
 {
     uint8_t real_k = 0;
     uint8_t real_m = 0;
-    unsigned usable = (unsigned)__builtin_popcountll(group->usable);
-    if (!group->writable || placement_code(k, m, usable, &real_k, &real_m) != ERRC_OK) {
+    if (!group->writable || placement_code(k, m, group->width, &real_k, &real_m) != ERRC_OK) {
         return 0;
     }
-    return ((real_m + 1u) * 256 + real_k) * 2 + (group->room_bytes > 0);
+    return (((DURABILITY_ZONE - group->shortfall) * 256 + real_m) * 256 + real_k) * 2 + (group->room_bytes > 0);
 }
 
 /* In KiB, so that the sum of all fits; where no group has room, or none is known, all are alike. */

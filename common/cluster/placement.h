@@ -12,6 +12,7 @@
 
 #include "common/base/error.h"
 #include "common/base/extent.h"
+#include "common/cluster/durability.h"
 #include "common/cluster/spread.h"
 
 #define PLACEMENT_GROUP_DISKS_MAX 64 /* = GROUP_DISKS_MAX of the metadata messages */
@@ -40,6 +41,9 @@ struct placement_view {
  * Cost: a few steps for each shard if it takes all primaries, and they are usable; else some microseconds. */
 void placement_spread(struct extent_id id, const struct placement_view *group, uint64_t usable, unsigned shards,
                       uint8_t ret_positions[CODE_SHARDS_MAX]);
+/* Chooses the scheme by durability_scheme(), and positions at which it reaches the level. UNAVAILABLE if there is no such scheme. */
+MUST_CHECK enum errc placement_fit(struct extent_id id, struct placement_view group, uint64_t usable, enum durability level,
+                                   struct scheme wanted, struct scheme *ret_scheme, uint8_t ret_positions[CODE_SHARDS_MAX]);
 /*
  * Positions for `wanted` more shards of an extent that has others at `held`: primaries first, caps kept where that can
  * be with what is held, and as evenly as can be where it can't. For shards that are lost, and for shards that are to
@@ -52,8 +56,8 @@ unsigned placement_crowded(const struct placement_view *group, const uint8_t *po
 
 /* One group as a writer sees it. */
 struct placement_candidate {
-    uint8_t disk_count;
-    uint64_t usable;           /* bit by position: can be written */
+    unsigned width;            /* how many shards it can take (durability_width) */
+    unsigned shortfall;        /* at so many levels below the wanted one */
     uint64_t room_bytes;       /* what its fullest disk has left for it; 0: nothing, or unknown */
     bool writable;             /* the map's flag */
 };

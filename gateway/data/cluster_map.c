@@ -105,6 +105,9 @@ static void disk_tell(struct cluster_map *map, const struct map_view_disk *disk,
     if (before != state) {
         atomic_fetch_add(&map->health, state_hash(disk->id, state) - state_hash(disk->id, before));
     }
+    if (before == DISK_ABSENT && state != DISK_ABSENT) {
+        cluster_map_link_online(map, disk->link);
+    }
     if (fill_changes) {
         atomic_fetch_add(&map->fill, 1);
     }
@@ -197,6 +200,9 @@ uint64_t cluster_map_group_health(struct cluster_map *map, uint32_t id)
     struct map_view *view = cluster_map_view(map);
     const struct map_view_group *group = map_view_group(view, id);
     uint64_t hash = group != NULL ? placement_hash_next(group->primary) + group->class_k : 0;
+    if (group != NULL) {
+        hash = placement_hash_next(hash) + cluster_map_group_goal(map, view, group).wanted;
+    }
     for (unsigned i = 0; group != NULL && i < group->disk_count; i++) {
         const struct map_view_disk *disk = &view->disks[group->disks[i]];
         const uint8_t facts[8] = { disk_health_state(disk->health), disk->map_state, disk->medium, disk->node_takes, disk->node_leaves };
@@ -226,9 +232,10 @@ void cluster_map_shard_fill(struct cluster_map *map, const struct map_view *view
     *ret = (struct cluster_map_shard){
         .disk = disk->id,
         .channel = cluster_map_disk_channel(map, disk),
+        .link = disk->link,
         .position = position,
         .readable = disk->map_state != META_DISK_REMOVED && disk_health_is_readable(health, now_ns),
-        .slow = disk_health_is_slow(health),
+        .slow = disk_health_is_slow(health) || cluster_map_link_condition(disk->link) != LINK_GOOD,
         .late = atomic_load(&health->late_reads) > 0,
         .writable = cluster_map_disk_takes(disk, now_ns) && !disk_health_is_full(health, now_ns),
         .removed = disk->map_state == META_DISK_REMOVED,

@@ -19,6 +19,7 @@
 #include "gateway/data/metadata_client.h"
 
 struct cluster_map;
+struct cluster_map_node;
 
 struct cluster_map_config {
     struct env *env;
@@ -37,6 +38,7 @@ struct cluster_map_config {
 struct cluster_map_shard {
     struct disk_id disk;
     struct rpc_channel *channel;   /* NULL: no node known */
+    struct cluster_map_node *link; /* for cluster_map_links.h; may be NULL. It lives as long as the map */
     uint8_t position;              /* in the group */
     bool readable;                 /* ONLINE or FULL, as far as known */
     bool slow;                     /* its reads take longer than those of others (cluster_map_disk_late) */
@@ -51,15 +53,19 @@ struct cluster_map_stand {
     uint32_t lost;                 /* on disks that were removed, or are OUT and do not serve: given up */
     uint32_t leaving;              /* on other disks that are not IN, or whose node is drained */
     uint32_t misplaced;            /* on positions that are no primaries of their group */
+    bool is_crowded;               /* extent_is_crowded() */
 };
 
-struct cluster_map_group_stand { bool lost, leaving, misplaced; };
+struct cluster_map_group_stand {
+    bool lost, leaving, misplaced, crowded;
+};
 
 struct cluster_map_placement {
     uint32_t group;
     uint8_t k, m;                  /* k + m shards, wholly writable */
     bool smaller;                  /* than asked for: counts as degraded */
     bool crowded;                  /* more than m shards in one failure domain of several: likewise */
+    uint8_t level;                 /* enum durability that it is sure to reach */
     uint64_t revision;             /* of the map that it was placed by */
     struct cluster_map_shard shards[CODE_SHARDS_MAX];
 };
@@ -126,7 +132,8 @@ void cluster_map_disk_failed(struct cluster_map *map, struct disk_id disk, enum 
 /* Chooses group, code and disks for a new extent in the code k+m, in a group of the class that is `width` wide: a small object has a
  * code of its own in its class's groups. UNAVAILABLE: no group of the class, or fewer than two disks that can be written (one for
  * k+m = 1+0). NO_SPACE: enough could, if they were not full, and those that do not answer just now would not do. `avoid`: disks not to be
- * used, may be NULL. `medium`: only groups of exactly this one are used. */
+ * used, may be NULL. `medium`: only groups of exactly this one are used. The placement reaches the level that cluster_map_goal()
+ * requires, with a narrower scheme if necessary; otherwise the same errors apply. */
 MUST_CHECK enum errc cluster_map_place(struct cluster_map *map, struct extent_id id, uint8_t k, uint8_t m, uint8_t width, uint8_t medium,
                                        const struct disk_id *avoid, unsigned avoid_count, struct cluster_map_placement *ret);
 /* How many groups placements have compared one by one, because drawing did not settle their choice. */
@@ -148,10 +155,6 @@ unsigned cluster_map_groups(struct cluster_map *map, uint32_t *ret_ids, unsigned
 uint64_t cluster_map_health(struct cluster_map *map);
 /* The same for one group and its disks. */
 uint64_t cluster_map_group_health(struct cluster_map *map, uint32_t group);
-/* Positions for a whole new set of `shards` shards in the extent's group, by the rules of new extents. UNAVAILABLE: too few
- * disks can be written. */
-MUST_CHECK enum errc cluster_map_spread(struct cluster_map *map, const struct extent *extent, unsigned shards,
-                                        uint8_t ret_positions[CODE_SHARDS_MAX]);
 /* Where the shards of a stored extent are: k + m entries. NOT_FOUND: the group is unknown (refresh). */
 MUST_CHECK enum errc cluster_map_locate(struct cluster_map *map, const struct extent *extent,
                                         struct cluster_map_shard ret_shards[CODE_SHARDS_MAX]);

@@ -41,7 +41,7 @@ static unsigned groups_draw(struct search *search, const struct map_view_class *
         const unsigned grade = group_offer_grade(&offer, group, shards);
         if (grade > best) {
             best = grade;
-            search->choice = (struct group_choice){ group, offer.usable };
+            search->choice = (struct group_choice){ group, offer };
         }
     }
     return best;
@@ -53,7 +53,7 @@ static bool draws_decide(struct search *search, struct map_view *view, struct ma
     const unsigned top_grade = group_offer_top_grade((unsigned)search->wish->k + search->wish->m);
     cluster_map_weigh_if_due(search->map, view, class, search->terms->now_ns);
     const unsigned grade = groups_draw(search, class);
-    if (grade == top_grade) {
+    if (grade == top_grade || search->terms->avoid_links == LINK_SLOW) { /* avoiding slow nodes is not worth a comparison */
         return true;
     }
     if (class->group_count <= FEW_GROUPS_MAX) {
@@ -84,14 +84,13 @@ static uint64_t room_of(const struct map_view *view, const struct map_view_group
     return least > 0 ? least : 1; /* its size may be unknown */
 }
 
-static struct placement_candidate candidate_of(struct search *search, const struct map_view_group *group)
+static struct placement_candidate candidate_of(struct search *search, const struct map_view_group *group, struct group_offer offer)
 {
-    const struct group_offer offer = group_offer_for_write(search->terms, group);
-    const unsigned with_away = (unsigned)__builtin_popcountll(offer.usable | offer.away);
-    const unsigned with_full = (unsigned)__builtin_popcountll(offer.usable | offer.full);
+    const unsigned with_away = group_offer_width(search->terms, group, offer.usable | offer.away);
+    const unsigned with_full = group_offer_width(search->terms, group, offer.usable | offer.full);
     search->most_with_away = with_away > search->most_with_away ? with_away : search->most_with_away;
     search->most_with_full = with_full > search->most_with_full ? with_full : search->most_with_full;
-    return (struct placement_candidate){ group->disk_count, offer.usable, room_of(search->terms->view, group, &offer), group->writable };
+    return (struct placement_candidate){ offer.width, offer.shortfall, room_of(search->terms->view, group, &offer), group->writable };
 }
 
 static const struct map_view_group *group_at(const struct map_view_class *own, const struct map_view_class *classless, unsigned index)
@@ -105,21 +104,24 @@ static void groups_compare(struct search *search, const struct map_view_class *o
     const struct group_wish *wish = search->wish;
     const unsigned count = own->group_count + classless->group_count;
     struct placement_candidate *candidates = mem_zalloc((count + 1) * sizeof(*candidates));
+    struct group_offer *offers = mem_alloc((count + 1) * sizeof(*offers));
     atomic_fetch_add_explicit(&search->map->groups_compared, count, memory_order_relaxed);
-    search->choice = (struct group_choice){ NULL, 0 };
+    search->choice = (struct group_choice){ .group = NULL };
     for (unsigned pass = 0; pass < 2 && search->choice.group == NULL; pass++) {
         for (unsigned i = 0; i < count; i++) {
             const struct map_view_group *group = group_at(own, classless, i);
             const bool comes_first = group->class_k > 0 || group->disk_count == wish->width;
             if (comes_first == (pass == 0)) {
-                candidates[i] = candidate_of(search, group);
+                offers[i] = group_offer_for_write(search->terms, group);
+                candidates[i] = candidate_of(search, group, offers[i]);
             }
         }
         unsigned index;
         if (placement_choose(wish->id, wish->k, wish->m, candidates, count, &index) == ERRC_OK) {
-            search->choice = (struct group_choice){ group_at(own, classless, index), candidates[index].usable };
+            search->choice = (struct group_choice){ group_at(own, classless, index), offers[index] };
         }
     }
+    mem_free(offers);
     mem_free(candidates);
 }
 
@@ -134,7 +136,7 @@ enum errc cluster_map_choose(struct cluster_map *map, struct map_view *view, con
     if (!draws || !draws_decide(&search, view, own)) {
         groups_compare(&search, own != NULL ? own : &none, classless != NULL ? classless : &none);
     }
-    if (gives_code(wish, (unsigned)__builtin_popcountll(search.choice.usable))) {
+    if (gives_code(wish, search.choice.offer.width)) {
         *ret = search.choice;
         return ERRC_OK;
     }

@@ -11,6 +11,7 @@ struct node_question {
     struct cluster_map *map;
     struct cluster_map_node *node;
     uint64_t asked_ns;
+    bool is_routine;
     struct enc head;
     struct rpc_call call;
 };
@@ -27,6 +28,7 @@ static struct cluster_map_node *node_get(struct cluster_map *map, struct node_id
     if (entry->node == NULL) {
         entry->node = mem_alloc(sizeof(*entry->node));
         *entry->node = (struct cluster_map_node){ .next = atomic_load(&map->nodes), .id = id, .channel = map->config.local };
+        spin_lock_init(&entry->node->link.lock);
         atomic_store(&map->nodes, entry->node); /* last: now others see it */
     }
     return entry->node;
@@ -71,6 +73,7 @@ static void question_ask(struct node_question *question, struct rpc_channel *cha
         .head = enc_slice(&question->head),
         .reply_to = question->map->config.executor,
         .deadline_ns = question->asked_ns + QUESTION_MS * UINT64_C(1000000),
+        .progress.stall_ms = QUESTION_MS,
         .done = question_done,
         .data = question,
     };
@@ -115,7 +118,8 @@ static void question_done(struct rpc_call *call)
     struct cluster_map_node *node = question->node;
     struct list quiet;
     bool refused = call->status == ERRC_UNAVAILABLE || call->status == ERRC_CANCELED;
-    bool waited = env_now_ns(map->config.env) - question->asked_ns >= QUICK_MS * UINT64_C(1000000);
+    const uint64_t took_ns = env_now_ns(map->config.env) - question->asked_ns;
+    bool waited = took_ns >= QUICK_MS * UINT64_C(1000000);
     bool silent = call->status == ERRC_TIMEOUT || (call->status == ERRC_UNAVAILABLE && waited);
     if (call->status == ERRC_OK) {
         space_note(map, node->id, enc_slice(&call->reply));
@@ -123,6 +127,13 @@ static void question_done(struct rpc_call *call)
     rpc_call_release(call);
     if (silent || !refused) {
         silence_note(map, node->id, silent);
+    }
+    if (silent && waited) {
+        cluster_map_link_fail(map, node, LINK_UNREACHABLE);
+    } else if (silent || refused) {
+        cluster_map_link_refused(map, node);
+    } else {
+        cluster_map_link_answered(map, node, took_ns, question->is_routine);
     }
     spin_lock_take(&map->lock);
     struct rpc_channel *again = silent && !map->ending ? atomic_load(&node->channel) : NULL;
@@ -139,8 +150,7 @@ static void question_done(struct rpc_call *call)
     cluster_map_waits_end(&quiet, ERRC_OK);
 }
 
-/* One question at a time. */
-static void node_ask(struct cluster_map *map, struct cluster_map_node *node)
+void cluster_map_node_ask(struct cluster_map *map, struct cluster_map_node *node, bool is_routine)
 {
     spin_lock_take(&map->lock);
     struct rpc_channel *channel = !node->is_set || node->asked || map->ending ? NULL : atomic_load(&node->channel);
@@ -152,6 +162,7 @@ static void node_ask(struct cluster_map *map, struct cluster_map_node *node)
         const struct node_disk_status all = { 0 };
         question->map = map;
         question->node = node;
+        question->is_routine = is_routine;
         node_disk_status_encode(&question->head, &all);
         question_ask(question, channel);
     }
@@ -164,7 +175,7 @@ void cluster_map_disk_waits(struct cluster_map *map, struct disk_id id)
     struct cluster_map_node *node = disk != NULL ? disk->link : NULL;
     map_view_unref(view);
     if (node != NULL) {
-        node_ask(map, node);
+        cluster_map_node_ask(map, node, false);
     }
 }
 
@@ -178,7 +189,7 @@ void cluster_map_ask_space(struct cluster_map *map)
             disk = map_view_next_of_node(view, disk);
         }
         if (disk != NULL) {
-            node_ask(map, node);
+            cluster_map_node_ask(map, node, true);
         }
     }
     map_view_unref(view);

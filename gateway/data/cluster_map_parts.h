@@ -9,9 +9,20 @@
 
 #include "common/base/list.h"
 #include "common/base/spin_lock.h"
-#include "gateway/data/cluster_map.h"
+#include "gateway/data/cluster_map_durability.h"
+#include "gateway/data/cluster_map_links.h"
 #include "gateway/data/group_offer.h"
 #include "gateway/data/map_view.h"
+
+/* Written by cluster_map_links.c. */
+struct node_link {
+    _Atomic enum link_condition condition; /* that of `health` */
+    atomic_bool is_watched, is_probed;
+    struct spin_lock lock; /* guards the rest */
+    struct link_health health;
+    uint64_t refused_ns; /* since when it refuses connections, as during a restart, which earns no period of avoidance; 0: it does not */
+    uint64_t online_ns;  /* when the leader last said that the node is back */
+};
 
 /* Nodes are added, and never leave. */
 struct cluster_map_node {
@@ -20,6 +31,7 @@ struct cluster_map_node {
     _Atomic(struct rpc_channel *) channel; /* the map's local one until it is set */
     bool is_set;                           /* under the lock */
     bool asked; /* a question is under way; under the lock */
+    struct node_link link;
 };
 
 struct cluster_map {
@@ -28,6 +40,9 @@ struct cluster_map {
     _Atomic uint64_t health;                  /* a sum over the states that were told of disks */
     _Atomic uint64_t fill;                    /* counts the changes of their free bytes */
     _Atomic uint64_t groups_compared;         /* by placements that drawing did not settle */
+    atomic_bool counts_only_disks;
+    atomic_int watched_links;
+    _Atomic uint64_t watch_due_ns;
 
     struct spin_lock lock; /* guards everything to the blank line; held for a few steps, never for a loop over disks or groups */
     struct map_view *view; /* the newest; has a reference of ours */
@@ -64,6 +79,19 @@ struct rpc_channel *cluster_map_disk_channel(struct cluster_map *map, const stru
 /* Sets the links of a view that nobody else sees yet. */
 void cluster_map_links_set(struct cluster_map *map, struct map_view *view);
 
+/* Asks whether the node is there, unless a question is under way. The answer to a routine question is followed by a small probe. */
+void cluster_map_node_ask(struct cluster_map *map, struct cluster_map_node *node, bool is_routine);
+
+/* cluster_map_links.c: how such a question ended. */
+void cluster_map_link_answered(struct cluster_map *map, struct cluster_map_node *node, uint64_t transit_ns, bool is_routine);
+void cluster_map_link_refused(struct cluster_map *map, struct cluster_map_node *node);
+/* The leader says that a disk of the node is back. `node` may be NULL. */
+void cluster_map_link_online(struct cluster_map *map, struct cluster_map_node *node);
+
+/* cluster_map_durability.c. `class` may be NULL. */
+struct durability_goal cluster_map_class_goal(struct cluster_map *map, const struct map_view *view, const struct map_view_class *class);
+struct durability_goal cluster_map_group_goal(struct cluster_map *map, const struct map_view *view, const struct map_view_group *group);
+
 /* cluster_map_choose.c. The parameters and errors are those of cluster_map_place(). */
 struct group_wish {
     struct extent_id id;
@@ -71,7 +99,7 @@ struct group_wish {
 };
 struct group_choice {
     const struct map_view_group *group;
-    uint64_t usable; /* as group_offer_for_write() found */
+    struct group_offer offer;
 };
 MUST_CHECK enum errc cluster_map_choose(struct cluster_map *map, struct map_view *view, const struct offer_terms *terms,
                                         const struct group_wish *wish, struct group_choice *ret);
@@ -85,5 +113,8 @@ bool cluster_map_weights_hold(struct cluster_map *map, const struct map_view_cla
 /* cluster_map_refresh.c. Under the lock: takes those who wait for quiet, if there is any now; then, without it: wakes them. */
 void cluster_map_quiet_take(struct cluster_map *map, struct list *ret_waits);
 void cluster_map_waits_end(struct list *waits, enum errc status);
+/* Around work that cluster_map_quiesce() must wait for. False: the map is ending, and the work must not begin. */
+bool cluster_map_pending_begin(struct cluster_map *map);
+void cluster_map_pending_end(struct cluster_map *map);
 
 #endif

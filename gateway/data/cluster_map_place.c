@@ -1,4 +1,5 @@
 /* Which disks get the shards of new extents and of those that are mended, and which stored shards should stand elsewhere. */
+#include "common/base/assert.h"
 #include "common/cluster/placement.h"
 #include "gateway/data/cluster_map_parts.h"
 
@@ -17,35 +18,34 @@ bool cluster_map_has_class(struct cluster_map *map, uint8_t k, uint8_t m, uint8_
     return has;
 }
 
-static void places_read(const struct map_view *view, const struct map_view_group *group, struct spread_place ret_places[GROUP_DISKS_MAX])
-{
-    for (unsigned i = 0; i < group->disk_count; i++) {
-        ret_places[i] = view->disks[group->disks[i]].place;
-    }
-}
-
 /* m: of what is placed, for a group that takes every class. */
 static struct placement_view view_of(const struct map_view_group *group, uint8_t m, const struct spread_place *places)
 {
     return (struct placement_view){ group->disk_count, group->class_k > 0 ? group->class_m : m, group->primary, places };
 }
 
-static void positions_choose(const struct offer_terms *terms, struct group_choice choice, struct extent_id id,
+static void positions_choose(const struct offer_terms *terms, const struct group_choice *choice, const struct group_wish *wish,
                              struct cluster_map_placement *placed, uint8_t positions[CODE_SHARDS_MAX])
 {
-    const struct map_view_group *group = choice.group;
-    const unsigned shards = (unsigned)placed->k + placed->m;
-    const bool has_primaries = (choice.usable & group->primary) == group->primary;
+    const struct map_view_group *group = choice->group;
+    const enum durability level = terms->goal.wanted - choice->offer.shortfall;
+    const bool has_primaries = choice->offer.usable == group->primary && group->of_primaries >= level;
+    struct scheme scheme = { wish->k, wish->m };
     struct spread_place places[GROUP_DISKS_MAX];
-    struct placement_view view = view_of(group, placed->m, NULL);
-    if (!has_primaries || shards != (unsigned)__builtin_popcountll(group->primary)) { /* otherwise spares and domains play no part */
-        choice.usable |= has_primaries ? group_offer_read(terms, group, ~group->primary).usable : 0;
-        places_read(terms->view, group, places);
-        view.places = places;
+    struct placement_view view = view_of(group, wish->m, places);
+    if (has_primaries && scheme.k + scheme.m == __builtin_popcountll(group->primary)) { /* spares and domains play no part */
+        placement_spread(wish->id, &view, group->primary, (unsigned)scheme.k + scheme.m, positions);
+    } else {
+        const uint64_t usable = choice->offer.usable | (has_primaries ? group_offer_read(terms, group, ~group->primary).usable : 0);
+        map_view_places(terms->view, group, places);
+        const enum errc rc = placement_fit(wish->id, view, usable, level, scheme, &scheme, positions);
+        ASSERT(rc == ERRC_OK); /* the group was chosen for its width */
+        view.m = scheme.m;
+        placed->crowded = !has_primaries && placement_crowded(&view, positions, (unsigned)scheme.k + scheme.m) != 0;
     }
-    placement_spread(id, &view, choice.usable, shards, positions);
-    view.m = placed->m;
-    placed->crowded = !has_primaries && placement_crowded(&view, positions, shards) != 0;
+    placed->level = (uint8_t)level;
+    placed->k = scheme.k;
+    placed->m = scheme.m;
 }
 
 /* The node of an avoided disk, unless the disk was only busy or full. */
@@ -70,26 +70,47 @@ static const struct node_id *node_that_failed_twice(const struct offer_terms *te
     return NULL;
 }
 
+/* Relaxes the terms step by step. Slow nodes are avoided if that costs nothing, and failing ones unless the write would be refused. */
+static enum errc terms_choose(struct cluster_map *map, struct map_view *view, struct offer_terms *terms, const struct group_wish *wish,
+                              struct group_choice *ret)
+{
+    const struct map_view_class *class = map_view_class(view, (unsigned)wish->width - wish->m, wish->m, wish->medium);
+    terms->goal = cluster_map_class_goal(map, view, class);
+    terms->avoid_node = node_that_failed_twice(terms);
+    if (atomic_load(&map->watched_links) > 0) {
+        terms->avoid_links = LINK_SLOW;
+        if (cluster_map_choose(map, view, terms, wish, ret) == ERRC_OK && ret->offer.shortfall == 0 &&
+            ret->offer.width >= (unsigned)wish->k + wish->m) {
+            return ERRC_OK;
+        }
+        terms->avoid_links = LINK_PROBATION;
+    }
+    const enum errc rc = cluster_map_choose(map, view, terms, wish, ret);
+    if (rc == ERRC_OK || (terms->avoid_node == NULL && terms->avoid_links == LINK_GOOD)) {
+        return rc;
+    }
+    terms->avoid_node = NULL; /* its other disks may be the only chance, as in a single server */
+    terms->avoid_links = LINK_STALLED;
+    if (cluster_map_choose(map, view, terms, wish, ret) == ERRC_OK) {
+        return ERRC_OK;
+    }
+    terms->avoid_links = LINK_GOOD;
+    return cluster_map_choose(map, view, terms, wish, ret);
+}
+
 enum errc cluster_map_place(struct cluster_map *map, struct extent_id id, uint8_t k, uint8_t m, uint8_t width, uint8_t medium,
                             const struct disk_id *avoid, unsigned avoid_count, struct cluster_map_placement *ret)
 {
     struct group_choice choice;
-    struct cluster_map_placement placed = { .k = k, .m = m };
+    struct cluster_map_placement placed = { .crowded = false };
+    cluster_map_links_watch(map);
     struct map_view *view = cluster_map_view(map);
     const struct group_wish wish = { id, k, m, width, medium };
-    struct offer_terms terms = { view, env_now_ns(map->config.env), avoid, avoid_count, NULL };
-    terms.avoid_node = node_that_failed_twice(&terms);
-    enum errc rc = cluster_map_choose(map, view, &terms, &wish, &choice);
-    if (rc != ERRC_OK && terms.avoid_node != NULL) { /* its other disks are the only chance, as in a single server */
-        terms.avoid_node = NULL;
-        rc = cluster_map_choose(map, view, &terms, &wish, &choice);
-    }
-    if (rc == ERRC_OK) {
-        rc = placement_code(k, m, (unsigned)__builtin_popcountll(choice.usable), &placed.k, &placed.m);
-    }
+    struct offer_terms terms = { .view = view, .now_ns = env_now_ns(map->config.env), .avoid = avoid, .avoid_count = avoid_count, .m = m };
+    const enum errc rc = terms_choose(map, view, &terms, &wish, &choice);
     if (rc == ERRC_OK) {
         uint8_t positions[CODE_SHARDS_MAX];
-        positions_choose(&terms, choice, id, &placed, positions);
+        positions_choose(&terms, &choice, &wish, &placed, positions);
         placed.group = choice.group->id;
         placed.revision = view->revision;
         placed.smaller = placed.k != k || placed.m != m;
@@ -115,26 +136,6 @@ uint64_t cluster_map_revision_of(struct cluster_map *map, const struct extent *e
     uint64_t revision = same ? view->revision : placed_by;
     map_view_unref(view);
     return revision;
-}
-
-enum errc cluster_map_spread(struct cluster_map *map, const struct extent *extent, unsigned shards, uint8_t ret_positions[CODE_SHARDS_MAX])
-{
-    struct map_view *view = cluster_map_view(map);
-    const struct map_view_group *group = map_view_group(view, extent->group);
-    enum errc rc = group == NULL ? ERRC_NOT_FOUND : ERRC_OK;
-    if (rc == ERRC_OK) {
-        uint64_t usable = group_usable(map, view, group);
-        struct spread_place places[GROUP_DISKS_MAX];
-        places_read(view, group, places);
-        const struct placement_view domains = view_of(group, extent->class_m, places);
-        if ((unsigned)__builtin_popcountll(usable) < shards) {
-            rc = ERRC_UNAVAILABLE;
-        } else {
-            placement_spread(extent->id, &domains, usable, shards, ret_positions);
-        }
-    }
-    map_view_unref(view);
-    return rc;
 }
 
 /* Shards that stay hold their positions; the others get their own back or new ones. */
@@ -180,7 +181,7 @@ enum errc cluster_map_mend(struct cluster_map *map, const struct extent *extent,
     }
     if (rc == ERRC_OK) {
         struct spread_place places[GROUP_DISKS_MAX];
-        places_read(view, group, places);
+        map_view_places(view, group, places);
         mend(group, places, group_usable(map, view, group), extent, shards, ret_moved, ret_positions);
     }
     map_view_unref(view);
@@ -216,13 +217,18 @@ struct cluster_map_stand cluster_map_stand(struct cluster_map *map, const struct
         stand.leaving |= (uint32_t)(!lost && disk_leaves(disk)) << i;
         stand.misplaced |= (uint32_t)!map_view_is_primary(group, at) << i;
     }
+    if (group != NULL) {
+        struct spread_place places[GROUP_DISKS_MAX];
+        map_view_places(view, group, places);
+        stand.is_crowded = extent_is_crowded(extent, places, group->disk_count, cluster_map_group_goal(map, view, group));
+    }
     map_view_unref(view);
     return stand;
 }
 
 struct cluster_map_group_stand cluster_map_group_stand(struct cluster_map *map, uint32_t id)
 {
-    struct cluster_map_group_stand stand = { false, false, false };
+    struct cluster_map_group_stand stand = { .lost = false };
     struct map_view *view = cluster_map_view(map);
     const struct map_view_group *group = map_view_group(view, id);
     for (unsigned i = 0; group != NULL && i < group->disk_count; i++) {
@@ -232,6 +238,8 @@ struct cluster_map_group_stand cluster_map_group_stand(struct cluster_map *map, 
         stand.leaving = stand.leaving || (!lost && disk_leaves(disk));
         stand.misplaced = stand.misplaced || !map_view_is_primary(group, i);
     }
+    stand.crowded = group != NULL && cluster_map_group_goal(map, view, group).wanted >= DURABILITY_NODE &&
+                    (stand.misplaced || group->of_primaries < DURABILITY_NODE);
     map_view_unref(view);
     return stand;
 }

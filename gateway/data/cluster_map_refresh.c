@@ -150,3 +150,22 @@ void cluster_map_refresh(struct cluster_map *map, void (*done)(void *data, enum 
         executor_post(map->config.executor, &map->refresh_task);
     }
 }
+
+bool cluster_map_pending_begin(struct cluster_map *map)
+{
+    spin_lock_take(&map->lock);
+    const bool begins = !map->ending;
+    map->pending += begins;
+    spin_lock_give(&map->lock);
+    return begins;
+}
+
+void cluster_map_pending_end(struct cluster_map *map)
+{
+    struct list quiet;
+    spin_lock_take(&map->lock);
+    map->pending--;
+    cluster_map_quiet_take(map, &quiet);
+    spin_lock_give(&map->lock);
+    cluster_map_waits_end(&quiet, ERRC_OK);
+}

@@ -61,8 +61,8 @@ static struct group_offer *offers_read(const struct offer_terms *terms, struct m
     for (uint32_t g = 0; g < class->group_count; g++) {
         offers[g] = group_offer_for_write(terms, &class->groups[g]);
         *ret_best_grade = larger(*ret_best_grade, group_offer_grade(&offers[g], &class->groups[g], class->k + class->m));
-        with_away = larger(with_away, (unsigned)__builtin_popcountll(offers[g].usable | offers[g].away));
-        with_full = larger(with_full, (unsigned)__builtin_popcountll(offers[g].usable | offers[g].full));
+        with_away = larger(with_away, group_offer_width(terms, &class->groups[g], offers[g].usable | offers[g].away));
+        with_full = larger(with_full, group_offer_width(terms, &class->groups[g], offers[g].usable | offers[g].full));
     }
     atomic_store(&class->weights.most_with_away, with_away);
     atomic_store(&class->weights.most_with_full, with_full);
@@ -111,7 +111,11 @@ static void slots_store(struct map_view_class *class, const float *weights)
 
 static void class_weigh(struct cluster_map *map, const struct map_view *view, struct map_view_class *class)
 {
-    const struct offer_terms terms = { .view = view, .now_ns = env_now_ns(map->config.env) };
+    const struct offer_terms terms = { .view = view,
+                                       .now_ns = env_now_ns(map->config.env),
+                                       .avoid_links = LINK_PROBATION,
+                                       .goal = cluster_map_class_goal(map, view, class),
+                                       .m = class->m };
     const uint64_t health = atomic_load(&map->health), fill = atomic_load(&map->fill);
     unsigned grade;
     struct group_offer *offers = offers_read(&terms, class, &grade);
@@ -132,24 +136,16 @@ static void weighing_run(struct task *task)
 {
     struct weighing *weighing = container_of(task, struct weighing, task);
     struct cluster_map *map = weighing->map;
-    struct list quiet;
     class_weigh(map, weighing->view, weighing->class);
     map_view_unref(weighing->view);
     mem_free(weighing);
-    spin_lock_take(&map->lock);
-    map->pending--;
-    cluster_map_quiet_take(map, &quiet);
-    spin_lock_give(&map->lock);
-    cluster_map_waits_end(&quiet, ERRC_OK);
+    cluster_map_pending_end(map);
 }
 
 /* False if the map is ending. */
 static bool weighing_post(struct cluster_map *map, struct map_view *view, struct map_view_class *class)
 {
-    spin_lock_take(&map->lock);
-    const bool posts = !map->ending;
-    map->pending += posts;
-    spin_lock_give(&map->lock);
+    const bool posts = cluster_map_pending_begin(map);
     if (posts) {
         struct weighing *weighing = mem_alloc(sizeof(*weighing));
         *weighing = (struct weighing){ .task.run = weighing_run, .map = map, .view = map_view_ref(view), .class = class };

@@ -5,6 +5,8 @@
 #include "common/base/mem.h"
 #include "common/cluster/placement.h"
 #include "common/rpc/rpc_schema.h"
+#include "gateway/data/cluster_map_durability.h"
+#include "gateway/data/cluster_map_links.h"
 #include "gateway/data/object_seal.h"
 #include "gateway/data/shard_call.h"
 #include "gateway/data/write_batch.h"
@@ -50,7 +52,8 @@ struct extent_writer {
     struct list earlier;          /* batches of the attempt before, until copied: all that was filled, in order */
     struct geometry earlier_geometry;
     uint64_t earlier_filled;
-    bool all_full;                /* every shard that failed in it failed for lack of space */
+    uint64_t patience_end_ns; /* until then it waits for disks, and begins again however often; 0: no trouble yet */
+    bool waits_for_disks;
     struct session_id_wait id_wait;
     uint64_t id_asked_ns;
     struct data_budget_wait budget_wait;
@@ -300,6 +303,7 @@ static struct shard_call *call_new(struct extent_writer *writer, uint16_t method
     struct shard_call *call = shard_call_new(writer->store, writer->params.executor, method, &writer->where[shard], shard,
                                              writer, call_done);
     call->span = writer->params.span;
+    call->call.progress.stall_ms = writer->store->config.call_timeout_ms; /* opens and commits share the link with transfers */
     list_append(&writer->calls, &call->node);
     writer->shards[shard].named = true;
     return call;
@@ -380,15 +384,71 @@ static void shard_commit(struct extent_writer *writer, unsigned shard)
 
 /* ---- the attempt ---- */
 
+static struct durability_goal writer_goal(const struct extent_writer *writer)
+{
+    const struct extent_writer_params *p = &writer->params;
+    struct durability_goal goal = cluster_map_goal(writer->store->map, (struct scheme){ (uint8_t)(p->width - p->m), p->m }, p->medium);
+    if (p->is_move) {
+        goal.required = goal.wanted;
+    }
+    return goal;
+}
+
+static enum errc placement_find(const struct extent_writer *writer, const struct disk_id *avoid, unsigned avoid_count,
+                                struct cluster_map_placement *ret)
+{
+    const struct extent_writer_params *p = &writer->params;
+    const enum errc rc = cluster_map_place(writer->store->map, writer->extent.id, p->k, p->m, p->width, p->medium, avoid, avoid_count, ret);
+    return rc == ERRC_OK && p->is_move && ret->level < writer_goal(writer).required ? ERRC_UNAVAILABLE : rc;
+}
+
+static void patience_begin(struct extent_writer *writer)
+{
+    if (writer->patience_end_ns == 0) {
+        writer->patience_end_ns = env_now_ns(writer->store->env) + writer->store->config.call_timeout_ms * UINT64_C(1000000);
+    }
+}
+
+/* A write that needs several nodes outlasts a short fault of the network. */
+static bool writer_is_patient(const struct extent_writer *writer)
+{
+    return !writer->params.is_move && env_now_ns(writer->store->env) < writer->patience_end_ns &&
+           writer_goal(writer).required >= DURABILITY_NODE;
+}
+
+/* extent_writer_check() places it, and gives the disks that failed another chance. */
+static void disks_await(struct extent_writer *writer)
+{
+    writer->waits_for_disks = true;
+    writer->avoid_count = 0;
+}
+
+static void placement_refused(struct extent_writer *writer, enum errc rc)
+{
+    patience_begin(writer);
+    if (rc == ERRC_NO_SPACE) {
+        writer_fail(writer, rc, "the disks are full");
+    } else if (writer_is_patient(writer)) {
+        disks_await(writer);
+    } else if (writer_goal(writer).required >= DURABILITY_NODE) {
+        writer_fail(writer, ERRC_UNAVAILABLE, "too few storage nodes can be written to survive the loss of one");
+    } else {
+        writer_fail(writer, ERRC_UNAVAILABLE, "too few disks can be written");
+    }
+}
+
 static void writer_place(struct extent_writer *writer)
 {
     struct extent_writer_params *p = &writer->params;
     struct cluster_map_placement placed;
-    enum errc rc = cluster_map_place(writer->store->map, writer->extent.id, p->k, p->m, p->width, p->medium, writer->avoid,
-                                     writer->avoid_count, &placed);
-    if (rc != ERRC_OK || (p->whole_class && placed.smaller)) {
-        bool full = rc == ERRC_NO_SPACE || (rc == ERRC_OK && writer->all_full); /* OK: a smaller code only */
-        writer_fail(writer, full ? ERRC_NO_SPACE : ERRC_UNAVAILABLE, full ? "the disks are full" : "too few disks can be written");
+    if (writer->attempts > ATTEMPTS_MAX && !writer->waits_for_disks) { /* further attempts are paced */
+        disks_await(writer);
+        return;
+    }
+    writer->waits_for_disks = false;
+    enum errc rc = placement_find(writer, writer->avoid, writer->avoid_count, &placed);
+    if (rc != ERRC_OK) {
+        placement_refused(writer, rc);
         return;
     }
     struct extent *extent = &writer->extent;
@@ -539,7 +599,7 @@ static void attempt_again(struct extent_writer *writer)
         writer->params.window->used_bytes -= writer->budget_wait.bytes;
         data_budget_give(&writer->store->write_budget, writer->budget_wait.bytes);
     }
-    writer->all_full = failure_code(writer) == ERRC_NO_SPACE;
+    patience_begin(writer);
     writer->earlier_geometry = writer->geometry;
     writer->earlier_filled = writer->filled;
     list_move_all(&writer->earlier, &writer->batches);
@@ -552,13 +612,19 @@ static void attempt_again(struct extent_writer *writer)
 
 /* ---- progress ---- */
 
-static unsigned shards_needed(const struct extent_writer *writer)
+/* Bits of the shards that are durable or may become so. */
+static uint32_t shards_alive(const struct extent_writer *writer)
 {
-    const struct extent_code *code = &writer->extent.code;
-    if (writer->params.whole_class) {
-        return (unsigned)code->k + code->m;
+    uint32_t alive = 0;
+    for (unsigned i = 0; i < shard_count(writer); i++) {
+        alive |= (uint32_t)(writer->shards[i].state != SHARD_FAILED) << i;
     }
-    return code->m > 0 ? code->k + 1u : code->k;
+    return alive;
+}
+
+static enum durability writer_durability(const struct extent_writer *writer)
+{
+    return cluster_map_durability(writer->store->map, &writer->extent, writer->where, shards_alive(writer));
 }
 
 static unsigned shards_in(const struct extent_writer *writer, enum shard_state state)
@@ -615,14 +681,13 @@ static void writer_complete(struct extent_writer *writer)
 
 static bool writer_can_restart(const struct extent_writer *writer)
 {
-    return writer->attempts < ATTEMPTS_MAX && !writer->dropped;
+    return !writer->dropped && (writer->attempts < ATTEMPTS_MAX || writer_is_patient(writer));
 }
 
 /* Some shards failed, and a whole set can be had on other disks: better than to leave the rest to the repair. Tried once, as it
  * writes all shards again; not where a node was only busy, which that would make worse. */
 static bool writer_better_elsewhere(const struct extent_writer *writer)
 {
-    const struct extent_writer_params *p = &writer->params;
     struct disk_id avoid[CODE_SHARDS_MAX];
     struct cluster_map_placement placed;
     unsigned count = 0;
@@ -635,8 +700,7 @@ static bool writer_better_elsewhere(const struct extent_writer *writer)
             avoid[count++] = writer->where[i].disk;
         }
     }
-    return count > 0 && writer->attempts == 1 && !writer->dropped &&
-           cluster_map_place(writer->store->map, writer->extent.id, p->k, p->m, p->width, p->medium, avoid, count, &placed) == ERRC_OK &&
+    return count > 0 && writer->attempts == 1 && !writer->dropped && placement_find(writer, avoid, count, &placed) == ERRC_OK &&
            !placed.smaller && !placed.crowded;
 }
 
@@ -653,13 +717,18 @@ static bool budget_wait_ends(struct extent_writer *writer)
 /* Whether enough shards can still become durable; if not, begins again or fails. False: the step ends here. */
 static bool writer_viable(struct extent_writer *writer)
 {
-    bool enough = shard_count(writer) - shards_in(writer, SHARD_FAILED) >= shards_needed(writer);
-    if (enough && !writer_better_elsewhere(writer)) {
+    if (shards_in(writer, SHARD_FAILED) == 0) {
         return true;
     }
-    if (!enough && !writer_can_restart(writer)) {
-        writer_fail(writer, failure_code(writer), "too few disks stored their shards");
-        return false;
+    const enum durability level = writer_durability(writer);
+    if (!writer_can_restart(writer)) { /* from k shards, the owner can make a safe copy */
+        if (level == DURABILITY_UNREADABLE) {
+            writer_fail(writer, failure_code(writer), "too few disks stored their shards");
+        }
+        return level != DURABILITY_UNREADABLE;
+    }
+    if (level >= writer_goal(writer).required && !writer_better_elsewhere(writer)) {
+        return true;
     }
     if (list_empty(&writer->calls) && budget_wait_ends(writer)) { /* the last call comes back here when it ends */
         attempt_again(writer);
@@ -682,7 +751,7 @@ static void writer_check(const struct extent_writer *writer)
         ASSERT(IMPLIES(ends, whole && s->writes == 0)); /* nothing is committed while cells of it are on their way */
         ASSERT(IMPLIES(writer->state == EXTENT_DONE, s->state == SHARD_DURABLE || (writer->extent.missing >> i & 1) != 0));
     }
-    ASSERT(IMPLIES(writer->state == EXTENT_DONE, shards_in(writer, SHARD_DURABLE) >= shards_needed(writer)));
+    ASSERT(IMPLIES(writer->state == EXTENT_DONE, shards_in(writer, SHARD_DURABLE) >= writer->extent.code.k));
 }
 
 /* What can go on now. */
@@ -774,12 +843,35 @@ void extent_writer_hashed(struct extent_writer *writer)
     }
 }
 
-/* Whether one more shard may fail: the others are enough, or the extent can begin again. Others who wait for memory do not wait
- * for a disk that may never come back. */
-static bool writer_can_spare(const struct extent_writer *writer)
+static bool shard_is_gone(const struct extent_writer *writer, unsigned shard)
 {
-    return shard_count(writer) - shards_in(writer, SHARD_FAILED) > shards_needed(writer) || writer_can_restart(writer) ||
-           data_budget_pressed(&writer->store->write_budget);
+    const struct cluster_map_shard *where = &writer->where[shard];
+    return cluster_map_link_condition(where->link) >= LINK_STALLED || cluster_map_disk_gone(writer->store->map, where->disk);
+}
+
+/* Whether the extent can do without all shards that are gone or behind such a link: k others are left, or it can begin again. */
+static bool writer_can_spare(const struct extent_writer *writer, enum link_condition condition)
+{
+    unsigned others = 0;
+    for (unsigned i = 0; i < shard_count(writer); i++) {
+        others += writer->shards[i].state != SHARD_FAILED && !shard_is_gone(writer, i) &&
+                  cluster_map_link_condition(writer->where[i].link) < condition;
+    }
+    return others >= writer->extent.code.k || writer_can_restart(writer);
+}
+
+static bool writer_can_avoid_slow_nodes(const struct extent_writer *writer)
+{
+    struct cluster_map_placement placed;
+    if (!writer_can_spare(writer, LINK_SLOW) || placement_find(writer, NULL, 0, &placed) != ERRC_OK) {
+        return false;
+    }
+    for (unsigned i = 0; i < (unsigned)placed.k + placed.m; i++) {
+        if (cluster_map_link_condition(placed.shards[i].link) != LINK_GOOD) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* OK, or why the call is not waited for any longer. To give one up early that the extent needs could only fail the upload, and its
@@ -788,18 +880,27 @@ static bool writer_can_spare(const struct extent_writer *writer)
 static enum errc call_overdue(const struct extent_writer *writer, const struct shard_call *call, uint64_t now_ns)
 {
     const struct data_config *config = &writer->store->config;
-    uint64_t age_ms = (now_ns - call->started_ns) / 1000000u;
-    if (age_ms > config->call_timeout_ms) {
+    const uint64_t idle_ms = shard_call_idle_ms(call, now_ns);
+    if (idle_ms > config->call_timeout_ms) {
         cluster_map_disk_failed(writer->store->map, call->disk, ERRC_TIMEOUT);
         return ERRC_TIMEOUT;
     }
-    if (age_ms > config->doubt_call_ms) {
+    shard_call_watch(call, now_ns);
+    if (idle_ms > config->doubt_call_ms) {
         cluster_map_disk_waits(writer->store->map, call->disk);
     }
-    bool given_up = writer->shards[call->shard].state == SHARD_FAILED; /* an older call to it was */
-    bool early = given_up || (age_ms > config->gone_call_ms && writer_can_spare(writer));
-    bool gone = early && cluster_map_disk_gone(writer->store->map, call->disk);
-    return gone ? ERRC_UNAVAILABLE : ERRC_OK;
+    const bool given_up = writer->shards[call->shard].state == SHARD_FAILED; /* an older call to it was */
+    const bool is_slow =
+        cluster_map_link_condition(call->link) == LINK_SLOW && atomic_load(&call->call.progress.transit) != RPC_TRANSIT_NONE;
+    if (is_slow && (given_up || writer_can_avoid_slow_nodes(writer))) {
+        return ERRC_UNAVAILABLE;
+    }
+    if ((!given_up && idle_ms <= config->gone_call_ms) || !shard_is_gone(writer, call->shard)) {
+        return ERRC_OK;
+    }
+    /* Others who wait for memory do not wait for a disk that may never come back. */
+    const bool ends = given_up || writer_can_spare(writer, LINK_STALLED) || data_budget_pressed(&writer->store->write_budget);
+    return ends ? ERRC_UNAVAILABLE : ERRC_OK;
 }
 
 void extent_writer_check(struct extent_writer *writer)
@@ -818,9 +919,13 @@ void extent_writer_check(struct extent_writer *writer)
         if (overdue != ERRC_OK) {
             call->status = overdue;
             shard_answered(writer, call);
-            shard_call_detach(call);
+            shard_call_abandon(call);
             changed = true;
         }
+    }
+    if (writer->waits_for_disks) {
+        writer_place(writer);
+        changed = true;
     }
     if (changed) {
         writer_step(writer);
@@ -847,6 +952,35 @@ uint64_t extent_writer_map_revision(const struct extent_writer *writer)
 {
     ASSERT(writer->state == EXTENT_DONE);
     return cluster_map_revision_of(writer->store->map, &writer->extent, writer->where, writer->map_revision);
+}
+
+enum extent_verdict extent_writer_verdict(const struct extent_writer *writer)
+{
+    ASSERT(writer->state == EXTENT_DONE);
+    const struct durability_goal goal = writer_goal(writer);
+    const enum durability level = writer_durability(writer);
+    if (level >= goal.wanted) {
+        return EXTENT_SAFE;
+    }
+    if (level < goal.required) {
+        return EXTENT_UNSAFE;
+    }
+    struct cluster_map_placement placed;
+    return placement_find(writer, NULL, 0, &placed) == ERRC_OK && placed.level > level ? EXTENT_IMPROVABLE : EXTENT_SAFE;
+}
+
+struct extent_writer *extent_writer_new_copy(const struct extent_writer *original, struct write_window *window,
+                                             void (*on_change)(void *data), void *data)
+{
+    ASSERT(original->state == EXTENT_DONE && original->params.data_key == NULL);
+    struct extent_writer_params params = original->params;
+    params.window = window;
+    params.feed = NULL;
+    params.on_change = on_change;
+    params.data = data;
+    struct extent_writer *copy = extent_writer_new(original->store, &params);
+    extent_writer_finish(copy, enc_slice(&original->footer));
+    return copy;
 }
 
 /* The last act, when nothing of the writer is in anybody else's hands. */

@@ -8,6 +8,9 @@ static bool is_avoided(const struct offer_terms *terms, const struct map_view_di
     if (terms->avoid_node != NULL && node_id_equal(*terms->avoid_node, disk->node)) {
         return true;
     }
+    if (terms->avoid_links != LINK_GOOD && cluster_map_link_condition(disk->link) >= terms->avoid_links) {
+        return true;
+    }
     for (unsigned i = 0; i < terms->avoid_count; i++) {
         if (disk_id_equal(terms->avoid[i], disk->id)) {
             return true;
@@ -38,17 +41,39 @@ struct group_offer group_offer_read(const struct offer_terms *terms, const struc
     return offer;
 }
 
+static unsigned width_at(enum durability level, const struct offer_terms *terms, const struct map_view_group *group, uint64_t positions)
+{
+    if (level < DURABILITY_NODE || (positions == group->primary && group->of_primaries >= level)) {
+        return (unsigned)__builtin_popcountll(positions);
+    }
+    struct spread_place places[GROUP_DISKS_MAX];
+    map_view_places(terms->view, group, places);
+    return durability_width(level, places, positions, terms->m);
+}
+
+unsigned group_offer_width(const struct offer_terms *terms, const struct map_view_group *group, uint64_t positions)
+{
+    return width_at(terms->goal.required, terms, group, positions);
+}
+
 struct group_offer group_offer_for_write(const struct offer_terms *terms, const struct map_view_group *group)
 {
     if (!group->writable) {
         return (struct group_offer){ 0 };
     }
-    const struct group_offer offer = group_offer_read(terms, group, group->primary);
-    if (offer.usable == group->primary) {
-        return offer;
+    struct group_offer offer = group_offer_read(terms, group, group->primary);
+    if (offer.usable != group->primary || group->of_primaries < terms->goal.wanted) {
+        const struct group_offer spares = group_offer_read(terms, group, ~group->primary);
+        offer.usable |= spares.usable;
+        offer.full |= spares.full;
+        offer.away |= spares.away;
     }
-    const struct group_offer spares = group_offer_read(terms, group, ~group->primary);
-    return (struct group_offer){ offer.usable | spares.usable, offer.full | spares.full, offer.away | spares.away };
+    for (enum durability level = terms->goal.wanted;; level--, offer.shortfall++) {
+        offer.width = width_at(level, terms, group, offer.usable);
+        if (offer.width > 0 || level == terms->goal.required) {
+            return offer;
+        }
+    }
 }
 
 bool group_offer_has_room(const struct group_offer *offer, const struct map_view_group *group)
@@ -58,6 +83,9 @@ bool group_offer_has_room(const struct group_offer *offer, const struct map_view
 
 unsigned group_offer_grade(const struct group_offer *offer, const struct map_view_group *group, unsigned shards)
 {
-    const unsigned usable = (unsigned)__builtin_popcountll(offer->usable);
-    return 2 * (usable < shards ? usable : shards) + group_offer_has_room(offer, group);
+    if (offer->width == 0) {
+        return 0;
+    }
+    return (GRADE_SHORTFALL_MAX - offer->shortfall) * GRADE_PER_LEVEL + 2 * (offer->width < shards ? offer->width : shards) +
+           group_offer_has_room(offer, group);
 }

@@ -1,5 +1,6 @@
 #include "gateway/data/map_view.h"
 
+#include "common/base/medium.h"
 #include "common/base/mem.h"
 #include "common/cluster/layout.h"
 #include "common/messages/map_copy.h"
@@ -102,6 +103,13 @@ const struct map_view_disk *map_view_next_of_node(const struct map_view *view, c
     return disk->sibling != 0 ? &view->disks[disk->sibling - 1] : NULL;
 }
 
+void map_view_places(const struct map_view *view, const struct map_view_group *group, struct spread_place ret_places[GROUP_DISKS_MAX])
+{
+    for (unsigned i = 0; i < group->disk_count; i++) {
+        ret_places[i] = view->disks[group->disks[i]].place;
+    }
+}
+
 /* ---- making one: disks ---- */
 
 static struct map_view_disk *disk_put(struct map_view *view, struct disk_id id)
@@ -144,6 +152,7 @@ struct map_view *map_view_add(struct map_view *last, struct disk_id id)
     view->class_count = last->class_count;
     view->classes = last->classes;
     view->nodes = last->nodes;
+    view->pair = last->pair;
     disks_copy(view, last);
     (void)disk_get(view, id);
     return view;
@@ -224,6 +233,13 @@ static void group_take(struct map_view *view, const struct meta_group *from, uin
         positions[i] = disk_get(view, from->disks[i]);
         view->disks[positions[i]].group_count += group->writable && map_view_is_primary(group, i);
     }
+    group->of_primaries = DURABILITY_DISK;
+    if (group->class_k > 0) {
+        struct spread_place places[GROUP_DISKS_MAX];
+        map_view_places(view, group, places);
+        const uint64_t primaries = group->primary & UINT64_MAX >> (64 - group->disk_count);
+        group->of_primaries = (uint8_t)durability_of(places, primaries, (struct scheme){ group->class_k, group->class_m });
+    }
 }
 
 static uint64_t class_number(const struct map_view_group *group)
@@ -257,6 +273,44 @@ static void groups_take(struct map_view *view, const struct meta_cluster_reply *
     qsort(view->groups_by_id, view->group_count, sizeof(*view->groups_by_id), index_compare);
 }
 
+static bool is_in_layout(const struct map_view_disk *disk)
+{
+    return disk->in_map && !disk->node_leaves && (disk->map_state == META_DISK_IN || disk->map_state == META_DISK_OUT);
+}
+
+static enum durability layout_judge(const struct map_view *view, const struct map_view_group *group)
+{
+    if (group->class_k == 0) {
+        return DURABILITY_DISK;
+    }
+    struct spread_place *places = mem_alloc((view->disk_count + 1) * sizeof(*places));
+    unsigned count = 0;
+    for (unsigned i = 0; i < view->disk_count; i++) {
+        if (is_in_layout(&view->disks[i]) && medium_fits(group->medium, view->disks[i].medium)) {
+            places[count++] = view->disks[i].place;
+        }
+    }
+    const enum durability level = durability_of_layout(places, count, (struct scheme){ group->class_k, group->class_m });
+    mem_free(places);
+    return level;
+}
+
+static void pair_find(struct map_view *view)
+{
+    unsigned count = 0;
+    for (uint32_t i = 0; i < view->nodes.count && count <= 2; i++) {
+        const struct view_node *node = id_table_at(&view->nodes, i);
+        const struct map_view_disk *disk = map_view_first_of_node(view, node->id);
+        while (disk != NULL && !is_in_layout(disk)) {
+            disk = map_view_next_of_node(view, disk);
+        }
+        if (disk != NULL) {
+            view->pair.nodes[count++ % 2] = node->id;
+        }
+    }
+    view->pair.is_all = count == 2;
+}
+
 static void classes_find(struct map_view *view)
 {
     for (uint32_t first = 0, end = 0; first < view->group_count; first = end) {
@@ -269,6 +323,7 @@ static void classes_find(struct map_view *view)
             .k = group->class_k,
             .m = group->class_m,
             .medium = group->medium,
+            .of_layout = layout_judge(view, group),
             .group_count = end - first,
             .groups = group,
             .weights.slots = mem_zalloc((end - first) * sizeof(_Atomic uint64_t)),
@@ -284,5 +339,6 @@ struct map_view *map_view_next(const struct map_view *last, const struct meta_cl
     disks_take(view, last, reply);
     groups_take(view, reply);
     classes_find(view);
+    pair_find(view);
     return view;
 }

@@ -8,7 +8,7 @@
 #define GATEWAY_DATA_MAP_VIEW_H
 
 #include "common/base/id_table.h"
-#include "common/cluster/spread.h"
+#include "common/cluster/durability.h"
 #include "common/messages/metadata_messages.h"
 #include "gateway/data/disk_health.h"
 
@@ -35,6 +35,7 @@ struct map_view_group {
     bool writable;
     uint8_t class_k, class_m; /* 0+0: of every class, until the planner has given it one (an earlier `cairn server` made it) */
     uint8_t medium;
+    uint8_t of_primaries;  /* enum durability of an extent that has all primaries */
     uint64_t primary;      /* bits: where extents stand while all is well */
     const uint32_t *disks; /* indexes of the view's disks, by position */
 };
@@ -46,13 +47,14 @@ struct map_view_weights {
     _Atomic uint64_t health, fill;                   /* those of the cluster_map at that time */
     _Atomic uint32_t draw_count;                     /* since then, up to a limit */
     _Atomic unsigned best_grade;                     /* of any group; only groups of this grade have a weight */
-    _Atomic unsigned most_with_away, most_with_full; /* usable disks in any group, if those counted too */
+    _Atomic unsigned most_with_away, most_with_full; /* the width of any group, if those counted too */
     atomic_bool is_made, is_busy;
 };
 
 /* The groups of one code and medium. */
 struct map_view_class {
     uint8_t k, m, medium;
+    enum durability of_layout;
     uint32_t group_count;
     const struct map_view_group *groups; /* sorted by id */
     struct map_view_weights weights;
@@ -60,6 +62,11 @@ struct map_view_class {
 
 struct map_view_group_index {
     uint32_t id, index;
+};
+
+struct map_view_pair {
+    bool is_all; /* the layout has exactly these two storage nodes */
+    struct node_id nodes[2];
 };
 
 struct map_view {
@@ -70,6 +77,7 @@ struct map_view {
     unsigned disk_count, group_count, class_count;
     struct map_view_disk *disks; /* the items of disk_table */
     struct id_table disk_table;
+    struct map_view_pair pair;
 
     struct map_view *owner;        /* of the rest, with a reference; NULL: this view */
     struct map_view_group *groups; /* class after class */
@@ -96,6 +104,8 @@ struct map_view_class *map_view_class(const struct map_view *view, unsigned k, u
 /* The disks that the answer lists for a node. */
 const struct map_view_disk *map_view_first_of_node(const struct map_view *view, struct node_id node);
 const struct map_view_disk *map_view_next_of_node(const struct map_view *view, const struct map_view_disk *disk);
+
+void map_view_places(const struct map_view *view, const struct map_view_group *group, struct spread_place ret_places[GROUP_DISKS_MAX]);
 
 static inline bool map_view_is_primary(const struct map_view_group *group, unsigned position)
 {

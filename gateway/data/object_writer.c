@@ -15,6 +15,7 @@
 #include "common/base/assert.h"
 #include "common/base/crypto/hash_feed.h"
 #include "common/base/mem.h"
+#include "gateway/data/extent_guard.h"
 #include "gateway/data/extent_writer.h"
 
 #define CHECK_MS 250
@@ -43,6 +44,7 @@ struct object_writer {
     uint32_t extent_count;            /* of the whole object */
     uint32_t begun;                   /* extents with a writer, or done with it */
     struct extent_writer **writers;   /* extent_count */
+    struct extent_guard guard;        /* may exchange a writer that is done */
     struct extent *extents;
     struct extent_ref *refs;
     bool waits;                       /* a short push: on_ready is owed */
@@ -130,19 +132,10 @@ static void writer_fail(struct object_writer *writer, enum errc code, const stru
     writer_wake(writer);
 }
 
-/* All extents durable, or the end for a reason. */
+/* All extents durable and safe, or the end for a reason. */
 static bool writer_over(const struct object_writer *writer)
 {
-    if (writer->status != ERRC_OK) {
-        return true;
-    }
-    for (uint32_t i = 0; i < writer->extent_count; i++) {
-        if (i >= writer->begun || writer->writers[i] == NULL ||
-            extent_writer_state(writer->writers[i]) != EXTENT_DONE) {
-            return false;
-        }
-    }
-    return true;
+    return writer->status != ERRC_OK || writer->guard.passed_count == writer->extent_count;
 }
 
 static void result_fill(struct object_writer *writer)
@@ -214,6 +207,12 @@ static void extent_changed(void *data)
             writer_fail(writer, cause->code, cause);
         }
     }
+    struct error cause = ERROR_INIT;
+    const bool are_all = writer->finishing && !writer->holds;
+    if (writer->status == ERRC_OK && !writer->reported &&
+        extent_guard_step(&writer->guard, writer->writers, writer->begun, are_all, &cause) != ERRC_OK) {
+        writer_fail(writer, cause.code, &cause);
+    }
     if (writer->waits || (writer->finishing && (writer->holds || writer_over(writer)))) {
         writer_wake(writer);
     }
@@ -225,6 +224,7 @@ static void writer_evict(struct object_writer *writer)
     struct error cause = ERROR_INIT;
     (void)error_set(&cause, ERRC_LIMIT, "a slow upload was aborted to free memory for others"); /* kept in the result */
     writer_fail(writer, ERRC_LIMIT, &cause);
+    extent_guard_stop(&writer->guard);
     for (uint32_t i = 0; i < writer->begun; i++) {
         extent_writer_end(writer->writers[i], true);
     }
@@ -254,6 +254,7 @@ static void check_run(struct task *task)
     for (uint32_t i = 0; i < writer->begun; i++) {
         extent_writer_check(writer->writers[i]);
     }
+    extent_guard_check(&writer->guard);
     timer_start(writer->params.executor, &writer->check_timer, CHECK_MS);
     if (writer_is_slow(writer) && data_budget_pressed(&writer->store->write_budget)) {
         writer_evict(writer);
@@ -283,6 +284,7 @@ static void extent_begin(struct object_writer *writer)
         .m = writer->params.class_m,
         .medium = writer->params.class_medium,
         .width = (uint8_t)(writer->params.class_k + writer->params.class_m),
+        .is_move = writer->params.is_move,
         .owner = writer->params.owner,
         .feed = writer->params.feed,
         .feed_first = extent_first(writer, index),
@@ -378,6 +380,7 @@ struct object_writer *object_writer_open(struct data_store *store, const struct 
     writer->key = mem_strndup((const char *)params->owner.key.data, params->owner.key.len);
     writer->params.owner.key = slice_of(writer->key, params->owner.key.len);
     writer->window.limit_bytes = store->config.write_window_bytes;
+    extent_guard_init(&writer->guard, store, params->executor, extent_changed, writer);
     writer->ready_task.run = ready_run;
     writer->check_timer.task.run = check_run;
     writer->holds = params->slack_bytes > 0;
@@ -579,6 +582,7 @@ static void writer_end(struct object_writer *writer, bool discard)
 {
     ASSERT(!writer->ended);
     writer->ended = true;
+    extent_guard_stop(&writer->guard);
     timer_stop(writer->params.executor, &writer->check_timer);
     for (uint32_t i = 0; i < writer->begun; i++) {
         extent_writer_end(writer->writers[i], discard);

@@ -4,8 +4,8 @@
  *   open -> push ... push -> finish -> (the handler commits the metadata) -> keep or discard
  *
  * Small objects come back as inline bytes for the metadata record; all others as extents, every shard of
- * which is on stable storage when finish's done runs with OK (at least k+1 of them, the rest marked
- * missing in the extent, where a disk failed midway). Hashes and checksums of the object are the handler's.
+ * which is on stable storage when finish's done runs with OK (or enough of them for the rule of
+ * common/cluster/durability.h, and the rest marked missing). Hashes and checksums of the object are the handler's.
  *
  * The length is declared at open, because it decides how the bytes are laid out. Where only a limit is known, what may be the end
  * waits in memory (all of it, of a small object) and becomes an extent of its own.
@@ -41,6 +41,7 @@ struct object_writer_params {
                                          Borrowed; its on_hashed must call object_writer_hashed() */
     const struct object_key *key;     /* extents are sealed; inline bytes are the caller's to seal. NULL: no. Borrowed */
     struct extent_transform sealed_as; /* without a key: the bytes are whole units of one sealed extent (sealed_units_of) */
+    bool is_move;                      /* as in extent_writer_params */
     bool never_inline;                /* parts of uploads: an object then never mixes inline bytes with extents */
     struct extent_owner owner;        /* session and object_offset are filled in; key is copied */
     void (*on_ready)(void *data);     /* after a short push: push again. Also when the stream failed */

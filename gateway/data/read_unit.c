@@ -150,6 +150,9 @@ static enum errc reply_check(const struct read_unit *unit, const struct shard_ca
         buffer->len != run_bytes(unit, call->first_cell, end)) {
         return ERRC_CORRUPT;
     }
+    if (reply.shard_bytes != 0 && reply.shard_bytes != unit->geometry.shard_bytes) {
+        return ERRC_CORRUPT; /* the extent was encoded again and moved while this read held its old record */
+    }
     const uint8_t *at = buffer->data;
     for (uint32_t stripe = call->first_cell; stripe < end && !call->call.reply_checked; stripe++) {
         uint32_t bytes = geometry_stripe_cell_bytes(&unit->geometry, stripe);
@@ -646,23 +649,28 @@ void read_unit_start_near(struct read_unit *unit)
 
 /* ---- time ---- */
 
+static bool stalled_call_abandon(struct read_unit *unit, unsigned shard, uint64_t now_ns)
+{
+    list_for_each(node, &unit->calls)
+    {
+        struct shard_call *call = container_of(node, struct shard_call, node);
+        if (call->shard == shard && shard_call_idle_ms(call, now_ns) > unit->store->config.call_timeout_ms) {
+            shard_call_abandon(call);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* What is slow is asked of others too; what is dead is given up; full nodes are asked again. */
 static bool shard_tick(struct read_unit *unit, unsigned shard, uint64_t now_ns, uint64_t hedge_ns)
 {
     struct unit_shard *s = &unit->shards[shard];
-    uint64_t timeout_ns = unit->store->config.call_timeout_ms * UINT64_C(1000000);
     if (s->state == UNIT_LIMITED) {
         shard_ask(unit, shard, s->ask_first, s->ask_end);
         return false;
     }
-    if ((s->state == UNIT_ASKED || s->state == UNIT_LATE) && now_ns - s->asked_ns > timeout_ns) {
-        list_for_each(node, &unit->calls) {
-            struct shard_call *call = container_of(node, struct shard_call, node);
-            if (call->shard == shard) {
-                shard_call_detach(call);
-                break;
-            }
-        }
+    if ((s->state == UNIT_ASKED || s->state == UNIT_LATE) && stalled_call_abandon(unit, shard, now_ns)) {
         if (unit->store->map != NULL) {
             cluster_map_disk_failed(unit->store->map, unit->where[shard].disk, ERRC_TIMEOUT);
         }

@@ -4,6 +4,14 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "common/rpc/rpc_span.h"
+#include "gateway/data/cluster_map_links.h"
+
+/* Other calls keep a fixed deadline. Repair relies on that: it reuses a shard's name once a call that frees it has timed out. */
+static bool is_transfer(uint16_t method)
+{
+    return method == RPC_NODE_SHARD_PUT || method == RPC_NODE_SHARD_WRITE || method == RPC_NODE_SHARD_FILL ||
+           method == RPC_NODE_SHARD_READ || method == RPC_NODE_SHARD_FETCH;
+}
 
 struct shard_call *shard_call_new(struct data_store *store, struct executor *executor, uint16_t method,
                                   const struct cluster_map_shard *where, unsigned shard, void *owner,
@@ -13,6 +21,7 @@ struct shard_call *shard_call_new(struct data_store *store, struct executor *exe
     list_init(&call->node);
     call->store = store;
     call->disk = where->disk;
+    call->link = where->link;
     call->shard = shard;
     call->owner = owner;
     call->done = done;
@@ -20,6 +29,9 @@ struct shard_call *shard_call_new(struct data_store *store, struct executor *exe
     call->call.reply_to = executor;
     call->started_ns = env_now_ns(store->env);
     call->call.deadline_ns = call->started_ns + store->config.call_timeout_ms * UINT64_C(1000000);
+    if (is_transfer(method)) {
+        call->call.progress.stall_ms = store->config.call_timeout_ms;
+    }
     return call;
 }
 
@@ -46,16 +58,33 @@ void shard_call_free(struct shard_call *call)
     mem_free(call);
 }
 
+static void link_note(const struct shard_call *call)
+{
+    const struct rpc_call *rpc = &call->call;
+    const bool was_answered = rpc->served.us > 0;
+    if (!was_answered && (rpc->status == ERRC_UNAVAILABLE || rpc->status == ERRC_TIMEOUT)) {
+        cluster_map_disk_waits(call->store->map, call->disk);
+    }
+    if (was_answered && rpc->status == ERRC_OK && rpc->payload_count > 0) {
+        const uint64_t took_ns = env_now_ns(call->store->env) - call->started_ns, served_ns = rpc->served.us * UINT64_C(1000);
+        cluster_map_link_transfer(call->store->map, call->link, rpc->payloads[0]->len, took_ns > served_ns ? took_ns - served_ns : 1);
+    }
+}
+
 static void call_on_done(struct rpc_call *rpc)
 {
     struct shard_call *call = rpc->data;
-    if (rpc->method == RPC_NODE_SHARD_PREFETCH) { /* its outcome says nothing about the disk */
+    const bool was_dropped = rpc->status == ERRC_CANCELED && atomic_load(&rpc->progress.is_abandoned);
+    if (rpc->method == RPC_NODE_SHARD_PREFETCH || was_dropped) { /* its outcome says nothing about the disk */
         shard_call_free(call);
         return;
     }
     call->status = rpc->status;
     if (span_is_wanted(&call->span)) {
         rpc_span_tell(&call->span, rpc, call->started_ns, &call->disk);
+    }
+    if (call->store->map != NULL) {
+        link_note(call);
     }
     payloads_drop(call);
     list_remove(&call->node);
@@ -92,6 +121,29 @@ void shard_call_detach(struct shard_call *call)
 {
     list_remove(&call->node);
     call->owner = NULL;
+}
+
+void shard_call_abandon(struct shard_call *call)
+{
+    shard_call_detach(call);
+    atomic_store(&call->call.progress.is_abandoned, true);
+}
+
+uint64_t shard_call_idle_ms(const struct shard_call *call, uint64_t now_ns)
+{
+    const uint64_t moved_ns = atomic_load(&call->call.progress.moved_ns);
+    const uint64_t since_ns = moved_ns > call->started_ns ? moved_ns : call->started_ns;
+    return now_ns > since_ns ? (now_ns - since_ns) / 1000000 : 0;
+}
+
+void shard_call_watch(const struct shard_call *call, uint64_t now_ns)
+{
+    const enum rpc_transit transit = atomic_load(&call->call.progress.transit);
+    if (transit == RPC_TRANSIT_BLOCKED) {
+        cluster_map_link_fail(call->store->map, call->link, LINK_STALLED);
+    } else if (transit == RPC_TRANSIT_MOVING && atomic_load(&call->call.progress.moved_ns) != 0) {
+        cluster_map_link_transfer(call->store->map, call->link, 0, now_ns - call->started_ns);
+    }
 }
 
 void shard_call_free_shards(struct data_store *store, struct executor *executor, struct extent_id extent,

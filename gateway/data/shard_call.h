@@ -22,6 +22,7 @@ struct shard_call {
     struct enc head;
     struct data_store *store;
     struct disk_id disk;
+    struct cluster_map_node *link;
     uint64_t started_ns;
     struct span_context span;                  /* of which it is a part; the owner's, before the start */
     unsigned shard;                            /* index */
@@ -41,6 +42,12 @@ void shard_call_payload(struct shard_call *call, struct buffer *buffer); /* take
 void shard_call_start(struct shard_call *call, struct rpc_channel *channel);
 /* Takes it off the owner's list; done will not run. Only while under way. */
 void shard_call_detach(struct shard_call *call);
+/* The same for a call whose effect is no longer wanted: it is not sent if it still waits in a queue. */
+void shard_call_abandon(struct shard_call *call);
+/* The time since its start or its last progress. A node of this process keeps no deadline, so the owner must compare this. */
+uint64_t shard_call_idle_ms(const struct shard_call *call, uint64_t now_ns);
+/* Tells the map if the call is held up in the network. The owner of a write calls it several times a second. */
+void shard_call_watch(const struct shard_call *call, uint64_t now_ns);
 void shard_call_free(struct shard_call *call);
 
 /* Frees shards in the background: one SHARD_FREE to each disk, once; nobody waits for it. names: shard i of the extent. */

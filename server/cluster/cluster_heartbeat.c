@@ -15,6 +15,7 @@
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/cluster_map_disks.h"
+#include "gateway/data/cluster_map_links.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_hand.h"
 #include "server/cluster/damage_report.h"
@@ -233,6 +234,7 @@ static void beat_work(struct cluster_duty *duty)
         if (beat->count++ % SPACE_BEATS == 0 && !beat->follows_changes) {
             cluster_map_ask_space(server->map);
         }
+        cluster_map_links_watch(server->map);
         tell(beat);
         return;
     }

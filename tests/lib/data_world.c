@@ -123,7 +123,7 @@ void world_writer_pump(struct world_writer *w)
         open = taken == len;
     }
     mem_free(bytes);
-    if (open && !w->finish_called && w->pushed == w->length) {
+    if (open && !w->finish_called && !w->holds_finish && w->pushed == w->length) {
         w->finish_called = true;
         object_writer_finish(w->writer, slice_str("footer"), writer_result);
     }
@@ -152,6 +152,7 @@ void world_writer_open(struct world_writer *w, struct data_world *world, unsigne
     w->md5 = world->with_md5 ? hash_feed_new(&hashes) : NULL;
     struct object_writer_params params = {
         .feed = w->md5,
+        .is_move = world->writes_are_moves,
         .executor = &world->env.executor.executor,
         .length = length + world->declared_more,
         .slack_bytes = world->slack_bytes,

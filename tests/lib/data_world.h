@@ -23,6 +23,7 @@ struct data_world {
     struct data_repair_hook hook;
     unsigned suspects;
     bool with_md5;
+    bool writes_are_moves;
     uint64_t declared_more, slack_bytes; /* of the writes from now on: what their length is declared as, besides itself */
 };
 
@@ -51,6 +52,7 @@ struct world_writer {
     uint64_t length, pushed, seed;
     size_t slice_bytes;
     bool finish_called;
+    bool holds_finish; /* the pump does not finish */
     struct written *result;
     unsigned k, m;
     struct hash_feed *md5;

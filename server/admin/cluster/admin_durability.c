@@ -17,7 +17,7 @@ struct class_count {
     uint64_t stripes_degraded_placement, stripes_crowded;
 };
 
-struct durability {
+struct durability_counts {
     const struct meta_cluster_reply *map;
     struct placement_judge judge;
     struct class_count all;
@@ -25,7 +25,7 @@ struct durability {
     unsigned class_count;
 };
 
-static struct class_count *class_find(struct durability *d, const struct extent *extent)
+static struct class_count *class_find(struct durability_counts *d, const struct extent *extent)
 {
     for (unsigned i = 0; i < d->class_count; i++) {
         if (d->classes[i].k == extent->class_k && d->classes[i].m == extent->class_m) {
@@ -40,7 +40,7 @@ static struct class_count *class_find(struct durability *d, const struct extent 
     return added;
 }
 
-static void class_add(struct class_count *count, const struct durability *d, uint64_t up, enum placement_verdict verdict,
+static void class_add(struct class_count *count, const struct durability_counts *d, uint64_t up, enum placement_verdict verdict,
                       const struct extent *extent, const struct meta_tally_amount *amount)
 {
     const uint64_t stripes = amount->stripes;
@@ -52,7 +52,7 @@ static void class_add(struct class_count *count, const struct durability *d, uin
 static void on_tally(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent,
                      const struct meta_tally_amount *amount)
 {
-    struct durability *d = data;
+    struct durability_counts *d = data;
     enum placement_verdict verdict = placement_judge_extent(&d->judge, group, extent);
     struct class_count *class = class_find(d, extent);
     class_add(&d->all, d, up, verdict, extent, amount);
@@ -66,7 +66,7 @@ static bool is_up(void *server, struct disk_id disk)
     return strength_disk_up(server, disk);
 }
 
-static enum errc count_all(struct server *server, struct durability *d, struct error *e)
+static enum errc count_all(struct server *server, struct durability_counts *d, struct error *e)
 {
     META_CALL(call);
     enum errc rc = meta_call_map(&server->context, &call, e);
@@ -116,7 +116,7 @@ static void verification_json(const json_t *disks, json_t *json)
                               never > 0 || away > 0 || oldest < 0 ? json_null() : json_integer(oldest));
 }
 
-static json_t *durability_json(const struct durability *d)
+static json_t *durability_json(const struct durability_counts *d)
 {
     json_t *json = json_object();
     json_t *classes = json_array();
@@ -140,7 +140,7 @@ static json_t *durability_json(const struct durability *d)
 
 static unsigned durability_report(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    struct durability *d = mem_zalloc(sizeof(*d));
+    struct durability_counts *d = mem_zalloc(sizeof(*d));
     json_t *disks = NULL;
     enum errc rc = count_all(query->server, d, e);
     unsigned status = rc == ERRC_OK ? admin_disks(query, &disks, e) : 503;

@@ -41,6 +41,7 @@ void net_sim_fence(struct net_sim *net, unsigned host);
 void net_sim_heal(struct net_sim *net);
 void net_sim_delay(struct net_sim *net, uint32_t max_us); /* of one way; default 500 */
 void net_sim_rate(struct net_sim *net, uint64_t bytes_per_second);                      /* of every port; 0, as at first: no limit */
+void net_sim_host_rate(struct net_sim *net, unsigned host, uint64_t bytes_per_second);  /* of one port; 0: as the others */
 uint64_t net_sim_carried(const struct net_sim *net, unsigned host);                     /* bytes of payloads, in and out */
 uint64_t net_sim_answers(const struct net_sim *net, uint16_t method, enum errc status); /* that services have given */
 uint64_t net_sim_reply_bytes(const struct net_sim *net, unsigned host);                 /* of the encoded answers to its calls */

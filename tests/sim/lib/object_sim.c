@@ -37,7 +37,8 @@ static void op_end(struct object_sim *op)
 static void on_committed(struct meta_op *meta)
 {
     struct object_sim *op = meta->data;
-    ASSERT(meta->status == ERRC_OK && meta->result.outcome == META_OK);
+    op->has_failed = meta->status != ERRC_OK || meta->result.outcome != META_OK;
+    ASSERT(op->may_fail || !op->has_failed);
     meta_op_release(meta);
     object_writer_keep(op->writer);
     op_end(op);
@@ -47,7 +48,14 @@ static void on_written(void *data, const struct object_writer_result *result)
 {
     struct object_sim *op = data;
     struct meta_command command = { .type = META_CMD_OBJECT_PUT };
+    if (result->status != ERRC_OK && op->may_fail) {
+        op->has_failed = true;
+        object_writer_discard(op->writer);
+        op_end(op);
+        return;
+    }
     ASSERT(result->status == ERRC_OK && result->extent_count == 1);
+    op->written = result->extents[0];
     op->extent = result->extents[0].id;
     command.object_put = (struct meta_object_put){
         .bucket_id = op->bucket,

@@ -17,9 +17,12 @@ struct object_sim {
     uint64_t bucket;
     unsigned number;
     uint64_t bytes;                      /* a multiple of 8 */
+    bool may_fail;                       /* a PUT that is refused or unanswered is no assertion */
     void (*done)(struct object_sim *op); /* once, later; may free it */
 
     struct extent_id extent; /* of a PUT that is done */
+    struct extent written;   /* likewise */
+    bool has_failed;
 
     char key[16];
     uint8_t *content;

@@ -197,25 +197,44 @@ static void on_corrupt(void *data, struct disk_id disk, struct extent_id extent,
     }
 }
 
-void node_sim_format(struct env *env, unsigned host, struct disk_id disk)
+static const char *const disk_dirs[] = { DIR, DIR "1", DIR "2", DIR "3" };
+#define NODE_SIM_DISKS_MAX (sizeof(disk_dirs) / sizeof(disk_dirs[0]))
+
+struct disk_id node_sim_further_disk(unsigned host, unsigned number)
 {
-    struct error e = ERROR_INIT;
-    const struct superblock superblock = { .cluster = process_sim_cluster(), .disk = disk };
-    must_open(host, env->vt->mkdir(env, DIR, &e), &e);
-    must_open(host, env->vt->fsync_dir(env, "/", &e), &e);
-    must_open(host, superblock_write(env, DIR, &superblock, &e), &e);
+    ASSERT(number >= 1 && number < NODE_SIM_DISKS_MAX);
+    return process_sim_disk(host, 200 + number);
 }
 
-struct node_sim *node_sim_open(struct net_sim *net, unsigned host, struct env *env, struct disk_id id)
+void node_sim_format(struct env *env, unsigned host, struct disk_id disk, unsigned more_disks)
+{
+    struct error e = ERROR_INIT;
+    for (unsigned i = 0; i <= more_disks; i++) {
+        const struct superblock superblock = { .cluster = process_sim_cluster(), .disk = i == 0 ? disk : node_sim_further_disk(host, i) };
+        must_open(host, env->vt->mkdir(env, disk_dirs[i], &e), &e);
+        must_open(host, env->vt->fsync_dir(env, "/", &e), &e);
+        must_open(host, superblock_write(env, disk_dirs[i], &superblock, &e), &e);
+    }
+}
+
+struct node_sim *node_sim_open(struct net_sim *net, unsigned host, struct env *env, struct disk_id id, unsigned more_disks)
 {
     struct node_sim *n = mem_zalloc(sizeof(*n));
     struct error e = ERROR_INIT;
     process_begin(&n->process, net, host, env, "node");
     n->disk = id;
-    const struct node_disk_config disk = { n->disk, DIR, { .segment_bytes = 256u << 10 } };
+    struct node_disk_config disks[NODE_SIM_DISKS_MAX];
+    for (unsigned i = 0; i <= more_disks; i++) {
+        disks[i] = (struct node_disk_config){ i == 0 ? id : node_sim_further_disk(host, i), disk_dirs[i], { .segment_bytes = 256u << 10 } };
+    }
     const struct node_config config = {
-        .env = env, .kv_factory = &n->process.kv.factory, .home = n->process.home, .cluster = process_sim_cluster(),
-        .callbacks = { on_disk_state, on_corrupt, n }, .disk_count = 1, .disks = &disk,
+        .env = env,
+        .kv_factory = &n->process.kv.factory,
+        .home = n->process.home,
+        .cluster = process_sim_cluster(),
+        .callbacks = { on_disk_state, on_corrupt, n },
+        .disk_count = 1 + more_disks,
+        .disks = disks,
     };
     must_open(host, node_open(&config, &n->node, &e), &e);
     node_permits_init(&n->permits, env, node_channel(n->node));

@@ -99,9 +99,9 @@ static void the_strongest_groups_are_chosen_by_room(void **state)
     (void)state;
     unsigned picked[3];
     struct placement_candidate groups[3] = {
-        { .disk_count = 6, .usable = 0x1f, .writable = true, .room_bytes = UINT64_MAX },
-        { .disk_count = 6, .usable = 0x3f, .writable = true, .room_bytes = 1000000 },
-        { .disk_count = 6, .usable = 0x3f, .writable = false, .room_bytes = 3000000 },
+        { .width = 5, .writable = true, .room_bytes = UINT64_MAX },
+        { .width = 6, .writable = true, .room_bytes = 1000000 },
+        { .width = 6, .writable = false, .room_bytes = 3000000 },
     };
     groups_draw(groups, picked);
     assert_int_equal(picked[1], 4000);
@@ -116,11 +116,11 @@ static void the_strongest_groups_are_chosen_by_room(void **state)
     groups_draw(groups, picked);
     assert_int_equal(picked[0], 0);
     assert_in_range(picked[1], 1850, 2150);
-    groups[0].usable = 0x3f;
+    groups[0].width = 6;
     groups[1].room_bytes = groups[2].room_bytes = UINT64_MAX; /* as a disk may say that is broken */
     groups_draw(groups, picked);
     assert_in_range(picked[0], 1200, 1470);
-    groups[0].usable = groups[1].usable = groups[2].usable = 1;
+    groups[0].width = groups[1].width = groups[2].width = 1;
     unsigned group = 9;
     assert_int_equal(placement_choose(id_of(1), 4, 2, groups, 3, &group), ERRC_UNAVAILABLE);
 }

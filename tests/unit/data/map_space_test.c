@@ -38,6 +38,10 @@ static struct {
 static void answer(struct rpc_channel *channel, struct rpc_call *call)
 {
     struct one_disk *node = (struct one_disk *)(void *)channel;
+    if (call->method == RPC_NODE_ECHO) {
+        rpc_call_finish(call, ERRC_OK);
+        return;
+    }
     struct node_disk_status_reply *reply = mem_zalloc(sizeof(*reply));
     assert_int_equal(call->method, RPC_NODE_DISK_STATUS);
     node->questions++;

@@ -413,8 +413,23 @@ static void two_failures_place_buffered_data_elsewhere(void **state)
         data_world_close(&world);
     }
 
-    /* One that is past that fails, and leaves nothing. */
+    /* One that is past that is copied from the four shards that are left. */
     data_world_open(&world, 6, &config);
+    world.node.disks[1].fail = world.node.disks[4].fail = ERRC_IO;
+    world.node.disks[1].fail_after = 4;
+    world.node.disks[4].fail_after = 5;
+    world_write(&world, 4, 2, 30000000, 11, &object);
+    assert_int_equal(object.status, ERRC_OK);
+    assert_int_equal(object.extents[0].extent.code.k, 2);
+    assert_int_equal(object.extents[0].extent.missing, 0);
+    check_read(0, 30000000, 11);
+    assert_int_equal(fake_node_shards(&world.node), 4);
+    data_world_close(&world);
+
+    /* With three left it fails, and leaves nothing. */
+    data_world_open(&world, 6, &config);
+    world.node.disks[0].fail = ERRC_IO;
+    world.node.disks[0].fail_after = 5;
     world.node.disks[1].fail = ERRC_IO;
     world.node.disks[1].fail_after = 4;
     world.node.disks[4].fail = ERRC_IO;
@@ -607,7 +622,7 @@ static bool pushed_beyond_memory(void *data)
     return ((struct world_writer *)data)->pushed > 40u << 20;
 }
 
-/* One parity: each shard is needed, and of what was sent nothing is left to begin again with. */
+/* One parity and two silent disks: they are needed, and of what was sent nothing is left to begin again with. */
 static void a_disk_that_the_extent_needs_is_waited_for(void **state)
 {
     (void)state;
@@ -619,9 +634,11 @@ static void a_disk_that_the_extent_needs_is_waited_for(void **state)
     world_writer_open(&w, &world, 2, 1, 60u << 20, 11, &object);
     world_writer_pump(&w);
     assert_true(turn_env_run(&world.env, pushed_beyond_memory, &w, 5000));
-    world.node.disks[1].hangs = true;
+    world.node.disks[1].hangs = world.node.disks[2].hangs = true;
     cluster_map_disk_state(world.map, fake_disk_id(1), DISK_ABSENT, 0, 0);
+    cluster_map_disk_state(world.map, fake_disk_id(2), DISK_ABSENT, 0, 0);
     assert_false(turn_env_run(&world.env, world_writer_finished, &w, 10000));
+    cluster_map_disk_state(world.map, fake_disk_id(2), DISK_ONLINE, 0, 0);
     cluster_map_disk_state(world.map, fake_disk_id(1), DISK_ONLINE, 0, 0);
     fake_node_release(&world.node);
     assert_true(turn_env_run(&world.env, world_writer_finished, &w, 5000));

@@ -39,8 +39,8 @@ static int node_begin(void **state)
     sim = env_sim_create(1, 0);
     net = net_sim_create(sim);
     struct env *env = env_sim_machine_add(sim, 64u << 20);
-    node_sim_format(env, HOST, process_sim_disk(HOST, 0));
-    node = node_sim_open(net, HOST, env, process_sim_disk(HOST, 0));
+    node_sim_format(env, HOST, process_sim_disk(HOST, 0), 0);
+    node = node_sim_open(net, HOST, env, process_sim_disk(HOST, 0), 0);
     env_sim_run_ms(sim, 100);
     client = (struct node_client){
         .node = node->node, .home = node->process.home, .cluster = process_sim_cluster(), .disk = node->disk, .wait = client_wait
