@@ -61,6 +61,7 @@ struct cluster {
     struct cluster_hand *hand;     /* storage nodes and gateways */
     struct cluster_renewal *renewal;
     struct cluster_greeter *greeter;
+    struct leader_link *leader_link; /* voters only */
     atomic_bool is_removed; /* a voter has answered a greeting so */
     struct cluster_authority authority;
     struct waiting_port *waiting_port; /* voters only, while they start */

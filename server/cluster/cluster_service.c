@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/io/certificate.h"
 #include "common/io/log.h"
+#include "common/rpc/rpc_echo.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
@@ -309,6 +310,10 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
     }
     if (call->method == RPC_CLUSTER_GREET || call->method == RPC_AUTHORITY_OFFER) {
         cluster_greeting_serve(server, call); /* likewise: the election may depend on it */
+        return;
+    }
+    if (call->method == RPC_NODE_ECHO) {
+        rpc_echo_serve(call);
         return;
     }
     if (!atomic_load(&cluster->serves)) {

@@ -16,6 +16,7 @@
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/damage_report.h"
 #include "server/cluster/keys/process_keys.h"
+#include "server/cluster/leader_link.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_disks.h"
 #include "server/cluster/roles/server_logs.h"
@@ -116,6 +117,7 @@ static void port_open_there(void *data)
         cluster_service_init(server, admin_forwarded);
         rpc_server_route_parallel(cluster->port, RPC_SERVICE_META, RPC_SERVICE_LAST(RPC_SERVICE_META), voter_channel(server->voter));
         rpc_server_route(cluster->port, RPC_SERVICE_CLUSTER, RPC_SERVICE_LAST(RPC_SERVICE_CLUSTER), &cluster->service);
+        rpc_server_route(cluster->port, RPC_NODE_ECHO, RPC_NODE_ECHO, &cluster->service);
     } else {
         removed_gateways_load(server);
         cluster_node_service_init(server);
@@ -331,6 +333,7 @@ const server_step *cluster_steps(enum server_command command)
         step_map,
         server_step_session,
         step_serve,
+        leader_link_start,
         server_step_logs,
         server_step_admin,
         NULL,
@@ -421,6 +424,7 @@ void cluster_stop_port(struct server *server)
     struct cluster *cluster = server->cluster;
     struct waiter waiter;
     if (server->voter != NULL) {
+        leader_link_stop(cluster->leader_link);
         cluster_hand_over(server);
     }
     cluster_heartbeat_stop(server);
@@ -475,6 +479,7 @@ void cluster_free(struct server *server)
     rpc_server_destroy(cluster->port);
     damage_report_destroy(cluster->damage);
     cluster_clock_free(cluster->clock);
+    leader_link_free(cluster->leader_link);
     tls_context_destroy(cluster->tls);
     certificate_key_free(cluster->key_pem);
     certificate_key_free(cluster->ca_key_pem);
