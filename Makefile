@@ -189,6 +189,11 @@ bench-tail: build ## p99 with a slow disk, and rates under overload (3 minutes)
 bench-latency: ## enforce the limits on time that tests only print: failover, upgrades, quotas, purges, slow clients
 	@tools/bench/latency.sh
 
+.PHONY: bench-machines
+bench-machines: build ## what one bad machine of four costs the other gateways' clients (root, 20 minutes; ARGS=--help)
+	@tools/install.sh machines
+	@tests/machines/bench_machines.py $(ARGS)
+
 bench-repair: build ## a single server's rebuild beside its write rate, on a mock of hard disks
 	@tests/recovery/bench_repair.py
 

@@ -303,10 +303,10 @@ class S3:
                 return keys
             token = response.value("NextContinuationToken")
 
-    def multipart_put(self, bucket, key, parts):
+    def multipart_put(self, bucket, key, parts, headers=None):
         """Returns the response of the step that ended it: Complete's, or the first failure."""
         path = f"/{bucket}/{quote(key, '/')}"
-        response = self.request("POST", path, "uploads=")
+        response = self.request("POST", path, "uploads=", headers=headers)
         if response.status != 200:
             return response
         upload = response.value("UploadId")
