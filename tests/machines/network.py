@@ -5,6 +5,7 @@ process, mount and interface when the test ends, even by SIGKILL.
 """
 import functools
 import json
+import signal
 import subprocess
 import sys
 
@@ -27,7 +28,10 @@ def isolate():
     for program in ("ip", "tc", "nft", "nsenter"):
         need(program)
     sys.stdout.flush()
-    if not packet_links.enter():
+    seconds_left = signal.alarm(0)  # the case's time-out has to move to the child, which runs the case
+    has_entered = packet_links.enter()
+    signal.alarm(seconds_left)
+    if not has_entered:
         raise NeedsPrivilege("network namespaces need root and /dev/net/tun")
     try:
         _run("ip", "-batch", "-", text=f"""link set lo up
