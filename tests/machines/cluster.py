@@ -9,6 +9,7 @@ from waiting import PATIENCE_SECONDS, until
 
 METADATA_PORT, STORAGE_PORT = 7000, 7001
 ADMIN_PORT, GATEWAY_ADMIN_PORT = 9001, 9002
+RESERVE_SHARE = 0.05
 POSITIONS = ("leader", "follower", "non-voter")
 
 
@@ -60,6 +61,11 @@ class Cluster:
 
     def await_offline(self, machine):
         return self.await_status(f"{machine} is offline", lambda status: machine.name in status.offline_machines)
+
+    def fill(self, machine):
+        machine.fill_disks()
+        self.await_status(f"the disks of {machine} are full", lambda status: all(
+            disk["free_bytes"] < disk["total_bytes"] * RESERVE_SHARE for disk in status["disks"] if disk["node"] == machine.name))
 
     @staticmethod
     def probe(machine, path="/readyz"):
