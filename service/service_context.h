@@ -40,10 +40,11 @@ struct service_context {
     struct cluster_map *map;
     bool jobs_ended; /* read and written on completions: nothing more is posted to admin_jobs */
     atomic_bool ready;
+    atomic_uint scheme_seen; /* see default_scheme.c */
 
     /* Fixed before requests are served. */
     bool is_cluster, has_voter, answers_as_minio;
-    uint8_t class_k, class_m; /* the erasure scheme of new buckets */
+    uint8_t class_k, class_m; /* the erasure scheme of new buckets at startup; default_scheme.h has the current one */
     const char *region, *forbid_targets, *tenant_issuer_proxy;
 
     struct kms *kms; /* NULL in a storage node, like the next */

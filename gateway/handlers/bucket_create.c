@@ -6,6 +6,7 @@
  *
  * What the bucket begins with besides its record (ACL, ownership, public access block, kind of ETags) is part of the one command.
  */
+#include "common/messages/scheme_setting.h"
 #include "gateway/handlers/bucket_head.h"
 #include "gateway/request/access/acl_request.h"
 #include "gateway/request/operations.h"
@@ -191,7 +192,12 @@ static void document_add(struct request *r, struct create_state *state, enum met
 
 static void create_propose(struct request *r)
 {
+    if (request_call_failed(r, r->calls)) {
+        return;
+    }
     const struct gateway_config *config = request_config(r);
+    const struct erasure_scheme scheme =
+        scheme_setting_of(&r->calls->op.setting, (struct erasure_scheme){ config->class_k, config->class_m });
     struct meta_command command = { .type = META_CMD_BUCKET_CREATE };
     struct create_state *state = r->state;
     bool lock = wants_lock(r);
@@ -202,8 +208,8 @@ static void create_propose(struct request *r)
         .created_ms = r->wall_ms,
         .versioning = lock ? META_VERSIONING_ENABLED : META_VERSIONING_UNSET, /* a lock is one of versions */
         .lock = { .enabled = lock },
-        .class_k = config->class_k,
-        .class_m = config->class_m,
+        .class_k = scheme.k,
+        .class_m = scheme.m,
     };
     const struct s3_create_bucket_request *wanted = &state->wanted;
     if (wanted->tag_count > 0) {
@@ -219,11 +225,17 @@ static void create_propose(struct request *r)
     (void)request_propose(r, &command, create_decided); /* found again as r->calls */
 }
 
+static void scheme_ask(struct request *r)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(SCHEME_SETTING) };
+    (void)request_query(r, &query, create_propose); /* found again as r->calls */
+}
+
 static void tagging_decided(struct request *r)
 {
     struct create_state *state = r->state;
     if (state->check.allowed) {
-        create_propose(r);
+        scheme_ask(r);
     } else {
         access_refuse(r, &state->check);
     }
@@ -233,7 +245,7 @@ static void create_allowed(struct request *r)
 {
     struct create_state *state = r->state;
     if (state->wanted.tag_count == 0) {
-        create_propose(r);
+        scheme_ask(r);
         return;
     }
     state->check = (struct access_check){ .bucket_name = r->s3.bucket, .need_count = 1 };

@@ -78,7 +78,7 @@ struct gateway_config {
     struct slice ignored_headers;         /* see s3_known_names.h */
     struct slice account;                 /* 12 digits; empty: "000000000000" */
     struct slice display_name;            /* of the owner; empty: "root" */
-    uint8_t class_k, class_m;             /* code of buckets that are created here */
+    uint8_t class_k, class_m;             /* scheme of new buckets, if the metadata has none */
     uint8_t version_key[GATEWAY_VERSION_KEY_BYTES]; /* cluster secrets: the same in every gateway, for ever */
     uint8_t token_key[GATEWAY_TOKEN_KEY_BYTES];
     uint64_t origin;                      /* plus a bucket's id: meta_replica.here */

@@ -8,6 +8,7 @@
 #include "identity/store/users_directory.h"
 #include "identity/store/users_read.h"
 #include "identity/store/users_write.h"
+#include "service/default_scheme.h"
 #include "service/service_context.h"
 
 #include <stdio.h>
@@ -242,12 +243,19 @@ static unsigned bucket_change(struct service_context *process, const struct meta
     return status == 200 && (wanted->lock.enabled || there->lock.enabled) ? mirror_propose(process, &lock, e) : status;
 }
 
+static unsigned bucket_create(struct service_context *process, const struct meta_bucket *wanted, struct error *e)
+{
+    struct meta_command command = { .type = META_CMD_BUCKET_CREATE, .bucket_create.bucket = *wanted };
+    if (default_scheme_assign(process, &command.bucket_create.bucket, e) != ERRC_OK) {
+        return 503;
+    }
+    return mirror_propose(process, &command, e);
+}
+
 /* A bucket is the same one while it has the same time of creation. Region and code are this site's own. */
 static unsigned bucket_take(struct service_context *process, struct slice name, const struct slice *value, struct error *e)
 {
-    struct meta_bucket wanted = {
-        .name = name, .region = slice_str(process->region), .class_k = process->class_k, .class_m = process->class_m
-    };
+    struct meta_bucket wanted = { .name = name, .region = slice_str(process->region) };
     META_CALL(call);
     if (name.len > BUCKET_NAME_BYTES_MAX || (value != NULL && !bucket_decode(*value, &wanted))) {
         return refuse(e, "the bucket", name, "is malformed");
@@ -259,7 +267,7 @@ static unsigned bucket_take(struct service_context *process, struct slice name, 
     } else {
         status = there != NULL ? bucket_remove(process, there, e) : status;
         if (status == 200 && value != NULL) {
-            status = mirror_propose(process, &(struct meta_command){ .type = META_CMD_BUCKET_CREATE, .bucket_create.bucket = wanted }, e);
+            status = bucket_create(process, &wanted, e);
         }
     }
     return status;

@@ -1,6 +1,7 @@
 #include "server/cluster/class_codes.h"
 
 #include "server/server.h"
+#include "service/default_scheme.h"
 
 #define BUCKETS_PAGE 1000
 
@@ -56,8 +57,12 @@ bool code_set_add(struct code_set *set, struct layout_class code)
 enum errc class_code_standard(struct server *server, struct layout_class *ret, struct error *e)
 {
     struct storage_classes list;
-    const enum errc rc = class_list_get(server, &list, e);
-    *ret = (struct layout_class){ server->context.class_k, server->context.class_m, list.standard_medium };
+    struct erasure_scheme scheme = default_scheme_last_seen(&server->context);
+    enum errc rc = class_list_get(server, &list, e);
+    if (rc == ERRC_OK && !server->options.has_erasure) { /* a start stores the option only after it has planned groups for it */
+        rc = default_scheme_read(&server->context, &scheme, e);
+    }
+    *ret = (struct layout_class){ scheme.k, scheme.m, list.standard_medium };
     return rc;
 }
 

@@ -156,20 +156,21 @@ static enum errc classes_fill(struct cluster_layout *layout, struct server *serv
 {
     const struct meta_cluster_reply *map = layout->map;
     bool all_classed = true;
-    on_class(layout, (struct layout_class){ server->context.class_k, server->context.class_m, MEDIUM_ANY });
+    struct layout_class standard; /* it has no groups yet if --erasure has changed */
+    const enum errc rc = class_code_standard(server, &standard, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    on_class(layout, (struct layout_class){ standard.k, standard.m, MEDIUM_ANY });
     for (uint32_t i = 0; i < map->group_count; i++) {
         all_classed = all_classed && map->groups[i].class_k > 0;
         if (map->groups[i].class_k > 0) {
             on_class(layout, (struct layout_class){ map->groups[i].class_k, map->groups[i].class_m, map->groups[i].medium });
         }
     }
-    struct layout_class standard; /* it has no groups yet if --erasure has changed */
-    const enum errc rc = class_code_standard(server, &standard, e);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
     on_class(layout, standard);
-    return all_classed ? ERRC_OK : class_codes_walk(server, on_class, layout, e);
+    /* Once the default can change, a bucket may have an earlier one, for which there were never enough disks. */
+    return all_classed && layout->level < LEVEL_MACHINES ? ERRC_OK : class_codes_walk(server, on_class, layout, e);
 }
 
 enum errc cluster_layout_init(struct cluster_layout *layout, struct server *server, const struct meta_cluster_reply *map, struct error *e)
@@ -351,7 +352,7 @@ enum errc cluster_layout_settle(struct server *server, const struct meta_cluster
         rc = plan_and_put(server, &layout, NULL, ret_changed, e);
     }
     if (rc == ERRC_OK && !class_has_groups(&layout, layout.classes[0])) {
-        LOG_WARN(log_event("too_few_disks"), log_u64("k", server->context.class_k), log_u64("m", server->context.class_m),
+        LOG_WARN(log_event("too_few_disks"), log_u64("k", layout.classes[0].k), log_u64("m", layout.classes[0].m),
                  log_text("note", "there are too few disks for the erasure scheme of new buckets: add disks to allow writes"));
     }
     cluster_layout_done(&layout);

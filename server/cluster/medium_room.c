@@ -91,3 +91,17 @@ enum errc medium_room_check(const struct meta_cluster_reply *map, struct layout_
     mem_free(room.places);
     return rc;
 }
+
+bool medium_room_best_scheme(const struct meta_cluster_reply *map, uint8_t medium, struct layout_class *ret)
+{
+    const struct layout_class schemes[] = { { 4, 2, medium }, { 3, 2, medium }, { 2, 2, medium }, { 2, 1, medium }, { 1, 1, medium } };
+    const struct room room = room_of(map);
+    bool is_found = false;
+    for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]) && !is_found; i++) {
+        *ret = schemes[i];
+        is_found = domains_count(&room, SPREAD_NODE, medium, ret->m).shards >= (unsigned)ret->k + ret->m;
+    }
+    mem_free(room.disks);
+    mem_free(room.places);
+    return is_found;
+}

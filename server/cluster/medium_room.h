@@ -12,5 +12,7 @@ unsigned medium_room_disks(const struct meta_cluster_reply *map, uint8_t medium)
  * would on all disks. The error is CONFLICT, with the counts. A class without a medium always passes.
  */
 MUST_CHECK enum errc medium_room_check(const struct meta_cluster_reply *map, struct layout_class class, bool may_crowd, struct error *e);
+/* The widest of 4+2, 3+2, 2+2, 2+1 and 1+1 that survives the loss of any one storage node. False if fewer than two nodes have disks. */
+bool medium_room_best_scheme(const struct meta_cluster_reply *map, uint8_t medium, struct layout_class *ret);
 
 #endif

@@ -95,7 +95,7 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
               "buckets",
       .otherwise = "depends on the number of directories",
       .more = "The defaults for one to five directories are 1+0, 1+1, 2+1, 2+2 and 3+2. Six or more use 4+2, and twelve or more use "
-              "8+4.",
+              "8+4. While this option is not set, 'cairn class set STANDARD K+M' changes the scheme without a restart.",
       .example = "4+2" },
     { "erasure", "K+M", OPTION_CODE, .commands = SERVER_CLUSTER_INIT,
       .help = "K data and M parity shards of new buckets; any M disks may be lost", .otherwise = "4+2", .example = "4+2" },

@@ -13,6 +13,7 @@
 #include "gateway/s3/s3_time.h"
 #include "server/fsck/salvage_parts.h"
 #include "server/server.h"
+#include "service/default_scheme.h"
 
 #include <stdio.h>
 
@@ -31,8 +32,7 @@ static enum errc bucket_ask(struct salvage_walk *walk, const struct meta_query *
     struct server *server = walk->server;
     META_CALL(call);
     enum errc rc = meta_call_query(&server->context, &call, query, walk->e);
-    *ret = (struct salvage_bucket){ .exists = rc == ERRC_OK && call.op.buckets.count == 1,
-                                    .record = { .class_k = server->context.class_k, .class_m = server->context.class_m } };
+    *ret = (struct salvage_bucket){ .exists = rc == ERRC_OK && call.op.buckets.count == 1 };
     *ret_is_roots = ret->exists && slice_equal(call.op.buckets.buckets[0].owner, server->context.root->account.canonical_id);
     if (ret->exists) {
         ret->record = call.op.buckets.buckets[0];
@@ -41,7 +41,7 @@ static enum errc bucket_ask(struct salvage_walk *walk, const struct meta_query *
     } else {
         (void)snprintf(ret->name, sizeof(ret->name), "unknown-bucket-%llu", (unsigned long long)query->bucket_id);
     }
-    return rc;
+    return rc == ERRC_OK && !ret->exists ? default_scheme_assign(&server->context, &ret->record, walk->e) : rc;
 }
 
 enum errc salvage_bucket_find(struct salvage_walk *walk, uint64_t id, struct salvage_bucket *ret)
@@ -68,18 +68,19 @@ static enum errc propose(struct salvage_walk *walk, const struct meta_command *c
 static enum errc aside_bucket_try(struct salvage_walk *walk, uint8_t *ret_outcome)
 {
     struct server *server = walk->server;
-    const struct meta_command command = {
+    struct meta_command command = {
         .type = META_CMD_BUCKET_CREATE,
         .bucket_create.bucket = { .name = slice_str(walk->aside_name),
                                   .owner = server->context.root->account.canonical_id,
                                   .region = server->s3.config.region,
-                                  .created_ms = env_wall_ms(server->env),
-                                  .class_k = server->context.class_k,
-                                  .class_m = server->context.class_m },
+                                  .created_ms = env_wall_ms(server->env) },
     };
     struct salvage_bucket found = { .exists = false };
     bool is_roots = false;
-    enum errc rc = propose(walk, &command, ret_outcome);
+    enum errc rc = default_scheme_assign(&server->context, &command.bucket_create.bucket, walk->e);
+    if (rc == ERRC_OK) {
+        rc = propose(walk, &command, ret_outcome);
+    }
     if (rc == ERRC_OK) {
         rc = bucket_ask(walk, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = slice_str(walk->aside_name) }, &found, &is_roots);
     }

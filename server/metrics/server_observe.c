@@ -21,6 +21,7 @@
 #include "server/metrics/quota_watch.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
+#include "service/default_scheme.h"
 
 #include <stddef.h>
 #include <stdio.h>
@@ -113,15 +114,15 @@ static enum errc placement_try(struct server *server, uint8_t k, uint8_t m, uint
 static void refusals_write(struct server *server, const struct storage_classes *list, struct enc *text)
 {
     uint64_t refused[MEDIUM_COUNT] = { 0 };
+    const struct erasure_scheme scheme = default_scheme_last_seen(&server->context);
     refused[list->standard_medium] =
-        list->standard_medium != MEDIUM_ANY &&
-        placement_try(server, server->context.class_k, server->context.class_m, list->standard_medium) != ERRC_OK;
+        list->standard_medium != MEDIUM_ANY && placement_try(server, scheme.k, scheme.m, list->standard_medium) != ERRC_OK;
     for (unsigned i = 0; i < list->count; i++) {
         const struct storage_class *class = &list->classes[i];
         refused[class->medium] |= class->medium != MEDIUM_ANY && placement_try(server, class->k, class->m, class->medium) != ERRC_OK;
     }
     single(text, "cairn_writes_refused", "gauge", "1 while new objects cannot be stored.",
-           server_writes_refused(server, list->standard_medium) != NULL);
+           server_writes_refused(server, (struct layout_class){ scheme.k, scheme.m, list->standard_medium }) != NULL);
     by_medium(text, "cairn_medium_writes_refused", "gauge", "1 while a class that asks for the medium cannot store new objects.", refused);
 }
 
@@ -402,9 +403,9 @@ static const char *metadata_refusal(struct server *server)
                                    : "the disks are full: delete objects, or add disks";
 }
 
-const char *server_writes_refused(struct server *server, uint8_t standard_medium)
+const char *server_writes_refused(struct server *server, struct layout_class standard)
 {
-    switch (placement_try(server, server->context.class_k, server->context.class_m, standard_medium)) {
+    switch (placement_try(server, standard.k, standard.m, standard.medium)) {
     case ERRC_OK:
         return metadata_refusal(server);
     case ERRC_NO_SPACE:

@@ -11,6 +11,7 @@
 #include "server/minio/minio_metrics.h"
 #include "server/minio/minio_token.h"
 #include "server/server.h"
+#include "service/default_scheme.h"
 
 #include <stdatomic.h>
 #include <string.h>
@@ -106,7 +107,8 @@ static bool writes_find_disks(struct server *server, uint8_t medium)
 {
     struct extent_id id;
     struct cluster_map_placement placement;
-    uint8_t k = server->context.class_k, m = server->context.class_m;
+    const struct erasure_scheme scheme = default_scheme_last_seen(&server->context);
+    uint8_t k = scheme.k, m = scheme.m;
     env_random(server->env, id.bytes, sizeof(id.bytes));
     return server_ready(server) && cluster_map_place(server->map, id, k, m, (uint8_t)(k + m), medium, NULL, 0, &placement) == ERRC_OK;
 }
@@ -304,6 +306,28 @@ static void on_classes(struct meta_op *op)
     question_end(call, is_answered);
 }
 
+static void setting_ask(struct door_call *call, const char *name, void (*done)(struct meta_op *op))
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(name) };
+    meta_op_init(&call->op, call->http->executor, &call->arena, done, call);
+    meta_query(&call->door->server->meta, &call->op, &query);
+}
+
+static void on_scheme(struct meta_op *op)
+{
+    struct door_call *call = op->data;
+    const bool goes_on = op->status == ERRC_OK && !call->settled;
+    if (goes_on) {
+        default_scheme_remember(&call->door->server->context, &op->setting);
+    }
+    meta_op_release(op);
+    if (!goes_on) {
+        question_end(call, false);
+        return;
+    }
+    setting_ask(call, STORAGE_CLASSES_SETTING, on_classes);
+}
+
 static void on_answer(struct meta_op *op)
 {
     struct door_call *call = op->data;
@@ -318,13 +342,12 @@ static void on_answer(struct meta_op *op)
                 "/minio/health and /minio/v2/metrics now refer to objects in this bucket: use /readyz and /metrics on the admin port"));
     }
     meta_op_release(op);
-    if (!known || there || call->settled || call->path->answer != cluster) {
+    const bool needs_scheme = call->path->answer == cluster || call->path->write == minio_metrics_of_cluster;
+    if (!known || there || call->settled || !needs_scheme) {
         question_end(call, known);
         return;
     }
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(STORAGE_CLASSES_SETTING) };
-    meta_op_init(&call->op, call->http->executor, &call->arena, on_classes, call);
-    meta_query(&door->server->meta, &call->op, &query);
+    setting_ask(call, SCHEME_SETTING, on_scheme);
 }
 
 static void ask(struct minio_door *door, struct http_request *http, const struct door_path *path)

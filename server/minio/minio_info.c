@@ -4,6 +4,7 @@
 #include "server/cluster/roles/server_node.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
+#include "service/default_scheme.h"
 #include "service/json_set.h"
 
 #include <signal.h>
@@ -51,15 +52,15 @@ static json_t *server_entry(json_t *servers, json_t *by_id, const struct meta_cl
     return entry;
 }
 
-static void backend_set(struct server *server, json_t *json, unsigned online, unsigned offline)
+static void backend_set(struct erasure_scheme scheme, json_t *json, unsigned online, unsigned offline)
 {
-    json_t *backend = json_pack("{s:s,s:i,s:i,s:i,s:i,s:[i],s:[i]}", "backendType", "Erasure", "onlineDisks", (int)online, "offlineDisks",
-                                (int)offline, "standardSCParity", server->context.class_m, "rrSCParity", server->context.class_m,
-                                "totalSets", 1, "totalDrivesPerSet", server->context.class_k + server->context.class_m);
+    json_t *backend =
+        json_pack("{s:s,s:i,s:i,s:i,s:i,s:[i],s:[i]}", "backendType", "Erasure", "onlineDisks", (int)online, "offlineDisks", (int)offline,
+                  "standardSCParity", scheme.m, "rrSCParity", scheme.m, "totalSets", 1, "totalDrivesPerSet", scheme.k + scheme.m);
     (void)json_object_set_new(json, "backend", backend);
 }
 
-static void disks_set(struct server *server, const struct meta_cluster_reply *map, json_t *json)
+static void disks_set(struct server *server, const struct meta_cluster_reply *map, struct erasure_scheme scheme, json_t *json)
 {
     unsigned count;
     struct cluster_map_disk *disks = cluster_map_disks_copy(server->map, &count);
@@ -80,7 +81,7 @@ static void disks_set(struct server *server, const struct meta_cluster_reply *ma
     }
     mem_free(disks);
     (void)json_object_set_new(json, "servers", servers);
-    backend_set(server, json, online, offline);
+    backend_set(scheme, json, online, offline);
 }
 
 static void counts_set(const struct meta_status *status, json_t *json)
@@ -104,8 +105,12 @@ unsigned minio_info(struct minio_request *request, json_t **ret_json)
         counts_set(&call.op.service_status, json);
         rc = meta_call_map(&server->context, &call, &request->e);
     }
+    struct erasure_scheme scheme;
     if (rc == ERRC_OK) {
-        disks_set(server, &call.op.cluster, json);
+        rc = default_scheme_read(&server->context, &scheme, &request->e);
+    }
+    if (rc == ERRC_OK) {
+        disks_set(server, &call.op.cluster, scheme, json);
     }
     *ret_json = json;
     return rc == ERRC_OK ? 200 : 503;

@@ -8,6 +8,7 @@
 #include "server/cluster/roles/server_node.h"
 #include "server/metrics/server_observe.h"
 #include "server/server.h"
+#include "service/default_scheme.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -58,7 +59,8 @@ static struct disks disks_count(struct server *server)
 static void disks_write(struct server *server, struct enc *text)
 {
     struct disks disks = disks_count(server);
-    unsigned k = server->context.class_k, shards = k + server->context.class_m;
+    const struct erasure_scheme scheme = default_scheme_last_seen(&server->context);
+    unsigned k = scheme.k, shards = k + scheme.m;
     single(text, "minio_cluster_nodes_online_total", "Processes with disks in service.", disks.nodes_online);
     single(text, "minio_cluster_nodes_offline_total", "Processes with disks, of which none is in service.",
            disks.nodes - disks.nodes_online);

@@ -10,6 +10,7 @@
 #include "server/config/default_things.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
+#include "service/default_scheme.h"
 
 #include <string.h>
 
@@ -64,18 +65,20 @@ static enum errc bucket_propose(struct server *server, const struct default_buck
                                 uint32_t document_count, struct error *e)
 {
     META_CALL(call);
-    const struct meta_command command = {
+    struct meta_command command = {
         .type = META_CMD_BUCKET_CREATE,
         .bucket_create = { .bucket = { .name = slice_str(bucket->name),
                                        .owner = server->context.root->account.canonical_id,
                                        .region = server->s3.config.region,
-                                       .created_ms = env_wall_ms(server->env),
-                                       .class_k = server->context.class_k,
-                                       .class_m = server->context.class_m },
+                                       .created_ms = env_wall_ms(server->env) },
                            .document_count = document_count,
                            .documents = documents },
     };
-    enum errc rc = meta_call_propose(&server->context, &call, &command, e);
+    enum errc rc = default_scheme_assign(&server->context, &command.bucket_create.bucket, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    rc = meta_call_propose(&server->context, &call, &command, e);
     if (rc == ERRC_OK && call.op.result.outcome == META_OK) {
         LOG_INFO(log_event("default_bucket_made"), log_text("bucket", bucket->name));
     } else if (rc == ERRC_NO_SPACE) { /* a full store must still start, in order to delete */

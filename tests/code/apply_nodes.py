@@ -191,6 +191,16 @@ def nothing_is_lost(place):
     print(f"   {len(load.written)} objects written, {load.failed} writes failed, longest gap {load.gap_s:.1f} s (0.2 s between writes)")
 
 
+def changes_the_default_scheme(place):
+    def with_scheme(scheme):
+        return f"erasure: {scheme}\n" + "".join(line for line in SHRUNK.splitlines(True) if not line.startswith("erasure:"))
+    before = place.cli("status")["erasure"]
+    true("needs 20 disks" in place.apply(with_scheme("16+4"), "--yes", status=1), "a scheme that does not fit is refused")
+    for scheme in ("1+2", before):
+        place.apply(with_scheme(scheme), "--yes")
+        equal(place.cli("status")["erasure"], scheme)
+
+
 def knows_other_clusters(place):
     true("was removed" in place.apply(SHRUNK.replace(M4, M4 + M3), "--yes", status=2), "a machine that comes back with its old files")
     true("cannot be changed" in place.apply(SHRUNK.replace("10.0.0.2", "10.0.0.3"), "--yes", status=2), "a name with another address")
@@ -229,7 +239,7 @@ def main():
     counter, places = Counter("apply_nodes"), []
     if counter.case("machines", lambda: places.append(prepare())):
         for case in (refuses_what_cannot_be, goes_on_after_a_kill, no_secret_on_a_command_line, grows, shrinks_only_when_told,
-                     nothing_is_lost, knows_other_clusters, goes_on_between_init_and_start):
+                     nothing_is_lost, changes_the_default_scheme, knows_other_clusters, goes_on_between_init_and_start):
             if not counter.case(case.__name__, case, places[0]):
                 break  # each stands on the one before
         places[0].machines.remove()

@@ -326,6 +326,11 @@ def disks_and_classes_get_a_medium(world):
     page.get_by_label("Medium").select_option("hdd")
     page.get_by_role("button", name="Save class").click()
     expect(page.get_by_role("row", name="COLD")).to_contain_text("HDD")
+    page.get_by_role("button", name="Actions for STANDARD").click()
+    page.get_by_role("menuitem", name="Edit").click()
+    page.get_by_label("Erasure scheme").fill("2+2")
+    page.get_by_role("button", name="Save class").click()
+    expect(page.get_by_role("row", name="STANDARD")).to_contain_text("2+2")
 
 
 if __name__ == "__main__":

@@ -139,8 +139,7 @@ def several(cluster):
 
 def refusals(cluster):
     has(cluster.cli("class", "set", "HUGE", "12+4", status=1), ["16 disks", "12+4"], "more disks than there are")
-    has(cluster.cli("class", "set", "STANDARD", "2+1", status=1), "cairn bucket class", "STANDARD")
-    has(cluster.cli("class", "set", "STANDARD", "2+1", status=1), "bucket's own", "the class of all")
+    has(cluster.cli("class", "set", "STANDARD", "12+4", status=1), ["16 disks", "12+4"], "a default that does not fit")
     has(cluster.cli("class", "set", "small", "2+1", status=1), "A-Z", "small letters")
     has(cluster.cli("class", "set", "X", "2+0", status=1), "redundancy", "no parity")
     has(cluster.cli("class", "set", "X", "1+0", status=1), "parity", "one copy")

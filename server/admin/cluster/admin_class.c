@@ -14,14 +14,17 @@
 #include "server/admin/cluster/tier_view.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/keys/dir_keys.h"
 #include "server/cluster/medium_room.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
+#include "service/default_scheme.h"
 
 #include <string.h>
 
 #define CODE_TEXT_BYTES 8
 #define STANDARD "STANDARD"
+#define NEEDS_PARITY    "a class needs at least one parity shard, to survive the loss of a disk"
 
 static void code_text(uint8_t k, uint8_t m, char text[CODE_TEXT_BYTES])
 {
@@ -97,11 +100,12 @@ unsigned admin_classes(const struct admin_query *query, json_t **ret_json, struc
 {
     struct server *server = query->server;
     struct storage_classes list;
-    if (class_list_get(server, &list, e) != ERRC_OK) {
+    struct erasure_scheme scheme;
+    if (class_list_get(server, &list, e) != ERRC_OK || default_scheme_read(query->process, &scheme, e) != ERRC_OK) {
         return 503;
     }
     json_t *classes = json_array();
-    (void)json_array_append_new(classes, class_json(STANDARD, server->context.class_k, server->context.class_m, list.standard_medium));
+    (void)json_array_append_new(classes, class_json(STANDARD, scheme.k, scheme.m, list.standard_medium));
     for (unsigned i = 0; i < list.count; i++) {
         if (!storage_class_is_remote(&list.classes[i])) {
             (void)json_array_append_new(classes,
@@ -135,9 +139,23 @@ static unsigned class_read(const struct admin_query *query, const struct storage
         return 400;
     }
     if (ret->m == 0) {
-        return server_fail(e, 400, "a class needs at least one parity shard, to survive the loss of a disk");
+        return server_fail(e, 400, NEEDS_PARITY);
     }
     return class_medium_read(query, "any", &ret->medium, e);
+}
+
+/* Groups alone prove nothing: they outlive the disks that they were planned for. */
+static unsigned class_prepare(const struct admin_query *query, const struct meta_cluster_reply *map, struct layout_class class,
+                              struct error *e)
+{
+    if (medium_room_check(map, class, json_is_true(json_object_get(query->body, "force")), e) != ERRC_OK) {
+        return 409;
+    }
+    const unsigned width = (unsigned)class.k + class.m, count = medium_room_disks(map, MEDIUM_ANY);
+    if (count < width && json_object_get(query->body, "erasure") != NULL) {
+        return identity_fail(e, 409, "%u+%u needs %u disks that accept writes, and the store has %u", class.k, class.m, width, count);
+    }
+    return class_groups_make(query->server, class, e);
 }
 
 static unsigned named_set(const struct admin_query *query, const struct meta_cluster_reply *map, struct layout_class *class,
@@ -165,22 +183,65 @@ static unsigned named_set(const struct admin_query *query, const struct meta_clu
     if (storage_classes_set(&list, slice_str(name), class->k, class->m, class->medium) != ERRC_OK) {
         return server_fail(e, 409, "there are 16 storage classes already: remove one");
     }
-    if (medium_room_check(map, *class, json_is_true(json_object_get(query->body, "force")), e) != ERRC_OK) {
-        return 409;
-    }
-    status = class_groups_make(query->server, *class, e);
+    status = class_prepare(query, map, *class, e);
     return status == 200 ? admin_class_list_put(query->server, &list, e) : status;
+}
+
+static unsigned standard_read(const struct admin_query *query, struct layout_class *class, struct error *e)
+{
+    const bool has_scheme = json_object_get(query->body, "erasure") != NULL;
+    if (!has_scheme && json_object_get(query->body, "medium") == NULL) {
+        return server_fail(e, 400, "STANDARD takes an erasure scheme K+M, a medium, or both");
+    }
+    if (has_scheme && storage_class_code_parse(identity_body_text(query, "erasure"), &class->k, &class->m, e) != ERRC_OK) {
+        return 400;
+    }
+    return class_medium_read(query, "any", &class->medium, e);
+}
+
+static unsigned scheme_prepare(const struct admin_query *query, const struct meta_cluster_reply *map, struct layout_class class,
+                               struct error *e)
+{
+    if (class.m == 0) {
+        return server_fail(e, 400, NEEDS_PARITY);
+    }
+    if (query->server->options.has_erasure) {
+        return server_fail(e, 409,
+                           "this server runs with --erasure or MINIO_STORAGE_CLASS_STANDARD, which would undo the change at its next "
+                           "start: change or remove that option, and restart it");
+    }
+    /* Older processes read the scheme only when they start. */
+    const enum errc rc = service_level_check(query->process, "changes of the default scheme", LEVEL_MACHINES, e);
+    return rc == ERRC_OK ? class_prepare(query, map, class, e) : http_status_of(rc);
+}
+
+static unsigned scheme_store(struct server *server, struct layout_class class, struct error *e)
+{
+    const uint8_t value[] = { class.k, class.m };
+    enum errc rc = meta_setting_write(&server->context, SCHEME_SETTING, slice_of(value, sizeof(value)), e);
+    if (rc == ERRC_OK && server->cluster == NULL) { /* the number of key shares that a start needs depends on k */
+        rc = dir_keys_settle(server, e);
+    }
+    return http_status_of(rc);
 }
 
 static unsigned standard_set(const struct admin_query *query, const struct meta_cluster_reply *map, struct layout_class *class,
                              struct error *e)
 {
-    if (json_object_get(query->body, "erasure") != NULL || json_object_get(query->body, "medium") == NULL) {
-        return server_fail(e, 400, "STANDARD takes only --medium, and uses each bucket's own erasure scheme: see 'cairn bucket class'");
+    struct layout_class old;
+    if (class_code_standard(query->server, &old, e) != ERRC_OK) {
+        return 503;
     }
-    *class = (struct layout_class){ query->process->class_k, query->process->class_m, MEDIUM_ANY };
-    const unsigned status = class_medium_read(query, "any", &class->medium, e);
-    return status == 200 ? class_medium_set_standard(query, map, class->medium, e) : status;
+    *class = old;
+    unsigned status = standard_read(query, class, e);
+    const bool changes_scheme = class->k != old.k || class->m != old.m;
+    if (status == 200 && json_object_get(query->body, "erasure") != NULL) {
+        status = changes_scheme ? scheme_prepare(query, map, *class, e) : class_prepare(query, map, *class, e);
+    }
+    if (status == 200 && json_object_get(query->body, "medium") != NULL) {
+        status = class_medium_set_standard(query, map, *class, e);
+    }
+    return status == 200 && changes_scheme ? scheme_store(query->server, *class, e) : status;
 }
 
 static unsigned class_set(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json, struct error *e)
@@ -241,8 +302,9 @@ unsigned admin_bucket_class(const struct admin_query *query, json_t **ret_json, 
     const char *bucket = identity_body_text(query, "bucket");
     const char *name = identity_body_text(query, "class");
     struct storage_classes list;
+    struct erasure_scheme scheme;
     uint8_t outcome;
-    if (class_list_get(server, &list, e) != ERRC_OK) {
+    if (class_list_get(server, &list, e) != ERRC_OK || default_scheme_read(query->process, &scheme, e) != ERRC_OK) {
         return 503;
     }
     const struct storage_class *class = storage_classes_find(&list, slice_str(name));
@@ -253,8 +315,7 @@ unsigned admin_bucket_class(const struct admin_query *query, json_t **ret_json, 
         return server_fail(e, 409, "uploads cannot go to a remote class: move objects there with a lifecycle transition");
     }
     struct meta_command command = { .type = META_CMD_BUCKET_CLASS,
-                                    .bucket_class = { slice_str(bucket), server->context.class_k, server->context.class_m,
-                                                      list.standard_medium, false } };
+                                    .bucket_class = { slice_str(bucket), scheme.k, scheme.m, list.standard_medium, false } };
     if (class != NULL) {
         command.bucket_class.class_k = class->k;
         command.bucket_class.class_m = class->m;

@@ -235,19 +235,16 @@ static const char *state_text(const struct strength *strength, uint64_t degraded
 }
 
 static void status_fill(struct server *server, const struct meta_status *status, const struct strength *strength,
-                        json_t *json)
+                        struct layout_class standard, json_t *json)
 {
     struct voter_status voter;
     char code[16];
     voter_status(server->voter, &voter);
     /* The contract of issue and README: 0 only when every extent is whole and every mirror is current. */
     uint64_t degraded = strength->stripes - strength->stripes_full + voter.replicas_behind;
-    (void)snprintf(code, sizeof(code), "%u+%u", server->context.class_k, server->context.class_m);
+    (void)snprintf(code, sizeof(code), "%u+%u", standard.k, standard.m);
     unsigned doubts = disk_logs_doubts(server->proof.disk_logs, NULL);
-    struct layout_class standard;
-    struct error e = ERROR_INIT;
-    const uint8_t medium = class_code_standard(server, &standard, &e) == ERRC_OK ? standard.medium : MEDIUM_ANY;
-    const char *refused = server_writes_refused(server, medium);
+    const char *refused = server_writes_refused(server, standard);
     (void)json_object_set_new(json, "state", json_string(state_text(strength, degraded + doubts + (refused != NULL ? 1 : 0))));
     (void)json_object_set_new(json, "writes_refused", refused != NULL ? json_string(refused) : json_null());
     (void)json_object_set_new(json, "version", json_string(CAIRN_VERSION));
@@ -282,8 +279,12 @@ static unsigned status_report(const struct admin_query *query, json_t **ret_json
     enum errc rc = meta_call_query(&server->context, &call, &ask, e);
     struct strength strength;
     rc = rc == ERRC_OK ? strength_count(server, &strength, e) : rc;
+    struct layout_class standard;
     if (rc == ERRC_OK) {
-        status_fill(server, &call.op.service_status, &strength, json);
+        rc = class_code_standard(server, &standard, e);
+    }
+    if (rc == ERRC_OK) {
+        status_fill(server, &call.op.service_status, &strength, standard, json);
     }
     if (rc == ERRC_OK) {
         rc = disks_json(query, json, json, e);

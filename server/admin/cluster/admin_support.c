@@ -4,6 +4,7 @@
 #include "server/admin/admin_api.h"
 #include "server/cluster/cluster.h"
 #include "server/server.h"
+#include "service/default_scheme.h"
 #include "service/json_set.h"
 
 #include <stdio.h>
@@ -40,9 +41,10 @@ unsigned admin_config(const struct admin_query *query, json_t **ret_json, struct
     const struct server_options *options = &server->options;
     json_t *json = json_object();
     json_t *join = json_array();
+    const struct erasure_scheme scheme = default_scheme_last_seen(&server->context);
     char code[16];
     (void)e;
-    (void)snprintf(code, sizeof(code), "%u+%u", server->context.class_k, server->context.class_m);
+    (void)snprintf(code, sizeof(code), "%u+%u", scheme.k, scheme.m);
     text_set(json, "version", CAIRN_VERSION);
     text_set(json, "role", server_command_name(options->command));
     json_id_set(json, "cluster_id", server->dirs.cluster.bytes);

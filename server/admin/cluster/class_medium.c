@@ -14,7 +14,7 @@
 struct standard_change {
     const struct admin_query *query;
     const struct meta_cluster_reply *map;
-    uint8_t medium;
+    struct layout_class standard;
     struct code_set codes;
     unsigned changes;
 };
@@ -54,7 +54,7 @@ unsigned class_groups_make(struct server *server, struct layout_class class, str
 
 static unsigned code_check(struct standard_change *change, uint8_t k, uint8_t m, struct error *e)
 {
-    const struct layout_class code = { k, m, change->medium };
+    const struct layout_class code = { k, m, change->standard.medium };
     const bool is_forced = json_is_true(json_object_get(change->query->body, "force"));
     return !code_set_add(&change->codes, code) || medium_room_check(change->map, code, is_forced, e) == ERRC_OK ? 200 : 409;
 }
@@ -70,8 +70,9 @@ static unsigned bucket_check(struct standard_change *change, const struct meta_b
 
 static unsigned bucket_change(struct standard_change *change, const struct meta_bucket *bucket, struct error *e)
 {
-    const struct meta_command command = { .type = META_CMD_BUCKET_CLASS,
-                                          .bucket_class = { bucket->name, bucket->class_k, bucket->class_m, change->medium, false } };
+    const struct meta_command command = {
+        .type = META_CMD_BUCKET_CLASS, .bucket_class = { bucket->name, bucket->class_k, bucket->class_m, change->standard.medium, false }
+    };
     uint8_t outcome;
     if (meta_call_outcome(change->query->process, &command, &outcome, e) != ERRC_OK) {
         return 503;
@@ -95,7 +96,7 @@ static unsigned buckets_visit(struct standard_change *change,
     unsigned status = 200;
     while (status == 200 && meta_pages_next(change->query->process, &pages, e)) {
         for (uint32_t i = 0; i < page->count && status == 200; i++) {
-            if (!page->buckets[i].has_own_medium && page->buckets[i].class_medium != change->medium) {
+            if (!page->buckets[i].has_own_medium && page->buckets[i].class_medium != change->standard.medium) {
                 status = visit(change, &page->buckets[i], e);
             }
         }
@@ -106,7 +107,7 @@ static unsigned buckets_visit(struct standard_change *change,
 static unsigned buckets_follow(struct standard_change *change, struct error *e)
 {
     const unsigned prepared = change->codes.count;
-    unsigned status = code_check(change, change->query->process->class_k, change->query->process->class_m, e);
+    unsigned status = code_check(change, change->standard.k, change->standard.m, e);
     if (status == 200) {
         status = buckets_visit(change, bucket_check, e);
     }
@@ -117,9 +118,10 @@ static unsigned buckets_follow(struct standard_change *change, struct error *e)
 }
 
 /* The list changes after the buckets, so that an interrupted command does not look finished. A second pass finds new buckets. */
-unsigned class_medium_set_standard(const struct admin_query *query, const struct meta_cluster_reply *map, uint8_t medium, struct error *e)
+unsigned class_medium_set_standard(const struct admin_query *query, const struct meta_cluster_reply *map, struct layout_class standard,
+                                   struct error *e)
 {
-    struct standard_change change = { .query = query, .map = map, .medium = medium };
+    struct standard_change change = { .query = query, .map = map, .standard = standard };
     struct storage_classes list;
     unsigned status = buckets_follow(&change, e);
     if (status != 200) {
@@ -128,7 +130,7 @@ unsigned class_medium_set_standard(const struct admin_query *query, const struct
     if (class_list_get(query->server, &list, e) != ERRC_OK) {
         return 503;
     }
-    list.standard_medium = medium;
+    list.standard_medium = standard.medium;
     status = admin_class_list_put(query->server, &list, e);
     return status == 200 ? buckets_follow(&change, e) : status;
 }

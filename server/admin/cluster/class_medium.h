@@ -15,6 +15,7 @@ unsigned class_medium_read(const struct admin_query *query, const char *none, ui
 /* Gives the class placement groups, and waits until this process's map has them. */
 unsigned class_groups_make(struct server *server, struct layout_class class, struct error *e);
 /* With many buckets, it has the command repeated. */
-unsigned class_medium_set_standard(const struct admin_query *query, const struct meta_cluster_reply *map, uint8_t medium, struct error *e);
+unsigned class_medium_set_standard(const struct admin_query *query, const struct meta_cluster_reply *map, struct layout_class standard,
+                                   struct error *e);
 
 #endif

@@ -1,6 +1,7 @@
 #include "server/admin/cluster/status_advice.h"
 
 #include "common/base/mem.h"
+#include "server/admin/cluster/status_scheme.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_limits.h"
 
@@ -373,6 +374,7 @@ static json_t *shortened(json_t *list)
 void status_advice_add(json_t *status)
 {
     const struct advice advice = { status, json_array(), json_array(), json_is_object(json_object_get(status, "links")) };
+    status_scheme_advise(status, advice.problems);
     service_advise(&advice);
     redundancy_advise(&advice);
     limits_advise(&advice);

@@ -1,5 +1,6 @@
 #include "server/admin/cluster/status_facts.h"
 
+#include "server/admin/cluster/status_scheme.h"
 #include "server/admin/security/admin_recovery.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
@@ -95,6 +96,7 @@ static void codes_add(struct server *server, const struct meta_cluster_reply *ma
     json_medium_set(status, class_code_standard(server, &standard, &e) == ERRC_OK ? standard.medium : MEDIUM_ANY);
     (void)json_object_set_new(status, "code_unwritable", json_null());
     (void)json_object_set_new(status, "media_troubled", troubled);
+    status_scheme_add(server, map, standard, status);
     suspects_find(server, map, standard, &suspects);
     for (unsigned i = 0; i < suspects.count; i++) {
         const struct layout_class code = suspects.at[i];

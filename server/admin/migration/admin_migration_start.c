@@ -6,6 +6,7 @@
 #include "server/admin/migration/migration_jobs.h"
 #include "server/admin/migration/report_place.h"
 #include "server/server.h"
+#include "service/default_scheme.h"
 
 struct start {
     struct server *server;
@@ -111,14 +112,15 @@ static unsigned bucket_make(struct start *start, struct error *e)
 {
     const struct service_context *process = &start->server->context;
     struct carried_settings *settings = &start->plan.settings;
-    const struct meta_bucket bucket = { .name = slice_str(start->plan.bucket),
-                                        .owner = slice_str(start->plan.owner),
-                                        .region = slice_str(process->region),
-                                        .created_ms = env_wall_ms(process->env),
-                                        .versioning = settings->versioning,
-                                        .lock = settings->lock,
-                                        .class_k = process->class_k,
-                                        .class_m = process->class_m };
+    struct meta_bucket bucket = { .name = slice_str(start->plan.bucket),
+                                  .owner = slice_str(start->plan.owner),
+                                  .region = slice_str(process->region),
+                                  .created_ms = env_wall_ms(process->env),
+                                  .versioning = settings->versioning,
+                                  .lock = settings->lock };
+    if (default_scheme_assign(process, &bucket, e) != ERRC_OK) {
+        return 503;
+    }
     struct enc record = ENC_INIT;
     uint8_t outcome;
     record_write(start, bucket.created_ms, &record);

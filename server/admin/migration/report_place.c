@@ -6,6 +6,7 @@
 #include "identity/store/users_change.h"
 #include "jobs/own_object.h"
 #include "server/server.h"
+#include "service/default_scheme.h"
 
 #define SUFFIX_BYTES 4 /* of the cluster's id, so that the name differs from that in a source which is a Cairn too */
 
@@ -42,15 +43,14 @@ unsigned report_place_read(struct server *server, json_t *report, struct job_pla
 /* Also succeeds if the bucket exists or was refused, so the caller has to look at it. */
 static enum errc bucket_propose(const struct service_context *process, const char *name, struct error *e)
 {
-    const struct meta_command command = { .type = META_CMD_BUCKET_CREATE,
-                                          .bucket_create.bucket = { .name = slice_str(name),
-                                                                    .owner = process->root->account.canonical_id,
-                                                                    .region = slice_str(process->region),
-                                                                    .created_ms = env_wall_ms(process->env),
-                                                                    .class_k = process->class_k,
-                                                                    .class_m = process->class_m } };
+    struct meta_command command = { .type = META_CMD_BUCKET_CREATE,
+                                    .bucket_create.bucket = { .name = slice_str(name),
+                                                              .owner = process->root->account.canonical_id,
+                                                              .region = slice_str(process->region),
+                                                              .created_ms = env_wall_ms(process->env) } };
     uint8_t outcome;
-    return meta_call_outcome(process, &command, &outcome, e);
+    const enum errc rc = default_scheme_assign(process, &command.bucket_create.bucket, e);
+    return rc == ERRC_OK ? meta_call_outcome(process, &command, &outcome, e) : rc;
 }
 
 static unsigned default_place_make(const struct migration_view *view, char name[BUCKET_NAME_BYTES_MAX + 1], struct job_place *ret,

@@ -5,6 +5,7 @@
 #include "server/cluster/keys/key_keeper.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
+#include "service/default_scheme.h"
 #include "service/json_setting.h"
 #include "storage-node/superblock.h"
 
@@ -181,8 +182,7 @@ static enum errc holders_settle(struct server *server, struct key_holders *holde
     struct key_keeper *keeper = server->keeper;
     struct key_plan plan = { .key = keeper->has_key ? &keeper->key : NULL,
                              .is_whole = holders->count == keeper->disk_count,
-                             .threshold =
-                                 dir_keys_threshold(server->context.class_k, keeper->parity_max, keeper->disk_count, holders->count),
+                             .threshold = dir_keys_threshold(keeper->data_shards, keeper->parity_max, keeper->disk_count, holders->count),
                              .rotates = rotates };
     if (holders->count == 1 && !plan.is_whole && keeper->has_settled) {
         plan.threshold = 0;
@@ -228,15 +228,21 @@ static enum errc stored_parity_find(struct server *server, const struct meta_clu
 static enum errc map_take(struct server *server, struct error *e)
 {
     struct key_keeper *keeper = server->keeper;
+    struct erasure_scheme scheme;
+    enum errc rc = default_scheme_read(&server->context, &scheme, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
     META_CALL(call);
-    enum errc rc = meta_call_map(&server->context, &call, e);
+    rc = meta_call_map(&server->context, &call, e);
     unsigned stored_parity = 0;
     if (rc == ERRC_OK) {
         rc = stored_parity_find(server, &call.op.cluster, &stored_parity, e);
     }
     if (rc == ERRC_OK) {
         keeper->disk_count = 0;
-        keeper->parity_max = server->context.class_m > stored_parity ? server->context.class_m : (uint8_t)stored_parity;
+        keeper->data_shards = scheme.k;
+        keeper->parity_max = scheme.m > stored_parity ? scheme.m : (uint8_t)stored_parity;
         for (uint32_t i = 0; i < call.op.cluster.disk_count && keeper->disk_count < SERVER_ALL_DIRS_MAX; i++) {
             if (call.op.cluster.disks[i].state != META_DISK_REMOVED) {
                 keeper->disks[keeper->disk_count++] = call.op.cluster.disks[i].id;

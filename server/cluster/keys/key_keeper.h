@@ -28,6 +28,7 @@ struct key_keeper {
     /* `cairn server` */
     unsigned disk_count;          /* of the map */
     struct disk_id disks[SERVER_ALL_DIRS_MAX];
+    unsigned data_shards;         /* of its default scheme */
     unsigned parity_max;          /* of its codes */
     bool has_settled;             /* the start has */
     atomic_bool lacks_dirs;       /* any thread */

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "common/messages/scheme_setting.h"
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/disk_media.h"
@@ -14,14 +15,13 @@
 #include <string.h>
 
 #define UPLOADS_SPARE_BYTES (64u << 20) /* repair, and cells rounded up */
-#define CLASS_SETTING "class" /* k, m; and a 0 while `cairn server` has not shown the keys that it made */
 
 enum errc server_class_record(struct server *server, struct error *e)
 {
     const uint8_t value[3] = { server->context.class_k, server->context.class_m, 0 };
     size_t len = server->cluster == NULL && server->print_keys ? 3 : 2;
     const struct meta_command command = { .type = META_CMD_SETTING_PUT,
-                                          .setting_put = { slice_str(CLASS_SETTING), slice_of(value, len) } };
+                                          .setting_put = { slice_str(SCHEME_SETTING), slice_of(value, len) } };
     return meta_call_require(&server->context, &command, "the erasure scheme", e);
 }
 
@@ -47,7 +47,7 @@ static enum errc class_recorded(struct server *server, bool *ret_recorded, bool 
                                 struct error *e)
 {
     META_CALL(call);
-    enum errc rc = meta_call_setting(&server->context, &call, CLASS_SETTING, e);
+    enum errc rc = meta_call_setting(&server->context, &call, SCHEME_SETTING, e);
     *ret_recorded = rc == ERRC_OK && call.op.setting.outcome == META_OK && call.op.setting.value.len >= 2;
     *ret_shown = *ret_recorded && call.op.setting.value.len == 2;
     *ret_k = *ret_recorded ? call.op.setting.value.data[0] : 0;

@@ -1,5 +1,5 @@
 /*
- *   SLEEPING -> ASKING THE NODE -> METADATA -> UPKEEP -> CLASSES -> SLEEPING       (a stop waits for the question under way)
+ *   SLEEPING -> ASKING THE NODE -> METADATA -> UPKEEP -> CLASSES -> SCHEME -> SLEEPING    (a stop waits for the question under way)
  */
 #include "server/cluster/roles/server_poll.h"
 
@@ -11,6 +11,7 @@
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/dir_change.h"
 #include "server/server.h"
+#include "service/default_scheme.h"
 
 #define POLL_MS 3000
 #define UPKEEP_ARENA_BYTES 4096
@@ -57,10 +58,30 @@ static void poll_sleep(struct server_poll *poll)
     }
 }
 
+static void setting_ask(struct server_poll *poll, const char *name, void (*done)(struct meta_op *op))
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(name) };
+    arena_init(&poll->arena, CLASSES_ARENA_BYTES);
+    meta_op_init(&poll->op, poll->executor, &poll->arena, done, poll);
+    meta_query(&poll->server->meta, &poll->op, &query);
+}
+
+static void on_scheme(struct meta_op *op)
+{
+    struct server_poll *poll = op->data;
+    if (op->status == ERRC_OK) {
+        default_scheme_remember(&poll->server->context, &op->setting);
+    }
+    meta_op_release(op);
+    arena_done(&poll->arena);
+    poll_sleep(poll);
+}
+
 static void on_classes(struct meta_op *op)
 {
     struct server_poll *poll = op->data;
     struct storage_classes classes;
+    const bool goes_on = op->status == ERRC_OK && !poll->stopping;
     if (op->status == ERRC_OK && class_list_of(&op->setting, &classes) == ERRC_OK) {
         (void)pthread_mutex_lock(&poll->lock);
         poll->view.classes = classes;
@@ -68,7 +89,11 @@ static void on_classes(struct meta_op *op)
     }
     meta_op_release(op);
     arena_done(&poll->arena);
-    poll_sleep(poll);
+    if (!goes_on) {
+        poll_sleep(poll);
+        return;
+    }
+    setting_ask(poll, SCHEME_SETTING, on_scheme);
 }
 
 static void on_upkeep(struct meta_op *op)
@@ -84,10 +109,7 @@ static void on_upkeep(struct meta_op *op)
         poll_sleep(poll);
         return;
     }
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(STORAGE_CLASSES_SETTING) };
-    arena_init(&poll->arena, CLASSES_ARENA_BYTES);
-    meta_op_init(&poll->op, poll->executor, &poll->arena, on_classes, poll);
-    meta_query(&poll->server->meta, &poll->op, &query);
+    setting_ask(poll, STORAGE_CLASSES_SETTING, on_classes);
 }
 
 static void on_meta(struct meta_op *op)

@@ -163,11 +163,41 @@ static void commands_with_media_need_their_level(void **state)
     enc_free(&bytes);
 }
 
+/* Each digit of the layout is the number of disks of a node. */
+static void best_scheme_check(const char *layout, unsigned k, unsigned m)
+{
+    struct meta_disk disks[16];
+    struct meta_cluster_reply map = { .disks = disks };
+    for (uint8_t node = 0; layout[node] != '\0'; node++) {
+        for (int i = 0; i < layout[node] - '0'; i++) {
+            disks[map.disk_count++] = (struct meta_disk){ .node = { { 1, node } }, .state = META_DISK_IN };
+        }
+    }
+    struct layout_class best;
+    assert_int_equal(medium_room_best_scheme(&map, MEDIUM_ANY, &best), k > 0);
+    assert_true(k == 0 || (best.k == k && best.m == m));
+    assert_false(medium_room_best_scheme(&map, MEDIUM_HDD, &best));
+}
+
+static void the_best_scheme_survives_any_node(void **state)
+{
+    (void)state;
+    best_scheme_check("", 0, 0);
+    best_scheme_check("6", 0, 0);
+    best_scheme_check("14", 1, 1);
+    best_scheme_check("111", 2, 1);
+    best_scheme_check("44", 2, 2);
+    best_scheme_check("1111", 2, 2);
+    best_scheme_check("144", 3, 2);
+    best_scheme_check("222", 4, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(devices_are_followed_through_their_layers),
         cmocka_unit_test(a_medium_may_not_weaken_a_scheme),
+        cmocka_unit_test(the_best_scheme_survives_any_node),
         cmocka_unit_test(commands_with_media_need_their_level),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

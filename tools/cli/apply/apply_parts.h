@@ -23,6 +23,8 @@ bool apply_policy_denies(const json_t *policy); /* in any statement */
 /* The medium of a class or bucket as the admin port shows it, and the one that a class will have. Either may be "any". */
 const char *apply_medium_shown(const json_t *shown);
 const char *apply_class_medium(const struct apply_plan *plan, const char *name);
+/* The scheme that the class will have, or NULL if there is no such class. */
+const char *apply_class_scheme(const struct apply_plan *plan, const char *name);
 /* The name of the account that a user of the file or the cluster is in, or root is; NULL: there is no such user. */
 const char *apply_account_of(const struct apply_plan *plan, const char *user);
 /* {"address": ...} of a process as the admin port lists it; gives. NULL: it has none. */

@@ -119,8 +119,7 @@ static enum errc class_plan(struct bucket *bucket, struct error *e)
         apply_text(json_object_get(plan->classes, name), "remote") != NULL) {
         return apply_file_fail(bucket->file, named, e, "uploads cannot go to the remote class %s: use a lifecycle transition", name);
     }
-    const char *code = apply_text(json_object_get(bucket->file->root, "classes"), name);
-    code = code != NULL ? code : apply_text(json_object_get(plan->classes, name), "erasure");
+    const char *code = apply_class_scheme(plan, name);
     if (code == NULL) {
         return apply_file_fail(bucket->file, named, e, "there is no class %s, in the file or in the cluster", name);
     }

@@ -77,8 +77,20 @@ static void local_plan(struct apply_plan *plan, const char *name, const char *co
     }
 }
 
+const char *apply_class_scheme(const struct apply_plan *plan, const char *name)
+{
+    const json_t *root = plan->apply->file.root;
+    const char *wanted = apply_same(name, "STANDARD") ? apply_text(root, "erasure") : apply_text(json_object_get(root, "classes"), name);
+    return wanted != NULL ? wanted : apply_text(json_object_get(plan->classes, name), "erasure");
+}
+
 static void standard_plan(struct apply_plan *plan)
 {
+    const char *scheme = apply_class_scheme(plan, "STANDARD");
+    if (!plan->apply->is_new && !apply_same(scheme, apply_text(json_object_get(plan->classes, "STANDARD"), "erasure"))) {
+        local_plan(plan, "STANDARD", scheme);
+        return;
+    }
     const char *before = apply_medium_shown(json_object_get(plan->classes, "STANDARD")), *after = apply_class_medium(plan, "STANDARD");
     if (strcmp(before, after) != 0) {
         apply_plan_about(plan, "class", "STANDARD");

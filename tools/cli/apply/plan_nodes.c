@@ -321,13 +321,8 @@ static enum errc codes_check(struct nodes *all, struct error *e)
 {
     const struct apply *apply = all->plan->apply;
     const json_t *named = json_object_get(all->file->root, "erasure");
-    const char *erasure = apply->is_new ? apply_file_erasure(all->file) : format_text(all->plan->status, "erasure"), *name;
+    const char *erasure = apply->is_new || named != NULL ? apply_file_erasure(all->file) : format_text(all->plan->status, "erasure"), *name;
     json_t *code;
-    if (named != NULL && !apply_same(erasure, json_string_value(named))) {
-        return apply_file_fail(all->file, named, e,
-                               "the cluster was created with %s, which cannot be changed; use 'classes' for other erasure schemes",
-                               erasure);
-    }
     if (!apply->is_new && !apply->removes) {
         return ERRC_OK;
     }

@@ -65,16 +65,26 @@ static void format_classes(const json_t *json)
     }
 }
 
+static void format_standard_medium(const json_t *json)
+{
+    (void)printf("New objects without a storage class will use %s disks, except in buckets that were given a class.\n"
+                 "Move existing objects with: cairn batch change-class s3://BUCKET --class STANDARD\n",
+                 json_is_string(json_object_get(json, "medium")) ? format_text(json, "medium") : "all");
+}
+
+static void format_standard_scheme(const json_t *json)
+{
+    char scheme[FORMAT_AMOUNT_BYTES];
+    (void)printf("New buckets will use the erasure scheme %s. Existing buckets keep their schemes.\n"
+                 "Switch a bucket with: cairn bucket class BUCKET STANDARD\n"
+                 "Then convert its objects with: cairn batch change-class s3://BUCKET --class STANDARD\n",
+                 format_scheme(json, scheme));
+}
+
 static void format_set(const json_t *json)
 {
     const char *name = json_string_value(json_object_get(json, "name"));
     char scheme[FORMAT_AMOUNT_BYTES];
-    if (slice_equal_str(slice_str(name), "STANDARD")) {
-        (void)printf("New objects without a storage class will use %s disks, except in buckets that were given a class.\n"
-                     "Move existing objects with: cairn batch change-class s3://BUCKET --class STANDARD\n",
-                     json_is_string(json_object_get(json, "medium")) ? format_text(json, "medium") : "all");
-        return;
-    }
     if (s3_storage_class_archive(slice_str(name))) {
         (void)printf("Objects that a lifecycle rule or 'cairn batch change-class' moves to %s will use the erasure scheme %s.\n"
                      "They stay on this store's disks, and can be read without a restore. Uploads cannot name this class.\n",
@@ -161,7 +171,11 @@ static int local_set(const struct command_call *call, json_t *body)
         (void)json_object_set_new(body, "force", json_true());
     }
     body = admin_body_text(body, "medium", command_value(call, "--medium"));
-    return admin_post_print(call, "/admin/v1/classes", admin_body_text(body, "erasure", call->arguments[1]), format_set);
+    body = admin_body_text(body, "erasure", call->arguments[1]);
+    if (!slice_equal_str(slice_str(call->arguments[0]), "STANDARD")) {
+        return admin_post_print(call, "/admin/v1/classes", body, format_set);
+    }
+    return admin_post_print(call, "/admin/v1/classes", body, call->argument_count > 1 ? format_standard_scheme : format_standard_medium);
 }
 
 int class_set_command(const struct command_call *call)

@@ -57,7 +57,10 @@ export function LocalClassDialog({ edited, names, onSaved, onClose }: DialogProp
   const [erasure, setErasure] = useState(edited?.erasure ?? "");
   const [medium, setMedium] = useState<string>(edited?.medium ?? "any");
   const isStandard = edited?.name === "STANDARD";
-  const submit = async () => onSaved(await admin.post("classes", { name, medium, erasure: isStandard ? undefined : erasure }));
+  // During an upgrade, an older leader refuses any scheme for STANDARD.
+  const omitsScheme = isStandard && erasure === edited.erasure;
+  const unchanged = isStandard ? "Existing buckets keep their schemes." : "Existing objects do not change.";
+  const submit = async () => onSaved(await admin.post("classes", { name, medium, erasure: omitsScheme ? undefined : erasure }));
   return (
     <FormDialog title={edited ? "Edit local class" : "Add local class"} submitLabel="Save class" onSubmit={submit} onClose={onClose}>
       <NameField names={names} value={name} onChange={setName} disabled={Boolean(edited)} />
@@ -65,9 +68,8 @@ export function LocalClassDialog({ edited, names, onSaved, onClose }: DialogProp
         label="Erasure scheme"
         required
         value={erasure}
-        disabled={isStandard}
         onChange={setErasure}
-        hint="For example, 4+2 needs six disks and survives the loss of two. Existing objects do not change."
+        hint={`For example, 4+2 needs six disks and survives the loss of two. ${unchanged}`}
       />
       <Select
         label="Medium"

@@ -64,6 +64,8 @@ const STEPS: Record<string, Step> = {
 const OUTAGE_IDS = [
   "data_unreadable",
   "salvage_first",
+  "scheme_too_wide",
+  "bucket_too_wide",
   "writes_refused",
   "medium_full",
   "medium_offline",
