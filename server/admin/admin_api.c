@@ -17,6 +17,7 @@
 #include "server/admin/admin_routes.h"
 #include "server/admin/admin_task.h"
 #include "server/admin/buckets/admin_job.h"
+#include "server/admin/cluster/quorum_view.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
@@ -291,6 +292,12 @@ static void readyz(struct server *server, struct admin_call *call)
     }
     const long long ahead_s = cluster_clock_ahead_ms(server) / 1000;
     const bool is_ready = server_ready(server) && !cluster_clock_is_useless(server);
+    /* A voter stays ready, since it is the one to ask what is wrong. The CLI reads the second line. */
+    struct node_id leader;
+    if (is_ready && server->cluster != NULL && server->voter != NULL && !quorum_view_leader(server, &leader)) {
+        admin_call_reply(call, 200, "text/plain", slice_str("ready\nmetadata: no leader\n"));
+        return;
+    }
     char text[READY_TEXT_BYTES];
     const size_t used = (size_t)snprintf(text, sizeof(text), "%s\n", is_ready ? "ready" : "not ready");
     if (ahead_s != 0) {

@@ -68,6 +68,7 @@ static struct admin_answer reply_take(struct admin_turn *run, struct admin_forwa
     return answer;
 }
 
+/* The CLI takes "the metadata has no leader" as proof that nothing was done, and repeats the request at another voter. */
 static struct admin_answer no_leader_answer(struct server *server, const struct admin_forward *forward)
 {
     if (forward->met_older_voter) {
@@ -93,6 +94,26 @@ static enum rpc_method head_encode(struct admin_forward *forward, const struct a
     return RPC_ADMIN_REQUEST;
 }
 
+/* A voter asks only the leader that it follows. A request to one that is cut off would wait long, and its outcome would be unknown. */
+static unsigned candidates_list(struct server *server, struct metadata_voter voters[CLUSTER_VOTERS_MAX])
+{
+    const unsigned count = voter_links_list(server, voters);
+    if (server->voter == NULL) {
+        return count;
+    }
+    struct node_id leader;
+    if (!quorum_view_leader(server, &leader)) {
+        return 0;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        if (node_id_equal(voters[i].node, leader)) {
+            voters[0] = voters[i];
+            return 1;
+        }
+    }
+    return count;
+}
+
 struct admin_answer admin_forward_step(struct admin_turn *run, struct admin_forward *forward, const struct admin_request *request)
 {
     struct server *server = run->server;
@@ -106,7 +127,7 @@ struct admin_answer admin_forward_step(struct admin_turn *run, struct admin_forw
         forward->until_ns = now_ns + ELECTION_NS;
         forward->first_voter = server->admin.likely_leader;
     }
-    const unsigned voter_count = voter_links_list(server, voters);
+    const unsigned voter_count = candidates_list(server, voters);
     if (forward->next_voter < voter_count) {
         const uint16_t method = (uint16_t)head_encode(forward, request);
         forward->call = (struct rpc_call){ .method = method,

@@ -49,7 +49,8 @@ static const struct command_text texts[] = {
       "Signals: SIGTERM, SIGINT shut down cleanly, then exit 0.\n" },
     { SERVER_METADATA_RECOVER, "metadata recover",
       "Usage: cairn metadata recover --data DIR --i-accept-data-loss\n"
-      "After a majority of the voters is permanently lost, make the stopped voter in DIR the only voter.\n\n"
+      "After a majority of the voters is permanently lost, make the stopped voter in DIR the only voter.\n"
+      "Check their machines first: a voter that is merely cut off from the others also reports that there is no leader.\n\n"
       "Without --i-accept-data-loss it only prints the position of the voter's log. Run it on each surviving voter, and choose\n"
       "the one with the highest term, then the highest index. Options:\n",
       "\nAcknowledged changes that had not reached this voter are lost. Delete the lost voters' data:\n"

@@ -7,10 +7,13 @@
 #include "tools/cli/connection_probe.h"
 #include "tools/cli/terminal.h"
 
+#include <string.h>
+
 #define ANSWER_BYTES_MAX (64u << 20)
 #define REQUEST_MS_MAX   300000
 #define CONNECT_MS_MAX   10000
 #define HEALTH_MS_MAX    3000
+#define NO_LEADER_TEXT   "the metadata has no leader" /* every release begins its error with this only if no leader saw the request */
 
 /* The server's own words where it gave some: {"error": "..."} or an S3 error's Message. */
 static enum errc answer_fail(long status, const struct enc *answer, struct error *e)
@@ -109,43 +112,76 @@ enum errc admin_fetch(const struct connection *options, const char *target, stru
     return request_text(options, options->admins[0], "GET", target, NULL, ret_answer, e);
 }
 
-/* A process that hangs, or whose machine does, takes connections all the same: a verb would wait for it for minutes. */
-static bool answers(const struct connection *options, const char *admin)
+/* In the order in which addresses are asked. */
+enum prospect { PROSPECT_GOOD, PROSPECT_NO_LEADER, PROSPECT_SILENT, PROSPECT_COUNT };
+
+/* A process that hangs, or whose machine does, still accepts connections, and a command would wait for it for minutes. */
+static enum prospect prospect_of(const struct connection *options, const char *admin)
 {
-    char *url = mem_format("%s/healthz", admin);
+    char *url = mem_format("%s/readyz", admin);
     struct http_call call = {
         .method = "GET", .url = url, .deadline_ns = http_deadline_ns(HEALTH_MS_MAX), .answer_bytes_max = ANSWER_BYTES_MAX
     };
     http_call_run_once(&(struct http_route){ .ca_file = connection_ca_file(options) }, &call);
+    const bool lacks_leader = call.status == 503 || slice_starts(enc_slice(&call.answer), slice_str("ready\nmetadata: no leader"));
     http_call_end(&call);
     mem_free(url);
-    return call.outcome != HTTP_CALL_TIMED_OUT;
+    if (call.outcome == HTTP_CALL_TIMED_OUT) {
+        return PROSPECT_SILENT;
+    }
+    return lacks_leader ? PROSPECT_NO_LEADER : PROSPECT_GOOD;
 }
 
-/* Each address that is not silent, then, where there is no other, those that are: on a busy machine all may be. */
+/* A change goes to another address only if it certainly was not made. A read also does if this voter has lost its leader meanwhile. */
+static bool may_ask_another(const struct connection *options, const char *admin, const char *method, const struct error *e)
+{
+    if (e->code != ERRC_IO) {
+        return e->code == ERRC_UNAVAILABLE || e->code == ERRC_WOULD_BLOCK;
+    }
+    if (slice_starts(slice_str(e->text), slice_str(NO_LEADER_TEXT))) {
+        return true;
+    }
+    return strcmp(method, "GET") == 0 && options->admin_count > 1 && prospect_of(options, admin) != PROSPECT_GOOD;
+}
+
 enum errc admin_request(const struct connection *options, const char *method, const char *target, const char *body, json_t **ret_json,
                         struct error *e)
 {
-    if (options->admin_count == 0) {
+    const unsigned count = options->admin_count;
+    if (count == 0) {
         return connection_require(options, CONNECTION_ADMIN, e);
     }
-    struct error last = ERROR_INIT;
-    enum errc rc = ERRC_UNAVAILABLE;
-    struct error waiting = ERROR_INIT; /* says more than a refused connection to another voter */
-    bool silent[CONNECTION_ADMINS_MAX] = { false };
-    for (unsigned i = 0; i < 2 * options->admin_count && rc == ERRC_UNAVAILABLE; i++) {
-        unsigned at = i % options->admin_count;
-        if (i < options->admin_count) {
-            silent[at] = options->admin_count > 1 && !answers(options, options->admins[at]);
+    struct error reported = ERROR_INIT;
+    bool has_answer = false; /* it says more than a refused connection to another voter */
+    bool met_leaderless = false;
+    enum prospect prospects[CONNECTION_ADMINS_MAX] = { PROSPECT_GOOD };
+    for (unsigned i = 0; i < PROSPECT_COUNT * count; i++) {
+        const enum prospect round = (enum prospect)(i / count);
+        const char *admin = options->admins[i % count];
+        if (round == PROSPECT_GOOD && count > 1) {
+            prospects[i] = prospect_of(options, admin);
+            met_leaderless = met_leaderless || prospects[i] == PROSPECT_NO_LEADER;
         }
-        if (silent[at] == (i >= options->admin_count)) {
-            error_clear(&last);
-            rc = request_one(options, options->admins[at], method, target, body, ret_json, &last);
+        /* On a busy machine all may seem silent. Once one has answered, those that stay silent are not waited for. */
+        if (prospects[i % count] != round || (round == PROSPECT_SILENT && has_answer && prospect_of(options, admin) == PROSPECT_SILENT)) {
+            continue;
         }
-        if (rc == ERRC_WOULD_BLOCK) {
-            waiting = last;
-            rc = ERRC_UNAVAILABLE;
+        struct error last = ERROR_INIT;
+        const enum errc rc = request_one(options, admin, method, target, body, ret_json, &last);
+        if (rc == ERRC_OK) {
+            return rc;
+        }
+        if (rc == ERRC_UNSUPPORTED && met_leaderless && (round == PROSPECT_GOOD || has_answer)) {
+            continue; /* a gateway, listed after the voters, must not hide what they say */
+        }
+        last.code = rc;
+        if (!may_ask_another(options, admin, method, &last)) {
+            return error_set(e, rc, "%s", last.text);
+        }
+        if (!has_answer || rc == ERRC_IO) {
+            reported = last;
+            has_answer = rc != ERRC_UNAVAILABLE;
         }
     }
-    return rc == ERRC_OK ? rc : error_set(e, rc, "%s", rc == ERRC_UNAVAILABLE && waiting.code != ERRC_OK ? waiting.text : last.text);
+    return error_set(e, reported.code == ERRC_WOULD_BLOCK ? ERRC_UNAVAILABLE : reported.code, "%s", reported.text);
 }

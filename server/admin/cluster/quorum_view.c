@@ -74,6 +74,27 @@ json_t *quorum_view_json(struct server *server)
     return json;
 }
 
+bool quorum_view_leader(struct server *server, struct node_id *ret_leader)
+{
+    *ret_leader = server->node_id;
+    if (voter_leads(server->voter)) {
+        return true;
+    }
+    struct voter_status status;
+    voter_status(server->voter, &status);
+    for (unsigned i = 0; i < status.member_count; i++) {
+        const struct voter_member_status *member = &status.members[i];
+        if (member->leads && !member->self) {
+            if (!id_from_hex(member->node, strlen(member->node), ret_leader->bytes)) {
+                *ret_leader = (struct node_id){ { 0 } };
+            }
+            return true;
+        }
+    }
+    return false;
+}
+
+/* One voter cannot tell a lost majority from a cut cable, and recovering it beside a running majority would make two clusters. */
 char *quorum_view_waiting_text(struct server *server)
 {
     json_t *view = quorum_view_json(server);
@@ -88,11 +109,12 @@ char *quorum_view_waiting_text(struct server *server)
                        name[0] != '\0' ? name : json_string_value(json_object_get(member, "address")));
         }
     }
-    char *text = names.len > 0 ? mem_format("the metadata has no leader: waiting for %.*s. Start the missing voters; if a majority is lost "
-                                            "for good, see 'cairn metadata recover --help'. Next: cairn metadata list",
-                                            (int)names.len, (const char *)names.data)
-                               : mem_strdup("the metadata has no leader, or the leader is still starting: the voters' logs have the cause. "
-                                            "Next: cairn metadata list");
+    char *text = names.len > 0
+                     ? mem_format("the metadata has no leader that this voter reaches: waiting for %.*s. It may only be cut off: ask "
+                                  "them with --admin, or start them. Only if their data is lost, see docs/operate/lost-majority.md",
+                                  (int)names.len, (const char *)names.data)
+                     : mem_strdup("the metadata has no leader, or the leader is still starting: the voters' logs have the cause. "
+                                  "Next: cairn metadata list");
     enc_free(&names);
     json_decref(view);
     return text;
