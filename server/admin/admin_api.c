@@ -21,6 +21,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
+#include "server/cluster/gateway_readiness.h"
 #include "server/cluster/roles/server_logs.h"
 #include "server/metrics/server_observe.h"
 #include "server/server.h"
@@ -30,7 +31,6 @@
 #include <string.h>
 
 #define ADMIN_ARENA_BYTES (128u << 10)
-#define READY_TEXT_BYTES 80
 #define METRICS "/metrics"
 
 /* A signed request on its way: loop -> job executor -> loop. */
@@ -291,20 +291,24 @@ static void readyz(struct server *server, struct admin_call *call)
         return;
     }
     const long long ahead_s = cluster_clock_ahead_ms(server) / 1000;
-    const bool is_ready = server_ready(server) && !cluster_clock_is_useless(server);
+    const char *obstacle = gateway_readiness_obstacle(server);
+    const bool is_ready = server_ready(server) && obstacle == NULL && !cluster_clock_is_useless(server);
     /* A voter stays ready, since it is the one to ask what is wrong. The CLI reads the second line. */
     struct node_id leader;
     if (is_ready && server->cluster != NULL && server->voter != NULL && !quorum_view_leader(server, &leader)) {
         admin_call_reply(call, 200, "text/plain", slice_str("ready\nmetadata: no leader\n"));
         return;
     }
-    char text[READY_TEXT_BYTES];
-    const size_t used = (size_t)snprintf(text, sizeof(text), "%s\n", is_ready ? "ready" : "not ready");
+    struct enc text = ENC_INIT;
+    enc_format(&text, "%s\n", is_ready ? "ready" : "not ready");
     if (ahead_s != 0) {
-        (void)snprintf(text + used, sizeof(text) - used, "clock: %lld s %s the metadata voters'\n", llabs(ahead_s),
-                       ahead_s > 0 ? "ahead of" : "behind");
+        enc_format(&text, "clock: %lld s %s the metadata voters'\n", llabs(ahead_s), ahead_s > 0 ? "ahead of" : "behind");
     }
-    admin_call_reply(call, is_ready ? 200 : 503, "text/plain", slice_str(text));
+    if (obstacle != NULL) {
+        enc_format(&text, "%s\n", obstacle);
+    }
+    admin_call_reply(call, is_ready ? 200 : 503, "text/plain", enc_slice(&text));
+    enc_free(&text);
 }
 
 unsigned admin_map_run(const struct admin_query *query, admin_with_map *run, json_t **ret_json, struct error *e)

@@ -63,6 +63,7 @@ struct cluster {
     struct cluster_greeter *greeter;
     struct leader_link *leader_link; /* voters only */
     atomic_bool is_removed; /* a voter has answered a greeting so */
+    _Atomic uint64_t leader_heard_ns; /* see gateway_readiness.c */
     struct cluster_authority authority;
     struct waiting_port *waiting_port; /* voters only, while they start */
     _Atomic int64_t certificate_end_s; /* of the certificate in use, seconds since 1970; 0: none yet */

@@ -22,6 +22,7 @@
 #include "server/cluster/dir_change.h"
 #include "server/cluster/disk_changes_pull.h"
 #include "server/cluster/disk_media.h"
+#include "server/cluster/gateway_readiness.h"
 #include "server/cluster/survey_pull.h"
 #include "server/cluster/voter_links.h"
 #include "service/cluster_duty.h"
@@ -130,6 +131,7 @@ static void on_told(struct rpc_call *call)
             node_fence_heard(&beat->server->cluster->fence, tale->voter, reply->leads, tale->asked_ns);
         }
         if (reply->leads) {
+            gateway_readiness_leader_heard(beat->server);
             cluster_hand_leader(beat->server, tale->voter, tale->channel);
         }
         if (reply->has_questions && survey_pull_start(&beat->pull, beat->server, tale->channel, told_less, beat)) {
@@ -140,6 +142,7 @@ static void on_told(struct rpc_call *call)
         }
     } else if (call->status == ERRC_CONFLICT || call->status == ERRC_LIMIT) {
         refusal_log(beat, call);
+        gateway_readiness_leader_heard(beat->server); /* such a gateway still serves, and a refusal does not say who leads */
     }
     mem_free(reply);
     rpc_call_release(call);
@@ -255,6 +258,7 @@ void cluster_heartbeat_start(struct server *server)
     beat->changes = (struct disk_changes_pull){ .map = server->map, .executor = server->completions, .done = told_less, .data = beat };
     cluster_duty_init(&beat->duty, server->completions, beat_work);
     server->cluster->heartbeat = beat;
+    gateway_readiness_leader_heard(server); /* a gateway has just opened its session there */
     cluster_duty_begin(&beat->duty);
 }
 

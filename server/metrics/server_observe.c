@@ -9,6 +9,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
+#include "server/cluster/gateway_readiness.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_jobs.h"
 #include "server/cluster/roles/server_journal.h"
@@ -326,7 +327,10 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
     family(text, "cairn_build_info", "gauge", "Version of the program.");
     enc_format(text, "cairn_build_info{version=\"%s\"} 1\n", CAIRN_VERSION);
     single(text, "cairn_ready", "gauge", "1 while requests are served.",
-           server_ready(server) && !cluster_clock_is_useless(server) && !cluster_greeting_says_removed(server) ? 1 : 0);
+           server_ready(server) && gateway_readiness_obstacle(server) == NULL && !cluster_clock_is_useless(server) &&
+                   !cluster_greeting_says_removed(server)
+               ? 1
+               : 0);
     process_write(server, text);
     if (server->s3.gateway != NULL) {
         gateway_metrics_write(server->s3.gateway, text);

@@ -7,6 +7,7 @@
 #include "gateway/s3/s3_request.h"
 #include "server/admin/admin_api.h"
 #include "server/cluster/class_codes.h"
+#include "server/cluster/gateway_readiness.h"
 #include "server/minio/minio_admin.h"
 #include "server/minio/minio_metrics.h"
 #include "server/minio/minio_token.h"
@@ -99,7 +100,7 @@ static void live(struct door_call *call)
 
 static void ready(struct door_call *call)
 {
-    health_reply(call, server_ready(call->door->server));
+    health_reply(call, server_ready(call->door->server) && gateway_readiness_obstacle(call->door->server) == NULL);
 }
 
 /* Would a new object find its disks now? */

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "server/admin/admin_api.h"
+#include "server/cluster/gateway_readiness.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_node.h"
 #include "server/metrics/server_observe.h"
@@ -167,7 +168,8 @@ static void requests_write(struct server *server, struct enc *text)
 
 bool minio_metrics_of_cluster(struct server *server, struct enc *text)
 {
-    single(text, "minio_cluster_health_status", "1 while requests are served.", server_ready(server) ? 1 : 0);
+    single(text, "minio_cluster_health_status", "1 while requests are served.",
+           server_ready(server) && gateway_readiness_obstacle(server) == NULL ? 1 : 0);
     disks_write(server, text);
     usage_write(server, text);
     requests_write(server, text);

@@ -12,8 +12,10 @@ import subprocess
 import sys
 import threading
 
-from server_world import ROOT, equal, has, run_cases, true
+from server_world import ROOT, S3, equal, has, run_cases, true
+import latency
 import scratch
+from s3http import md5_base64
 from waiting import until
 
 sys.path.insert(0, os.path.join(ROOT, "tests", "chaos"))
@@ -27,6 +29,7 @@ def running_cluster():
     folder = scratch.make("cairn-cut-off-")
     links = StreamLinks(folder)
     cluster = ChaosCluster(os.path.join(folder, "c"), links, voters=3, nodes=3, disks=1, gateways=2)
+    cluster.process("gateway2")["options"] = ["--cache", os.path.join(folder, "cache"), "--cache-size", "16MiB"]
     try:
         cluster.up(lambda name: None)
         yield cluster
@@ -121,7 +124,42 @@ def a_change_is_repeated_only_if_it_was_not_made(_world):
     equal(requests_at_two_mocks("the metadata has no leader: waiting for m2", "repair", "pause"), [1, 1], "a change that no leader saw")
 
 
-CASES = [commands_find_the_majority, a_change_is_repeated_only_if_it_was_not_made]
+def await_readiness(cluster, name, status):
+    until(f"/readyz of {name} is {status}", lambda: page(cluster, name, "/readyz")[0] == status)
+
+
+def a_gateway_without_a_leader_is_not_ready(_world):
+    with running_cluster() as cluster:
+        for name, voters in (("gateway1", leader_first(cluster)[:1]), ("gateway2", cluster.names("metadata"))):
+            cluster.links.harm(DROP, both_ways([name], voters))
+            with latency.limit("a gateway notices that it is cut off", 10):
+                await_readiness(cluster, name, 503)
+            has(page(cluster, name, "/readyz")[1], "no leader answers", "the reason")
+            has(page(cluster, name, "/metrics")[1], "\ncairn_ready 0", "the metric")
+            equal([page(cluster, name, f"/minio/health/{check}", "listen")[0] for check in ("live", "ready")], [200, 503], "MinIO's checks")
+            equal([page(cluster, name, path)[0] for path in ("/healthz", "/")], [200, 200], "liveness and the console")
+            cluster.links.heal()
+            await_readiness(cluster, name, 200)
+
+
+def a_gateway_with_stale_reads_stays_ready(_world):
+    tags = b"<Tagging><TagSet><Tag><Key>cairn:max-stale-seconds</Key><Value>300</Value></Tag></TagSet></Tagging>"
+    with running_cluster() as cluster:
+        host, port = cluster.process("gateway2")["listen"].split(":")
+        s3 = S3(host, int(port), cluster.state["access_key"], cluster.state["secret_key"])
+        s3.make_bucket("bucket")
+        s3.request("PUT", "/bucket", "tagging", tags, {"content-md5": md5_base64(tags)})
+        s3.put("bucket", "key", b"cached")
+        until("the lookup is cached", lambda: "age" in s3.get("bucket", "key").headers)
+        cluster.links.harm(DROP, both_ways(["gateway2"], cluster.names("metadata")))
+        equal(page(cluster, "gateway2", "/minio/health/cluster", "listen")[0], 503, "the cut has taken effect")
+        cluster.links.harm(DROP, both_ways(["gateway1"], cluster.names("metadata")))
+        await_readiness(cluster, "gateway1", 503)
+        equal(page(cluster, "gateway2", "/readyz")[0], 200, "the caching gateway, which was cut off earlier")
+
+
+CASES = [commands_find_the_majority, a_change_is_repeated_only_if_it_was_not_made, a_gateway_without_a_leader_is_not_ready,
+         a_gateway_with_stale_reads_stays_ready]
 
 if __name__ == "__main__":
     run_cases("cut_off", {case.__name__: case for case in CASES})

@@ -1,0 +1,33 @@
+#include "server/cluster/gateway_readiness.h"
+
+#include "gateway/request/object/edge_answers.h"
+#include "server/cluster/cluster.h"
+
+/* An election after a leader hangs takes up to 4 s, and heartbeats add a second on each side. The promise is 10 s. */
+#define LEADER_SILENT_NS UINT64_C(8000000000)
+
+void gateway_readiness_leader_heard(struct server *server)
+{
+    atomic_store(&server->cluster->leader_heard_ns, env_now_ns(server->env));
+}
+
+/* Lookups are kept only for buckets that allow stale reads, and only for as long as they allow. */
+static bool may_serve_stale_reads(struct server *server)
+{
+    uint64_t hits = 0, bytes = 0;
+    if (server->s3.edge_answers != NULL) {
+        edge_answers_stats(server->s3.edge_answers, &hits, &bytes);
+    }
+    return bytes > 0;
+}
+
+const char *gateway_readiness_obstacle(struct server *server)
+{
+    if (server->options.command != SERVER_GATEWAY || !server_ready(server) || may_serve_stale_reads(server)) {
+        return NULL;
+    }
+    if (env_now_ns(server->env) > atomic_load(&server->cluster->leader_heard_ns) + LEADER_SILENT_NS) {
+        return "metadata: no leader answers this gateway";
+    }
+    return NULL;
+}

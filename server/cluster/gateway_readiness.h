@@ -1,0 +1,15 @@
+/*
+ * gateway_readiness - whether a load balancer should send clients to a running gateway of a cluster.
+ *
+ * It affects only health checks. A gateway that is not ready still tries each request, and serves its console. Thread: any.
+ */
+#ifndef SERVER_CLUSTER_GATEWAY_READINESS_H
+#define SERVER_CLUSTER_GATEWAY_READINESS_H
+
+struct server;
+
+void gateway_readiness_leader_heard(struct server *server);
+/* Why the gateway cannot serve, as a line for /readyz. NULL if it can, and in other processes. */
+const char *gateway_readiness_obstacle(struct server *server);
+
+#endif
