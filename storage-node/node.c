@@ -26,6 +26,7 @@ struct node {
     struct node_config config;
     _Atomic(struct node_disk *) disks[NODE_DISKS_MAX];
     _Atomic uint64_t served;       /* node_served() */
+    atomic_bool refuses_new_shards;
     atomic_uint events;            /* callbacks on their way to home */
     struct task start;             /* home: starts the ticking */
     struct timer tick;             /* home */
@@ -269,6 +270,11 @@ static bool payload_matches(const struct rpc_call *call, const struct shard_head
     return cell == header->cell_count;
 }
 
+enum errc node_new_shard_check(struct node *node, struct error *e)
+{
+    return atomic_load(&node->refuses_new_shards) ? error_set(e, ERRC_UNAVAILABLE, "this storage node is stopping") : ERRC_OK;
+}
+
 static enum errc op_check_header(const struct node_op *op, const struct shard_header *header, struct error *e)
 {
     if (!cluster_id_equal(header->cluster, op->disk->cluster)) {
@@ -284,6 +290,9 @@ static enum errc op_check(const struct node_op *op, struct error *e)
     }
     if (op->call->method != RPC_NODE_SHARD_PUT) {
         return ERRC_OK;
+    }
+    if (node_new_shard_check(op->disk->node, e) != ERRC_OK) {
+        return ERRC_UNAVAILABLE;
     }
     const struct shard_header *header = &op->m.put.header;
     if (header->shard_bytes > SHARD_PUT_BYTES_MAX || call_payload_bytes(op->call) != header->shard_bytes) {
@@ -803,6 +812,23 @@ struct rpc_channel *node_channel(struct node *node)
 uint64_t node_served(struct node *node)
 {
     return atomic_load_explicit(&node->served, memory_order_relaxed);
+}
+
+void node_refuse_new_shards(struct node *node)
+{
+    atomic_store(&node->refuses_new_shards, true);
+}
+
+bool node_has_uploads(struct node *node)
+{
+    const uint64_t now_ns = env_now_ns(node->config.env);
+    for (unsigned i = 0; i < NODE_DISKS_MAX; i++) {
+        struct node_disk *disk = atomic_load(&node->disks[i]);
+        if (disk != NULL && disk_readable(disk) && now_ns < atomic_load(&disk->data.uploads_idle_ns)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void node_close(struct node *node, void (*done)(void *data), void *data)

@@ -117,6 +117,11 @@ struct node_log_view {
 /* UNAVAILABLE: the disk is not here, or not in service. */
 MUST_CHECK enum errc node_log_view(struct node *node, struct disk_id disk, struct node_log_view *ret_view);
 
+/* The first step of a stop: SHARD_PUT, SHARD_OPEN and SHARD_LEND get UNAVAILABLE from now on. All other calls are still served. */
+void node_refuse_new_shards(struct node *node);
+/* Is an open shard worth waiting for? Those that are lent for repair, or have received nothing for 10 s, are not. */
+bool node_has_uploads(struct node *node);
+
 /* Ends what is under way, closes all disks and frees the node; then calls done(data) on home. No call may be
  * started after this. A disk that hangs delays it until its call returns: on_disk_state tells FENCED then. */
 void node_close(struct node *node, void (*done)(void *data), void *data);

@@ -21,6 +21,7 @@
 #define OPEN_IDLE_FULL_MS (10ull * 60 * 1000)
 #define OPEN_IDLE_MS (6ull * 60 * 60 * 1000)
 #define LENT_IDLE_MS      (60ull * 1000) /* no client waits for these, and a leader that dies leaves many */
+#define STOP_IDLE_NS      UINT64_C(10000000000) /* a stop does not wait for a shard that is idle for longer: its gateway may be dead */
 
 struct open_shard {
     struct list link;          /* data_state.opens; of no list once committing */
@@ -134,6 +135,11 @@ static enum errc data_room(struct node_disk *disk, uint64_t bytes, struct error 
 static enum errc data_open(struct node_disk *disk, struct node_op *op, struct error *e)
 {
     const struct shard_header *header = &op->m.open.header;
+    /* Before the check, so that a stop either refuses this shard or sees it. The end of the round corrects the time. */
+    atomic_store(&disk->data.uploads_idle_ns, env_now_ns(disk->env) + STOP_IDLE_NS);
+    if (node_new_shard_check(disk->node, e) != ERRC_OK) {
+        return ERRC_UNAVAILABLE;
+    }
     unsigned count = opens_expire(disk, OPEN_IDLE_MS);
     count = count >= OPENS_MAX ? opens_expire(disk, OPEN_IDLE_FULL_MS) : count;
     struct open_shard *former = open_find(disk, header->extent, header->index);
@@ -444,6 +450,20 @@ static enum errc data_run(struct node_disk *disk, struct node_op *op, struct err
     }
 }
 
+/* No client waits for a lent shard, and repair begins it again. */
+static void uploads_publish(struct node_disk *disk)
+{
+    uint64_t idle_ns = 0;
+    list_for_each(node, &disk->data.opens)
+    {
+        const struct open_shard *open = container_of(node, struct open_shard, link);
+        if (open->lease.count == 0 && open->used_ns + STOP_IDLE_NS > idle_ns) {
+            idle_ns = open->used_ns + STOP_IDLE_NS;
+        }
+    }
+    atomic_store(&disk->data.uploads_idle_ns, idle_ns);
+}
+
 static void data_flush(struct task *task)
 {
     struct node_disk *disk = container_of(task, struct node_disk, data.flush);
@@ -465,6 +485,7 @@ static void data_flush(struct task *task)
         }
     }
     data_commit_all(disk, commits);
+    uploads_publish(disk);
     disk_check_data(disk);
     if (data->head != NULL) {
         data->flush_posted = true;

@@ -134,6 +134,7 @@ struct data_state {                    /* data executor */
     struct task flush;
     bool flush_posted;
     struct segment *active;
+    _Atomic uint64_t uploads_idle_ns; /* any thread reads it: when all open shards of uploads will count as idle; 0: there are none */
 };
 
 #define VERIFY_ROUND_MAX 64
@@ -245,6 +246,9 @@ MUST_CHECK enum errc disk_check_space(struct node_disk *disk, struct error *e);
 void disk_post(struct node_disk *disk, struct executor *executor,
                void (*run)(struct node_disk *disk, void *data), void *data);
 void disk_report_corrupt(struct node_disk *disk, struct extent_id extent, uint8_t index);
+
+/* node.c: UNAVAILABLE once the node is stopping. */
+MUST_CHECK enum errc node_new_shard_check(struct node *node, struct error *e);
 
 /* node.c: callbacks, on home */
 void node_tell_state(struct node_disk *disk, enum disk_state state, const char *reason);

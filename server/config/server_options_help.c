@@ -70,7 +70,7 @@ static const struct command_text texts[] = {
     { SERVER_STORAGE_NODE, "storage-node",
       "Usage: cairn storage-node --data DIR --listen ADDR:PORT [--join ADDR:PORT,... --token-file FILE] [OPTION]... DISK...\n"
       "Store shards in the given directories, each of them a disk. Options:\n",
-      "\nSignals: SIGTERM, SIGINT shut down cleanly, then exit 0.\n" },
+      "\nSignals: SIGTERM, SIGINT refuse new shards, wait up to 30 seconds for those of running uploads, then exit 0.\n" },
     { SERVER_GATEWAY, "gateway",
       "Usage: cairn gateway --data DIR [--join ADDR:PORT,... --token-file FILE] [OPTION]...\n"
       "Serve S3 from a cluster. A gateway keeps no data; run as many as you like. Options:\n",

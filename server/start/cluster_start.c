@@ -36,6 +36,9 @@
 #define CLASS_K_DEFAULT 4
 #define CLASS_M_DEFAULT 2
 
+#define UPLOADS_GRACE_NS UINT64_C(30000000000)
+#define UPLOADS_POLL_US  20000
+
 #define PORT_DISKS_BY_DEFAULT  32
 #define PORT_REQUESTS_PER_DISK 256
 #define PORT_BYTES_PER_DISK    (UINT64_C(16) << 20)
@@ -419,6 +422,19 @@ void cluster_banner_print(const struct server *server)
 
 /* ---- end ---- */
 
+/* Heartbeats continue meanwhile, or gateways would give up on the shards that this waits for. */
+static void uploads_await(struct server *server)
+{
+    const uint64_t until_ns = env_now_ns(server->env) + UPLOADS_GRACE_NS;
+    node_refuse_new_shards(server->node);
+    if (node_has_uploads(server->node)) {
+        LOG_INFO(log_event("waits_for_uploads"));
+    }
+    while (node_has_uploads(server->node) && env_now_ns(server->env) < until_ns) {
+        (void)usleep(UPLOADS_POLL_US);
+    }
+}
+
 void cluster_stop_port(struct server *server)
 {
     struct cluster *cluster = server->cluster;
@@ -426,6 +442,9 @@ void cluster_stop_port(struct server *server)
     if (server->voter != NULL) {
         leader_link_stop(cluster->leader_link);
         cluster_hand_over(server);
+    }
+    if (server->node != NULL) {
+        uploads_await(server);
     }
     cluster_heartbeat_stop(server);
     cluster_hand_stop(server);

@@ -190,6 +190,36 @@ static void repairs_do_not_count_as_clients(void **state)
     assert_int_equal(node_served(node->node), 1);
 }
 
+static void a_stop_finishes_open_shards_and_refuses_new_ones(void **state)
+{
+    (void)state;
+    const struct test_shard later = { .id = 2, .bytes = CELL_BYTES, .cell_bytes = CELL_BYTES };
+    assert_int_equal(node_client_open(&client, &shard), ERRC_OK);
+    node_refuse_new_shards(node->node);
+    assert_int_equal(node_client_open(&client, &later), ERRC_UNAVAILABLE);
+    assert_int_equal(node_client_put(&client, &later), ERRC_UNAVAILABLE);
+    assert_int_equal(lend(first, &a), ERRC_UNAVAILABLE);
+    for (uint32_t cell = 0; cell < 2; cell++) {
+        env_sim_run_ms(sim, 6000);
+        assert_true(node_has_uploads(node->node));
+        assert_int_equal(fill(none, &b, cell), ERRC_OK);
+    }
+    assert_int_equal(commit(), ERRC_OK);
+    assert_false(node_has_uploads(node->node));
+    assert_int_equal(node_client_read(&client, &shard), ERRC_OK);
+}
+
+static void lent_and_abandoned_shards_do_not_delay_a_stop(void **state)
+{
+    (void)state;
+    const struct test_shard abandoned = { .id = 2, .bytes = CELL_BYTES, .cell_bytes = CELL_BYTES };
+    assert_int_equal(node_client_open(&client, &abandoned), ERRC_OK);
+    env_sim_run_ms(sim, 11000);
+    assert_int_equal(lend(first, &a), ERRC_OK);
+    assert_int_equal(node_client_opens(&client), 2);
+    assert_false(node_has_uploads(node->node));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -198,6 +228,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_lease_opens_nothing_that_a_gateway_writes, node_begin, node_end),
         cmocka_unit_test_setup_teardown(a_lent_shard_that_nobody_fills_goes, node_begin, node_end),
         cmocka_unit_test_setup_teardown(repairs_do_not_count_as_clients, node_begin, node_end),
+        cmocka_unit_test_setup_teardown(a_stop_finishes_open_shards_and_refuses_new_ones, node_begin, node_end),
+        cmocka_unit_test_setup_teardown(lent_and_abandoned_shards_do_not_delay_a_stop, node_begin, node_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
