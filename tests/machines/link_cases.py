@@ -85,6 +85,15 @@ def a_machine_with_a_slow_link_is_named_and_avoided():
     _avoid_bad_machine(faults.slow_link, ("slow", "stalled"))
 
 
+def a_leader_with_a_wrong_mtu_hands_over():
+    """Without traffic, Raft's own messages are small enough to pass."""
+    with running_cluster(Layout("2,2,2")) as cluster:
+        bad = cluster.leader()
+        with faults.wrong_mtu(cluster, bad):
+            until("another voter leads", lambda: cluster.leader() is not bad)
+            store(cluster.others(bad), SHAPES)
+
+
 CASES = [a_short_cut_leaves_no_write_on_one_machine, a_busy_link_only_slows_uploads_down,
          a_busy_link_with_a_bloated_queue_only_slows_uploads_down, a_machine_with_a_wrong_mtu_is_named_and_avoided,
-         a_machine_with_a_slow_link_is_named_and_avoided]
+         a_machine_with_a_slow_link_is_named_and_avoided, a_leader_with_a_wrong_mtu_hands_over]

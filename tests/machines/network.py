@@ -65,7 +65,8 @@ class Network:
             link set lo up
             link set eth0 up
             link set eth1 up
-            """)
+            route replace {CLUSTER_NETWORK}.0/24 dev eth0 congctl cubic
+            """)  # Most systems use CUBIC, which fills queues. A host with BBR would hide that.
 
     def unplug(self):
         """The interface stays up, so the machine notices only that nothing answers."""
