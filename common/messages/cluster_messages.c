@@ -55,6 +55,7 @@ static FIELDS(node_heartbeat_reply,
     FLAG(node_heartbeat_reply, leads),
     FLAG(node_heartbeat_reply, has_questions),
     FLAG(node_heartbeat_reply, offers_changes),
+    FLAG(node_heartbeat_reply, counts_only_disks),
     LIST(node_heartbeat_reply, voter_count, voters, CLUSTER_VOTERS_MAX, cluster_voter),
     LIST(node_heartbeat_reply, away_count, away, CLUSTER_AWAY_MAX, disk_id));
 

@@ -15,6 +15,7 @@
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/cluster_map_disks.h"
+#include "gateway/data/cluster_map_durability.h"
 #include "gateway/data/cluster_map_links.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_hand.h"
@@ -79,6 +80,7 @@ static void health_take(struct server *server, const struct node_heartbeat_reply
 static void map_follow(struct cluster_heartbeat *beat, struct rpc_channel *leader, const struct node_heartbeat_reply *reply)
 {
     struct server *server = beat->server;
+    cluster_map_set_counts_machines(server->map, !reply->counts_only_disks);
     beat->follows_changes = reply->offers_changes;
     if (!reply->offers_changes) {
         health_take(server, reply);

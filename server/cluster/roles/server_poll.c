@@ -1,21 +1,22 @@
 /*
- *   SLEEPING -> ASKING THE NODE -> METADATA -> UPKEEP -> CLASSES -> SCHEME -> SLEEPING    (a stop waits for the question under way)
+ *   SLEEPING -> ASKING THE NODE -> METADATA -> RULE -> UPKEEP -> CLASSES -> SCHEME -> SLEEPING  (a stop waits for the question under way)
  */
 #include "server/cluster/roles/server_poll.h"
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "gateway/data/cluster_map_durability.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/dir_change.h"
+#include "server/cluster/durability_rule.h"
 #include "server/server.h"
 #include "service/default_scheme.h"
 
 #define POLL_MS 3000
-#define UPKEEP_ARENA_BYTES 4096
-#define CLASSES_ARENA_BYTES (64u << 10)
+#define SETTING_ARENA_BYTES (64u << 10)
 
 struct server_poll {
     struct server *server;
@@ -61,9 +62,21 @@ static void poll_sleep(struct server_poll *poll)
 static void setting_ask(struct server_poll *poll, const char *name, void (*done)(struct meta_op *op))
 {
     const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(name) };
-    arena_init(&poll->arena, CLASSES_ARENA_BYTES);
+    arena_init(&poll->arena, SETTING_ARENA_BYTES);
     meta_op_init(&poll->op, poll->executor, &poll->arena, done, poll);
     meta_query(&poll->server->meta, &poll->op, &query);
+}
+
+static void setting_ask_next(struct server_poll *poll, const char *name, void (*done)(struct meta_op *op))
+{
+    const bool goes_on = poll->op.status == ERRC_OK && !poll->stopping;
+    meta_op_release(&poll->op);
+    arena_done(&poll->arena);
+    if (goes_on) {
+        setting_ask(poll, name, done);
+    } else {
+        poll_sleep(poll);
+    }
 }
 
 static void on_scheme(struct meta_op *op)
@@ -81,35 +94,31 @@ static void on_classes(struct meta_op *op)
 {
     struct server_poll *poll = op->data;
     struct storage_classes classes;
-    const bool goes_on = op->status == ERRC_OK && !poll->stopping;
     if (op->status == ERRC_OK && class_list_of(&op->setting, &classes) == ERRC_OK) {
         (void)pthread_mutex_lock(&poll->lock);
         poll->view.classes = classes;
         (void)pthread_mutex_unlock(&poll->lock);
     }
-    meta_op_release(op);
-    arena_done(&poll->arena);
-    if (!goes_on) {
-        poll_sleep(poll);
-        return;
-    }
-    setting_ask(poll, SCHEME_SETTING, on_scheme);
+    setting_ask_next(poll, SCHEME_SETTING, on_scheme);
 }
 
 static void on_upkeep(struct meta_op *op)
 {
     struct server_poll *poll = op->data;
-    const bool goes_on = op->status == ERRC_OK && !poll->stopping;
-    if (goes_on) {
+    if (op->status == ERRC_OK && !poll->stopping) {
         poll->on_upkeep(poll->on_upkeep_data, upkeep_setting_of(&op->setting));
     }
-    meta_op_release(op);
-    arena_done(&poll->arena);
-    if (!goes_on) {
-        poll_sleep(poll);
-        return;
+    setting_ask_next(poll, STORAGE_CLASSES_SETTING, on_classes);
+}
+
+/* The rule comes first, because repair begins with the first answer about upkeep. */
+static void on_rule(struct meta_op *op)
+{
+    struct server_poll *poll = op->data;
+    if (op->status == ERRC_OK) {
+        cluster_map_set_counts_machines(poll->server->map, durability_rule_counts_machines(&op->setting));
     }
-    setting_ask(poll, STORAGE_CLASSES_SETTING, on_classes);
+    setting_ask_next(poll, UPKEEP_SETTING, on_upkeep);
 }
 
 static void on_meta(struct meta_op *op)
@@ -127,10 +136,7 @@ static void on_meta(struct meta_op *op)
         poll_sleep(poll);
         return;
     }
-    const struct meta_query query = upkeep_setting_query();
-    arena_init(&poll->arena, UPKEEP_ARENA_BYTES);
-    meta_op_init(&poll->op, poll->executor, &poll->arena, on_upkeep, poll);
-    meta_query(&poll->server->meta, &poll->op, &query);
+    setting_ask(poll, DURABILITY_RULE_SETTING, on_rule);
 }
 
 static struct id_table disks_copy(const struct id_table *disks)

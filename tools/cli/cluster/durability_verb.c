@@ -40,3 +40,17 @@ int durability_command(const struct command_call *call)
 {
     return admin_request_print(call, "GET", "/admin/v1/durability", NULL, format_durability);
 }
+
+static void format_rule(const json_t *json)
+{
+    (void)printf("%s\n", format_text(json, "rule"));
+}
+
+int durability_rule_command(const struct command_call *call)
+{
+    static const char target[] = "/admin/v1/durability/rule";
+    if (call->argument_count == 0) {
+        return admin_request_print(call, "GET", target, NULL, format_rule);
+    }
+    return admin_post_print(call, target, json_pack("{s:s}", "rule", call->arguments[0]), format_rule);
+}
