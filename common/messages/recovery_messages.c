@@ -2,10 +2,24 @@
 
 #include "common/messages/fields.h"
 
+static void rest_encode(struct enc *enc, const void *in)
+{
+    const struct slice *rest = in;
+    enc_raw(enc, rest->data, rest->len);
+}
+
+static void rest_decode(struct dec *dec, void *ret)
+{
+    *(struct slice *)ret = dec_raw(dec, dec_left(dec));
+}
+
+static const struct fields rest_fields = { .encode = rest_encode, .decode = rest_decode };
+
 static FIELDS(cluster_greeting,
     BYTES(cluster_greeting, address, CLUSTER_ADDRESS_BYTES_MAX),
     UINT(cluster_greeting, authority_progress),
-    UINT(cluster_greeting, removed_sum));
+    UINT(cluster_greeting, removed_sum),
+    PART_AS(cluster_greeting, link_reports, slice, rest));
 
 static FIELDS(cluster_voter,
     RAW(cluster_voter, node.bytes),

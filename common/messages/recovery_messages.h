@@ -19,6 +19,7 @@ struct cluster_greeting {
     struct slice address;        /* of a voter that greets; otherwise empty */
     uint32_t authority_progress; /* server/cluster/keys/cluster_authority.h */
     uint32_t removed_sum;        /* CRC32C of the last `removed_gateways` that the caller got */
+    struct slice link_reports;   /* encoded (link_report.h); empty, and then without any bytes, for a voter below level 12 */
 };
 
 struct cluster_greeting_reply {

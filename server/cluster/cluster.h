@@ -62,6 +62,7 @@ struct cluster {
     struct cluster_renewal *renewal;
     struct cluster_greeter *greeter;
     struct leader_link *leader_link; /* voters only */
+    struct link_watch *link_watch; /* starts with the greeter */
     atomic_bool is_removed; /* a voter has answered a greeting so */
     _Atomic uint64_t leader_heard_ns; /* see gateway_readiness.c */
     struct cluster_authority authority;

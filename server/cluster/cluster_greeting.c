@@ -11,6 +11,7 @@
 #include "common/rpc/rpc_client.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/links/link_watch.h"
 #include "server/server.h"
 #include "service/cluster_duty.h"
 
@@ -50,6 +51,7 @@ struct greeting_call {
     struct enc head;
     struct cluster_greeter *greeter;
     struct probe *probe; /* NULL: to a known voter */
+    struct node_id voter; /* that one */
 };
 
 static bool is_voter(const struct server *server)
@@ -85,9 +87,9 @@ static void on_call_end(struct rpc_call *call)
     }
 }
 
-/* Takes `head`. */
-static void call_start(struct cluster_greeter *greeter, struct rpc_channel *channel, struct probe *probe, uint16_t method, struct enc head,
-                       void (*done)(struct rpc_call *call))
+/* Takes `head`. The result lives until `done` runs, later on this thread. */
+static struct greeting_call *call_start(struct cluster_greeter *greeter, struct rpc_channel *channel, struct probe *probe, uint16_t method,
+                                        struct enc head, void (*done)(struct rpc_call *call))
 {
     struct greeting_call *greeting = mem_alloc(sizeof(*greeting));
     *greeting = (struct greeting_call){ .head = head, .greeter = greeter, .probe = probe };
@@ -98,6 +100,7 @@ static void call_start(struct cluster_greeter *greeter, struct rpc_channel *chan
                                         .done = done };
     greeter->pending++;
     rpc_call_start(channel, &greeting->call);
+    return greeting;
 }
 
 static void on_greeted(struct rpc_call *call)
@@ -107,7 +110,9 @@ static void on_greeted(struct rpc_call *call)
     struct server *server = greeter->server;
     struct probe *probe = greeting->probe;
     struct cluster_greeting_reply reply;
+    enum voter_answer answer = call->status == ERRC_UNAVAILABLE || call->status == ERRC_TIMEOUT ? VOTER_IS_SILENT : VOTER_MAY_LEAD;
     if (call->status == ERRC_OK && cluster_greeting_reply_decode(enc_slice(&call->reply), &reply) == ERRC_OK) {
+        answer = reply.leads ? VOTER_MAY_LEAD : VOTER_FOLLOWS;
         greeter->has_found_voter = true;
         greeter->has_found_leader = greeter->has_found_leader || reply.leads;
         /* While there is a leader, its map says who the voters are. Hearsay would bring back one that was just removed. */
@@ -130,17 +135,38 @@ static void on_greeted(struct rpc_call *call)
             call_start(greeter, rpc_client_channel(probe->offer_client), probe, RPC_AUTHORITY_OFFER, head, on_call_end);
         }
     }
+    if (probe == NULL) {
+        link_watch_voter_greeted(server->cluster->link_watch, greeting->voter, answer);
+    }
     on_call_end(call);
 }
 
-static void greet(struct cluster_greeter *greeter, struct rpc_channel *channel, struct probe *probe)
+static struct greeting_call *greet(struct cluster_greeter *greeter, struct rpc_channel *channel, struct probe *probe, struct slice reports)
 {
     const struct server *server = greeter->server;
     const struct cluster_greeting message = { slice_str(is_voter(server) ? server->cluster->identity.address : ""),
-                                              cluster_authority_progress(server), removed_gateways_heard_sum(greeter->server) };
+                                              cluster_authority_progress(server), removed_gateways_heard_sum(greeter->server), reports };
     struct enc head = ENC_INIT;
     cluster_greeting_encode(&head, &message);
-    call_start(greeter, channel, probe, RPC_CLUSTER_GREET, head, on_greeted);
+    return call_start(greeter, channel, probe, RPC_CLUSTER_GREET, head, on_greeted);
+}
+
+static void voter_greet(struct cluster_greeter *greeter, const struct metadata_voter *voter)
+{
+    struct link_watch *watch = greeter->server->cluster->link_watch;
+    char version[IDENTITY_TEXT_BYTES];
+    unsigned level = 0;
+    if (voter_links_program(greeter->server, voter->node, version, &level) && level > 0 && level < LEVEL_RECOVERY) {
+        greeter->has_found_voter = true;
+        link_watch_voter_greeted(watch, voter->node, VOTER_MAY_LEAD);
+        return;
+    }
+    struct enc reports = ENC_INIT;
+    if (level >= LEVEL_MACHINES) {
+        link_watch_reports_write(watch, voter->node, &reports);
+    }
+    greet(greeter, voter->channel, NULL, enc_slice(&reports))->voter = voter->node;
+    enc_free(&reports);
 }
 
 static void probe_aim(struct cluster_greeter *greeter, struct probe *probe, const char *address)
@@ -175,7 +201,7 @@ static void probe_greet(struct cluster_greeter *greeter, struct probe *probe, co
         probe_aim(greeter, probe, address);
     }
     if (env_now_ns(greeter->server->env) >= probe->paused_until_ns) {
-        greet(greeter, rpc_client_channel(probe->client), probe);
+        greet(greeter, rpc_client_channel(probe->client), probe, SLICE_EMPTY);
     }
 }
 
@@ -218,13 +244,7 @@ static void round_begin(struct cluster_duty *duty)
         cluster_authority_lead(server);
     }
     for (unsigned i = 0; i < count; i++) {
-        char version[IDENTITY_TEXT_BYTES];
-        unsigned level = 0;
-        if (voter_links_program(server, voters[i].node, version, &level) && level > 0 && level < LEVEL_RECOVERY) {
-            greeter->has_found_voter = true;
-        } else {
-            greet(greeter, voters[i].channel, NULL);
-        }
+        voter_greet(greeter, &voters[i]);
     }
     if (greeter->searches) {
         search(greeter);
@@ -245,6 +265,7 @@ enum errc cluster_greeting_start(struct server *server, struct error *e)
     greeter->server = server;
     server->cluster->greeter = greeter;
     voter_links_begin(server);
+    server->cluster->link_watch = link_watch_start(server);
     cluster_duty_init(&greeter->duty, server->completions, round_begin);
     cluster_duty_begin(&greeter->duty);
     return ERRC_OK;
@@ -279,7 +300,8 @@ static enum errc greeting_answer(struct server *server, struct rpc_call *call)
 {
     const struct cluster *cluster = server->cluster;
     struct cluster_greeting message;
-    if (call->peer == NULL || cluster_greeting_decode(call->head, &message) != ERRC_OK) {
+    if (call->peer == NULL || cluster_greeting_decode(call->head, &message) != ERRC_OK ||
+        link_watch_reports_take(cluster->link_watch, call->peer, message.link_reports) != ERRC_OK) {
         return error_set(&call->error, ERRC_CORRUPT, "the greeting is malformed");
     }
     bool is_from_voter = call->peer->role == ROLE_METADATA && message.address.len > 0;

@@ -4,6 +4,7 @@
  * A greeting carries the addresses of voters (server/datadir/voter_book.h) and the certificate authority (cluster_authority.h). While no
  * leader answers, a process also searches: it greets whichever voter of its cluster listens at a --join address or at a known address.
  * If that fails, it offers its CA certificates there, since a restored voter may not know of the latest rotation.
+ * Greetings also test the links to the voters, and carry link reports (server/cluster/links/link_watch.h).
  * Thread: server->completions; start and stop on the main thread.
  */
 #ifndef SERVER_CLUSTER_CLUSTER_GREETING_H

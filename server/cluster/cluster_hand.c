@@ -4,6 +4,7 @@
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/links/link_watch.h"
 #include "upkeep/repair_hand.h"
 
 #define WORK_UNIT_BYTES (1u << 20) /* these count like one request: upkeep/client_meter.h */
@@ -17,8 +18,15 @@ struct cluster_hand {
 static struct rpc_channel *node_reach(void *data, struct node_id node, struct slice address)
 {
     struct server *server = data;
-    bool own = server->node != NULL && node_id_equal(node, server->cluster->identity.node);
-    return own ? node_channel(server->node) : cluster_node_reach(server, node, address);
+    if (server->node == NULL) {
+        return cluster_node_reach(server, node, address);
+    }
+    if (node_id_equal(node, server->cluster->identity.node)) {
+        return node_channel(server->node);
+    }
+    struct rpc_channel *channel = cluster_node_reach(server, node, address);
+    link_watch_repair_uses(server->cluster->link_watch, node, channel);
+    return channel;
 }
 
 /* Waiting time counts too. Otherwise a client that repair slows down would look like a light load. A gateway that starts is busy. */

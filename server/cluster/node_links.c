@@ -57,6 +57,15 @@ const char *cluster_peer_address(const struct cluster *cluster, struct node_id n
     return peer != NULL && peer->current ? peer->address : NULL;
 }
 
+void cluster_link_address(struct cluster *cluster, struct node_id node, char ret_address[CLUSTER_ADDRESS_BYTES_MAX + 1])
+{
+    (void)pthread_mutex_lock(&cluster->guard);
+    const struct cluster_peer *peer = peer_find(cluster, node);
+    const char *address = peer != NULL ? peer->address : voter_book_address(&cluster->identity.book, node);
+    (void)snprintf(ret_address, CLUSTER_ADDRESS_BYTES_MAX + 1, "%s", address != NULL ? address : "");
+    (void)pthread_mutex_unlock(&cluster->guard);
+}
+
 void cluster_node_is_back(const struct cluster *cluster, struct node_id node)
 {
     const struct cluster_peer *peer = peer_find(cluster, node);

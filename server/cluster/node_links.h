@@ -37,6 +37,8 @@ void cluster_nodes_take(void *server, const struct meta_cluster_reply *map);
 void cluster_nodes_rewind(void *server);
 /* Where the map that this process knows has the storage node; NULL: it has none. Under the guard. */
 const char *cluster_peer_address(const struct cluster *cluster, struct node_id node);
+/* The address at which this process calls a storage node or a voter; empty if it knows none. Takes the guard. */
+void cluster_link_address(struct cluster *cluster, struct node_id node, char ret_address[CLUSTER_ADDRESS_BYTES_MAX + 1]);
 /* To the storage node, where the newest map has it; NULL: it has none. Lives as long as the process. */
 struct rpc_channel *cluster_node_channel(struct cluster *cluster, struct node_id node);
 /* To the storage node at that address, for a process without a map. Lives as long as the process. */

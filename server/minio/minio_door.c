@@ -8,6 +8,8 @@
 #include "server/admin/admin_api.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/gateway_readiness.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/links/link_watch.h"
 #include "server/minio/minio_admin.h"
 #include "server/minio/minio_metrics.h"
 #include "server/minio/minio_token.h"
@@ -118,7 +120,8 @@ static void cluster(struct door_call *call)
 {
     struct server *server = call->door->server;
     const struct slice target = call->http->target;
-    bool healthy = call->metadata_answers && writes_find_disks(server, call->standard_medium);
+    const bool is_cut_off = server->cluster != NULL && link_watch_blocks_writes(server->cluster->link_watch, call->standard_medium);
+    bool healthy = call->metadata_answers && !is_cut_off && writes_find_disks(server, call->standard_medium);
     bool leaves = memmem(target.data, target.len, "maintenance=true", strlen("maintenance=true")) != NULL;
     if (healthy && leaves && server->cluster == NULL) { /* all of it is this one process */
         reply(call, 412, "text/plain", SLICE_EMPTY);

@@ -17,6 +17,7 @@
 #include "server/cluster/damage_report.h"
 #include "server/cluster/keys/process_keys.h"
 #include "server/cluster/leader_link.h"
+#include "server/cluster/links/link_watch.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_disks.h"
 #include "server/cluster/roles/server_logs.h"
@@ -451,6 +452,7 @@ void cluster_stop_port(struct server *server)
     background_dismiss(atomic_load(&server->background)); /* or the port would wait for the calls of those who wait for work */
     cluster_clock_stop(server);
     cluster_greeting_stop(server);
+    link_watch_stop(cluster->link_watch);
     cluster_renew_stop(server);
     if (cluster->port != NULL) {
         (void)pthread_mutex_lock(&cluster->guard);
@@ -487,6 +489,7 @@ void cluster_free(struct server *server)
     voter_links_free(cluster);
     enc_free(&cluster->removed.ids);
     cluster_hand_free(cluster->hand);
+    link_watch_free(cluster->link_watch);
     loop_end(cluster->in_loop);
     for (unsigned i = 0; i < cluster->port_loop_count; i++) {
         loop_end(cluster->port_loops[i]);

@@ -1,48 +1,17 @@
 #include "server/admin/cluster/status_advice.h"
 
 #include "common/base/mem.h"
+#include "server/admin/cluster/status_advice_parts.h"
 #include "server/admin/cluster/status_scheme.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_limits.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define CA_NOTICE_DAYS 365
 #define ALIKE_MAX      12 /* pieces of advice of one kind; one more counts the rest */
 #define SHELL_SAFE     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-"
-
-struct advice {
-    const json_t *status;
-    json_t *problems, *notices;
-    bool is_cluster;
-};
-
-static long long number_of(const json_t *json, const char *name)
-{
-    return json_integer_value(json_object_get(json, name));
-}
-
-static const char *text_of(const json_t *json, const char *name)
-{
-    const char *text = json_string_value(json_object_get(json, name));
-    return text != NULL ? text : "";
-}
-
-static bool flag_of(const json_t *json, const char *name)
-{
-    return json_is_true(json_object_get(json, name));
-}
-
-__attribute__((format(printf, 4, 5))) static void advise(json_t *list, const char *id, const char *command, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    json_t *text = json_vsprintf(format, arguments);
-    va_end(arguments);
-    (void)json_array_append_new(list, json_pack("{s:s,s:o,s:s}", "id", id, "text", text, "command", command));
-}
 
 /* The path is quoted for a shell. The caller frees the result. */
 static char *replace_command(const json_t *disk)
@@ -212,7 +181,7 @@ static void service_advise(const struct advice *advice)
                "The clocks of %s and the leader differ by %lld s. Correct the one that is wrong, on its machine.", text_of(row, "node"),
                seconds);
     }
-    if (advice->is_cluster && number_of(status, "gateways_running") == 0) {
+    if (advice->is_cluster && number_of(status, "gateways_running") == 0 && number_of(status, "failing_gateway_count") == 0) {
         advise(number_of(status, "versions") > 0 ? advice->problems : advice->notices, "no_gateway", "cairn node list",
                "No gateway is running, so no client is served. Start one.");
     }
@@ -376,6 +345,7 @@ void status_advice_add(json_t *status)
     const struct advice advice = { status, json_array(), json_array(), json_is_object(json_object_get(status, "links")) };
     status_scheme_advise(status, advice.problems);
     service_advise(&advice);
+    status_advice_links(&advice);
     redundancy_advise(&advice);
     limits_advise(&advice);
     recovery_advise(&advice);

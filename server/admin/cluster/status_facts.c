@@ -5,6 +5,7 @@
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
+#include "server/cluster/links/failing_links.h"
 #include "server/cluster/medium_room.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/cluster/upkeep_setting.h"
@@ -197,6 +198,7 @@ void status_facts_add(struct server *server, const struct meta_cluster_reply *ma
     (void)json_object_set_new(status, "repair_paused", json_boolean(is_paused));
     (void)json_object_set_new(status, "disks_away", admin_disks_away_json(server, map));
     codes_add(server, map, status);
+    (void)failing_links_find(server, map, status);
     json_number_set(status, "scrubs_overdue", overdue_scrub_count(heard));
     (void)json_object_set_new(status, "recovery_file_exported", json_boolean(admin_recovery_is_exported(server)));
     if (server->cluster == NULL) {

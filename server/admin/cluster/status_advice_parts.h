@@ -1,0 +1,43 @@
+/* status_advice_parts - what the files of status_advice share. */
+#ifndef SERVER_ADMIN_CLUSTER_STATUS_ADVICE_PARTS_H
+#define SERVER_ADMIN_CLUSTER_STATUS_ADVICE_PARTS_H
+
+#include <jansson.h>
+#include <stdarg.h>
+#include <stdbool.h>
+
+struct advice {
+    const json_t *status;
+    json_t *problems, *notices;
+    bool is_cluster;
+};
+
+static inline long long number_of(const json_t *json, const char *name)
+{
+    return json_integer_value(json_object_get(json, name));
+}
+
+static inline const char *text_of(const json_t *json, const char *name)
+{
+    const char *text = json_string_value(json_object_get(json, name));
+    return text != NULL ? text : "";
+}
+
+static inline bool flag_of(const json_t *json, const char *name)
+{
+    return json_is_true(json_object_get(json, name));
+}
+
+__attribute__((format(printf, 4, 5))) static inline void advise(json_t *list, const char *id, const char *command, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    json_t *text = json_vsprintf(format, arguments);
+    va_end(arguments);
+    (void)json_array_append_new(list, json_pack("{s:s,s:o,s:s}", "id", id, "text", text, "command", command));
+}
+
+/* status_advice_links.c */
+void status_advice_links(const struct advice *advice);
+
+#endif
