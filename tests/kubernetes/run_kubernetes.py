@@ -179,6 +179,7 @@ def upgrades(world):
     world.workers.tag_image(f"docker.io/library/{image}", f"docker.io/library/{image}-next")
     before = release.uids()
     with world.load:
+        release.cairn("durability", "rule", "disk")  # the default rule writes no crowded stripes
         release.cairn("repair", "pause")
         upgrade = in_background(release.deploy, "upgrade", {"image.tag": image.split(":")[1] + "-next"})
         until("voters and gateways are new", lambda: upgrade.done() or all(
@@ -187,6 +188,7 @@ def upgrades(world):
         until("the first storage node waits",
               lambda: "are crowded" in release.kubectl("logs", "cairn-storage-2", "-c", "attend", status=None), START_S)
         equal([name for name, uid in release.uids("storage").items() if uid != before[name]], ["cairn-storage-2"], "new storage nodes")
+        release.cairn("durability", "rule", "machine")
         release.cairn("repair", "resume")
         while not upgrade.done():
             ready = sum(map(is_ready, release.pods("storage").values()))

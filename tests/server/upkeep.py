@@ -211,6 +211,7 @@ def shared(cluster):
 def crowded(cluster):
     s3 = cluster.s3()
     equal(s3.make_bucket("bucket").status, 200, "make bucket")
+    cluster.cli("durability", "rule", "disk")  # the default rule writes no crowded stripes
     cluster.cli("repair", "pause")
     cluster.tool("kill", "node3")
 
