@@ -91,7 +91,7 @@ cairn_module(cairn_replication FOLDERS replication/bucket replication/site LINK 
 cairn_module(cairn_migration FOLDERS migration/source migration/copy migration/live migration/buckets LINK cairn_replication)
 cairn_module(cairn_tiering FOLDERS tiering LINK cairn_migration)
 cairn_module(cairn_server FOLDERS server server/config server/datadir server/cluster server/cluster/keys server/cluster/roles server/fsck
-                                  server/cluster/links
+                                  server/cluster/links server/cluster/safety
                                   server/metrics server/admin server/admin/buckets server/admin/cluster server/admin/live server/admin/security
                                   server/admin/migration server/console server/minio server/s3_port server/start
              LINK cairn_tiering cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote cairn_user_import

@@ -69,6 +69,7 @@ struct server_admin {
     struct name_watch *names;          /* likewise */
     struct site_watch *site;           /* likewise */
     struct tier_watch *tiers;          /* likewise */
+    struct safety_watch *safety;       /* likewise */
     struct rights_watch *rights;
     struct bucket_report *bucket_report; /* of a voter */
     struct index_filler *index_filler;   /* likewise */

@@ -280,9 +280,10 @@ static void members_publish(struct voter *voter, struct voter_status *status)
         memcpy(shown->node, member->node, sizeof(shown->node));
         const struct voter_peer *peer = voter_peer_find(voter, member->id);
         shown->is_full = peer != NULL && peer->room != VOTER_ROOM_ENOUGH;
+        shown->is_current = shown->self || (voter->lead.leading && voter_peer_is_current(voter, member->id, shown->match_index));
         if (member->votes && !shown->self) {
             status->replicas_wanted++;
-            status->replicas_behind += voter->lead.leading && !voter_peer_is_current(voter, member->id, shown->match_index);
+            status->replicas_behind += voter->lead.leading && !shown->is_current;
         }
     }
 }

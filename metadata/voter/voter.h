@@ -131,6 +131,7 @@ struct voter_member_status {
     char node[VOTER_NODE_TEXT_BYTES];
     bool votes, leads, self;
     bool is_full;         /* as far as the leader knows */
+    bool is_current;      /* this voter, and those that keep up with it while it leads */
     uint64_t match_index; /* durable there as far as the leader knows; 0 elsewhere */
 };
 struct voter_status {

@@ -1,12 +1,16 @@
 #include "server/cluster/stripe_strength.h"
 
 #include "server/cluster/roles/server_node.h"
+#include "server/cluster/safety/stripe_judge.h"
+#include "server/cluster/safety/tolerance.h"
 #include "server/server.h"
+#include "upkeep/rebuild_plan.h"
 
 #include <string.h>
 
 #define WALK_ROWS 1000
 #define QUERY_GROUPS_MAX 2048
+#define FEW_EXTENTS      10000 /* so few may be read one by one */
 
 bool strength_disk_up(struct server *server, struct disk_id id)
 {
@@ -60,15 +64,28 @@ uint64_t strength_group_up(struct server *server, const struct meta_group *group
     return up;
 }
 
-void strength_add(struct strength *strength, const struct meta_cluster_reply *map, uint64_t up, const struct extent *extent,
-                  const struct meta_tally_amount *amount)
+/* Bits by index. */
+static uint32_t shards_online(const struct meta_cluster_reply *map, uint64_t up, const struct extent *extent)
 {
-    const uint64_t stripes = amount->stripes;
-    unsigned away = 0;
+    uint32_t online = 0;
     for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m; i++) {
         bool there = (extent->missing >> i & 1) == 0 && extent->position[i] < GROUP_DISKS_MAX &&
                      (up >> extent->position[i] & 1) != 0 && !strength_awaits_sweep(map, extent, i);
-        away += there ? 0 : 1;
+        online |= (uint32_t)there << i;
+    }
+    return online;
+}
+
+void strength_add(struct strength *strength, const struct meta_cluster_reply *map, uint64_t up, const struct extent *extent, bool is_narrow,
+                  const struct meta_tally_amount *amount)
+{
+    const uint64_t stripes = amount->stripes;
+    const int away = extent->code.k + extent->code.m - __builtin_popcount(shards_online(map, up, extent));
+    if (is_narrow) {
+        strength->stripes_narrow += stripes;
+    } else if (rebuild_wanted(extent)) {
+        strength->extents_queued += amount->extents;
+        strength->stripes_queued += stripes;
     }
     strength->extents += amount->extents;
     strength->stripes += stripes;
@@ -76,7 +93,7 @@ void strength_add(struct strength *strength, const struct meta_cluster_reply *ma
         strength->stripes_unreadable += stripes;
     } else if (away > 0) {
         strength->stripes_missing[away - 1] += stripes;
-    } else if (meta_extent_smaller(extent)) {
+    } else if (meta_extent_smaller(extent) && !is_narrow) {
         strength->stripes_smaller += stripes;
     } else {
         strength->extents_full += amount->extents;
@@ -191,6 +208,7 @@ enum errc strength_tally(struct server *server, const struct strength_survey *su
 struct count_all {
     struct server *server;
     const struct meta_cluster_reply *map;
+    struct stripe_judge judge;
     struct strength strength;
 };
 
@@ -207,8 +225,14 @@ static void on_tally(void *data, const struct meta_group *group, uint64_t up, co
                      const struct meta_tally_amount *amount)
 {
     struct count_all *all = data;
-    (void)group;
-    strength_add(&all->strength, all->map, up, sample, amount);
+    struct strength *strength = &all->strength;
+    if (amount->extents == 0) {
+        return;
+    }
+    strength_add(strength, all->map, up, sample, stripe_judge_is_narrow(&all->judge, group, sample), amount);
+    strength->stripes_crowded += stripe_judge_is_crowded(&all->judge, group, sample) ? amount->stripes : 0;
+    const uint32_t online = shards_online(all->map, up, sample);
+    strength->weakest = tolerance_min(strength->weakest, stripe_judge_tolerance(&all->judge, group, sample, online));
 }
 
 /* What was not seen is whole. Writes since the totals were read can make them smaller than what was seen. */
@@ -225,11 +249,11 @@ static void rest_add(struct strength *strength, const struct meta_status *totals
 }
 
 /* The map is asked first: a sweep that it does not show any more has marked what the counters are asked for next. */
-enum errc strength_count(struct server *server, struct strength *ret_strength, struct error *e)
+static enum errc groups_count(struct server *server, bool reads_all, struct strength *ret_strength, struct error *e)
 {
     META_CALL(map);
     META_CALL(totals);
-    struct count_all all = { .server = server, .map = &map.op.cluster };
+    struct count_all all = { .server = server, .map = &map.op.cluster, .judge.map = server->map, .strength.weakest = TOLERANCE_UNLIMITED };
     enum errc rc = meta_call_map(&server->context, &map, e);
     if (rc == ERRC_OK) {
         rc = meta_call_query(&server->context, &totals, &(struct meta_query){ .type = META_QRY_STATUS }, e);
@@ -237,10 +261,23 @@ enum errc strength_count(struct server *server, struct strength *ret_strength, s
     if (rc != ERRC_OK) {
         return rc;
     }
-    if (totals.op.service_status.stripes_degraded > 0 || all.map->sweep_count > 0 || !all_disks_up(server, all.map)) {
+    if (reads_all) {
+        const bool has_many = totals.op.service_status.extents > FEW_EXTENTS;
+        rc = strength_tally(server, &(struct strength_survey){ all.map, NULL, on_tally, &all, .never_walks = has_many }, e);
+    } else if (totals.op.service_status.stripes_degraded > 0 || all.map->sweep_count > 0 || !all_disks_up(server, all.map)) {
         rc = strength_tally(server, &(struct strength_survey){ all.map, is_impaired, on_tally, &all, .wants_degraded = true }, e);
     }
     rest_add(&all.strength, &totals.op.service_status);
     *ret_strength = all.strength;
     return rc;
+}
+
+enum errc strength_count(struct server *server, struct strength *ret_strength, struct error *e)
+{
+    return groups_count(server, false, ret_strength, e);
+}
+
+enum errc strength_count_all(struct server *server, struct strength *ret_strength, struct error *e)
+{
+    return groups_count(server, true, ret_strength, e);
 }

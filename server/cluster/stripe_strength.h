@@ -9,6 +9,7 @@
 #define SERVER_CLUSTER_STRIPE_STRENGTH_H
 
 #include "common/base/error.h"
+#include "common/cluster/durability.h"
 #include "common/messages/metadata_messages.h"
 
 #include <jansson.h>
@@ -21,9 +22,17 @@ struct strength {
     uint64_t stripes_smaller;                  /* wholly there, in a smaller code than their class */
     uint64_t stripes_missing[CODE_M_MAX];      /* [0]: one shard missing or away, ... readable all the same */
     uint64_t stripes_unreadable;               /* more are away than parity covers */
+    uint64_t stripes_narrow;                   /* rebuild_stays_narrow(). They count as full while all their shards are online */
+    uint64_t extents_queued, stripes_queued;   /* the others whose records ask for repair */
+    /* Only of the groups that were read, and only set by the next two functions. */
+    uint64_t stripes_crowded;      /* extent_is_crowded() */
+    struct loss_tolerance weakest; /* unlimited if there are no stripes */
 };
 
+/* Reads only the groups that lack a disk, and the stripes that need repair. */
 MUST_CHECK enum errc strength_count(struct server *server, struct strength *ret_strength, struct error *e);
+/* Reads all groups. NOT_FOUND if there are many extents and no tallies. */
+MUST_CHECK enum errc strength_count_all(struct server *server, struct strength *ret_strength, struct error *e);
 
 /* {"full": n, "smaller_code": n, "missing_1": n, ...}; admin_status.c */
 json_t *strength_json(const struct strength *strength);
@@ -33,8 +42,8 @@ bool strength_disk_up(struct server *server, struct disk_id id);
 uint64_t strength_group_up(struct server *server, const struct meta_group *group);
 /* The disk at the shard's place was replaced, and the sweep that marks what the lost one held has not come to it yet. */
 bool strength_awaits_sweep(const struct meta_cluster_reply *map, const struct extent *extent, unsigned shard);
-/* Adds `amount` extents that are like this one. up: of its group. */
-void strength_add(struct strength *strength, const struct meta_cluster_reply *map, uint64_t up, const struct extent *extent,
+/* Adds `amount` extents that are like this one. up: of its group. is_narrow: rebuild_stays_narrow(). */
+void strength_add(struct strength *strength, const struct meta_cluster_reply *map, uint64_t up, const struct extent *extent, bool is_narrow,
                   const struct meta_tally_amount *amount);
 
 struct strength_survey {

@@ -17,7 +17,7 @@
 static bool unreadable(const struct meta_cluster_reply *map, uint64_t up, const struct extent *extent)
 {
     struct strength strength = { .extents = 0 };
-    strength_add(&strength, map, up, extent, &(struct meta_tally_amount){ .stripes = meta_extent_stripes(extent) });
+    strength_add(&strength, map, up, extent, false, &(struct meta_tally_amount){ .stripes = meta_extent_stripes(extent) });
     return strength.stripes_unreadable > 0;
 }
 

@@ -3,6 +3,7 @@
  * same range of ids. The last page has no upper bound: shards behind the last record are seen too.
  * A page grows with the number of disks, so that the calls for each extent do not.
  */
+#include "server/cluster/safety/stripe_judge.h"
 #include "server/fsck/fsck_parts.h"
 
 #include "common/base/mem.h"
@@ -336,10 +337,11 @@ static void placement_check(struct fsck_walk *walk, const struct extent *extent)
     char id[ID_HEX_BYTES];
     id_hex(extent->id.bytes, id);
     char text[96];
+    struct stripe_judge stripes = { .map = walk->server->map };
     if (group == NULL) {
         (void)snprintf(text, sizeof(text), "extent %s: placement group %u is not in the map", id, extent->group);
         fsck_found(walk->fsck, "extent_nowhere", text);
-    } else if (placement_judge_extent(&walk->judge, group, extent) == PLACEMENT_CROWDED) {
+    } else if (stripe_judge_placement(&stripes, &walk->judge, group, extent) == PLACEMENT_CROWDED) {
         (void)snprintf(text, sizeof(text), "extent %s: more than %u shards in one failure domain", id, extent->code.m);
         fsck_found(walk->fsck, "placement_crowded", text);
     }

@@ -20,6 +20,7 @@
 #include "server/metrics/name_watch.h"
 #include "server/metrics/process_metrics.h"
 #include "server/metrics/quota_watch.h"
+#include "server/metrics/safety_watch.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
 #include "service/default_scheme.h"
@@ -185,12 +186,14 @@ static void metadata_write(struct server *server, struct enc *text)
 
 /* As the metadata state counts them: stripes on disks that are away but may come back count as whole here;
  * `cairn status` looks at every extent. */
-static void stored_write(const struct server_poll_view *view, struct enc *text)
+static void stored_write(struct server *server, const struct server_poll_view *view, struct enc *text)
 {
     const struct meta_status *meta = &view->meta;
     if (!view->has_meta) {
         return;
     }
+    const struct strength counted = safety_watch_census(server->admin.safety).strength;
+    const bool has_narrow = counted.stripes_narrow > 0; /* the metadata counts those as waiting for repair */
     single(text, "cairn_buckets", "gauge", "Buckets.", meta->buckets);
     single(text, "cairn_objects", "gauge", "Current objects.", meta->objects);
     single(text, "cairn_object_bytes", "gauge", "Bytes of all versions.", meta->bytes);
@@ -198,10 +201,11 @@ static void stored_write(const struct server_poll_view *view, struct enc *text)
     single(text, "cairn_extents", "gauge", "Extents.", meta->extents);
     single(text, "cairn_stripes", "gauge", "Stripes.", meta->stripes);
     single(text, "cairn_stripes_to_repair", "gauge",
-           "Stripes with a shard marked missing, or with a smaller erasure scheme than their class.", meta->stripes_degraded);
+           "Stripes with a shard marked missing, or with a smaller erasure scheme than their class. The leader omits narrow ones.",
+           has_narrow ? counted.stripes_queued : meta->stripes_degraded);
     single(text, "cairn_extents_unreadable", "gauge", "Extents with too many shards marked missing to be read.", meta->extents_unreadable);
     single(text, "cairn_repair_queue_extents", "gauge", "Extents that wait for repair.",
-           meta->extents - meta->extents_full);
+           has_narrow ? counted.extents_queued : meta->extents - meta->extents_full);
     single(text, "cairn_gc_queue_items", "gauge", "Deleted extents and objects that wait to be freed.", meta->gc_items);
     single(text, "cairn_sessions_open", "gauge", "Open write sessions.", meta->sessions_open);
 }
@@ -345,7 +349,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
     if (server->voter != NULL) {
         disks_write(server, view, text);
         metadata_write(server, text);
-        stored_write(view, text);
+        stored_write(server, view, text);
         fsck_write(server, text);
         single(text, "cairn_disk_log_checks_total", "counter", "Checks after which the metadata recorded each disk's log position.",
                disk_logs_checks(server->proof.disk_logs));
@@ -355,6 +359,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
         quota_watch_write(server->admin.quotas, names, text);
         site_watch_write(server->admin.site, text);
         tier_watch_write(server->admin.tiers, text);
+        safety_watch_write(server->admin.safety, text);
     }
     if (server->cluster != NULL) {
         single(text, "cairn_certificate_expiry_seconds", "gauge", "Unix time at which this process's certificate expires.",

@@ -13,6 +13,7 @@
 #include "server/fsck/salvage.h"
 #include "server/metrics/name_watch.h"
 #include "server/metrics/quota_watch.h"
+#include "server/metrics/safety_watch.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
@@ -75,6 +76,7 @@ enum errc server_step_admin(struct server *server, struct error *e)
         server->admin.names = name_watch_start(server);
         server->admin.site = site_watch_start(&server->context);
         server->admin.tiers = tier_watch_start(server);
+        server->admin.safety = safety_watch_start(server);
         server->admin.rights = rights_watch_start(server);
         server->admin.bucket_report = bucket_report_start(server);
         server->admin.index_filler = index_filler_start(server);
@@ -135,6 +137,7 @@ void server_admin_end(struct server *server)
     name_watch_stop(server->admin.names);
     site_watch_stop(server->admin.site);
     tier_watch_stop(server->admin.tiers);
+    safety_watch_stop(server->admin.safety);
     bucket_report_stop(server->admin.bucket_report);
     index_filler_stop(server->admin.index_filler);
 }

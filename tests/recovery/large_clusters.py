@@ -101,12 +101,18 @@ def eight_nodes_of_sixty_disks_rebuild_a_node(world):
     true(sum(disk["shards"] > 0 for disk in disks_of(cluster)) > 400, "most disks hold shards")
     until("every disk has the KMS keys", lambda: all((disk / "key-copies").exists() for node in cluster.nodes for disk in node.disks))
 
+    def spare_nodes():
+        return (cluster.ask("status")["tolerance_basis"]["stripes"] or {}).get("machines")
+    true(cluster.ask("status")["placement_groups"] > 512, "there are so many groups that they are read in the background")
+    until("the stripes tolerate two nodes", lambda: spare_nodes() == 2)
+
     with load.running():
         lost = cluster.nodes.pop().kill()
         for disk in lost.disks:
             shutil.rmtree(disk)
         until("its disks are offline", lambda: sum(disk["state"] == "absent" for disk in disks_of(cluster)) == 60)
         true(cluster.ask("status")["degraded_stripes"] > 0, "stripes are degraded")
+        true(spare_nodes() < 2, "the loss lowers the tolerance at once")
         cluster.run("repair", "run")
         until("the node is rebuilt", lambda: cluster.ask("status")["degraded_stripes"] == 0)
         cluster.insist("node", "remove", lost.name)

@@ -137,7 +137,8 @@ def the_metadata_leaves_a_full_disk(world):
 def the_status_ends_with_the_command_that_repairs(world):
     server = Single(world, "it's here", 6).up()
     model = with_objects(server)
-    equal((server.ask("status")["state"], list(server.advice("notices"))), ("ok", ["recovery_file"]), "state and notices")
+    equal((server.ask("status")["state"], list(server.advice("notices"))), ("ok", ["no_machine_tolerance", "recovery_file"]),
+          "state and notices")
     server.lose(server.disks[2])
     equal(server.ask("repair", "run")["disks_given_up"], 0, "disks given up without a spare")
     program, *words = shlex.split(server.run("status").stdout.splitlines()[-1])
@@ -217,12 +218,12 @@ def new_root_keys_ask_for_a_new_recovery_file(world):
     server = Single(world, "s", 3).up()
     server.run("recovery", "export", "first")
     server.run("master-key", "rotate")
-    equal(list(server.up().advice("notices")), [], "notices after a rotation of the master key")
+    equal(list(server.up().advice("notices")), ["no_machine_tolerance"], "notices after a rotation of the master key")
     world.root_keys["CAIRN_ROOT_SECRET_KEY"] = world.env["CAIRN_SECRET_KEY"] = world.env["CAIRN_SECRET_KEY"][::-1]
     true("earlier root keys" in server.up().run("recovery", "check", "first").stdout, "the check names the old keys")
-    equal(list(server.advice("notices")), ["recovery_file"], "notices with new root keys")
+    equal(list(server.advice("notices")), ["no_machine_tolerance", "recovery_file"], "notices with new root keys")
     server.run("recovery", "export", "second")
-    equal(list(server.advice("notices")), [], "notices after the export")
+    equal(list(server.advice("notices")), ["no_machine_tolerance"], "notices after the export")
 
 
 def owners_have_display_names(world):

@@ -95,12 +95,44 @@ json_t *format_sorted(const json_t *rows, int (*compare)(const void *a, const vo
     return result;
 }
 
+long long format_degraded_stripes(const json_t *status)
+{
+    return format_number(status, "degraded_stripes") - format_number(status, "metadata_replicas_behind");
+}
+
+static void format_losses(const json_t *losses, bool has_zones)
+{
+    const long long disks = format_number(losses, "disks"), machines = format_number(losses, "machines");
+    const long long zones = format_number(losses, "zones");
+    (void)printf("%lld disk%s%s %lld machine%s", disks, disks == 1 ? "" : "s", has_zones ? "," : " or", machines, machines == 1 ? "" : "s");
+    if (has_zones) {
+        (void)printf(" or %lld zone%s", zones, zones == 1 ? "" : "s");
+    }
+}
+
+static void format_tolerance(const json_t *json)
+{
+    const json_t *tolerance = json_object_get(json, "tolerance"), *basis = json_object_get(json, "tolerance_basis");
+    if (tolerance == NULL) {
+        return; /* an older server */
+    }
+    (void)printf("Can lose      ");
+    if (json_is_null(json_object_get(basis, "stripes"))) {
+        (void)printf("not known until the stripes have been counted\n");
+        return;
+    }
+    format_losses(json_object_get(tolerance, "data"), format_flag(basis, "has_zones"));
+    (void)printf(" without losing data; ");
+    format_losses(json_object_get(tolerance, "service"), format_flag(basis, "has_zones"));
+    (void)printf(" without losing service\n");
+}
+
 static void format_strength(const json_t *json)
 {
     json_t *strength = json_object_get(json, "stripes_by_strength");
     const char *name;
     json_t *value;
-    (void)printf("Stripes       %lld, degraded %lld\n", format_number(json, "stripes"), format_number(json, "degraded_stripes"));
+    (void)printf("Stripes       %lld, degraded %lld\n", format_number(json, "stripes"), format_degraded_stripes(json));
     json_object_foreach(strength, name, value) {
         (void)printf("  %-13s %lld\n", name, (long long)json_integer_value(value));
     }
@@ -229,6 +261,7 @@ void format_status(const json_t *json)
     const char *refused = json_string_value(json_object_get(json, "writes_refused"));
     (void)printf("State         %s%s%s\n", format_text(json, "state"), refused != NULL ? ", writes are refused: " : "",
                  refused != NULL ? refused : "");
+    format_tolerance(json);
     (void)printf("Version       %s\n", format_text(json, "version"));
     (void)printf("Cluster       %s\n", format_text(json, "cluster_id"));
     (void)printf("Erasure       %s for new buckets\n", format_scheme(json, amount));

@@ -18,6 +18,8 @@ bool format_flag(const json_t *json, const char *name); /* false where it is not
 void format_eta(const json_t *json);                    /* prints its "eta_seconds" */
 const char *format_text(const json_t *json, const char *name); /* "-" where it is absent or no text */
 void format_key(const char *text, size_t len); /* prints it; control bytes, which would do things to the terminal, as \x1b */
+/* The member "degraded_stripes" without the metadata replicas that it includes. */
+long long format_degraded_stripes(const json_t *status);
 void format_status(const json_t *json);
 void format_master_key(const json_t *json);
 /* What a change would do: `eta_seconds` and `failure_domains` of a --dry-run; nothing where there are none. */

@@ -3,6 +3,7 @@
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster/steady_report.h"
 #include "server/cluster/placement_judge.h"
+#include "server/cluster/safety/stripe_judge.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
 #include "service/json_set.h"
@@ -20,6 +21,7 @@ struct class_count {
 struct durability_counts {
     const struct meta_cluster_reply *map;
     struct placement_judge judge;
+    struct stripe_judge stripes;
     struct class_count all;
     struct class_count classes[CLASSES_MAX];
     unsigned class_count;
@@ -40,11 +42,12 @@ static struct class_count *class_find(struct durability_counts *d, const struct 
     return added;
 }
 
-static void class_add(struct class_count *count, const struct durability_counts *d, uint64_t up, enum placement_verdict verdict,
+static void class_add(struct class_count *count, struct durability_counts *d, const struct meta_group *group, uint64_t up,
                       const struct extent *extent, const struct meta_tally_amount *amount)
 {
     const uint64_t stripes = amount->stripes;
-    strength_add(&count->strength, d->map, up, extent, amount);
+    const enum placement_verdict verdict = stripe_judge_placement(&d->stripes, &d->judge, group, extent);
+    strength_add(&count->strength, d->map, up, extent, stripe_judge_is_narrow(&d->stripes, group, extent), amount);
     count->stripes_degraded_placement += verdict != PLACEMENT_GOOD ? stripes : 0;
     count->stripes_crowded += verdict == PLACEMENT_CROWDED ? stripes : 0;
 }
@@ -53,11 +56,10 @@ static void on_tally(void *data, const struct meta_group *group, uint64_t up, co
                      const struct meta_tally_amount *amount)
 {
     struct durability_counts *d = data;
-    enum placement_verdict verdict = placement_judge_extent(&d->judge, group, extent);
     struct class_count *class = class_find(d, extent);
-    class_add(&d->all, d, up, verdict, extent, amount);
+    class_add(&d->all, d, group, up, extent, amount);
     if (class != NULL) {
-        class_add(class, d, up, verdict, extent, amount);
+        class_add(class, d, group, up, extent, amount);
     }
 }
 
@@ -72,6 +74,7 @@ static enum errc count_all(struct server *server, struct durability_counts *d, s
     enum errc rc = meta_call_map(&server->context, &call, e);
     if (rc == ERRC_OK) {
         d->map = &call.op.cluster;
+        d->stripes.map = server->map;
         placement_judge_init(&d->judge, &call.op.cluster, is_up, server);
         rc = strength_tally(server, &(struct strength_survey){ .map = d->map, .see = on_tally, .data = d }, e);
         placement_judge_done(&d->judge);
@@ -88,6 +91,7 @@ static void class_json(const struct class_count *count, json_t *json)
     (void)json_object_set_new(json, "stripes_by_strength", strength_json(&count->strength));
     json_number_set(json, "degraded_placement_stripes", count->stripes_degraded_placement);
     json_number_set(json, "crowded_stripes", count->stripes_crowded);
+    json_number_set(json, "narrow_stripes", count->strength.stripes_narrow);
 }
 
 /* The oldest of the disks' last complete scrub passes; null while one has none, since then nothing is known of it. */

@@ -5,12 +5,15 @@
  * repair (upkeep/repair_walk.h) copies its shards to others; how many are left is counted from the records.
  */
 #include "common/base/mem.h"
+#include "gateway/data/cluster_map_durability.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster/disk_holdings.h"
 #include "server/admin/cluster/move_forecast.h"
 #include "server/admin/cluster/node_find.h"
+#include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_watch.h"
+#include "server/cluster/safety/machine_count.h"
 
 #include <string.h>
 
@@ -41,6 +44,28 @@ static uint8_t state_of(const char *text)
 
 /* ---- rules ---- */
 
+/* Writes that must survive a machine need two of them, unless the cluster has only two. */
+static unsigned writes_continue(struct server *server, const struct meta_cluster_reply *map, const struct meta_node *node, struct error *e)
+{
+    struct code_set codes;
+    if (machine_count_of(server, map, MEDIUM_ANY, NULL).in_layout <= 2) {
+        return 200;
+    }
+    if (class_codes_in_use(server, &codes, e) != ERRC_OK) {
+        return 503;
+    }
+    for (const struct layout_class *code = codes.at; code < codes.at + codes.count; code++) {
+        if (cluster_map_goal(server->map, (struct scheme){ code->k, code->m }, code->medium).required >= DURABILITY_NODE &&
+            machine_count_of(server, map, code->medium, NULL).with_space == 2 &&
+            machine_count_of(server, map, code->medium, node).with_space == 1) {
+            return server_fail(e, 409,
+                               "writes would be refused, because only one other machine is in service and has space: bring another back, "
+                               "add space, or accept the risk with 'cairn durability rule disk'");
+        }
+    }
+    return 200;
+}
+
 /* May the node be in that state? A status of HTTP, 200 if so. */
 static unsigned change_check(struct server *server, const struct disk_holdings *held, const struct meta_node *node, uint8_t state,
                              struct error *e)
@@ -62,6 +87,9 @@ static unsigned change_check(struct server *server, const struct disk_holdings *
                         "'cairn status' shows nothing degraded",
                         (unsigned long long)held->unsafe);
         return 409;
+    }
+    if (state == META_NODE_MAINTENANCE) {
+        return writes_continue(server, held->map, node, e);
     }
     return state == META_NODE_DRAINING ? places_suffice(server, held, e) : 200;
 }

@@ -8,6 +8,7 @@
 #include "server/admin/cluster/media_totals.h"
 #include "server/admin/cluster/status_advice.h"
 #include "server/admin/cluster/status_facts.h"
+#include "server/admin/cluster/status_safety.h"
 #include "server/admin/cluster/steady_report.h"
 #include "server/admin/cluster/tier_view.h"
 #include "server/admin/security/admin_kms.h"
@@ -294,6 +295,9 @@ static unsigned status_report(const struct admin_query *query, json_t **ret_json
         (void)json_object_set_new(json, "services_failing", service_health_failing());
         (void)json_object_set_new(json, "site", admin_site_json(server));
         (void)json_object_set_new(json, "master_key", admin_master_key_json(server));
+    }
+    if (rc == ERRC_OK) {
+        rc = status_safety_add(server, &strength, json, e);
     }
     if (rc == ERRC_OK) {
         rc = bucket_report_add(server, call.op.service_status.buckets, json, e);

@@ -124,12 +124,43 @@ static void redundancy_advise(const struct advice *advice)
         advise(advice->problems, "disks_in_doubt", "cairn fsck", "Some disks may have lost recent writes, and have to be checked.");
     }
     if (flag_of(status, "repair_paused")) {
-        advise(degraded > 0 ? advice->problems : advice->notices, "repair_paused", "cairn repair resume", "Repair is paused.");
+        const bool has_work = degraded > 0 || number_of(status, "crowded_stripes") > 0;
+        advise(has_work ? advice->problems : advice->notices, "repair_paused", "cairn repair resume", "Repair is paused.");
     } else if (degraded > 0 && json_array_size(offline) == 0) {
         advise(advice->problems, "repair_running", "cairn repair status", "%lld stripes are waiting to be rebuilt.", degraded);
     }
     const bool matters = degraded > 0 || json_array_size(advice->problems) > 0;
     offline_advise(advice, matters ? advice->problems : advice->notices, offline);
+}
+
+static void placement_advise(const struct advice *advice)
+{
+    const long long crowded = number_of(advice->status, "crowded_stripes"), narrow = number_of(advice->status, "narrow_stripes");
+    if (crowded > 0) {
+        advise(advice->problems, "stripes_crowded", "cairn disk list",
+               "%lld stripes have so many shards on one machine that they would be lost with it. Repair moves them, or rewrites them in a "
+               "narrower scheme on disks with 15%% free. If the number does not fall, bring offline machines back, and add disks to the "
+               "fullest machines or delete objects.",
+               crowded);
+    }
+    if (narrow > 0) {
+        advise(
+            advice->notices, "stripes_narrow", "cairn disk list",
+            "%lld stripes use a narrower scheme, because a machine's disks are full or have failed. They have all their parity, but take "
+            "more space. Add or replace disks there, and they are widened.",
+            narrow);
+    }
+}
+
+static void shortage_advise(const struct advice *advice, const json_t *shortage)
+{
+    const long long full = number_of(shortage, "full");
+    advise(advice->problems, flag_of(shortage, "is_default") ? "writes_refused" : "class_unwritable",
+           full > 0 ? "cairn disk list" : "cairn node list",
+           "Writes that use %s are refused, because they must survive the loss of a machine and only one can take them (%lld full, %lld "
+           "offline or in maintenance). %s, or accept the risk with 'cairn durability rule disk'.",
+           text_of(shortage, "erasure"), full, number_of(shortage, "out_of_service"),
+           full > 0 ? "Delete objects, add disks to a full machine, add a machine" : "Put a machine back in service, add one");
 }
 
 static void medium_advise(const struct advice *advice, const json_t *row)
@@ -160,7 +191,9 @@ static void service_advise(const struct advice *advice)
     const json_t *status = advice->status;
     size_t index;
     json_t *row;
-    if (text_of(status, "writes_refused")[0] != '\0') {
+    if (json_is_object(json_object_get(status, "machine_shortage"))) {
+        shortage_advise(advice, json_object_get(status, "machine_shortage"));
+    } else if (text_of(status, "writes_refused")[0] != '\0') {
         advise(advice->problems, "writes_refused", "cairn disk list", "Writes are refused: %s.", text_of(status, "writes_refused"));
     } else if (text_of(status, "code_unwritable")[0] != '\0') {
         advise(advice->problems, "class_unwritable", "cairn disk list", "Too few disks accept writes for buckets and classes that use %s.",
@@ -347,6 +380,8 @@ void status_advice_add(json_t *status)
     service_advise(&advice);
     status_advice_links(&advice);
     redundancy_advise(&advice);
+    placement_advise(&advice);
+    status_advice_tolerance(&advice);
     limits_advise(&advice);
     recovery_advise(&advice);
     migrations_advise(&advice);

@@ -39,5 +39,7 @@ __attribute__((format(printf, 4, 5))) static inline void advise(json_t *list, co
 
 /* status_advice_links.c */
 void status_advice_links(const struct advice *advice);
+/* status_advice_tolerance.c. It comes after all problems with disks, voters and links. */
+void status_advice_tolerance(const struct advice *advice);
 
 #endif

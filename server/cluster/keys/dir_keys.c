@@ -52,7 +52,7 @@ enum errc dir_keys_make(struct server *server, struct error *e)
     for (holders->count = 0; holders->count < count; holders->count++) {
         holders->of[holders->count].name = server->dirs.dirs[holders->count].path;
     }
-    enum errc rc = key_holders_settle(holders, &server->credentials, &plan, &keeper->standing, e);
+    enum errc rc = key_keeper_settle(keeper, holders, &plan, e);
     key_holders_destroy(holders);
     return rc;
 }
@@ -189,7 +189,7 @@ static enum errc holders_settle(struct server *server, struct key_holders *holde
     }
     keeper->has_settled = true;
     atomic_store(&keeper->lacks_dirs, !plan.is_whole);
-    enum errc rc = key_holders_settle(holders, &server->credentials, &plan, &keeper->standing, e);
+    enum errc rc = key_keeper_settle(keeper, holders, &plan, e);
     key_holders_destroy(holders);
     atomic_store(&keeper->check_ns, env_now_ns(server->env) + (e->code != ERRC_OK ? RETRY_NS : CHECK_NS));
     key_keeper_log(&keeper->standing, e);

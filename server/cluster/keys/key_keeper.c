@@ -68,6 +68,21 @@ enum errc key_keeper_root_keys_take(struct key_keeper *keeper, struct error *e)
     return rc;
 }
 
+enum errc key_keeper_settle(struct key_keeper *keeper, struct key_holders *holders, const struct key_plan *plan, struct error *e)
+{
+    struct key_standing *standing = &keeper->standing;
+    const enum errc rc = key_holders_settle(holders, &keeper->server->credentials, plan, standing, e);
+    const bool is_split = standing->opens && standing->kind == MASTER_KEY_SHARES;
+    atomic_store(&keeper->shares, is_split ? standing->threshold << 16 | standing->holding : 0);
+    return rc;
+}
+
+struct key_shares key_keeper_shares(struct key_keeper *keeper)
+{
+    const uint32_t shares = atomic_load(&keeper->shares);
+    return (struct key_shares){ .threshold = (uint16_t)(shares >> 16), .holders = (uint16_t)shares };
+}
+
 void key_keeper_log(const struct key_standing *standing, const struct error *failure)
 {
     char id[MASTER_KEY_ID_TEXT_BYTES];

@@ -17,12 +17,18 @@
 
 struct server;
 
+struct key_shares {
+    uint16_t threshold; /* 0: the key is not split, or its holders have not been read yet */
+    uint16_t holders;
+};
+
 struct key_keeper {
     struct server *server;
     bool has_key;                 /* of --master-key-file */
     struct master_key key;
     bool root_keys_are_new;       /* by the environment, and not written yet */
     struct key_standing standing; /* as of the last settling; of a cluster: on the voter that leads */
+    _Atomic uint32_t shares;      /* from that, for key_keeper_shares() */
     struct error failure;         /* of its writes */
     uint64_t settled_for;         /* who was there then, as a sum of ids */
     /* `cairn server` */
@@ -52,6 +58,11 @@ MUST_CHECK enum errc key_keeper_open(struct key_keeper *keeper, struct key_holde
 MUST_CHECK enum errc key_keeper_begin(struct key_keeper *keeper, struct error *e);
 /* Root keys of the environment take the place of those in server->credentials. */
 MUST_CHECK enum errc key_keeper_root_keys_take(struct key_keeper *keeper, struct error *e);
+/* key_holders_settle() into keeper->standing. */
+MUST_CHECK enum errc key_keeper_settle(struct key_keeper *keeper, struct key_holders *holders, const struct key_plan *plan,
+                                       struct error *e);
+/* As of the last settling. Any thread. */
+struct key_shares key_keeper_shares(struct key_keeper *keeper);
 /* Logs a new key, and writes that failed. */
 void key_keeper_log(const struct key_standing *standing, const struct error *failure);
 

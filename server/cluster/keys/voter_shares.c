@@ -327,7 +327,7 @@ static enum errc dealing_run(struct dealing *dealing, bool rotates, struct error
                                    .rotates = rotates };
     enum errc rc = rotates && !plan.is_whole ? error_set(e, ERRC_CONFLICT, "%u of %u voters answer: bring the others back, or remove them",
                                                          holders->count, dealing->voters)
-                                             : key_holders_settle(holders, &server->credentials, &plan, &keeper->standing, e);
+                                             : key_keeper_settle(keeper, holders, &plan, e);
     if (plan.is_whole || !rotates) {
         key_keeper_log(&keeper->standing, e);
     }

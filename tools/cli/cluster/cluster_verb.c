@@ -135,7 +135,7 @@ enum errc cluster_node_change(const struct connection *connection, const json_t 
 enum errc cluster_strength_check(const json_t *status, struct error *e)
 {
     long long behind = format_number(status, "metadata_replicas_behind");
-    long long degraded = format_number(status, "degraded_stripes") - behind;
+    long long degraded = format_degraded_stripes(status);
     if (format_number(status, "placement_groups") == 0) {
         return error_set(e, ERRC_UNAVAILABLE, "the cluster has too few disks to write to");
     }

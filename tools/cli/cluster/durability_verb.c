@@ -15,6 +15,7 @@ static void strength_print(const char *name, const json_t *json)
     }
     (void)printf("  %-18s %lld\n", "degraded_placement", format_number(json, "degraded_placement_stripes"));
     (void)printf("  %-18s %lld\n", "crowded", format_number(json, "crowded_stripes"));
+    (void)printf("  %-18s %lld\n", "narrow", format_number(json, "narrow_stripes"));
 }
 
 static void format_durability(const json_t *json)

@@ -71,7 +71,7 @@ static void advice_print(const struct command_call *call, const char *label, con
     {
         const char *command = format_text(advice, "command");
         (void)printf("\n%s: %s\n  %s", label, format_text(advice, "text"), command);
-        if (strncmp(command, "cairn ", strlen("cairn ")) == 0) {
+        if (strncmp(command, "cairn ", strlen("cairn ")) == 0 && strstr(command, " --help") == NULL) {
             connection_print(call);
         }
         (void)printf("\n");
@@ -110,7 +110,7 @@ static int status_show(const struct command_call *call)
 /* What is waited for, in words; empty: nothing. */
 static void lack_text(const json_t *json, char *text, size_t size)
 {
-    long long degraded = format_number(json, "degraded_stripes");
+    long long degraded = format_degraded_stripes(json);
     unsigned out = disks_out(json);
     if (format_number(json, "placement_groups") == 0) {
         (void)snprintf(text, size, "there are too few disks to write to");
@@ -120,6 +120,8 @@ static void lack_text(const json_t *json, char *text, size_t size)
         (void)snprintf(text, size, "%lld disks may be missing shards: 'cairn fsck' checks this", format_number(json, "disks_in_doubt"));
     } else if (degraded > 0 || out > 0) {
         (void)snprintf(text, size, "%lld stripes are degraded, %u disks are out of service", degraded, out);
+    } else if (format_number(json, "metadata_replicas_behind") > 0) {
+        (void)snprintf(text, size, "%lld copies of the metadata are offline or behind", format_number(json, "metadata_replicas_behind"));
     } else {
         (void)snprintf(text, size, "%s", awaited_problem(json));
     }

@@ -60,9 +60,12 @@ static void troubles_add(struct top_lines *out, json_t *picture)
     if (json_is_string(json_object_get(status, "writes_refused"))) {
         line_add(out, TOP_TROUBLE, "! writes are refused: %s", format_text(status, "writes_refused"));
     }
-    if (format_number(status, "degraded_stripes") > 0) {
+    if (format_degraded_stripes(status) > 0) {
         line_add(out, TOP_TROUBLE, "! %lld stripes degraded, %lld unreadable; %lld extents need repair, ETA %s",
-                 format_number(status, "degraded_stripes"), unreadable, format_number(repair, "queued_extents"), eta_text(repair, amount));
+                 format_degraded_stripes(status), unreadable, format_number(repair, "queued_extents"), eta_text(repair, amount));
+    }
+    if (format_number(status, "failing_link_count") > 0) {
+        line_add(out, TOP_TROUBLE, "! %lld links are failing: see cairn status", format_number(status, "failing_link_count"));
     }
     json_object_foreach(json_object_get(picture, "silent"), address, row) {
         const char *why = json_is_string(row) ? json_string_value(row) : "";
