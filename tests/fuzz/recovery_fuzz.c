@@ -1,6 +1,7 @@
-/* Greetings, key copies, recovery files and CA bundles. Whatever is read is written in a form that can be read again. */
+/* Greetings, link reports, key copies, recovery files and CA bundles. Whatever is read is written in a form that can be read again. */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/messages/link_report.h"
 #include "common/messages/recovery_messages.h"
 #include "server/datadir/authority_bundle.h"
 #include "server/datadir/recovery_file.h"
@@ -20,6 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
         enc_free(&enc);                                                                                                                    \
     }
 RECOVERY_MESSAGES(X)
+X(link_reports)
 #undef X
 
 static void text_try(const char *text)
@@ -44,6 +46,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 #define X(message) message##_try(slice_of(data, len));
     RECOVERY_MESSAGES(X)
+    X(link_reports)
 #undef X
     char *text = mem_strndup(len > 0 ? (const char *)data : "", len);
     text_try(text);
