@@ -35,6 +35,9 @@ FAILED = "sum by (cairn) (rate(cairn_s3_requests_failed_total[5m]))"
 # Those whose time does not depend on the size of a body, nor on the client's line.
 BODILESS = 'cairn_s3_request_seconds_bucket{operation=~"HeadObject|HeadBucket|DeleteObject|ListObjects|ListObjectsV2"}'
 TO_REPAIR = once("cairn_stripes_to_repair")
+# Only of clusters: a single server never survives the loss of its machine.
+SPARE_MACHINES = once('cairn_failures_tolerated{of="service",domain="machine"}'
+                      f' and on ({q.PROCESS}) cairn_process_info{{role="metadata"}}')
 
 ALERTS = [
     Alert("CairnProcessDown", "warning", "2m",
@@ -46,6 +49,12 @@ ALERTS = [
     Alert("CairnNotReady", "critical", "2m",
           f"{INSTANCE} is running but not serving requests.",
           "cairn_ready == 0"),
+    Alert("CairnLinksFail", "warning", "5m",
+          "Links between running processes that are {{ $labels.state }}: " + f"{COUNT}.",
+          f"{once('cairn_links_failing', 'state')} > 0"),
+    Alert("CairnGatewayCutOff", "critical", "2m",
+          f"Gateways that cannot read or write because of failing links: {COUNT}.",
+          f"{once('cairn_gateways_failing')} > 0"),
     Alert("CairnOpenFilesNearLimit", "warning", "5m",
           f"{INSTANCE} is using {SHARE} of its limit on open files.",
           f"{q.OPEN_FILES_RATIO} > 0.8"),
@@ -90,6 +99,9 @@ ALERTS = [
     Alert("CairnRepairStalls", "warning", "15m",
           f"The repair backlog has not shrunk in 30 minutes. Stripes waiting: {COUNT}.",
           f"{TO_REPAIR} >= ({once('cairn_stripes_to_repair offset 30m')} > 0)"),
+    Alert("CairnNoMachineTolerance", "warning", "1h",
+          "The loss of one machine could lose data, or interrupt reads or writes.",
+          f"{SPARE_MACHINES} == 0"),
     Alert("CairnDataUnreadable", "critical", "2m",
           f"Extents that have lost more shards than their erasure scheme tolerates: {COUNT}.",
           f"{once('cairn_extents_unreadable')} > 0"),

@@ -53,6 +53,49 @@ tests:
               summary: The scrub of the disk s1:/d1 is overdue by 1d 0h 0m 0s.
               runbook: operate/alerts.md#cairnscruboverdue
 
+  - name: a cluster that cannot lose a machine is named, but no single server
+    interval: 1m
+    input_series:
+      - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="v1"}', values: '1x90'}
+      - {series: 'cairn_metadata_leader{cairn="b",job="j",instance="s"}', values: '1x90'}
+      - {series: 'cairn_process_info{cairn="a",job="j",instance="v1",role="metadata"}', values: '1x90'}
+      - {series: 'cairn_process_info{cairn="b",job="j",instance="s",role="server"}', values: '1x90'}
+      - {series: 'cairn_failures_tolerated{cairn="a",job="j",instance="v1",of="service",domain="machine"}', values: '1x20 0x70'}
+      - {series: 'cairn_failures_tolerated{cairn="a",job="j",instance="v1",of="service",domain="zone"}', values: '0x90'}
+      - {series: 'cairn_failures_tolerated{cairn="b",job="j",instance="s",of="service",domain="machine"}', values: '0x90'}
+    alert_rule_test:
+      - {eval_time: 70m, alertname: CairnNoMachineTolerance}
+      - eval_time: 85m
+        alertname: CairnNoMachineTolerance
+        exp_alerts:
+          - exp_labels: {cairn: a, severity: warning}
+            exp_annotations:
+              summary: "The loss of one machine could lose data, or interrupt reads or writes."
+              runbook: operate/alerts.md#cairnnomachinetolerance
+
+  - name: failing links cut a gateway off
+    interval: 1m
+    input_series:
+      - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="v1"}', values: '1x10'}
+      - {series: 'cairn_links_failing{cairn="a",job="j",instance="v1",state="unreachable"}', values: '2x10'}
+      - {series: 'cairn_links_failing{cairn="a",job="j",instance="v1",state="slow"}', values: '0x10'}
+      - {series: 'cairn_gateways_failing{cairn="a",job="j",instance="v1"}', values: '1x10'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: CairnLinksFail
+        exp_alerts:
+          - exp_labels: {cairn: a, state: unreachable, severity: warning}
+            exp_annotations:
+              summary: "Links between running processes that are unreachable: 2."
+              runbook: operate/alerts.md#cairnlinksfail
+      - eval_time: 3m
+        alertname: CairnGatewayCutOff
+        exp_alerts:
+          - exp_labels: {cairn: a, severity: critical}
+            exp_annotations:
+              summary: "Gateways that cannot read or write because of failing links: 1."
+              runbook: operate/alerts.md#cairngatewaycutoff
+
   - name: a full medium is named
     interval: 1m
     input_series:

@@ -47,7 +47,7 @@ from voters import leader_of
 from waiting import until
 
 NOT_STAGED = {"CairnMetadataDiskSlow", "CairnScrubLate", "CairnScrubOverdue", "CairnMediumRefusesWrites",
-              "CairnKeyServiceFails", "CairnTierFails", "CairnTierDamaged"}  # see rules_test.yml
+              "CairnKeyServiceFails", "CairnTierFails", "CairnTierDamaged", "CairnLinksFail", "CairnGatewayCutOff"}  # see rules_test.yml
 OLDER_COMMIT = "3f989965"  # the last one without the metrics that came with the dashboards
 QUIET_S = 100              # longer than any shortened window, threshold and `for` together
 MARKUP = '<b>"x\\<script>'
@@ -161,7 +161,9 @@ def a_quiet_night(world):
                 equal(figures, [[4], [4 * MIB], [3], [1], [4 * MIB], [4 / 1024 * 0.5], [0.4], [1, 1, 1]], f"nothing of {store} counts twice")
                 equal(len(prometheus.query(f'{{__name__=~"cairn:.*",cairn="{store}"}}')), 5, "signals")
                 has(prometheus.notice(store), "Every process answers")
-            prometheus.silent()
+            prometheus.fires("CairnNoMachineTolerance")  # all processes of the cluster share this machine
+            equal([alert["labels"]["cairn"] for alert in prometheus.firing("CairnNoMachineTolerance")], ["main"], "stores with that alert")
+            prometheus.silent(*set(alert_names(written(world))) - {"CairnNoMachineTolerance"})
 
 
 # ---- faults ----
