@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { diagnose } from "../src/pages/cluster/diagnosis";
+import { diagnose, toleranceText } from "../src/pages/cluster/diagnosis";
 import type { Cluster, ClusterNode, Disk } from "../src/pages/cluster/model";
 import { forecastSentence, growthRate, spaceOf, stripedBytes } from "../src/pages/overview/forecast";
 import { csvCell } from "../src/pages/usage/csv";
@@ -81,6 +81,24 @@ test("a silent node is one finding, and its disks are not to be replaced", () =>
   store.disks = store.disks.map((disk, index) => ({ ...disk, node: `s${index >> 1}` }));
   assert.equal(diagnose(store).main.title, "The store is degraded: the node s0 is not responding.");
   assert.deepEqual(stepKinds(store), ["link", "rebuild"]);
+});
+
+test("a failing gateway is an outage, and a failing link is not", () => {
+  assert.equal(diagnose(mockStore(6, 0, ["link_failing", "gateway_failing"])).main.title, "About gateway_failing.");
+  assert.equal(diagnose(mockStore(6, 0, ["link_failing"])).tone, "warning");
+});
+
+test("the tolerance is shown once it is known, and with zones only where there are some", () => {
+  const store = mockStore(6, 0, []);
+  const data = { disks: 2, machines: 1, zones: 1 };
+  assert.equal(toleranceText(store), undefined);
+  store.tolerance = { data, service: { disks: 1, machines: 0, zones: 0 } };
+  store.tolerance_basis = { stripes: null, has_zones: false };
+  assert.equal(toleranceText(store), undefined);
+  store.tolerance_basis.stripes = data;
+  assert.equal(toleranceText(store), "Can lose 2 disks or 1 machine without losing data; 1 disk or 0 machines without losing service.");
+  store.tolerance_basis.has_zones = true;
+  assert.match(toleranceText(store) ?? "", /2 disks, 1 machine or 1 zone/);
 });
 
 test("advice that the console does not know keeps its command", () => {

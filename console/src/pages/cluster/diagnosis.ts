@@ -12,6 +12,7 @@ import {
   isCluster,
   isOnline,
   isSilent,
+  type Losses,
   nodeOf,
   oncePerReport,
   outageOf,
@@ -51,6 +52,8 @@ const STEPS: Record<string, Step> = {
   class_unwritable: SHOW_DISKS,
   data_unreadable: link("Find affected objects", ["cluster", "redundancy"]),
   disks_in_doubt: link("Check the data", ["cluster", "redundancy"]),
+  gateway_failing: SHOW_NODES,
+  link_failing: SHOW_NODES,
   medium_full: SHOW_DISKS,
   medium_offline: SHOW_DISKS,
   medium_short: SHOW_DISKS,
@@ -59,6 +62,8 @@ const STEPS: Record<string, Step> = {
   migration_trouble: SHOW_MIGRATIONS,
   no_gateway: SHOW_NODES,
   repair_paused: { kind: "resume" },
+  stripes_crowded: SHOW_DISKS,
+  stripes_narrow: SHOW_DISKS,
   writes_refused: SHOW_DISKS,
 };
 const OUTAGE_IDS = [
@@ -67,6 +72,7 @@ const OUTAGE_IDS = [
   "scheme_too_wide",
   "bucket_too_wide",
   "writes_refused",
+  "gateway_failing",
   "medium_full",
   "medium_offline",
   "key_service_failing",
@@ -76,6 +82,16 @@ const OUTAGE_IDS = [
 
 export function timeLeft(seconds: number | null): string {
   return seconds === null ? "Not known yet" : `About ${formatDuration(Math.max(1, seconds))}`;
+}
+
+/** Nothing until the leader has counted the stripes. */
+export function toleranceText({ tolerance, tolerance_basis: basis }: Cluster): string | undefined {
+  if (!tolerance || !basis?.stripes) return undefined;
+  const list = ({ disks, machines, zones }: Losses) =>
+    basis.has_zones
+      ? `${plural(disks, "disk")}, ${plural(machines, "machine")} or ${plural(zones, "zone")}`
+      : `${plural(disks, "disk")} or ${plural(machines, "machine")}`;
+  return `Can lose ${list(tolerance.data)} without losing data; ${list(tolerance.service)} without losing service.`;
 }
 
 export function offlineCause(disk: Disk, node?: ClusterNode): string {

@@ -4,7 +4,7 @@ import { can, isReachable } from "../../api";
 import { href, type Load, plural, useRoute, useStore, visibleText } from "../../lib";
 import { Button, type ButtonProps, CodeBlock, Icon, Loading } from "../../ui";
 import { rebuildNow, resumeRepair } from "./actions";
-import { type Diagnosis, diagnose, type Finding, type Step } from "./diagnosis";
+import { type Diagnosis, diagnose, type Finding, type Step, toleranceText } from "./diagnosis";
 import type { Cluster } from "./model";
 import "./cluster.css";
 
@@ -68,7 +68,7 @@ function Folded({ findings, noun }: { findings: Finding[]; noun: string }) {
   );
 }
 
-function Verdict({ tone, main, children }: Pick<Diagnosis, "tone" | "main"> & { children?: ComponentChildren }) {
+function Verdict({ tone, main, note, children }: Pick<Diagnosis, "tone" | "main"> & { note?: string; children?: ComponentChildren }) {
   return (
     <section class={`card cluster-health tone-${tone}`} aria-label="Health">
       <div class="cluster-verdict">
@@ -78,6 +78,7 @@ function Verdict({ tone, main, children }: Pick<Diagnosis, "tone" | "main"> & { 
         <div class="cluster-verdict-text">
           <h2 aria-live="polite">{visibleText(main.title)}</h2>
           <p class="muted">{visibleText(main.detail ?? "")}</p>
+          {note && <p class="muted">{note}</p>}
         </div>
         <Steps steps={main.steps} isMain />
         {main.command && <CodeBlock value={main.command} />}
@@ -99,7 +100,7 @@ export function Health({ load, onlyTrouble }: { load: Load<Cluster>; onlyTrouble
   if (onlyTrouble && diagnosis.tone === "ok") return null;
   const shown = onlyTrouble ? 0 : PROBLEMS_SHOWN;
   return (
-    <Verdict tone={diagnosis.tone} main={diagnosis.main}>
+    <Verdict tone={diagnosis.tone} main={diagnosis.main} note={load.data && toleranceText(load.data)}>
       <Findings findings={diagnosis.problems.slice(0, shown)} />
       <Folded findings={diagnosis.problems.slice(shown)} noun="more problem" />
       {!onlyTrouble && <Folded findings={diagnosis.notices} noun="notice" />}

@@ -59,6 +59,8 @@ export interface Advice {
 
 export type Strengths = { full: number; smaller_code: number; unreadable: number } & Record<string, number>;
 
+export type Losses = Record<"disks" | "machines" | "zones", number>;
+
 export interface Status {
   state: "ok" | "degraded" | "unreadable data";
   problems: Advice[];
@@ -74,6 +76,9 @@ export interface Status {
   bytes: number;
   stripes: number;
   stripes_by_strength: Strengths;
+  /** An older leader reports neither of these. */
+  tolerance?: { data: Losses; service: Losses };
+  tolerance_basis?: { stripes: Losses | null; has_zones: boolean };
   metadata_replicas: number;
   metadata_replicas_behind: number;
   repair: { queued_extents: number; rebuilt_bytes: number; failed_extents: number; eta_seconds: number | null };

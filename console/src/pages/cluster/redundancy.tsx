@@ -3,6 +3,7 @@ import { formatCount, formatDuration, plural, useLoad } from "../../lib";
 import { Button, Card, Details, EmptyState, Loaded, Notice, Table } from "../../ui";
 import { scrub } from "./actions";
 import { ConsistencyCheck } from "./consistency";
+import { toleranceText } from "./diagnosis";
 import {
   type Cluster,
   type Condition,
@@ -97,9 +98,11 @@ function SafeguardsCard({ cluster }: { cluster: Cluster }) {
   const ages = cluster.disks.filter(isOnline).map((disk) => disk.scrub_age_seconds);
   const unscrubbed = ages.filter((age) => age === null).length;
   const domains = DOMAINS.filter((domain) => domain === "node" || storageNodes(cluster).some((node) => node[domain]));
-  const survival = (exposed: number | undefined) => {
+  const spare = { node: cluster.tolerance?.service.machines, zone: cluster.tolerance?.service.zones, rack: undefined };
+  const survival = (exposed: number | undefined, tolerated: number | undefined) => {
     if (exposed === undefined) return isCluster(cluster) ? "Not known" : "Not covered: all disks are in one server";
     if (exposed > 0) return "Would make some data unavailable";
+    if (tolerated === 0) return "Not covered at present";
     return cluster.repair.queued_extents > 0 ? "Covered once repair is complete" : "Covered by the layout";
   };
   return (
@@ -118,9 +121,10 @@ function SafeguardsCard({ cluster }: { cluster: Cluster }) {
         {(plan) => (
           <Details
             items={[
+              ["Right now", toleranceText(cluster) ?? "Not known"],
               ...domains.map((domain): [string, string] => [
                 `Loss of a ${domain}`,
-                survival(plan?.failure_domains?.[domain].exposed_before),
+                survival(plan?.failure_domains?.[domain].exposed_before, spare[domain]),
               ]),
               [
                 "Metadata copies",
