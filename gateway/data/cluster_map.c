@@ -105,9 +105,6 @@ static void disk_tell(struct cluster_map *map, const struct map_view_disk *disk,
     if (before != state) {
         atomic_fetch_add(&map->health, state_hash(disk->id, state) - state_hash(disk->id, before));
     }
-    if (before == DISK_ABSENT && state != DISK_ABSENT) {
-        cluster_map_link_online(map, disk->link);
-    }
     if (fill_changes) {
         atomic_fetch_add(&map->fill, 1);
     }

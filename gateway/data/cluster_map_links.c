@@ -24,7 +24,7 @@ static uint64_t link_lock(struct cluster_map *map, struct cluster_map_node *node
 static void link_unlock(struct cluster_map *map, struct cluster_map_node *node)
 {
     struct node_link *link = &node->link;
-    const bool is_watched = link->health.condition != LINK_GOOD || link->refused_ns != 0;
+    const bool is_watched = link->health.condition != LINK_GOOD || link->is_refused;
     if (is_watched != atomic_load(&link->is_watched)) {
         atomic_store(&link->is_watched, is_watched);
         atomic_fetch_add(&map->watched_links, is_watched ? 1 : -1);
@@ -109,10 +109,17 @@ static void probe_send(struct cluster_map *map, struct cluster_map_node *node, s
     rpc_echo_start(atomic_load(&node->channel), &probe->call, bytes);
 }
 
+void cluster_map_link_test(struct cluster_map *map, struct cluster_map_node *node)
+{
+    if (node != NULL) {
+        cluster_map_node_ask(map, node, true);
+    }
+}
+
 void cluster_map_link_answered(struct cluster_map *map, struct cluster_map_node *node, uint64_t transit_ns, bool is_routine)
 {
     const uint64_t now_ns = link_lock(map, node);
-    node->link.refused_ns = 0;
+    node->link.is_refused = false;
     link_health_answered(&node->link.health, transit_ns);
     const bool probe_is_due = link_health_tick(&node->link.health, now_ns);
     link_unlock(map, node);
@@ -123,10 +130,8 @@ void cluster_map_link_answered(struct cluster_map *map, struct cluster_map_node 
 
 void cluster_map_link_refused(struct cluster_map *map, struct cluster_map_node *node)
 {
-    const uint64_t now_ns = link_lock(map, node);
-    if (node->link.refused_ns == 0) {
-        node->link.refused_ns = now_ns;
-    }
+    (void)link_lock(map, node);
+    node->link.is_refused = true;
     link_unlock(map, node);
 }
 
@@ -162,60 +167,28 @@ void cluster_map_links_watch(struct cluster_map *map)
 
 /* ---- the survey ---- */
 
-void cluster_map_link_online(struct cluster_map *map, struct cluster_map_node *node)
+static enum link_condition reported_condition(struct cluster_map *map, struct cluster_map_node *node)
 {
-    if (node != NULL && atomic_load(&node->link.is_watched)) {
-        const uint64_t now_ns = link_lock(map, node);
-        node->link.online_ns = now_ns;
-        link_unlock(map, node);
-    }
-}
-
-/* The time in which the node itself was offline is not held against the link. */
-static struct link_fault fault_of(struct cluster_map *map, struct cluster_map_node *node)
-{
-    const struct node_link *link = &node->link;
-    const uint64_t now_ns = link_lock(map, node);
-    struct link_fault fault = { .node = node->id, .condition = link->health.condition };
-    uint64_t since_ns = link->health.since_ns;
-    if (link->refused_ns != 0 && fault.condition < LINK_STALLED) {
-        fault.condition = LINK_UNREACHABLE;
-        since_ns = link->refused_ns;
-    }
-    fault.age_ms = (now_ns - (since_ns > link->online_ns ? since_ns : link->online_ns)) / MS_NS;
+    (void)link_lock(map, node);
+    const enum link_condition condition = node->link.is_refused ? LINK_UNREACHABLE : node->link.health.condition;
     link_unlock(map, node);
-    return fault;
-}
-
-/* Keeps the list sorted, the worst first. `count` faults were offered before. */
-static void fault_insert(struct link_fault *faults, unsigned count, unsigned limit, struct link_fault fault)
-{
-    for (unsigned i = 0; i < count && i < limit; i++) {
-        if (fault.condition > faults[i].condition) {
-            const struct link_fault displaced = faults[i];
-            faults[i] = fault;
-            fault = displaced;
-        }
-    }
-    if (count < limit) {
-        faults[count] = fault;
-    }
+    return condition;
 }
 
 struct link_survey cluster_map_link_survey(struct cluster_map *map, struct link_fault *ret_faults, unsigned limit)
 {
-    struct link_survey survey = { .node_count = 0 };
+    struct link_survey survey = { .fault_count = 0 };
     struct map_view *view = cluster_map_view(map);
     for (struct cluster_map_node *node = atomic_load(&map->nodes); node != NULL; node = node->next) {
-        if (!node_is_online(view, node)) {
+        const enum link_condition condition = reported_condition(map, node);
+        if (condition == LINK_GOOD || !node_is_online(view, node)) {
             continue;
         }
-        const struct link_fault fault = fault_of(map, node);
-        survey.node_count++;
-        survey.down_count += fault.condition >= LINK_STALLED;
-        if (fault.condition != LINK_GOOD) {
-            fault_insert(ret_faults, survey.fault_count++, limit, fault);
+        if (survey.fault_count < limit) {
+            ret_faults[survey.fault_count] = (struct link_fault){ node->id, condition };
         }
+        survey.fault_count++;
+        survey.down_count += condition >= LINK_STALLED;
     }
     map_view_unref(view);
     return survey;

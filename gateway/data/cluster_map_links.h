@@ -12,17 +12,15 @@
 struct link_fault {
     struct node_id node;
     enum link_condition condition; /* a node that refuses connections counts as UNREACHABLE */
-    uint64_t age_ms;
 };
 
 /* Only nodes with a disk that the leader holds online are counted. */
 struct link_survey {
-    unsigned node_count;
     unsigned fault_count; /* not GOOD */
     unsigned down_count;  /* STALLED or UNREACHABLE */
 };
 
-/* Copies the worst `limit` faults. It looks at every node. */
+/* Copies up to `limit` faults. It looks at every node. */
 struct link_survey cluster_map_link_survey(struct cluster_map *map, struct link_fault *ret_faults, unsigned limit);
 /* Tests the links that are not good. Placements call it; an idle process should call it every second. */
 void cluster_map_links_watch(struct cluster_map *map);
@@ -30,6 +28,8 @@ void cluster_map_links_watch(struct cluster_map *map);
 /* `node` is from struct cluster_map_shard, and may be NULL. */
 enum link_condition cluster_map_link_condition(const struct cluster_map_node *node);
 void cluster_map_link_fail(struct cluster_map *map, struct cluster_map_node *node, enum link_condition condition);
+/* Sends a small question, and then a probe. */
+void cluster_map_link_test(struct cluster_map *map, struct cluster_map_node *node);
 /* The parameters are those of link_health_transfer(). */
 void cluster_map_link_transfer(struct cluster_map *map, struct cluster_map_node *node, uint64_t bytes, uint64_t transit_ns);
 

@@ -20,8 +20,7 @@ struct node_link {
     atomic_bool is_watched, is_probed;
     struct spin_lock lock; /* guards the rest */
     struct link_health health;
-    uint64_t refused_ns; /* since when it refuses connections, as during a restart, which earns no period of avoidance; 0: it does not */
-    uint64_t online_ns;  /* when the leader last said that the node is back */
+    bool is_refused; /* it refuses connections, as during a restart, which earns no period of avoidance */
 };
 
 /* Nodes are added, and never leave. */
@@ -85,8 +84,6 @@ void cluster_map_node_ask(struct cluster_map *map, struct cluster_map_node *node
 /* cluster_map_links.c: how such a question ended. */
 void cluster_map_link_answered(struct cluster_map *map, struct cluster_map_node *node, uint64_t transit_ns, bool is_routine);
 void cluster_map_link_refused(struct cluster_map *map, struct cluster_map_node *node);
-/* The leader says that a disk of the node is back. `node` may be NULL. */
-void cluster_map_link_online(struct cluster_map *map, struct cluster_map_node *node);
 
 /* cluster_map_durability.c. `class` may be NULL. */
 struct durability_goal cluster_map_class_goal(struct cluster_map *map, const struct map_view *view, const struct map_view_class *class);

@@ -63,7 +63,7 @@ static void link_note(const struct shard_call *call)
     const struct rpc_call *rpc = &call->call;
     const bool was_answered = rpc->served.us > 0;
     if (!was_answered && (rpc->status == ERRC_UNAVAILABLE || rpc->status == ERRC_TIMEOUT)) {
-        cluster_map_disk_waits(call->store->map, call->disk);
+        cluster_map_link_test(call->store->map, call->link);
     }
     if (was_answered && rpc->status == ERRC_OK && rpc->payload_count > 0) {
         const uint64_t took_ns = env_now_ns(call->store->env) - call->started_ns, served_ns = rpc->served.us * UINT64_C(1000);

@@ -16,7 +16,6 @@
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "gateway/data/cluster_map_durability.h"
-#include "gateway/data/cluster_map_links.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_hand.h"
 #include "server/cluster/damage_report.h"
@@ -56,6 +55,7 @@ struct cluster_heartbeat {
     struct tale tales[TALES_MAX];
     struct survey_pull pull;       /* counts in `told` while it runs */
     struct disk_changes_pull changes; /* likewise */
+    struct rpc_channel *leader;       /* the last one that answered a gateway */
     bool follows_changes;             /* the last leader that answered has offered them */
     unsigned told;                 /* tales without an answer, and the damage that is being told */
     bool stopping;                 /* the last answer wakes `stopped` */
@@ -81,6 +81,7 @@ static void map_follow(struct cluster_heartbeat *beat, struct rpc_channel *leade
 {
     struct server *server = beat->server;
     cluster_map_set_counts_machines(server->map, !reply->counts_only_disks);
+    beat->leader = leader;
     beat->follows_changes = reply->offers_changes;
     if (!reply->offers_changes) {
         health_take(server, reply);
@@ -236,10 +237,11 @@ static void beat_work(struct cluster_duty *duty)
     struct cluster_heartbeat *beat = container_of(duty, struct cluster_heartbeat, duty);
     struct server *server = beat->server;
     if (server->node == NULL) {
-        if (beat->count++ % SPACE_BEATS == 0 && !beat->follows_changes) {
+        /* A silent leader may have taken a storage node with it. Finding that out during the election spares writes a second wait. */
+        const bool leader_is_silent = beat->leader != NULL && tale_for(beat, beat->leader) == NULL;
+        if ((beat->count++ % SPACE_BEATS == 0 || leader_is_silent) && !beat->follows_changes) {
             cluster_map_ask_space(server->map);
         }
-        cluster_map_links_watch(server->map);
         tell(beat);
         return;
     }

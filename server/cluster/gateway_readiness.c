@@ -2,6 +2,7 @@
 
 #include "gateway/request/object/edge_answers.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/links/link_watch.h"
 
 /* An election after a leader hangs takes up to 4 s, and heartbeats add a second on each side. The promise is 10 s. */
 #define LEADER_SILENT_NS UINT64_C(8000000000)
@@ -28,6 +29,9 @@ const char *gateway_readiness_obstacle(struct server *server)
     }
     if (env_now_ns(server->env) > atomic_load(&server->cluster->leader_heard_ns) + LEADER_SILENT_NS) {
         return "metadata: no leader answers this gateway";
+    }
+    if (link_watch_lacks_storage(server->cluster->link_watch)) {
+        return "storage: this gateway reaches too few storage nodes";
     }
     return NULL;
 }

@@ -22,6 +22,7 @@ def the_status_is_not_ok_while_no_gateway_can_read():
             assert not status.is_ok, status
             equal(status.tolerance()[1], 0, "machines that may fail without a loss of service")
             equal(cluster.try_command("status", "--wait", "2s", "--spread").returncode, 1, "the exit code of status --wait")
+            until("no gateway is ready", lambda: all(cluster.probe(machine) == 503 for machine in cluster.machines))
             equal(Client(cluster.machines[0]).write("unsafe", ONE_CALL).status, 503, "a write that reaches only one machine")
         cluster.await_healthy()
         assert_readable(cluster.machines, writes)

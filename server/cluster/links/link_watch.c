@@ -29,6 +29,7 @@ struct link_watch {
     struct repair_probes *probes;
     struct link_report report;
     atomic_uint unwritable_media;
+    atomic_bool lacks_storage;
     struct link_fault faults[CLUSTER_NODES_MAX];
     pthread_mutex_t lock; /* of the table */
     struct link_table table;
@@ -115,6 +116,7 @@ static void report_fill(struct link_watch *watch, uint64_t now_ms)
     }
     report->cannot_read = reach.cannot_read;
     report->cannot_write = reach.unwritable_media != 0;
+    atomic_store(&watch->lacks_storage, report->cannot_read && report->cannot_write);
     report->uptime_ms = now_ms - watch->unready_ms;
     atomic_store(&watch->unwritable_media, is_cut_from_leader ? UINT_MAX : reach.unwritable_media);
 }
@@ -150,6 +152,11 @@ void link_watch_repair_uses(struct link_watch *watch, struct node_id node, struc
 bool link_watch_blocks_writes(struct link_watch *watch, uint8_t medium)
 {
     return (atomic_load(&watch->unwritable_media) >> medium & 1) != 0;
+}
+
+bool link_watch_lacks_storage(struct link_watch *watch)
+{
+    return watch != NULL && atomic_load(&watch->lacks_storage);
 }
 
 /* ---- the exchange ---- */

@@ -30,6 +30,8 @@ MUST_CHECK enum errc link_watch_reports_take(struct link_watch *watch, const str
 void link_watch_repair_uses(struct link_watch *watch, struct node_id node, struct rpc_channel *channel);
 /* Whether failing links keep this gateway from writing the default scheme to the medium. */
 bool link_watch_blocks_writes(struct link_watch *watch, uint8_t medium);
+/* Whether this gateway reaches too few running storage nodes both to read and to write. Accepts NULL. */
+bool link_watch_lacks_storage(struct link_watch *watch);
 /* link_table_walk() over what this voter has heard, under a lock. */
 void link_watch_walk(struct link_watch *watch, link_table_see *see, void *data);
 
