@@ -149,6 +149,7 @@ lake-test: ## PyIceberg and Spark write tables with temporary keys that are limi
 	@tests/run.sh --suites lake
 
 planted: ## which defects, put in on purpose, the tests find, and how; fails if one is found by nothing (long)
+	@tools/install.sh machines
 	@tests/sim/run_planted.sh
 
 bench: build ## measure one server; benchmarks write their reports to build/bench-reports

@@ -5,6 +5,7 @@
 #   sim     the simulated cluster                 crash   tests/durability, but for lost and full disks
 #   unit    one program of ctest                  chaos   20 s of tests/chaos
 #   wire    requests signed wrongly (tests/clients/client_auth_matrix.py)
+#   rig     one round of tests/machines/machine_chaos.py with closed storage ports (needs root)
 # Where the way that the patch names does not find it, the others are tried until one does.
 #   PLANTED_ONLY=LIST   names of defects (all)
 #   PLANTED_BY=LIST     ways to be tried (all)
@@ -13,7 +14,7 @@
 # Exit status: 0 if every defect is found by something; 2 if a test fails without one, since it can say nothing then.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
-ways=${PLANTED_BY:-sim unit crash chaos wire}
+ways=${PLANTED_BY:-sim unit crash chaos wire rig}
 patches=tests/sim/planted
 tree=build/planted
 unset CAIRN_BINARY # the copy's own
@@ -27,6 +28,7 @@ run_sim() { CLUSTER_SEEDS=${PLANTED_SEEDS:-200} timeout 900 build/release/tests/
 run_unit() { cd tests && timeout 300 "../build/release/tests/$1"; }
 run_crash() { timeout 900 tests/durability/run_durability.py --kill-rounds 5 kill9 corruption inject; }
 run_chaos() { TMPDIR=$work timeout 600 tests/chaos/run_chaos.py --seconds 20 --graves 0 --seed 4; }
+run_rig() { TMPDIR=$work timeout 900 tests/machines/machine_chaos.py --seconds 1 --seed 1 --layout 2,2,2 --fault all-ports; }
 run_wire() { timeout 600 tests/clients/run_clients.py auth_matrix; }
 
 # What the output says of the first thing that went wrong.
