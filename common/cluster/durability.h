@@ -8,6 +8,7 @@
 #define COMMON_CLUSTER_DURABILITY_H
 
 #include "common/base/error.h"
+#include "common/base/scheme.h"
 #include "common/cluster/spread.h"
 
 /* Each level includes those before it. */
@@ -27,10 +28,6 @@ struct loss_tolerance {
 struct durability_goal {
     enum durability wanted;   /* worth a narrower scheme */
     enum durability required; /* worth refusing a write */
-};
-
-struct scheme {
-    uint8_t k, m;
 };
 
 struct loss_tolerance durability_tolerance(const struct spread_place *places, uint64_t shards, unsigned k);

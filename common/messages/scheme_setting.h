@@ -2,21 +2,18 @@
 #ifndef COMMON_MESSAGES_SCHEME_SETTING_H
 #define COMMON_MESSAGES_SCHEME_SETTING_H
 
+#include "common/base/scheme.h"
 #include "common/messages/metadata_messages.h"
 
 #define SCHEME_SETTING "class" /* k, m; and a 0 while `cairn server` has not shown the keys that it made */
 
-struct erasure_scheme {
-    uint8_t k, m;
-};
-
 /* `otherwise` applies until the first start has stored the setting. */
-static inline struct erasure_scheme scheme_setting_of(const struct meta_setting_reply *reply, struct erasure_scheme otherwise)
+static inline struct scheme scheme_setting_of(const struct meta_setting_reply *reply, struct scheme otherwise)
 {
     if (reply->outcome != META_OK || reply->value.len < 2) {
         return otherwise;
     }
-    return (struct erasure_scheme){ reply->value.data[0], reply->value.data[1] };
+    return (struct scheme){ reply->value.data[0], reply->value.data[1] };
 }
 
 #endif

@@ -196,8 +196,8 @@ static void create_propose(struct request *r)
         return;
     }
     const struct gateway_config *config = request_config(r);
-    const struct erasure_scheme scheme =
-        scheme_setting_of(&r->calls->op.setting, (struct erasure_scheme){ config->class_k, config->class_m });
+    const struct scheme scheme =
+        scheme_setting_of(&r->calls->op.setting, (struct scheme){ config->class_k, config->class_m });
     struct meta_command command = { .type = META_CMD_BUCKET_CREATE };
     struct create_state *state = r->state;
     bool lock = wants_lock(r);

@@ -57,7 +57,7 @@ bool code_set_add(struct code_set *set, struct layout_class code)
 enum errc class_code_standard(struct server *server, struct layout_class *ret, struct error *e)
 {
     struct storage_classes list;
-    struct erasure_scheme scheme = default_scheme_last_seen(&server->context);
+    struct scheme scheme = default_scheme_last_seen(&server->context);
     enum errc rc = class_list_get(server, &list, e);
     if (rc == ERRC_OK && !server->options.has_erasure) { /* a start stores the option only after it has planned groups for it */
         rc = default_scheme_read(&server->context, &scheme, e);

@@ -116,7 +116,7 @@ static enum errc placement_try(struct server *server, uint8_t k, uint8_t m, uint
 static void refusals_write(struct server *server, const struct storage_classes *list, struct enc *text)
 {
     uint64_t refused[MEDIUM_COUNT] = { 0 };
-    const struct erasure_scheme scheme = default_scheme_last_seen(&server->context);
+    const struct scheme scheme = default_scheme_last_seen(&server->context);
     refused[list->standard_medium] =
         list->standard_medium != MEDIUM_ANY && placement_try(server, scheme.k, scheme.m, list->standard_medium) != ERRC_OK;
     for (unsigned i = 0; i < list->count; i++) {

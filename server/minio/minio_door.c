@@ -110,7 +110,7 @@ static bool writes_find_disks(struct server *server, uint8_t medium)
 {
     struct extent_id id;
     struct cluster_map_placement placement;
-    const struct erasure_scheme scheme = default_scheme_last_seen(&server->context);
+    const struct scheme scheme = default_scheme_last_seen(&server->context);
     uint8_t k = scheme.k, m = scheme.m;
     env_random(server->env, id.bytes, sizeof(id.bytes));
     return server_ready(server) && cluster_map_place(server->map, id, k, m, (uint8_t)(k + m), medium, NULL, 0, &placement) == ERRC_OK;

@@ -52,7 +52,7 @@ static json_t *server_entry(json_t *servers, json_t *by_id, const struct meta_cl
     return entry;
 }
 
-static void backend_set(struct erasure_scheme scheme, json_t *json, unsigned online, unsigned offline)
+static void backend_set(struct scheme scheme, json_t *json, unsigned online, unsigned offline)
 {
     json_t *backend =
         json_pack("{s:s,s:i,s:i,s:i,s:i,s:[i],s:[i]}", "backendType", "Erasure", "onlineDisks", (int)online, "offlineDisks", (int)offline,
@@ -60,7 +60,7 @@ static void backend_set(struct erasure_scheme scheme, json_t *json, unsigned onl
     (void)json_object_set_new(json, "backend", backend);
 }
 
-static void disks_set(struct server *server, const struct meta_cluster_reply *map, struct erasure_scheme scheme, json_t *json)
+static void disks_set(struct server *server, const struct meta_cluster_reply *map, struct scheme scheme, json_t *json)
 {
     unsigned count;
     struct cluster_map_disk *disks = cluster_map_disks_copy(server->map, &count);
@@ -105,7 +105,7 @@ unsigned minio_info(struct minio_request *request, json_t **ret_json)
         counts_set(&call.op.service_status, json);
         rc = meta_call_map(&server->context, &call, &request->e);
     }
-    struct erasure_scheme scheme;
+    struct scheme scheme;
     if (rc == ERRC_OK) {
         rc = default_scheme_read(&server->context, &scheme, &request->e);
     }

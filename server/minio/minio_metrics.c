@@ -60,7 +60,7 @@ static struct disks disks_count(struct server *server)
 static void disks_write(struct server *server, struct enc *text)
 {
     struct disks disks = disks_count(server);
-    const struct erasure_scheme scheme = default_scheme_last_seen(&server->context);
+    const struct scheme scheme = default_scheme_last_seen(&server->context);
     unsigned k = scheme.k, shards = k + scheme.m;
     single(text, "minio_cluster_nodes_online_total", "Processes with disks in service.", disks.nodes_online);
     single(text, "minio_cluster_nodes_offline_total", "Processes with disks, of which none is in service.",

@@ -100,7 +100,7 @@ unsigned admin_classes(const struct admin_query *query, json_t **ret_json, struc
 {
     struct server *server = query->server;
     struct storage_classes list;
-    struct erasure_scheme scheme;
+    struct scheme scheme;
     if (class_list_get(server, &list, e) != ERRC_OK || default_scheme_read(query->process, &scheme, e) != ERRC_OK) {
         return 503;
     }
@@ -302,7 +302,7 @@ unsigned admin_bucket_class(const struct admin_query *query, json_t **ret_json, 
     const char *bucket = identity_body_text(query, "bucket");
     const char *name = identity_body_text(query, "class");
     struct storage_classes list;
-    struct erasure_scheme scheme;
+    struct scheme scheme;
     uint8_t outcome;
     if (class_list_get(server, &list, e) != ERRC_OK || default_scheme_read(query->process, &scheme, e) != ERRC_OK) {
         return 503;

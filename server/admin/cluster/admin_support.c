@@ -41,7 +41,7 @@ unsigned admin_config(const struct admin_query *query, json_t **ret_json, struct
     const struct server_options *options = &server->options;
     json_t *json = json_object();
     json_t *join = json_array();
-    const struct erasure_scheme scheme = default_scheme_last_seen(&server->context);
+    const struct scheme scheme = default_scheme_last_seen(&server->context);
     char code[16];
     (void)e;
     (void)snprintf(code, sizeof(code), "%u+%u", scheme.k, scheme.m);

@@ -228,7 +228,7 @@ static enum errc stored_parity_find(struct server *server, const struct meta_clu
 static enum errc map_take(struct server *server, struct error *e)
 {
     struct key_keeper *keeper = server->keeper;
-    struct erasure_scheme scheme;
+    struct scheme scheme;
     enum errc rc = default_scheme_read(&server->context, &scheme, e);
     if (rc != ERRC_OK) {
         return rc;

@@ -111,7 +111,7 @@ static void report_fill(struct link_watch *watch, uint64_t now_ms)
 
     struct gateway_reach reach = { .cannot_read = false };
     if (has_outage && server->voter == NULL) {
-        const struct erasure_scheme scheme = default_scheme_last_seen(&server->context);
+        const struct scheme scheme = default_scheme_last_seen(&server->context);
         reach = gateway_reach_judge(server->map, &watch->to_nodes, (struct scheme){ scheme.k, scheme.m });
     }
     report->cannot_read = reach.cannot_read;
