@@ -79,13 +79,16 @@ static bool move_is_safe(const struct asked *a, bool is_drain)
     return (!keeps_node || after.nodes > 0) && (!keeps_zone || after.zones > 0);
 }
 
-/* The least that a new set of shards must survive. */
+/* The least that a new set of shards must survive. A zone counts only if the class can survive one. */
 static enum durability recode_floor(const struct group_site *site, const struct extent *extent)
 {
     const enum durability required = durability_goal_of(site->goal.wanted, false).required;
     const struct scheme scheme = { extent->code.k, extent->code.m };
     const enum durability now = durability_of(site->places, extent_positions(extent, ~extent->missing, site->disk_count), scheme);
-    return site->counts_machines && now > required ? now : required;
+    if (!site->counts_machines || now <= required) {
+        return required;
+    }
+    return site->goal.wanted == DURABILITY_ZONE ? now : DURABILITY_NODE;
 }
 
 /* Whether the class's own scheme would be safe once the disks that are merely offline are back. */
@@ -172,8 +175,7 @@ static bool plan_recode_on(struct asked *a, uint64_t usable, enum durability lev
     }
     a->plan->after.code = geometry_code(old->stored_bytes, scheme.k, scheme.m);
     a->plan->after.missing = 0;
-    a->plan->after.is_stopgap |= scheme.k == 1 && class.k > 1;
-    return apart;
+    return apart && (scheme.k > 1 || class.k == 1 || old->is_stopgap); /* whole copies are widened again only with that flag */
 }
 
 /* A second set in the class's scheme. */
@@ -182,11 +184,11 @@ static bool plan_recode(struct asked *a)
     return plan_recode_on(a, a->site.usable, recode_floor(&a->site, a->extent)) && !meta_extent_smaller(&a->plan->after);
 }
 
-/* A second set in a narrower scheme that survives a node. It takes more space, so it leaves the last of that to clients. */
+/* A second set in a narrower scheme that survives a node. It takes more space, and only a drain may use the last of that. */
 static bool plan_narrow(struct asked *a)
 {
     const enum durability level = recode_floor(&a->site, a->extent);
-    if (level < DURABILITY_NODE || !plan_recode_on(a, a->site.roomy, level)) {
+    if (level < DURABILITY_NODE || !plan_recode_on(a, a->move_was_unsafe ? a->site.usable : a->site.roomy, level)) {
         return false;
     }
     const uint8_t m_before = a->extent->code.m, m_after = a->plan->after.code.m;
@@ -261,5 +263,9 @@ bool rebuild_possible(struct cluster_map *map, const struct extent *extent, uint
 bool rebuild_comes_first(struct cluster_map *map, const struct extent *extent)
 {
     struct group_site site;
-    return rebuild_wanted(extent) && !(cluster_map_site(map, extent->group, &site) && rebuild_stays_narrow(&site, extent));
+    if (!rebuild_wanted(extent) || (cluster_map_site(map, extent->group, &site) && rebuild_stays_narrow(&site, extent))) {
+        return false;
+    }
+    const bool holds_up_drain = extent->missing == 0 && cluster_map_stand(map, extent).leaving != 0;
+    return !holds_up_drain || rebuild_possible(map, extent, 0, 0);
 }

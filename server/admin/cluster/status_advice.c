@@ -144,11 +144,11 @@ static void placement_advise(const struct advice *advice)
                crowded);
     }
     if (narrow > 0) {
-        advise(
-            advice->notices, "stripes_narrow", "cairn disk list",
-            "%lld stripes use a narrower scheme, because a machine's disks are full or have failed. They have all their parity, but take "
-            "more space. Add or replace disks there, and they are widened.",
-            narrow);
+        advise(advice->notices, "stripes_narrow", "cairn disk list",
+               "%lld stripes use a narrower scheme, because too few machines have working disks with space. They have all their parity, "
+               "but take "
+               "more space. Add disks or a machine, and they are widened.",
+               narrow);
     }
 }
 

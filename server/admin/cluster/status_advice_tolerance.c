@@ -39,7 +39,7 @@ static bool outage_advise(const struct advice *advice, const char *id, const cha
     if (json_array_size(advice->problems) == 0 && json_array_size(json_object_get(advice->status, "disks_away")) == 0) {
         return false;
     }
-    advise(advice->notices, id, "cairn status --wait 1h", "No more %s can fail without %s. Stop nothing until the store is healthy.",
+    advise(advice->notices, id, "cairn status --wait 1h", "No %s can fail right now without %s. Stop nothing until the store is healthy.",
            domain, stake_of(advice, domain));
     return true;
 }
