@@ -39,6 +39,8 @@ void data_store_init(struct data_store *store, struct env *env, const struct dat
     data_budget_init(&store->write_budget, config->write_budget_bytes);
     data_budget_init(&store->read_budget, config->read_budget_bytes);
     data_budget_init(&store->small_read_budget, config->read_budget_bytes / 8);
+    data_budget_init(&store->copy_budget, UINT64_MAX / 2);
+    atomic_init(&store->copy_count, 0);
     atomic_init(&store->read_latency_ns, 0);
     atomic_init(&store->reads_decoded, 0);
     atomic_init(&store->reads_hedged, 0);

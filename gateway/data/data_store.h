@@ -48,6 +48,8 @@ struct data_store {
     struct cluster_map *map; /* NULL where only shard_call and read_unit_new_at() are used: nobody keeps the disks' health */
     struct data_budget write_budget, read_budget;
     struct data_budget small_read_budget; /* of pieces up to SMALL_READ_BYTES: they do not queue behind large downloads */
+    struct data_budget copy_budget;       /* of extent_guard.h, which limits the number of copies instead */
+    atomic_uint copy_count;
     struct data_repair_hook *repair; /* may be NULL */
     struct key_service *keys;        /* NULL in a process without the cluster's secret */
     struct tier_io *tiers;           /* likewise */

@@ -3,6 +3,8 @@
 #include "gateway/data/object_reader.h"
 
 #define COPIES_MAX 3 /* of one extent */
+#define TURNS_MAX    8
+#define WINDOW_BYTES (8U << 20)
 
 void extent_guard_init(struct extent_guard *guard, struct data_store *store, struct executor *executor, void (*on_change)(void *data),
                        void *data)
@@ -55,8 +57,21 @@ static void reader_close(struct extent_guard *guard)
 static void copy_begin(struct extent_guard *guard, const struct extent_writer *original)
 {
     guard->copy_count++;
-    guard->window = (struct write_window){ .limit_bytes = guard->store->config.write_window_bytes };
+    guard->window = (struct write_window){ .limit_bytes = WINDOW_BYTES };
     guard->copy = extent_writer_new_copy(original, &guard->window, guard->on_change, guard->data);
+}
+
+/* The owner's regular check leads back here. A copy that waits for disks takes no turn from others. */
+static void turn_seek(struct extent_guard *guard, const struct extent_writer *original)
+{
+    if (guard->has_turn || extent_writer_state(guard->copy) != EXTENT_FILLING) {
+        return;
+    }
+    if (atomic_fetch_add(&guard->store->copy_count, 1) >= TURNS_MAX) {
+        atomic_fetch_sub(&guard->store->copy_count, 1);
+        return;
+    }
+    guard->has_turn = true;
     guard->reader = stored_bytes_open(guard, extent_writer_extent(original));
 }
 
@@ -115,6 +130,7 @@ static enum errc extent_secure(struct extent_guard *guard, struct extent_writer 
     enum errc copied = ERRC_OK;
     for (;;) {
         if (guard->copy != NULL) {
+            turn_seek(guard, *writer);
             copied = copy_advance(guard, e);
             if (copied == ERRC_WOULD_BLOCK) {
                 return copied;
@@ -166,6 +182,10 @@ void extent_guard_check(struct extent_guard *guard)
 void extent_guard_stop(struct extent_guard *guard)
 {
     reader_close(guard);
+    if (guard->has_turn) {
+        guard->has_turn = false;
+        atomic_fetch_sub(&guard->store->copy_count, 1);
+    }
     if (guard->copy != NULL) {
         extent_writer_end(guard->copy, true);
         guard->copy = NULL;

@@ -6,6 +6,8 @@
  *   2. puts the copy in the original's place, frees the original's shards, and judges again.
  * The metadata knows neither extent until the owner commits, so a crash at any step leaves only shards for the orphan sweep.
  *
+ * Memory: a copy waits for the read budget, but never for the write budget. If it waited for both, copies could each hold what another
+ * needs. Instead, only a few copies of a process move bytes at once.
  * Thread: the executor. on_change runs there, never inside a call of the owner, who then calls extent_guard_step().
  */
 #ifndef GATEWAY_DATA_EXTENT_GUARD_H
@@ -24,6 +26,7 @@ struct extent_guard {
     unsigned copy_count; /* of the next extent */
     struct write_window window;
     struct extent_writer *copy; /* NULL: none is being made */
+    bool has_turn;
     struct object_reader *reader;
     bool awaits_reader;
     struct buffer *buffer;

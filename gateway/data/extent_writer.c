@@ -27,6 +27,7 @@ struct shard_writer {
 struct extent_writer {
     struct data_store *store;
     struct extent_writer_params params;
+    struct data_budget *budget;
     enum extent_writer_state state;
     struct error error;
     struct extent extent;      /* grows into the result */
@@ -92,7 +93,7 @@ static void batch_drop(struct extent_writer *writer, struct write_batch *batch)
     if (batch == writer->filling) {
         writer->filling = NULL;
     }
-    data_budget_give(&writer->store->write_budget, batch->budget_bytes);
+    data_budget_give(writer->budget, batch->budget_bytes);
     writer->params.window->used_bytes -= batch->budget_bytes;
     write_batch_free(batch);
 }
@@ -217,7 +218,7 @@ static bool batch_ready(struct extent_writer *writer)
         window->used_bytes += bytes;
         writer->budget_wait.executor = writer->params.executor;
         writer->budget_wait.task.run = budget_granted;
-        if (!data_budget_take(&writer->store->write_budget, bytes, &writer->budget_wait)) {
+        if (!data_budget_take(writer->budget, bytes, &writer->budget_wait)) {
             writer->waits_for_budget = true;
             return false;
         }
@@ -551,7 +552,7 @@ static void refill_from(struct extent_writer *writer, const struct write_batch *
             uint32_t stripe =
                 (uint32_t)(writer->filled / ((uint64_t)writer->geometry.code.k * writer->geometry.code.cell_bytes));
             uint64_t bytes = write_batch_bytes(&writer->geometry, stripe, writer->batch_cells);
-            data_budget_force(&writer->store->write_budget, bytes);
+            data_budget_force(writer->budget, bytes);
             writer->params.window->used_bytes += bytes;
             batch_add(writer, bytes);
         }
@@ -597,7 +598,7 @@ static void attempt_again(struct extent_writer *writer)
     if (writer->budget_held) { /* measured for the code of this attempt */
         writer->budget_held = false;
         writer->params.window->used_bytes -= writer->budget_wait.bytes;
-        data_budget_give(&writer->store->write_budget, writer->budget_wait.bytes);
+        data_budget_give(writer->budget, writer->budget_wait.bytes);
     }
     patience_begin(writer);
     writer->earlier_geometry = writer->geometry;
@@ -707,7 +708,7 @@ static bool writer_better_elsewhere(const struct extent_writer *writer)
 /* It would wait for others, and they for what it holds until it has begun again. False: the memory is granted, and leads back here. */
 static bool budget_wait_ends(struct extent_writer *writer)
 {
-    if (writer->waits_for_budget && data_budget_cancel(&writer->store->write_budget, &writer->budget_wait)) {
+    if (writer->waits_for_budget && data_budget_cancel(writer->budget, &writer->budget_wait)) {
         writer->waits_for_budget = false;
         writer->params.window->used_bytes -= writer->budget_wait.bytes;
     }
@@ -796,6 +797,7 @@ struct extent_writer *extent_writer_new(struct data_store *store, const struct e
     ASSERT(params->on_change != NULL);
     struct extent_writer *writer = mem_zalloc(sizeof(*writer));
     writer->store = store;
+    writer->budget = &store->write_budget;
     writer->params = *params;
     writer->params.data_key = NULL;
     writer->sealer = params->data_key != NULL ? aead_new(AEAD_AES_256_GCM, AEAD_SEAL, params->data_key) : NULL;
@@ -899,7 +901,7 @@ static enum errc call_overdue(const struct extent_writer *writer, const struct s
         return ERRC_OK;
     }
     /* Others who wait for memory do not wait for a disk that may never come back. */
-    const bool ends = given_up || writer_can_spare(writer, LINK_STALLED) || data_budget_pressed(&writer->store->write_budget);
+    const bool ends = given_up || writer_can_spare(writer, LINK_STALLED) || data_budget_pressed(writer->budget);
     return ends ? ERRC_UNAVAILABLE : ERRC_OK;
 }
 
@@ -979,6 +981,7 @@ struct extent_writer *extent_writer_new_copy(const struct extent_writer *origina
     params.on_change = on_change;
     params.data = data;
     struct extent_writer *copy = extent_writer_new(original->store, &params);
+    copy->budget = &original->store->copy_budget;
     extent_writer_finish(copy, enc_slice(&original->footer));
     return copy;
 }
@@ -994,7 +997,7 @@ static void writer_free(struct extent_writer *writer)
     }
     ASSERT(list_empty(&writer->calls));
     if (writer->budget_held) {
-        data_budget_give(&writer->store->write_budget, writer->budget_wait.bytes);
+        data_budget_give(writer->budget, writer->budget_wait.bytes);
     }
     enc_free(&writer->footer);
     aead_free(writer->sealer);
@@ -1010,7 +1013,7 @@ void extent_writer_end(struct extent_writer *writer, bool discard)
     if (writer->waits_for_id && session_cancel_wait(writer->store->session, &writer->id_wait)) {
         writer->waits_for_id = false;
     }
-    if (writer->waits_for_budget && data_budget_cancel(&writer->store->write_budget, &writer->budget_wait)) {
+    if (writer->waits_for_budget && data_budget_cancel(writer->budget, &writer->budget_wait)) {
         writer->waits_for_budget = false;
     }
     earlier_drop(writer);

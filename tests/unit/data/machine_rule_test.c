@@ -256,6 +256,36 @@ static void a_second_loss_at_any_step_of_the_copy_leaves_nothing_unsafe(void **s
     assert_in_range(refused, 8, 23);
 }
 
+/* Reads of 4+2 and writes of 3+2 come in pieces of different sizes, so a copy holds some of one while it waits for the other. */
+static void many_copies_share_little_memory(void **state)
+{
+    (void)state;
+    enum { UPLOADS = 20, BYTES = 7000000, FIRST_BYTES = 4 << 20 };
+    static struct world_writer writers[UPLOADS];
+    static struct written results[UPLOADS];
+    world_open(3, 2, 1, 4, 2);
+    world.store.write_budget.limit_bytes = world.store.read_budget.limit_bytes = 4U << 20;
+    for (unsigned i = 0; i < UPLOADS; i++) {
+        world_writer_open(&writers[i], &world, 4, 2, BYTES, i, &results[i]);
+        writers[i].length = FIRST_BYTES;
+        writers[i].holds_finish = true;
+        world_writer_pump(&writers[i]);
+    }
+    run_for(1000);
+    world.node.disks[5].fail = ERRC_IO;
+    for (unsigned i = 0; i < UPLOADS; i++) {
+        writers[i].length = BYTES;
+        writers[i].holds_finish = false;
+        world_writer_pump(&writers[i]);
+    }
+    for (unsigned i = 0; i < UPLOADS; i++) {
+        assert_true(turn_env_run(&world.env, world_writer_finished, &writers[i], 60000));
+        object_writer_keep(writers[i].writer);
+        assert_int_equal(results[i].status, ERRC_OK);
+        assert_int_equal(results[i].extents[0].extent.code.k, 3);
+    }
+}
+
 /* ---- repair ---- */
 
 static void a_narrow_extent_is_widened_only_safely(void **state)
@@ -330,6 +360,47 @@ static void only_a_drain_may_crowd_an_extent(void **state)
     extent_expect(4, 2, 3);
 }
 
+static void a_narrow_extent_does_not_block_a_drain(void **state)
+{
+    (void)state;
+    world_open(2, 6, 1, 4, 2);
+    for (unsigned disk = 4; disk < 12; disk++) {
+        cluster_map_disk_state(world.map, fake_disk_id(disk), DISK_ABSENT, 0, 0);
+    }
+    (void)put(SMALL_BYTES);
+    leader_says(0, DISK_ONLINE, 50);
+    leader_says(1, DISK_ONLINE, 50);
+    repair_run(true);
+    extent_expect(2, 2, 2);
+    machine_put(1, META_DISK_DRAINING, 0x555);
+    repair_run(true);
+    extent_expect(4, 2, 6);
+}
+
+static void a_drain_narrows_onto_the_last_space(void **state)
+{
+    (void)state;
+    world_open(4, 4, 1, 4, 2);
+    leader_says(3, DISK_FULL, 0);
+    (void)put(SMALL_BYTES);
+    leader_says(0, DISK_ONLINE, 10);
+    leader_says(1, DISK_ONLINE, 10);
+    machine_put(2, META_DISK_DRAINING, 0xbb);
+    repair_run(true);
+    extent_expect(2, 2, 2);
+}
+
+static void zones_that_the_class_cannot_survive_keep_nothing_narrow(void **state)
+{
+    (void)state;
+    world_open(3, 2, 2, 4, 2);
+    leader_says(2, DISK_ABSENT, 50);
+    (void)put(SMALL_BYTES);
+    leader_says(2, DISK_ONLINE, 50);
+    repair_run(true);
+    extent_expect(4, 2, 2);
+}
+
 /* 3+2 and 4+2 have the same number and size of cells at this length. */
 static void a_read_refuses_shards_of_another_scheme(void **state)
 {
@@ -359,6 +430,10 @@ int main(void)
         TEST(a_crowded_extent_is_narrowed_if_there_is_room),
         TEST(only_a_drain_may_crowd_an_extent),
         TEST(a_read_refuses_shards_of_another_scheme),
+        TEST(a_narrow_extent_does_not_block_a_drain),
+        TEST(a_drain_narrows_onto_the_last_space),
+        TEST(zones_that_the_class_cannot_survive_keep_nothing_narrow),
+        TEST(many_copies_share_little_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
