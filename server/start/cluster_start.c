@@ -423,7 +423,8 @@ void cluster_banner_print(const struct server *server)
 
 /* ---- end ---- */
 
-/* Heartbeats continue meanwhile, or gateways would give up on the shards that this waits for. */
+/* Heartbeats have ended, so the leader considers the node offline, and the other node of two may write alone. Gateways go on with their
+ * open shards as long as those make progress. */
 static void uploads_await(struct server *server)
 {
     const uint64_t until_ns = env_now_ns(server->env) + UPLOADS_GRACE_NS;
@@ -444,10 +445,10 @@ void cluster_stop_port(struct server *server)
         leader_link_stop(cluster->leader_link);
         cluster_hand_over(server);
     }
+    cluster_heartbeat_stop(server);
     if (server->node != NULL) {
         uploads_await(server);
     }
-    cluster_heartbeat_stop(server);
     cluster_hand_stop(server);
     background_dismiss(atomic_load(&server->background)); /* or the port would wait for the calls of those who wait for work */
     cluster_clock_stop(server);

@@ -1,12 +1,15 @@
 """Clusters that accept writes which do not survive the loss of a machine, and say so."""
+import signal
+
 import faults
 import placement
-from client import ONE_CALL, Client
+from client import MIB, ONE_CALL, Client, Shape
 from counter import equal
 from deployment import running_cluster
+from held_uploads import HeldUploads
 from layout import Layout
 from load import new_key
-from survival import assert_readable, assert_survives, store, without
+from survival import assert_ok, assert_readable, assert_survives, store, without
 from waiting import until
 
 
@@ -43,6 +46,18 @@ def two_machines_keep_writing_while_one_is_offline():
         assert "durability_exempt" in status.notices, status
 
 
+def two_machines_keep_writing_while_one_is_stopping():
+    """The node waits for the upload for longer than a new write waits for a second node."""
+    with running_cluster(Layout("2,2", "2+2")) as cluster:
+        first, second = cluster.machines
+        uploads = HeldUploads([first], [Shape("long", 32 * MIB)], sent_share=0.2, seconds_per_mib=1)
+        uploads.release()
+        second.send(signal.SIGTERM, "storage-node")
+        store([first], [ONE_CALL] * 20)
+        assert_ok(uploads.results())
+        second.wait_for_exit("storage-node")
+
+
 def two_machines_are_not_exempt_while_both_are_online():
     with running_cluster(Layout("2,2", "2+2")) as cluster, faults.closed_port(cluster, cluster.machines[1], faults.REJECT):
         equal(Client(cluster.machines[0]).write("unsafe", ONE_CALL).status, 503, "a write that reaches only one machine")
@@ -72,5 +87,6 @@ def the_disk_rule_accepts_writes_on_one_machine():
 
 
 CASES = [two_machines_with_a_wide_scheme_get_a_notice, a_machine_with_too_few_disks_causes_a_notice,
+         two_machines_keep_writing_while_one_is_stopping,
          two_machines_keep_writing_while_one_is_offline, two_machines_are_not_exempt_while_both_are_online,
          the_disk_rule_accepts_writes_on_one_machine]
