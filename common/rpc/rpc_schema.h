@@ -61,7 +61,7 @@
     X(NODE_SHARD_PERMIT,    0x020f, ROLES_VOTER,    SAME, SMALL) /* a storage node may fetch the shards of an extent */ \
     X(NODE_SHARD_FETCH,     0x0210, ROLES_MEMBER,   SAFE, BULK)  /* as READ, for a repair: beside the disk's readers */ \
     X(NODE_SHARD_PREFETCH,  0x0211, ROLES_GATEWAY,  SAFE, SMALL) /* head as READ: these cells will be read soon */      \
-    X(NODE_ECHO,            0x0212, ROLES_DATA,     ONCE, BULK)  /* tests a link: the reply has the same payloads */    \
+    X(NODE_ECHO,            0x0212, ROLES_MEMBER,   ONCE, BULK)  /* tests a link: the reply has the same payloads */    \
     X(CLUSTER_JOIN,         0x0301, ROLES_STRANGER, SAME, SMALL) /* a token and a request for a certificate */          \
     X(CLUSTER_RENEW,        0x0302, ROLES_KNOWN,    SAME, SMALL) /* a new certificate for the caller */                 \
     X(NODE_HEARTBEAT,       0x0303, ROLES_BEAT,     SAME, SMALL) /* leader memory; reply: revision of the map */        \

@@ -1,6 +1,7 @@
 """What each layout of machines, disks and zones tolerates, also when a machine is full or offline."""
 import re
 
+import faults
 import placement
 from client import BUCKET, COPIED, ONE_CALL, STREAMED, Client
 from counter import equal
@@ -109,6 +110,8 @@ def three_single_disks_can_change_the_default_scheme():
         equal(client.write("key", ONE_CALL).status, 200, "a write to a new bucket")
         equal(cluster.query("explain", "newer", "key")["extents"][0]["erasure"], "2+1", "the scheme of a new bucket")
         assert_survives(cluster, store(cluster.machines), cluster.machines[2])
+        with faults.all_ports_closed(cluster):
+            until("the gateways judge their reach by the new scheme", lambda: all(cluster.probe(each) == 503 for each in cluster.machines))
 
 
 CASES = [three_equal_machines_tolerate_the_loss_of_each, a_full_machine_makes_stripes_narrower, two_full_machines_of_three_refuse_writes,

@@ -43,7 +43,8 @@ def _saturate_link(queue):
             watch_until(f"{UPLOADERS} uploads are acknowledged", lambda: len(load.acknowledged()) >= UPLOADERS)
             load.stopping.set()
             watch_until("the last uploads are answered", lambda: all(client.done() for client in load.clients))
-        assert_survives(cluster, load.acknowledged(), busy)
+        extents = assert_survives(cluster, load.acknowledged(), busy)
+        assert all(len(extent.holders) == 6 for extent in extents), "the gateway gave up on disks, although nothing was broken"
         assert_ok([result for result in load.results if result.error != "SlowDown"])
         assert not offline, f"the disks of {offline} went offline, although nothing was broken"
 

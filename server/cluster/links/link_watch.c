@@ -28,6 +28,7 @@ struct link_watch {
     struct link_history to_voters, to_nodes;
     struct repair_probes *probes;
     struct link_report report;
+    struct meta_op scheme_op;
     atomic_uint unwritable_media;
     atomic_bool lacks_storage;
     struct link_fault faults[CLUSTER_NODES_MAX];
@@ -95,8 +96,8 @@ static bool nodes_note(struct link_watch *watch, uint64_t now_ms)
     return survey.down_count > 0;
 }
 
-/* Links to voters come first, so that a full report never hides them. */
-static void report_fill(struct link_watch *watch, uint64_t now_ms)
+/* Links to voters come first, so that a full report never hides them. Returns whether it has used the default scheme. */
+static bool report_fill(struct link_watch *watch, uint64_t now_ms)
 {
     struct server *server = watch->server;
     struct link_report *report = &watch->report;
@@ -110,15 +111,35 @@ static void report_fill(struct link_watch *watch, uint64_t now_ms)
     link_history_report(&watch->to_nodes, now_ms, report);
 
     struct gateway_reach reach = { .cannot_read = false };
-    if (has_outage && server->voter == NULL) {
-        const struct scheme scheme = default_scheme_last_seen(&server->context);
-        reach = gateway_reach_judge(server->map, &watch->to_nodes, (struct scheme){ scheme.k, scheme.m });
+    const bool judges_reach = has_outage && server->voter == NULL;
+    if (judges_reach) {
+        reach = gateway_reach_judge(server->map, &watch->to_nodes, default_scheme_last_seen(&server->context));
     }
     report->cannot_read = reach.cannot_read;
     report->cannot_write = reach.unwritable_media != 0;
     atomic_store(&watch->lacks_storage, report->cannot_read && report->cannot_write);
     report->uptime_ms = now_ms - watch->unready_ms;
     atomic_store(&watch->unwritable_media, is_cut_from_leader ? UINT_MAX : reach.unwritable_media);
+    return judges_reach;
+}
+
+static void on_scheme(struct meta_op *op)
+{
+    struct link_watch *watch = op->data;
+    if (op->status == ERRC_OK) {
+        default_scheme_remember(&watch->server->context, &op->setting);
+    }
+    meta_op_release(op);
+    cluster_duty_sleep(&watch->duty, ROUND_MS);
+}
+
+/* For the next round: nothing else tells a gateway that the default scheme has changed. */
+static void scheme_ask(struct link_watch *watch)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(SCHEME_SETTING) };
+    meta_op_init(&watch->scheme_op, watch->duty.executor, NULL, on_scheme, watch);
+    watch->scheme_op.deadline_ns = (clock_ms(watch) + ROUND_MS) * 1000000;
+    meta_query(&watch->server->meta, &watch->scheme_op, &query);
 }
 
 static void round_run(struct cluster_duty *duty)
@@ -126,8 +147,9 @@ static void round_run(struct cluster_duty *duty)
     struct link_watch *watch = container_of(duty, struct link_watch, duty);
     const uint64_t now_ms = clock_ms(watch);
     watch->report = (struct link_report){ .from = watch->server->cluster->identity.node };
+    bool needs_scheme = false;
     if (atomic_load(&watch->server->context.ready)) {
-        report_fill(watch, now_ms);
+        needs_scheme = report_fill(watch, now_ms);
     } else {
         watch->unready_ms = now_ms;
     }
@@ -135,7 +157,11 @@ static void round_run(struct cluster_duty *duty)
     link_table_put(&watch->table, &watch->report, false, now_ms);
     link_table_expire(&watch->table, now_ms);
     (void)pthread_mutex_unlock(&watch->lock);
-    cluster_duty_sleep(duty, ROUND_MS);
+    if (needs_scheme) {
+        scheme_ask(watch);
+    } else {
+        cluster_duty_sleep(duty, ROUND_MS);
+    }
 }
 
 void link_watch_voter_greeted(struct link_watch *watch, struct node_id voter, enum voter_answer answer)

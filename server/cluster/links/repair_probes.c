@@ -2,14 +2,13 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
-#include "common/rpc/rpc_schema.h"
+#include "common/rpc/rpc_echo.h"
 #include "service/cluster_duty.h"
 
 #include <pthread.h>
 
 #define PROBES_MAX 16
 #define ROUND_MS   1000
-#define STALL_MS   2000
 #define FORGET_NS  UINT64_C(600000000000) /* after the last repair that needed the node, which may have been removed */
 
 struct repair_probe {
@@ -34,7 +33,7 @@ static void on_echo(struct rpc_call *call)
     struct repair_probe *probe = container_of(call, struct repair_probe, call);
     (void)pthread_mutex_lock(&probes->lock);
     probe->has_failed = call->status == ERRC_UNAVAILABLE || call->status == ERRC_TIMEOUT;
-    rpc_call_release(call);
+    rpc_echo_release(call);
     if (!probe->has_failed || env_now_ns(probes->env) - probe->used_ns >= FORGET_NS) {
         *probe = (struct repair_probe){ .channel = NULL };
     }
@@ -46,16 +45,9 @@ static void on_echo(struct rpc_call *call)
 
 static void probe_send(struct repair_probes *probes, struct repair_probe *probe)
 {
-    probe->call = (struct rpc_call){
-        .method = RPC_NODE_ECHO,
-        .deadline_ns = env_now_ns(probes->env) + STALL_MS * UINT64_C(1000000),
-        .progress.stall_ms = STALL_MS,
-        .reply_to = probes->duty.executor,
-        .done = on_echo,
-        .data = probes,
-    };
+    probe->call = (struct rpc_call){ .reply_to = probes->duty.executor, .done = on_echo, .data = probes };
     probes->pending++;
-    rpc_call_start(probe->channel, &probe->call);
+    rpc_echo_start(probe->channel, &probe->call, RPC_ECHO_FRAME_BYTES);
 }
 
 static void round_begin(struct cluster_duty *duty)
