@@ -270,7 +270,7 @@ static enum errc beat(struct server *server, struct rpc_call *call)
     reply->leads = voter_leads(server->voter);
     if (call->peer->role == ROLE_GATEWAY && reply->leads) {
         cluster_away_fill(server, call->peer->level, reply);
-        reply->counts_only_disks = !cluster_map_counts_machines(server->map);
+        reply->counts_only_disks = call->peer->level >= LEVEL_MACHINES && !cluster_map_counts_machines(server->map);
         reply->has_questions = server->surveys != NULL && survey_desk_has_questions(server->surveys, call->peer->node);
     }
     (void)pthread_mutex_lock(&server->cluster->guard);

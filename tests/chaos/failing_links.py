@@ -126,10 +126,15 @@ def a_half_upgraded_cluster_reports_what_it_can(world):
                 until("an upgraded voter leads", cluster.leader)
             cluster.start(cluster.process(name))
             cluster.run("status", "--wait", "120s")
-        has(cluster.run("durability", "rule", "disk", code=1), "not all processes")
+        has(cluster.run("durability", "rule", "disk", code=1), "not all voters")
         cluster.links.harm(RESET, [("gateway1", "node1"), ("gateway1", "voter3")])
         await_outages(cluster, [("gateway1", "node1"), ("gateway1", "voter3")])
         equal([cluster.s3(name).put("bucket", name, BODY).status for name in ("gateway1", "gateway2")], [200, 200], "writes")
+        cluster.kill("voter3")
+        del cluster.process("voter3")["binary"]
+        cluster.start(cluster.process("voter3"))
+        cluster.run("durability", "rule", "disk")
+        equal(cluster.s3("gateway2").put("bucket", "later", BODY).status, 200, "a write through the old gateway")
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 #include "gateway/data/cluster_map_durability.h"
 #include "server/admin/admin_api.h"
 #include "server/cluster/durability_rule.h"
+#include "server/cluster/voter_links.h"
 #include "server/server.h"
 
 #include <string.h>
@@ -17,6 +18,21 @@ unsigned admin_durability_rule(const struct admin_query *query, json_t **ret_jso
     return 200;
 }
 
+/* As the leader, it would not pass the setting on. Other processes do not matter: an offline node must not block this way out. */
+static bool has_older_voter(struct server *server)
+{
+    struct metadata_voter voters[CLUSTER_VOTERS_MAX];
+    const unsigned count = voter_links_list(server, voters);
+    for (unsigned i = 0; i < count; i++) {
+        char version[IDENTITY_TEXT_BYTES];
+        unsigned level = 0;
+        if (voter_links_program(server, voters[i].node, version, &level) && level > 0 && level < LEVEL_MACHINES) {
+            return true;
+        }
+    }
+    return false;
+}
+
 unsigned admin_durability_rule_set(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
@@ -27,8 +43,8 @@ unsigned admin_durability_rule_set(const struct admin_query *query, json_t **ret
     if (server->cluster == NULL) {
         return server_fail(e, 409, "the rule is only for clusters: a single server has all its disks in one machine");
     }
-    if (voter_level(server->voter) < LEVEL_MACHINES) {
-        return server_fail(e, 409, "not all processes of the cluster are upgraded: see 'cairn node list'");
+    if (has_older_voter(server)) {
+        return server_fail(e, 409, "not all voters are upgraded: see 'cairn node list'");
     }
     if (meta_setting_write(&server->context, DURABILITY_RULE_SETTING, slice_str(rule), e) != ERRC_OK) {
         return 503;
