@@ -874,7 +874,7 @@ def admin_addresses_are_asked_in_turn(world):
             equal(run.returncode, 0, f"--admin {order}: {run.stderr}")
         run = world.cairn("status", "--admin", f"{dead},{dead}", env=keys)
         equal(run.returncode, 1, "nobody anywhere")
-    # What was sent may have been done: nobody else is asked.
+    # A change that was sent may have been made: nobody else is asked.
     with socket.create_server(("127.0.0.1", 0)) as hangs_up:
         def hang_up():
             for _ in range(2):  # it is asked for its health first
@@ -884,7 +884,7 @@ def admin_addresses_are_asked_in_turn(world):
 
         thread = threading.Thread(target=hang_up)
         thread.start()
-        run = world.cairn("status", "--admin", f"127.0.0.1:{hangs_up.getsockname()[1]},{real}", env=keys)
+        run = world.cairn("repair", "pause", "--admin", f"127.0.0.1:{hangs_up.getsockname()[1]},{real}", env=keys)
         thread.join(30)
         equal(run.returncode, 1, "a server that hangs up behind the request")
         has(run.stderr, f"127.0.0.1:{hangs_up.getsockname()[1]}", "the one that was asked")

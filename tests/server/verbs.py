@@ -232,7 +232,7 @@ def one_of_several_addresses_is_silent(world):
         while select.select([silent], [], [], 0)[0]:
             with silent.accept()[0] as connection:
                 asked += connection.recv(4096).split()[1:2]
-        equal(set(asked), {b"/healthz"}, "the silent one is only asked for its health, and no request waits for it")
+        equal(set(asked), {b"/readyz"}, "the silent one is only asked for its health, and no request waits for it")
     equal(up.stop(), 0, "stop")
 
 
