@@ -44,6 +44,7 @@ struct front_loop {
     struct byte_queue_spares spares;
     struct timer tick;          /* deadlines of all connections */
     uint32_t tick_ms;
+    uint64_t checked_ns;        /* when the last tick checked the deadlines; 0 if it did not */
     struct task start;
     struct task drain;
     uint64_t drain_deadline_ns;

@@ -149,15 +149,27 @@ static void loop_close_all(struct front_loop *self)
     }
 }
 
+/* After a pause of the process or its machine, what clients sent in time is still unread. It gets one tick, but never two in a row. */
+static void loop_check_deadlines(struct front_loop *self, uint64_t now_ns)
+{
+    const bool was_paused = self->checked_ns != 0 && now_ns - self->checked_ns > 2 * (uint64_t)self->tick_ms * 1000000u;
+    if (was_paused) {
+        self->checked_ns = 0;
+        return;
+    }
+    self->checked_ns = now_ns;
+    struct list *next;
+    for (struct list *node = self->conns.next; node != &self->conns; node = next) {
+        next = node->next; /* a check closes at most its own connection */
+        conn_check_deadline(container_of(node, struct http_conn, node), now_ns);
+    }
+}
+
 static void on_tick(struct task *task)
 {
     struct front_loop *self = container_of(task, struct front_loop, tick.task);
     uint64_t now = env_now_ns(self->env);
-    struct list *next;
-    for (struct list *node = self->conns.next; node != &self->conns; node = next) {
-        next = node->next; /* a check closes at most its own connection */
-        conn_check_deadline(container_of(node, struct http_conn, node), now);
-    }
+    loop_check_deadlines(self, now);
     if (self->draining && now >= self->drain_deadline_ns) {
         loop_close_all(self);
     }
@@ -175,6 +187,7 @@ static void on_start(struct task *task)
     ASSERT(failed == 0);
     failed = uv_listen((uv_stream_t *)&self->listener, LISTEN_BACKLOG, on_connection);
     ASSERT(failed == 0);
+    self->checked_ns = env_now_ns(self->env);
     timer_start(loop_executor(self->loop), &self->tick, self->tick_ms);
 }
 

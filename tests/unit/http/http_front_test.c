@@ -117,6 +117,9 @@ static void on_request(void *data, struct http_request *req)
         http_body_write(req, &part, 1, on_half_written, NULL);
     } else if (slice_equal_str(req->target, "/loop")) {
         respond_text(req, 200, loop_is_current(f->loops[0]) ? "first" : "second");
+    } else if (slice_equal_str(req->target, "/pause")) {
+        (void)sleep(2);
+        respond_text(req, 200, "resumed");
     } else if (slice_equal_str(req->target, "/refuse")) {
         respond_text(req, 403, "refused");
     } else if (slice_equal_str(req->method, "PUT")) {
@@ -437,6 +440,40 @@ static void test_body_deadline(void **state)
     assert_int_equal(atomic_load(&f->last_code), ERRC_TIMEOUT);
 }
 
+static int connect_to_first_loop(struct fixture *f)
+{
+    for (;;) {
+        bool eof;
+        const int fd = client_connect(f);
+        client_say(fd, "GET /loop HTTP/1.1\r\nHost: a\r\n\r\n");
+        client_read(fd, reply, sizeof(reply), 1, PATIENCE_MS, &eof);
+        assert_false(eof);
+        if (strstr(reply, "first") != NULL) {
+            return fd;
+        }
+        (void)close(fd);
+    }
+}
+
+/* The body arrives in time, while the server is paused for longer than the deadline. */
+static void test_own_pause_is_no_timeout(void **state)
+{
+    struct fixture *f = *state;
+    bool eof;
+    const int upload = connect_to_first_loop(f);
+    const int pausing = connect_to_first_loop(f);
+    const unsigned before = atomic_load(&f->requests);
+    client_say(upload, "PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\n\r\n");
+    WAIT_UNTIL(atomic_load(&f->requests) == before + 1);
+    client_say(pausing, "GET /pause HTTP/1.1\r\nHost: a\r\n\r\n");
+    WAIT_UNTIL(atomic_load(&f->requests) == before + 2);
+    client_say(upload, "xxx");
+    client_read(upload, reply, sizeof(reply), 12, PATIENCE_MS, &eof);
+    (void)close(upload);
+    (void)close(pausing);
+    assert_memory_equal(reply, "HTTP/1.1 200", 12);
+}
+
 /* Bytes keep coming, and the whole takes too long. */
 static void test_whole_body_deadline(void **state)
 {
@@ -649,6 +686,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_refusal_of_an_upload, start_lingering, stop),
         FRONT_TEST(test_small_unread_body_keeps_the_connection),
         cmocka_unit_test_setup_teardown(test_head_deadline, start_with_head_deadline, stop),
+        cmocka_unit_test_setup_teardown(test_own_pause_is_no_timeout, start_with_body_deadline, stop),
         cmocka_unit_test_setup_teardown(test_body_deadline, start_with_body_deadline, stop),
         FRONT_TEST(test_whole_body_deadline),
         FRONT_TEST(test_body_cut_short),
