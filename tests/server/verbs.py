@@ -226,8 +226,9 @@ def one_of_several_addresses_is_silent(world):
         refusing = free_ports(1)[0]
         for others in ([silent.getsockname()[1]], [refusing], [refusing, silent.getsockname()[1]]):
             admin = ",".join(f"127.0.0.1:{port}" for port in [*others, up.admin_port])
-            run = world.cairn("status", "--json", "--admin", admin, env={"CAIRN_ACCESS_KEY": up.access, "CAIRN_SECRET_KEY": up.secret})
-            equal(run.returncode, 0, run.stderr)
+            for command in "status", "fsck":
+                run = world.cairn(command, "--json", "--admin", admin, env={"CAIRN_ACCESS_KEY": up.access, "CAIRN_SECRET_KEY": up.secret})
+                equal(run.returncode, 0, run.stderr)
         asked = []
         while select.select([silent], [], [], 0)[0]:
             with silent.accept()[0] as connection:

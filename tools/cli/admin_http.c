@@ -132,6 +132,11 @@ static enum prospect prospect_of(const struct connection *options, const char *a
     return lacks_leader ? PROSPECT_NO_LEADER : PROSPECT_GOOD;
 }
 
+bool admin_is_silent(const struct connection *options, unsigned index)
+{
+    return prospect_of(options, options->admins[index]) == PROSPECT_SILENT;
+}
+
 /* A change goes to another address only if it certainly was not made. A read also does if this voter has lost its leader meanwhile. */
 static bool may_ask_another(const struct connection *options, const char *admin, const char *method, const struct error *e)
 {

@@ -19,6 +19,8 @@
  */
 MUST_CHECK enum errc admin_request(const struct connection *options, const char *method, const char *target, const char *body,
                                    json_t **ret_json, struct error *e);
+/* Whether the address accepts a connection and then fails to answer a health check. */
+bool admin_is_silent(const struct connection *options, unsigned index);
 
 /* Percent-encoded, for a target. Gives. */
 char *admin_escape(const char *text);

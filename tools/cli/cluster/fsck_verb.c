@@ -63,8 +63,17 @@ static enum errc run_begin(const struct command_call *call, struct connection *o
 {
     const bool reads_tiers = command_has(call, "--read-tiers");
     enum errc rc = ERRC_UNAVAILABLE;
-    for (unsigned i = 0; rc != ERRC_OK && i < call->connection.admin_count; i++) {
-        *one = connection_only(&call->connection, i);
+    const unsigned count = call->connection.admin_count;
+    bool is_silent[CONNECTION_ADMINS_MAX] = { false };
+    for (unsigned i = 0; rc != ERRC_OK && i < 2 * count; i++) { /* silent addresses are asked in a second round */
+        const bool is_second_round = i >= count;
+        if (!is_second_round && count > 1) {
+            is_silent[i] = admin_is_silent(&call->connection, i);
+        }
+        if (is_silent[i % count] != is_second_round) {
+            continue;
+        }
+        *one = connection_only(&call->connection, i % count);
         error_clear(e);
         rc = admin_request(one, "POST", "/admin/v1/fsck", reads_tiers ? "{\"read_tiers\":true}" : "{}", ret_json, e);
     }
