@@ -21,6 +21,7 @@ if(CMAKE_BUILD_TYPE MATCHES "^(Release|RelWithDebInfo|MinSizeRel)$")
 endif()
 
 include(cmake/ccache.cmake)
+include(cmake/debug_level.cmake)
 include(cmake/warnings.cmake)
 include(cmake/sanitizers.cmake)
 if(CAIRN_STATIC_LIBRARIES)

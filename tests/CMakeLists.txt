@@ -1,5 +1,19 @@
 # Every tests/unit/**/NAME_test.c and tests/sim/NAME_test.c is one cmocka program and one ctest entry.
 # Shared fixtures: tests/lib and tests/sim/lib.
+
+# With GNU ld, linking the test programs takes as long as compiling them.
+include(CheckLinkerFlag)
+check_linker_flag(C -fuse-ld=mold CAIRN_HAS_MOLD)
+if(CAIRN_HAS_MOLD)
+    add_link_options(-fuse-ld=mold)
+endif()
+
+# A test's own code runs for less time than optimizing it would take. The product and the fixtures stay optimized.
+set(test_options "")
+if(NOT CAIRN_SANITIZE)
+    set(test_options -O0 "SHELL:-U_FORTIFY_SOURCE")
+endif()
+
 file(GLOB lib_sources CONFIGURE_DEPENDS lib/*.c sim/lib/*.c)
 if(lib_sources)
     add_library(cairn_test_lib STATIC ${lib_sources})
@@ -24,7 +38,7 @@ file(GLOB_RECURSE test_sources CONFIGURE_DEPENDS unit/*_test.c sim/*_test.c)
 foreach(source ${test_sources})
     get_filename_component(name ${source} NAME_WE)
     add_executable(${name} ${source})
-    target_compile_options(${name} PRIVATE ${CAIRN_WARNINGS})
+    target_compile_options(${name} PRIVATE ${CAIRN_WARNINGS} ${test_options})
     target_link_libraries(${name} PRIVATE cairn_test_lib cairn_shared PkgConfig::CMOCKA)
     add_dependencies(unit_tests ${name})
     add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
@@ -45,6 +59,7 @@ add_dependencies(threaded_tests ${threaded_names})
 
 # Every tests/fuzz/NAME_fuzz.c defines LLVMFuzzerTestOneInput. Without CAIRN_FUZZ it is replayed over tests/fuzz/corpus/NAME
 # as a ctest entry; with it (clang) it is a libFuzzer program: `make fuzz`.
+add_library(fuzz_replay OBJECT fuzz/replay_main.c)
 file(GLOB fuzz_sources CONFIGURE_DEPENDS fuzz/*_fuzz.c)
 foreach(source ${fuzz_sources})
     get_filename_component(name ${source} NAME_WE)
@@ -55,7 +70,8 @@ foreach(source ${fuzz_sources})
         target_compile_options(${name} PRIVATE -fsanitize=fuzzer)
         target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     else()
-        target_sources(${name} PRIVATE fuzz/replay_main.c)
+        target_compile_options(${name} PRIVATE ${test_options})
+        target_link_libraries(${name} PRIVATE fuzz_replay)
         add_dependencies(unit_tests ${name})
         add_test(NAME ${name} COMMAND ${name} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${corpus})
     endif()
