@@ -1,5 +1,5 @@
 #!/bin/bash
-# Fuzz with libFuzzer under ASan and UBSan: every target, or one, for so many minutes of CPU time each.
+# Fuzz with libFuzzer under ASan and UBSan: every target, or one, for so many minutes of CPU time each. One runs on each core.
 #
 #   tests/run_fuzz.sh all|NAME MINUTES       NAME as in tests/fuzz/NAME_fuzz.c
 #
@@ -10,6 +10,10 @@ set -u
 cd "$(dirname "$0")/.." || exit 1
 target=$1
 minutes=$2
+if [[ ! $minutes =~ ^[1-9][0-9]*$ ]]; then
+    echo "the minutes must be a whole number above 0" >&2
+    exit 2
+fi
 cmake -G Ninja -S . -B build/fuzz -DCMAKE_C_COMPILER=clang -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCAIRN_SANITIZE=address \
     -DCAIRN_FUZZ=ON -DCMAKE_C_FLAGS=-fsanitize=fuzzer-no-link >/dev/null || exit 1
 names=()
@@ -38,35 +42,29 @@ fuzz_once() {
     return "$rc"
 }
 
-passed=0
-failed=0
-for name in "${names[@]}"; do
+fuzz_target() {
+    local name=$1 cpu_ms=0 executions=0 edges=0 before
     mkdir -p "build/fuzz/corpus/$name" "tests/fuzz/corpus/$name"
-    echo "fuzz $name: $minutes CPU minutes"
-    cpu_ms=0
-    executions=0
-    edges=0
-    verdict=passed
     while [ "$cpu_ms" -lt $((minutes * 60000)) ]; do
         before=$cpu_ms
         if ! fuzz_once "$name" $(((minutes * 60000 - cpu_ms + 999) / 1000)); then
-            verdict=FAILED
-            break
+            echo "FAILED fuzz: $name: see build/fuzz/$name.log and build/fuzz/$name-*"
+            return
         fi
         if [ "$cpu_ms" -eq "$before" ]; then
-            echo "fuzz $name: used no CPU time" >&2
-            verdict=FAILED
-            break
+            echo "FAILED fuzz: $name: it used no CPU time"
+            return
         fi
     done
-    echo "fuzz $name: $executions executions, $edges edges, $((cpu_ms / 1000)) CPU s"
-    if [ "$verdict" = passed ]; then
-        passed=$((passed + 1))
-        echo "ok fuzz: $name"
-    else
-        failed=$((failed + 1))
-        echo "FAILED fuzz: $name: see build/fuzz/$name.log and build/fuzz/$name-*"
-    fi
-done
-echo "suite fuzz: $passed passed, $failed failed, 0 skipped"
-[ "$failed" -eq 0 ]
+    echo "ok fuzz: $name ($executions executions, $edges edges, $((cpu_ms / 1000)) CPU s)"
+}
+
+echo "fuzz: ${#names[@]} targets, $minutes CPU minutes each"
+output=$(mktemp) || exit 1
+trap 'rm -f "$output"' EXIT
+export -f fuzz_once fuzz_target
+export minutes
+printf '%s\n' "${names[@]}" | xargs -P "$(nproc)" -n 1 bash -c 'fuzz_target "$1"' fuzz | tee "$output"
+passed=$(grep -ac '^ok fuzz: ' "$output")
+echo "suite fuzz: $passed passed, $((${#names[@]} - passed)) failed, 0 skipped"
+[ "$passed" -eq ${#names[@]} ]

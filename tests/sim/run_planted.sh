@@ -1,7 +1,7 @@
 #!/bin/bash
 # Which planted defects the tests find, and how. `make planted`. Each is a patch, tests/sim/planted/NAME.patch, whose first lines say
-# what the defect is and the quickest way that is known to find it. It goes into a copy of the tree, build/planted, which is built and
-# tested, and out again. Ways:
+# what the defect is and the quickest way that is known to find it. It goes into a copy of the tree, which is built and
+# tested, and out again. Each core has its own copy in build/planted. Ways:
 #   sim     the simulated cluster                 crash   tests/durability, but for lost and full disks
 #   unit    one program of ctest                  chaos   20 s of tests/chaos
 #   wire    requests signed wrongly (tests/clients/client_auth_matrix.py)
@@ -16,12 +16,11 @@ set -u
 cd "$(dirname "$0")/../.." || exit 2
 ways=${PLANTED_BY:-sim unit crash chaos wire rig}
 patches=tests/sim/planted
-tree=build/planted
 unset CAIRN_BINARY # the copy's own
-rm -rf $tree # its objects may have a defect
-mkdir -p $tree && git ls-files -co --exclude-standard -z | xargs -0 cp --parents -t $tree || exit 2
-work=$(mktemp -d) || exit 2
-trap 'rm -rf "$work"' EXIT
+read -ra names <<<"${PLANTED_ONLY:-$(basename -s .patch $patches/*.patch | xargs)}"
+for name in "${names[@]}"; do
+    [ -f "$patches/$name.patch" ] || { echo "there is no planted defect '$name'"; exit 2; }
+done
 
 # In the copy; each fails if the defect shows. run_unit PROGRAM
 run_sim() { CLUSTER_SEEDS=${PLANTED_SEEDS:-200} timeout 900 build/release/tests/cluster_sim_test; }
@@ -73,16 +72,8 @@ try() { # NAME WAY [PROGRAM]: sets `cell`
     rm -rf "$work"/cairn-chaos-* # what a failed run keeps
 }
 
-if [ -n "${PLANTED_ALL:-}" ]; then
-    echo "| planted defect |$(printf ' %s |' $ways)"
-    echo "|---|$(for way in $ways; do printf -- '---|'; done)"
-else
-    printf '| planted defect | found by | how |\n|---|---|---|\n'
-fi
-tried=0 found=0
-for name in $(cd "$patches" && printf '%s\n' *.patch | sed 's/\.patch$//'); do
-    case " ${PLANTED_ONLY:-$name} " in *" $name "*) ;; *) continue ;; esac
-    tried=$((tried + 1))
+judge() { # NAME: prints its row, and fails if nothing finds it
+    local name=$1
     read -r first program < <(sed -n 's/^Found by: //p' "$patches/$name.patch")
     order=$ways
     [ -z "${PLANTED_ALL:-}" ] && order=$(printf '%s\n' $ways | grep -x "$first"; printf '%s\n' $ways | grep -vx "$first")
@@ -101,7 +92,36 @@ for name in $(cd "$patches" && printf '%s\n' *.patch | sed 's/\.patch$//'); do
     done
     [ -z "${PLANTED_ALL:-}" ] && row="$row $seen | $cell |"
     echo "$row"
-    [ "$seen" != no ] && found=$((found + 1))
-done
-echo "$found of $tried found"
-[ "$found" -eq "$tried" ]
+    [ "$seen" != no ]
+}
+
+worker() { # NUMBER: takes the defects that no other worker has taken
+    tree=build/planted/$1 work=$PLANTED_SHARED/worker-$1
+    mkdir -p "$tree" "$work" && git ls-files -co --exclude-standard -z | xargs -0 cp --parents -t "$tree" || exit 2
+    # In turns, so that only the first compiles and the others find its objects in the cache.
+    flock "$PLANTED_SHARED" $tree/tools/build.sh release cluster_sim_test >"$work/out" 2>&1 || { tail -n 20 "$work/out"; exit 2; }
+    for name in "${names[@]}"; do
+        mkdir "$PLANTED_SHARED/$name" 2>/dev/null || continue
+        if judge "$name"; then echo "$name" >>"$PLANTED_SHARED/found"; fi
+    done
+}
+
+if [ "${1:-}" = --worker ]; then
+    worker "$2"
+    exit 0
+fi
+rm -rf build/planted # its objects may have a defect
+PLANTED_SHARED=$(mktemp -d) || exit 2
+export PLANTED_SHARED
+trap 'rm -rf "$PLANTED_SHARED"' EXIT
+touch "$PLANTED_SHARED/found"
+if [ -n "${PLANTED_ALL:-}" ]; then
+    echo "| planted defect |$(printf ' %s |' $ways)"
+    echo "|---|$(for way in $ways; do printf -- '---|'; done)"
+else
+    printf '| planted defect | found by | how |\n|---|---|---|\n'
+fi
+seq "$(nproc)" | head -n ${#names[@]} | xargs -P 0 -n 1 tests/sim/run_planted.sh --worker || exit 2
+found=$(wc -l <"$PLANTED_SHARED/found")
+echo "$found of ${#names[@]} found"
+[ "$found" -eq ${#names[@]} ]
