@@ -3,6 +3,8 @@
 
     tests/tools/lint_test.py [--list | CASE...]
 """
+import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -37,6 +39,8 @@ class Repository:
         self.write("old.sh", FAULTY_SCRIPT)
         self.commit()
         self.release = self.git("rev-parse", "HEAD").strip()
+        self.lint("--write-exempt")
+        self.commit()
 
     def git(self, *words):
         settings = ["-c", "user.name=test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false"]
@@ -51,7 +55,9 @@ class Repository:
         self.git("commit", "--message", "a change")
 
     def lint(self, *words):
-        return subprocess.run([*LINT, "--release", self.release, *words], cwd=self.folder, capture_output=True, text=True, check=False)
+        environment = {**os.environ, "CAIRN_CHECK_CACHE": str(self.folder / "build" / "cache")}
+        return subprocess.run([*LINT, "--release", self.release, "--tree", self.folder, *words], env=environment, capture_output=True,
+                              text=True, check=False)
 
     def linted(self):
         done = self.lint("--list")
@@ -67,18 +73,8 @@ class Repository:
         equal(done.returncode, 0, f"without the fault: {done.stdout}{done.stderr}")
 
 
-def lint_this_tree(*options):
-    done = subprocess.run([*LINT, *options], cwd=ROOT, capture_output=True, text=True, check=False)
-    print(done.stdout + done.stderr)
-    equal(done.returncode, 0, "the status of make lint")
-
-
-def this_tree_is_clean(_repository):
-    lint_this_tree("--quick")
-
-
 def this_tree_passes_the_analyzer(_repository):
-    lint_this_tree()
+    equal(subprocess.run(LINT, check=False).returncode, 0, "the status of the linters")
 
 
 def clang_tidy_finds_a_use_after_free(repository):
@@ -131,9 +127,38 @@ def an_old_file_stays_exempt_through_moves_and_edits(repository):
     equal(repository.linted(), ["copy.sh", "old.sh"], "a copy, and a new file with an old name")
 
 
+def lint_fails_in_a_shallow_clone_and_in_an_archive(repository):
+    repository.write("new.sh", FAULTY_SCRIPT)
+    repository.commit()
+    repository.git("clone", "--depth=1", repository.folder.as_uri(), "build/shallow")
+    repository.folder /= "build/shallow"
+    repository.write("build/ignored.sh", FAULTY_SCRIPT)
+    repository.finds("new.sh", FAULTY_SCRIPT, "#!/bin/sh\n", "In new.sh")
+    shutil.rmtree(repository.folder / ".git")
+    repository.finds("new.sh", FAULTY_SCRIPT, "#!/bin/sh\n", "In new.sh")
+
+
+def a_new_file_cannot_be_listed_as_exempt(repository):
+    repository.write("new.sh", "#!/bin/sh\n")
+    repository.finds("tools/lint/exempt.txt", "new.sh\nold.sh\n", "old.sh\n", "is wrong about new.sh")
+
+
+def a_pass_is_cached_until_an_included_file_changes(repository):
+    repository.write("inner.h", "#define DIVISOR 2\n")
+    repository.write("outer.h", '#include "inner.h"\n')
+    repository.write("new.c", '#include "outer.h"\nint part(int whole);\nint part(int whole) { return whole / DIVISOR; }\n')
+    for counts in "3 checks to run, 0 cached", "0 checks to run, 3 cached":
+        done = repository.lint()
+        true(done.returncode == 0 and counts in done.stdout, done.stdout + done.stderr)
+    for _ in range(2):  # a failure is never cached
+        repository.finds("inner.h", "#define DIVISOR 0\n", "#define DIVISOR 2\n", "new.c", "by zero")
+
+
 def main():
     cases = {case.__name__: case for case in (
-        this_tree_is_clean, clang_tidy_finds_a_use_after_free, clang_tidy_reads_headers, ruff_finds_an_undefined_name,
+        lint_fails_in_a_shallow_clone_and_in_an_archive, a_new_file_cannot_be_listed_as_exempt,
+        a_pass_is_cached_until_an_included_file_changes,
+        clang_tidy_finds_a_use_after_free, clang_tidy_reads_headers, ruff_finds_an_undefined_name,
         mypy_finds_a_wrong_type, shellcheck_finds_an_unquoted_variable, tsc_and_biome_find_faults_in_the_console,
         an_old_file_stays_exempt_through_moves_and_edits, the_quick_run_keeps_the_other_checks, this_tree_passes_the_analyzer)}
     counter = Counter("lint")

@@ -1,19 +1,31 @@
 #!/usr/bin/env python3
-"""Every header compiles alone. Several at a time, syntax only."""
+"""Every header compiles alone. Several at a time, syntax only. Passes are cached by content."""
 import concurrent.futures
 import os
 import subprocess
+from pathlib import Path
 
 import tree
+import content_cache
 
 PACKAGES = ["libuv", "jansson", "libcurl", "libxml-2.0", "raft", "libisal", "rocksdb", "openssl"]
 
 
+def cache_key(path):
+    return content_cache.digest(tree.text("tools/check/check_headers.py"), content_cache.package_versions("build"),
+                                content_cache.digest_of_c_file(Path(tree.ROOT), path))
+
+
 def compile_alone(path, flags):
+    key = cache_key(path)
+    if content_cache.has_passed(key):
+        return path, 0, ""
     source = f'#include "{path}"\n#include "{path}"\n'
     run = subprocess.run(["cc", "-std=c11", "-D_GNU_SOURCE", '-DCAIRN_VERSION="0"', "-fsyntax-only", "-Wall", "-Wextra",
                           "-Wstrict-prototypes", "-Werror", "-x", "c", "-I", tree.ROOT, *flags, "-"],
                          input=source, text=True, capture_output=True)
+    if run.returncode == 0 and cache_key(path) == key:
+        content_cache.remember_pass(key)
     return path, run.returncode, run.stderr
 
 

@@ -1,18 +1,18 @@
 """The files that checks look at: what git tracks or would track."""
 import os
 import re
-import subprocess
 import sys
+from pathlib import Path
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.path.append(os.path.join(ROOT, "tools", "lint"))
+
+import source_files  # noqa: E402
 
 
 def files(*suffixes):
     """Paths below ROOT, sorted, that end in one of the suffixes (all, where none is given)."""
-    out = subprocess.run(["git", "-C", ROOT, "ls-files", "-co", "--exclude-standard", "-z"],
-                         check=True, capture_output=True).stdout.decode()
-    names = sorted(set(n for n in out.split("\0") if n))
-    return [n for n in names if (not suffixes or n.endswith(suffixes)) and os.path.isfile(os.path.join(ROOT, n))]
+    return [n for n in source_files.names(Path(ROOT)) if not suffixes or n.endswith(suffixes)]
 
 
 def text(name):

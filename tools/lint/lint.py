@@ -1,65 +1,48 @@
 #!/usr/bin/env python3
 """Runs the linters on every file that is new since the release 97b3db3.
 
-    tools/lint/lint.py [--quick] [--list]
+    tools/lint/lint.py [--quick] [--list] [--write-exempt]
 
 clang-tidy reads C, ruff reads Python, and shellcheck reads scripts. mypy reads Python outside tests/. A file that existed in that
-release is exempt, also after a move. It works on the checkout of the current directory, and includes files that are not committed.
-tsc and Biome read all of console/.
+release is exempt, also after a move. Files that are not committed are included. tsc and Biome read all of console/.
+A linter is not run again on content that it has passed.
 """
 import argparse
+import functools
+import json
 import os
 import re
 import shutil
 import subprocess
 import sys
-import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from pathlib import Path
+
+import content_cache
+import exemptions
+import source_files
 
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[1]
-RELEASE = "97b3db3"
 PYTHON_TOOLS = PROJECT / "build" / "lint"
 SHEBANGS = {"python": re.compile(rb"#!.*\bpython"), "shell": re.compile(rb"#!.*\b(ba|da)?sh\b")}
 SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".ts": "typescript", ".tsx": "typescript"}
+MEANINGFUL_FLAG = re.compile(r"-(D|U|I|O|W(?!error$)|std|include)")
 
 
-def git(*words: str, environment: dict[str, str] | None = None) -> str:
-    return subprocess.run(["git", *words], env=environment, stdout=subprocess.PIPE, text=True, check=True).stdout
+@dataclass(frozen=True)
+class Check:
+    """One run of a linter."""
+    command: list[str]
+    settings: str
+    digest_inputs: Callable[[], str]
+    install: Callable[[], None] | None = None
 
-
-def baseline(release: str) -> str:
-    if subprocess.run(["git", "merge-base", "--is-ancestor", release, "HEAD"], capture_output=True, check=False).returncode == 0:
-        return release
-    oldest = git("rev-list", "--max-parents=0", "HEAD").split()[-1]
-    print(f"NOTE lint: this clone's history lacks {release}, so every file of its oldest commit is exempt. "
-          "'git fetch --unshallow' gets the history.", file=sys.stderr)
-    return oldest
-
-
-def uncommitted_moves() -> str:
-    """A copy of the index gets the untracked files, so that a plain `mv` is recognized as well as `git mv`."""
-    with tempfile.TemporaryDirectory() as folder:
-        index = shutil.copy(git("rev-parse", "--git-path", "index").strip(), folder)
-        environment = {**os.environ, "GIT_INDEX_FILE": index}
-        git("add", "--all", "--intent-to-add", environment=environment)
-        return git("diff", "--name-status", "-z", "-M", "-l0", "--diff-filter=RD", "HEAD", environment=environment)
-
-
-def exempt_files(base: str) -> set[str]:
-    """Follows moves commit by commit. After enough edits a file no longer resembles what it was in the release."""
-    exempt = set(git("ls-tree", "-r", "-z", "--name-only", base).split("\0"))
-    history = git("log", "--reverse", "--topo-order", "--format=", "--name-status", "-z", "-M", "-l0", "--diff-filter=RD", f"{base}..HEAD")
-    fields = iter(filter(None, (history + uncommitted_moves()).split("\0")))
-    for status in fields:
-        source = next(fields)
-        target = next(fields) if status.startswith("R") else None
-        if source in exempt:
-            exempt.remove(source)
-            exempt.update([target] if target else [])
-    return exempt
+    def cache_key(self) -> str:
+        text = " ".join([*self.command, self.settings]).replace(str(PROJECT), "")
+        return content_cache.digest(text, self.digest_inputs(), content_cache.package_versions("build", "lint"))
 
 
 def language_of(name: str) -> str | None:
@@ -71,14 +54,8 @@ def language_of(name: str) -> str | None:
     return next((language for language, shebang in SHEBANGS.items() if shebang.match(first_line)), None)
 
 
-def new_files(release: str) -> dict[str, list[str]]:
-    """By language."""
-    present = set(git("ls-files", "-z", "--cached", "--others", "--exclude-standard").split("\0"))
-    found: dict[str, list[str]] = {"c": [], "python": [], "shell": [], "typescript": []}
-    for name in sorted(present - exempt_files(baseline(release))):
-        if os.path.isfile(name) and (language := language_of(name)):
-            found[language].append(name)
-    return found
+def install_console_tools() -> None:
+    subprocess.run([PROJECT / "console" / "install.sh", "development"], check=True)
 
 
 def install_python_tools() -> None:
@@ -92,55 +69,106 @@ def install_python_tools() -> None:
     shutil.copy(requirements, installed)
 
 
-def compile_commands() -> str:
-    """For a header, or a file that was never built, clang-tidy takes the flags of the nearest file that was."""
+def text_of(*names: str) -> str:
+    return "".join((PROJECT / name).read_text(encoding="utf-8") for name in names)
+
+
+def flags_by_file(build: Path) -> dict[str, str]:
     subprocess.run([PROJECT / "tools" / "build.sh", "release", "build.ninja"], check=True)
-    return str(PROJECT / "build" / "release")
+    entries = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))
+    return {os.path.relpath(entry["file"], PROJECT): " ".join(filter(MEANINGFUL_FLAG.match, entry["command"].split())) for entry in entries}
 
 
-def commands(files: dict[str, list[str]], is_quick: bool) -> Iterator[list[str]]:
-    if files["typescript"]:
-        subprocess.run([PROJECT / "console" / "install.sh", "development"], check=True)
-        yield ["npm", "--prefix=console", "--silent", "run", "types"]
-        yield ["npm", "--prefix=console", "--silent", "run", "lint"]
-    database = compile_commands() if files["c"] else ""
+def c_checks(names: list[str], is_quick: bool) -> Iterator[Check]:
+    """For a header, or a file that is not built, clang-tidy takes the flags of a file nearby. Those of main.c stand for them here."""
+    build = PROJECT / "build" / "release"
+    flags, configuration = flags_by_file(build), text_of(".clang-tidy")
     checks = ["--checks=-clang-analyzer-*"] if is_quick else []
-    for name in files["c"]:
+    for name in names:
         alone = ["--extra-arg=-Wno-unused-function", "--extra-arg=-Wno-empty-translation-unit"] if name.endswith(".h") else []
-        yield ["clang-tidy", "--quiet", f"--config-file={PROJECT / '.clang-tidy'}", "-p", database, *checks, *alone, name]
-    if files["shell"]:
-        yield ["shellcheck", "--external-sources", *files["shell"]]
-    if files["python"]:
-        install_python_tools()
-        yield [str(PYTHON_TOOLS / "bin" / "ruff"), "check", "--quiet", "--no-cache", f"--config={PROJECT / 'ruff.toml'}", *files["python"]]
-    source = [name for name in files["python"] if not name.startswith("tests/")]
+        yield Check(["clang-tidy", "--quiet", f"--config-file={PROJECT / '.clang-tidy'}", "-p", str(build), *checks, *alone, name],
+                    configuration + flags.get(name, flags["main.c"]), functools.partial(content_cache.digest_of_c_file, Path(), name))
+
+
+def reading(names: list[str]) -> Callable[[], str]:
+    return functools.partial(content_cache.digest_of_files, Path(), names)
+
+
+def python_checks(names: list[str], importable: list[str]) -> Iterator[Check]:
+    settings = text_of("ruff.toml", "mypy.ini", "tools/lint/requirements.txt")
+    ruff = [str(PYTHON_TOOLS / "bin" / "ruff"), "check", "--quiet", "--no-cache", f"--config={PROJECT / 'ruff.toml'}"]
+    yield Check([*ruff, *names], settings, reading(names), install_python_tools)
+    source = [name for name in names if not name.startswith("tests/")]
     for folder in sorted({os.path.dirname(name) for name in source}):  # scripts of different folders may have the same name
-        yield [str(PYTHON_TOOLS / "bin" / "mypy"), f"--config-file={PROJECT / 'mypy.ini'}",
-               f"--cache-dir={Path('build', 'mypy-cache', folder or 'top')}", *(name for name in source if os.path.dirname(name) == folder)]
+        mypy = [str(PYTHON_TOOLS / "bin" / "mypy"), f"--config-file={PROJECT / 'mypy.ini'}",
+                f"--cache-dir={Path('build', 'mypy-cache', folder or 'top')}"]
+        yield Check([*mypy, *(name for name in source if os.path.dirname(name) == folder)], settings, reading(importable),
+                    install_python_tools)
 
 
-def findings_of(command: list[str]) -> str:
-    tool = os.path.basename(command[0])
-    if shutil.which(command[0]) is None:
+def all_checks(languages: dict[str, str | None], new: dict[str, list[str]], is_quick: bool) -> Iterator[Check]:
+    if new["typescript"]:
+        console = reading([name for name in languages if name.startswith("console/")])
+        for script in ("types", "lint"):
+            yield Check(["npm", "--prefix=console", "--silent", "run", script], "", console, install_console_tools)
+    if new["python"]:
+        yield from python_checks(new["python"], [name for name in languages if languages[name] == "python"])
+    if new["shell"]:
+        scripts = reading([name for name in languages if languages[name] == "shell"])
+        yield Check(["shellcheck", "--external-sources", *new["shell"]], "", scripts)
+    if new["c"]:
+        yield from c_checks(new["c"], is_quick)
+
+
+def findings_of(check: Check) -> str:
+    tool = os.path.basename(check.command[0])
+    if shutil.which(check.command[0]) is None:
         return f"{tool} is not installed: run tools/install.sh lint\n"
-    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    return f"{tool} failed:\n{done.stdout}" if done.returncode != 0 else ""
+    key = check.cache_key()
+    done = subprocess.run(check.command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    if done.returncode != 0:
+        return f"{tool} failed:\n{done.stdout}"
+    if check.cache_key() == key:  # no file was edited meanwhile
+        content_cache.remember_pass(key)
+    return ""
+
+
+def run_checks(checks: list[Check]) -> str:
+    needed = [check for check in checks if not content_cache.has_passed(check.cache_key())]
+    print(f"lint: {len(needed)} checks to run, {len(checks) - len(needed)} cached", flush=True)
+    for install in {check.install for check in needed if check.install}:
+        install()
+    content_cache.remove_unused_entries()
+    with ThreadPoolExecutor(os.cpu_count()) as threads:
+        return "".join(threads.map(findings_of, needed))
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--list", action="store_true", help="print the files that are linted")
     parser.add_argument("--quick", action="store_true", help="leave out clang's static analyzer, which takes most of the time")
-    parser.add_argument("--release", default=RELEASE, help="the commit whose files are exempt (default: %(default)s)")
+    parser.add_argument("--write-exempt", action="store_true", help=f"update {exemptions.LIST} after an old file was moved or deleted")
+    parser.add_argument("--release", default=exemptions.RELEASE, help="the commit whose files are exempt (default: %(default)s)")
+    parser.add_argument("--tree", default=PROJECT, help="lint the files of another folder")
     options = parser.parse_args()
-    os.chdir(git("rev-parse", "--show-toplevel").strip())
-    files = new_files(options.release)
-    if options.list:
-        print("".join(f"{name}\n" for names in files.values() for name in names), end="")
+    os.chdir(options.tree)
+    languages = {name: language_of(name) for name in source_files.names(Path())}
+    exempt = listed = exemptions.listed(Path())
+    if exemptions.has_history(Path(), options.release):
+        exempt = {name for name in exemptions.from_history(Path(), options.release) if languages.get(name)}
+    elif options.write_exempt:
+        parser.error(f"--write-exempt needs the history since {options.release}: run 'git fetch --unshallow' in a clone")
+    if options.write_exempt:
+        exemptions.write_list(Path(), exempt)
         return 0
-    with ThreadPoolExecutor(os.cpu_count()) as threads:
-        findings = "".join(threads.map(findings_of, commands(files, options.quick)))
-    counts = ", ".join(f"{len(names)} {language}" for language, names in files.items())
+    new = {kind: [name for name in languages if languages[name] == kind and name not in exempt] for kind in SUFFIXES.values()}
+    if options.list:
+        print("".join(f"{name}\n" for names in new.values() for name in names), end="")
+        return 0
+    findings = run_checks(list(all_checks(languages, new, options.quick)))
+    if wrong := sorted(exempt ^ listed):
+        findings += f"{exemptions.LIST} is wrong about {', '.join(wrong[:5])}: run tools/lint/lint.py --write-exempt\n"
+    counts = ", ".join(f"{len(names)} {language}" for language, names in new.items())
     print(f"{findings}lint: {'failed' if findings else 'clean'}; new files: {counts}")
     return 1 if findings else 0
 
