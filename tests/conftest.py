@@ -3,6 +3,7 @@
 A suite is a program that runs in processes of its own. Some enter namespaces or replace the botocore that they import, so they cannot
 share pytest's interpreter. pytest selects the cases, runner/pool.py runs them side by side, and each is reported when it has ended.
 """
+import contextlib
 import os
 import sys
 from collections.abc import Generator, Iterator
@@ -16,8 +17,9 @@ sys.dont_write_bytecode = True
 
 from runner import catalog, preparation  # noqa: E402
 from runner.catalog import CatalogError, Suite  # noqa: E402
-from runner.pool import Pool, jobs_for  # noqa: E402
+from runner.pool import OutOfTime, Pool, jobs_for  # noqa: E402
 from runner.preparation import PreparationError  # noqa: E402
+from runner.records import Recorder  # noqa: E402
 from runner.results import Result  # noqa: E402
 from runner.tally import Tally  # noqa: E402
 
@@ -80,12 +82,13 @@ class Script(pytest.File):
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("cairn")
-    group.addoption("--tier", choices=["quick", "ci", *catalog.parts()],
-                    help="quick (make test), ci, or a part of the full tier. The default is quick, unless a path or --suite is given.")
+    group.addoption("--tier", choices=[*catalog.FIXED_TIERS, *catalog.parts()],
+                    help="quick, lint, ci, or a part of the full tier. The default is quick, unless a path or --suite is given.")
     group.addoption("--suite", action="append", default=[], choices=[suite.name for suite in catalog.suites()], metavar="NAME",
                     help="a suite of tests/suites.toml; may be repeated")
     group.addoption("--jobs", type=int, default=3 * len(os.sched_getaffinity(0)),
                     help="how many processes of suites run at once. The default is three for each core, since most of them wait.")
+    group.addoption("--deadline", type=float, help="stop the suites at this time of the monotonic clock; tests/run.sh sets it")
     group.addoption("--install", action="store_true", help="first install the Debian packages that the suites need")
 
 
@@ -104,7 +107,7 @@ def pytest_sessionstart(session: pytest.Session) -> None:
             return False
         if paths and not any(suite.path.is_relative_to(path) for path in paths):
             return False
-        return suite.is_in(options.tier) if options.tier else suite.name in named or not suite.variant
+        return bool(suite.share_in(options.tier)) if options.tier else suite.name in named or not suite.variant
     config.stash[CHOSEN] = list(filter(is_chosen, catalog.suites()))
     config.stash[TALLY] = Tally.load()
 
@@ -119,7 +122,7 @@ def pytest_collection(session: pytest.Session) -> None:
             give_up(session.config, error)
     with ThreadPoolExecutor(os.cpu_count()) as threads:  # fills the cache; SuiteCases.collect reports an error
         for suite in chosen:
-            threads.submit(catalog.cases_of, suite)
+            threads.submit(catalog.cases_in, suite, session.config.option.tier)
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -140,21 +143,42 @@ def pytest_runtestloop(session: pytest.Session) -> bool | None:
     cases = {(item.suite, item.name): item for item in session.items if isinstance(item, Case)}
     names = {suite: [name for of_suite, name in cases if of_suite is suite] for suite in config.stash[CHOSEN]}
     suites = [suite for suite in names if names[suite]]
+    if config.option.deadline:  # the most important ones were named first
+        suites.sort(key=lambda suite: config.option.suite.index(suite.name))
+    recorder = Recorder(names, {suite for suite in suites if is_whole(suite, names[suite], config.option.tier)})
+    if recorder.overrides:
+        print(f"The results are not recorded, because {recorder.overrides[0]} is set.")
+    if config.option.tier in catalog.FIXED_TIERS:
+        for suite in list(filter(recorder.is_cached, suites)):
+            config.stash[TALLY].notes.append(f"CACHED {suite.name} has passed with the same files, and is not counted")
+            suites.remove(suite)
     try:
-        preparation.build(suites)
+        with contextlib.closing(results_of({suite: names[suite] for suite in suites}, config)) as results:
+            for suite, name, result in results:
+                recorder.add(suite, result)
+                report(cases[suite, name], result)
+                if session.shouldfail:
+                    raise session.Failed(session.shouldfail)
     except PreparationError as error:
         give_up(config, error)
-    lacking = preparation.prepare(suites)
+    except OutOfTime:
+        config.stash[TALLY].unfinished += [suite.name for suite in suites if not recorder.is_finished(suite)]
+    return True
+
+
+def is_whole(suite: Suite, names: list[str], tier: str | None) -> bool:
+    return (tier is None or suite.share_in(tier) is True) and set(names) == set(catalog.cases_of(suite))
+
+
+def results_of(names: dict[Suite, list[str]], config: pytest.Config) -> Generator[tuple[Suite, str, Result], None, None]:
+    deadline = config.option.deadline
+    preparation.build(names, deadline)
+    lacking = preparation.prepare(names, deadline)
     for suite, problem in lacking.items():
         for name in names[suite]:
-            report(cases[suite, name], Result(failures=[f"{name}: {problem}"]))
-    jobs = [job for suite in suites if suite not in lacking for job in jobs_for(suite, names[suite])]
+            yield suite, name, Result(failures=[f"{name}: {problem}"])
     with Pool(config.option.jobs) as pool:
-        for suite, name, result in pool.results(jobs):
-            report(cases[suite, name], result)
-            if session.shouldfail:
-                raise session.Failed(session.shouldfail)
-    return True
+        yield from pool.results([job for suite in names if suite not in lacking for job in jobs_for(suite, names[suite])], deadline)
 
 
 def report(case: Case, result: Result) -> None:
@@ -189,6 +213,8 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
 
 def pytest_unconfigure(config: pytest.Config) -> None:
     """This comes after pytest's own summary, so the count is the last line."""
-    if TALLY in config.stash and not config.option.collectonly:
-        config.stash[TALLY].save()
+    if TALLY not in config.stash or config.option.collectonly:
+        return
+    config.stash[TALLY].save()
+    if not os.environ.get("CAIRN_TEST_TALLY"):  # otherwise tests/run.sh prints it, once for all its runs
         print("\n".join(config.stash[TALLY].lines()))

@@ -1,1 +1,5 @@
-"""Runs the suites of tests/suites.toml for pytest; tests/conftest.py is the plugin that uses it."""
+"""Chooses, runs and records the suites of tests/suites.toml, for tests/run.sh and tests/conftest.py."""
+import sys
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "tools" / "lint"))  # content_cache and source_files

@@ -10,6 +10,7 @@ from typing import Literal
 ROOT = Path(__file__).resolve().parents[2]
 TESTS = ROOT / "tests"
 PYTHON = "/usr/bin/python3"  # Debian's python3-boto3 belongs to this interpreter, whichever one runs pytest
+FIXED_TIERS = ("quick", "lint", "ci")
 WHOLE = "all"  # the name of the only test of a script that cannot list its cases
 
 
@@ -25,16 +26,21 @@ class Suite:
     args: list[str] = field(default_factory=list)
     env: dict[str, str] = field(default_factory=dict)
     process: Literal["case", "suite", "script"] = "case"
+    processes: int = 1
     cases: list[str] = field(default_factory=list)
     variant: bool = False
     part: str = ""
     quick: bool | list[str] = False
+    lint: bool | list[str] = False
     ci: bool | list[str] = False
     packages: list[str] = field(default_factory=list)
     build: list[str] = field(default_factory=lambda: ["release cairn"])
     prepare: list[str] = field(default_factory=list)
     alone: bool = False
     timeout: int = 600
+    covers: list[str] = field(default_factory=list)
+    minutes: float = 0.5
+    cached: bool = False
 
     @property
     def path(self) -> Path:
@@ -48,8 +54,9 @@ class Suite:
         defaults = {"CAIRN_TEST_TIMEOUT": str(self.timeout), "PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1"}
         return {**defaults, **os.environ, **self.env}
 
-    def is_in(self, tier: str) -> bool:
-        return bool({"quick": self.quick, "ci": self.ci}.get(tier, self.part == tier))
+    def share_in(self, tier: str) -> bool | list[str]:
+        """True for all its cases, or their names."""
+        return {"quick": self.quick, "lint": self.lint, "ci": self.ci}.get(tier, self.part == tier)
 
 
 @functools.cache
@@ -68,7 +75,7 @@ def cases_of(suite: Suite) -> dict[str, str]:
     if suite.process == "script":
         return {WHOLE: ""}
     listed = _listed(suite)
-    named = [*suite.cases, *(name for tier in (suite.quick, suite.ci) if isinstance(tier, list) for name in tier)]
+    named = [*suite.cases, *(name for tier in map(suite.share_in, FIXED_TIERS) if isinstance(tier, list) for name in tier)]
     if unknown := [name for name in named if name not in listed]:
         raise CatalogError(f"tests/suites.toml names {', '.join(unknown)} for {suite.name}, but {suite.script} has no such case")
     if suite.cases:
@@ -81,14 +88,11 @@ def cases_of(suite: Suite) -> dict[str, str]:
 
 def cases_in(suite: Suite, tier: str | None) -> dict[str, str]:
     """The tier "ci" runs after "quick", so it leaves out what that one has run."""
-    cases = cases_of(suite)
-    if tier not in ("quick", "ci"):
-        return cases
-
-    def names(chosen: bool | list[str]) -> set[str]:
-        return set(cases) if chosen is True else set(chosen or [])
-    wanted = names(suite.quick) if tier == "quick" else names(suite.ci) - names(suite.quick)
-    return {name: description for name, description in cases.items() if name in wanted}
+    share = suite.share_in(tier) if tier else True
+    # Listing takes as long as a short case, and a script fails by itself on a name that it does not know.
+    cases = dict.fromkeys(share, "") if isinstance(share, list) else cases_of(suite)
+    done = cases_in(suite, "quick") if tier == "ci" and suite.quick else {}
+    return {name: description for name, description in cases.items() if name not in done}
 
 
 def _listed(suite: Suite) -> dict[str, str]:

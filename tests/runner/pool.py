@@ -3,6 +3,7 @@ import queue
 import subprocess
 import sys
 import threading
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
@@ -17,6 +18,14 @@ SANDBOX = [sys.executable, "-I", "-S", str(Path(__file__).with_name("sandbox.py"
 TEARDOWN_SECONDS = 120  # a case that has timed out gets this long to report it, before its process is stopped
 
 
+class OutOfTime(Exception):
+    pass
+
+
+def seconds_until(deadline: float | None) -> float | None:
+    return None if deadline is None else max(0, deadline - time.monotonic())
+
+
 @dataclass
 class Job:
     """One process."""
@@ -27,11 +36,13 @@ class Job:
         return self.suite.command(*([] if self.suite.process == "script" else self.names))
 
     def log(self) -> Path:
-        return LOGS / (f"{self.suite.name}.{self.names[0]}.log" if self.suite.process == "case" else f"{self.suite.name}.log")
+        is_one_of_several = self.suite.process == "case" or self.suite.processes > 1
+        return LOGS / (f"{self.suite.name}.{self.names[0]}.log" if is_one_of_several else f"{self.suite.name}.log")
 
 
 def jobs_for(suite: Suite, names: list[str]) -> list[Job]:
-    return [Job(suite, [name]) for name in names] if suite.process == "case" else [Job(suite, names)]
+    count = len(names) if suite.process == "case" else min(suite.processes, len(names))
+    return [Job(suite, names[first::count]) for first in range(count)]
 
 
 class Pool:
@@ -55,14 +66,17 @@ class Pool:
                 _interrupt(process)
         self.threads.shutdown(cancel_futures=True)
 
-    def results(self, jobs: list[Job]) -> Iterator[tuple[Suite, str, Result]]:
+    def results(self, jobs: list[Job], deadline: float | None) -> Iterator[tuple[Suite, str, Result]]:
         """Jobs that need the machine to themselves come first, one after the other."""
         batches = [[job] for job in jobs if job.suite.alone] + [[job for job in jobs if not job.suite.alone]]
         for batch in batches:
             for job in batch:
                 self.threads.submit(self._run_reporting, job)
             for _ in range(sum(len(job.names) for job in batch)):
-                outcome = self.finished.get()
+                try:
+                    outcome = self.finished.get(timeout=seconds_until(deadline))
+                except queue.Empty:
+                    raise OutOfTime from None
                 if isinstance(outcome, BaseException):
                     raise outcome
                 yield outcome

@@ -16,6 +16,7 @@ class Tally:
     passed: int = 0
     failures: list[str] = field(default_factory=list)
     not_run: list[str] = field(default_factory=list)
+    unfinished: list[str] = field(default_factory=list)  # suites that a time budget stopped
     notes: list[str] = field(default_factory=list)
     seconds: dict[str, float] = field(default_factory=dict)
 
@@ -37,7 +38,7 @@ class Tally:
 
     def lines(self) -> list[str]:
         slowest = sorted(self.seconds, key=self.seconds.__getitem__, reverse=True)[:SLOWEST_SUITES]
-        return ["", "The slowest suites, by the sum of their cases:",
+        return [*(["", "The slowest suites, by the sum of their cases:"] if slowest else []),
                 *(f"{self.seconds[suite]:7.0f} s  {suite}" for suite in slowest),
                 *self.notes,
                 *(f"NOT RUN {text}" for text in self.not_run),

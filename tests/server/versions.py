@@ -5,7 +5,8 @@ on the way answers right.
     tests/server/versions.py [CASE...]
 
 `previous` is a program that made a golden set, built from the repository's history: the first release, and for the way through a
-cluster the last two too; with CAIRN_ALL_RELEASES=1 each one with a lower level than this. `next`
+cluster the last two too; with CAIRN_RELEASES=last only the last one;
+with CAIRN_ALL_RELEASES=1 each one with a lower level than this. `next`
 is this program as the release after it may be (next_release.patch): a level
 higher, with a command, a method and a field that this one does not know.
 
@@ -48,6 +49,8 @@ def releases():
             found.append((level, commit))
     true(found, "there is no golden set of an earlier release")
     found.sort()
+    if os.environ.get("CAIRN_RELEASES") == "last":
+        found = found[-1:]
     found = found if os.environ.get("CAIRN_ALL_RELEASES") else sorted({found[0], *found[-2:]})
     return [(program_of(commit), level) for level, commit in found]
 

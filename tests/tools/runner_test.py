@@ -8,12 +8,10 @@ Most cases run the real pytest, with a copy of tests/conftest.py and tests/runne
 import os
 import random
 import re
-import shutil
 import signal
 import subprocess
 import sys
 import tempfile
-import textwrap
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -25,60 +23,8 @@ import ports  # noqa: E402
 from counter import Counter, NeedsPrivilege, choose, equal, true  # noqa: E402
 from runner import catalog, ctest_cases  # noqa: E402
 from runner.results import Reader  # noqa: E402
+from sample_project import LEAVES_A_DAEMON, Project, contains  # noqa: E402
 from waiting import until  # noqa: E402
-
-SUITE = """import os, subprocess, sys, time
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "clients", "lib"))
-import scratch
-from counter import *
-{cases}
-CASES = {{name: case for name, case in globals().items() if getattr(case, "__module__", "") == "__main__"}}
-counter = Counter("sample")
-for name in choose(CASES, sys.argv[1:]):
-    counter.case(name, CASES[name])
-counter.finish()
-"""
-LEAVES_A_DAEMON = """
-    def leaves_a_daemon():
-        folder = scratch.make("server-")
-        {mount}
-        daemon = subprocess.run("setsid sleep 1000 >/dev/null 2>&1 & echo $!", shell=True, capture_output=True, text=True).stdout
-        open("started.new", "w").write(folder + " " + daemon)
-        os.rename("started.new", "started")
-        time.sleep({seconds})
-"""
-
-
-class Project:
-    def __init__(self, folder, cases, settings=""):
-        self.folder = Path(folder)
-        for name in ("runner", "clients/lib"):
-            shutil.copytree(TESTS / name, self.folder / "tests" / name)
-        shutil.copy(TESTS / "conftest.py", self.folder / "tests")
-        shutil.copy(TESTS.parent / "pytest.ini", self.folder)
-        (self.folder / "tests" / "sample.py").write_text(SUITE.format(cases=textwrap.dedent(cases)), encoding="utf-8")
-        (self.folder / "tests/suites.toml").write_text(f'[sample]\nscript = "sample.py"\nbuild = []\n{settings}', encoding="utf-8")
-
-    def start(self, *words):
-        environment = {name: value for name, value in os.environ.items() if not name.startswith(("CAIRN_", "PYTEST_"))}
-        return subprocess.Popen([catalog.PYTHON, "-B", "-m", "pytest", *(words or ["--suite=sample"])], cwd=self.folder, env=environment,
-                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, start_new_session=True)
-
-    def ends_with(self, count, status, *words):
-        """Returns the output."""
-        process = self.start(*words)
-        output = process.communicate()[0]
-        equal((output.splitlines()[-1], process.returncode), (count, status), output)
-        return output
-
-    def what_was_started(self):
-        folder, daemon = until("the case has started", lambda: next(self.folder.glob("started"), None)).read_text().split()
-        return Path(folder), Path("/proc", daemon)
-
-
-def contains(output, *texts):
-    for text in texts:
-        true(text in output, f"{text!r} is not in:\n{output}")
 
 
 def a_failure_shows_its_traceback_and_the_servers_log(folder):
@@ -152,8 +98,15 @@ def the_tiers_take_their_cases(folder):
 
 
 def a_tier_cannot_name_a_case_that_is_gone(folder):
-    output = Project(folder, "def one(): pass", 'quick = ["renamed"]').ends_with("0 passed, 1 failed, 0 skipped", 2, "--tier=quick")
-    contains(output, "names renamed for sample")
+    project = Project(folder, "def one(): pass", 'quick = ["renamed"]')
+    contains(project.ends_with("0 passed, 1 failed, 0 skipped", 1, "--tier=quick"), "there is no case renamed")
+    contains(project.ends_with("0 passed, 1 failed, 0 skipped", 2), "names renamed for sample")
+
+
+def a_divided_suite_runs_each_case_once(folder):
+    project = Project(folder, "def one(): pass\ndef two(): pass\ndef three(): equal(1, 2)", 'process = "suite"\nprocesses = 2')
+    project.ends_with("2 passed, 1 failed, 0 skipped", 1)
+    equal(len(list(project.folder.glob("build/test-logs/*"))), 2, "processes")
 
 
 def a_daemon_ends_with_its_case(folder):
@@ -241,7 +194,7 @@ def main():
         a_case_that_exits_halfway_fails, a_note_of_a_passing_case_is_shown, an_unfinished_line_hides_no_result,
         the_tiers_take_their_cases, a_tier_cannot_name_a_case_that_is_gone, a_daemon_ends_with_its_case, nothing_is_left_after_ctrl_c,
         nothing_is_left_after_kill_9, no_mount_is_left, two_processes_get_different_ports, every_suite_is_in_the_full_tier,
-        any_output_gives_each_test_one_result, a_c_program_counts_by_its_tests)}
+        any_output_gives_each_test_one_result, a_c_program_counts_by_its_tests, a_divided_suite_runs_each_case_once)}
     counter = Counter("runner")
     for name in choose(cases, sys.argv[1:]):
         with tempfile.TemporaryDirectory() as folder:

@@ -1,0 +1,116 @@
+"""The last result of each suite in this checkout, one file each in build/test-results."""
+import json
+import os
+import re
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass, fields
+from enum import StrEnum
+
+import content_cache
+import source_files
+
+from . import catalog, coverage
+from .catalog import Suite
+from .results import Result
+
+FOLDER = catalog.ROOT / "build" / "test-results"
+# With these a suite tests another program, or other seeds than its own.
+OVERRIDES = re.compile(r"CAIRN_BINARY|CAIRN_DIST_CHECKOUT|CAIRN_BOTOCORE|CAIRN_PACKED|CAIRN_RELEASES|PLANTED_\w+|\w+_SEEDS?|\w+_SIM_RUNS")
+
+
+class State(StrEnum):
+    PASSED = "passed"
+    INCOMPLETE = "incomplete"  # some of its tests need a privilege
+    FAILED = "failed"
+    STALE = "stale"
+    MISSING = "missing"
+
+
+@dataclass(frozen=True)
+class Record:
+    result: str  # one of the first three states
+    commit: str
+    seconds: int  # the sum of its cases
+    inputs: str  # the digests of what it covers, and of all files
+    tree: str
+
+
+def load(suite: Suite) -> Record | None:
+    path = FOLDER / f"{suite.name}.json"
+    try:
+        record = Record(**json.loads(path.read_bytes()))
+        if any(type(getattr(record, field.name)) is not field.type for field in fields(Record)):
+            raise ValueError("a field has the wrong type")
+        if record.result not in (State.PASSED, State.INCOMPLETE, State.FAILED):
+            raise ValueError("the result is unknown")
+    except FileNotFoundError:
+        return None
+    except (OSError, ValueError, TypeError, RecursionError) as error:
+        print(f"{path.relative_to(catalog.ROOT)} is damaged and is ignored: {error}")
+        return None
+    return record
+
+
+def save(suite: Suite, record: Record) -> None:
+    FOLDER.mkdir(parents=True, exist_ok=True)
+    new = FOLDER / f"{suite.name}.{os.getpid()}.new"
+    new.write_text(json.dumps(asdict(record), indent=1) + "\n", encoding="utf-8")
+    new.replace(FOLDER / f"{suite.name}.json")
+
+
+def state_of(suite: Suite, record: Record | None, required_tree: str | None = None) -> State:
+    if record is None:
+        return State.MISSING
+    if record.result == State.FAILED:
+        return State.FAILED
+    if record.inputs != coverage.digest_of_inputs(suite) or required_tree not in (None, record.tree):
+        return State.STALE
+    return State(record.result)
+
+
+def current_commit() -> str:
+    if not source_files.is_clone(catalog.ROOT):
+        return "unknown"
+    commit = source_files.git(catalog.ROOT, "rev-parse", "--short=12", "HEAD").strip()
+    return commit + ("-dirty" if source_files.git(catalog.ROOT, "--no-optional-locks", "status", "--porcelain") else "")
+
+
+class Recorder:
+    """Records a failure at once, and a pass only when the last case of a whole suite has ended. Make it before the build."""
+
+    def __init__(self, cases: Mapping[Suite, list[str]], whole: set[Suite]) -> None:
+        self.cases, self.whole = cases, whole
+        self.results: dict[Suite, list[Result]] = {suite: [] for suite in cases}
+        self.commit, self.tree = current_commit(), coverage.digest_of_tree()
+        self.inputs = {suite: coverage.digest_of_inputs(suite) for suite in cases}
+        self.overrides = sorted(filter(OVERRIDES.fullmatch, os.environ))
+
+    def is_cached(self, suite: Suite) -> bool:
+        return suite.cached and not self.overrides and content_cache.has_passed(self._cache_key(suite))
+
+    def is_finished(self, suite: Suite) -> bool:
+        return len(self.results[suite]) == len(self.cases[suite])
+
+    def add(self, suite: Suite, result: Result) -> None:
+        results = self.results[suite]
+        results.append(result)
+        if self.overrides or not (result.failures or self.is_finished(suite)):
+            return
+        if any(each.failures for each in results):
+            self._save(suite, State.FAILED)
+            return
+        if coverage.digest_of_inputs(suite) != self.inputs[suite]:  # edited meanwhile, so it is unknown which version passed
+            return
+        state = State.INCOMPLETE if any(each.not_run for each in results) else State.PASSED
+        if suite in self.whole:
+            self._save(suite, state)
+        if suite.cached and state is State.PASSED:
+            content_cache.remember_pass(self._cache_key(suite))
+
+    def _save(self, suite: Suite, state: State) -> None:
+        seconds = round(sum(result.seconds for result in self.results[suite]))
+        save(suite, Record(state.value, self.commit, seconds, self.inputs[suite], self.tree))
+
+    def _cache_key(self, suite: Suite) -> str:
+        content = self.tree if suite.build else self.inputs[suite]  # any file may go into the program
+        return content_cache.digest(suite.name, *self.cases[suite], content, content_cache.package_versions("build", *suite.packages))

@@ -1,0 +1,86 @@
+# The benchmarks. `make bench NAME=peers` is the same as `make bench-peers`.
+benchmarks := $(shell grep -o '^bench-[a-z-]*' tools/bench/benchmarks.mk)
+.PHONY: $(benchmarks)
+
+bench-list:
+	@awk -F ':.*## ' '/^bench-[a-z-]+:.*## / { printf "  make bench NAME=%-11s %s\n", substr($$1, 7), $$2 }' tools/bench/benchmarks.mk
+
+bench-unknown: bench-list
+	@echo "There is no benchmark '$(NAME)'." >&2; exit 2
+
+bench-backlog: build ## the backlogs of packing and garbage collection during a minute of full load (ARGS=--help)
+	@tools/bench/backlog.py $(ARGS)
+
+bench-console: build ## the console's memory in large uploads, and its frames in a folder of a million objects (ARGS=--help)
+	@tools/install.sh browser
+	@tests/console/bench_console.py $(ARGS)
+
+bench-encryption: build ## PUT and GET with and without SSE-S3, beside MinIO (5 minutes)
+	@tools/bench/encryption.py
+
+bench-growth: build ## one bucket at 10 thousand to 10 million objects (half an hour)
+	@tools/bench/growth.py
+	@tools/bench/put_cost.py
+	@tools/bench/journal_cost.py
+
+bench-heartbeat: ## the leader's CPU time for a heartbeat with 6, 4,096 and 32,768 disks
+	@tools/build.sh release bench_heartbeat
+	@build/release/tests/bench_heartbeat
+
+bench-iam-scale: build ## what a decision costs with policies at their limits; 100,000 users and 10,000 sessions (ten minutes)
+	@tools/build.sh release bench_decide
+	@build/release/tests/bench_decide
+	@tests/iam/scale.py
+
+bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches (10 minutes)
+	@tools/bench/jobs.py
+
+bench-latency: ## enforce the limits on time that tests only print: failover, upgrades, quotas, purges, slow clients
+	@tools/bench/latency.sh
+
+bench-layout: ## the time to plan placement groups for 4,096 and 32,768 disks (ARGS="NODES DISKS")
+	@tools/build.sh release bench_layout
+	@build/release/tests/bench_layout $(ARGS)
+
+bench-machines: build ## what one bad machine of four costs the other gateways' clients (root, 20 minutes; ARGS=--help)
+	@tools/install.sh machines
+	@tests/machines/bench_machines.py $(ARGS)
+
+bench-migration: build ## cairn migrate beside mc mirror and rclone, and its memory at two bucket sizes (ARGS=--help)
+	@tools/bench/migration_bench.py $(ARGS)
+
+bench-node: ## the start of a disk with 300,000 segments, and the shares of a node's two network loops
+	@tools/build.sh release cairn node_scale_test
+	@tests/recovery/large_nodes.py a_disk_with_300000_segments_opens_few two_loops_share_a_gateways_traffic
+
+bench-peers: ## Cairn beside MinIO, SeaweedFS and the processor's floor (about 18 minutes; ARGS=--help)
+	@tools/install.sh build bench
+	@tools/build.sh release cairn bench_floor
+	@tools/bench/bench_peers.py $(ARGS)
+
+bench-placement: ## CPU time of choosing an extent's disks, at 6, 4,096 and 32,768 disks
+	@tools/build.sh release bench_placement
+	@build/release/tests/bench_placement
+
+bench-repair: build ## a single server's rebuild beside its write rate, on a mock of hard disks
+	@tests/recovery/bench_repair.py
+
+bench-scaling: build ## what each role of a cluster costs, with 1, 2 and 3 of it (13 minutes)
+	@tools/bench/scaling.py
+
+bench-server: build ## one server (the default)
+	@tools/bench/run_bench.py
+
+bench-state: ## requests, status, a start and the audit at 10 and 100 million objects (13 GB, 20 minutes; ARGS=--help)
+	@tools/build.sh release cairn bench_state
+	@tools/bench/state.py $(ARGS)
+
+bench-tail: build ## p99 with a slow disk, and rates under overload (3 minutes)
+	@tools/bench/tail.py
+
+bench-tenants: build ## one tenant's latency beside another's costliest requests, and the memory of 20,000 half-sent bodies
+	@tests/tenants/bench.py
+
+bench-timing: ## does the time of a refused signature depend on how much of it was right?
+	@tools/build.sh release auth_timing
+	@build/release/tests/auth_timing
