@@ -113,7 +113,7 @@ static void retry_begin(struct repair_walk *walk)
 
 static void walk_schedule(struct repair_walk *walk)
 {
-    const uint64_t health = cluster_map_health(walk->config.store->map);
+    const uint64_t health = cluster_map_health(walk->config.store->map) + cluster_map_disk_returns(walk->config.store->map);
     if (health != walk->health) {
         walk->health = health;
         walk->changed = true;

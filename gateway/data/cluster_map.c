@@ -102,6 +102,10 @@ static void disk_tell(struct cluster_map *map, const struct map_view_disk *disk,
 {
     const bool fill_changes = total_bytes > 0 && free_bytes != atomic_load(&disk->health->free_bytes);
     const uint8_t before = disk_health_tell(disk->health, state, total_bytes, free_bytes);
+    if (state == DISK_ONLINE && before != DISK_ONLINE && before != 0) {
+        atomic_fetch_add(&disk->health->returns, 1);
+        atomic_fetch_add(&map->disk_returns, 1);
+    }
     if (before != state) {
         atomic_fetch_add(&map->health, state_hash(disk->id, state) - state_hash(disk->id, before));
     }
@@ -192,6 +196,11 @@ uint64_t cluster_map_health(struct cluster_map *map)
     return of_view + atomic_load(&map->health);
 }
 
+uint64_t cluster_map_disk_returns(struct cluster_map *map)
+{
+    return atomic_load(&map->disk_returns);
+}
+
 uint64_t cluster_map_group_health(struct cluster_map *map, uint32_t id)
 {
     struct map_view *view = cluster_map_view(map);
@@ -206,6 +215,7 @@ uint64_t cluster_map_group_health(struct cluster_map *map, uint32_t id)
         hash = placement_hash_next(hash + load_le64(disk->id.bytes));
         hash = placement_hash_next(hash + load_le64(disk->id.bytes + 8));
         hash = placement_hash_next(hash + load_le64(facts));
+        hash = placement_hash_next(hash + atomic_load(&disk->health->returns));
     }
     map_view_unref(view);
     return hash;

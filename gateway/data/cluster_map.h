@@ -153,7 +153,9 @@ struct cluster_map_group_stand cluster_map_group_stand(struct cluster_map *map, 
 unsigned cluster_map_groups(struct cluster_map *map, uint32_t *ret_ids, unsigned limit);
 /* A number that changes with the map and with what is told of disks. */
 uint64_t cluster_map_health(struct cluster_map *map);
-/* The same for one group and its disks. */
+/* How often a disk has come back online. It shows an outage that began and ended between two calls, which the number above does not. */
+uint64_t cluster_map_disk_returns(struct cluster_map *map);
+/* Both in one number, for one group and its disks. */
 uint64_t cluster_map_group_health(struct cluster_map *map, uint32_t group);
 /* Where the shards of a stored extent are: k + m entries. NOT_FOUND: the group is unknown (refresh). */
 MUST_CHECK enum errc cluster_map_locate(struct cluster_map *map, const struct extent *extent,

@@ -37,6 +37,7 @@ struct cluster_map {
     struct cluster_map_config config;
     _Atomic(struct cluster_map_node *) nodes; /* a list that only grows, at its head */
     _Atomic uint64_t health;                  /* a sum over the states that were told of disks */
+    _Atomic uint64_t disk_returns;
     _Atomic uint64_t fill;                    /* counts the changes of their free bytes */
     _Atomic uint64_t groups_compared;         /* by placements that drawing did not settle */
     atomic_bool counts_only_disks;

@@ -334,6 +334,28 @@ static void a_pause_holds_everything(void **state)
     close_world();
 }
 
+/* The map looks the same before and after the outage, but what was written meanwhile is misplaced. */
+static void an_outage_during_a_pause_is_not_missed(void **state)
+{
+    (void)state;
+    open_world_but(OBJECTS - 2);
+    world.meta_service.groups[0].primary = 0x555 ^ 0x30;
+    map_changed();
+    cluster_map_disk_state(world.map, fake_disk_id(5), DISK_ONLINE, 0, 0);
+    run_for(5 * 60000);
+    repair_worker_pause(worker, true);
+    cluster_map_disk_state(world.map, fake_disk_id(5), DISK_ABSENT, 0, 0);
+    commit(OBJECTS - 2);
+    commit(OBJECTS - 1);
+    cluster_map_disk_state(world.map, fake_disk_id(5), DISK_ONLINE, 0, 0);
+    assert_true(standing_at(4) > 0);
+    repair_worker_pause(worker, false);
+    run_for(60000);
+    assert_int_equal(standing_at(4), 0);
+    check_all();
+    close_world();
+}
+
 /* Stopped at any moment, all is readable, and the next worker brings it to its end. */
 static void a_stop_at_any_moment_hurts_nothing(void **state)
 {
@@ -525,6 +547,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_primary_gets_its_shards),
+        cmocka_unit_test(an_outage_during_a_pause_is_not_missed),
         cmocka_unit_test(what_is_committed_behind_the_walk_is_found),
         cmocka_unit_test(no_balance_moves_only_what_leaves),
         cmocka_unit_test(a_leaving_primary_is_emptied_onto_spares),
