@@ -4,7 +4,9 @@ find_package(Threads REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(LibXml2 REQUIRED)
 pkg_check_modules(ICU REQUIRED IMPORTED_TARGET icu-uc)
-pkg_check_modules(H2O IMPORTED_TARGET libh2o) # its .pc file carries the so version, not 2.2.5
+if(NOT CAIRN_SANITIZE)
+    pkg_check_modules(H2O IMPORTED_TARGET libh2o) # its .pc file carries the so version, not 2.2.5
+endif()
 pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv>=1.44)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal>=2.30)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash>=0.8) # XXH3 and XXH128 as they will stay
@@ -55,7 +57,7 @@ list(APPEND CAIRN_SHARED "argon2 ${ARGON2_VERSION}" "curl ${CURL_VERSION}" "hire
      "jansson ${JANSSON_VERSION}" "libisal ${ISAL_VERSION}" "libuv1 ${UV_VERSION}" "libxml2 ${LIBXML2_VERSION_STRING}"
      "libyaml ${YAML_VERSION}" "minizip ${MINIZIP_VERSION}" "ncurses ${NCURSES_VERSION}" "openssl ${OPENSSL_VERSION}"
      "rocksdb ${ROCKSDB_VERSION}" "xxhash ${XXHASH_VERSION}")
-if(H2O_FOUND)
+if(TARGET PkgConfig::H2O)
     list(APPEND CAIRN_SHARED "h2o 2.2")
 else()
     include(cmake/h2o.cmake)
