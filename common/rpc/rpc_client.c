@@ -462,8 +462,7 @@ struct rpc_client *rpc_client_create(const struct rpc_client_config *config)
     self->executor = loop_executor(config->loop);
     self->address = mem_strdup(config->address);
     self->config.address = self->address;
-    self->hello = (struct rpc_hello){ RPC_PROTOCOL_MIN, RPC_PROTOCOL_MAX, config->cluster, config->self, CAIRN_VERSION,
-                                      (uint16_t)level_ours() };
+    self->hello = rpc_hello_ours(config->cluster, config->self);
     self->lanes[RPC_LANE_SMALL].links_max = self->config.small_connections;
     self->lanes[RPC_LANE_BULK].links_max = self->config.bulk_connections;
     list_init(&self->retired);

@@ -1,9 +1,13 @@
 #include "common/rpc/rpc_frame.h"
 
 #include "common/base/assert.h"
+#include "common/base/build_id.h"
 #include "common/base/bytes.h"
 #include "common/base/crc32c.h"
+#include "common/base/level.h"
 #include "common/base/mem.h"
+
+#include <stdio.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -148,6 +152,13 @@ enum errc rpc_frame_prefix(struct rpc_frame_header *header, const struct rpc_fra
 }
 
 /* ---- HELLO ---- */
+
+struct rpc_hello rpc_hello_ours(struct cluster_id cluster, struct node_id node)
+{
+    struct rpc_hello hello = { RPC_PROTOCOL_MIN, RPC_PROTOCOL_MAX, cluster, node, "", (uint16_t)level_ours() };
+    (void)snprintf(hello.program, sizeof(hello.program), "%s", build_id());
+    return hello;
+}
 
 void rpc_hello_encode(struct enc *enc, const struct rpc_hello *hello)
 {

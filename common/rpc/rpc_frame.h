@@ -88,10 +88,11 @@ struct rpc_hello {
     uint16_t version_max;
     struct cluster_id cluster; /* zero: not known yet (a process that joins) */
     struct node_id node;
-    char program[RPC_PROGRAM_BYTES_MAX + 1]; /* version of the program, for people */
+    char program[RPC_PROGRAM_BYTES_MAX + 1]; /* common/base/build_id.h */
     uint16_t level;            /* that it speaks: common/base/level.h */
 };
 
+struct rpc_hello rpc_hello_ours(struct cluster_id cluster, struct node_id node);
 void rpc_hello_encode(struct enc *enc, const struct rpc_hello *hello);
 MUST_CHECK enum errc rpc_hello_decode(struct slice bytes, struct rpc_hello *ret, struct error *e);
 /* The version that both speak; FORMAT with a text that names both if there is none. */

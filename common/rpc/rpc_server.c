@@ -1,7 +1,6 @@
 #include "common/rpc/rpc_server.h"
 
 #include "common/base/assert.h"
-#include "common/base/level.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_server_parts.h"
@@ -241,8 +240,7 @@ enum errc rpc_server_open(const struct rpc_server_config *config, const char *ad
     self->config = *config;
     limits_set(&self->limits, &config->limits);
     loops_init(self);
-    self->hello = (struct rpc_hello){ RPC_PROTOCOL_MIN, RPC_PROTOCOL_MAX, config->cluster, config->node, CAIRN_VERSION,
-                                      (uint16_t)level_ours() };
+    self->hello = rpc_hello_ours(config->cluster, config->node);
     enum errc rc = tls_listener_open(config->loop, config->tls, address, connection_accept, &self->loops[0], &self->listener, e);
     if (rc != ERRC_OK) {
         mem_free(self->loops);

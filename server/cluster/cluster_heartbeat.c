@@ -10,6 +10,7 @@
  * leader's answer that the map has changed, and all learn where the voters are, and whom to ask for repairs. How full the disks are a
  * gateway asks the nodes, or in a large cluster the leader.
  */
+#include "common/base/build_id.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
@@ -183,7 +184,7 @@ static void tell(struct cluster_heartbeat *beat)
     struct node_heartbeat message = {
         .address = slice_str(server->cluster->identity.address),
         .started_ms = beat->started_ms,
-        .version = slice_str(CAIRN_VERSION),
+        .version = slice_str(build_id()),
     };
     for (unsigned i = 0; i < count; i++) {
         struct tale *tale = tale_for(beat, voters[i].channel);

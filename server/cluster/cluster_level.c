@@ -1,15 +1,17 @@
 #include "server/cluster/cluster_level.h"
 
+#include "common/base/build_id.h"
 #include "common/base/crypto/aead.h"
 #include "common/base/level.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_links.h"
 
+#include <stdio.h>
 #include <string.h>
 
 struct program {
-    char version[IDENTITY_TEXT_BYTES];
+    char version[IDENTITY_TEXT_BYTES]; /* a build id */
     unsigned level; /* 0: not heard of now */
 };
 
@@ -18,7 +20,9 @@ static struct program program_of(struct server *server, struct node_id node)
     struct program program = { .level = 0 };
     struct cluster_heard heard;
     if (node_id_equal(node, server->node_id)) {
-        return (struct program){ .version = CAIRN_VERSION, .level = level_ours() };
+        (void)snprintf(program.version, sizeof(program.version), "%s", build_id());
+        program.level = level_ours();
+        return program;
     }
     if (cluster_hearing_find(server->cluster, node, &heard)) {
         memcpy(program.version, heard.version, sizeof(program.version));
@@ -31,7 +35,8 @@ static struct program program_of(struct server *server, struct node_id node)
 void cluster_program_json(struct server *server, struct node_id node, json_t *json)
 {
     const struct program program = program_of(server, node);
-    (void)json_object_set_new(json, "version", json_string(program.version));
+    (void)json_object_set_new(json, "version", json_stringn(program.version, strcspn(program.version, "+")));
+    (void)json_object_set_new(json, "commit", json_string(build_id_commit(program.version)));
     (void)json_object_set_new(json, "level", program.level > 0 ? json_integer((json_int_t)program.level) : json_null());
 }
 

@@ -14,7 +14,7 @@
 
 struct server;
 
-/* Adds `version` (as it said last; empty: never) and `level` (null: not heard of now) of the process. Any thread. */
+/* Adds `version` and `commit` (as last reported, or empty) and `level` (null: not heard of now) of the process. Any thread. */
 void cluster_program_json(struct server *server, struct node_id node, json_t *json);
 /* How the processes speak to one another, and which of them in the way of an older release. Gives. */
 json_t *cluster_links_json(struct server *server, const struct meta_cluster_reply *map);

@@ -1,6 +1,7 @@
 /* What /metrics and `cairn status` say of the composition: disks, metadata, repair; S3 counters are the gateway's. */
 #include "server/metrics/server_observe.h"
 #include "common/base/buffer.h"
+#include "common/base/build_id.h"
 #include "common/base/mem.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "identity/store/users_directory.h"
@@ -328,8 +329,8 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
     bool names = for_root || server->options.metrics_names;
     struct server_poll_view *view = mem_zalloc(sizeof(*view));
     background_view(atomic_load(&server->background), view);
-    family(text, "cairn_build_info", "gauge", "Version of the program.");
-    enc_format(text, "cairn_build_info{version=\"%s\"} 1\n", CAIRN_VERSION);
+    family(text, "cairn_build_info", "gauge", "Version and commit of the program.");
+    enc_format(text, "cairn_build_info{version=\"%s\",commit=\"%s\"} 1\n", CAIRN_VERSION, build_id_commit(build_id()));
     single(text, "cairn_ready", "gauge", "1 while requests are served.",
            server_ready(server) && gateway_readiness_obstacle(server) == NULL && !cluster_clock_is_useless(server) &&
                    !cluster_greeting_says_removed(server)

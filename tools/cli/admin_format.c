@@ -444,16 +444,16 @@ void format_nodes(const json_t *json)
     json_t *nodes = format_sorted(json_object_get(json, "nodes"), by_role);
     size_t index;
     json_t *node;
-    (void)printf("%-16s  %-12s  %-11s  %-21s  %-8s  %-8s  %-10s  %-8s  %5s  %s\n", "NAME", "ROLE", "STATE", "ADDRESS", "ZONE", "RACK",
-                 "LAST SEEN", "VERSION", "LEVEL", "NODE");
+    (void)printf("%-16s  %-12s  %-11s  %-21s  %-8s  %-8s  %-10s  %-8s  %5s  %-32s  %s\n", "NAME", "ROLE", "STATE", "ADDRESS", "ZONE",
+                 "RACK", "LAST SEEN", "VERSION", "LEVEL", "NODE", "COMMIT");
     json_array_foreach(nodes, index, node) {
         char heard[AMOUNT_BYTES];
         char level[AMOUNT_BYTES];
         const json_t *age = json_object_get(node, "heartbeat_age_seconds");
-        (void)printf("%-16s  %-12s  %-11s  %-21s  %-8s  %-8s  %-10s  %-8s  %5s  %s\n", format_text(node, "name"), format_text(node, "role"),
-                     format_text(node, "state"), format_text(node, "address"), format_text(node, "zone"), format_text(node, "rack"),
-                     format_duration(json_is_integer(age) ? (long long)json_integer_value(age) : -1, heard),
-                     format_text(node, "version"), format_level(node, level), format_text(node, "id"));
+        (void)printf("%-16s  %-12s  %-11s  %-21s  %-8s  %-8s  %-10s  %-8s  %5s  %-32s  %s\n", format_text(node, "name"),
+                     format_text(node, "role"), format_text(node, "state"), format_text(node, "address"), format_text(node, "zone"),
+                     format_text(node, "rack"), format_duration(json_is_integer(age) ? (long long)json_integer_value(age) : -1, heard),
+                     format_text(node, "version"), format_level(node, level), format_text(node, "id"), format_text(node, "commit"));
     }
     json_decref(nodes);
 }

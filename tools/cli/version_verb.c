@@ -1,6 +1,8 @@
 /*
  * `cairn version`. The build defines CAIRN_LINKED_IN and CAIRN_SHARED as "NAME VERSION,..." (cmake/library_versions.cmake).
  */
+#include "common/base/build_id.h"
+#include "common/base/level.h"
 #include "remote/http/system_ca.h"
 #include "remote/library.h"
 #include "tools/cli/admin_run.h"
@@ -34,6 +36,8 @@ int version_command(const struct command_call *call)
     if (!command_has(call, "--verbose")) {
         return 0;
     }
+    const char *commit = build_id_commit(build_id());
+    (void)printf("commit %s\nformat level %u\n", commit[0] != '\0' ? commit : "unknown", level_ours());
     built_with_print("Linked in", slice_str(CAIRN_LINKED_IN));
     built_with_print("Built against these shared libraries", slice_str(CAIRN_SHARED));
     (void)printf("\nOn this machine:\n");
