@@ -8,7 +8,7 @@ file(GLOB archives CONFIGURE_DEPENDS ${CAIRN_STATIC_LIBRARIES}/lib/*.a)
 add_library(stand_ins OBJECT tools/dist/glibc_stand_ins.c tools/dist/icu_no_data.c)
 target_compile_options(stand_ins PRIVATE ${CAIRN_WARNINGS})
 add_library(static_libraries INTERFACE)
-target_link_libraries(static_libraries INTERFACE $<TARGET_OBJECTS:stand_ins> "$<LINK_GROUP:RESCAN,${archives}>" -l:libstdc++.a m)
+target_link_libraries(static_libraries INTERFACE $<TARGET_OBJECTS:stand_ins> "$<LINK_GROUP:RESCAN,${archives}>" m)
 # A broker's library brings the system's OpenSSL into the process, and must not bind to ours: so nothing is exported.
 # Some assembler files do not say that they need no executable stack, which the systemd units forbid.
 add_link_options(-static-libgcc LINKER:--exclude-libs,ALL,--gc-sections,-z,noexecstack,-z,text)

@@ -1,5 +1,5 @@
 /*
- * The two functions that Debian 12's static libstdc++ and libgcc call and glibc 2.34 lacks. Only `make dist` links this file.
+ * The two functions that the static libstdc++ and libgcc call and glibc 2.34 lacks. Only `make dist` links this file.
  * They are hidden, so libraries that are loaded later use those of the system.
  */
 #include <dlfcn.h>

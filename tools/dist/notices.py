@@ -22,7 +22,7 @@ def console_libraries(build_folder: Path) -> list[Component]:
 def package_url(component: Component) -> str:
     if component.is_from_npm:
         return f"pkg:npm/{quote(component.name)}@{quote(component.version)}"
-    return f"pkg:deb/debian/{component.name}@{quote(component.version)}?arch=source&distro=debian-12"
+    return f"pkg:deb/debian/{component.name}@{quote(component.version)}?arch=source&distro=debian-{component.debian}"
 
 
 def write_licences(documents: Path, copyright_files: dict[str, Path]) -> None:
