@@ -56,7 +56,7 @@ def documents_are_there(deb, root):
 def program_runs(deb, root):
     program = os.path.join(root, "usr/bin/cairn")
     version = run(program, "version")
-    package = run("dpkg-deb", "--field", deb, "Version").stdout.strip()
+    package = run("dpkg-deb", "--field", deb, "Version").stdout.strip().rpartition("-")[0]
     assert (version.returncode, version.stdout) == (0, f"cairn {package}\n"), version
     for role in ROLES:  # the shipped configuration is well formed, and says of itself what is missing
         start = run(program, role, "--config", os.path.join(root, "usr/share/cairn/cairn.ini"))
@@ -92,7 +92,7 @@ def manual_has_every_verb(deb, root):
 
 def examples_name_this_version(deb, root):
     """Files that people copy: the image of deploy/compose.yaml is the one that `make image` tags, and so are the manual's."""
-    version = run("dpkg-deb", "--field", deb, "Version").stdout.strip()
+    version = run("dpkg-deb", "--field", deb, "Version").stdout.strip().rpartition("-")[0]
     for path in ("deploy/compose.yaml", "docs/operate/container.md"):
         with open(os.path.join(ROOT, path), encoding="utf-8") as f:
             named = set(re.findall(r"\bcairn[:_](\d+\.\d+\.\d+)", f.read()))

@@ -6,6 +6,8 @@
     tools/dist/dist.py image                      build/release/cairn as an image, in build/image; its files stay in build/image/rootfs
     tools/dist/dist.py cosi ARCHITECTURE FOLDER   the files in FOLDER as the image of the COSI driver, beside FOLDER
     tools/dist/dist.py h2o                        only fetch the source of h2o, for cmake/h2o.cmake
+
+CAIRN_REVISION is the revision of the .deb and .rpm, 1 by default.
 """
 import os
 import sys
@@ -20,7 +22,7 @@ import program
 import sources
 from debian_archive import host_release
 from libraries import PROCESSORS
-from steps import BUILD, ROOT, DistError, file_digest, fresh_folder, say, version, write
+from steps import BUILD, ROOT, DistError, file_digest, fresh_folder, revision, say, version, write
 
 
 def make_all(architectures: list[str], work: Path) -> list[Path]:
@@ -74,6 +76,7 @@ def main() -> None:
     os.umask(0o022)
     BUILD.mkdir(exist_ok=True)
     try:
+        revision()  # refuses a bad one before the build
         with tempfile.TemporaryDirectory(dir=BUILD, prefix="packing-") as work:
             for path in make(sys.argv[1:], Path(work)):
                 print(os.path.relpath(path, ROOT))

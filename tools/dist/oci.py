@@ -4,7 +4,7 @@ import hashlib
 import json
 from pathlib import Path
 
-from steps import file_digest, fresh_folder, make_tar, source_time, version, write
+from steps import file_digest, fresh_folder, make_tar, source_commit, source_time, version, write
 
 SECOND_NS = 1_000_000_000
 GZIP_LEVEL = 4  # half the time of 6, for 3% more
@@ -41,7 +41,8 @@ def _add_document(layout: Path, kind: str, fields: dict[str, object]) -> Descrip
 
 def _config(name: str, architecture: str, layer: Path) -> bytes:
     labels = {"org.opencontainers.image.title": "Cairn", "org.opencontainers.image.version": version(),
-              "org.opencontainers.image.licenses": "Apache-2.0", "org.opencontainers.image.created": source_time()}
+              "org.opencontainers.image.licenses": "Apache-2.0", "org.opencontainers.image.created": source_time(),
+              "org.opencontainers.image.revision": source_commit()}
     defaults = CONFIG if name == "cairn" else COSI_CONFIG
     return json.dumps({
         "architecture": architecture, "os": "linux", "created": source_time(), "config": {**defaults, "Labels": labels},

@@ -4,7 +4,7 @@ import shutil
 from pathlib import Path
 
 from program import GLIBC_FLOOR, Program
-from steps import ROOT, file_digest, fresh_folder, make_tar, run, source_epoch, version, write
+from steps import ROOT, file_digest, fresh_folder, make_tar, revision, run, source_epoch, version, write
 
 DEBIAN = ROOT / "deploy/debian"
 SCRIPTS = ("postinst", "prerm", "postrm")
@@ -58,11 +58,11 @@ def make_deb(program: Program, work: Path, out: Path) -> Path:
     files = sorted(path for path in root.rglob("*") if path.is_file() and not path.is_symlink())
     write(root / "DEBIAN/md5sums", "".join(f"{file_digest(path, 'md5')}  {path.relative_to(root)}\n" for path in files))
     write(root / "DEBIAN/control", _fill(DEBIAN / "control.in", {
-        "VERSION": version(), "ARCHITECTURE": program.architecture, "DEPENDS": library_depends(program, work),
+        "VERSION": version(), "REVISION": revision(), "ARCHITECTURE": program.architecture, "DEPENDS": library_depends(program, work),
         "SIZE": str(sum(path.stat().st_size // 1024 + 1 for path in files))}))
     for name in SCRIPTS:
         write(root / "DEBIAN" / name, (DEBIAN / name).read_text(), 0o755)
-    target = out / f"{program.file_stem}.deb"
+    target = out / f"cairn_{version()}-{revision()}_{program.architecture}.deb"
     run("env", f"SOURCE_DATE_EPOCH={source_epoch()}", "dpkg-deb", "--root-owner-group", "-Zxz", "-z1", "--build", root, target)
     return target
 
@@ -72,7 +72,8 @@ def make_rpm(program: Program, work: Path, out: Path) -> Path:
     _install_for_package(program, root)
     shutil.rmtree(root / "usr/share/zsh/vendor-completions")  # Debian's folder
     scripts = {name.upper(): (DEBIAN / name).read_text().replace("%", "%%") for name in SCRIPTS}
-    write(work / "cairn.spec", _fill(ROOT / "deploy/rpm/cairn.spec.in", {"VERSION": version(), "GLIBC": GLIBC_FLOOR, **scripts}))
+    write(work / "cairn.spec", _fill(ROOT / "deploy/rpm/cairn.spec.in", {
+        "VERSION": version(), "REVISION": revision(), "GLIBC": GLIBC_FLOOR, **scripts}))
     run("env", f"SOURCE_DATE_EPOCH={source_epoch()}", "rpmbuild", "-bb", "--target", f"{program.processor}-linux", "--buildroot", root,
         "--define", f"_topdir {work}", "--dbpath", work / "database", work / "cairn.spec")
     built = next(work.glob("RPMS/*/*.rpm"))

@@ -2,6 +2,7 @@
 import functools
 import hashlib
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -63,6 +64,18 @@ def source_epoch() -> int:
 
 def version() -> str:
     return (ROOT / "CMakeLists.txt").read_text().split("project(cairn VERSION ")[1].split()[0]
+
+
+def revision() -> str:
+    """A rebuild of the same version needs a higher one, or package managers do not take it for an upgrade."""
+    text = os.environ.get("CAIRN_REVISION") or "1"
+    if not re.fullmatch(r"[1-9][0-9]*", text):
+        raise DistError(f"CAIRN_REVISION must be a whole number of 1 or more, not '{text}'")
+    return text
+
+
+def source_commit() -> str:
+    return run(ROOT / "tools/source_commit.sh").strip()
 
 
 def source_time() -> str:
