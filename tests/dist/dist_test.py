@@ -15,16 +15,21 @@ import sys
 import tarfile
 import tempfile
 from pathlib import Path
+from unittest import mock
 
 from dist_world import BUILD_SECONDS, ROOT, Dist, ServerOf, check_it_stores, check_objects, run, write_objects
 
 # isort: split
 import conda
+import packages
 import past_program
 from counter import Counter, NeedsPrivilege, choose, equal, true
+from libraries import Component
+from program import Program
 from tls_server import TlsServer
 
-RELEASED = "34b47c5"
+LAST_RELEASE = "5b02ddc"
+CONFFILE_RELEASE = "34b47c5"  # its package has cairn.ini as a conffile
 RUNNERS = {"amd64": [], "arm64": ["qemu-aarch64", "-L", "/usr/aarch64-linux-gnu"]}
 SYSTEM_DISKS = [f"/var/lib/cairn/d{number}" for number in range(1, 7)]
 
@@ -57,6 +62,8 @@ def sbom_and_licences_name_what_is_linked_in(dist):
         printed = run(*runner, prefix / "bin/cairn", "version", "--verbose").split("Linked in:\n")[1].split("\n\n")[0]
         equal(dict(line.split() for line in printed.splitlines()), listed)
         true({"h2o", "libisal", "rocksdb", "openssl", "libxml2", "raft", "curl"} <= set(listed), listed)
+        equal({component["name"] for component in components if component["purl"].endswith("debian-12")}, {"gcc-12", "h2o"})
+        true(listed["openssl"].startswith("3.5.") and listed["curl"].startswith("8.") and listed["rocksdb"].startswith("9."), listed)
         true(f"OpenSSL {listed['openssl'].split('-')[0]} ".encode() in (prefix / "bin/cairn").read_bytes(), "another OpenSSL is linked in")
         for name in [*(f"{name}.txt" for name in [*listed, *bundled]), "common-licenses/Apache-2.0", "common-licenses/LGPL-3"]:
             true("copyright" in (prefix / "share/doc/cairn/licenses" / name).read_text().lower(), name)
@@ -124,9 +131,9 @@ def deb_on_debian_13(dist):
     check_deb(dist, "trixie")
 
 
-def upgrade_keeps_an_edited_configuration(dist):
-    released = Path(past_program.program_of(RELEASED)).parents[2]
-    old_deb = released / run(released.joinpath("tools", "package_deb.sh")).strip()
+def check_upgrade(dist, commit, script, *arguments):
+    released = Path(past_program.program_of(commit)).parents[2]
+    old_deb = released / run(released / "tools" / script, *arguments).strip()
     with dist.debian("bookworm") as system:
         system.install(old_deb)
         edited = system.sh("echo '# edited' >>/etc/cairn/cairn.ini; cat /etc/cairn/cairn.ini")
@@ -139,6 +146,36 @@ def upgrade_keeps_an_edited_configuration(dist):
         equal(system.sh("cat /etc/cairn/*"), edited)
         system.install(old_deb)
         equal(system.sh("cat /etc/cairn/*"), edited, "after going back")
+
+
+def upgrade_keeps_an_edited_configuration(dist):
+    check_upgrade(dist, CONFFILE_RELEASE, "package_deb.sh")
+
+
+def upgrade_from_the_last_release(dist):
+    check_upgrade(dist, LAST_RELEASE, "dist/dist.py", "deb")
+
+
+def cluster_rolls_back_before_the_level_rises(dist):
+    """The last release has an older RocksDB and OpenSSL."""
+    run_suite("tests/server/versions.py", "a_cluster_rolls_back", CAIRN_BINARY=dist.program)
+
+
+def a_rebuild_upgrades(dist):
+    """The same program is packed with the next revision. Neither apt nor rpm is told to reinstall."""
+    version, revision = run("dpkg-deb", "--field", dist.file("*_amd64.deb"), "Version").split("-")
+    following = str(int(revision) + 1)
+    library = Component("mock", "1", "MIT", ROOT / "LICENSE")  # marks the program as self-contained
+    built = Program(dist.checkout / "build/dist-work/amd64/program", "amd64", "bookworm", [library])
+    with dist.debian("trixie") as system, mock.patch.dict(os.environ, CAIRN_REVISION=following):
+        system.install(dist.file("*_amd64.deb"))
+        deb = packages.make_deb(built, dist.scratch / "rebuilt-deb", system.root)
+        true("1 upgraded" in system.sh(f"apt-get install -y --no-install-recommends /{deb.name}"), "apt did not upgrade")
+        equal(system.sh("dpkg-query -W cairn").split(), ["cairn", f"{version}-{following}"])
+        rpm = ["rpm", "--root", system.root, "--dbpath", "/var/lib/rpm"]
+        for package in (dist.file("*.x86_64.rpm"), packages.make_rpm(built, dist.scratch / "rebuilt-rpm", dist.scratch)):
+            run(*rpm, "--upgrade", "--nodeps", package)
+        equal(run(*rpm, "--query", "cairn"), f"cairn-{version}-{following}.x86_64\n")
 
 
 def rpm_installs_and_goes(dist):
@@ -212,7 +249,8 @@ def program_reaches_brokers_and_a_directory(dist):
 
 CASES = (checksums_cover_every_file, needs_only_glibc_2_34, sbom_and_licences_name_what_is_linked_in, exceptions_pass_through_the_stand_ins,
          runs_on_the_glibc_of_rhel_9, architectures_read_each_others_data, deb_on_debian_12, deb_on_debian_13,
-         upgrade_keeps_an_edited_configuration, rpm_installs_and_goes, finds_the_certificates_of_each_distribution,
+         upgrade_keeps_an_edited_configuration, upgrade_from_the_last_release, cluster_rolls_back_before_the_level_rises,
+         a_rebuild_upgrades, rpm_installs_and_goes, finds_the_certificates_of_each_distribution,
          image_has_both_architectures, image_passes_its_suite, program_passes_the_s3_suite, program_reaches_brokers_and_a_directory)
 
 

@@ -21,6 +21,7 @@ import subprocess
 import threading
 import time
 import urllib.request
+from pathlib import Path
 
 from cluster import BINARY, pattern, with_cluster
 from past_program import build, program_of, source_of
@@ -38,8 +39,8 @@ PROCESSES = {"voters": 3, "nodes": 3, "disks": 1, "gateways": 2}
 
 # ---- the other programs ----
 
-def releases():
-    """Program and level of the first and the last two releases that have a golden set and a lower level: each is a build."""
+def earlier_commits():
+    """Level and commit of each release that has a golden set and a lower level, the oldest first."""
     found = []
     for path in glob.glob(os.path.join(ROOT, "tests", "golden", "*", "manifest.json")):
         with open(path, encoding="utf-8") as file:
@@ -48,7 +49,12 @@ def releases():
         if level < level_ours():
             found.append((level, commit))
     true(found, "there is no golden set of an earlier release")
-    found.sort()
+    return sorted(found)
+
+
+def releases():
+    """Program and level of the first and the last two of those: each is a build."""
+    found = earlier_commits()
     if os.environ.get("CAIRN_RELEASES") == "last":
         found = found[-1:]
     found = found if os.environ.get("CAIRN_ALL_RELEASES") else sorted({found[0], *found[-2:]})
@@ -345,6 +351,60 @@ def previous_to_this(_world):
         with_cluster(lambda cluster, old=old, level=level: from_previous(cluster, old, level), binary=old, **PROCESSES)
 
 
+def build_of(program):
+    """Its version and its commit, which is empty if it knows none."""
+    details = subprocess.run([program, "version", "--verbose"], capture_output=True, text=True, check=True).stdout
+    return details.split()[1], "".join(re.findall(r"(?m)^commit ([0-9a-f]+)$", details))
+
+
+def builds(cluster):
+    return {node["name"]: (node["version"], node["commit"]) for node in json.loads(cluster.cli("node", "list", "--json"))["nodes"]}
+
+
+def tables(cluster):
+    return set(Path(cluster.folder).rglob("*.sst"))
+
+
+def database_ids(cluster):
+    """RocksDB gives each new database a random one."""
+    return {path: path.read_text() for path in Path(cluster.folder).rglob("IDENTITY")}
+
+
+def roll_back(cluster, old, level):
+    """One storage node stays on the old release. The others go forward and back, and the old program must use their databases as they
+    are: it could hide an unreadable one by rebuilding it."""
+    processes = cluster.state()["processes"]
+    held = next(process["name"] for process in processes if process["role"] == "storage-node")
+    names = [process["name"] for process in processes if process["name"] != held]
+    databases = database_ids(cluster)
+    true(len(databases) >= PROCESSES["voters"] + PROCESSES["nodes"], f"databases: {databases}")
+    forward, back, writer = Upgrade(cluster, old, BINARY), Upgrade(cluster, BINARY, old), Writer(cluster, "first")
+    try:
+        for name in names:
+            forward.step(name)
+        wanted = dict.fromkeys(names, build_of(BINARY)) | {held: build_of(old)}
+        until(lambda: f"node list shows {wanted}: {builds(cluster)}", lambda: builds(cluster) == wanted)
+        before = tables(cluster)
+        for name in names:  # a stop flushes the databases
+            forward.step(name)
+        true(tables(cluster) - before, "the new program wrote no table")
+        for name in names:
+            back.step(name)
+    finally:
+        writer.end()
+    writer.check()
+    both_serve(back, False)
+    equal((level_of(cluster), set(levels(cluster).values())), (level, {level}), "the levels after the rollback")
+    equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
+    equal(database_ids(cluster), databases, "the databases")
+
+
+def a_cluster_rolls_back(_world):
+    level, commit = earlier_commits()[-1]
+    old = program_of(commit)
+    with_cluster(lambda cluster: roll_back(cluster, old, level), binary=old, **PROCESSES)
+
+
 def not_yet(upgrade, new_leads):
     """The cluster stays at the level of its oldest process, and what needs a higher one is refused with that reason."""
     cluster = upgrade.cluster
@@ -502,5 +562,5 @@ def groups_of_a_server_are_taken_over(world):
 
 if __name__ == "__main__":
     run_cases("versions", {case.__name__: case for case in (previous_to_this, this_to_next, a_server_goes_on_with_the_next,
-                                                            a_server_goes_on_from_the_previous,
+                                                            a_server_goes_on_from_the_previous, a_cluster_rolls_back,
                                                             groups_of_a_server_are_taken_over, documents_of_before_go_on)})
