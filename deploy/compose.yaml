@@ -1,16 +1,21 @@
-# One server with one disk. Who has such a file for MinIO changes the line `image`, and names a new volume: MinIO's own data is refused.
+# One server with one disk. To convert such a file from MinIO, change `image` and name a new volume: MinIO's own data is refused.
 services:
   minio:
     image: cairn:0.10.0
+    pull_policy: never # built here if it is missing
+    build:
+      context: ..
+      dockerfile: deploy/Dockerfile
     command: server /data --console-address ":9001"
-    environment:
-      MINIO_ROOT_USER: ${MINIO_ROOT_USER:?choose a name}
-      MINIO_ROOT_PASSWORD: ${MINIO_ROOT_PASSWORD:?choose a password of 8 characters or more}
+    environment: # from your shell or a .env file; without them, the first start generates keys and prints them
+      MINIO_ROOT_USER:
+      MINIO_ROOT_PASSWORD:
     ports:
       - "9000:9000"
       - "9001:9001" # the web console
     volumes:
       - data:/data
+    stop_grace_period: 40s
     healthcheck:
       test: ["CMD", "mc", "ready", "local"]
       interval: 5s
