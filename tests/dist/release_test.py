@@ -10,17 +10,19 @@ import shutil
 import sys
 import tempfile
 import tomllib
-import urllib.request
 from pathlib import Path
 
 import yaml
 from dist_world import ROOT, run
 
-# isort: split
-import conda
-from counter import Counter, choose, equal, true
+sys.path.append(str(ROOT / "tests/server"))
 
-from server import Server, binary
+import conda
+from cluster import Cluster, with_cluster
+from counter import Counter, choose, equal, true
+from waiting import until
+
+from server import binary, read_metric
 
 SMALL_PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(cairn C)
@@ -81,19 +83,20 @@ def a_commit_rebuilds_one_file_and_one_program(folder: Path) -> None:
     equal([run(folder / "out" / name) for name in ("cairn", "other")], [f"1.2.3+{second}\n", "1.2.3\n"])
 
 
-def a_server_shows_its_commit(_folder: Path) -> None:
+def a_cluster_shows_its_commits(_folder: Path) -> None:
     """The commit is not compared with HEAD, which may have moved since the build."""
     details = run(binary(), "version", "--verbose")
     pattern = "([0-9a-f]{12})" if run(ROOT / "tools/source_commit.sh") else "unknown()"
     [(version, built, level)] = re.findall(rf"^cairn ([\d.]+)\ncommit {pattern}\nformat level (\d+)\n", details)
-    with Server() as server:
-        command, environment = [binary(), "node", "list", "--admin", f"127.0.0.1:{server.admin_port}"], server.client_environment()
-        nodes = json.loads(run(*command, "--json", env=environment))["nodes"]
-        equal({(node["version"], node["commit"], node["level"]) for node in nodes}, {(version, built, int(level))})
-        heading, row = run(*command, env=environment).splitlines()[:2]
-        true(heading.endswith(" COMMIT") and row.endswith(f" {built}"), row)
-        with urllib.request.urlopen(f"http://127.0.0.1:{server.admin_port}/metrics") as reply:
-            true(f'\ncairn_build_info{{version="{version}",commit="{built}"}} 1\n' in reply.read().decode(), "the metric")
+
+    def check(cluster: Cluster) -> None:
+        def builds() -> set[tuple[str, str, int]]:
+            return {(node["version"], node["commit"], node["level"]) for node in json.loads(cluster.cli("node", "list", "--json"))["nodes"]}
+        until(lambda: f"every process reports its build: {builds()}", lambda: builds() == {(version, built, int(level))})
+        heading, *rows = cluster.cli("node", "list").splitlines()
+        equal({row[heading.index("COMMIT"):] for row in rows}, {built})
+        equal(read_metric(cluster.process("gateway1")["admin"], f'cairn_build_info{{version="{version}",commit="{built}"}}'), 1)
+    with_cluster(check, nodes=3, disks=1, gateways=1)
 
 
 def a_new_level_needs_a_new_version(folder: Path) -> None:
@@ -137,7 +140,7 @@ def workflows_pass_actionlint(_folder: Path) -> None:
     run(Path(conda.programs("actionlint"), "actionlint"), *ROOT.glob(".github/workflows/*.yml"), cwd=ROOT)
 
 
-CASES = (every_kind_of_tree_knows_its_commit, a_commit_rebuilds_one_file_and_one_program, a_server_shows_its_commit,
+CASES = (every_kind_of_tree_knows_its_commit, a_commit_rebuilds_one_file_and_one_program, a_cluster_shows_its_commits,
          a_new_level_needs_a_new_version, a_bad_revision_is_refused, sanitizers_cover_the_header_parser,
          the_weekly_workflow_has_every_part, workflows_pass_actionlint)
 
