@@ -8,8 +8,6 @@
 #include "common/base/mem.h"
 
 #include <stdio.h>
-
-#include <stdio.h>
 #include <string.h>
 
 #define MAGIC 0x31435243u /* "CRC1" */
