@@ -58,6 +58,7 @@ def sbom_and_licences_name_what_is_linked_in(dist):
         components = json.loads(dist.file(f"*_{architecture}.cdx.json").read_text())["components"]
         listed = {component["name"]: component["version"] for component in components if component["purl"].startswith("pkg:deb/")}
         bundled = {component["name"].lstrip("@").replace("/", "-") for component in components if component["purl"].startswith("pkg:npm/")}
+        equal(len({component["bom-ref"] for component in components}), len(components), "distinct components")
         true({"preact", "noble-hashes", "uplot"} <= bundled, bundled)
         printed = run(*runner, prefix / "bin/cairn", "version", "--verbose").split("Linked in:\n")[1].split("\n\n")[0]
         equal(dict(line.split() for line in printed.splitlines()), listed)

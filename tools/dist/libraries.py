@@ -112,7 +112,7 @@ class Libraries:
             found.append(Component(name, version, pin.licence, folder / "debian/copyright", debian=pin.debian))
         compiler_version = run(f"{self.triplet}-gcc", "--version").split("(Debian ")[1].split(")")[0]  # for libgcc
         found.append(Component("gcc-12", compiler_version, GCC_LICENCE, Path("/usr/share/doc/gcc-12-base/copyright"), debian=12))
-        return sorted(found)
+        return sorted({component.name: component for component in found}.values())  # minizip is a part of zlib
 
     def _unpack(self, packages: list[Package]) -> None:
         fresh_folder(self.folder)
