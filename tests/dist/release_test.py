@@ -101,7 +101,8 @@ def a_cluster_shows_its_commits(_folder: Path) -> None:
 
 def a_new_level_needs_a_new_version(folder: Path) -> None:
     script, table, chart = "tools/check/check_release.py", "docs/reference/releases.md", "deploy/helm/cairn/Chart.yaml"
-    make_repository(folder, script, table, chart, "tools/check/tree.py", "common/base/level.c")
+    make_repository(folder, script, table, chart, "tools/check/tree.py",
+                    "tools/lint/source_files.py", "common/base/level.c")
     (folder / "common/base/level.c").write_text("#define LEVEL_OURS 22u\n")
     released = "| 7.9.0 | 21 | abcdef1 |\n"
     for version, rows, complaint in (("7.9.0", released, "the first row must be"),

@@ -64,6 +64,10 @@ def run_within(suites: list[Suite], options: argparse.Namespace) -> None:
     if options.list:
         print("".join(f"{suite.name:32} about {suite.minutes:g} min\n" for suite in waiting), end="")
         return
+    if lacking:
+        tally = Tally.load()
+        tally.not_run += [f"{suite.name}: micromamba is not installed" for suite in lacking]
+        tally.save()
     preparation.build_program(waiting)
     deadline = time.monotonic() + 60 * options.minutes
     while batch := selection.next_batch(waiting, (deadline - time.monotonic()) / 60):
@@ -73,6 +77,8 @@ def run_within(suites: list[Suite], options: argparse.Namespace) -> None:
     unfinished = Tally.load().unfinished
     print_names("Stopped when the time was up", [suite for suite in suites if suite.name in unfinished])
     print_names(f"Did not fit into {options.minutes:g} minutes", waiting)
+    if waiting or unfinished:
+        print('To run any of them without a time budget: make test SUITE="NAME..."')
 
 
 def without_current_pass(suites: list[Suite], options: argparse.Namespace) -> list[Suite]:
@@ -84,7 +90,7 @@ def without_current_pass(suites: list[Suite], options: argparse.Namespace) -> li
 
 def run_changed(options: argparse.Namespace) -> None:
     if not source_files.is_clone(catalog.ROOT):
-        raise UsageError("this is not a git clone, so the changes are unknown; name the suites with make test SUITE=...")
+        raise UsageError("git can read no history here, so the changes are unknown; name the suites with make test SUITE=...")
     try:
         changed, which = selection.changed_files(options.base)
     except subprocess.CalledProcessError:
@@ -166,12 +172,16 @@ def parse_options() -> argparse.Namespace:
         parser.error(f"there is no part '{min(unknown)}'. The parts are: {' '.join(catalog.parts())}")
     if not 0 < options.minutes <= 10000:
         parser.error("the time budget must be above 0 and at most 10000 minutes")
+    if (options.again or options.exact) and set(options.what) & set(catalog.FIXED_TIERS):
+        parser.error("--again and --exact do not apply to a fixed tier; --suites runs a suite even if it is cached")
     if options.list and (options.suites or set(options.what) & set(catalog.FIXED_TIERS)):
         parser.error("to list a fixed tier or a suite, use pytest --collect-only")
     return options
 
 
 def main() -> int:
+    if absent := [suite for suite in catalog.suites() if not suite.path.is_file()]:
+        sys.exit(f"tests/suites.toml names {absent[0].script} for the suite {absent[0].name}, but there is no such file")
     options = parse_options()
     with tempfile.NamedTemporaryFile(prefix="cairn-tally-") as own_tally:
         os.environ.setdefault("CAIRN_TEST_TALLY", own_tally.name)

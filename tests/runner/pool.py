@@ -1,4 +1,5 @@
 """Runs the processes of suites side by side, each in a sandbox, and hands their results to one thread."""
+import copy
 import queue
 import subprocess
 import sys
@@ -52,7 +53,7 @@ class Pool:
         self.threads = ThreadPoolExecutor(width)
         self.finished: queue.Queue[tuple[Suite, str, Result] | BaseException] = queue.Queue()
         self.lock = threading.Lock()
-        self.running: set[subprocess.Popen[str]] = set()  # under the lock, as is the next
+        self.running: dict[subprocess.Popen[str], tuple[Suite, Reader]] = {}  # under the lock, as is the next
         self.is_stopping = False
 
     def __enter__(self) -> "Pool":
@@ -76,10 +77,24 @@ class Pool:
                 try:
                     outcome = self.finished.get(timeout=seconds_until(deadline))
                 except queue.Empty:
+                    yield from self._results_so_far()
                     raise OutOfTime from None
                 if isinstance(outcome, BaseException):
                     raise outcome
                 yield outcome
+
+    def _results_so_far(self) -> list[tuple[Suite, str, Result]]:
+        """A test that is stopped may have failed already. What it reports after the interruption means nothing."""
+        with self.lock:
+            running = [(suite, name, copy.deepcopy(reader.current))
+                       for suite, reader in self.running.values() for name in reader.waiting[:1]]
+        results = {(suite, name): result for suite, name, result in running if result.failures}
+        while not self.finished.empty():
+            outcome = self.finished.get()
+            if isinstance(outcome, BaseException):
+                raise outcome
+            results[outcome[:2]] = outcome[2]
+        return [(suite, name, result) for (suite, name), result in results.items()]
 
     def _run_reporting(self, job: Job) -> None:
         try:
@@ -97,7 +112,7 @@ class Pool:
             # In a session of its own, so that it survives a kill of our process group and can clean up.
             process = subprocess.Popen([*SANDBOX, *job.command()], env=environment, cwd=catalog.ROOT, stdin=subprocess.PIPE, text=True,
                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace", start_new_session=True)
-            self.running.add(process)
+            self.running[process] = job.suite, reader
         assert process.stdout is not None
         watchdog = Watchdog(process, int(environment["CAIRN_TEST_TIMEOUT"]))
         with process, job.log().open("w", encoding="utf-8", buffering=1) as log:
@@ -109,9 +124,9 @@ class Pool:
                     watchdog.feed()
                 yield from reader.read(line)
             status = process.wait()
-        with self.lock:
-            self.running.remove(process)
         yield from reader.finish(status, watchdog.stop())
+        with self.lock:
+            del self.running[process]
 
 
 class Watchdog:

@@ -14,8 +14,9 @@ from .catalog import Suite
 from .results import Result
 
 FOLDER = catalog.ROOT / "build" / "test-results"
-# With these a suite tests another program, or other seeds than its own.
-OVERRIDES = re.compile(r"CAIRN_BINARY|CAIRN_DIST_CHECKOUT|CAIRN_BOTOCORE|CAIRN_PACKED|CAIRN_RELEASES|PLANTED_\w+|\w+_SEEDS?|\w+_SIM_RUNS")
+# With these a suite tests another program, or runs with other seeds or sizes than its own.
+OVERRIDES = re.compile(r"CAIRN_(\w*BINARY|IMAGE|DIST_CHECKOUT|BOTOCORE|PACKED|RELEASES|STEPS|WRITES|OBJECTS)|CLUSTER_(FAULTS|FIRST)|"
+                       r"RANDOM_REQUESTS|PLANTED_\w+|\w+_SEEDS?|\w+_SIM_RUNS")
 
 
 class State(StrEnum):
@@ -52,10 +53,13 @@ def load(suite: Suite) -> Record | None:
 
 
 def save(suite: Suite, record: Record) -> None:
-    FOLDER.mkdir(parents=True, exist_ok=True)
     new = FOLDER / f"{suite.name}.{os.getpid()}.new"
-    new.write_text(json.dumps(asdict(record), indent=1) + "\n", encoding="utf-8")
-    new.replace(FOLDER / f"{suite.name}.json")
+    try:
+        FOLDER.mkdir(parents=True, exist_ok=True)
+        new.write_text(json.dumps(asdict(record), indent=1) + "\n", encoding="utf-8")
+        new.replace(FOLDER / f"{suite.name}.json")
+    except OSError as error:
+        print(f"The result of {suite.name} could not be recorded: {error}")
 
 
 def state_of(suite: Suite, record: Record | None, required_tree: str | None = None) -> State:
@@ -98,13 +102,15 @@ class Recorder:
             return
         if any(each.failures for each in results):
             self._save(suite, State.FAILED)
+            if suite.cached:
+                content_cache.forget_pass(self._cache_key(suite))
             return
         if coverage.digest_of_inputs(suite) != self.inputs[suite]:  # edited meanwhile, so it is unknown which version passed
             return
         state = State.INCOMPLETE if any(each.not_run for each in results) else State.PASSED
         if suite in self.whole:
             self._save(suite, state)
-        if suite.cached and state is State.PASSED:
+        if suite.cached and state is State.PASSED and _fixed_cases(suite) <= set(self.cases[suite]):
             content_cache.remember_pass(self._cache_key(suite))
 
     def _save(self, suite: Suite, state: State) -> None:
@@ -113,4 +119,9 @@ class Recorder:
 
     def _cache_key(self, suite: Suite) -> str:
         content = self.tree if suite.build else self.inputs[suite]  # any file may go into the program
-        return content_cache.digest(suite.name, *self.cases[suite], content, content_cache.package_versions("build", *suite.packages))
+        versions = content_cache.package_versions("build", *suite.packages)
+        return content_cache.digest(suite.name, *sorted(_fixed_cases(suite)), content, versions)
+
+
+def _fixed_cases(suite: Suite) -> set[str]:
+    return {name for tier in catalog.FIXED_TIERS if suite.share_in(tier) for name in catalog.cases_in(suite, tier)}

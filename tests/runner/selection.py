@@ -7,6 +7,7 @@ import source_files
 from . import catalog, coverage
 from .catalog import Suite
 
+BROAD_SUITES = ("unit", "check")  # they come first: any change is a small share of what they cover
 BATCH_MINUTES = 8  # enough to keep the cores busy, while the first suites do not wait for what the last ones must build
 
 
@@ -28,7 +29,8 @@ def changed_files(base: str | None) -> tuple[set[str], str]:
 def by_relevance(changed: set[str]) -> list[Suite]:
     """Relevance for each minute, so that one long run does not displace many suites that are nearly as relevant."""
     scores = {suite: coverage.relevance(suite, changed) / max(1, suite.minutes) for suite in catalog.suites()}
-    return sorted((suite for suite in scores if scores[suite] > 0), key=lambda suite: (-scores[suite], suite.minutes))
+    covering = [suite for suite in scores if scores[suite] > 0]
+    return sorted(covering, key=lambda suite: (suite.name not in BROAD_SUITES, suite.variant, -scores[suite], suite.minutes))
 
 
 def rotation(commit: str) -> list[Suite]:

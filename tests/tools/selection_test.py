@@ -29,7 +29,7 @@ HANGS_AFTER_ONE = "\n    def one(): pass" + LEAVES_A_DAEMON.format(mount="", sec
 
 
 def another(name, path, minutes=0.5):
-    return f'[{name}]\nscript = "sample.py"\nbuild = []\nvariant = true\npart = "main"\ncovers = ["{path}"]\nminutes = {minutes}\n'
+    return f'[{name}]\nscript = "sample.py"\nbuild = []\npart = "main"\ncovers = ["{path}"]\nminutes = {minutes}\n'
 
 
 class Clone(Project):
@@ -117,7 +117,8 @@ def a_damaged_record_is_ignored(folder):
 
 
 def an_interrupted_suite_is_not_recorded(folder):
-    clone = Clone(folder, HANGS_AFTER_ONE, ONE_SUITE + 'process = "suite"\n' + another("first", "web") + 'cases = ["one"]\nalone = true')
+    first = another("first", "web") + 'cases = ["one"]\nvariant = true\nalone = true'
+    clone = Clone(folder, HANGS_AFTER_ONE, ONE_SUITE + 'process = "suite"\n' + first)
     for number in signal.SIGINT, signal.SIGKILL:
         process = clone.start("full")
         clone.what_was_started()
@@ -151,12 +152,21 @@ def the_time_budget_stops_a_suite(folder):
     true(not clone.record.exists(), "it was recorded")
 
 
+def the_time_budget_hides_no_failure(folder):
+    clone = Clone(folder, "def fails(): equal(1, 2)\ndef hangs(): time.sleep(1000)", ONE_SUITE + 'process = "script"')
+    clone.edit("store/disk.c")
+    clone.ends_with("0 passed, 1 failed, 0 skipped", 1, "changed", "--minutes=0.5")
+    contains(clone.listing("full"), "Failed: sample")
+
+
 def a_cached_suite_runs_when_its_files_change(folder):
     clone = Clone(folder, settings=ONE_SUITE + "lint = true\ncached = true")
     clone.passes(2, "lint")
     contains(clone.passes(0, "lint"), "CACHED sample")
-    clone.passes(2, "--suites", "sample")
-    clone.edit("store/disk.c", "broken")
+    clone.edit("store/disk.c")
+    clone.passes(2, "lint")
+    clone.edit("broken")  # which it does not cover
+    clone.ends_with("1 passed, 1 failed, 0 skipped", 1, "--suites", "sample")
     for _ in range(2):
         clone.ends_with("1 passed, 1 failed, 0 skipped", 1, "lint")
 
@@ -187,6 +197,7 @@ def batches_keep_the_order_and_the_budget(_folder):
 
 def main():
     cases = {case.__name__: case for case in (
+        the_time_budget_hides_no_failure,
         the_full_tier_resumes_with_what_is_stale, only_a_whole_run_clears_a_failure, a_skipped_test_leaves_its_suite_incomplete,
         a_suite_whose_files_change_meanwhile_is_not_recorded, a_damaged_record_is_ignored, an_interrupted_suite_is_not_recorded,
         changes_choose_the_most_relevant_suites_first, the_time_budget_stops_a_suite, a_cached_suite_runs_when_its_files_change,

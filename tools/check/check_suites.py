@@ -7,7 +7,7 @@ import tree
 
 sys.path.append(os.path.join(tree.ROOT, "tests"))
 
-from runner import catalog, coverage  # noqa: E402
+from runner import catalog, coverage
 
 CATALOG = "tests/suites.toml"
 SOURCE = (".c", ".h", ".def", ".py", ".sh", ".ts", ".tsx", ".go", ".cmake", ".yaml", ".yml")

@@ -69,6 +69,11 @@ def remember_pass(key: str) -> None:
         (folder() / key).touch()
 
 
+def forget_pass(key: str) -> None:
+    with contextlib.suppress(OSError):
+        (folder() / key).unlink()
+
+
 def remove_unused_entries() -> None:
     for entry in folder().glob("[0-9a-f]" * 64):
         with contextlib.suppress(OSError):

@@ -5,8 +5,9 @@ from pathlib import Path
 
 
 def is_clone(root: Path) -> bool:
-    """An archive that was unpacked inside another repository is not one."""
-    return (root / ".git").exists()
+    """An archive that was unpacked inside another repository is not one, nor is a clone that git refuses to read."""
+    question = ["git", "rev-parse", "--verify", "HEAD"]
+    return (root / ".git").exists() and subprocess.run(question, cwd=root, capture_output=True, check=False).returncode == 0
 
 
 def git(root: Path, *words: str, environment: dict[str, str] | None = None) -> str:
