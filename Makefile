@@ -84,7 +84,7 @@ fmt: ## format the lines of C that differ from BASE=HEAD, and no others
 bench: ## run a benchmark, with its report in build/bench-reports: NAME=peers; NAME=list shows them all
 	@$(MAKE) --no-print-directory $(if $(filter bench-$(NAME),$(benchmarks)),bench-$(NAME),bench-unknown)
 
-dist: ## a program for any Linux with glibc 2.34, as tarball, .deb, .rpm and image in build/dist: ARCHITECTURES="amd64 arm64"
+dist: ## build/dist: tarball, .deb, .rpm and image for any Linux with glibc 2.34: ARCHITECTURES="amd64 arm64", CAIRN_REVISION=1
 	@tools/install.sh dist image
 	@tools/dist/dist.py all $(ARCHITECTURES)
 
