@@ -177,7 +177,8 @@ static bool extent_take(struct walk_turn *turn, const struct extent *extent)
 {
     struct repair_walk *walk = turn->walk;
     struct cluster_map_stand stand = cluster_map_stand(walk->config.store->map, extent);
-    uint32_t misplaced = walk->agenda.balance || stand.is_crowded ? stand.misplaced : 0;
+    /* An extent that waits for a disk is not rebalanced: the new places may be needed for its repair. */
+    uint32_t misplaced = (walk->agenda.balance && stand.offline == 0) || stand.is_crowded ? stand.misplaced : 0;
     if ((stand.lost & ~extent->missing) != 0) {
         if ((unsigned)__builtin_popcount(stand.lost | extent->missing) <= extent->code.m) {
             mark(turn, extent->id, stand.lost & ~extent->missing);

@@ -52,6 +52,7 @@ struct cluster_map_shard {
 struct cluster_map_stand {
     uint32_t lost;                 /* on disks that were removed, or are OUT and do not serve: given up */
     uint32_t leaving;              /* on other disks that are not IN, or whose node is drained */
+    uint32_t offline;              /* on disks that do not serve, and may still return */
     uint32_t misplaced;            /* on positions that are no primaries of their group */
     bool is_crowded;               /* extent_is_crowded() */
 };

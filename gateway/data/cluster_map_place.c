@@ -215,6 +215,7 @@ struct cluster_map_stand cluster_map_stand(struct cluster_map *map, const struct
         bool lost = disk_lost(disk);
         stand.lost |= (uint32_t)lost << i;
         stand.leaving |= (uint32_t)(!lost && disk_leaves(disk)) << i;
+        stand.offline |= (uint32_t)(!lost && !disk_health_serves(disk->health)) << i;
         stand.misplaced |= (uint32_t)!map_view_is_primary(group, at) << i;
     }
     if (group != NULL) {
