@@ -96,6 +96,7 @@ cairn_module(cairn_server FOLDERS server server/config server/datadir server/clu
                                   server/admin/migration server/console server/minio server/s3_port server/start
              LINK cairn_tiering cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote cairn_user_import
                   PkgConfig::ARGON2)
+cairn_module(cairn_supervisor FOLDERS server/supervisor server/supervisor/peers LINK cairn_tools cairn_server)
 cairn_module(cairn_key_tools FOLDERS tools/cli/keys LINK cairn_tools cairn_server)
 
 # What `cairn support dashboards` writes.
@@ -108,7 +109,7 @@ target_sources(cairn_tools PRIVATE ${monitoring_made}.c)
 if(EXISTS ${CMAKE_SOURCE_DIR}/main.c)
     add_executable(cairn ${CMAKE_SOURCE_DIR}/main.c)
     target_compile_options(cairn PRIVATE ${CAIRN_WARNINGS})
-    target_link_libraries(cairn PRIVATE cairn_key_tools cairn_server cairn_apply cairn_top cairn_tools)
+    target_link_libraries(cairn PRIVATE cairn_supervisor cairn_key_tools cairn_server cairn_apply cairn_top cairn_tools)
     include(cmake/commit.cmake)
     include(cmake/console.cmake)
 endif()

@@ -7,6 +7,7 @@
 #include "server/config/option_rows.h"
 #include "server/datadir/core_files.h"
 #include "server/start/server_command.h"
+#include "server/supervisor/supervisor_command.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/command/command_completion.h"
 #include "tools/cli/command/command_help.h"

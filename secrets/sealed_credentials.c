@@ -198,20 +198,26 @@ static void nameless_overwrite(int fd)
     }
 }
 
-enum errc sealed_credentials_write(struct env *env, const char *dir, const char *name, const struct sealed_credentials *in, struct error *e)
+enum errc secret_file_replace(struct env *env, const char *dir, const char *name, struct slice bytes, struct error *e)
 {
-    char text[TEXT_FILE_BYTES_MAX];
     char *path = mem_format("%s/%s", dir, name);
     int former = open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    size_t len = in->is_clear ? credentials_print(&in->clear, text) : sealed_credentials_print(in, text);
-    enum errc rc = env_file_replace(env, dir, name, slice_of(text, len), e);
+    enum errc rc = env_file_replace(env, dir, name, bytes, e);
     if (former >= 0) {
         if (rc == ERRC_OK) { /* else a power cut may bring it back */
             nameless_overwrite(former);
         }
         (void)close(former);
     }
-    mem_wipe(text, sizeof(text));
     mem_free(path);
+    return rc;
+}
+
+enum errc sealed_credentials_write(struct env *env, const char *dir, const char *name, const struct sealed_credentials *in, struct error *e)
+{
+    char text[TEXT_FILE_BYTES_MAX];
+    size_t len = in->is_clear ? credentials_print(&in->clear, text) : sealed_credentials_print(in, text);
+    enum errc rc = secret_file_replace(env, dir, name, slice_of(text, len), e);
+    mem_wipe(text, sizeof(text));
     return rc;
 }

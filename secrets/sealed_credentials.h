@@ -49,5 +49,7 @@ MUST_CHECK enum errc sealed_credentials_read(struct env *env, const char *dir, c
 /* Durable when it returns. The bytes of the file that it replaces are then overwritten, unless that has another name too. */
 MUST_CHECK enum errc sealed_credentials_write(struct env *env, const char *dir, const char *name, const struct sealed_credentials *in,
                                               struct error *e);
+/* The same for any other secret. */
+MUST_CHECK enum errc secret_file_replace(struct env *env, const char *dir, const char *name, struct slice bytes, struct error *e);
 
 #endif

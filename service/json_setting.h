@@ -11,6 +11,7 @@
 #define SETTING_STORED_PARITY "stored-parity" /* of `cairn server`: the most parity shards of any extent when it was upgraded */
 #define SETTING_RESTORE       "restore"       /* whether a salvage has followed it */
 #define SETTING_KMS_INDEX     "kms-index"     /* every KMS key and alias has the term of its account */
+#define SETTING_MACHINES      "machines"      /* which are to be replaced or removed */
 #define SETTING_COMPAT        "compat"        /* compat_mode.h */
 
 struct service_context;

@@ -32,6 +32,13 @@ void log_set_level(enum log_level level)
     atomic_store(&log_level, (int)level);
 }
 
+static const char *process_name;
+
+void log_set_process(const char *name)
+{
+    process_name = name;
+}
+
 void log_set_fd(int fd)
 {
     atomic_store(&log_fd, fd);
@@ -151,6 +158,10 @@ static void line_begin(struct log_line *line, enum log_level level, const struct
     line_add_text(line, names[level]);
     for (size_t i = 0; i < count; i++) {
         line_add_field(line, &fields[i]);
+    }
+    if (process_name != NULL) {
+        const struct log_field process = log_text("process", process_name);
+        line_add_field(line, &process);
     }
 }
 

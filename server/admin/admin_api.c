@@ -18,6 +18,7 @@
 #include "server/admin/admin_task.h"
 #include "server/admin/buckets/admin_job.h"
 #include "server/admin/cluster/quorum_view.h"
+#include "server/admin/voter_metrics.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
@@ -227,7 +228,8 @@ static void job_reply(struct admin_task *task)
 static char *body_with_author(const struct admin_job *job)
 {
     const struct slice body = job->task.call->request.body;
-    if (job->task.caller->author == NULL || job->task.server->voter == NULL || voter_level(job->task.server->voter) < LEVEL_TENANTS) {
+    struct voter *voter = job->task.server->voter;
+    if (job->task.caller->author == NULL || job->forward.relayed != NULL || (voter != NULL && voter_level(voter) < LEVEL_TENANTS)) {
         return NULL;
     }
     json_t *json = json_loadb((const char *)body.data, body.len, 0, NULL);
@@ -384,12 +386,13 @@ static void on_request(void *data, struct http_request *http)
     struct server *server = data;
     const struct slice path = admin_target_path(http->target);
     const struct admin_route *route = admin_route_find(http->method, path);
+    const bool asks_voter = server->options.supervision != NULL && server->voter == NULL && slice_equal_str(path, VOTER_METRICS_PATH);
     if (route != NULL && admin_route_is_served(server, route)) {
         admin_gate_enter(server, http, (struct admin_need){ .action = route->action, .is_admin_port = true }, verb_begin);
-    } else if (slice_equal_str(path, METRICS) && only_reads(http)) {
+    } else if ((asks_voter || slice_equal_str(path, METRICS)) && only_reads(http)) {
         admin_gate_enter(server, http,
                          (struct admin_need){ .action = MAY_METRICS_READ, .is_admin_port = true, .is_open = !server->options.metrics_auth },
-                         metrics);
+                         asks_voter ? voter_metrics_serve : metrics);
     } else if (http->content_length != 0) {
         admin_gate_enter(server, http, (struct admin_need){ .action = MAY_ROOT_ONLY, .is_admin_port = true, .is_open = true },
                          on_unknown_route);

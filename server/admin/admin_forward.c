@@ -6,9 +6,12 @@
 #include "metadata/voter/voter.h"
 #include "server/admin/admin_relay.h"
 #include "server/admin/admin_reply_text.h"
+#include "server/admin/admin_routes.h"
 #include "server/admin/cluster/quorum_view.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/cluster_greeting.h"
 #include "server/cluster/voter_links.h"
+#include "server/config/supervision.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +22,10 @@
 
 bool admin_forward_wanted(struct server *server, const struct admin_route *route)
 {
-    return server->cluster != NULL && server->voter != NULL && admin_route_is_leaders(route) && !voter_leads(server->voter);
+    if (server->voter == NULL) {
+        return route->place != BY_EACH;
+    }
+    return server->cluster != NULL && admin_route_is_leaders(route) && !voter_leads(server->voter);
 }
 
 static struct admin_answer answer_take(const struct rpc_call *call)
@@ -75,6 +81,13 @@ static struct admin_answer no_leader_answer(struct server *server, const struct 
         return admin_answer_error(501,
                                   "the leading voter runs a release without the console: finish the upgrade, or use the cairn command");
     }
+    char waiting[SUPERVISION_TEXT_BYTES] = "";
+    if (server->options.supervision != NULL) {
+        supervision_text_read(&server->options.supervision->waiting, waiting);
+    }
+    if (slice_starts(slice_str(waiting), slice_str("the metadata has no leader"))) {
+        return admin_answer_error(503, waiting);
+    }
     if (server->voter == NULL) {
         return admin_answer_error(503, "the metadata has no leader, or the leader is still starting. Next: cairn metadata list");
     }
@@ -84,25 +97,26 @@ static struct admin_answer no_leader_answer(struct server *server, const struct 
     return answer;
 }
 
-static enum rpc_method head_encode(struct admin_forward *forward, const struct admin_request *request)
+static enum rpc_method head_encode(const struct server *server, struct admin_forward *forward, const struct admin_request *request)
 {
     if (forward->relayed != NULL) {
         admin_relay_write(forward->relayed, request->body, &forward->head);
         return RPC_ADMIN_RELAY;
     }
     admin_request_encode(&forward->head, request);
-    return RPC_ADMIN_REQUEST;
+    return server->voter != NULL ? RPC_ADMIN_REQUEST : RPC_ADMIN_FORWARD;
 }
 
-/* A voter asks only the leader that it follows. A request to one that is cut off would wait long, and its outcome would be unknown. */
+/* A voter or a machine asks only the leader that it hears. A request to one that is cut off would wait long, and its outcome would be
+ * unknown. */
 static unsigned candidates_list(struct server *server, struct metadata_voter voters[CLUSTER_VOTERS_MAX])
 {
     const unsigned count = voter_links_list(server, voters);
-    if (server->voter == NULL) {
+    if (server->voter == NULL && server->options.supervision == NULL) {
         return count;
     }
     struct node_id leader;
-    if (!quorum_view_leader(server, &leader)) {
+    if (!(server->voter != NULL ? quorum_view_leader(server, &leader) : cluster_greeting_leader(server, &leader))) {
         return 0;
     }
     for (unsigned i = 0; i < count; i++) {
@@ -129,7 +143,7 @@ struct admin_answer admin_forward_step(struct admin_turn *run, struct admin_forw
     }
     const unsigned voter_count = candidates_list(server, voters);
     if (forward->next_voter < voter_count) {
-        const uint16_t method = (uint16_t)head_encode(forward, request);
+        const uint16_t method = (uint16_t)head_encode(server, forward, request);
         forward->call = (struct rpc_call){ .method = method,
                                            .head = enc_slice(&forward->head),
                                            .deadline_ns = now_ns + ANSWER_TIMEOUT_NS,

@@ -31,7 +31,10 @@ bool admin_route_is_nodes(const struct admin_route *route)
 
 bool admin_route_is_served(const struct server *server, const struct admin_route *route)
 {
-    return route->place != BY_NODE && (server->voter != NULL || route->place == BY_EACH);
+    /* A machine's gateway forwards requests to the leader. Raw bytes cannot be forwarded, so backups use the route for pieces. */
+    const bool is_forwarded =
+        server->options.supervision != NULL && route->verb != admin_checkpoint_files && route->verb != admin_checkpoint_bytes;
+    return route->place != BY_NODE && (server->voter != NULL || is_forwarded || route->place == BY_EACH);
 }
 
 bool admin_path_is_served(const struct server *server, struct slice path)

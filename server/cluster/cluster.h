@@ -72,6 +72,7 @@ struct cluster {
     pthread_mutex_t yield_guard;   /* one hand-over at a time */
     /* Each part is written by the file of its name, and guarded by `guard` but for what is said to be on admin_jobs. */
     struct voter_links links; /* so is identity.book guarded */
+    struct node_id greeted_leader;
     struct node_links nodes;
     struct removed_gateways removed;
     struct cluster_hearing hearing;
@@ -91,6 +92,7 @@ MUST_CHECK enum errc cluster_init(struct server *server, struct error *e);
 /* For `cairn metadata rebuild`: gives --data a new key, node id and certificate from these secrets. `identity` is not written yet. */
 struct recovery_file;
 MUST_CHECK enum errc cluster_identity_create(struct server *server, const struct recovery_file *secrets, struct error *e);
+MUST_CHECK enum errc cluster_node_id_of(const char *key_pem, struct node_id *ret_node, struct error *e);
 /* Takes name and address from the options, where they are given. */
 void cluster_identity_fill(struct server *server);
 /* Reads what the start needs from --data. */

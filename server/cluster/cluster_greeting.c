@@ -103,6 +103,25 @@ static struct greeting_call *call_start(struct cluster_greeter *greeter, struct 
     return greeting;
 }
 
+static void leader_note(struct cluster *cluster, struct node_id voter, bool leads)
+{
+    (void)pthread_mutex_lock(&cluster->guard);
+    if (leads) {
+        cluster->greeted_leader = voter;
+    } else if (node_id_equal(cluster->greeted_leader, voter)) {
+        cluster->greeted_leader = (struct node_id){ { 0 } };
+    }
+    (void)pthread_mutex_unlock(&cluster->guard);
+}
+
+bool cluster_greeting_leader(struct server *server, struct node_id *ret_leader)
+{
+    (void)pthread_mutex_lock(&server->cluster->guard);
+    *ret_leader = server->cluster->greeted_leader;
+    (void)pthread_mutex_unlock(&server->cluster->guard);
+    return !node_id_is_zero(*ret_leader);
+}
+
 static void on_greeted(struct rpc_call *call)
 {
     const struct greeting_call *greeting = container_of(call, struct greeting_call, call);
@@ -137,6 +156,7 @@ static void on_greeted(struct rpc_call *call)
     }
     if (probe == NULL) {
         link_watch_voter_greeted(server->cluster->link_watch, greeting->voter, answer);
+        leader_note(server->cluster, greeting->voter, call->status == ERRC_OK && answer == VOTER_MAY_LEAD);
     }
     on_call_end(call);
 }

@@ -11,6 +11,7 @@
 #define SERVER_CLUSTER_CLUSTER_GREETING_H
 
 #include "common/base/error.h"
+#include "common/base/id.h"
 
 #include <stdbool.h>
 
@@ -24,5 +25,7 @@ void cluster_greeting_stop(struct server *server); /* waits */
 bool cluster_greeting_says_removed(const struct server *server);
 /* On a voter: answers CLUSTER_GREET and AUTHORITY_OFFER. Any thread. */
 void cluster_greeting_serve(struct server *server, struct rpc_call *call);
+/* The voter that claimed to lead in its last answer. False: none did. Any thread. */
+bool cluster_greeting_leader(struct server *server, struct node_id *ret_leader);
 
 #endif

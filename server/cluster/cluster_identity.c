@@ -15,7 +15,9 @@
 #include "server/cluster/keys/cluster_renew.h"
 #include "server/cluster/keys/key_keeper.h"
 #include "server/cluster/keys/process_keys.h"
+#include "server/cluster/process_files.h"
 #include "server/config/environment.h"
+#include "server/config/supervision.h"
 #include "server/datadir/recovery_file.h"
 
 #include <stdio.h>
@@ -65,7 +67,7 @@ static enum errc token_parse(const char *text, struct token *ret, struct error *
     return error_set(e, ERRC_INVALID, "--token is not a token from 'cairn token create'");
 }
 
-static enum errc node_id_of(const char *key_pem, struct node_id *ret_node, struct error *e)
+enum errc cluster_node_id_of(const char *key_pem, struct node_id *ret_node, struct error *e)
 {
     static const struct node_id nobody;
     uint8_t hash[SHA256_BYTES];
@@ -84,14 +86,18 @@ static enum errc key_settle(struct server *server, struct error *e)
 {
     struct cluster *cluster = server->cluster;
     const char *data = server->options.data;
-    enum errc rc = certificate_file_read(server->env, data, "node.key", &cluster->key_pem, NULL);
+    if (data == NULL) {
+        const enum errc derived = certificate_key_derive(server->options.supervision->key_seed, &cluster->key_pem, e);
+        return derived == ERRC_OK ? cluster_node_id_of(cluster->key_pem, &cluster->identity.node, e) : derived;
+    }
+    enum errc rc = process_file_read(server, "node.key", &cluster->key_pem, NULL);
     if (rc == ERRC_NOT_FOUND) {
         rc = certificate_key_create(&cluster->key_pem, e);
-        rc = rc == ERRC_OK ? certificate_file_write(server->env, data, "node.key", cluster->key_pem, e) : rc;
+        rc = rc == ERRC_OK ? process_file_write(server, "node.key", cluster->key_pem, e) : rc;
     } else if (rc != ERRC_OK) {
         return error_set(e, rc, "'%s/node.key' cannot be read: %s", data, errc_text(rc));
     }
-    return rc == ERRC_OK ? node_id_of(cluster->key_pem, &cluster->identity.node, e) : rc;
+    return rc == ERRC_OK ? cluster_node_id_of(cluster->key_pem, &cluster->identity.node, e) : rc;
 }
 
 /* Where others reach this process, as this start was told; a gateway is not reached. */
@@ -133,7 +139,7 @@ static enum errc text_write(struct server *server, const char *name, struct slic
         return ERRC_OK;
     }
     char *copy = mem_strndup((const char *)text.data, text.len);
-    enum errc rc = certificate_file_write(server->env, server->options.data, name, copy, e);
+    enum errc rc = process_file_write(server, name, copy, e);
     mem_wipe(copy, text.len);
     mem_free(copy);
     return rc;
@@ -150,6 +156,11 @@ static enum errc join_write(struct server *server, const struct cluster_join_rep
         voter->node = reply->voters[i].node;
         (void)snprintf(voter->address, sizeof(voter->address), "%.*s", (int)reply->voters[i].address.len,
                        (const char *)reply->voters[i].address.data);
+    }
+    if (server->options.data == NULL) {
+        server->cluster->certificate_pem = mem_strndup((const char *)reply->certificate.data, reply->certificate.len);
+        server->cluster->ca_pem = mem_strndup((const char *)reply->ca.data, reply->ca.len);
+        return ERRC_OK;
     }
     enum errc rc = text_write(server, "node.pem", reply->certificate, e);
     rc = rc == ERRC_OK ? text_write(server, "ca.pem", reply->ca, e) : rc;
@@ -243,9 +254,8 @@ static enum errc file_need(struct server *server, const char *name, char **ret_t
     if (*ret_text != NULL) {
         return ERRC_OK;
     }
-    enum errc rc = certificate_file_read(server->env, server->options.data, name, ret_text, NULL);
-    return rc == ERRC_OK ? rc
-                         : error_set(e, rc, "'%s/%s' cannot be read: %s", server->options.data, name, errc_text(rc));
+    enum errc rc = process_file_read(server, name, ret_text, e);
+    return rc == ERRC_OK ? rc : error_wrap(e, "'%s/%s' cannot be read", server->options.data, name);
 }
 
 enum errc cluster_files_read(struct server *server, struct error *e)
@@ -293,8 +303,7 @@ static enum errc certificate_settle(struct server *server, struct error *e)
     struct certificate_identity held;
     char *pem = NULL;
     int64_t now_s = (int64_t)(env_wall_ms(server->env) / 1000);
-    bool ended = server->options.command != SERVER_METADATA &&
-                 certificate_file_read(server->env, server->options.data, "node.pem", &pem, NULL) == ERRC_OK &&
+    bool ended = server->options.command != SERVER_METADATA && process_file_read(server, "node.pem", &pem, NULL) == ERRC_OK &&
                  certificate_identity_of(pem, &held, NULL) == ERRC_OK && held.not_after_s <= now_s;
     mem_free(pem);
     if (!ended) {
@@ -349,7 +358,7 @@ static enum errc address_settle(struct server *server, struct error *e)
                : process_identity_write(server->env, server->options.data, identity, e);
 }
 
-enum errc cluster_identity_start(struct server *server, struct error *e)
+static enum errc stored_identity_start(struct server *server, struct error *e)
 {
     struct cluster *cluster = server->cluster;
     struct error why = ERROR_INIT;
@@ -375,7 +384,23 @@ enum errc cluster_identity_start(struct server *server, struct error *e)
     rc = rc == ERRC_OK ? identity_check(server, e) : rc;
     rc = rc == ERRC_OK ? certificate_settle(server, e) : rc;
     rc = rc == ERRC_OK ? cluster_files_read(server, e) : rc;
-    rc = rc == ERRC_OK ? address_settle(server, e) : rc;
+    return rc == ERRC_OK ? address_settle(server, e) : rc;
+}
+
+/* A supervised storage node or gateway joins at every start, so that it depends on none of the disks. */
+static enum errc derived_identity_start(struct server *server, struct error *e)
+{
+    const enum errc rc = join(server, e);
+    return rc == ERRC_OK ? cluster_files_read(server, e) : rc;
+}
+
+enum errc cluster_identity_start(struct server *server, struct error *e)
+{
+    struct cluster *cluster = server->cluster;
+    const enum errc rc = server->options.data != NULL ? stored_identity_start(server, e) : derived_identity_start(server, e);
+    if (rc == ERRC_OK && server->options.supervision != NULL) {
+        cluster_identity_fill(server); /* the machine may have a new name */
+    }
     server->dirs.cluster = cluster->identity.cluster;
     server->node_id = cluster->identity.node;
     return rc;
@@ -394,7 +419,7 @@ enum errc cluster_identity_create(struct server *server, const struct recovery_f
              ? authority_key((struct authority_secret){ secrets->ca_key_pem, &secrets->credentials }, bundle.issuer, &issuer_key, e)
              : rc;
     rc = rc == ERRC_OK ? certificate_key_create(&cluster->key_pem, e) : rc;
-    rc = rc == ERRC_OK ? node_id_of(cluster->key_pem, &cluster->identity.node, e) : rc;
+    rc = rc == ERRC_OK ? cluster_node_id_of(cluster->key_pem, &cluster->identity.node, e) : rc;
     const struct certificate_identity self = cluster_certificate_identity(server, cluster->identity.node, ROLE_METADATA);
     rc = rc == ERRC_OK ? certificate_request_create(cluster->key_pem, self.node, &request, e) : rc;
     rc = rc == ERRC_OK ? certificate_issue(secrets->ca_pem, issuer_key, request, &self, &cluster->certificate_pem, e) : rc;
@@ -403,7 +428,7 @@ enum errc cluster_identity_create(struct server *server, const struct recovery_f
                                      { "node.key", cluster->key_pem },
                                      { "node.pem", cluster->certificate_pem } };
     for (size_t i = 0; rc == ERRC_OK && i < sizeof(files) / sizeof(files[0]); i++) {
-        rc = certificate_file_write(server->env, server->options.data, files[i][0], files[i][1], e);
+        rc = process_file_write(server, files[i][0], files[i][1], e);
     }
     server->node_id = cluster->identity.node;
     certificate_key_free(issuer_key);
@@ -416,7 +441,6 @@ enum errc cluster_identity_create(struct server *server, const struct recovery_f
 static enum errc certificates_make(struct server *server, struct error *e)
 {
     struct cluster *cluster = server->cluster;
-    const char *data = server->options.data;
     int64_t now_s = (int64_t)(env_wall_ms(server->env) / 1000);
     const struct certificate_identity self = cluster_certificate_identity(server, cluster->identity.node, ROLE_METADATA);
     char *request = NULL;
@@ -427,9 +451,9 @@ static enum errc certificates_make(struct server *server, struct error *e)
     rc = rc == ERRC_OK ? certificate_request_create(cluster->key_pem, self.node, &request, e) : rc;
     rc = rc == ERRC_OK ? certificate_issue(cluster->ca_pem, cluster->ca_key_pem, request, &self,
                                            &cluster->certificate_pem, e) : rc;
-    rc = rc == ERRC_OK ? certificate_file_write(server->env, data, "ca.key", cluster->ca_key_pem, e) : rc;
-    rc = rc == ERRC_OK ? certificate_file_write(server->env, data, "ca.pem", cluster->ca_pem, e) : rc;
-    rc = rc == ERRC_OK ? certificate_file_write(server->env, data, "node.pem", cluster->certificate_pem, e) : rc;
+    rc = rc == ERRC_OK ? process_file_write(server, "ca.key", cluster->ca_key_pem, e) : rc;
+    rc = rc == ERRC_OK ? process_file_write(server, "ca.pem", cluster->ca_pem, e) : rc;
+    rc = rc == ERRC_OK ? process_file_write(server, "node.pem", cluster->certificate_pem, e) : rc;
     mem_free(request);
     return rc;
 }
@@ -437,6 +461,9 @@ static enum errc certificates_make(struct server *server, struct error *e)
 static enum errc credentials_make(struct server *server, struct error *e)
 {
     bool given = false;
+    if (server->options.supervision != NULL) {
+        return process_keys_read(server, e);
+    }
     if (server->options.from != NULL) { /* those of the data set stay */
         return process_keys_make(server, e);
     }
@@ -464,7 +491,9 @@ enum errc cluster_init(struct server *server, struct error *e)
     if (rc != ERRC_OK) {
         return rc;
     }
-    if (server->options.from == NULL) {
+    if (server->options.supervision != NULL) {
+        server->dirs.cluster = server->options.supervision->credentials.cluster;
+    } else if (server->options.from == NULL) {
         env_random(server->env, server->dirs.cluster.bytes, ID_BYTES);
     }
     identity->cluster = server->dirs.cluster;

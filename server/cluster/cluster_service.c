@@ -349,6 +349,7 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
     case RPC_CLUSTER_CLOCK:
         rpc_call_finish(call, cluster_clock_answer(server, call));
         return;
+    case RPC_ADMIN_FORWARD:
     case RPC_ADMIN_RELAY:
     case RPC_ADMIN_REQUEST:
         server->cluster->on_admin_request(server, call);

@@ -232,6 +232,8 @@ void stand_in_text(struct server *server, const struct meta_cluster_reply *map, 
             (int)node->name.len, (const char *)node->name.data, (int)disk->path.len, (const char *)disk->path.data);
     } else if (retired_find(server, map, disk)) {
         (void)snprintf(ret_text, STAND_IN_TEXT_BYTES, "a disk that was replaced is in its place: mount the right one");
+    } else if (server->options.supervision != NULL && stand_in_unnamed(server, map, disk)) {
+        (void)snprintf(ret_text, STAND_IN_TEXT_BYTES, "its machine runs without it: is the disk mounted, and on the command line?");
     } else if (stand_in_unnamed(server, map, disk)) {
         (void)snprintf(ret_text, STAND_IN_TEXT_BYTES, "its node runs without it: is the directory in the node's configuration? "
                        "The node's log says more");

@@ -22,7 +22,8 @@ static uint64_t given_or(uint64_t given, uint64_t share, uint64_t least, uint64_
 
 struct kv_options metadata_sizing(const struct server_options *options, struct host_resources host)
 {
-    const uint64_t memory_bytes = host.memory_bytes / (options->command == SERVER_ALL ? SERVER_MEMORY_SHARE : VOTER_MEMORY_SHARE);
+    const bool shares_machine = options->command == SERVER_ALL || options->supervision != NULL;
+    const uint64_t memory_bytes = host.memory_bytes / (shares_machine ? SERVER_MEMORY_SHARE : VOTER_MEMORY_SHARE);
     return (struct kv_options){
         .cache_bytes = (size_t)given_or(options->metadata_cache_bytes, memory_bytes, CACHE_BYTES_MIN, SIZE_MAX),
         .open_files = (unsigned)given_or(options->metadata_open_files, host.open_files / OPEN_FILES_SHARE, OPEN_FILES_MIN, OPEN_FILES_MAX),

@@ -65,10 +65,10 @@ void removed_gateways_load(struct server *server)
     struct env *env = server->env;
     struct error e = ERROR_INIT;
     struct env_file *file = NULL;
-    char *path = mem_format("%s/" FILE_NAME, server->options.data);
+    char *path = server->options.data != NULL ? mem_format("%s/" FILE_NAME, server->options.data) : NULL;
     uint8_t *ids = mem_alloc(REMOVED_GATEWAYS_BYTES_MAX);
     size_t len = 0;
-    enum errc rc = env->vt->open(env, path, ENV_OPEN_READ, &file, &e);
+    enum errc rc = path != NULL ? env->vt->open(env, path, ENV_OPEN_READ, &file, &e) : ERRC_NOT_FOUND;
     if (rc == ERRC_OK) {
         rc = env->vt->pread(env, file, ids, REMOVED_GATEWAYS_BYTES_MAX, 0, &len, &e);
         env->vt->close(env, file);
@@ -114,7 +114,7 @@ void removed_gateways_learn(struct server *server, struct slice ids)
     (void)pthread_mutex_lock(&cluster->guard);
     if (ids.len > 0 && removed->is_loaded && !cluster->port_ended) {
         removed->heard_sum = crc32c(ids.data, ids.len);
-        if (gateways_bar(cluster, ids) && !removed->is_save_posted && !cluster->jobs_ended) {
+        if (gateways_bar(cluster, ids) && server->options.data != NULL && !removed->is_save_posted && !cluster->jobs_ended) {
             removed->is_save_posted = true;
             removed->save_task.run = on_save;
             executor_post(server->admin_jobs, &removed->save_task);

@@ -154,7 +154,7 @@ static void identity_save(struct task *task)
     *copy = cluster->identity;
     cluster->links.posted = false;
     (void)pthread_mutex_unlock(&cluster->guard);
-    if (process_identity_write(server->env, server->options.data, copy, &e) != ERRC_OK) {
+    if (server->options.data != NULL && process_identity_write(server->env, server->options.data, copy, &e) != ERRC_OK) {
         LOG_WARN(log_event("voters_not_noted"), log_error_of(&e)); /* until they change again, or the next start */
     }
     mem_free(copy);

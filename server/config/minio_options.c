@@ -1,6 +1,7 @@
 #include "server/config/minio_options.h"
 
 #include "common/base/assert.h"
+#include "common/base/extent.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/config/dir_pattern.h"
@@ -237,10 +238,16 @@ static enum errc parity_take(struct server_options *options, const char *name, c
 {
     char *end = NULL;
     char code[CODE_TEXT_BYTES];
-    unsigned drives = options->dir_count < SET_DRIVES_MAX ? options->dir_count : SET_DRIVES_MAX;
+    const bool is_machine = options->cluster != NULL || options->minio.names_cluster;
+    unsigned drives = options->dir_count < SET_DRIVES_MAX && !is_machine ? options->dir_count : SET_DRIVES_MAX;
     unsigned long parity = strncasecmp(value, "EC:", 3) == 0 ? strtoul(value + 3, &end, 10) : 0;
     if (end == NULL || end == value + 3 || *end != '\0' || parity >= drives) {
         return error_set(e, ERRC_INVALID, "%s: '%s' is not EC:M with an M below the number of directories", name, value);
+    }
+    if (is_machine && !options->has_erasure) {
+        options->minio.has_parity = true;
+        options->minio.parity = (uint8_t)parity;
+        return parity <= CODE_M_MAX ? ERRC_OK : error_set(e, ERRC_INVALID, "%s: '%s' is above the limit of EC:%d", name, value, CODE_M_MAX);
     }
     (void)snprintf(code, sizeof(code), "%lu+%lu", drives - parity, parity);
     return value_take(options, "erasure", name, code, e);
@@ -451,8 +458,7 @@ static enum errc dirs_take(struct server_options *options, struct error *e)
     for (unsigned i = 0; rc == ERRC_OK && i < options->dir_count; i++) {
         if (is_url(options->dirs[i])) {
             options->minio.names_cluster = true;
-            return error_set(e, ERRC_INVALID, "'%s' is a URL of a distributed MinIO: a Cairn cluster runs a process for each role instead",
-                             options->dirs[i]);
+            return ERRC_OK; /* machine_options.c reads them */
         }
     }
     return rc == ERRC_OK ? dirs_expand(options, e) : rc;
@@ -501,10 +507,10 @@ static enum errc defaults_take(struct server_options *options, struct error *e)
     enum errc rc = ERRC_OK;
     const struct minio_options *minio = &options->minio;
     bool is_minios = environment_keys_are_minios() || minio->address != NULL || minio->console_address != NULL || minio->certs_dir != NULL;
-    if (!is_minios) {
+    if (!is_minios && !minio->names_cluster) {
         return rc;
     }
-    if (!is_given(options, "s3-listen")) {
+    if (!is_given(options, "s3-listen") && options->cluster == NULL && !minio->names_cluster) {
         rc = value_take(options, "s3-listen", "--address", LISTEN_EVERYWHERE, e);
         LOG_INFO(log_event("listens_everywhere"),
                  log_text("note", "S3 listens on all interfaces, as in MinIO; use --s3-listen 127.0.0.1:9000 for local access only"));

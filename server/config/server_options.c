@@ -4,6 +4,8 @@
 #include "common/base/mem.h"
 #include "gateway/s3/s3_known_names.h"
 #include "server/config/default_things.h"
+#include "server/config/machine_list.h"
+#include "server/config/machine_options.h"
 #include "server/config/medium_option.h"
 #include "server/config/minio_options.h"
 #include "server/config/option_kinds.h"
@@ -296,6 +298,7 @@ static enum errc options_read(int argc, char **argv, struct server_options *opti
         rc = urls_check(options, e);
     }
     rc = rc == ERRC_OK ? minio_options_apply(options, e) : rc;
+    rc = rc == ERRC_OK ? machine_options_apply(options, e) : rc;
     rc = rc == ERRC_OK ? options_check(options, e) : rc;
     rc = rc == ERRC_OK ? defaults_check(options, e) : rc;
     if (rc == ERRC_OK && options->token_file != NULL) {
@@ -343,6 +346,8 @@ enum errc server_options_keep(struct server_options *options, char *text, struct
 void server_options_close(struct server_options *options)
 {
     option_file_close(&options->file);
+    machine_list_destroy(options->machines);
+    options->machines = NULL;
     for (unsigned i = 0; i < options->text_count; i++) {
         mem_free(options->texts[i]);
     }

@@ -41,11 +41,21 @@ struct minio_options {
     bool chose_console_listen;                         /* then an address that is in use does not stop the start */
     bool quiet;                                        /* no banner but for keys that were made, and no log below warnings */
     bool metrics_are_public;                           /* of /minio/v2/metrics/cluster */
-    bool names_cluster;                                /* a DIR is a URL: the start is refused, and minio_cluster_print() has more to say */
+    bool names_cluster;                                /* the DIRs are URLs */
+    bool has_parity;                                   /* EC:M of a cluster, whose disks are counted later */
+    uint8_t parity;
 };
+
+struct machine_list;
+struct supervision;
 
 struct server_options {
     enum server_command command;
+    /* of `cairn server` as a machine of a cluster */
+    const char *cluster, *metadata_dir; /* NULL: not given */
+    bool inits_cluster;
+    struct machine_list *machines;   /* owned; NULL: it is a single server */
+    struct supervision *supervision; /* set in the machine's role processes */
     /* of the roles of a cluster */
     const char *data;                /* folder of identity, certificate and key */
     struct server_address listen;    /* where other processes reach this one; port 0: not given */

@@ -15,7 +15,7 @@
 #define LOCK_NAME "lock"
 
 /* An absolute path also for a DIR that is not there yet: its parent must be. */
-static char *path_resolve(const char *path)
+char *data_dir_path_resolve(const char *path)
 {
     char *real = realpath(path, NULL);
     if (real != NULL) {
@@ -98,7 +98,7 @@ static enum errc dir_inspect_unformatted(struct env *env, struct data_dir *dir, 
     return ERRC_OK;
 }
 
-static enum errc dir_inspect(struct env *env, struct data_dir *dir, struct error *e)
+enum errc data_dir_inspect(struct env *env, struct data_dir *dir, struct error *e)
 {
     struct env_stat stat;
     struct error why = ERROR_INIT;
@@ -219,14 +219,14 @@ enum errc data_dirs_open(struct env *env, const char *const *paths, unsigned cou
     enum errc rc = ERRC_OK;
     for (unsigned i = 0; i < count && rc == ERRC_OK; i++) {
         struct data_dir *dir = &dirs->dirs[i];
-        dir->path = path_resolve(paths[i]);
+        dir->path = data_dir_path_resolve(paths[i]);
         dirs->count = i + 1;
         if (dir->path == NULL) {
             dir->path = mem_strdup(paths[i]);
             rc = error_set(e, ERRC_NOT_FOUND, "'%s': its parent directory does not exist", paths[i]);
             break;
         }
-        rc = dir_inspect(env, dir, e);
+        rc = data_dir_inspect(env, dir, e);
         if (rc == ERRC_OK) {
             rc = dirs_check_duplicate(dirs, i, e);
         }
@@ -246,13 +246,13 @@ enum errc data_dirs_open_held(struct env *env, const char *path, struct env_file
 {
     struct data_dirs *dirs = ret_dirs;
     *dirs = (struct data_dirs){ .env = env, .count = 1 };
-    dirs->dirs[0].path = path_resolve(path);
+    dirs->dirs[0].path = data_dir_path_resolve(path);
     dirs->dirs[0].lock = held;
     if (dirs->dirs[0].path == NULL) {
         dirs->dirs[0].path = mem_strdup(path);
         return error_set(e, ERRC_NOT_FOUND, "'%s': its parent directory does not exist", path);
     }
-    enum errc rc = dir_inspect(env, &dirs->dirs[0], e);
+    enum errc rc = data_dir_inspect(env, &dirs->dirs[0], e);
     return rc == ERRC_OK ? dirs_lock(dirs, e) : rc;
 }
 

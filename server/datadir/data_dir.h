@@ -60,6 +60,10 @@ MUST_CHECK enum errc data_dirs_open(struct env *env, const char *const *paths, u
 /* For one DIR that this process may have locked already: `held` moves into *ret_dirs (then it is closed with it). */
 MUST_CHECK enum errc data_dirs_open_held(struct env *env, const char *path, struct env_file *held,
                                          struct data_dirs *ret_dirs, struct error *e);
+/* Gives the absolute path without links. NULL: not even its parent exists. */
+char *data_dir_path_resolve(const char *path);
+/* Classifies dir->path without locking it or writing to it. */
+MUST_CHECK enum errc data_dir_inspect(struct env *env, struct data_dir *dir, struct error *e);
 /* Creates (if absent) and empties an EMPTY DIR of what an unfinished first start left, and locks it. */
 MUST_CHECK enum errc data_dir_prepare(struct env *env, struct data_dir *dir, struct error *e);
 /* Writes the superblock: from here on the DIR is KNOWN. */

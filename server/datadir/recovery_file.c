@@ -64,6 +64,13 @@ static bool authority_is_whole(const struct recovery_file *file)
            authority_bundle_is_genuine(file->ca_pem, (struct authority_secret){ file->ca_key_pem, &file->credentials });
 }
 
+enum errc recovery_file_authority_set(struct recovery_file *file, const char *ca_pem, const char *ca_key_pem, struct error *e)
+{
+    const bool fits = snprintf(file->ca_pem, RECOVERY_PEM_BYTES_MAX, "%s", ca_pem) < RECOVERY_PEM_BYTES_MAX &&
+                      snprintf(file->ca_key_pem, RECOVERY_PEM_BYTES_MAX, "%s", ca_key_pem) < RECOVERY_PEM_BYTES_MAX;
+    return fits && authority_is_whole(file) ? ERRC_OK : error_set(e, ERRC_INVALID, "this voter's ca.pem does not match ca.key");
+}
+
 enum errc recovery_file_authority_read(struct env *env, const char *data, struct recovery_file *file, struct error *e)
 {
     enum errc rc = pem_read(env, data, "ca.key", file->ca_key_pem, e);

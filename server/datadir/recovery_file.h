@@ -32,5 +32,7 @@ MUST_CHECK enum errc recovery_file_read(struct env *env, const char *path, struc
 /* The admin port may have no TLS, so the file travels encrypted under the root secret key. Gives hexadecimal digits. */
 char *recovery_file_wrap(struct env *env, const struct recovery_file *in);
 MUST_CHECK enum errc recovery_file_unwrap(const char *hex, const char *secret_key, struct recovery_file *ret, struct error *e);
+/* Like recovery_file_authority_read(), from texts. */
+MUST_CHECK enum errc recovery_file_authority_set(struct recovery_file *file, const char *ca_pem, const char *ca_key_pem, struct error *e);
 
 #endif

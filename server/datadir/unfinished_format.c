@@ -6,6 +6,7 @@
 
 #include "common/base/mem.h"
 #include "secrets/sealed_credentials.h"
+#include "server/datadir/machine_file.h"
 #include "storage-node/superblock.h"
 
 #include <dirent.h>
@@ -17,6 +18,7 @@
 
 #define CREDENTIALS_HEAD "# Root credentials of this Cairn data set"
 #define SUPERBLOCK_HEAD "CAIRNDSK"
+_Static_assert(sizeof(MACHINE_FILE_HEAD) <= sizeof(CREDENTIALS_HEAD), "begins_like() has room for it");
 #define DEPTH_MAX 8 /* of what is removed; the metadata service makes three levels */
 
 /* Names of the folder `name` below `parent`; it must not be a link. NULL: errno. Gives. */
@@ -110,6 +112,9 @@ static bool is_ours(struct env *env, int folder, const char *dir, const char *na
     if (strcmp(name, "credentials") == 0) {
         return credentials_are_ours(env, folder, dir);
     }
+    if (strcmp(name, MACHINE_FILE_NAME) == 0 || strcmp(name, MACHINE_FILE_NAME ".new") == 0) {
+        return begins_like(folder, name, MACHINE_FILE_HEAD);
+    }
     if (strcmp(name, "metadata") == 0) {
         return credentials_are_ours(env, folder, dir) && metadata_is_ours(folder);
     }
@@ -182,6 +187,11 @@ static enum errc tree_remove(int parent, const char *name, unsigned depth, struc
         rc = error_set_sys(e, errno, "cannot remove '%s'", name);
     }
     return rc;
+}
+
+enum errc folder_tree_remove(const char *path, struct error *e)
+{
+    return access(path, F_OK) != 0 && errno == ENOENT ? ERRC_OK : tree_remove(AT_FDCWD, path, DEPTH_MAX, e);
 }
 
 /* Credentials go last: what else is there is known by them. */

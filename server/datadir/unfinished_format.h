@@ -20,5 +20,7 @@ MUST_CHECK enum errc unfinished_format_look(struct env *env, const char *dir, st
 /* Looks again and removes what is ours, the lock and lost+found excepted. INVALID, and nothing was removed: something else
  * is there. */
 MUST_CHECK enum errc unfinished_format_remove(struct env *env, const char *dir, struct error *e);
+/* Removes a folder of Cairn's own with its contents, if it exists. Links are not followed. */
+MUST_CHECK enum errc folder_tree_remove(const char *path, struct error *e);
 
 #endif

@@ -125,6 +125,9 @@ unsigned minio_service(struct minio_request *request, json_t **ret_json)
     if (strcmp(action, "restart") != 0) {
         return server_fail(&request->e, 501, "only a restart is supported: stop 'cairn server' with your service manager");
     }
+    if (request->server->options.supervision != NULL) {
+        return server_fail(&request->e, 501, "restart one machine at a time, each after 'cairn machine ok-to-stop NAME'");
+    }
     if (request->server->cluster != NULL) {
         return server_fail(&request->e, 501, "restart a cluster process by process, for example with 'systemctl restart cairn-gateway'");
     }

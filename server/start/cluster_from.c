@@ -26,6 +26,7 @@
 #include "secrets/text_file.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/keys/dir_keys.h"
+#include "server/datadir/machine_file.h"
 #include "server/start/server_steps.h"
 #include "service/wait.h"
 
@@ -49,8 +50,22 @@ static bool is_there(struct env *env, const char *dir, const char *name)
     return there;
 }
 
+static bool any_has(struct env *env, const struct data_dirs *dirs, const char *name)
+{
+    for (unsigned i = 0; i < dirs->count; i++) {
+        if (is_there(env, dirs->dirs[i].path, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum errc cluster_from_refuse(struct env *env, const struct data_dirs *dirs, struct error *e)
 {
+    if (any_has(env, dirs, MACHINE_FILE_NAME) && (any_has(env, dirs, MOVED_NAME) || !any_has(env, dirs, "metadata"))) {
+        return error_set(e, ERRC_INVALID, "'%s' belongs to a machine of a cluster: add --cluster with the names of the machines",
+                         dirs->dirs[0].path);
+    }
     for (unsigned i = 0; i < dirs->count; i++) {
         const struct data_dir *dir = &dirs->dirs[i];
         if (dir->kind == DATA_DIR_KNOWN && is_there(env, dir->path, MOVED_NAME)) {
@@ -135,15 +150,6 @@ static enum errc moved_settle(struct server *server, bool done, struct error *e)
     return rc;
 }
 
-static bool moved_any(struct server *server)
-{
-    bool any = false;
-    for (unsigned i = 0; i < server->dirs.count; i++) {
-        any = any || is_there(server->env, server->dirs.dirs[i].path, MOVED_NAME);
-    }
-    return any;
-}
-
 /* ---- the server's data set ---- */
 
 enum errc cluster_from_look(struct server *server, struct error *e)
@@ -169,7 +175,7 @@ enum errc cluster_from_look(struct server *server, struct error *e)
                            dir->kind == DATA_DIR_UNREADABLE ? ": " : "", dir->kind == DATA_DIR_UNREADABLE ? dir->problem.text : "");
         }
     }
-    return rc == ERRC_OK ? dir_keys_open(server, e) : rc;
+    return rc == ERRC_OK && options->supervision == NULL ? dir_keys_open(server, e) : rc;
 }
 
 static enum errc source_open(struct server *server, struct voter **ret_voter, struct error *e)
@@ -294,7 +300,7 @@ static enum errc metadata_move(struct server *server, struct error *e)
 
 enum errc cluster_from_move(struct server *server, struct error *e)
 {
-    bool done = is_there(server->env, server->options.data, "metadata/state") && moved_any(server);
+    bool done = is_there(server->env, server->options.data, "metadata/state") && any_has(server->env, &server->dirs, MOVED_NAME);
     enum errc rc = moved_settle(server, done, e);
     rc = rc == ERRC_OK && !done ? metadata_move(server, e) : rc;
     return rc == ERRC_OK ? process_identity_write(server->env, server->options.data, &server->cluster->identity, e) : rc;

@@ -292,9 +292,13 @@ static enum errc step_disks(struct server *server, struct error *e)
         return rc;
     }
     if (server->dirs.known_count > 0 && !cluster_id_equal(server->dirs.cluster, cluster)) {
-        return error_set(e, ERRC_EXISTS, "the directories belong to another cluster than '%s'", options->data);
+        return error_set(e, ERRC_EXISTS, "the directories belong to another cluster than '%s'",
+                         options->data != NULL ? options->data : options->name);
     }
     server->dirs.cluster = cluster;
+    if (options->supervision != NULL) {
+        return ERRC_OK; /* the supervisor formats directories, because it can tell a new disk from a missing mount */
+    }
     for (unsigned i = 0; i < server->dirs.count && rc == ERRC_OK; i++) {
         struct data_dir *dir = &server->dirs.dirs[i];
         if (dir->kind == DATA_DIR_EMPTY || dir->kind == DATA_DIR_ABSENT) {
@@ -395,6 +399,9 @@ const server_step *cluster_steps(enum server_command command)
 void cluster_banner_print(const struct server *server)
 {
     const struct process_identity *identity = &server->cluster->identity;
+    if (server->options.supervision != NULL) {
+        return; /* the supervisor prints one for the machine */
+    }
     if (server->options.command == SERVER_METADATA_RECOVER) {
         cluster_recover_print(server);
     } else if (server->options.command == SERVER_METADATA_REBUILD) {

@@ -1,8 +1,9 @@
 #include "server/start/server_command.h"
 
+#include "common/io/log.h"
 #include "server/config/environment.h"
-#include "server/config/minio_cluster.h"
 #include "server/config/server_options.h"
+#include "server/config/supervision.h"
 #include "server/datadir/dir_owner.h"
 #include "server/server.h"
 #include "server/start/server_lifecycle.h"
@@ -100,6 +101,9 @@ static int serve(const struct server_options *options)
     }
     if ((options->command & SERVER_ONCE) == 0) {
         service_notify("READY=1");
+        if (options->supervision != NULL) {
+            atomic_store(&options->supervision->is_ready, true);
+        }
         again = signals_serve(server, &set, certificate) == SERVER_AGAIN_SIGNAL;
         service_notify(again ? "RELOADING=1" : "STOPPING=1"); /* after the second one systemd would wait for the end only */
     }
@@ -107,29 +111,44 @@ static int serve(const struct server_options *options)
     stop_watch_begin(&stop, STOP_WATCH_MS);
     rc = server_stop(server, &stop);
     stop_watch_end(&stop);
-    return rc != ERRC_OK ? EXIT_FAILED : again ? SERVER_AGAIN : 0;
+    return rc != ERRC_OK ? EXIT_FAILED : again && options->supervision == NULL ? SERVER_AGAIN : 0;
 }
 
-static int command_run(enum server_command command, int argc, char **argv)
+/* A role process does not repeat its supervisor's warnings about the options. */
+static enum errc options_read(enum server_command command, int argc, char **argv, struct server_options *ret_options, struct error *e)
 {
-    struct server_options options;
+    struct supervision *supervision = NULL;
+    if (command == SERVER_ALL && supervision_inherit(&supervision, e) != ERRC_OK) {
+        return e->code;
+    }
+    if (supervision == NULL) {
+        return server_options_parse(command, argc, argv, ret_options, e);
+    }
+    log_set_level(LOG_LEVEL_ERROR);
+    const enum errc rc = server_options_parse(command, argc, argv, ret_options, e);
+    log_set_level(ret_options->minio.quiet ? LOG_LEVEL_WARN : LOG_LEVEL_INFO);
+    log_set_process(server_command_name(supervision->command));
+    supervision_apply(supervision, ret_options);
+    return rc;
+}
+
+static int command_run(enum server_command command, int argc, char **argv, server_supervise *supervise)
+{
+    struct server_options options = { .command = command };
     struct error e = ERROR_INIT;
     const char *name = server_command_name(command);
     int status = 0;
-    if (environment_load(&e) != ERRC_OK) {
+    if (getenv(SUPERVISION_VARIABLE) == NULL && environment_load(&e) != ERRC_OK) {
         (void)fprintf(stderr, "cairn %s: %s\n", name, e.text);
         return EXIT_USAGE;
     }
-    if (server_options_parse(command, argc, argv, &options, &e) != ERRC_OK) {
-        (void)fprintf(stderr, "cairn %s: %s\n", name, e.text);
-        if (options.minio.names_cluster) {
-            minio_cluster_print(&options, stderr);
-        } else {
-            (void)fprintf(stderr, "Try 'cairn %s --help'.\n", name);
-        }
+    if (options_read(command, argc, argv, &options, &e) != ERRC_OK) {
+        (void)fprintf(stderr, "cairn %s: %s\nTry 'cairn %s --help'.\n", name, e.text, name);
         status = EXIT_USAGE;
     } else if (options.help) {
         server_options_help(command);
+    } else if (options.command == SERVER_ALL && options.machines != NULL) {
+        status = supervise(&options, argc, argv);
     } else {
         status = serve(&options);
     }
@@ -137,33 +156,33 @@ static int command_run(enum server_command command, int argc, char **argv)
     return status;
 }
 
-int server_run(int argc, char **argv)
+int server_command_run(int argc, char **argv, server_supervise *supervise)
 {
-    return command_run(SERVER_ALL, argc, argv);
+    return command_run(SERVER_ALL, argc, argv, supervise);
 }
 
 int metadata_run(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "recover") == 0) {
-        return command_run(SERVER_METADATA_RECOVER, argc - 1, argv + 1);
+        return command_run(SERVER_METADATA_RECOVER, argc - 1, argv + 1, NULL);
     }
     if (argc > 1 && strcmp(argv[1], "rebuild") == 0) {
-        return command_run(SERVER_METADATA_REBUILD, argc - 1, argv + 1);
+        return command_run(SERVER_METADATA_REBUILD, argc - 1, argv + 1, NULL);
     }
-    return command_run(SERVER_METADATA, argc, argv);
+    return command_run(SERVER_METADATA, argc, argv, NULL);
 }
 
 int storage_node_run(int argc, char **argv)
 {
-    return command_run(SERVER_STORAGE_NODE, argc, argv);
+    return command_run(SERVER_STORAGE_NODE, argc, argv, NULL);
 }
 
 int gateway_run(int argc, char **argv)
 {
-    return command_run(SERVER_GATEWAY, argc, argv);
+    return command_run(SERVER_GATEWAY, argc, argv, NULL);
 }
 
 int cluster_run(int argc, char **argv)
 {
-    return command_run(SERVER_CLUSTER_INIT, argc - 1, argv + 1);
+    return command_run(SERVER_CLUSTER_INIT, argc - 1, argv + 1, NULL);
 }

@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "common/io/certificate.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/cluster/admin_node.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 
@@ -16,7 +17,7 @@ static json_t *text_json(struct slice text)
     return json_stringn((const char *)text.data, text.len);
 }
 
-static json_t *node_json(struct server *server, const struct meta_node *node)
+json_t *admin_node_json(struct server *server, const struct meta_node *node)
 {
     static const char *const states[] = { "unknown", "in", "draining", "maintenance", "removed" };
     char id[ID_HEX_BYTES];
@@ -52,7 +53,7 @@ unsigned admin_nodes(const struct admin_query *query, json_t **ret_json, struct 
     *ret_json = json;
     enum errc rc = meta_call_map(&server->context, &call, e);
     for (uint32_t i = 0; rc == ERRC_OK && i < call.op.cluster.node_count; i++) {
-        (void)json_array_append_new(nodes, node_json(server, &call.op.cluster.nodes[i]));
+        (void)json_array_append_new(nodes, admin_node_json(server, &call.op.cluster.nodes[i]));
     }
     return rc == ERRC_OK ? 200 : 503;
 }

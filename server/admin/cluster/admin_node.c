@@ -4,10 +4,12 @@
  * The state stands in the map, so that it outlives this voter. Placement takes no disk of a node that drains, and the walk of
  * repair (upkeep/repair_walk.h) copies its shards to others; how many are left is counted from the records.
  */
+#include "server/admin/cluster/admin_node.h"
 #include "common/base/mem.h"
 #include "gateway/data/cluster_map_durability.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster/disk_holdings.h"
+#include "server/admin/cluster/machine_view.h"
 #include "server/admin/cluster/move_forecast.h"
 #include "server/admin/cluster/node_find.h"
 #include "server/cluster/class_codes.h"
@@ -29,6 +31,16 @@ static unsigned disks_of(const struct meta_cluster_reply *map, struct node_id no
     return count;
 }
 
+enum errc admin_node_holdings(struct server *server, const struct meta_cluster_reply *map, struct node_id node, struct disk_holdings *ret,
+                              struct error *e)
+{
+    DISK_IDS(disks, map->disk_count);
+    *ret = (struct disk_holdings){ .map = map, .disks = disks, .disk_count = disks_of(map, node, disks) };
+    const enum errc rc = disk_holdings_count(server, ret, e);
+    ret->disks = NULL;
+    return rc;
+}
+
 static const char *const states[] = { [META_NODE_IN] = "in", [META_NODE_DRAINING] = "draining",
                                       [META_NODE_MAINTENANCE] = "maintenance", [META_NODE_REMOVED_FOR_EVER] = "removed" };
 
@@ -45,7 +57,8 @@ static uint8_t state_of(const char *text)
 /* ---- rules ---- */
 
 /* Writes that must survive a machine need two of them, unless the cluster has only two. */
-static unsigned writes_continue(struct server *server, const struct meta_cluster_reply *map, const struct meta_node *node, struct error *e)
+unsigned admin_node_writes_continue(struct server *server, const struct meta_cluster_reply *map, const struct meta_node *node,
+                                    struct error *e)
 {
     struct code_set codes;
     if (machine_count_of(server, map, MEDIUM_ANY, NULL).in_layout <= 2) {
@@ -89,7 +102,7 @@ static unsigned change_check(struct server *server, const struct disk_holdings *
         return 409;
     }
     if (state == META_NODE_MAINTENANCE) {
-        return writes_continue(server, held->map, node, e);
+        return admin_node_writes_continue(server, held->map, node, e);
     }
     return state == META_NODE_DRAINING ? places_suffice(server, held, e) : 200;
 }
@@ -139,8 +152,11 @@ static unsigned change(const struct admin_query *query, const struct meta_cluste
     }
     enum errc rc = ERRC_OK;
     if (!dry_run) {
-        rc = state == META_NODE_REMOVED_FOR_EVER ? disks_retire(server, map, node->id, e) : ERRC_OK;
+        rc = state == META_NODE_REMOVED_FOR_EVER ? disks_retire(server, map, node->id, e) : machine_intent_set(server, node->id, NULL, e);
         rc = rc == ERRC_OK ? state_put(server, node, state, e) : rc;
+        if (rc == ERRC_OK && state == META_NODE_REMOVED_FOR_EVER) { /* only now, so that an interrupted removal continues */
+            rc = machine_intent_set(server, node->id, NULL, e);
+        }
         cluster_topology_changed(server);
     }
     if (rc != ERRC_OK) {

@@ -77,13 +77,14 @@ static void offline_advise(const struct advice *advice, json_t *list, const json
     }
     json_object_foreach(by_node, node, disks)
     {
-        if (json_array_size(disks) > 1) {
+        if (json_array_size(disks) > 1 && !status_machine_is_down(advice, node)) {
             offline_node_advise(list, disks);
         }
     }
     for (size_t i = 0; i < json_array_size(offline); i++) {
         const json_t *disk = json_array_get(offline, i);
-        if (json_array_size(json_object_get(by_node, text_of(disk, "node"))) <= 1) {
+        if (json_array_size(json_object_get(by_node, text_of(disk, "node"))) <= 1 &&
+            !status_machine_is_down(advice, text_of(disk, "node"))) {
             offline_disk_advise(advice, list, disk);
         }
     }
@@ -379,6 +380,7 @@ void status_advice_add(json_t *status)
     status_scheme_advise(status, advice.problems);
     service_advise(&advice);
     status_advice_links(&advice);
+    status_advice_machines(&advice);
     redundancy_advise(&advice);
     placement_advise(&advice);
     status_advice_tolerance(&advice);

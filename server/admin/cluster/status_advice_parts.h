@@ -37,6 +37,9 @@ __attribute__((format(printf, 4, 5))) static inline void advise(json_t *list, co
     (void)json_array_append_new(list, json_pack("{s:s,s:o,s:s}", "id", id, "text", text, "command", command));
 }
 
+/* status_advice_machines.c. The disks of a machine that is down need no advice of their own. */
+void status_advice_machines(const struct advice *advice);
+bool status_machine_is_down(const struct advice *advice, const char *name);
 /* status_advice_links.c */
 void status_advice_links(const struct advice *advice);
 /* status_advice_tolerance.c. It comes after all problems with disks, voters and links. */

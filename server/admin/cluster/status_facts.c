@@ -1,5 +1,6 @@
 #include "server/admin/cluster/status_facts.h"
 
+#include "server/admin/cluster/machine_view.h"
 #include "server/admin/cluster/status_scheme.h"
 #include "server/admin/security/admin_recovery.h"
 #include "server/cluster/class_codes.h"
@@ -190,6 +191,22 @@ static unsigned overdue_scrub_count(const struct disk_reports *heard)
     return count;
 }
 
+static json_t *machines_json(struct server *server, const struct meta_cluster_reply *map)
+{
+    struct error e = ERROR_INIT;
+    json_auto_t *view = machine_view_make(server, map, &e);
+    json_t *rows = json_array();
+    FOR_EACH_IN (machine, view, "machines") {
+        const json_t *storage = machine_process(machine, "storage-node");
+        if (storage != NULL) {
+            (void)json_array_append_new(rows, json_pack("{s:s,s:s,s:b,s:O*}", "name", member_text(machine, "name"), "state",
+                                                        member_text(machine, "state"), "serves_s3", machine_role_runs(machine, "gateway"),
+                                                        "shards", json_object_get(storage, "shards")));
+        }
+    }
+    return rows;
+}
+
 void status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *heard, json_t *status)
 {
     struct upkeep_setting upkeep;
@@ -203,6 +220,9 @@ void status_facts_add(struct server *server, const struct meta_cluster_reply *ma
     (void)json_object_set_new(status, "recovery_file_exported", json_boolean(admin_recovery_is_exported(server)));
     if (server->cluster == NULL) {
         return;
+    }
+    if (server->options.supervision != NULL) {
+        (void)json_object_set_new(status, "machines", machines_json(server, map));
     }
     json_number_set(status, "gateways_running", cluster_running_count(server, ROLE_GATEWAY));
     json_number_set(status, "nodes_running", cluster_running_count(server, ROLE_STORAGE_NODE));

@@ -72,6 +72,9 @@ static json_t *search_answer(struct server *server, const struct survey_question
     if (server->options.audit_file == NULL) {
         return json_object();
     }
+    if (server->options.supervision != NULL && server->voter != NULL) {
+        return json_pack("{s:[{}]}", "marks"); /* the machine's gateway searches the same file */
+    }
     (void)json_unpack(question->position, "[II]", &inode, &offset); /* without one, the search begins */
     struct search search = { .scan = { .found = on_found, .inode = (uint64_t)inode, .offset = (uint64_t)offset },
                              .limit = limit_of(question->params),

@@ -6,10 +6,13 @@
 #include "server/cluster/keys/key_keeper.h"
 #include "server/cluster/keys/process_keys.h"
 #include "server/cluster/keys/voter_shares.h"
+#include "server/config/supervision.h"
 #include "server/server.h"
 
 #include <string.h>
 
+#define ROTATION_POLL_MS 200
+#define ROTATION_POLLS   75
 #define OFFER "use --master-key-file with a key file or a key service"
 
 /* A voter's own file says most; of shares, which only the leader has seen all of, its own one. */
@@ -55,8 +58,19 @@ static const char *advice_of(struct server *server, const struct key_standing *s
     return "a directory or voter is offline or not writable: keep the former key files until it is back or replaced";
 }
 
+static json_t *supervised_json(struct supervision *supervision)
+{
+    char text[SUPERVISION_TEXT_BYTES];
+    supervision_text_read(&supervision->master_key, text);
+    json_t *json = json_loads(text, 0, NULL);
+    return json != NULL ? json : json_object();
+}
+
 json_t *admin_master_key_json(struct server *server)
 {
+    if (server->options.supervision != NULL) {
+        return supervised_json(server->options.supervision);
+    }
     struct key_standing standing = server->keeper->standing;
     char id[MASTER_KEY_ID_TEXT_BYTES];
     if (server->cluster != NULL) {
@@ -90,10 +104,42 @@ static unsigned ended(struct server *server, enum errc rc, json_t **ret_json)
     return rc == ERRC_OK ? 200 : rc == ERRC_CONFLICT ? 409 : 503;
 }
 
+struct rotation_wait {
+    unsigned number, polls;
+};
+
+/* The supervisor keeps the keys, so the voter asks it and waits. */
+static unsigned supervised_rotate(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct supervision *supervision = query->server->options.supervision;
+    struct rotation_wait *wait = query->wait->state;
+    *ret_json = supervised_json(supervision);
+    if (json_is_string(json_object_get(*ret_json, "file"))) {
+        return server_fail(e, 409,
+                           "each machine has a master key of its own: restart them in turn with --master-key-file NEW "
+                           "--old-master-key-file OLD. With a key service, every restart makes a new key");
+    }
+    if (wait == NULL) {
+        wait = query->wait->state = mem_zalloc(sizeof(*wait));
+        wait->number = atomic_fetch_add(&supervision->rotations_asked, 1) + 1;
+    }
+    if (atomic_load(&supervision->rotations_done) >= wait->number) {
+        json_decref(*ret_json);
+        return ended(query->server, ERRC_OK, ret_json);
+    }
+    if (++wait->polls < ROTATION_POLLS) {
+        admin_repeat(query->wait, ROTATION_POLL_MS);
+    }
+    return server_fail(e, 409, "new key shares need every machine and disk: see 'cairn machine list', and try again");
+}
+
 unsigned admin_master_key_rotate(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
     const struct key_keeper *keeper = server->keeper;
+    if (server->options.supervision != NULL) {
+        return supervised_rotate(query, ret_json, e);
+    }
     if (keeper->has_key && keeper->key.kind == MASTER_KEY_FILE) {
         return server_fail(e, 409, "the master key is in a file: make another with 'cairn master-key create', and restart with "
                                    "--master-key-file NEW --old-master-key-file OLD");
@@ -128,6 +174,9 @@ unsigned admin_master_key_split(const struct admin_query *query, json_t **ret_js
     struct server *server = query->server;
     if (server->cluster == NULL) {
         return server_fail(e, 409, "this command is only for clusters: 'cairn server' splits the key across its directories automatically");
+    }
+    if (server->options.supervision != NULL) {
+        return server_fail(e, 409, "'cairn server --cluster' splits the key across its machines automatically");
     }
     if (voter_level(server->voter) < MASTER_KEY_LEVEL) {
         return server_fail(e, 409, "not all processes of the cluster are upgraded: see 'cairn node list'");

@@ -9,11 +9,20 @@
 #include "service/json_set.h"
 #include "service/json_setting.h"
 
+/* From memory, because a supervised voter's key file is encrypted. */
+static enum errc authority_copy(struct server *server, struct recovery_file *file, struct error *e)
+{
+    char *ca_pem = cluster_authority_pem(server);
+    const enum errc rc = recovery_file_authority_set(file, ca_pem, server->cluster->ca_key_pem, e);
+    mem_free(ca_pem);
+    return rc;
+}
+
 unsigned admin_recovery_export(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
     struct recovery_file file = { .credentials = server->credentials };
-    enum errc rc = server->cluster != NULL ? recovery_file_authority_read(server->env, server->options.data, &file, e) : ERRC_OK;
+    enum errc rc = server->cluster != NULL ? authority_copy(server, &file, e) : ERRC_OK;
     if (rc == ERRC_OK) {
         char *wrapped = recovery_file_wrap(server->env, &file);
         *ret_json = json_pack("{s:s}", "file", wrapped);

@@ -6,6 +6,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/keys/cluster_renew.h"
 #include "server/cluster/keys/key_keeper.h"
+#include "server/cluster/process_files.h"
 #include "server/server.h"
 
 #include <jansson.h>
@@ -41,7 +42,7 @@ static enum errc issuer_key_settle(struct server *server, const char *pem, uint3
     char *key = NULL;
     enum errc rc = authority_key(secret_of(server), generation, &key, e);
     if (rc == ERRC_OK && generation > 0) {
-        rc = certificate_file_write(server->env, server->options.data, ISSUER_KEY_NAME, key, e);
+        rc = process_file_write(server, ISSUER_KEY_NAME, key, e);
     }
     if (rc != ERRC_OK) {
         certificate_key_free(key);
@@ -66,7 +67,7 @@ enum errc cluster_authority_open(struct server *server, struct error *e)
     if (authority_bundle_parse(cluster->ca_pem, &authority->bundle, e) != ERRC_OK) {
         return error_wrap(e, "'%s/ca.pem'", server->options.data);
     }
-    if (certificate_file_read(server->env, server->options.data, ISSUER_KEY_NAME, &authority->issuer_key_pem, NULL) != ERRC_OK) {
+    if (process_file_read(server, ISSUER_KEY_NAME, &authority->issuer_key_pem, NULL) != ERRC_OK) {
         authority->issuer_key_pem = NULL;
     }
     authority->reports = json_object();
@@ -100,7 +101,7 @@ static enum errc bundle_install(struct server *server, const char *pem, struct e
         rc = issuer_key_settle(server, pem, bundle.issuer, e);
     }
     if (rc == ERRC_OK) {
-        rc = certificate_file_write(server->env, server->options.data, "ca.pem", pem, e);
+        rc = process_file_write(server, "ca.pem", pem, e);
     }
     if (rc == ERRC_OK) {
         rc = tls_context_trust(cluster->tls, &material, e);

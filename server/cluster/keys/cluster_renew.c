@@ -14,6 +14,7 @@
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/process_files.h"
 #include "server/cluster/voter_links.h"
 #include "service/cluster_duty.h"
 
@@ -121,7 +122,7 @@ enum errc cluster_renew_ended(struct server *server, struct error *e)
     }
     rc = issue_own(server, &held, &certificate, e);
     rc = rc == ERRC_OK ? cluster_renew_check(cluster->ca_pem, cluster->key_pem, certificate, &held, now_s, &found, e) : rc;
-    rc = rc == ERRC_OK ? certificate_file_write(server->env, server->options.data, "node.pem", certificate, e) : rc;
+    rc = rc == ERRC_OK ? process_file_write(server, "node.pem", certificate, e) : rc;
     if (rc != ERRC_OK) {
         mem_free(certificate);
         return error_wrap(e, "this voter's certificate has expired, and it cannot issue itself another");
@@ -165,7 +166,7 @@ static enum errc install(struct cluster_renewal *self, char *certificate, struct
     if (rc == ERRC_OK && !own && cluster->authority.has_issued_certificate && found.not_after_s <= self->held.not_after_s) {
         rc = error_set(e, ERRC_INVALID, "the new certificate does not expire later than the old one");
     }
-    rc = rc == ERRC_OK ? certificate_file_write(server->env, server->options.data, "node.pem", certificate, e) : rc;
+    rc = rc == ERRC_OK ? process_file_write(server, "node.pem", certificate, e) : rc;
     rc = rc == ERRC_OK ? tls_context_reload(cluster->tls, &material, e) : rc;
     if (rc != ERRC_OK) {
         mem_free(certificate);

@@ -24,7 +24,7 @@ void key_keeper_destroy(struct key_keeper *keeper)
     mem_free(keeper);
 }
 
-static enum errc folder_check(const char *path, const char *folder, struct error *e)
+enum errc key_file_place_check(const char *path, const char *folder, struct error *e)
 {
     char *file = realpath(path, NULL), *dir = realpath(folder, NULL);
     const bool is_in = file != NULL && dir != NULL && strncmp(file, dir, strlen(dir)) == 0 && file[strlen(dir)] == '/';
@@ -37,9 +37,9 @@ static enum errc folder_check(const char *path, const char *folder, struct error
 /* There it would be lost with that disk, and leave the house with it. */
 static enum errc place_check(const struct server *server, const char *path, struct error *e)
 {
-    enum errc rc = path != NULL && server->options.data != NULL ? folder_check(path, server->options.data, e) : ERRC_OK;
+    enum errc rc = path != NULL && server->options.data != NULL ? key_file_place_check(path, server->options.data, e) : ERRC_OK;
     for (unsigned i = 0; path != NULL && i < server->dirs.count && rc == ERRC_OK; i++) {
-        rc = folder_check(path, server->dirs.dirs[i].path, e);
+        rc = key_file_place_check(path, server->dirs.dirs[i].path, e);
     }
     return rc;
 }

@@ -50,6 +50,9 @@ struct key_keeper {
     struct cluster_duty duty;
 };
 
+/* INVALID if the key file is inside the folder. */
+MUST_CHECK enum errc key_file_place_check(const char *path, const char *folder, struct error *e);
+
 struct key_keeper *key_keeper_create(struct server *server);
 void key_keeper_destroy(struct key_keeper *keeper);
 /* server->credentials, by the files that the options name. Errors: key_files_open(). */

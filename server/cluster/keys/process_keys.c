@@ -6,6 +6,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/keys/key_keeper.h"
 #include "server/cluster/keys/voter_shares.h"
+#include "server/config/supervision.h"
 
 #include <string.h>
 #include <time.h>
@@ -51,7 +52,7 @@ size_t process_keys_print(struct server *server, char text[TEXT_FILE_BYTES_MAX])
 {
     struct sealed_credentials file;
     struct master_key key;
-    if (voter_level(server->voter) < MASTER_KEY_LEVEL) {
+    if (voter_level(server->voter) < MASTER_KEY_LEVEL && server->options.supervision == NULL) {
         return credentials_print(&server->credentials, text);
     }
     master_key_of_cluster(&server->credentials, &key);
@@ -142,8 +143,24 @@ static enum errc opened(struct server *server, struct error *e)
     return rc;
 }
 
+/* The supervisor stores the credentials. Only `cairn metadata rebuild` leaves an unencrypted copy with a voter. */
+static enum errc supervised_read(struct server *server, struct error *e)
+{
+    struct sealed_credentials file = { .is_clear = false };
+    server->credentials = server->options.supervision->credentials;
+    atomic_store(&server->keeper->is_open, true);
+    const bool has_clear_copy = server->options.data != NULL &&
+                                sealed_credentials_read(server->env, server->options.data, CREDENTIALS_NAME, &file, NULL) == ERRC_OK &&
+                                file.is_clear;
+    mem_wipe(&file, sizeof(file));
+    return has_clear_copy ? file_settle(server, true, true, e) : ERRC_OK;
+}
+
 enum errc process_keys_read(struct server *server, struct error *e)
 {
+    if (server->options.supervision != NULL) {
+        return supervised_read(server, e);
+    }
     struct key_keeper *keeper = server->keeper;
     struct key_holders *holders = key_holders_create(server->env, server->cluster->identity.cluster);
     struct error why = ERROR_INIT;
@@ -219,6 +236,9 @@ static enum errc voter_begin(struct server *server, struct error *e)
 
 enum errc process_keys_start(struct server *server, struct error *e)
 {
+    if (server->options.supervision != NULL) {
+        return ERRC_OK;
+    }
     struct key_keeper *keeper = server->keeper;
     enum errc rc = atomic_load(&keeper->is_open) ? ERRC_OK : secret_await(server, e);
     if (rc == ERRC_OK) {

@@ -72,6 +72,7 @@ static const struct row {
     { "KEY_COPY_PUT", METADATA | GATEWAY },
     { "KEY_COPY_LIST", METADATA },
     { "ADMIN_RELAY", GATEWAY },
+    { "ADMIN_FORWARD", GATEWAY },
     { "ADMIN_REQUEST", METADATA },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))

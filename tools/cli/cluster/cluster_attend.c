@@ -36,7 +36,7 @@ static enum errc voter_check(const struct connection *connection, const json_t *
     }
     json_decref(answer);
     if (rc == ERRC_OK && !votes) {
-        rc = cluster_post(connection, "/admin/v1/metadata/promote", json_pack("{s:s}", "node", format_text(self, "id")), NULL, e);
+        rc = cluster_voter_promote(connection, self, e);
     }
     return rc == ERRC_OK && !is_led ? error_set(e, ERRC_UNAVAILABLE, "the voters have no leader") : rc;
 }
@@ -59,15 +59,6 @@ static enum errc storage_check(const struct connection *connection, const json_t
     return rc == ERRC_OK && !serves ? error_set(e, ERRC_UNAVAILABLE, "none of its disks is in service: see 'cairn disk list'") : rc;
 }
 
-/* Voters send no heartbeats: one is gone if this one has its address. */
-static bool is_predecessor(const json_t *node, const json_t *self)
-{
-    bool is_voter = cluster_is(self, "role", "metadata");
-    bool is_gone = is_voter ? cluster_is(node, "address", format_text(self, "address")) : !cluster_node_runs(node);
-    return node != self && is_gone && cluster_is(node, "name", format_text(self, "name")) &&
-           cluster_is(node, "role", format_text(self, "role")) && !cluster_is(node, "state", "removed");
-}
-
 /* Draining has its shards rebuilt at once; removing is refused until they are. */
 static enum errc predecessors_retire(const struct connection *connection, const json_t *nodes, const json_t *self, struct error *e)
 {
@@ -75,7 +66,7 @@ static enum errc predecessors_retire(const struct connection *connection, const 
     size_t index;
     json_t *node;
     json_array_foreach(json_object_get(nodes, "nodes"), index, node) {
-        if (rc == ERRC_OK && is_predecessor(node, self)) {
+        if (rc == ERRC_OK && cluster_is_predecessor(node, self)) {
             bool drains = cluster_is(node, "role", "storage-node") && !cluster_is(node, "state", "draining");
             rc = cluster_node_change(connection, node, drains ? "draining" : "removed", e);
             rc = rc == ERRC_OK && drains ? error_set(e, ERRC_UNAVAILABLE, "the shards of the node that it replaces are being rebuilt") : rc;

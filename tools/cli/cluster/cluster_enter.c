@@ -17,8 +17,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define EMPTY_LINE "cairn: this voter belongs to no cluster\n"
-#define TOKEN_MINUTES (24 * 60) /* its process may have to wait for its image, or for a voter */
+#define EMPTY_LINE  "cairn: this voter belongs to no cluster\n"
 #define ENDS_SOON_S 3600        /* a certificate that may not last until its process has started */
 
 struct entry {
@@ -119,8 +118,7 @@ static enum errc token_await(struct entry *entry, struct error *e)
     while (rc == ERRC_OK) {
         struct error why = ERROR_INIT;
         json_t *answer = NULL;
-        json_t *body = json_pack("{s:s,s:i}", "role", entry->role, "expires_minutes", TOKEN_MINUTES);
-        enum errc asked = cluster_post(&entry->connection, "/admin/v1/tokens", body, &answer, &why);
+        enum errc asked = cluster_token_create(&entry->connection, entry->role, &answer, &why);
         if (asked == ERRC_OK) {
             rc = token_write(entry, answer, e);
             json_decref(answer);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #define RUNS_AGE_S_MAX 3 /* of the last heartbeat */
+#define TOKEN_MINUTES  (24 * 60) /* its process may have to wait for its image, or for a voter */
 #define EXIT_SIGNAL 128
 #define ROUTES         "/admin/v1/"
 
@@ -118,17 +119,42 @@ enum errc cluster_post(const struct connection *connection, const char *target, 
     return rc;
 }
 
-enum errc cluster_node_change(const struct connection *connection, const json_t *node, const char *state, struct error *e)
+enum errc cluster_token_create(const struct connection *connection, const char *role, json_t **ret_answer, struct error *e)
+{
+    return cluster_post(connection, "/admin/v1/tokens", json_pack("{s:s,s:i}", "role", role, "expires_minutes", TOKEN_MINUTES), ret_answer,
+                        e);
+}
+
+enum errc cluster_voter_promote(const struct connection *connection, const json_t *node, struct error *e)
+{
+    return cluster_post(connection, "/admin/v1/metadata/promote", json_pack("{s:s}", "node", format_text(node, "id")), NULL, e);
+}
+
+enum errc cluster_node_state_set(const struct connection *connection, const json_t *node, const char *state, struct error *e)
 {
     const char *id = format_text(node, "id");
     enum errc rc = cluster_is(node, "role", "metadata")
                        ? cluster_post(connection, "/admin/v1/metadata/remove", json_pack("{s:s}", "node", id), NULL, e)
                        : cluster_post(connection, "/admin/v1/nodes/state", json_pack("{s:s,s:s}", "node", id, "state", state), NULL, e);
-    if (rc != ERRC_OK) {
-        return error_wrap(e, "%s (%.8s) is not %s yet", format_text(node, "name"), id, state);
+    return rc == ERRC_OK ? rc : error_wrap(e, "%s (%.8s) is not %s yet", format_text(node, "name"), id, state);
+}
+
+enum errc cluster_node_change(const struct connection *connection, const json_t *node, const char *state, struct error *e)
+{
+    const enum errc rc = cluster_node_state_set(connection, node, state, e);
+    if (rc == ERRC_OK) {
+        (void)fprintf(stderr, "%s (%.8s) is %s now\n", format_text(node, "name"), format_text(node, "id"), state);
     }
-    (void)fprintf(stderr, "%s (%.8s) is %s now\n", format_text(node, "name"), id, state);
-    return ERRC_OK;
+    return rc;
+}
+
+/* Voters send no heartbeats: one is gone if this one has its address. */
+bool cluster_is_predecessor(const json_t *node, const json_t *self)
+{
+    bool is_voter = cluster_is(self, "role", "metadata");
+    bool is_gone = is_voter ? cluster_is(node, "address", format_text(self, "address")) : !cluster_node_runs(node);
+    return !cluster_is(node, "id", format_text(self, "id")) && is_gone && cluster_is(node, "name", format_text(self, "name")) &&
+           cluster_is(node, "role", format_text(self, "role")) && !cluster_is(node, "state", "removed");
 }
 
 /* Unlike `cairn status --wait` it minds neither full disks nor absent ones that hold nothing: those are no reason to keep a node. */

@@ -2,7 +2,7 @@
  * cluster_verb - `cairn cluster enter`, `attend` and `resize`: the runbooks of a cluster, for a scheduler that has no hands.
  *
  * Each asks the admin port what is, takes the next step, and asks again; so each may be ended anywhere and begun anew. None removes what
- * the cluster needs: that the voters refuse. The rest of this header is what the three share.
+ * the cluster needs: that the voters refuse. The rest of this header is what they share with each other and with server/supervisor.
  */
 #ifndef TOOLS_CLI_CLUSTER_CLUSTER_VERB_H
 #define TOOLS_CLI_CLUSTER_CLUSTER_VERB_H
@@ -32,7 +32,13 @@ bool cluster_node_runs(const json_t *node); /* of storage nodes and gateways onl
 /* POST of `body`, whose reference is taken. ret_answer may be NULL. */
 MUST_CHECK enum errc cluster_post(const struct connection *connection, const char *target, json_t *body, json_t **ret_answer,
                                   struct error *e);
+MUST_CHECK enum errc cluster_token_create(const struct connection *connection, const char *role, json_t **ret_answer, struct error *e);
+MUST_CHECK enum errc cluster_voter_promote(const struct connection *connection, const json_t *node, struct error *e);
+/* Whether `self` has taken the place of `node`, which is still to be retired. */
+bool cluster_is_predecessor(const json_t *node, const json_t *self);
 /* A node of the list is put into that state; a voter, whose state can only be "removed", is taken out. */
+MUST_CHECK enum errc cluster_node_state_set(const struct connection *connection, const json_t *node, const char *state, struct error *e);
+/* The same, and prints what it did. */
 MUST_CHECK enum errc cluster_node_change(const struct connection *connection, const json_t *node, const char *state, struct error *e);
 /* OK: every stripe and every voter is at full strength, by this answer of /admin/v1/status. Else the error says what is lacking. */
 MUST_CHECK enum errc cluster_strength_check(const json_t *status, struct error *e);

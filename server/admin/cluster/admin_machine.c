@@ -1,0 +1,257 @@
+/* The routes of `cairn machine`: list, ok-to-stop, replace and remove. */
+#include "server/admin/admin_api.h"
+#include "server/admin/admin_routes.h"
+#include "server/admin/cluster/admin_node.h"
+#include "server/admin/cluster/machine_view.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/machine_scheme.h"
+
+#include <string.h>
+
+#define HEARTBEAT_POLL_MS 200
+
+struct machine_request {
+    const struct admin_query *query;
+    const struct meta_cluster_reply *map;
+    const char *name;
+    json_t *view, *machine;
+    const struct meta_node *storage; /* NULL: the machine has none */
+    bool is_dry_run;
+};
+
+typedef unsigned machine_action(const struct machine_request *request, json_t **ret_json, struct error *e);
+
+static unsigned single_server_refuse(struct error *e)
+{
+    return server_fail(e, 409, "this server is not a cluster: see docs/operate/server-to-cluster.md");
+}
+
+/* Supervisors ask every two seconds, so it does not wait for topology_lock. */
+unsigned admin_machines(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    if (query->server->cluster == NULL) {
+        return single_server_refuse(e);
+    }
+    META_CALL(call);
+    if (meta_call_map(query->process, &call, e) != ERRC_OK) {
+        return 503;
+    }
+    *ret_json = machine_view_make(query->server, &call.op.cluster, e);
+    return *ret_json != NULL ? 200 : 503;
+}
+
+static unsigned action_run(const struct admin_query *query, const char *name, machine_action *action, json_t **ret_json, struct error *e)
+{
+    if (query->server->cluster == NULL) {
+        return single_server_refuse(e);
+    }
+    if (name[0] == '\0') {
+        return server_fail(e, 400, "specify the machine's name");
+    }
+    META_CALL(call);
+    cluster_map_begin(query->server);
+    json_auto_t *view = meta_call_map(query->process, &call, e) == ERRC_OK ? machine_view_make(query->server, &call.op.cluster, e) : NULL;
+    if (view == NULL) {
+        return 503;
+    }
+    struct machine_request request = {
+        query, &call.op.cluster, name, view, machine_named(view, name), NULL, member_flag(query->body, "dry_run")
+    };
+    if (request.machine == NULL) {
+        (void)error_set(e, ERRC_NOT_FOUND, "no machine is called '%s': see 'cairn machine list'", name);
+        return 404;
+    }
+    struct node_id storage;
+    const char *id = member_text(machine_process(request.machine, "storage-node"), "id");
+    request.storage = id_from_hex(id, strlen(id), storage.bytes) ? meta_cluster_node(request.map, storage) : NULL;
+    return action(&request, ret_json, e);
+}
+
+/* ---- ok-to-stop ---- */
+
+/* A process that has just stopped counts as running for some seconds. So each must send a new heartbeat, or run out of time. */
+static bool awaits_heartbeats(const struct machine_request *request)
+{
+    struct server *server = request->query->server;
+    uint64_t *asked_ns = request->query->wait->state;
+    if (asked_ns == NULL) {
+        asked_ns = request->query->wait->state = mem_alloc(sizeof(*asked_ns));
+        *asked_ns = env_now_ns(server->env);
+    }
+    for (uint32_t i = 0; i < request->map->node_count; i++) {
+        const uint64_t age_ns = cluster_heard_age(server, request->map->nodes[i].id);
+        if (age_ns < CLUSTER_SILENT_NS + HEARTBEAT_POLL_MS * UINT64_C(1000000) && age_ns > env_now_ns(server->env) - *asked_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void service_reasons_add(const struct machine_request *request, json_t *reasons)
+{
+    unsigned voters = 0, voters_left = 0, gateways_left = 0;
+    FOR_EACH_IN (machine, request->view, "machines") {
+        FOR_EACH_IN (process, machine, "processes") {
+            const bool is_left = machine != request->machine && member_flag(process, "running");
+            voters += member_flag(process, "votes");
+            voters_left += is_left && member_flag(process, "votes");
+            gateways_left += is_left && member_is(process, "role", "gateway");
+        }
+    }
+    if (2 * voters_left <= voters) {
+        (void)json_array_append_new(reasons,
+                                    json_sprintf("only %u of %u voters would be running, which is not a majority", voters_left, voters));
+    }
+    if (gateways_left == 0 && machine_role_runs(request->machine, "gateway")) {
+        (void)json_array_append_new(reasons, json_string("no other machine serves S3"));
+    }
+}
+
+static enum errc storage_reasons_add(const struct machine_request *request, json_t *reasons, struct error *e)
+{
+    struct server *server = request->query->server;
+    struct disk_holdings held;
+    if (admin_node_holdings(server, request->map, request->storage->id, &held, e) != ERRC_OK) {
+        return e->code;
+    }
+    if (held.unsafe > 0) {
+        (void)json_array_append_new(reasons,
+                                    json_sprintf("%llu extents could not be read: see 'cairn status'", (unsigned long long)held.unsafe));
+    }
+    struct error refusal = ERROR_INIT;
+    if (admin_node_writes_continue(server, request->map, request->storage, &refusal) != 200) {
+        (void)json_array_append_new(reasons, json_string(refusal.text));
+    }
+    return ERRC_OK;
+}
+
+static unsigned stop_judge(const struct machine_request *request, json_t **ret_json, struct error *e)
+{
+    if (awaits_heartbeats(request)) {
+        admin_repeat(request->query->wait, HEARTBEAT_POLL_MS);
+        return server_fail(e, 503, "the leader is waiting for heartbeats: try again");
+    }
+    json_auto_t *reasons = json_array();
+    service_reasons_add(request, reasons);
+    if (request->storage != NULL && storage_reasons_add(request, reasons, e) != ERRC_OK) {
+        return 503;
+    }
+    *ret_json = json_pack("{s:s,s:b,s:O}", "name", request->name, "ok", json_array_size(reasons) == 0, "reasons", reasons);
+    return 200;
+}
+
+unsigned admin_machine_ok_to_stop(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return action_run(query, admin_param_or(query, "name", ""), stop_judge, ret_json, e);
+}
+
+/* ---- replace and remove ---- */
+
+static unsigned supervision_check(const struct machine_request *request, struct error *e)
+{
+    if (member_flag(request->view, "supervised") && request->storage != NULL) {
+        return 200;
+    }
+    return server_fail(
+        e, 409,
+        "this command is for machines that run 'cairn server --cluster': with separate roles, use 'cairn node' and 'cairn metadata'");
+}
+
+static unsigned storage_state_set(const struct machine_request *request, const char *state, json_t **ret_json, struct error *e)
+{
+    const char *id = member_text(machine_process(request->machine, "storage-node"), "id");
+    json_auto_t *body = json_pack("{s:s,s:s,s:b}", "node", id, "state", state, "dry_run", request->is_dry_run);
+    struct admin_query query = *request->query;
+    query.body = body;
+    return admin_node_state(&query, ret_json, e);
+}
+
+/* The intent is stored last, so a command that was interrupted shows no effect in the list and is repeated. */
+static unsigned intent_store(const struct machine_request *request, const char *intent, struct error *e)
+{
+    return request->is_dry_run || machine_intent_set(request->query->server, request->storage->id, intent, e) == ERRC_OK ? 200 : 503;
+}
+
+/* Their data is rebuilt at once, and not after --repair-wait. They return to service if the machine does. */
+static unsigned disks_fail(const struct machine_request *request, struct error *e)
+{
+    for (uint32_t i = 0; i < request->map->disk_count && !request->is_dry_run; i++) {
+        const struct meta_disk *disk = &request->map->disks[i];
+        if (node_id_equal(disk->node, request->storage->id) && disk->state == META_DISK_IN &&
+            cluster_disk_state_put(request->query->server, disk, META_DISK_OUT, e) != ERRC_OK) {
+            return 503;
+        }
+    }
+    return 200;
+}
+
+static unsigned replacement_begin(const struct machine_request *request, json_t **ret_json, struct error *e)
+{
+    if (supervision_check(request, e) != 200) {
+        return 409;
+    }
+    if (!cluster_node_silent(request->query->server, request->storage->id)) {
+        return server_fail(e, 409,
+                           "the machine is running, or was a few seconds ago: stop it first. To keep full redundancy, add another machine "
+                           "and use 'cairn machine remove'");
+    }
+    unsigned status = disks_fail(request, e);
+    if (status == 200) {
+        status = storage_state_set(request, "in", ret_json, e); /* it ends maintenance, which would hold up the repair */
+    }
+    if (status != 200) {
+        return status;
+    }
+    (void)json_object_set_new(*ret_json, "state", json_string("replacing"));
+    return intent_store(request, "replace", e);
+}
+
+unsigned admin_machine_replace(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return action_run(query, member_text(query->body, "name"), replacement_begin, ret_json, e);
+}
+
+static unsigned tolerance_check(const struct machine_request *request, struct error *e)
+{
+    struct scheme scheme;
+    if (default_scheme_read(request->query->process, &scheme, e) != ERRC_OK) {
+        return 503;
+    }
+    json_auto_t *after = json_deep_copy(request->view);
+    (void)json_object_set_new(machine_process(machine_named(after, request->name), "storage-node"), "intent", json_string("remove"));
+    json_auto_t *layout = machine_layout(after);
+    const bool loses_data_tolerance = member_flag(request->view, "scheme_survives_machine") && !machine_scheme_survives(layout, scheme);
+    const bool loses_majority = machine_staying_count(request->view) == 3 && machine_staying_count(after) == 2;
+    const bool is_refused_anyway = machine_scheme_disk_count(layout) < (unsigned)scheme.k + scheme.m;
+    if (is_refused_anyway || member_flag(request->query->body, "force") || !(loses_data_tolerance || loses_majority)) {
+        return 200;
+    }
+    return server_fail(e, 409,
+                       "the remaining cluster would not survive the loss of a machine: add a machine first, use 'cairn machine replace', "
+                       "or accept the risk with --force");
+}
+
+static unsigned removal_begin(const struct machine_request *request, json_t **ret_json, struct error *e)
+{
+    unsigned status = supervision_check(request, e);
+    if (status == 200) {
+        status = tolerance_check(request, e);
+    }
+    if (status != 200) {
+        return status;
+    }
+    status = storage_state_set(request, "draining", ret_json, e);
+    if (status == 409) {
+        (void)error_wrap(e, "the machine can be replaced ('cairn machine replace'), but not removed");
+    }
+    if (status != 200) {
+        return status;
+    }
+    (void)json_object_set_new(*ret_json, "state", json_string("removing"));
+    return intent_store(request, "remove", e);
+}
+
+unsigned admin_machine_remove(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return action_run(query, member_text(query->body, "name"), removal_begin, ret_json, e);
+}

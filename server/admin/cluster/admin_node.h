@@ -1,0 +1,18 @@
+/* admin_node - drains, maintains and removes a storage node. The commands for machines build on it. Thread: admin_jobs. */
+#ifndef SERVER_ADMIN_CLUSTER_ADMIN_NODE_H
+#define SERVER_ADMIN_CLUSTER_ADMIN_NODE_H
+
+#include "server/admin/cluster/disk_holdings.h"
+
+#include <jansson.h>
+
+/* Gives a row of `cairn node list`. */
+json_t *admin_node_json(struct server *server, const struct meta_node *node);
+/* Only the counts of *ret are valid. */
+MUST_CHECK enum errc admin_node_holdings(struct server *server, const struct meta_cluster_reply *map, struct node_id node,
+                                         struct disk_holdings *ret, struct error *e);
+/* 200 if the durability rule accepts writes without the node; otherwise 409 or 503. */
+unsigned admin_node_writes_continue(struct server *server, const struct meta_cluster_reply *map, const struct meta_node *node,
+                                    struct error *e);
+
+#endif

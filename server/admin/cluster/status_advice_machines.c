@@ -1,0 +1,45 @@
+/* Advice about the machines of `cairn server --cluster`. */
+#include "common/base/mem.h"
+#include "server/admin/cluster/status_advice_parts.h"
+#include "server/cluster/machine_json.h"
+
+bool status_machine_is_down(const struct advice *advice, const char *name)
+{
+    const json_t *machine = machine_named(advice->status, name);
+    return member_is(machine, "state", "offline") || member_is(machine, "state", "replacing") || member_is(machine, "state", "removing");
+}
+
+static void offline_advise(const struct advice *advice, const char *name)
+{
+    char *command = mem_format("cairn machine replace %s", name);
+    advise(advice->problems, "machine_offline", command,
+           "The machine %s is offline. Start it, with its disks mounted. Only if its disks are lost, run the command below and start a "
+           "machine with that name and empty disks, or do without it: 'cairn machine remove %s'.",
+           name, name);
+    mem_free(command);
+}
+
+static void machine_advise(const struct advice *advice, const json_t *machine)
+{
+    const char *name = text_of(machine, "name");
+    if (member_is(machine, "state", "offline")) {
+        offline_advise(advice, name);
+    } else if (member_is(machine, "state", "replacing")) {
+        advise(advice->problems, "machine_replacing", "cairn machine list",
+               "The machine %s is waiting for its replacement. Start a machine with that name and empty disks.", name);
+    } else if (member_is(machine, "state", "removing")) {
+        advise(advice->notices, "machine_removing", "cairn rebalance status",
+               "The machine %s is being removed, and still has %lld shards. 'cairn node in %s' cancels this.", name,
+               number_of(machine, "shards"), name);
+    } else if (!flag_of(machine, "serves_s3") && !member_is(machine, "state", "maintenance")) {
+        advise(advice->problems, "machine_not_serving", "cairn machine list",
+               "The machine %s is running, but does not serve S3. Unless it is starting or stopping, its log has the cause.", name);
+    }
+}
+
+void status_advice_machines(const struct advice *advice)
+{
+    FOR_EACH_IN (machine, advice->status, "machines") {
+        machine_advise(advice, machine);
+    }
+}

@@ -1,0 +1,84 @@
+#include "server/cluster/process_files.h"
+
+#include "common/base/crypto/sealed_box.h"
+#include "common/base/hex.h"
+#include "common/base/mem.h"
+#include "common/io/certificate.h"
+#include "secrets/sealed_credentials.h"
+#include "server/config/supervision.h"
+#include "server/server.h"
+
+#include <string.h>
+
+#define ENCRYPTED_PREFIX "cairn-encrypted-key-1:"
+#define KEY_PURPOSE      "private keys of a voter"
+
+static bool needs_encryption(const struct server *server, const char *name)
+{
+    return server->options.supervision != NULL && strstr(name, ".key") != NULL;
+}
+
+static enum errc key_write(const struct server *server, const char *name, const char *pem, struct error *e)
+{
+    uint8_t key[SEALED_BOX_KEY_BYTES], nonce[SEALED_BOX_NONCE_BYTES];
+    struct enc box = ENC_INIT;
+    credentials_derive(&server->options.supervision->credentials, KEY_PURPOSE, key, sizeof(key));
+    env_random(server->env, nonce, sizeof(nonce));
+    sealed_box_close(key, nonce, slice_str(name), slice_str(pem), &box);
+    mem_wipe(key, sizeof(key));
+    char *hex = mem_alloc(2 * box.len + 1);
+    hex_encode(box.data, box.len, hex);
+    char *text = mem_format(ENCRYPTED_PREFIX "%s\n", hex);
+    const enum errc rc = secret_file_replace(server->env, server->options.data, name, slice_str(text), e);
+    mem_free(text);
+    mem_free(hex);
+    enc_free(&box);
+    return rc;
+}
+
+static enum errc key_decrypt(const struct server *server, const char *name, const char *hex, char **ret_pem, struct error *e)
+{
+    if (server->options.supervision == NULL) {
+        return error_set(e, ERRC_DENIED, "it is encrypted, and only 'cairn server --cluster' can run this voter");
+    }
+    uint8_t key[SEALED_BOX_KEY_BYTES], box[CERTIFICATE_PEM_BYTES_MAX / 2];
+    struct enc pem = ENC_INIT;
+    const size_t len = strcspn(hex, "\n");
+    credentials_derive(&server->options.supervision->credentials, KEY_PURPOSE, key, sizeof(key));
+    const bool opens =
+        len % 2 == 0 && hex_decode(hex, len, box) && sealed_box_open(key, slice_str(name), slice_of(box, len / 2), &pem) == ERRC_OK;
+    *ret_pem = opens ? mem_strndup((const char *)pem.data, pem.len) : NULL;
+    mem_wipe(key, sizeof(key));
+    mem_wipe(pem.data, pem.len);
+    enc_free(&pem);
+    return opens ? ERRC_OK : error_set(e, ERRC_CORRUPT, "it is damaged, or was encrypted with another cluster secret");
+}
+
+enum errc process_file_read(const struct server *server, const char *name, char **ret_text, struct error *e)
+{
+    if (server->options.data == NULL) {
+        return error_set(e, ERRC_NOT_FOUND, "this process keeps no files");
+    }
+    char *text = NULL;
+    enum errc rc = certificate_file_read(server->env, server->options.data, name, &text, NULL);
+    if (rc != ERRC_OK) {
+        return error_set(e, rc, "%s", errc_text(rc));
+    }
+    if (strncmp(text, ENCRYPTED_PREFIX, strlen(ENCRYPTED_PREFIX)) == 0) {
+        rc = key_decrypt(server, name, text + strlen(ENCRYPTED_PREFIX), ret_text, e);
+    } else {
+        rc = needs_encryption(server, name) ? key_write(server, name, text, e) : ERRC_OK; /* after `cairn metadata rebuild` */
+        *ret_text = rc == ERRC_OK ? mem_strdup(text) : NULL;
+    }
+    certificate_key_free(text);
+    return rc;
+}
+
+enum errc process_file_write(const struct server *server, const char *name, const char *text, struct error *e)
+{
+    if (server->options.data == NULL) {
+        return ERRC_OK;
+    }
+    return needs_encryption(server, name) ? key_write(server, name, text, e)
+                                          : certificate_file_write(server->env, server->options.data, name, text, e);
+}

@@ -1,0 +1,62 @@
+/*
+ * supervision - the memory that `cairn server --cluster` shares with one of its role processes (server/supervisor/README.md).
+ *
+ * The child is the same executable with the same command line, so it parses every option itself, and this layout needs no version.
+ * Members that are not atomic are written before the child starts.
+ */
+#ifndef SERVER_CONFIG_SUPERVISION_H
+#define SERVER_CONFIG_SUPERVISION_H
+
+#include "common/base/digest.h"
+#include "common/messages/cluster_messages.h"
+#include "secrets/credentials.h"
+#include "server/config/server_options.h"
+
+#include <limits.h>
+#include <stdatomic.h>
+
+#define SUPERVISION_VARIABLE    "CAIRN_SUPERVISION_FD"
+#define SUPERVISION_TEXT_BYTES  1024
+#define SUPERVISION_TOKEN_BYTES 256
+
+/* The supervisor writes it while the child reads. It has no lock, because either process may be killed. */
+struct supervision_text {
+    atomic_uint version; /* odd during a write */
+    atomic_char bytes[SUPERVISION_TEXT_BYTES];
+};
+
+struct supervision {
+    enum server_command command;
+    char name[CLUSTER_NAME_BYTES_MAX + 1], zone[CLUSTER_NAME_BYTES_MAX + 1];
+    struct credentials credentials; /* zeros for a storage node */
+    char token[SUPERVISION_TOKEN_BYTES];
+    char data[PATH_MAX];            /* a voter's; the other roles keep no files */
+    uint8_t key_seed[SHA256_BYTES]; /* from which those derive their private key */
+    struct server_address listen, advertise, s3_listen, admin_listen, voter_admin;
+    struct server_address join[SERVER_JOIN_MAX];
+    unsigned join_count;
+    uint8_t erasure_k, erasure_m; /* of a new cluster */
+    bool converts_server;
+
+    atomic_bool is_ready;
+    atomic_uint rotations_asked, rotations_done; /* of the master key */
+    struct supervision_text waiting;             /* why the cluster has no leader, or empty */
+    struct supervision_text master_key;          /* the answer to `cairn master-key status` */
+
+    unsigned dir_count;
+    char dirs[SERVER_ALL_DIRS_MAX][PATH_MAX];
+};
+
+/* Zeroed memory, and the descriptor that the child inherits. */
+MUST_CHECK enum errc supervision_create(struct supervision **ret_supervision, int *ret_fd, struct error *e);
+void supervision_destroy(struct supervision *supervision); /* NULL is fine */
+
+/* In any process: *ret_supervision is NULL unless a supervisor has started it. */
+MUST_CHECK enum errc supervision_inherit(struct supervision **ret_supervision, struct error *e);
+/* Turns the options of `cairn server` into those of the role. */
+void supervision_apply(struct supervision *supervision, struct server_options *options);
+
+void supervision_text_write(struct supervision_text *shared, const char *text);
+void supervision_text_read(struct supervision_text *shared, char ret_text[SUPERVISION_TEXT_BYTES]);
+
+#endif

@@ -1,0 +1,23 @@
+/*
+ * leader_calls - how a supervisor asks the cluster's leader: through the admin port of its own voter, or through a machine that has one.
+ *
+ * Each supervisor signs only for its own voter, so calls succeed while the machines have different root keys.
+ */
+#ifndef SERVER_SUPERVISOR_LEADER_CALLS_H
+#define SERVER_SUPERVISOR_LEADER_CALLS_H
+
+#include "server/supervisor/supervisor.h"
+
+/* Takes the request, whose "op" is view, token, promote, set-state, replace-disk or set-scheme. Gives the answer, or NULL. */
+json_t *leader_call(struct supervisor *supervisor, json_t *request, struct error *e);
+/* The same for a change that the next round repeats if necessary. Logs `what` or the failure, and returns whether it succeeded. */
+bool leader_change(struct supervisor *supervisor, json_t *request, const char *what, const char *machine);
+/* Puts a process of the view into a state, in that way. */
+bool leader_state_set(struct supervisor *supervisor, const json_t *process, const char *state);
+/* Sets supervisor->view, or says why there is none. */
+void leader_view_refresh(struct supervisor *supervisor);
+
+/* Passes a request to this machine's voter. Any thread. */
+json_t *leader_call_serve(struct supervisor *supervisor, const json_t *request, struct error *e);
+
+#endif

@@ -1,0 +1,118 @@
+#include "server/supervisor/machine_banner.h"
+
+#include "common/base/amount_text.h"
+#include "common/base/typed_text.h"
+#include "common/io/log.h"
+#include "server/console/console_assets.h"
+
+#include <string.h>
+
+#define PROFILE_ADMINS_MAX 5
+
+struct url {
+    char text[sizeof("https://") + SERVER_ADDRESS_TEXT_BYTES];
+};
+
+static struct url url_of(const struct supervisor *supervisor, struct server_address address)
+{
+    struct url url;
+    char text[SERVER_ADDRESS_TEXT_BYTES];
+    if (server_address_is_any(&address)) {
+        memcpy(address.host, supervisor->self->s3.host, sizeof(address.host));
+    }
+    server_address_text(&address, text);
+    (void)snprintf(url.text, sizeof(url.text), "%s://%s", supervisor->options->tls_cert != NULL ? "https" : "http", text);
+    return url;
+}
+
+/* NULL: any one machine may fail. */
+static const char *risk_of(const json_t *view)
+{
+    if (machine_staying_count(view) == 1) {
+        return "This cluster has one machine, and its metadata is on one disk. Neither may fail. Add two machines.";
+    }
+    if (machine_staying_count(view) == 2) {
+        return "With two machines, neither may fail or restart, nor may a disk with their metadata: S3 stops until it is back, or until "
+               "you recover the other machine, which may need the recovery file. Add a third machine.";
+    }
+    if (!member_flag(view, "scheme_survives_machine")) {
+        return "This erasure scheme does not survive the loss of a machine. 'cairn status' suggests one that does.";
+    }
+    return NULL;
+}
+
+static void word_print(const char *option, const char *word)
+{
+    struct enc quoted = ENC_INIT;
+    typed_text_shell_word(&quoted, word);
+    (void)printf(" %s %.*s", option, (int)quoted.len, (const char *)quoted.data);
+    enc_free(&quoted);
+}
+
+/* With several admin addresses, the profile still works when this machine is the one that has failed. */
+static void profile_command_print(const struct supervisor *supervisor)
+{
+    const struct server_options *options = supervisor->options;
+    const bool has_usual_admin =
+        options->admin_listen.port == options->s3_listen.port + 1 &&
+        (server_address_is_any(&options->admin_listen) || strcmp(options->admin_listen.host, supervisor->listen.host) == 0);
+    struct enc admins = ENC_INIT;
+    enc_format(&admins, "%s", url_of(supervisor, options->admin_listen).text);
+    for (unsigned i = 0; has_usual_admin && i < options->machines->count && i < PROFILE_ADMINS_MAX; i++) {
+        struct server_address admin = options->machines->machines[i].s3;
+        admin.port++;
+        if (&options->machines->machines[i] != supervisor->self) {
+            enc_format(&admins, ",%s", url_of(supervisor, admin).text);
+        }
+    }
+    enc_u8(&admins, 0);
+    (void)printf("Save a profile for the cairn command, which asks for the secret key:\n  cairn profile add cluster --use");
+    word_print("--endpoint", url_of(supervisor, options->s3_listen).text);
+    word_print("--admin", (const char *)admins.data);
+    if (strcmp(options->region, "us-east-1") != 0) {
+        word_print("--region", options->region);
+    }
+    word_print("--access-key", supervisor->credentials.access_key);
+    (void)printf("\n");
+    enc_free(&admins);
+}
+
+static void facts_print(const struct supervisor *supervisor)
+{
+    const struct server_options *options = supervisor->options;
+    char usable[AMOUNT_TEXT_BYTES];
+    size_t disks = 0;
+    FOR_EACH_IN (machine, supervisor->view, "machines") {
+        disks += json_array_size(json_object_get(machine, "disks"));
+    }
+    (void)printf("Cairn %s serves S3 on %s\n", CAIRN_VERSION, url_of(supervisor, options->s3_listen).text);
+    if (strcmp(options->console, "on") == 0 && console_asset_count > 0) {
+        const struct url console = url_of(supervisor, options->console_listen.port != 0 ? options->console_listen : options->admin_listen);
+        (void)printf("  web console             %s\n", options->console_url != NULL ? options->console_url : console.text);
+    }
+    (void)printf("  admin, health, metrics  %s\n", url_of(supervisor, options->admin_listen).text);
+    (void)printf("  machine                 %s\n", supervisor->self->name);
+    (void)printf("  cluster                 machines: %u, disks: %zu\n", machine_staying_count(supervisor->view), disks);
+    (void)printf("  new buckets use         %s%s\n", member_text(supervisor->view, "erasure"),
+                 risk_of(supervisor->view) == NULL ? ", which survives the loss of any one machine" : "");
+    (void)printf("  usable capacity         %s\n", amount_text_size((uint64_t)member_number(supervisor->view, "usable_bytes"), usable));
+    (void)printf("  region                  %s\n", options->region);
+    (void)printf("  access key              %s\n", supervisor->credentials.access_key);
+}
+
+void machine_banner_print(const struct supervisor *supervisor)
+{
+    const char *risk = risk_of(supervisor->view);
+    if (risk != NULL) {
+        LOG_WARN(log_event("no_machine_may_fail"), log_text("note", risk));
+    }
+    if (supervisor->options->minio.quiet) {
+        return;
+    }
+    facts_print(supervisor);
+    profile_command_print(supervisor);
+    if (risk != NULL) {
+        (void)printf("WARNING: %s\n", risk);
+    }
+    (void)fflush(stdout);
+}

@@ -1,0 +1,312 @@
+#include "server/supervisor/machine_keys.h"
+
+#include "common/base/hex.h"
+#include "common/base/mem.h"
+#include "common/io/log.h"
+#include "server/cluster/keys/key_keeper.h"
+#include "server/config/environment.h"
+#include "server/supervisor/machine_dirs.h"
+#include "server/supervisor/peers/peer_socket.h"
+#include "server/supervisor/peers/peer_survey.h"
+#include "server/supervisor/share_dealer.h"
+#include "server/supervisor/waiting_page.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SECRET_BYTES_ADVISED 16
+#define CHECK_MS             600000
+#define RETRY_MS             10000
+#define LOCKED               "this machine needs a second key share, or --recovery-file: "
+
+enum errc machine_keys_prepare(struct supervisor *supervisor, struct error *e)
+{
+    bool are_given = false;
+    if (credentials_from_environment(&supervisor->root, &are_given, e) != ERRC_OK) {
+        return e->code;
+    }
+    if (!are_given) {
+        return error_set(e, ERRC_INVALID,
+                         "set CAIRN_ROOT_ACCESS_KEY and CAIRN_ROOT_SECRET_KEY to the same values on every machine. For an existing store, "
+                         "'cairn credentials DIR...' prints them");
+    }
+    if (strlen(supervisor->root.secret_key) < SECRET_BYTES_ADVISED) {
+        LOG_WARN(
+            log_event("root_secret_short"),
+            log_text(
+                "note",
+                "the root secret key admits machines to the cluster, and a short one can be guessed: use at least 16 random characters"));
+    }
+    return peer_key_of_root(supervisor->root.access_key, supervisor->root.secret_key, &supervisor->root_key, e);
+}
+
+enum errc machine_keys_file_read(struct supervisor *supervisor, struct error *e)
+{
+    const char *path = supervisor->options->master_key_file;
+    if (path == NULL) {
+        return ERRC_OK;
+    }
+    for (unsigned i = 0; i < supervisor->dir_count; i++) {
+        if (key_file_place_check(path, supervisor->dirs[i].found.path, e) != ERRC_OK) {
+            return e->code;
+        }
+    }
+    supervisor->keys.has_file_key = true;
+    return key_file_fresh(env_real(), path, &supervisor->keys.file_key, e);
+}
+
+void machine_keys_derive(const struct supervisor *supervisor, struct peer_key *key)
+{
+    char *purpose = mem_format("machine key %s", key->name);
+    credentials_derive(&supervisor->credentials, purpose, key->bytes, sizeof(key->bytes));
+    mem_free(purpose);
+}
+
+/* Protects a machine's only directory for the seconds between its admission and its first share. */
+static void interim_key(const struct supervisor *supervisor, struct master_key *ret)
+{
+    uint8_t bytes[SHA256_BYTES];
+    hmac_sha256(slice_of(supervisor->root_key.bytes, SHA256_BYTES), slice_str("credentials of a new machine"), bytes);
+    master_key_init(ret, MASTER_KEY_CLUSTER, bytes);
+    mem_wipe(bytes, sizeof(bytes));
+}
+
+static struct key_holders *holders_read(const struct supervisor *supervisor)
+{
+    struct key_holders *holders = key_holders_create(env_real(), supervisor->cluster);
+    for (unsigned i = 0; i < supervisor->dir_count; i++) {
+        if (supervisor->dirs[i].found.kind == DATA_DIR_KNOWN) {
+            const enum errc rc = key_holders_read(holders, supervisor->dirs[i].found.path, CREDENTIALS_NAME, NULL);
+            (void)rc; /* it then holds nothing, and is written again */
+        }
+    }
+    return holders;
+}
+
+/* ---- opening ---- */
+
+void machine_keys_take(struct supervisor *supervisor, const struct credentials *credentials)
+{
+    struct credentials *own = &supervisor->credentials;
+    supervisor->cluster = credentials->cluster;
+    struct key_holders *holders = holders_read(supervisor);
+    master_key_of_cluster(credentials, &holders->given[holders->given_count++]);
+    /* During a rotation, another machine's root keys say nothing about those that this one had. */
+    if (!key_holders_open(holders, own) || memcmp(own->cluster_secret, credentials->cluster_secret, CLUSTER_SECRET_BYTES) != 0) {
+        *own = *credentials;
+    }
+    key_holders_destroy(holders);
+    if (strcmp(own->access_key, supervisor->root.access_key) != 0 || strcmp(own->secret_key, supervisor->root.secret_key) != 0) {
+        memcpy(own->access_key, supervisor->root.access_key, sizeof(own->access_key));
+        memcpy(own->secret_key, supervisor->root.secret_key, sizeof(own->secret_key));
+        own->generation++;
+        LOG_WARN(log_event("root_keys_rotated"), log_text("access_key", own->access_key), log_u64("generation", own->generation));
+    }
+    supervisor->member_key = (struct peer_key){ .name = PEER_KEY_MEMBER };
+    machine_keys_derive(supervisor, &supervisor->member_key);
+}
+
+bool machine_keys_receive(struct supervisor *supervisor, const json_t *answer)
+{
+    struct credentials told = { .generation = 0 };
+    const bool is_valid = credentials_parse(member_text(answer, "credentials"), "the answer", &told, NULL) == ERRC_OK &&
+                          (cluster_id_is_zero(supervisor->cluster) || cluster_id_equal(told.cluster, supervisor->cluster));
+    if (is_valid) {
+        machine_keys_take(supervisor, &told);
+    }
+    mem_wipe(&told, sizeof(told));
+    return is_valid;
+}
+
+enum errc machine_keys_open(struct supervisor *supervisor, struct error *e)
+{
+    const struct server_options *options = supervisor->options;
+    const struct key_files files = { options->master_key_file, options->old_master_key_file, options->recovery_file };
+    struct key_holders *holders = holders_read(supervisor);
+    struct credentials found;
+    struct master_key unused;
+    interim_key(supervisor, &holders->given[holders->given_count++]);
+    const bool opens = key_holders_open(holders, &found);
+    holders->given_count = 0;
+    const enum errc rc = opens ? ERRC_OK : key_files_open(&files, holders, &found, &unused, e);
+    key_holders_destroy(holders);
+    if (rc == ERRC_OK) {
+        machine_keys_take(supervisor, &found);
+    }
+    mem_wipe(&found, sizeof(found));
+    mem_wipe(&unused, sizeof(unused));
+    return rc == ERRC_CORRUPT ? ERRC_UNAVAILABLE : rc;
+}
+
+static bool shares_combine(struct supervisor *supervisor, const struct peer_survey *survey)
+{
+    struct key_holders *holders = key_holders_create(env_real(), supervisor->cluster);
+    holders->count += share_parse(supervisor, supervisor->record, &holders->of[0].file);
+    for (unsigned i = 0; i < survey->count && holders->count < KEY_HOLDERS_MAX; i++) {
+        holders->count += share_parse(supervisor, survey->replies[i].answer, &holders->of[holders->count].file);
+    }
+    struct credentials found;
+    const bool opens = key_holders_open(holders, &found);
+    key_holders_destroy(holders);
+    if (opens) {
+        machine_keys_take(supervisor, &found);
+    }
+    mem_wipe(&found, sizeof(found));
+    return opens;
+}
+
+static bool disk_key_read(const struct supervisor *supervisor, struct peer_key *ret)
+{
+    const json_t *stored = json_object_get(supervisor->record, "disk_key");
+    const char *hex = member_text(stored, "key");
+    (void)snprintf(ret->name, sizeof(ret->name), "%s", member_text(stored, "disk"));
+    return strlen(hex) == 2 * sizeof(ret->bytes) && hex_decode(hex, strlen(hex), ret->bytes);
+}
+
+static bool peers_unlock(struct supervisor *supervisor)
+{
+    PEER_SURVEY(survey);
+    struct peer_key disk_key;
+    if (disk_key_read(supervisor, &disk_key)) {
+        peer_survey_run(supervisor, &survey, &disk_key, "unlock");
+    }
+    peer_survey_run(supervisor, &survey, &supervisor->root_key, "unlock");
+    for (unsigned i = 0; i < survey.count; i++) {
+        if (machine_keys_receive(supervisor, survey.replies[i].answer)) {
+            return true;
+        }
+    }
+    if (shares_combine(supervisor, &survey)) {
+        return true;
+    }
+    for (struct peer_reply *reply = survey.replies; reply < survey.replies + survey.count; reply++) {
+        const bool is_foreign =
+            !member_is(reply->answer, "cluster", "") && !member_is(reply->answer, "cluster", member_text(supervisor->record, "cluster"));
+        if (reply->answer != NULL) {
+            peer_reply_reject(reply, "%s", is_foreign ? "it belongs to another cluster than this machine's disks" : "it has none");
+        }
+    }
+    if (!peer_survey_report(supervisor, &survey, LOCKED)) {
+        waiting_say(supervisor, LOCKED "mount its other disks");
+    }
+    return false;
+}
+
+enum errc machine_keys_unlock(struct supervisor *supervisor, struct error *e)
+{
+    for (;; supervisor_pause(supervisor, SUPERVISOR_WAIT_MS)) {
+        machine_dirs_scan(supervisor);
+        const enum errc rc = machine_keys_open(supervisor, e);
+        if (rc != ERRC_UNAVAILABLE) {
+            return rc;
+        }
+        error_clear(e);
+        if (peers_unlock(supervisor)) {
+            return ERRC_OK;
+        }
+    }
+}
+
+/* ---- storing ---- */
+
+/* A machine with one disk cannot decrypt anything alone. After a change of the root keys, this key is all that it can show. */
+static json_t *disk_key_make(const struct supervisor *supervisor)
+{
+    struct peer_key key = { .name = "" };
+    char hex[2 * SHA256_BYTES + 1];
+    for (unsigned i = 0; i < supervisor->dir_count; i++) {
+        if (supervisor->dirs[i].found.kind == DATA_DIR_KNOWN) {
+            id_hex(supervisor->dirs[i].found.disk.bytes, key.name);
+        }
+    }
+    machine_keys_derive(supervisor, &key);
+    hex_encode(key.bytes, sizeof(key.bytes), hex);
+    return json_pack("{s:s,s:s}", "disk", key.name, "key", hex);
+}
+
+static struct key_plan plan_make(const struct supervisor *supervisor, struct key_holders *holders)
+{
+    struct key_plan plan = { .is_whole = holders->count == supervisor->dir_count };
+    struct master_key *of_cluster = &holders->given[holders->given_count++], *interim = &holders->given[holders->given_count++];
+    master_key_of_cluster(&supervisor->credentials, of_cluster);
+    interim_key(supervisor, interim);
+    if (supervisor->keys.has_file_key) {
+        holders->given[holders->given_count] = supervisor->keys.file_key;
+        plan.key = &holders->given[holders->given_count++];
+    } else if (member_flag(supervisor->record, "alone") && supervisor->dir_count <= MACHINE_KEYS_THRESHOLD) {
+        plan.threshold = 1; /* as on a single server, the loss of a disk must not lose the key */
+    } else if (supervisor->dir_count == 1) {
+        plan.key = member_is(supervisor->record, "shares", "") ? interim : of_cluster;
+    } else if (holders->count >= MACHINE_KEYS_THRESHOLD) {
+        plan.threshold = MACHINE_KEYS_THRESHOLD;
+    }
+    plan.rotates = supervisor->keys.wants_rotation && plan.is_whole && plan.key == NULL;
+    return plan;
+}
+
+enum errc machine_keys_settle(struct supervisor *supervisor, struct error *e)
+{
+    struct machine_keys *keys = &supervisor->keys;
+    struct key_holders *holders = holders_read(supervisor);
+    const struct key_plan plan = plan_make(supervisor, holders);
+    const enum errc rc = holders->count > 0 ? key_holders_settle(holders, &supervisor->credentials, &plan, &keys->standing, e) : ERRC_OK;
+    const bool needs_others = !keys->has_file_key && !member_flag(supervisor->record, "alone");
+    if (rc == ERRC_OK) {
+        (void)machine_record_set(supervisor, "disk_key", needs_others && holders->count == 1 ? disk_key_make(supervisor) : NULL);
+        keys->wants_rotation = keys->wants_rotation && !plan.is_whole;
+    }
+    if (rc == ERRC_OK && !needs_others && keys->standing.opens) {
+        (void)machine_record_set(supervisor, "shares", NULL);
+    }
+    keys->settle_due_ns = peer_deadline_ns(rc == ERRC_OK ? CHECK_MS : RETRY_MS);
+    key_holders_destroy(holders);
+    return rc;
+}
+
+static const char *advice_of(const struct key_standing *standing)
+{
+    if (standing->in_clear > 0) {
+        return "a directory holds unencrypted credentials and cannot be written: see credentials_not_written in the log";
+    }
+    if (standing->kind == MASTER_KEY_SHARES && standing->threshold == 1) {
+        return "each directory alone reveals the credentials: add machines, or use --master-key-file with a key file or a key service";
+    }
+    return NULL;
+}
+
+static json_t *status_make(const struct supervisor *supervisor)
+{
+    struct key_standing shown = supervisor->keys.standing;
+    struct sealed_credentials file;
+    const bool is_shared = share_parse(supervisor, supervisor->record, &file);
+    if (is_shared) {
+        shown = (struct key_standing){ .threshold = file.seals[0].threshold,
+                                       .holding = file.seals[0].dealt,
+                                       .is_settled = file.seal_count == 1 && shown.is_settled };
+        memcpy(shown.key_id, file.seals[0].key_id, MASTER_KEY_ID_BYTES);
+    }
+    char id[MASTER_KEY_ID_TEXT_BYTES];
+    hex_encode(shown.key_id, MASTER_KEY_ID_BYTES, id);
+    return json_pack("{s:s,s:s,s:o,s:i,s:s,s:s?,s:b,s:s?}", "kept", master_key_kind_name(shown.kind), "id", id, "threshold",
+                     shown.kind == MASTER_KEY_SHARES ? json_integer(shown.threshold) : json_null(), "holders", (int)shown.holding,
+                     "held_by", is_shared ? "machines" : "directories", "file", supervisor->options->master_key_file, "settled",
+                     shown.is_settled, "advice", advice_of(&supervisor->keys.standing));
+}
+
+void machine_keys_follow(struct supervisor *supervisor)
+{
+    struct error e = ERROR_INIT;
+    if (peer_deadline_ns(0) >= supervisor->keys.settle_due_ns) {
+        machine_dirs_scan(supervisor); /* a share must not land below a mount that has just gone */
+        if (machine_keys_settle(supervisor, &e) != ERRC_OK && supervisor_is_news(supervisor, e.text)) {
+            LOG_WARN(log_event("credentials_not_written"), log_error_of(&e));
+        }
+    }
+    const struct role_process *voter = &supervisor->roles.of[CHILD_VOTER];
+    json_auto_t *status = voter->pid != 0 ? status_make(supervisor) : NULL;
+    char *text = json_dumps(status, JSON_COMPACT);
+    if (text != NULL) {
+        supervision_text_write(&voter->shared->master_key, text);
+    }
+    free(text);
+}

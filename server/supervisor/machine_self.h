@@ -1,0 +1,12 @@
+/* machine_self - finds this machine in the list, and chooses and checks the addresses that it listens on. */
+#ifndef SERVER_SUPERVISOR_MACHINE_SELF_H
+#define SERVER_SUPERVISOR_MACHINE_SELF_H
+
+#include "server/supervisor/supervisor.h"
+
+/* Waits while a name may still come to resolve to this machine. INVALID: the command line is wrong. */
+MUST_CHECK enum errc machine_self_find(struct supervisor *supervisor, struct error *e);
+MUST_CHECK enum errc machine_self_probe(const struct supervisor *supervisor, struct error *e);
+struct server_address machine_self_voter_admin(const struct supervisor *supervisor);
+
+#endif

@@ -1,0 +1,142 @@
+#include "server/supervisor/peers/peer_socket.h"
+
+#include "common/base/env.h"
+#include "server/config/machine_list.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define NS_PER_MS UINT64_C(1000000)
+
+uint64_t peer_deadline_ns(unsigned from_now_ms)
+{
+    return env_now_ns(env_real()) + from_now_ms * NS_PER_MS;
+}
+
+bool peer_socket_await(int fd, short events, uint64_t deadline_ns)
+{
+    for (uint64_t now_ns = peer_deadline_ns(0); now_ns < deadline_ns; now_ns = peer_deadline_ns(0)) {
+        if (poll(&(struct pollfd){ .fd = fd, .events = events }, 1, (int)((deadline_ns - now_ns) / NS_PER_MS) + 1) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* NULL: the name is unknown. */
+static struct addrinfo *addresses_find(const char *host, uint16_t port)
+{
+    char service[sizeof("65535")];
+    struct addrinfo *found = NULL;
+    (void)snprintf(service, sizeof(service), "%u", port);
+    return getaddrinfo(host, service, &(struct addrinfo){ .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV }, &found) == 0 ? found
+                                                                                                                                 : NULL;
+}
+
+/* Returns 0 or an errno value. */
+static int connection_try(const struct addrinfo *target, uint64_t deadline_ns, int *ret_fd)
+{
+    const int fd = socket(target->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0) {
+        return errno;
+    }
+    int problem = connect(fd, target->ai_addr, target->ai_addrlen) == 0 ? 0 : errno;
+    if (problem == EINPROGRESS) {
+        problem = ETIMEDOUT;
+        if (peer_socket_await(fd, POLLOUT, deadline_ns)) {
+            (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &problem, &(socklen_t){ sizeof(problem) });
+        }
+    }
+    if (problem != 0) {
+        (void)close(fd);
+        return problem;
+    }
+    *ret_fd = fd;
+    return 0;
+}
+
+enum errc peer_socket_connect(const struct server_address *address, uint64_t deadline_ns, int *ret_fd, struct error *e)
+{
+    struct addrinfo *found = addresses_find(address->host, address->port);
+    if (found == NULL) {
+        return error_set(e, ERRC_UNAVAILABLE, "its name does not resolve");
+    }
+    int problem = ETIMEDOUT;
+    for (const struct addrinfo *target = found; target != NULL && problem != 0; target = target->ai_next) {
+        const uint64_t halfway_ns = peer_deadline_ns(0) / 2 + deadline_ns / 2;
+        problem = connection_try(target, target->ai_next != NULL ? halfway_ns : deadline_ns, ret_fd);
+    }
+    freeaddrinfo(found);
+    if (problem == 0) {
+        return ERRC_OK;
+    }
+    return error_set(e, ERRC_UNAVAILABLE, "port %u %s", address->port, problem == ECONNREFUSED ? "is closed" : "does not answer");
+}
+
+enum errc peer_socket_listen(const struct server_address *address, int *ret_fd, struct error *e)
+{
+    struct addrinfo *found = addresses_find(address->host, address->port);
+    if (found == NULL) {
+        return error_set(e, ERRC_IO, "cannot listen on %s", address->host);
+    }
+    const int on = 1;
+    const int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    const bool listens = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
+                         bind(fd, found->ai_addr, found->ai_addrlen) == 0 && listen(fd, SOMAXCONN) == 0;
+    const enum errc rc = listens ? ERRC_OK : error_set_sys(e, errno, "cannot listen on %s port %u", address->host, address->port);
+    freeaddrinfo(found);
+    if (!listens && fd >= 0) {
+        (void)close(fd);
+    }
+    *ret_fd = listens ? fd : -1;
+    return rc;
+}
+
+static bool numeric_of(const struct sockaddr *address, char ret_text[SERVER_HOST_BYTES])
+{
+    if (address == NULL || (address->sa_family != AF_INET && address->sa_family != AF_INET6)) {
+        return false;
+    }
+    const socklen_t len = address->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+    return getnameinfo(address, len, ret_text, SERVER_HOST_BYTES, NULL, 0, NI_NUMERICHOST) == 0;
+}
+
+/* Trying to bind would not tell: machines with a floating address often allow binding to any. */
+static bool is_own_address(const char *numeric)
+{
+    struct ifaddrs *interfaces = NULL;
+    bool is_own = machine_host_is_loopback(numeric);
+    if (getifaddrs(&interfaces) != 0) {
+        return is_own;
+    }
+    for (const struct ifaddrs *at = interfaces; at != NULL && !is_own; at = at->ifa_next) {
+        char text[SERVER_HOST_BYTES];
+        is_own = numeric_of(at->ifa_addr, text) && strcmp(text, numeric) == 0;
+    }
+    freeifaddrs(interfaces);
+    return is_own;
+}
+
+enum host_standing peer_host_standing(const char *host, char ret_numeric[SERVER_HOST_BYTES])
+{
+    struct addrinfo *found = addresses_find(host, 0);
+    if (found == NULL) {
+        return HOST_UNRESOLVED;
+    }
+    enum host_standing standing = HOST_REMOTE;
+    for (const struct addrinfo *at = found; at != NULL; at = at->ai_next) {
+        char text[SERVER_HOST_BYTES];
+        const bool is_preferred = standing != HOST_LOCAL || (at->ai_family == AF_INET && strchr(ret_numeric, ':') != NULL);
+        if (is_preferred && numeric_of(at->ai_addr, text) && is_own_address(text)) {
+            memcpy(ret_numeric, text, sizeof(text));
+            standing = HOST_LOCAL;
+        }
+    }
+    freeaddrinfo(found);
+    return standing;
+}

@@ -1,0 +1,136 @@
+#include "server/supervisor/role_setup.h"
+
+#include "common/base/mem.h"
+#include "common/io/log.h"
+#include "server/cluster/cluster.h"
+#include "server/supervisor/leader_calls.h"
+#include "server/supervisor/machine_self.h"
+#include "server/supervisor/peers/peer_survey.h"
+
+#include <string.h>
+
+enum errc role_identity_derive(const struct supervisor *supervisor, enum child_role role, struct role_identity *identity, struct error *e)
+{
+    char *purpose = mem_format("%s %u of machine %s", role_name(role), identity->generation, member_text(supervisor->record, "machine"));
+    credentials_derive(&supervisor->credentials, purpose, identity->seed, sizeof(identity->seed));
+    mem_free(purpose);
+    char *key = NULL;
+    struct node_id node = { { 0 } };
+    enum errc rc = certificate_key_derive(identity->seed, &key, e);
+    if (rc == ERRC_OK) {
+        rc = cluster_node_id_of(key, &node, e);
+    }
+    id_hex(node.bytes, identity->id);
+    certificate_key_free(key);
+    return rc;
+}
+
+static void join_add(struct supervision *shared, struct server_address address)
+{
+    for (unsigned i = 0; i < shared->join_count; i++) {
+        if (shared->join[i].port == address.port && strcmp(shared->join[i].host, address.host) == 0) {
+            return;
+        }
+    }
+    if (shared->join_count < SERVER_JOIN_MAX) {
+        shared->join[shared->join_count++] = address;
+    }
+}
+
+static void voters_add(const struct supervisor *supervisor, const char *flag, struct supervision *shared)
+{
+    FOR_EACH_IN (machine, supervisor->view, "machines") {
+        const json_t *voter = machine_process(machine, "metadata");
+        struct server_address address;
+        if (member_flag(voter, flag) && server_address_parse_named(member_text(voter, "address"), &address, NULL) == ERRC_OK) {
+            join_add(shared, address);
+        }
+    }
+}
+
+/* Any machine may have a voter later, or have a new address now. */
+static void joins_fill(const struct supervisor *supervisor, struct supervision *shared)
+{
+    PEER_SURVEY(peers);
+    voters_add(supervisor, "leads", shared);
+    voters_add(supervisor, "running", shared);
+    join_add(shared, machine_address(supervisor->self->s3, MACHINE_PORT_VOTER));
+    peer_survey_list(supervisor, &peers);
+    for (unsigned i = 0; i < peers.count; i++) {
+        peers.replies[i].address.port += MACHINE_PORT_VOTER;
+        join_add(shared, peers.replies[i].address);
+    }
+}
+
+static void shared_fill(const struct supervisor *supervisor, enum child_role role, struct supervision *shared)
+{
+    static const enum server_command commands[CHILD_COUNT] = { SERVER_GATEWAY, SERVER_STORAGE_NODE, SERVER_METADATA };
+    shared->command = commands[role];
+    (void)snprintf(shared->name, sizeof(shared->name), "%s", supervisor->self->name);
+    (void)snprintf(shared->zone, sizeof(shared->zone), "%s", member_text(supervisor->record, "zone"));
+    shared->s3_listen = supervisor->options->s3_listen;
+    shared->admin_listen = supervisor->options->admin_listen;
+    shared->voter_admin = machine_self_voter_admin(supervisor);
+    if (role != CHILD_STORAGE) {
+        shared->credentials = supervisor->credentials;
+    }
+    if (role != CHILD_GATEWAY) {
+        const enum machine_port port = role == CHILD_VOTER ? MACHINE_PORT_VOTER : MACHINE_PORT_STORAGE;
+        shared->listen = machine_address(supervisor->listen, port);
+        shared->advertise = machine_address(supervisor->self->s3, port);
+    }
+    if (role == CHILD_VOTER) {
+        (void)snprintf(shared->data, sizeof(shared->data), "%s", supervisor->voter_data);
+    }
+    for (unsigned i = 0; i < supervisor->dir_count; i++) {
+        (void)snprintf(shared->dirs[shared->dir_count++], PATH_MAX, "%s", supervisor->dirs[i].found.path);
+    }
+    joins_fill(supervisor, shared);
+}
+
+void role_launch(struct supervisor *supervisor, enum child_role role, const struct role_identity *identity)
+{
+    struct error e = ERROR_INIT;
+    struct supervision *shared = NULL;
+    int fd = -1;
+    const bool needs_token = role != CHILD_VOTER || supervisor->voter_id[0] == '\0';
+    json_auto_t *token = needs_token ? leader_call(supervisor, json_pack("{s:s,s:s}", "op", "token", "role", role_name(role)), &e) : NULL;
+    if (e.code != ERRC_OK || supervision_create(&shared, &fd, &e) != ERRC_OK) {
+        if (supervisor_is_news(supervisor, e.text)) {
+            LOG_WARN(log_event("role_not_started"), log_text("role", role_name(role)), log_error_of(&e));
+        }
+        return;
+    }
+    shared_fill(supervisor, role, shared);
+    (void)snprintf(shared->token, sizeof(shared->token), "%s", member_text(token, "token"));
+    if (identity != NULL) {
+        memcpy(shared->key_seed, identity->seed, sizeof(shared->key_seed));
+    }
+    role_start(&supervisor->roles, role, shared, fd);
+}
+
+enum errc role_run_init(struct supervisor *supervisor, struct scheme scheme, struct error *e)
+{
+    struct role_process *process = &supervisor->roles.of[CHILD_VOTER];
+    struct supervision *shared = NULL;
+    int fd = -1;
+    if (supervision_create(&shared, &fd, e) != ERRC_OK) {
+        return e->code;
+    }
+    shared_fill(supervisor, CHILD_VOTER, shared);
+    shared->command = SERVER_CLUSTER_INIT;
+    shared->converts_server = scheme.k == 0;
+    shared->erasure_k = scheme.k;
+    shared->erasure_m = scheme.m;
+    role_start(&supervisor->roles, CHILD_VOTER, shared, fd);
+    while (process->pid != 0) {
+        supervisor_pause(supervisor, SUPERVISOR_WAIT_MS);
+        roles_reap(&supervisor->roles);
+    }
+    process->due_ns = 0;
+    struct process_identity identity; /* a signal also ends it with status 0 */
+    if (!process->has_succeeded || process_identity_read(env_real(), supervisor->voter_data, &identity, NULL) != ERRC_OK) {
+        return error_set(e, ERRC_IO, "the cluster was not created: correct the cause above, and run the same command again");
+    }
+    return ERRC_OK;
+}

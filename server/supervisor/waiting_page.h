@@ -1,0 +1,12 @@
+/* waiting_page - tells the operator what the machine is waiting for: in the log, through systemd, and on the admin port. */
+#ifndef SERVER_SUPERVISOR_WAITING_PAGE_H
+#define SERVER_SUPERVISOR_WAITING_PAGE_H
+
+#include "server/supervisor/supervisor.h"
+
+/* Opens the admin port if the gateway is not running. */
+__attribute__((format(printf, 2, 3))) void waiting_say(struct supervisor *supervisor, const char *format, ...);
+/* The wait is over, and the admin port is free for the gateway. */
+void waiting_end(struct supervisor *supervisor);
+
+#endif
