@@ -91,6 +91,14 @@ unsigned machine_staying_count(const json_t *view)
     return count;
 }
 
+unsigned machine_voter_target(unsigned machine_count)
+{
+    if (machine_count >= 5) {
+        return 5;
+    }
+    return machine_count < 3 ? machine_count : 3;
+}
+
 bool machine_id_is_removed(const json_t *view, const char *id)
 {
     FOR_EACH_IN (removed, view, "removed") {

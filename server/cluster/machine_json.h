@@ -28,6 +28,8 @@ bool machine_role_runs(const json_t *machine, const char *role);
 /* It has a storage node, and is not being removed. */
 bool machine_stays(const json_t *machine);
 unsigned machine_staying_count(const json_t *view);
+/* Three, or five from five machines on. Both of two machines vote, so that neither holds the only copy of a write. */
+unsigned machine_voter_target(unsigned machine_count);
 bool machine_id_is_removed(const json_t *view, const char *id);
 /* The disks of the machines that stay, for machine_scheme.h. Gives. */
 json_t *machine_layout(const json_t *view);

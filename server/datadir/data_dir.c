@@ -324,6 +324,17 @@ static void dir_abandon(struct env *env, const struct data_dir *dir, bool unwrit
     }
 }
 
+void data_dirs_unlock_empty(struct data_dirs *dirs)
+{
+    for (struct data_dir *dir = dirs->dirs; dir < dirs->dirs + dirs->count; dir++) {
+        if (dir->kind == DATA_DIR_EMPTY && dir->lock != NULL) {
+            dir_abandon(dirs->env, dir, false);
+            dirs->env->vt->close(dirs->env, dir->lock);
+            dir->lock = NULL;
+        }
+    }
+}
+
 void data_dirs_abandon(struct data_dirs *dirs)
 {
     bool unwritten = dirs->count > 0;

@@ -71,6 +71,8 @@ MUST_CHECK enum errc data_dir_format(struct env *env, struct data_dir *dir, stru
                                      struct error *e);
 /* Is it no mount of its own? Then it is the folder below one that is missing, or somebody wants it so. */
 bool data_dir_is_plain(struct env *env, const struct data_dir *dir);
+/* Removes the lock files that were created in empty directories, which may be bare mount points. */
+void data_dirs_unlock_empty(struct data_dirs *dirs);
 /* Gives the locks back. */
 void data_dirs_close(struct data_dirs *dirs);
 /* The same for a start that failed: lock files that were not there before are removed and, while no DIR has a superblock

@@ -210,6 +210,25 @@ static enum errc step_heartbeat(struct server *server, struct error *e)
     return ERRC_OK;
 }
 
+/* `cairn machine ok-to-stop` takes the heartbeat of a machine's gateway as proof that it serves S3, so that one begins last. */
+static enum errc step_early_heartbeat(struct server *server, struct error *e)
+{
+    if (server->options.supervision == NULL) {
+        return step_heartbeat(server, e);
+    }
+    cluster_hand_start(server);
+    return ERRC_OK;
+}
+
+static enum errc step_late_heartbeat(struct server *server, struct error *e)
+{
+    (void)e;
+    if (server->options.supervision != NULL) {
+        cluster_heartbeat_start(server);
+    }
+    return ERRC_OK;
+}
+
 /* ---- voter ---- */
 
 /* It stands in the map like every process, so that lists show it. */
@@ -297,6 +316,7 @@ static enum errc step_disks(struct server *server, struct error *e)
     }
     server->dirs.cluster = cluster;
     if (options->supervision != NULL) {
+        data_dirs_unlock_empty(&server->dirs);
         return ERRC_OK; /* the supervisor formats directories, because it can tell a new disk from a missing mount */
     }
     for (unsigned i = 0; i < server->dirs.count && rc == ERRC_OK; i++) {
@@ -364,7 +384,7 @@ const server_step *cluster_steps(enum server_command command)
         step_map,
         server_step_session,
         cluster_renew_start,
-        step_heartbeat,
+        step_early_heartbeat,
         cluster_clock_start,
         server_step_loops,
         server_step_identities,
@@ -375,6 +395,7 @@ const server_step *cluster_steps(enum server_command command)
         server_step_defaults,
         server_step_admin,
         server_step_front,
+        step_late_heartbeat,
         NULL,
     };
     switch (command) {

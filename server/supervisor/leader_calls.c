@@ -112,7 +112,7 @@ static void absence_judge(const struct supervisor *supervisor, struct peer_reply
     if (member_is(reply->answer, "stage", STAGE_EMPTY)) {
         peer_reply_reject(reply, "its directories are empty: mount its disks");
     } else if (!member_is(reply->answer, "cluster", member_text(supervisor->record, "cluster"))) {
-        peer_reply_reject(reply, "it belongs to another cluster than this machine's disks: check the list, or empty the wrong disks");
+        peer_reply_reject(reply, FOREIGN_PEER_TEXT);
     } else if (member_flag(reply->answer, "lacks_voter")) {
         peer_reply_reject(reply, "the disk with its metadata is missing: mount it");
     } else {

@@ -15,7 +15,6 @@
 
 #define JOIN_MS    15000
 #define HELD_PORTS 2
-#define FOREIGN    "it belongs to another cluster than this machine's disks: check the list, or empty the wrong disks"
 
 struct entry {
     struct supervisor *supervisor;
@@ -113,7 +112,7 @@ static const struct peer_reply *member_choose(const json_t *own, struct peer_sur
             peer_reply_reject(reply, "it is creating the cluster");
         } else if (member_is(own, "stage", STAGE_SINGLE) ||
                    !(member_is(own, "cluster", "") || member_is(own, "cluster", member_text(reply->answer, "cluster")))) {
-            peer_reply_reject(reply, FOREIGN);
+            peer_reply_reject(reply, FOREIGN_PEER_TEXT);
         } else if (!member_flag(reply->answer, "reaches_leader")) {
             peer_reply_reject(reply, "it has the disks of a cluster that has no leader yet");
         } else if (chosen != NULL && !member_is(chosen->answer, "cluster", member_text(reply->answer, "cluster"))) {

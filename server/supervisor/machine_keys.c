@@ -183,7 +183,7 @@ static bool peers_unlock(struct supervisor *supervisor)
         const bool is_foreign =
             !member_is(reply->answer, "cluster", "") && !member_is(reply->answer, "cluster", member_text(supervisor->record, "cluster"));
         if (reply->answer != NULL) {
-            peer_reply_reject(reply, "%s", is_foreign ? "it belongs to another cluster than this machine's disks" : "it has none");
+            peer_reply_reject(reply, "%s", is_foreign ? FOREIGN_PEER_TEXT : "it has none");
         }
     }
     if (!peer_survey_report(supervisor, &survey, LOCKED)) {

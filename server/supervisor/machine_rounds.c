@@ -12,7 +12,6 @@
 #include "server/supervisor/peers/peer_survey.h"
 #include "server/supervisor/role_setup.h"
 #include "server/supervisor/scheme_choice.h"
-#include "server/supervisor/voter_plan.h"
 #include "server/supervisor/waiting_page.h"
 #include "tools/cli/cluster/cluster_verb.h"
 
@@ -64,6 +63,25 @@ static bool name_is_free(struct rounds *rounds)
     return true;
 }
 
+/* Disks that are a whole cluster by themselves would serve other data than the listed machines do. */
+static bool list_fits(struct rounds *rounds)
+{
+    struct supervisor *supervisor = rounds->supervisor;
+    if (supervisor->roles.of[CHILD_STORAGE].pid != 0 || rounds->has_served || !member_flag(supervisor->record, "alone")) {
+        return true;
+    }
+    PEER_SURVEY(survey);
+    peer_survey_run(supervisor, &survey, &supervisor->root_key, "hello");
+    for (const struct peer_reply *reply = survey.replies; reply < survey.replies + survey.count; reply++) {
+        if (member_is(reply->answer, "stage", STAGE_MEMBER) &&
+            !member_is(reply->answer, "cluster", member_text(supervisor->record, "cluster"))) {
+            waiting_say(supervisor, "waiting for %s (" FOREIGN_PEER_TEXT ")", reply->name);
+            return false;
+        }
+    }
+    return true;
+}
+
 static void record_follow(struct supervisor *supervisor)
 {
     json_t *peers = json_array();
@@ -104,7 +122,7 @@ static bool is_forming(struct supervisor *supervisor)
             return true;
         }
     }
-    if (gateways == 0 && (voters < voter_plan_target(list->count) || member_flag(supervisor->view, "planning"))) {
+    if (gateways == 0 && (voters < machine_voter_target(list->count) || member_flag(supervisor->view, "planning"))) {
         waiting_say(supervisor,
                     "waiting for the new cluster's voters and placement groups. If this lasts, check that all machines are running");
         return true;
@@ -258,7 +276,7 @@ enum errc machine_rounds_run(struct supervisor *supervisor, struct error *e)
         rounds.was_listed = rounds.was_listed || own_storage(&rounds) != NULL;
         if (supervisor->view == NULL) {
             rounds.busy_until_ns = peer_deadline_ns(BUSY_FOR_MS);
-        } else if (name_is_free(&rounds) && roles_follow(&rounds, e) != ERRC_OK) {
+        } else if (name_is_free(&rounds) && list_fits(&rounds) && roles_follow(&rounds, e) != ERRC_OK) {
             return e->code;
         }
         supervisor_pause(supervisor, pause_ms(&rounds, leader_duties_run(supervisor, &rounds.duties)));

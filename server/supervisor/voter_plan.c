@@ -8,14 +8,6 @@ struct census {
     int dispensable_rank;
 };
 
-unsigned voter_plan_target(unsigned machine_count)
-{
-    if (machine_count >= 5) {
-        return 5;
-    }
-    return machine_count < 3 ? machine_count : 3;
-}
-
 static unsigned zone_voter_count(const json_t *view, const json_t *machine)
 {
     const char *zone = member_text(machine_process(machine, "storage-node"), "zone");
@@ -81,7 +73,7 @@ struct voter_plan voter_plan_make(const json_t *view, const json_t *overdue, con
             }
         }
     }
-    const unsigned target = voter_plan_target(machines);
+    const unsigned target = machine_voter_target(machines);
     if (target > 0 && census.voters > target) {
         return (struct voter_plan){ VOTER_STEP_REMOVE, census.dispensable };
     }

@@ -15,8 +15,6 @@ struct voter_plan {
     const json_t *subject; /* in the view: the machine to invite, or else the process */
 };
 
-/* Three, or five from five machines on. Both of two machines vote, so that neither holds the only copy of a write. */
-unsigned voter_plan_target(unsigned machine_count);
 /* `overdue` has a member for the id of each voter that was away for too long, and `unwilling` for each machine that has declined. */
 struct voter_plan voter_plan_make(const json_t *view, const json_t *overdue, const json_t *unwilling);
 

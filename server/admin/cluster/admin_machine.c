@@ -97,6 +97,11 @@ static void service_reasons_add(const struct machine_request *request, json_t *r
             voters_left += is_left && member_flag(process, "votes");
             gateways_left += is_left && member_is(process, "role", "gateway");
         }
+        const bool is_between =
+            machine_stays(machine) && machine_role_runs(machine, "storage-node") && !machine_role_runs(machine, "gateway");
+        if (is_between && machine != request->machine && member_flag(request->view, "supervised")) {
+            (void)json_array_append_new(reasons, json_sprintf("%s is starting or stopping", member_text(machine, "name")));
+        }
     }
     if (2 * voters_left <= voters) {
         (void)json_array_append_new(reasons,
@@ -191,8 +196,11 @@ static unsigned replacement_begin(const struct machine_request *request, json_t 
         return 409;
     }
     if (!cluster_node_silent(request->query->server, request->storage->id)) {
+        if (!machine_role_runs(request->machine, "storage-node") || awaits_heartbeats(request)) {
+            admin_repeat(request->query->wait, HEARTBEAT_POLL_MS); /* it has just stopped, or this leader is new: a few seconds will tell */
+        }
         return server_fail(e, 409,
-                           "the machine is running, or was a few seconds ago: stop it first. To keep full redundancy, add another machine "
+                           "the machine is running: stop it first. To keep full redundancy, add another machine "
                            "and use 'cairn machine remove'");
     }
     unsigned status = disks_fail(request, e);

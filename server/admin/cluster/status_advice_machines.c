@@ -39,7 +39,16 @@ static void machine_advise(const struct advice *advice, const json_t *machine)
 
 void status_advice_machines(const struct advice *advice)
 {
+    unsigned machines = 0, voters = 0;
     FOR_EACH_IN (machine, advice->status, "machines") {
         machine_advise(advice, machine);
+        machines += !member_is(machine, "state", "removing");
+        voters += flag_of(machine, "votes");
+    }
+    if (voters < machine_voter_target(machines)) {
+        advise(advice->problems, "voters_missing", "cairn machine list",
+               "The metadata has %u of %u voters. They are added automatically; if this lasts, look for cluster_not_changed in the "
+               "leader's log.",
+               voters, machine_voter_target(machines));
     }
 }

@@ -199,9 +199,10 @@ static json_t *machines_json(struct server *server, const struct meta_cluster_re
     FOR_EACH_IN (machine, view, "machines") {
         const json_t *storage = machine_process(machine, "storage-node");
         if (storage != NULL) {
-            (void)json_array_append_new(rows, json_pack("{s:s,s:s,s:b,s:O*}", "name", member_text(machine, "name"), "state",
-                                                        member_text(machine, "state"), "serves_s3", machine_role_runs(machine, "gateway"),
-                                                        "shards", json_object_get(storage, "shards")));
+            (void)json_array_append_new(
+                rows, json_pack("{s:s,s:s,s:b,s:b,s:O*}", "name", member_text(machine, "name"), "state", member_text(machine, "state"),
+                                "votes", member_flag(machine_process(machine, "metadata"), "votes"), "serves_s3",
+                                machine_role_runs(machine, "gateway"), "shards", json_object_get(storage, "shards")));
         }
     }
     return rows;

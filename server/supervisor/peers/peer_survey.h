@@ -8,6 +8,8 @@
 #define PEER_CALL_MS     5000
 #define CLOCK_SKEW_S_MAX 300
 
+#define FOREIGN_PEER_TEXT "it belongs to another cluster than this machine's disks: check the list, or empty the wrong disks"
+
 struct peer_reply {
     char name[CLUSTER_NAME_BYTES_MAX + 1];
     struct server_address address; /* of its supervisor */

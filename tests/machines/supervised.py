@@ -1,0 +1,173 @@
+"""A cluster on a rig whose machines each run `cairn server --cluster`, and the things that happen to such machines."""
+import contextlib
+import functools
+import itertools
+import json
+import subprocess
+from pathlib import Path
+
+from checked_workload import CheckedWorkload
+from client import BUCKET, SHAPES, Client, Shape
+from cluster import ADMIN_PORT, Cluster
+from counter import equal
+from layout import Layout
+from machine import mount_memory
+from rig import Rig
+from survival import assert_readable, store
+from waiting import until
+
+SERVER = "server"
+SUPERVISOR_PORT = 19000
+SAMPLES = (*SHAPES, Shape("encrypted", 100_000, is_encrypted=True))
+_shelf_numbers = itertools.count()
+
+
+@functools.cache
+def _hosts_file():
+    """Replaces /etc/hosts in the rig's private mount namespace."""
+    path = Path("/run/hosts")
+    path.touch()
+    subprocess.run(["mount", "--bind", path, "/etc/hosts"], check=True)
+    return path
+
+
+def publish_names(machines):
+    lines = ["127.0.0.1 localhost", *(f"{machine.network.address} {machine}" for machine in machines)]
+    with _hosts_file().open("r+") as file:  # in one write and without truncating, because running processes read it
+        file.write("\n".join(lines).ljust(1000) + "\n")
+
+
+def pull(disk):
+    """Leaves the bare mount point, and returns where the disk is now."""
+    shelf = disk.parents[1] / f"shelf{next(_shelf_numbers)}"
+    shelf.mkdir()
+    subprocess.run(["mount", "--move", disk, shelf], check=True)
+    return shelf
+
+
+def insert(disk, shelf=None):
+    """Mounts the disk from that shelf, or an empty one."""
+    subprocess.run(["mount", *(["--move", shelf] if shelf else ["-t", "tmpfs", "-o", "mode=700,size=4096m", "tmpfs"]), disk], check=True)
+
+
+def wipe(machine):
+    """Gives a stopped machine empty disks, and returns where the old ones are."""
+    shelves = [pull(disk) for disk in machine.disks]
+    for disk in machine.disks:
+        insert(disk)
+    return shelves
+
+
+def add_disk(machine, mib=4096):
+    machine.disks.append(machine.folder / f"disk{len(machine.disks) + 1}")
+    mount_memory(machine.disks[-1], f"mode=700,size={mib}m")
+
+
+def assert_unformatted(*machines):
+    equal([path for machine in machines for disk in machine.disks for path in disk.iterdir()], [], "files on the disks")
+
+
+def log_of(machine):
+    return (machine.logs / f"{machine}-{SERVER}.log").read_text()
+
+
+def await_log(machine, *texts):
+    until(lambda: f"{machine} logs {texts}: {log_of(machine)[-1500:]}",
+          lambda: any(all(text in line for text in texts) for line in log_of(machine).splitlines()))
+
+
+def children_of(machine):
+    """The pids of its roles, by name."""
+    pid = machine.processes[SERVER].pid
+    pids = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+    return {Path(f"/proc/{child}/cmdline").read_text().partition("(")[2].partition(")")[0]: int(child) for child in pids}
+
+
+class SupervisedCluster(Cluster):
+    def __init__(self, rig, options=()):
+        super().__init__(rig)
+        self.voters = self.machines = list(rig.machines)  # every machine answers admin commands
+        self.options, self.writes = list(options), []
+        publish_names(rig.machines)
+
+    @staticmethod
+    def probe(machine, path="/readyz"):
+        return Client(machine, ADMIN_PORT).request("GET", path).status
+
+    def words(self, machine, *options, listed=None):
+        return [SERVER, "--cluster", ",".join(map(str, listed or self.machines)), *self.options, *options, *machine.disks]
+
+    def start(self, machine, *options, listed=None):
+        machine.arguments[SERVER] = self.words(machine, *options, listed=listed)
+        machine.start()
+
+    def start_all(self):
+        for machine in self.machines:
+            self.start(machine)
+
+    def kill_all(self):
+        for machine in self.machines:
+            machine.kill()
+
+    def listing(self):
+        done = self.try_command("machine", "list", "--json")
+        return {row["name"]: row for row in json.loads(done.stdout)["machines"]} if done.returncode == 0 else {}
+
+    def voter_ids(self):
+        return {name: process["id"] for name, row in self.listing().items() for process in row["processes"] if process.get("votes")}
+
+    def with_metadata(self, state):
+        """The machines that are "leader", "voter" or None."""
+        listing = until("the machines are listed", self.listing)
+        return [machine for machine in self.machines if listing[machine.name]["metadata"] == state]
+
+    def current_leader(self):
+        return next(iter(self.with_metadata("leader")), None)
+
+    def await_complete(self):
+        """Exactly these machines and disks are in service, with the right number of voters and no process left over."""
+        voter_count = 5 if len(self.machines) >= 5 else min(3, len(self.machines))
+
+        def is_complete():
+            rows = self.listing()
+            processes = [process for row in rows.values() for process in row["processes"]]
+            return ({name: (row["state"], len(row["disks"])) for name, row in rows.items()}
+                    == {machine.name: ("online", len(machine.disks)) for machine in self.machines}
+                    and sum(process.get("votes", False) for process in processes) == voter_count
+                    and len(processes) == 2 * len(self.machines) + voter_count)
+        until(lambda: f"the cluster is complete: {self.try_command('machine', 'list')}", is_complete, pause_seconds=0.5)
+        return self.await_healthy()
+
+    def store_samples(self, machines=None):
+        machines = machines or self.machines
+        equal(Client(machines[0]).make_bucket(BUCKET).status, 200, "CreateBucket")
+        self.writes = store(machines, SAMPLES)
+
+    def check_samples(self, machines=None):
+        assert_readable(machines or self.machines, self.writes)
+
+    @contextlib.contextmanager
+    def under_load(self):
+        """Afterwards the cluster must be complete, with every acknowledged write."""
+        with CheckedWorkload(self, seed=1) as workload:
+            yield
+            self.await_complete()
+        workload.machines = self.machines
+        workload.check()
+        self.check_samples()
+
+
+@contextlib.contextmanager
+def stopped_machines(disks, *options):
+    with Rig(Layout(disks)) as rig:
+        yield SupervisedCluster(rig, options)
+
+
+@contextlib.contextmanager
+def running_machines(disks, *options):
+    """Yields a complete cluster with some objects."""
+    with stopped_machines(disks, *options) as cluster:
+        cluster.start_all()
+        cluster.await_complete()
+        cluster.store_samples()
+        yield cluster
