@@ -30,7 +30,7 @@ from server_world import ROOT, S3, NeedsPrivilege, World, binary, equal, run_cas
 from waiting import until
 
 FOLDER = os.path.join(ROOT, "docs", "operate")
-PAGES = {"First cluster": ["deploy-cluster.md"], "Add a node": ["add-capacity.md"], "Replace a disk": ["replace-disk.md"],
+PAGES = {"First cluster": ["separate-roles.md"], "Add a node": ["add-capacity.md"], "Replace a disk": ["replace-disk.md"],
          "Empty a node": ["remove-node.md"], "Lose a voter": ["replace-voter.md"], "Upgrade": ["upgrade.md"],
          "Lose the majority": ["lost-majority.md"], "Restore the metadata": ["backup.md", "restore.md"]}
 PLACES = {"/etc/cairn": "etc", "/var/lib/cairn": "var", "/srv/cairn": "srv", "/var/tmp": "tmp", "~": "root"}
