@@ -99,6 +99,11 @@ unsigned machine_voter_target(unsigned machine_count)
     return machine_count < 3 ? machine_count : 3;
 }
 
+bool machine_storage_is_empty(const json_t *view, const json_t *storage)
+{
+    return member_number(storage, "shards") == 0 && !member_flag(view, "needs_salvage");
+}
+
 bool machine_id_is_removed(const json_t *view, const char *id)
 {
     FOR_EACH_IN (removed, view, "removed") {

@@ -30,6 +30,8 @@ bool machine_stays(const json_t *machine);
 unsigned machine_staying_count(const json_t *view);
 /* Three, or five from five machines on. Both of two machines vote, so that neither holds the only copy of a write. */
 unsigned machine_voter_target(unsigned machine_count);
+/* Of a departing storage node. Restored metadata does not know what a node holds until the salvage has looked. */
+bool machine_storage_is_empty(const json_t *view, const json_t *storage);
 bool machine_id_is_removed(const json_t *view, const char *id);
 /* The disks of the machines that stay, for machine_scheme.h. Gives. */
 json_t *machine_layout(const json_t *view);

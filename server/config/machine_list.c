@@ -177,6 +177,11 @@ enum errc machine_list_finish(struct machine_list *list, struct error *e)
     qsort(list->machines, list->count, sizeof(list->machines[0]), by_address);
     for (unsigned i = 0; i < list->count; i++) {
         machine_name(list, &list->machines[i]);
+        for (unsigned other = 0; other < i; other++) {
+            if (strcmp(list->machines[other].name, list->machines[i].name) == 0) {
+                return error_set(e, ERRC_INVALID, "two machines would have the same name, %s: choose another port", list->machines[i].name);
+            }
+        }
     }
     for (unsigned i = 1; i < list->count; i++) {
         const struct server_address *lower = &list->machines[i - 1].s3, *upper = &list->machines[i].s3;

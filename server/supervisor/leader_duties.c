@@ -86,7 +86,7 @@ static void intent_follow(struct supervisor *supervisor, const json_t *machine, 
         }
         return;
     }
-    const json_t *process = member_number(storage, "shards") == 0 ? next_to_remove(machine, storage) : NULL;
+    const json_t *process = machine_storage_is_empty(supervisor->view, storage) ? next_to_remove(machine, storage) : NULL;
     if (process != NULL) {
         (void)leader_state_set(supervisor, process, "removed");
     }

@@ -135,7 +135,7 @@ static bool is_forming(struct supervisor *supervisor)
 static bool has_left(struct rounds *rounds)
 {
     const json_t *storage = own_storage(rounds);
-    if (!member_is(storage, "intent", "remove") || member_number(storage, "shards") > 0 ||
+    if (!member_is(storage, "intent", "remove") || !machine_storage_is_empty(rounds->supervisor->view, storage) ||
         member_flag(machine_process_with_id(rounds->supervisor->view, rounds->supervisor->voter_id), "votes")) {
         rounds->drained_at_ns = 0;
         return false;

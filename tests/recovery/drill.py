@@ -11,6 +11,7 @@ import random
 import shutil
 import time
 
+from machine_cluster import MachineCluster
 from model import Model, configure, delete_prefix
 from stores import DAY_S, Cluster, World, ok, take_space
 
@@ -32,6 +33,8 @@ VOTER_FILES = ["identity", "node.key", "node.pem", "ca.pem", "ca.key", "credenti
 
 
 class Drill:
+    actions = ACTIONS
+
     def __init__(self, world, seed):
         self.world, self.random, self.sites = world, random.Random(seed), 0
         try:
@@ -152,12 +155,15 @@ class Drill:
         self.cluster.back_up()
         self.model.backed_up()
 
-    def finish_restore(self, report):
-        self.model.restored(report)
-        self.cluster.run("lifecycle", "start", "plain")
+    def resume_after_salvage(self):
         self.cluster.run("metadata", "salvage", "--discard")
         for _ in range(2):
             self.cluster.add_voter()
+
+    def finish_restore(self, report):
+        self.model.restored(report)
+        self.cluster.run("lifecycle", "start", "plain")
+        self.resume_after_salvage()
         self.cluster.settle()
         self.back_up()
 
@@ -196,10 +202,46 @@ class Drill:
         true(all(member.is_running() for member in self.cluster.members()), "every process is still running")
 
 
-def run_seed(seed, actions):
-    print(f"again: tests/recovery/drill.py --seed {seed} {' '.join(actions)}", flush=True)
+class MachineDrill(Drill):
+    """The same on machines that each run `cairn server --cluster`."""
+
+    actions = [*(action for action in ACTIONS if action not in ("replace_voter_unseen", "restore_from_voter_files")),
+               "replace_machine", "remove_machine"]
+
+    def new_site(self):
+        self.sites += 1
+        cluster = MachineCluster(self.world, f"site{self.sites}", self.voter_megabytes)
+        cluster.run("recovery", "export", cluster.recovery_file)
+        return cluster
+
+    def replace_disk(self):
+        self.cluster.replace_disk(self.random.choice(self.cluster.nodes))
+
+    def replace_voter(self):
+        machine = self.random.choice(self.cluster.voters).kill()
+        shutil.rmtree(machine.data)
+        machine.start()
+
+    def replace_machine(self):
+        self.cluster.replace(self.random.choice(self.cluster.nodes))
+
+    def remove_machine(self):
+        if len(self.cluster.nodes) == 3:
+            self.add_node()
+        self.cluster.remove(self.random.choice(self.cluster.nodes[1:]))  # the first serves the clients
+
+    def rotate_master_key(self):
+        self.cluster.insist("master-key", "rotate")
+
+    def resume_after_salvage(self):
+        self.cluster.remove_again()
+        self.cluster.run("metadata", "salvage", "--discard")
+
+
+def run_seed(kind, seed, actions):
+    print(f"again: tests/recovery/drill.py {'--machines ' if kind is MachineDrill else ''}--seed {seed} {' '.join(actions)}", flush=True)
     with World() as world:
-        drill, start = Drill(world, seed), time.monotonic()
+        drill, start = kind(world, seed), time.monotonic()
         for action in actions:
             print(f"{time.monotonic() - start:7.1f} s  {action}", flush=True)
             drill.perform(action)
@@ -210,13 +252,16 @@ def main():
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10**9), help="the first seed; the default is a new one")
     parser.add_argument("--steps", type=int, default=12, help="actions for each seed")
     parser.add_argument("--seconds", type=int, default=0, help="begin further seeds for so long")
+    parser.add_argument("--machines", dest="kind", action="store_const", const=MachineDrill, default=Drill,
+                        help="run `cairn server --cluster`, which adds the actions replace_machine and remove_machine")
     parser.add_argument("actions", nargs="*", help=f"instead of random ones: {', '.join(ACTIONS)}")
     options = parser.parse_args()
-    if unknown := set(options.actions) - set(ACTIONS):
+    if unknown := set(options.actions) - set(options.kind.actions):
         parser.error(f"there is no action {unknown.pop()}")
     counter, deadline = Counter("drill"), time.monotonic() + options.seconds
     for seed in itertools.count(options.seed):
-        counter.case(f"seed {seed}", run_seed, seed, options.actions or random.Random(seed).choices(ACTIONS, k=options.steps))
+        actions = options.actions or random.Random(seed).choices(options.kind.actions, k=options.steps)
+        counter.case(f"seed {seed}", run_seed, options.kind, seed, actions)
         if time.monotonic() >= deadline:
             break
     counter.finish()

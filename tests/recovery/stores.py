@@ -112,16 +112,19 @@ class Process:
         self.options = ["--trusted-proxies", "127.0.0.1"] if role in ("server", "gateway") else []
         world.processes.append(self)
 
-    def start(self, *options, env=None):
+    def words(self):
         words = [self.role, "--s3-listen" if self.role in ("server", "gateway") else "--listen", self.listen]
         if self.role != "storage-node":
             words += ["--admin-listen", self.admin]
         if self.role != "server":
             words += ["--data", self.data, "--name", self.name]
+        return words
+
+    def start(self, *options, env=None):
         keys = self.world.root_keys if self.role == "server" else {}
         with (self.home / "process.log").open("ab") as log:
             self.log_start = log.tell()
-            self.child = subprocess.Popen([self.program, *words, *self.options, *options, *self.disks], stdin=subprocess.DEVNULL,
+            self.child = subprocess.Popen([self.program, *self.words(), *self.options, *options, *self.disks], stdin=subprocess.DEVNULL,
                                           stdout=log, stderr=log, env={**self.world.env, **keys, **(env or {})})
         return self
 

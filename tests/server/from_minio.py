@@ -114,12 +114,6 @@ def data_of_minio_is_left_alone(world):
     equal(sorted(listing(dirs[1])), [".minio.sys", ".minio.sys/buckets", "disk"], "files")
 
 
-def machines_are_told_what_to_type(world):
-    os.makedirs(os.path.join(world.base, "data"))
-    world.refused(["http://node{1...4}/disk{1...2}"], ["node{1...4}", "distributed MinIO"], code=2)
-    has(world.running[-1].log, ["cairn cluster init", "# on node4", "/disk1 /disk2"], "what is to be typed")
-
-
 def health_on_the_s3_port(world):
     up = start(world, *world.dirs(3))
     for path, status in (("live", 200), ("ready", 200), ("cluster", 200), ("cluster/read", 200), ("cluster?maintenance=true", 412)):
@@ -479,7 +473,7 @@ def health_without_metadata(world, host, port):
     for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
             with open(f"/proc/{pid}/cmdline", encoding="utf-8") as file:
-                if file.read().split("\0")[1:2] == ["metadata"] and os.getpgid(int(pid)) in world.shells:
+                if "(metadata)" in file.read() and os.getsid(int(pid)) in world.shells:
                     voters.append(int(pid))
         except (OSError, UnicodeDecodeError):
             pass
@@ -496,27 +490,18 @@ def health_without_metadata(world, host, port):
             os.kill(pid, signal.SIGCONT)
 
 
-def what_machines_are_told_makes_a_cluster(world):
-    """Four machines are four addresses of the loopback, with folders and ports of their own."""
-    ports = dict(zip(("7000", "7001", "9000", "9001", "9002"), free_ports(5)))
+def urls_make_a_cluster(world):
+    """Four machines are four addresses of the loopback."""
+    ports = dict(zip(("9000", "9001"), free_ports(2)))
     env = {**world.environment({**KEYS, "MINIO_DEFAULT_BUCKETS": "first"}), "PATH": path_with(world)}
-    told = world.cairn("server", "http://127.0.0.{1...4}:9000/disk{1...2}", env=KEYS)
-    equal(told.returncode, 2, "exit status")
-    common, *machines = re.split(r"^# on (?=127)", told.stderr.partition("# on every machine")[2], flags=re.M)
-    equal(len(machines), 4, "machines")
+    hosts = [f"127.0.0.{i}" for i in range(2, 6)]
+    urls = " ".join(f"http://{host}:{ports['9000']}{world.base}/{host}-disk{{1...2}}" for host in hosts)
     try:
-        for machine in machines:
-            address, _, text = machine.partition("\n")
-            folder = os.path.join(world.base, address)
-            os.makedirs(folder)
-            text = text.replace("0.0.0.0:", f"{address}:").replace("127.0.0.1:9002", f"{address}:9002")
-            text = f"#{common}\n{text}".replace("/var/lib/cairn/", f"{folder}/").replace(" /disk", f" {folder}/disk")
-            for written, here in ports.items():
-                text = re.sub(rf"(?<=:){written}\b", str(here), text)
-            type_in(world, text, env)
-        type_in(world, f"cairn status --wait 60s --admin 127.0.0.1:{ports['9001']}", {**env, "CAIRN_ACCESS_KEY": KEYS["MINIO_ROOT_USER"],
+        for host in hosts:
+            type_in(world, f"cairn server --address {host}:{ports['9000']} --console-address {host}:{ports['9001']} {urls} &", env)
+        type_in(world, f"cairn status --wait 90s --admin 127.0.0.2:{ports['9001']}", {**env, "CAIRN_ACCESS_KEY": KEYS["MINIO_ROOT_USER"],
                                                                                      "CAIRN_SECRET_KEY": KEYS["MINIO_ROOT_PASSWORD"]})
-        first, last = (S3(f"127.0.0.{i}", ports["9000"], *KEYS.values()) for i in (1, 4))
+        first, last = (S3(f"127.0.0.{i}", ports["9000"], *KEYS.values()) for i in (2, 4))
         equal(first.put("first", "k", b"v" * 100000).status, 200, "put into the default bucket")
         true(last.get("first", "k").body == b"v" * 100000, "through another gateway")
         health_without_metadata(world, "127.0.0.4", ports["9000"])

@@ -46,6 +46,10 @@ bench-machines: build ## what one bad machine of four costs the other gateways' 
 	@tools/install.sh machines
 	@tests/machines/bench_machines.py $(ARGS)
 
+bench-supervised: build ## how soon machines of `cairn server --cluster` serve, and what an idle one uses (root, 5 minutes; ARGS=--help)
+	@tools/install.sh machines
+	@tests/machines/bench_supervised.py $(ARGS)
+
 bench-migration: build ## cairn migrate beside mc mirror and rclone, and its memory at two bucket sizes (ARGS=--help)
 	@tools/bench/migration_bench.py $(ARGS)
 

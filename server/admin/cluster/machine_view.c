@@ -168,7 +168,8 @@ json_t *machine_view_make(struct server *server, const struct meta_cluster_reply
 {
     struct scheme scheme;
     json_auto_t *intents = json_setting_get(&server->context, SETTING_MACHINES, e);
-    if (intents == NULL || default_scheme_read(&server->context, &scheme, e) != ERRC_OK) {
+    json_auto_t *restore = intents != NULL ? json_setting_get(&server->context, SETTING_RESTORE, e) : NULL;
+    if (restore == NULL || default_scheme_read(&server->context, &scheme, e) != ERRC_OK) {
         return NULL;
     }
     json_auto_t *view =
@@ -185,5 +186,6 @@ json_t *machine_view_make(struct server *server, const struct meta_cluster_reply
     json_auto_t *layout = machine_layout(view);
     json_number_set(view, "usable_bytes", machine_scheme_capacity(layout, scheme));
     (void)json_object_set_new(view, "scheme_survives_machine", json_boolean(machine_scheme_survives(layout, scheme)));
+    (void)json_object_set_new(view, "needs_salvage", json_boolean(member_flag(restore, "needs_salvage")));
     return json_incref(view);
 }

@@ -46,6 +46,12 @@ static bool outage_advise(const struct advice *advice, const char *id, const cha
 
 /* ---- exemptions ---- */
 
+/* The machines of `cairn server --cluster` join without a token. */
+static const char *growth_command(const struct advice *advice, const char *token_command)
+{
+    return json_array_size(json_object_get(advice->status, "machines")) > 0 ? "cairn machine list" : token_command;
+}
+
 static void scheme_advise(const struct advice *advice, const char *id, const json_t *row)
 {
     const char *scheme = text_of(row, "erasure"), *safe = text_of(row, "safe_erasure");
@@ -57,7 +63,8 @@ static void scheme_advise(const struct advice *advice, const char *id, const jso
         return;
     }
     if (safe[0] == '\0') {
-        advise(advice->notices, id, "cairn token create --role storage-node", "The scheme %s %s. Add machines.", scheme, weakness);
+        advise(advice->notices, id, growth_command(advice, "cairn token create --role storage-node"), "The scheme %s %s. Add machines.",
+               scheme, weakness);
         return;
     }
     char *command = flag_of(row, "is_default") ? mem_format("cairn class set STANDARD %s", safe) : mem_strdup("cairn bucket list");
@@ -99,7 +106,7 @@ static bool hosts_advise(const struct advice *advice)
 {
     const size_t before = json_array_size(advice->notices);
     if (part_is_zero(advice, "whole_quorum", "machines")) {
-        advise(advice->notices, NO_MACHINE, "cairn token create --role metadata",
+        advise(advice->notices, NO_MACHINE, growth_command(advice, "cairn token create --role metadata"),
                "The loss of one machine can stop the cluster, because %s. Run three voters on different machines.",
                part_is_zero(advice, "whole_quorum", "disks") ? "it has fewer than three voters" : "too many voters share a host");
     }
@@ -163,8 +170,8 @@ static void server_advise(const struct advice *advice)
                "No disk can fail without %s. Start the server with more disks, and keep all data in a scheme with parity.",
                stake_of(advice, "disks"));
     }
-    advise(advice->notices, NO_MACHINE, "cairn cluster init --help",
-           "A single server does not survive the loss of its machine. Keep a copy elsewhere, or convert it to a cluster.");
+    advise(advice->notices, NO_MACHINE, "cairn server --help",
+           "A single server does not survive the loss of its machine. Keep a copy elsewhere, or add machines with --cluster.");
 }
 
 void status_advice_tolerance(const struct advice *advice)

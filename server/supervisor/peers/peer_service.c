@@ -27,7 +27,7 @@ static bool key_find(void *data, struct peer_key *key)
         *key = supervisor->member_key;
         return true;
     }
-    /* A disk's key is good only while the disk belongs to a machine that has no other in service, and is expected back. */
+    /* A disk's key is good only while the disk is in the cluster, and its storage node is stopped and expected back. */
     json_auto_t *view = supervisor_published(supervisor, "view");
     const json_t *node = machine_process_with_id(view, member_text(machine_disk_with_id(view, key->name), "node"));
     machine_keys_derive(supervisor, key);

@@ -346,6 +346,22 @@ static void a_crowded_extent_is_narrowed_if_there_is_room(void **state)
     assert_int_equal(fake_node_shards(&world.node), 4);
 }
 
+static void an_extent_that_waits_for_a_machine_is_not_rebalanced(void **state)
+{
+    (void)state;
+    world_open(3, 4, 1, 4, 2);
+    (void)put(SMALL_BYTES);
+    const struct extent written = *extent;
+    machine_put(0, META_DISK_IN, 0176);
+    leader_says(2, DISK_ABSENT, 50);
+    repair_run(true);
+    assert_memory_equal(extent->position, written.position, sizeof(written.position));
+    leader_says(2, DISK_ONLINE, 50);
+    repair_run(true);
+    assert_memory_not_equal(extent->position, written.position, sizeof(written.position));
+    extent_expect(4, 2, 2);
+}
+
 static void only_a_drain_may_crowd_an_extent(void **state)
 {
     (void)state;
@@ -428,6 +444,7 @@ int main(void)
         TEST(a_narrow_extent_is_widened_only_safely),
         TEST(a_crowded_extent_waits_for_its_machine_and_moves_without_rebalancing),
         TEST(a_crowded_extent_is_narrowed_if_there_is_room),
+        TEST(an_extent_that_waits_for_a_machine_is_not_rebalanced),
         TEST(only_a_drain_may_crowd_an_extent),
         TEST(a_read_refuses_shards_of_another_scheme),
         TEST(a_narrow_extent_does_not_block_a_drain),

@@ -3,7 +3,7 @@
  * Method: the command line is parsed with variables set; nothing is listened on, no name is looked up.
  */
 #include "server/config/environment.h"
-#include "server/config/minio_cluster.h"
+#include "server/config/machine_list.h"
 #include "server/config/option_rows.h"
 
 #include <setjmp.h>
@@ -204,46 +204,31 @@ static void there_are_at_most_64_directories(void **state)
     refused("at most 64");
 }
 
-/* What is printed for these; the caller frees it. */
-static char *commands(const char *urls, const char *more)
-{
-    char *text = NULL;
-    size_t len = 0;
-    assert_int_equal(start("--", urls, more, NULL), ERRC_INVALID);
-    assert_true(options.minio.names_cluster);
-    FILE *out = open_memstream(&text, &len);
-    assert_non_null(out);
-    minio_cluster_print(&options, out);
-    assert_int_equal(fclose(out), 0);
-    server_options_close(&options);
-    return text;
-}
-
-static void machines_become_commands(void **state)
+static void urls_name_machines(void **state)
 {
     (void)state;
-    char *text = commands("http://node{1...4}:9100/disk{1...2}", NULL);
-    const char *wanted[] = { "first=$(ip node1)",        "# on node4", "--listen $(ip node3):7000", "/disk1 /disk2 &",
-                             "--s3-listen 0.0.0.0:9100", "--name v3" };
-    for (size_t i = 0; i < sizeof(wanted) / sizeof(wanted[0]); i++) {
-        if (strstr(text, wanted[i]) == NULL) {
-            fail_msg("no '%s' in %s", wanted[i], text);
-        }
-    }
-    assert_null(strstr(text, "--name v4"));
-    free(text);
+    assert_int_equal(start("--", "http://node{1...4}:9100/disk{1...2}", NULL), ERRC_OK);
+    const struct listed_machine *last = &options.machines->machines[3];
+    assert_int_equal(options.machines->count, 4);
+    assert_string_equal(last->name, "node4");
+    assert_int_equal(last->s3.port, 9100);
+    assert_int_equal(last->dir_count, 2);
+    assert_string_equal(last->dirs[1], "/disk2");
+    assert_true(options.metrics_auth);
+    server_options_close(&options);
 }
 
 static void no_machine_and_no_disk_is_left_out(void **state)
 {
     (void)state;
-    static const char *const many[][3] = { { "http://a{1...64}/disk", "http://b/disk", "at most 64 machines" },
-                                           { "http://a/b{1...64}", "http://a/disk", "more than 64 disks" } };
-    for (size_t i = 0; i < 2; i++) {
-        char *text = commands(many[i][0], many[i][1]);
-        assert_non_null(strstr(text, many[i][2]));
-        assert_null(strstr(text, "cairn cluster init"));
-        free(text);
+    static const char *const wrong[][3] = { { "http://a{1...64}/disk", "http://b/disk", "more than 64 machines" },
+                                            { "http://a/b{1...64}", "http://a/disk", "more than 64 directories" },
+                                            { "http://a/disk", "/disk", "all must be" },
+                                            { "http://a/disk", "--cluster=a,b", "either" },
+                                            { "https://a/disk", "https://b/disk", "certificate" } };
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        assert_int_equal(start("--", wrong[i][0], wrong[i][1], NULL), ERRC_INVALID);
+        refused(wrong[i][2]);
     }
 }
 
@@ -330,7 +315,7 @@ int main(void)
         cmocka_unit_test(auto_encryption_is_encryption),
         cmocka_unit_test(what_cannot_be_is_refused),
         cmocka_unit_test(there_are_at_most_64_directories),
-        cmocka_unit_test(machines_become_commands),
+        cmocka_unit_test(urls_name_machines),
         cmocka_unit_test(no_machine_and_no_disk_is_left_out),
         cmocka_unit_test(a_file_of_variables_counts_more),
         cmocka_unit_test(secrets_may_lie_in_files),

@@ -38,6 +38,8 @@ static const struct {
     { "/admin/v1/disks", "disks.json", true },
     { "/admin/v1/topology", "topology.json", true },
     { "/admin/v1/nodes", "nodes.json", true },
+    { "/admin/v1/machines", "machines.json", true },
+    { "/metrics/voter", "voter-metrics.txt", true },
     { "/admin/v1/fsck", "fsck.json", true },
     { "/admin/v1/classes", "classes.json", true },
 };

@@ -1,0 +1,48 @@
+/* Fuzz target: a list of machines, MinIO's URL, a table of mounts and a machine's record. An accepted list reads back as the same list. */
+#include "common/base/assert.h"
+#include "common/base/mem.h"
+#include "secrets/text_file.h"
+#include "server/config/machine_list.h"
+#include "server/datadir/machine_file.h"
+#include "server/supervisor/mount_place.h"
+
+#include <string.h>
+
+#define INPUT_BYTES_MAX 2000
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static char *list_text(const char *text)
+{
+    struct error e = ERROR_INIT;
+    struct machine_list *list = mem_zalloc(sizeof(*list));
+    list->default_port = 9000;
+    const enum errc rc = strstr(text, "://") != NULL ? machine_list_add_url(list, text, &e) : machine_list_add_names(list, text, &e);
+    char *result = rc == ERRC_OK && machine_list_finish(list, &e) == ERRC_OK ? machine_list_text(list) : NULL;
+    machine_list_destroy(list);
+    return result;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char text[TEXT_FILE_BYTES_MAX] = "";
+    if (size == 0 || size > INPUT_BYTES_MAX) {
+        return 0;
+    }
+    memcpy(text, data, size);
+    char *first = list_text(text), *second = first != NULL ? list_text(first) : NULL;
+    ASSERT(first == NULL || (second != NULL && strcmp(first, second) == 0));
+    mem_free(first);
+    mem_free(second);
+
+    FILE *table = fmemopen(text, size, "r");
+    ASSERT(table != NULL);
+    mem_free(mount_place_in(table, "/mnt/d1"));
+    (void)fclose(table);
+
+    json_auto_t *record = NULL;
+    (void)text_file_seal(text, strlen(text));
+    const enum errc rc = machine_file_parse(text, "file", &record, NULL);
+    ASSERT((rc == ERRC_OK) == json_is_string(json_object_get(record, "name")));
+    return 0;
+}

@@ -1,0 +1,146 @@
+"""The procedures of stores.py for a cluster of `cairn server --cluster`. Each machine has a loopback address of its own."""
+import functools
+import itertools
+import json
+import os
+import select
+import shutil
+import subprocess
+from pathlib import Path
+
+from stores import SECRET, Cluster, Process
+
+# isort: split
+from counter import equal
+from ports import free_ports
+from waiting import until
+
+VOTER_PORT_DISTANCE = 10001
+
+
+class Machine(Process):
+    def __init__(self, cluster):
+        super().__init__(cluster.world, cluster.home / f"m{next(cluster.numbers)}", "server", disks=2)
+        self.cluster, self.data = cluster, self.data.with_name("voter")
+        if cluster.voter_megabytes:
+            self.world.mount(self.data.parent, cluster.voter_megabytes)
+        self.take_new_address()
+
+    def take_new_address(self):
+        s3_port, admin_port = self.cluster.ports
+        self.host = f"127.{s3_port >> 8}.{s3_port & 255}.{next(self.cluster.numbers)}"  # the reserved port makes it unique
+        self.name, self.listen, self.admin = f"{self.host}-{s3_port}", f"{self.host}:{s3_port}", f"{self.host}:{admin_port}"
+
+    def words(self):
+        listed = ",".join(machine.listen for machine in self.cluster.nodes)
+        return [*super().words(), "--cluster", listed, "--metadata-dir", self.data.parent]
+
+    def kill(self):
+        """Returns when its roles have ended too."""
+        pids = Path(f"/proc/{self.child.pid}/task/{self.child.pid}/children").read_text().split() if self.is_running() else []
+        super().kill()
+        for pid in pids:
+            try:
+                role = os.pidfd_open(int(pid))
+            except ProcessLookupError:
+                continue
+            select.select([role], [], [])
+            os.close(role)
+        return self
+
+
+class MachineCluster(Cluster):
+    def __init__(self, world, name, voter_megabytes):
+        self.world, self.home, self.voter_megabytes = world, world.folder / name, voter_megabytes
+        self.recovery_file = self.home / "recovery.txt"
+        self.ports, self.numbers = free_ports(2), itertools.count(1)
+        self.nodes = self.gateways = [Machine(self) for _ in range(3)]
+        self.start_all()
+        self.settle()
+
+    @property
+    def voters(self):
+        return [machine for machine in self.nodes if machine.data.exists()]
+
+    def members(self):
+        return self.nodes
+
+    def admins(self):
+        return ",".join(machine.admin for machine in self.nodes if machine.is_running())
+
+    def start_all(self):
+        for machine in self.nodes:
+            machine.start()
+
+    def listing(self):
+        done = self.run("machine", "list", "--json", status=None)
+        return json.loads(done.stdout)["machines"] if done.returncode == 0 else []
+
+    def settle(self):
+        wanted = {machine.name: ("online", len(machine.disks)) for machine in self.nodes}
+        until(lambda: f"the machines are complete: {self.run('machine', 'list', status=None)}",
+              lambda: {row["name"]: (row["state"], len(row["disks"])) for row in self.listing()} == wanted, pause_seconds=0.5)
+        super().settle()
+
+    def replace_disk(self, machine):
+        def disk_ids():
+            return {disk["id"] for row in self.listing() for disk in row["disks"]}
+        before, disk = until("the disks are listed", disk_ids), machine.disks[0]
+        shutil.rmtree(disk.rename(disk.with_suffix(".lost")))
+        disk.mkdir()
+        until("the new disk has joined", lambda: disk_ids() - before, pause_seconds=0.5)
+
+    def add_nodes(self, count):
+        for _ in range(count):
+            self.nodes.append(Machine(self))
+            self.nodes[-1].start()
+        self.settle()
+        self.await_moves()
+
+    def replace(self, machine):
+        machine.kill()
+        for folder in (*machine.disks, *machine.data.parent.iterdir()):
+            shutil.rmtree(folder)
+        until("it is offline", lambda: any(row["state"] == "offline" for row in self.listing()))
+        self.run("machine", "replace", machine.name)
+        machine.start()
+
+    def remove(self, machine):
+        self.run("machine", "remove", machine.name)
+        until("it has stopped by itself", lambda: not machine.is_running())
+        equal(machine.child.returncode, 0, "its exit status")
+        self.nodes.remove(machine)
+
+    def move(self):
+        for machine in self.nodes:
+            machine.kill().take_new_address()
+        self.start_all()
+
+    def has_rejoined(self, machine):
+        status, text = machine.page("/readyz")
+        if "cairn machine replace" in text:  # the backup knows only its predecessor
+            self.run("machine", "replace", machine.name, status=None)
+        return status == 200
+
+    def remove_again(self):
+        """The machines that have left since the backup."""
+        for name in {row["name"] for row in self.listing()} - {machine.name for machine in self.nodes}:
+            self.insist("machine", "remove", name)
+        self.settle()
+
+    def restore(self):
+        for machine in self.nodes:
+            machine.kill()
+        for machine in self.voters:
+            shutil.rmtree(machine.data)
+        chosen = self.nodes[-1]
+        printed = self.rebuild(chosen, "--recovery-file", self.recovery_file, "--name", chosen.name,
+                               "--listen", f"{chosen.host}:{self.ports[0] + VOTER_PORT_DISTANCE}").stdout
+        self.start_all()
+        for machine in self.nodes:
+            until(f"{machine.name} has rejoined", functools.partial(self.has_rejoined, machine))
+        until("the disks are online", lambda: sum(disk["online"] for row in self.listing() for disk in row["disks"]) == 2 * len(self.nodes))
+        found = subprocess.run(["grep", "-rlF", "-e", "PRIVATE KEY", "-e", SECRET, chosen.data], capture_output=True, check=False)
+        equal(found.stdout, b"", "files of the rebuilt voter with a secret")
+        is_whole = all(disk["online"] for row in self.listing() for disk in row["disks"])
+        return printed, self.ask("metadata", "salvage", *([] if is_whole else ["--partial"]))

@@ -1,0 +1,137 @@
+/* Follows the plan on seeded models of a cluster until it has no further step. */
+#include "server/supervisor/voter_plan.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define MACHINES_TOP 8
+
+enum health { RUNS, IS_AWAY, IS_OVERDUE };
+enum seat { SEAT_NONE, SEAT_STANDBY, SEAT_VOTER };
+
+struct model {
+    unsigned count;
+    struct model_machine {
+        enum health health;
+        enum seat seat;
+        bool leaves;
+        char zone[2];
+    } machines[MACHINES_TOP];
+};
+
+static enum voter_step step_take(struct model *model)
+{
+    json_auto_t *view = json_pack("{s:[]}", "machines");
+    json_auto_t *overdue = json_object();
+    for (unsigned i = 0; i < model->count; i++) {
+        const struct model_machine *machine = &model->machines[i];
+        const char name[] = { (char)('a' + i), '\0' };
+        json_t *processes = json_pack("[{s:s,s:b,s:s,s:s}]", "role", "storage-node", "running", machine->health == RUNS, "intent",
+                                      machine->leaves ? "remove" : "", "zone", machine->zone);
+        if (machine->seat != SEAT_NONE) {
+            (void)json_array_append_new(processes,
+                                        json_pack("{s:s,s:s,s:s,s:b,s:b,s:s}", "role", "metadata", "id", name, "name", name, "running",
+                                                  machine->health == RUNS, "votes", machine->seat == SEAT_VOTER, "zone", machine->zone));
+        }
+        if (machine->health == IS_OVERDUE) {
+            (void)json_object_set_new(overdue, name, json_true());
+        }
+        (void)json_array_append_new(json_object_get(view, "machines"), json_pack("{s:s,s:o}", "name", name, "processes", processes));
+    }
+    static const enum seat after[] = {
+        [VOTER_STEP_INVITE] = SEAT_STANDBY, [VOTER_STEP_PROMOTE] = SEAT_VOTER, [VOTER_STEP_REMOVE] = SEAT_NONE
+    };
+    const struct voter_plan plan = voter_plan_make(view, overdue, NULL);
+    if (plan.step != VOTER_STEP_NONE) {
+        struct model_machine *subject = &model->machines[member_text(plan.subject, "name")[0] - 'a'];
+        assert_true(plan.step == VOTER_STEP_REMOVE ||
+                    (subject->health == RUNS && !subject->leaves && subject->seat + 1 == after[plan.step]));
+        subject->seat = after[plan.step];
+    }
+    return plan.step;
+}
+
+struct tally {
+    unsigned target, voters, lasting, unused;
+};
+
+static struct tally tally_of(const struct model *model)
+{
+    struct tally tally = { .voters = 0 };
+    unsigned staying = 0;
+    for (const struct model_machine *machine = model->machines; machine < model->machines + model->count; machine++) {
+        staying += !machine->leaves;
+        tally.voters += machine->seat == SEAT_VOTER;
+        tally.lasting += machine->seat == SEAT_VOTER && !machine->leaves && machine->health != IS_OVERDUE;
+        tally.unused += machine->seat != SEAT_VOTER && !machine->leaves && machine->health == RUNS;
+    }
+    tally.target = machine_voter_target(staying);
+    return tally;
+}
+
+static struct model model_draw(unsigned seed)
+{
+    static const enum health healths[] = { RUNS, RUNS, RUNS, IS_AWAY, IS_OVERDUE };
+    struct model model = { .count = 1 + (unsigned)rand_r(&seed) % MACHINES_TOP, .machines = { { .seat = SEAT_VOTER } } };
+    for (unsigned i = 1; i < model.count; i++) {
+        model.machines[i].health = healths[rand_r(&seed) % 5];
+        model.machines[i].seat = (enum seat)(rand_r(&seed) % 3);
+        model.machines[i].leaves = rand_r(&seed) % 6 == 0;
+    }
+    return model;
+}
+
+static void the_plan_ends_with_the_best_voters_and_never_has_too_few(void **state)
+{
+    (void)state;
+    for (unsigned seed = 0; seed < 2000; seed++) {
+        struct model model = model_draw(seed);
+        struct tally before = tally_of(&model);
+        for (unsigned steps = 0; step_take(&model) != VOTER_STEP_NONE; steps++) {
+            const struct tally now = tally_of(&model);
+            assert_true(steps < 3 * MACHINES_TOP);
+            assert_true(now.voters >= before.voters || now.voters >= now.target);
+            assert_true(now.lasting >= before.lasting || now.lasting >= now.target);
+            before = now;
+        }
+        assert_true(before.voters <= before.target);
+        assert_true(before.lasting == before.target || before.unused == 0);
+    }
+}
+
+static void a_voter_is_replaced_only_once_it_is_overdue(void **state)
+{
+    (void)state;
+    struct model model = { 4, { { .seat = SEAT_VOTER }, { .seat = SEAT_VOTER }, { .seat = SEAT_VOTER, .health = IS_AWAY } } };
+    assert_int_equal(step_take(&model), VOTER_STEP_NONE);
+    model.machines[2].health = IS_OVERDUE;
+    assert_int_equal(step_take(&model), VOTER_STEP_INVITE);
+    assert_int_equal(step_take(&model), VOTER_STEP_PROMOTE);
+    assert_int_equal(step_take(&model), VOTER_STEP_REMOVE);
+    assert_int_equal(model.machines[2].seat, SEAT_NONE);
+}
+
+static void voters_are_spread_over_zones(void **state)
+{
+    (void)state;
+    struct model model = { 4, { { .seat = SEAT_VOTER, .zone = "x" }, { .zone = "x" }, { .zone = "y" }, { .zone = "z" } } };
+    while (step_take(&model) != VOTER_STEP_NONE) {
+        assert_int_equal(model.machines[1].seat, SEAT_NONE);
+    }
+    assert_int_equal(tally_of(&model).voters, 3);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_plan_ends_with_the_best_voters_and_never_has_too_few),
+        cmocka_unit_test(a_voter_is_replaced_only_once_it_is_overdue),
+        cmocka_unit_test(voters_are_spread_over_zones),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
