@@ -202,6 +202,10 @@ static void forwarded_finish(struct admin_turn *run)
 
 void admin_forwarded(struct server *server, struct rpc_call *call)
 {
+    if (call->method == RPC_ADMIN_FORWARD && (server->options.supervision == NULL || server->voter == NULL)) {
+        rpc_call_finish(call, error_set(&call->error, ERRC_DENIED, "only the voters of 'cairn server --cluster' take a gateway's word"));
+        return;
+    }
     if (server->voter != NULL && !voter_leads(server->voter)) {
         rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter is not the leader"));
         return;

@@ -41,6 +41,7 @@ struct supervision {
     atomic_bool is_ready;
     atomic_uint rotations_asked, rotations_done; /* of the master key */
     struct supervision_text waiting;             /* why the cluster has no leader, or empty */
+    struct supervision_text difference;          /* a setting in which another machine differs, or empty */
     struct supervision_text master_key;          /* the answer to `cairn master-key status` */
 
     unsigned dir_count;

@@ -223,8 +223,10 @@ enum errc data_dirs_open(struct env *env, const char *const *paths, unsigned cou
         dirs->count = i + 1;
         if (dir->path == NULL) {
             dir->path = mem_strdup(paths[i]);
-            rc = error_set(e, ERRC_NOT_FOUND, "'%s': its parent directory does not exist", paths[i]);
-            break;
+            struct error why = ERROR_INIT; /* below a lost disk's mount point, which must not keep the others from starting */
+            (void)error_set(&why, ERRC_NOT_FOUND, "its parent directory does not exist");
+            dir_unreadable(dir, &why);
+            continue;
         }
         rc = data_dir_inspect(env, dir, e);
         if (rc == ERRC_OK) {

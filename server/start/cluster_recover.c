@@ -114,6 +114,7 @@ void cluster_recover_print(const struct server *server)
                  "Start it:  cairn metadata --data %s --listen %s\n"
                  "Repair is paused until a salvage has run, which starts once every disk is online or marked as failed.\n"
                  "If this voter was behind, docs/operate/lost-majority.md says how to bring back newer objects.\n"
-                 "Then let other voters join: 'cairn token create --role metadata', 'cairn metadata promote'.\n",
+                 "Then let other voters join: 'cairn token create --role metadata', 'cairn metadata promote'.\n"
+                 "With 'cairn server --cluster', just start the machines as usual instead: they add voters by themselves.\n",
                  identity->name, server->options.data, identity->address);
 }

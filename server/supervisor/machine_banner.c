@@ -73,7 +73,7 @@ static void profile_command_print(const struct supervisor *supervisor)
         word_print("--region", options->region);
     }
     word_print("--access-key", supervisor->credentials.access_key);
-    (void)printf("\n");
+    (void)printf("\n%s", options->tls_cert != NULL ? "Add --ca FILE if the system does not trust the certificate.\n" : "");
     enc_free(&admins);
 }
 

@@ -129,7 +129,7 @@ bool machine_place_looks_unmounted(const struct supervisor *supervisor, const ch
     char key[CHECKSUM_TEXT_BYTES], value[CHECKSUM_TEXT_BYTES];
     const char *before = member_text(json_object_get(supervisor->record, "places"), checksum_text(path, key));
     if (before[0] == '\0') {
-        return false;
+        return mount_is_missing(path);
     }
     char *place = access(path, F_OK) == 0 ? mount_place_of(path) : NULL;
     const bool is_mounted = place != NULL && (strcmp(place, "/") == 0 || strcmp(checksum_text(place, value), before) == 0);
@@ -299,10 +299,16 @@ static enum errc dir_adopt(struct supervisor *supervisor, struct machine_dir *di
         return ERRC_OK;
     }
     if (machine_place_looks_unmounted(supervisor, dir->found.path)) {
+        if (dir->found.kind == DATA_DIR_ABSENT) {
+            return error_set(e, ERRC_NOT_FOUND, "it does not exist: mount its disk, or mount an empty one and create the directory");
+        }
         return error_set(
             e, ERRC_NOT_FOUND,
             "its disk is not mounted: mount it, or an empty one. To use the directory as it is, run 'cairn disk replace --for %s:%s'",
             supervisor->self->name, dir->found.path);
+    }
+    if (dir->found.kind == DATA_DIR_EMPTY && access(dir->found.path, W_OK) != 0 && errno == EACCES) {
+        return error_set(e, ERRC_DENIED, "it is not writable: run \"chown %u '%s'\"", (unsigned)geteuid(), dir->found.path);
     }
     return dir_format(supervisor, dir, e);
 }

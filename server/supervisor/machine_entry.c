@@ -4,6 +4,7 @@
 #include "server/supervisor/founding.h"
 #include "server/supervisor/machine_dirs.h"
 #include "server/supervisor/machine_keys.h"
+#include "server/supervisor/mount_place.h"
 #include "server/supervisor/peers/peer_socket.h"
 #include "server/supervisor/peers/peer_survey.h"
 #include "server/supervisor/scheme_choice.h"
@@ -47,6 +48,7 @@ void machine_entry_announce(struct supervisor *supervisor)
     supervisor_announce(supervisor, json_pack("{s:s,s:s,s:s,s:s,s:o,s:o}", "name", supervisor->self->name, "stage", stage_of(supervisor),
                                               "cluster", cluster, "list", list, "wish", scheme_choice_wish(supervisor->options), "disks",
                                               machine_dirs_sizes(supervisor)));
+    supervisor_announce(supervisor, json_pack("{s:b}", "key_file", supervisor->options->master_key_file != NULL));
     supervisor_publish(supervisor, "shares", json_string(member_text(supervisor->record, "shares")));
     mem_free(list);
 }
@@ -67,6 +69,13 @@ static void probes_discard(const struct entry *entry)
         for (int fd = accept4(entry->held[i], NULL, NULL, SOCK_CLOEXEC); fd >= 0; fd = accept4(entry->held[i], NULL, NULL, SOCK_CLOEXEC)) {
             (void)close(fd);
         }
+    }
+}
+
+static void key_file_check(const json_t *own, struct peer_reply *reply)
+{
+    if (member_flag(reply->answer, "key_file") && !member_flag(own, "key_file")) {
+        peer_reply_reject(reply, "it has --master-key-file: give this machine one too, or its disks would reveal the cluster's secrets");
     }
 }
 
@@ -105,6 +114,7 @@ static const struct peer_reply *member_choose(const json_t *own, struct peer_sur
     const struct peer_reply *chosen = NULL;
     for (struct peer_reply *reply = survey->replies; reply < survey->replies + survey->count; reply++) {
         peer_reply_check_clock(reply);
+        key_file_check(own, reply);
         if (!is_in_cluster(reply->answer)) {
             continue;
         }
@@ -160,6 +170,7 @@ static void agreement_check(const json_t *own, struct peer_reply *reply)
         reply->answer = NULL;
     } else {
         peer_reply_check_clock(reply);
+        key_file_check(own, reply);
     }
 }
 
@@ -197,7 +208,7 @@ static enum errc found_try(struct entry *entry, const json_t *own, struct peer_s
     }
     for (struct peer_reply *reply = survey->replies; reply < survey->replies + survey->count; reply++) {
         if (!member_flag(reply->answer, "agrees")) {
-            peer_reply_reject(reply, "it has not reached all machines yet");
+            peer_reply_reject(reply, "it is not ready yet; if this lasts, see its log");
         }
     }
     if (peer_survey_report(supervisor, survey, "")) {
@@ -211,6 +222,18 @@ static enum errc found_try(struct entry *entry, const json_t *own, struct peer_s
 
 /* ---- either ---- */
 
+static bool awaits_mount(struct supervisor *supervisor)
+{
+    for (unsigned i = 0; i < supervisor->dir_count; i++) {
+        const struct data_dir *dir = &supervisor->dirs[i].found;
+        if (dir->kind != DATA_DIR_KNOWN && mount_is_missing(dir->path)) {
+            waiting_say(supervisor, "/etc/fstab has a disk for '%s' that is not mounted: mount it, or remove that line", dir->path);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Silence never founds a cluster: every listed machine must say that it belongs to none. */
 static enum errc entry_try(struct entry *entry, struct error *e)
 {
@@ -223,6 +246,9 @@ static enum errc entry_try(struct entry *entry, struct error *e)
         return ERRC_WOULD_BLOCK;
     }
     machine_entry_announce(supervisor);
+    if (awaits_mount(supervisor)) {
+        return ERRC_OK;
+    }
     json_auto_t *own = supervisor_published(supervisor, "hello");
     bool has_cluster = is_in_cluster(own);
     for (unsigned i = 0; i < survey.count; i++) {

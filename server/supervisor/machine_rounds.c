@@ -21,6 +21,7 @@
 #define IDLE_MS        2000
 #define BUSY_FOR_MS    20000 /* a role that takes longer to start is not watched closely */
 #define COMPARE_MS     300000
+#define LEADER_COMPARE_MS 30000 /* what the leader finds is in the status */
 #define DRAINED_FOR_MS 6000 /* gateways write to a node until they have heard of its drain */
 
 struct rounds {
@@ -50,9 +51,10 @@ static bool name_is_free(struct rounds *rounds)
         waiting_say(supervisor, "these disks belong to %s, which is running: give this machine empty disks", member_text(own, "name"));
         return false;
     }
+    const bool may_swap = own != NULL && member_is(own, "intent", ""); /* members may have exchanged their addresses */
     FOR_EACH_IN (process, machine_named(supervisor->view, name), "processes") {
         if (process != own && member_is(process, "role", "storage-node") &&
-            (member_is(process, "intent", "") || member_flag(process, "running"))) {
+            ((member_is(process, "intent", "") && !may_swap) || member_flag(process, "running"))) {
             waiting_say(supervisor,
                         "the cluster knows %s with other disks than these. Mount those, or if they are lost, run 'cairn machine replace "
                         "%s' with --admin set to another machine",
@@ -188,17 +190,33 @@ static enum errc gateway_follow(struct rounds *rounds, struct error *e)
 static void peers_compare(struct supervisor *supervisor)
 {
     PEER_SURVEY(survey);
+    char difference[SUPERVISION_TEXT_BYTES] = "";
     json_auto_t *own = supervisor_published(supervisor, "hello");
     peer_survey_run(supervisor, &survey, &supervisor->member_key, "hello");
     for (struct peer_reply *reply = survey.replies; reply < survey.replies + survey.count; reply++) {
         if (reply->answer != NULL && !member_is(reply->answer, "root_keys", member_text(own, "root_keys"))) {
             peer_reply_reject(reply, "it has different root keys: restart every machine with the same ones");
         }
+        if (reply->answer != NULL && member_flag(reply->answer, "key_file") != member_flag(own, "key_file")) {
+            peer_reply_reject(reply, "only one of the two has --master-key-file, which protects nothing until every machine has it");
+        }
         peer_reply_check_clock(reply);
         if (reply->error.code == ERRC_CONFLICT) {
             LOG_WARN(log_event("machine_differs"), log_text("machine", reply->name), log_error_of(&reply->error));
+            (void)snprintf(difference, sizeof(difference), "The machine %s differs from %s: %s.", reply->name, supervisor->self->name,
+                           reply->error.text);
         }
     }
+    if (supervisor->roles.of[CHILD_VOTER].pid != 0) {
+        supervision_text_write(&supervisor->roles.of[CHILD_VOTER].shared->difference, difference);
+    }
+}
+
+static bool comparison_is_due(struct supervisor *supervisor)
+{
+    return member_flag(machine_process_with_id(supervisor->view, supervisor->voter_id), "leads")
+               ? supervisor_is_due(supervisor, "compare machines as the leader", LEADER_COMPARE_MS)
+               : supervisor_is_due(supervisor, "compare machines", COMPARE_MS);
 }
 
 static enum errc roles_follow(struct rounds *rounds, struct error *e)
@@ -219,7 +237,7 @@ static enum errc roles_follow(struct rounds *rounds, struct error *e)
     if (rounds->has_served) {
         scheme_choice_follow(supervisor);
     }
-    if ((rounds->has_served || roles->of[CHILD_STORAGE].failures > 0) && supervisor_is_due(supervisor, "compare machines", COMPARE_MS)) {
+    if ((rounds->has_served || roles->of[CHILD_STORAGE].failures > 0) && comparison_is_due(supervisor)) {
         peers_compare(supervisor);
     }
     return gateway_follow(rounds, e);

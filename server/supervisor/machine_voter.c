@@ -266,7 +266,8 @@ static bool is_broken(const struct supervisor *supervisor)
             return true;
         }
     }
-    return supervisor->roles.of[CHILD_VOTER].pid == 0 && supervisor->roles.of[CHILD_VOTER].failures >= FAILURES_MAX;
+    const struct role_process *process = &supervisor->roles.of[CHILD_VOTER];
+    return process->pid == 0 && process->failures >= FAILURES_MAX && process->may_blame_data;
 }
 
 /* The identity was read before the view was fetched, so a voter that the view lacks is not merely new. */
@@ -313,7 +314,10 @@ void machine_voter_follow(struct supervisor *supervisor)
 {
     const bool is_joining = supervisor->voter_data != NULL && supervisor->voter_id[0] == '\0';
     if (is_joining) {
-        if (role_is_due(&supervisor->roles.of[CHILD_VOTER])) {
+        const char *best = supervisor->metadata_dir == NULL && supervisor->roles.of[CHILD_VOTER].pid == 0 ? best_dir(supervisor) : NULL;
+        if (best != NULL && !lies_in(supervisor->voter_data, best) && is_broken(supervisor)) {
+            voter_forget(supervisor); /* the next invitation places it on the better disk */
+        } else if (role_is_due(&supervisor->roles.of[CHILD_VOTER])) {
             role_launch(supervisor, CHILD_VOTER, NULL);
         }
         return;

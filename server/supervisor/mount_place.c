@@ -2,7 +2,8 @@
 
 #include "common/base/mem.h"
 
-#include <stdbool.h>
+#include <limits.h>
+#include <mntent.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -59,4 +60,30 @@ char *mount_place_of(const char *path)
     char *place = mount_place_in(table, path);
     (void)fclose(table); /* only read */
     return place;
+}
+
+/* The length of the table's longest mount point that contains the path. */
+static size_t deepest_mount(const char *table_path, const char *path)
+{
+    FILE *table = setmntent(table_path, "re");
+    if (table == NULL) {
+        return 0;
+    }
+    struct mntent entry;
+    char line[2 * PATH_MAX];
+    size_t longest = 0;
+    while (getmntent_r(table, &entry, line, sizeof(line)) != NULL) {
+        size_t len = strlen(entry.mnt_dir);
+        len -= len > 0 && entry.mnt_dir[len - 1] == '/';
+        if (len > longest && strncmp(path, entry.mnt_dir, len) == 0 && (path[len] == '/' || path[len] == '\0')) {
+            longest = len;
+        }
+    }
+    (void)endmntent(table);
+    return longest;
+}
+
+bool mount_is_missing(const char *path)
+{
+    return deepest_mount("/etc/fstab", path) > deepest_mount("/proc/self/mounts", path);
 }

@@ -7,11 +7,15 @@
 #ifndef SERVER_SUPERVISOR_MOUNT_PLACE_H
 #define SERVER_SUPERVISOR_MOUNT_PLACE_H
 
+#include <stdbool.h>
 #include <stdio.h>
 
 /* `path` is absolute and has no links. The caller frees the result; NULL: the place is unknown. */
 char *mount_place_of(const char *path);
 /* The same, from a table in the format of /proc/self/mountinfo. */
 char *mount_place_in(FILE *table, const char *path);
+
+/* Whether /etc/fstab names a mount point at or above the path where nothing is mounted. */
+bool mount_is_missing(const char *path);
 
 #endif

@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -129,6 +130,7 @@ void roles_reap(struct role_processes *roles)
             if (status != 0) {
                 failure_log(role, status);
             }
+            roles->of[role].may_blame_data = WIFSIGNALED(status) ? WTERMSIG(status) != SIGKILL : WEXITSTATUS(status) == EXIT_FAILURE;
             exit_note(&roles->of[role], status == 0);
         }
     }

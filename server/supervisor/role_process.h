@@ -21,6 +21,7 @@ struct role_process {
     uint64_t started_ns, due_ns;
     unsigned failures;  /* in a row */
     bool has_succeeded; /* the last one exited with status 0 */
+    bool may_blame_data; /* the last one failed, and neither for its configuration nor because it was killed */
 };
 
 struct role_processes {

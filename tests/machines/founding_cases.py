@@ -277,7 +277,31 @@ def the_metadata_can_have_its_own_disk():
         equal([path.parent for path in machine.folder.glob("*/voter")], [fast], "where the voter is")
 
 
-CASES = [machines_start_in_every_order, minios_command_works_unchanged, a_wiped_first_machine_founds_nothing,
+def founding_waits_for_fstab_and_key_files():
+    with stopped_machines("1,1,1") as cluster:
+        first, second, third = cluster.machines
+        table, key = first.folder / "fstab", first.folder / "master.key"
+        table.write_text(f"/dev/sdb {first.disks[0]} xfs defaults 0 0\n")
+        subprocess.run(["mount", "--bind", table, "/etc/fstab"], check=True)
+        first.run("master-key", "create", key)
+        shelf = pull(first.disks[0])
+        for machine in (first, second):
+            cluster.start(machine, "--master-key-file", key)
+        cluster.start(third)
+        await_log(first, "/etc/fstab", "not mounted")
+        await_log(third, "--master-key-file")
+        assert_unformatted(*cluster.machines)
+        insert(first.disks[0], shelf)
+        third.kill()
+        cluster.start(third, "--master-key-file", key)
+        cluster.await_complete()
+        third.kill()
+        cluster.start(third, "--old-master-key-file", key)
+        until("the status names the difference", lambda: "protects nothing" in cluster.try_command("status").stdout, pause_seconds=1)
+
+
+CASES = [founding_waits_for_fstab_and_key_files,
+         machines_start_in_every_order, minios_command_works_unchanged, a_wiped_first_machine_founds_nothing,
          disks_that_are_mounted_late_are_used, disagreements_are_named_and_nothing_is_formatted, another_clusters_disks_are_refused,
          two_machines_say_that_neither_may_fail, roles_are_restarted_and_die_with_their_supervisor, the_metadata_can_have_its_own_disk,
          the_founder_is_killed_at_each_step, the_founding_voter_is_killed_at_each_step, a_joining_machine_is_killed_at_each_step,

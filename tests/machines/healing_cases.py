@@ -10,7 +10,7 @@ from client import ONE_CALL, SHAPES, STREAMED, Client
 from counter import NeedsPrivilege, equal
 from founding_cases import fill_single_server, refusal
 from load import Load
-from supervised import SERVER, add_disk, await_log, insert, log_of, publish_names, pull, running_machines, stopped_machines, wipe
+from supervised import SERVER, add_disk, await_log, children_of, insert, log_of, publish_names, pull, running_machines, stopped_machines, wipe
 from survival import assert_ok, assert_readable, without
 from waiting import until
 
@@ -256,7 +256,56 @@ def a_lost_majority_is_recovered():
         cluster.check_samples()
 
 
-CASES = [each_disk_is_lost_in_turn, the_only_disk_of_a_running_machine_is_replaced, a_voter_leaves_a_disk_that_returns_errors,
+def machines_exchange_their_names():
+    with running_machines("2,2,2") as cluster:
+        cluster.kill_all()
+        shelves = [[pull(disk) for disk in machine.disks] for machine in cluster.machines]
+        for machine, others in zip(cluster.machines, shelves[1:] + shelves[:1], strict=True):
+            for disk, shelf in zip(machine.disks, others, strict=True):
+                insert(disk, shelf)
+        cluster.start_all()
+        cluster.await_complete()
+        cluster.check_samples()
+
+
+def a_mistyped_option_costs_no_voter():
+    with stopped_machines("1,1,1") as cluster:
+        machine = cluster.machines[0]
+        config = machine.folder / "cairn.ini"
+        config.write_text("[server]\n")
+        cluster.options = ["--config", config]
+        cluster.start_all()
+        cluster.await_complete()
+        voters = cluster.voter_ids()
+        config.write_text("[server]\nregoin = x\n")
+        os.kill(children_of(machine)["metadata"], signal.SIGKILL)
+        until("the voter has failed several times", lambda: log_of(machine).count("event=role_failed") > 5)
+        config.write_text("[server]\n")
+        cluster.await_complete()
+        equal(cluster.voter_ids(), voters, "the voters")
+
+
+def a_directory_below_its_mount_point_is_replaced():
+    with stopped_machines("2,2,2") as cluster:
+        machine = cluster.machines[0]
+        mount = machine.disks[1]
+        disk = machine.disks[1] = mount / "cairn/data"
+        disk.mkdir(parents=True)
+        cluster.start_all()
+        cluster.await_complete()
+        ids = disk_ids(cluster)
+        machine.kill()
+        pull(mount)
+        insert(mount)
+        machine.start()
+        await_log(machine, "dir_not_used", "create the directory")
+        until("it serves without that disk", lambda: cluster.probe(machine) == 200)
+        disk.mkdir(parents=True)
+        await_new_disk(cluster, disk, ids)
+
+
+CASES = [machines_exchange_their_names, a_mistyped_option_costs_no_voter, a_directory_below_its_mount_point_is_replaced,
+         each_disk_is_lost_in_turn, the_only_disk_of_a_running_machine_is_replaced, a_voter_leaves_a_disk_that_returns_errors,
          a_voter_with_damaged_data_joins_anew, a_bare_mount_point_is_not_a_replacement, a_dead_machine_is_replaced_under_its_name,
          an_absent_voter_is_replaced_by_another_machine, one_server_grows_to_five_machines_and_shrinks_to_four,
          a_cluster_of_one_grows_without_a_restart, names_get_new_addresses, a_rolling_restart_fails_no_request,

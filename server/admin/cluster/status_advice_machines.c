@@ -11,11 +11,12 @@ bool status_machine_is_down(const struct advice *advice, const char *name)
 
 static void offline_advise(const struct advice *advice, const char *name)
 {
+    const bool is_recovered = flag_of(advice->status, "needs_salvage") || flag_of(advice->status, "shards_kept");
     char *command = mem_format("cairn machine replace %s", name);
     advise(advice->problems, "machine_offline", command,
-           "The machine %s is offline. Start it, with its disks mounted. Only if its disks are lost, run the command below and start a "
+           "The machine %s is offline. Start it, with its disks mounted%s. Only if its disks are lost, run the command below and start a "
            "machine with that name and empty disks, or do without it: 'cairn machine remove %s'.",
-           name, name);
+           name, is_recovered ? " and its old folder 'voter' moved away" : "", name);
     mem_free(command);
 }
 
@@ -44,6 +45,9 @@ void status_advice_machines(const struct advice *advice)
         machine_advise(advice, machine);
         machines += !member_is(machine, "state", "removing");
         voters += flag_of(machine, "votes");
+    }
+    if (!member_is(advice->status, "machines_differ", "")) { /* not a problem, because a rolling restart must get past it */
+        advise(advice->notices, "machine_differs", "cairn machine list", "%s", text_of(advice->status, "machines_differ"));
     }
     if (voters < machine_voter_target(machines)) {
         advise(advice->problems, "voters_missing", "cairn machine list",

@@ -10,6 +10,7 @@
 #include "server/cluster/medium_room.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/cluster/upkeep_setting.h"
+#include "server/config/supervision.h"
 #include "server/server.h"
 #include "service/json_set.h"
 #include "service/json_setting.h"
@@ -224,6 +225,9 @@ void status_facts_add(struct server *server, const struct meta_cluster_reply *ma
     }
     if (server->options.supervision != NULL) {
         (void)json_object_set_new(status, "machines", machines_json(server, map));
+        char difference[SUPERVISION_TEXT_BYTES];
+        supervision_text_read(&server->options.supervision->difference, difference);
+        (void)json_object_set_new(status, "machines_differ", json_safe_text(slice_str(difference)));
     }
     json_number_set(status, "gateways_running", cluster_running_count(server, ROLE_GATEWAY));
     json_number_set(status, "nodes_running", cluster_running_count(server, ROLE_STORAGE_NODE));

@@ -149,7 +149,7 @@ static void wrong_lines_are_named(void **state)
     refused_at(SERVER_ALL, "[server]\nhelp = yes\n", 2, "'help'");
     refused_at(SERVER_ALL, "[server]\nconfig = /x\n", 2, "'config'");
     refused_at(SERVER_ALL, "# as a Mac of old saves it\r[server]\rdirs = /x\r", 3, "'dirs'");
-    refused_at(SERVER_ALL, "[server]\nzone = a\n", 2, "'zone'");
+    refused_at(SERVER_ALL, "[server]\nrack = a\n", 2, "'rack'");
     refused_at(SERVER_GATEWAY, "[gateway]\njoin = 10.0.0.1:1,no_where:2\n", 2, "numeric");
     refused_at(SERVER_GATEWAY, "[gateway]\njoin = 10.0.0.256:1\n", 2, "numeric");
     refused_at(SERVER_GATEWAY, "[gateway]\njoin = a..b:1\n", 2, "numeric");
@@ -357,6 +357,7 @@ static void shipped_example_is_good_for_each_role(void **state)
     static const enum server_command commands[] = { SERVER_ALL, SERVER_METADATA, SERVER_STORAGE_NODE, SERVER_GATEWAY };
     char *text = file_text("../deploy/debian/cairn.ini");
     comments_open(text);
+    *strstr(text, " start-without =") = '#'; /* it excludes the key cluster */
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
         struct server_options options;
         struct error e;
