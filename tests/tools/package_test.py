@@ -128,12 +128,13 @@ def units_wait_for_mounts(deb, root):
         assert sorted(os.listdir(folder)) == ["cairn-storage-node.service.d", "cairn.ini"], os.listdir(folder)
         with open(config, "w", encoding="utf-8") as f:
             f.write('\ufeff[Server] # not [gateway]\r\ndir = /a # was /x/../y\r\nDir = "/b #2" ; new\r\n'
-                    "dir = '/c'\r\ndir = /d{09...10}{a...b}\r\ndir = /e #1\r\n")
+                    "dir = '/c'\r\ndir = /d{09...10}{a...b}\r\ndir = /e #1\r\nmetadata-dir = /ssd/cairn\r\n"
+                    "dir = http://node{1...4}:9000/f{1...2}\r\ndir = 'https://[fd00::1]/g'\r\ndir = http://no-path\r\n")
         done = run(os.path.join(root, "usr/lib/systemd/system-generators/cairn-mounts"), folder, folder, folder, config)
         assert (done.returncode, done.stderr) == (0, ""), done
         with open(os.path.join(folder, "cairn-server.service.d", "mounts.conf"), encoding="utf-8") as f:
             after = f.read().split("After=")[1].split()
-        for name in ("a", r"b\x20\x232", "c", "d09a", "d09b", "d10a", "d10b", r"e\x20\x231"):
+        for name in ("a", r"b\x20\x232", "c", "d09a", "d09b", "d10a", "d10b", r"e\x20\x231", "ssd", "f1", "f2", "g"):
             assert f"{name}.mount" in after, (name, after)
         assert "cairn-gateway.service.d" not in os.listdir(folder), "a comment was read as a section"
 
@@ -147,6 +148,8 @@ def units_are_sound(deb, root):
         assert f"ExecStart=/usr/bin/cairn {role} --config /etc/cairn/cairn.ini\n" in text, name
         # The file is there on machines of a cluster too, where nobody read it: its keys are not the cluster's.
         assert ("/etc/cairn/root-keys" in text) == (role == "server"), name
+        for setting in ("KillMode=mixed", "RestrictAddressFamilies=.* AF_NETLINK"):  # what `cairn server --cluster` needs
+            assert bool(re.search(f"^{setting}$", text, re.M)) == (role == "server"), (name, setting)
         stop = int(re.search(r"^TimeoutStopSec=(\d+)$", text, re.M).group(1))
         with open(os.path.join(ROOT, "server", "start", "s3_start.c"), encoding="utf-8") as f:
             drain = int(re.search(r"#define DRAIN_MS (\d+)", f.read()).group(1)) / 1000
