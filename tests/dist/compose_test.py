@@ -41,6 +41,11 @@ runroot = "{folder}/run"
 """
 
 
+def need_privileges() -> None:
+    if os.geteuid() != 0 or subprocess.run(["unshare", "--mount", "--net", "true"], check=False).returncode != 0:
+        raise NeedsPrivilege("podman needs root and namespaces here")
+
+
 class Engine:
     def __init__(self, folder: Path) -> None:
         self.folder, self.clone, self.socket = folder, folder / "cairn", folder / "podman.sock"
@@ -48,7 +53,8 @@ class Engine:
         self.enter = ["nsenter", f"--net=/run/netns/{self.network}"]
         (folder / "containers.conf").write_text(ENGINE_SETTINGS.format(folder=folder))
         (folder / "storage.conf").write_text(STORAGE_SETTINGS.format(folder=folder))
-        self.environment = {name: value for name, value in os.environ.items() if not name.startswith(("MINIO_", "DOCKER_", "COMPOSE_"))}
+        self.environment = {name: value for name, value in os.environ.items()
+                            if not name.startswith(("CAIRN_ROOT_", "MINIO_", "DOCKER_", "COMPOSE_"))}
         self.environment |= {"CONTAINERS_CONF": f"{folder}/containers.conf", "CONTAINERS_STORAGE_CONF": f"{folder}/storage.conf",
                              "DOCKER_HOST": f"unix://{self.socket}", "DOCKER_BUILDKIT": "0"}
 
@@ -68,8 +74,7 @@ class Engine:
                  "docker.io/library/debian:12-slim")
 
     def build(self) -> None:
-        if os.geteuid() != 0 or subprocess.run(["unshare", "--mount", "--net", "true"], check=False).returncode != 0:
-            raise NeedsPrivilege("podman needs root and namespaces here")
+        need_privileges()
         run("git", "clone", "--depth=1", ROOT.as_uri(), self.clone)
         self.make_base()
         cache = Path(run("ccache", "--get-config", "cache_dir").strip())
@@ -90,6 +95,11 @@ class Engine:
             until("podman listens", self.socket.exists)
             cleanup.callback(self.compose, "down", "--volumes")
             yield
+
+    def unmount(self) -> None:
+        """Podman may leave a bind mount, which os.path.ismount() does not detect."""
+        if f" {self.folder}/store/overlay " in Path("/proc/self/mounts").read_text():
+            run("umount", "--recursive", self.folder / "store/overlay")
 
     def up(self) -> str:
         """Returns the container's id. Without systemd, podman runs health checks only when asked."""
@@ -146,8 +156,7 @@ def main() -> None:
         if counter.case("buildah builds the Dockerfile", engine.build):
             for name in chosen:
                 counter.case(name, cases[name], engine)
-        if os.path.ismount(f"{folder}/store/overlay"):  # podman may leave it mounted
-            run("umount", "--recursive", f"{folder}/store/overlay")
+        engine.unmount()
     counter.finish()
 
 
