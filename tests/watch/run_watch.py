@@ -37,6 +37,7 @@ from event_world import Hook, configure, rule
 from lifecycle import clock_ahead, expires, rules_put
 from lifecycle import rule as lifecycle_rule
 from logs import deletion, document, log_to
+from loopback_machines import KEYS, LoopbackMachines
 from overload import slow_syncs
 from ports import free_port
 from quotas import verb
@@ -115,7 +116,8 @@ def tenant_begin(ask, url, far):
     made = ask("user", "create", "ann", "--policy", "readwrite")
     ask("quota", "set", "account", "ann", "--size", "10MiB")
     ask("rate", "set", "account", "ann", "--requests", "20")
-    ann = S3("127.0.0.1", int(url.rpartition(":")[2]), made["access_key"], made["secret_key"])
+    host, port = url.removeprefix("http://").split(":")
+    ann = S3(host, int(port), made["access_key"], made["secret_key"])
     until("ann is known", lambda: ann.make_bucket("hers").status == 200)
     ok(document(ann, "/hers", "id=all&metrics=", "<MetricsConfiguration><Id>all</Id></MetricsConfiguration>"))
     arn = ask("target", "add", "hook", "webhook", Hook().url)["arn"]
@@ -164,6 +166,32 @@ def a_quiet_night(world):
             prometheus.fires("CairnNoMachineTolerance")  # all processes of the cluster share this machine
             equal([alert["labels"]["cairn"] for alert in prometheus.firing("CairnNoMachineTolerance")], ["main"], "stores with that alert")
             prometheus.silent(*set(alert_names(written(world))) - {"CairnNoMachineTolerance"})
+
+
+def machines_are_scraped_on_both_paths(world):
+    """One of the four has no voter."""
+    cluster = LoopbackMachines(world, 4, "--metrics-names", "--cost-per-gib-month", "0.5", "--fsck-every", "15s")
+    with Prometheus(world, main=cluster.admins, machines=cluster.admins) as prometheus:
+        url = f"http://{cluster.names[0]}:9000"
+        ann = tenant_begin(cluster.cairn, url, Store(world, "far"))
+        equal(bench(world, KEYS, url, "mixed", "--size", "100KiB", "--objects", "50", "--concurrency", "2", "--duration", "4s").wait(), 0)
+        cluster.cairn("batch", "verify", "s3://hers")
+
+        def lacking():
+            for i in range(60):
+                ann.stat("hers", f"k{i % 5}")
+            return panels_without_numbers(prometheus, "main")
+        until(lambda: f"all panels have numbers: {lacking()}", lambda: not lacking(), WAIT_S, pause_seconds=2)
+        equal([prometheus.panel("disks", "Disks in service"), prometheus.panel("metadata", "Leaders")], [[8], [1]], "nothing counts twice")
+        equal(len(prometheus.query("count by (instance) (cairn_process_info)")), 7, "names of gateways and voters")
+        has(prometheus.notice(), "Every process answers")
+        prometheus.silent()
+        leader = next(name for name, machine in cluster.listed().items() if machine["metadata"] == "leader")
+        equal(cluster.running[leader].stop(), 0, "exit status")
+        has(prometheus.fires("CairnProcessDown")[0], leader)
+        prometheus.fires("CairnDiskDown")
+        prometheus.fires("CairnMetadataBehind")
+        prometheus.ends("CairnNoLeader")
 
 
 # ---- faults ----
@@ -439,7 +467,7 @@ def no_alert_was_left_out(world):
 CASES = {case.__name__: case for case in (
     a_quiet_night, a_cluster_loses_processes, certificates_are_short, disks_fill_up, data_is_damaged, the_metadata_is_away, syncs_are_slow,
     limits_are_reached, targets_fail, remotes_fail, logs_lose_records, the_clock_jumps, labels_are_wrong, the_server_is_older,
-    the_authority_is_old, no_alert_was_left_out)}
+    the_authority_is_old, machines_are_scraped_on_both_paths, no_alert_was_left_out)}
 
 if __name__ == "__main__":
     run_cases("watch", CASES)

@@ -77,13 +77,17 @@ def shortened(rules):
 
 
 class Prometheus:
-    """By the example's configuration, with these addresses by the name of their store. `with` ends it."""
+    """By the example's configuration, with these addresses by the name of their store. `with` ends it.
 
-    def __init__(self, world, more="", **stores):
+    machines: those of the addresses that run `cairn server --cluster`.
+    """
+
+    def __init__(self, world, more="", machines=(), **stores):
         self.folder = written(world)
         write(f"{self.folder}/cairn-rules.yml", shortened(read(self.folder, "cairn-rules.yml")))
         head, _, target = read(self.folder, "cairn-prometheus.example.yml").replace("15s", f"{SCRAPE_S}s").partition("      - targets:")
         targets = ["      - targets:" + target.replace('["127.0.0.1:9001"]', json.dumps(addresses)).replace("cairn: main", f"cairn: {name}")
+                   .replace("targets: []", f"targets: {json.dumps([each for each in addresses if each in machines])}")
                    for name, addresses in stores.items()]
         write(f"{self.folder}/prometheus.yml", head + "".join(targets) + more)
         self.address = f"127.0.0.1:{free_ports(1)[0]}"
@@ -91,7 +95,7 @@ class Prometheus:
             self.process = subprocess.Popen([program("prometheus"), f"--config.file={self.folder}/prometheus.yml",
                                              f"--storage.tsdb.path={self.folder}/data", f"--web.listen-address={self.address}"],
                                             stdout=log, stderr=log)
-        self.target_count = sum(map(len, stores.values()))
+        self.target_count = sum(map(len, stores.values())) + len(machines)
 
     def __enter__(self):
         try:
