@@ -180,6 +180,59 @@ def a_cluster_is_repaired_and_drained(world):
     expect(page.get_by_role("region", name="Health")).to_contain_text("The store's health is unknown.")
 
 
+def replace_machine(world, store, page, name):
+    health, box = page.get_by_role("region", name="Health"), page.locator(".cluster-node", has_text=name)
+    store.running[name].kill_group()
+    expect(health.get_by_role("heading")).to_contain_text(f"the machine {name} is not responding")
+    expect(box.locator(".badge").first).to_have_text("Offline")
+    world.check(page, "cluster-machine-offline")
+    link(health, "Show machine").click()
+    world.check(page, "cluster-machine")
+    button(page, "Replace machine").click()
+    expect(question(page)).to_contain_text("only if its disks are lost")
+    equal(store.listed()[name]["state"], "offline", "the machine before the answer")
+    agree(page, "Replace machine")
+    expect(page.get_by_role("dialog")).to_contain_text("Start a machine with this name")
+    page.keyboard.press("Escape")
+    store.start(name, "new")
+    expect(health.get_by_role("heading")).to_contain_text(f"the machine {name} was replaced")
+    expect(box).to_have_count(1)
+    world.check(page, "cluster-machine-replaced")
+
+
+def machines_are_replaced_and_removed(world):
+    store = world.machines(4, "--erasure", "2+1")
+    name = store.names[-1]
+    fill(store)
+    observer = world.open(store, f"cluster?node={name}", keys=user_keys(store, "observer", "cairn/Observer"))
+    expect(observer.get_by_role("dialog")).to_contain_text("Gateway")
+    expect(button(observer, "Remove machine")).to_have_count(0)
+    observer.close()
+
+    page = world.open(store, "cluster")
+    for role, count in (("Storage", 4), ("Gateway", 4), ("Metadata voter", 2), ("Metadata leader", 1)):
+        expect(page.get_by_role("list", name="Roles").get_by_text(role, exact=True)).to_have_count(count)
+    world.check(page, "cluster-machines")
+    store.cairn("repair", "pause")  # so that the old machine is still listed beside the new one
+    replace_machine(world, store, page, name)
+    store.cairn("repair", "resume")
+    expect(page.get_by_role("region", name="Health")).to_have_count(0)
+
+    name = store.names[1]
+    link(page, name).click()
+    expect(button(page, "Replace machine")).to_have_count(0)
+    button(page, "Remove machine").click()
+    expect(question(page)).to_contain_text("Data to move")
+    equal(store.listed()[name]["state"], "online", "the machine before the answer")
+    world.check(page, "cluster-machine-remove")
+    agree(page, "Remove machine")
+    expect(page.get_by_text("That machine is no longer part of the cluster.")).to_be_visible()
+    link(page, store.names[0]).click()
+    button(page, "Remove machine").click()
+    expect(page.get_by_text("would not survive the loss of a machine")).to_be_visible()
+    check_whole(store)
+
+
 def repair_and_jobs_are_controlled(world):
     store = world.server(disks=3)
     fill(store)
@@ -338,4 +391,4 @@ def disks_and_classes_get_a_medium(world):
 if __name__ == "__main__":
     run_cases("console_cluster", [a_deleted_disk_is_found_and_replaced, a_cluster_is_repaired_and_drained, repair_and_jobs_are_controlled,
                                   a_denied_request_is_traced_and_explained, one_bad_disk_is_found_among_4096,
-                                  troubled_nodes_come_first_among_1024, disks_and_classes_get_a_medium])
+                                  troubled_nodes_come_first_among_1024, disks_and_classes_get_a_medium, machines_are_replaced_and_removed])

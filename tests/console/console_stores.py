@@ -3,6 +3,7 @@ import json
 
 from cluster import Cluster
 from counter import true
+from loopback_machines import KEYS, LoopbackMachines
 from s3http import S3
 from server import Server
 
@@ -23,6 +24,13 @@ class ServerStore(Server, Store):
         super().__init__(**options)
         self.root_keys = self.access, self.secret
         self.admin_address = f"127.0.0.1:{self.admin_port}"
+        self.console_url = f"http://{self.admin_address}/"
+
+
+class MachinesStore(LoopbackMachines, Store):
+    def __init__(self, world, count, *options):
+        super().__init__(world, count, *options)
+        self.root_keys, self.admin_address = KEYS, self.admins[0]
         self.console_url = f"http://{self.admin_address}/"
 
 

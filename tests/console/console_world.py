@@ -12,7 +12,8 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests" / folder) for folder in ("clients/lib", "server", "iam", "edge")]
 
 import pypi  # noqa: E402
-from console_stores import ClusterStore, ServerStore  # noqa: E402
+import server_world  # noqa: E402
+from console_stores import ClusterStore, MachinesStore, ServerStore  # noqa: E402
 from counter import Counter, Skip, choose, equal, true  # noqa: E402
 from waiting import PATIENCE_SECONDS, until  # noqa: E402
 
@@ -63,6 +64,9 @@ class World:
 
     def cluster(self, **options):
         return self.cleanup.enter_context(contextlib.closing(ClusterStore(**options)))
+
+    def machines(self, count, *options):
+        return MachinesStore(self.cleanup.enter_context(server_world.World()), count, *options)
 
     def visit(self, url):
         """A page in a new browser profile, not signed in."""

@@ -4,7 +4,7 @@ import { formatBytes, plural, visibleText } from "../../lib";
 import { confirm, Details, Notice, toast } from "../../ui";
 import { timeLeft } from "./diagnosis";
 import { change } from "./load";
-import { type ClusterNode, type Disk, DOMAINS, diskName, type FailureDomains } from "./model";
+import { type ClusterNode, type Disk, DOMAINS, diskName, type FailureDomains, nodeNoun } from "./model";
 
 export interface Plan {
   bytes_to_move?: number;
@@ -96,9 +96,9 @@ function stateWordings(kind: string, name: string): Record<ClusterNode["state"],
     },
     maintenance: {
       title: `Start maintenance of ${name}?`,
-      effect: "You can then stop the node. Its data is not rebuilt elsewhere, so redundancy is lower until it returns.",
+      effect: `You can then stop the ${kind}. Its data is not rebuilt elsewhere, so redundancy is lower until it returns.`,
       confirmLabel: "Start maintenance",
-      done: "The node can be stopped now.",
+      done: `The ${kind} can be stopped now.`,
     },
     in: {
       title: `Return ${name} to service?`,
@@ -117,7 +117,29 @@ function stateWordings(kind: string, name: string): Record<ClusterNode["state"],
 }
 
 export function setNodeState(node: ClusterNode, state: ClusterNode["state"]): Promise<void> {
-  return planAndChange("nodes/state", { node: node.id, state }, stateWordings("node", node.name)[state]);
+  return planAndChange("nodes/state", { node: node.id, state }, stateWordings(nodeNoun(node), node.name)[state]);
+}
+
+export function replaceMachine(name: string): Promise<void> {
+  const wording = {
+    title: `Replace ${name}?`,
+    effect: "Do this only if its disks are lost. A machine with this name and empty disks can then join, and its data is rebuilt.",
+    confirmLabel: "Replace machine",
+    done: "The new machine can join now.",
+    danger: true,
+  };
+  return planAndChange("machines/replace", { name }, wording);
+}
+
+export function removeMachine(name: string): Promise<void> {
+  const wording = {
+    title: `Remove ${name}?`,
+    effect: "Its data and roles move to the other machines, and it leaves the cluster for good. If it is running, it stops by itself.",
+    confirmLabel: "Remove machine",
+    done: "The machine is being removed.",
+    danger: true,
+  };
+  return planAndChange("machines/remove", { name }, wording);
 }
 
 export function setDiskState(disk: Disk, state: "in" | "draining" | "removed"): Promise<void> {

@@ -2,7 +2,7 @@
 import { can } from "../../api";
 import { formatBytes, formatCount, formatDuration, formatPercent, href, visibleText } from "../../lib";
 import { Button, Details, Drawer, Meter, Name, Notice, Table } from "../../ui";
-import { scrub, setDiskState, setNodeState } from "./actions";
+import { removeMachine, replaceMachine, scrub, setDiskState, setNodeState } from "./actions";
 import { diskFinding } from "./diagnosis";
 import { Steps } from "./health";
 import { MediumButton } from "./media";
@@ -18,11 +18,13 @@ import {
   isSilent,
   mediumLabel,
   nodeCondition,
+  nodeNoun,
   nodeOf,
   outageOf,
   sum,
 } from "./model";
 import { ConditionBadge } from "./parts";
+import { type Process, Roles } from "./processes";
 
 interface DrawerProps {
   cluster: Cluster;
@@ -52,7 +54,11 @@ export function DiskTable({ cluster, disks, isBrief }: { cluster: Cluster; disks
       columns={[
         { header: "Disk", cell: (disk) => <Name value={disk.path} wrap />, sort: (disk) => disk.path },
         !isBrief &&
-          cluster.nodes.length > 0 && { header: "Node", cell: (disk) => <Name value={disk.node ?? ""} />, sort: (disk) => disk.node ?? "" },
+          cluster.nodes.length > 0 && {
+            header: cluster.machines ? "Machine" : "Node",
+            cell: (disk) => <Name value={disk.node ?? ""} />,
+            sort: (disk) => disk.node ?? "",
+          },
         hasMedia(cluster) && { header: "Medium", cell: (disk) => mediumLabel(disk), sort: (disk) => mediumLabel(disk) },
         { header: "State", cell: (disk) => <ConditionBadge {...condition(disk)} />, sort: (disk) => condition(disk).label },
         { header: "Fill", cell: (disk) => <Fill disk={disk} />, sort: diskFill },
@@ -95,7 +101,7 @@ export function DiskDrawer({ cluster, disk, onClose }: DrawerProps & { disk: Dis
           outage !== undefined && ["Offline for", formatDuration(outage.away_seconds)],
           disk.reason !== "" && ["Server's message", visibleText(disk.reason)],
           node !== undefined && [
-            "Node",
+            node.machineState ? "Machine" : "Node",
             <a key="node" href={href(["cluster"], { node: node.name })}>
               <Name value={node.name} />
             </a>,
@@ -129,13 +135,36 @@ function NodeButtons({ node }: { node: ClusterNode }) {
   );
 }
 
-export function NodeDrawer({ cluster, node, onClose }: DrawerProps & { node: ClusterNode }) {
+function MachineButtons({ node }: { node: ClusterNode }) {
+  const mayChange = can("cairn:MetadataWrite") && node.machineState !== "removing";
+  const isReplacing = node.machineState === "replacing";
+  return (
+    <div class="row">
+      {can("cairn:NodeDrain") &&
+        !isReplacing &&
+        (node.state === "in" ? (
+          <Button onClick={() => setNodeState(node, "maintenance")}>Start maintenance</Button>
+        ) : (
+          <Button onClick={() => setNodeState(node, "in")}>Return to service</Button>
+        ))}
+      {mayChange && isSilent(node) && !isReplacing && <Button onClick={() => replaceMachine(node.name)}>Replace machine</Button>}
+      {mayChange && (
+        <Button icon="trash" onClick={() => removeMachine(node.name)}>
+          Remove machine
+        </Button>
+      )}
+    </div>
+  );
+}
+
+export function NodeDrawer({ cluster, node, processes, onClose }: DrawerProps & { node: ClusterNode; processes?: Process[] }) {
   const disks = disksOf(cluster, node);
   const condition = nodeCondition(node, disks);
   const held = formatBytes(sum(disks.filter(isOnline), (disk) => disk.used_bytes));
   return (
-    <Drawer title={node.name} description="Storage node" onClose={onClose}>
-      {condition.label === "Draining" && (
+    <Drawer title={node.name} description={node.machineState ? "Machine" : "Storage node"} onClose={onClose}>
+      {node.machineState === "replacing" && <Notice tone="warning">Start a machine with this name and empty disks.</Notice>}
+      {(condition.label === "Draining" || (node.machineState === "removing" && !isSilent(node))) && (
         <Notice
           action={
             <Button small href={href(["cluster", "jobs"])}>
@@ -143,13 +172,14 @@ export function NodeDrawer({ cluster, node, onClose }: DrawerProps & { node: Clu
             </Button>
           }
         >
-          This node still holds {held}.
+          This {nodeNoun(node)} still holds {held}.
         </Notice>
       )}
       {condition.label === "Drained" && <Notice tone="ok">This node holds no data. To retire it, stop it and then remove it here.</Notice>}
       <Details
         items={[
           ["State", <ConditionBadge key="state" {...condition} />],
+          processes !== undefined && ["Roles", <Roles key="roles" node={node} processes={processes} />],
           isSilent(node) ? ["Silent for", formatDuration(node.heartbeat_age_seconds)] : ["Cairn's data", held],
           ["Zone", visibleText(node.zone) || null],
           ["Rack", visibleText(node.rack) || null],
@@ -157,7 +187,7 @@ export function NodeDrawer({ cluster, node, onClose }: DrawerProps & { node: Clu
           ["Version", node.version],
         ]}
       />
-      {can("cairn:NodeDrain") && <NodeButtons node={node} />}
+      {node.machineState ? <MachineButtons node={node} /> : can("cairn:NodeDrain") && <NodeButtons node={node} />}
       <DiskTable cluster={cluster} disks={disks} isBrief />
     </Drawer>
   );

@@ -11,8 +11,10 @@ import {
   groupBy,
   isCluster,
   isOnline,
+  isReplaced,
   isSilent,
   type Losses,
+  nodeNoun,
   nodeOf,
   oncePerReport,
   outageOf,
@@ -54,6 +56,8 @@ const STEPS: Record<string, Step> = {
   disks_in_doubt: link("Check the data", ["cluster", "redundancy"]),
   gateway_failing: SHOW_NODES,
   link_failing: SHOW_NODES,
+  machine_not_serving: link("Show machines", ["cluster"]),
+  machine_removing: link("Show time left", ["cluster", "jobs"]),
   medium_full: SHOW_DISKS,
   medium_offline: SHOW_DISKS,
   medium_short: SHOW_DISKS,
@@ -66,6 +70,7 @@ const STEPS: Record<string, Step> = {
   stripes_narrow: SHOW_DISKS,
   writes_refused: SHOW_DISKS,
 };
+const MACHINE_DOWN_IDS = ["machine_offline", "machine_replacing"];
 const OUTAGE_IDS = [
   "data_unreadable",
   "salvage_first",
@@ -95,7 +100,7 @@ export function toleranceText({ tolerance, tolerance_basis: basis }: Cluster): s
 }
 
 export function offlineCause(disk: Disk, node?: ClusterNode): string {
-  if (node && isSilent(node)) return "Its node is not responding.";
+  if (node && isSilent(node)) return `Its ${nodeNoun(node)} is not responding.`;
   if (/No such file or directory/i.test(disk.reason)) return "Its directory was deleted, or the disk is not mounted.";
   if (disk.reason.startsWith("an empty directory")) return "An empty directory is in its place: the disk is new, or it is not mounted.";
   return disk.reason ? sentence(`it reported: ${disk.reason}`) : "Its directory is missing, empty or unreadable.";
@@ -148,10 +153,16 @@ function offlineFindings(cluster: Cluster): Finding[] {
   return [...groupBy(offline, (disk) => nodeOf(cluster, disk))].flatMap(([node, disks]) => {
     if (!node || !isSilent(node) || !disks[0]) return disks.map((disk) => diskFinding(cluster, disk, hasRoom));
     const { text, steps } = remedy(cluster, disks[0], hasRoom);
+    const show = link(`Show ${nodeNoun(node)}`, ["cluster"], { node: node.name });
+    if (isReplaced(cluster, node))
+      return note(`The machine ${node.name} was replaced.`, "Its old disks are listed until their data is rebuilt", FOLLOW_REPAIR);
+    if (node.machineState === "removing") return { title: `The machine ${node.name} is being removed.`, detail: text, steps: [show] };
+    if (node.machineState === "replacing")
+      return note(`The machine ${node.name} is waiting for its replacement.`, "Start a machine with that name and empty disks", show);
     return {
-      title: `The node ${node.name} is ${node.state === "maintenance" ? "offline for maintenance" : "not responding"}.`,
+      title: `The ${nodeNoun(node)} ${node.name} is ${node.state === "maintenance" ? "offline for maintenance" : "not responding"}.`,
       detail: `Start it, or check its network, to get ${plural(disks.length, "disk")} back. ${text}`,
-      steps: [link("Show node", ["cluster"], { node: node.name }), ...steps],
+      steps: [show, ...steps],
     };
   });
 }
@@ -212,11 +223,13 @@ function healthyFinding(cluster: Cluster): Finding {
 
 export function diagnose(cluster: Cluster): Diagnosis {
   const offline = offlineFindings(cluster);
-  const isSymptom = ({ id }: Advice) => id === "disk_offline" || (id === "metadata_behind" && !isCluster(cluster) && offline.length > 0);
+  const repeated = isCluster(cluster) ? MACHINE_DOWN_IDS : ["metadata_behind"];
+  const isSymptom = ({ id }: Advice) => id === "disk_offline" || (offline.length > 0 && repeated.includes(id));
   const explain = (list: Advice[]) => list.filter((advice) => !isSymptom(advice)).map((advice) => adviceFinding(cluster, advice));
   const outages = explain(OUTAGE_IDS.flatMap((wanted) => cluster.problems.filter(({ id }) => id === wanted)));
   const lesser = explain(cluster.problems.filter(({ id }) => !OUTAGE_IDS.includes(id)));
-  const isDiskTheCause = cluster.repair.queued_extents > 0 || lesser.length === 0;
+  const isDiskTheCause =
+    cluster.repair.queued_extents > 0 || lesser.length === 0 || cluster.problems.some(({ id }) => MACHINE_DOWN_IDS.includes(id));
   const [first, ...problems] = isDiskTheCause ? [...outages, ...offline, ...lesser] : [...outages, ...lesser, ...offline];
   const notices = [...featureFindings(cluster), ...explain(cluster.notices)];
   if (!first && cluster.state === "ok") return { tone: "ok", main: healthyFinding(cluster), problems, notices };

@@ -1,4 +1,4 @@
-// Zones, nodes and disks. A few disks are labelled tiles. Many are small cells, and the keyboard reaches them through their node.
+// Zones, machines and disks. A few disks are labelled tiles. Many are small cells, and the keyboard reaches them through their node.
 import { classes, formatBytes, formatPercent, href, navigate, plural, visibleText } from "../../lib";
 import { Icon, Name } from "../../ui";
 import { compareNames } from "./load";
@@ -12,14 +12,18 @@ import {
   isOnline,
   mediumLabel,
   nodeCondition,
+  nodeNoun,
   sum,
 } from "./model";
 import { ConditionBadge } from "./parts";
+import { type Process, Roles } from "./processes";
 
 /** A single server is a machine without a node. */
 export interface Machine {
   node?: ClusterNode;
   disks: Disk[];
+  /** The voters and gateways that have the node's name. */
+  processes?: Process[];
 }
 
 export const TILES_MAX = 48;
@@ -88,7 +92,7 @@ function Cells({ node, disks }: Machine) {
   );
 }
 
-function MachineBox({ node, disks, isDense }: Machine & { isDense: boolean }) {
+function MachineBox({ node, disks, processes, isDense }: Machine & { isDense: boolean }) {
   const condition = node && nodeCondition(node, disks);
   return (
     <div class={classes("cluster-node", condition?.tone === "danger" && "cluster-node-troubled")}>
@@ -104,7 +108,8 @@ function MachineBox({ node, disks, isDense }: Machine & { isDense: boolean }) {
         <span class="grow muted small">{node?.rack && <Name value={node.rack} />}</span>
         {condition && !(isDense && condition.tone === "ok") && <ConditionBadge {...condition} />}
       </div>
-      {disks.length === 0 && <span class="muted small">This node has no disks.</span>}
+      {node && processes && <Roles node={node} processes={processes} />}
+      {disks.length === 0 && <span class="muted small">This {nodeNoun(node)} has no disks.</span>}
       {isDense ? <Cells node={node} disks={disks} /> : <Tiles node={node} disks={disks} />}
     </div>
   );
@@ -123,7 +128,7 @@ export function Drawing({ machines, isDense }: { machines: Machine[]; isDense: b
                 <Name value={zone || "No zone"} />
               </h2>
               <span class="muted small">
-                {plural(members.length, "node")} ·{" "}
+                {plural(members.length, nodeNoun(members[0].node))} ·{" "}
                 {plural(
                   sum(members, ({ disks }) => disks.length),
                   "disk",

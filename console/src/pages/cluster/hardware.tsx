@@ -4,9 +4,9 @@ import { Card, EmptyState, Notice, SearchField, Segmented, Switch } from "../../
 import { DiskDrawer, DiskTable, NodeDrawer } from "./details";
 import { Drawing, Legend, type Machine, TILES_MAX } from "./drawing";
 import { MediaTable } from "./media";
-import { type Cluster, type Disk, diskCondition, disksOf, isCluster, nodeOf, storageNodes } from "./model";
+import { type Cluster, type Disk, diskCondition, disksOf, groupBy, isCluster, isReplaced, nodeOf, storageNodes } from "./model";
 import { NodeTable } from "./node-table";
-import { Processes } from "./processes";
+import { type Process, Processes, useProcesses } from "./processes";
 
 const DRAWN_NODES_MAX = 64;
 const VIEWS = [
@@ -14,20 +14,33 @@ const VIEWS = [
   { value: "list", label: "List" },
 ];
 
-function machinesOf(cluster: Cluster): Machine[] {
-  return isCluster(cluster) ? storageNodes(cluster).map((node) => ({ node, disks: disksOf(cluster, node) })) : [{ disks: cluster.disks }];
+function machinesOf(cluster: Cluster, processes: Process[] = []): Machine[] {
+  if (!isCluster(cluster)) return [{ disks: cluster.disks }];
+  const byName = groupBy(processes, ({ name }) => name);
+  return storageNodes(cluster)
+    .filter((node) => !isReplaced(cluster, node))
+    .map((node) => ({ node, disks: disksOf(cluster, node), processes: byName.get(node.name) }));
 }
 
-function Matches({ cluster, needle, onlyTrouble, isList }: { cluster: Cluster; needle: string; onlyTrouble: boolean; isList: boolean }) {
+interface MatchesProps {
+  cluster: Cluster;
+  all: Machine[];
+  needle: string;
+  onlyTrouble: boolean;
+  isList: boolean;
+}
+
+function Matches({ cluster, all, needle, onlyTrouble, isList }: MatchesProps) {
   const matches = (disk: Disk) => {
     const node = nodeOf(cluster, disk);
-    if (onlyTrouble && diskCondition(disk, node).tone === "ok") return false;
+    const isMachineDegraded = !isList && node?.machineState === "degraded";
+    if (onlyTrouble && !isMachineDegraded && diskCondition(disk, node).tone === "ok") return false;
     return (
       disk.id.startsWith(needle) || [node?.zone, node?.rack, disk.node, disk.path, disk.medium].join(" ").toLowerCase().includes(needle)
     );
   };
   const isFiltered = onlyTrouble || needle !== "";
-  const machines = machinesOf(cluster).filter(({ disks }) => !isFiltered || disks.some(matches));
+  const machines = all.filter(({ disks }) => !isFiltered || disks.some(matches));
   if (machines.length === 0) {
     return (
       <Card flush>
@@ -58,28 +71,35 @@ export function Hardware({ cluster, query }: { cluster: Cluster; query: Route["q
   const [onlyTrouble, setOnlyTrouble] = useState(false);
   const show = (view = query.view) => navigate(href(["cluster"], { view }), { replace: true });
   const disk = cluster.disks.find(({ id }) => id === query.disk);
-  const node = storageNodes(cluster).find(({ name }) => name === query.node);
+  const processes = useProcesses(cluster);
+  const all = useMemo(() => machinesOf(cluster, processes.data), [cluster, processes.data]);
+  const chosen = all.find(({ node }) => node && node.name === query.node);
+  const noun = cluster.machines ? "machine" : "node";
+  const mapShowsAllRoles =
+    cluster.machines && query.view !== "list" && (processes.data ?? []).every(({ name }) => all.some(({ node }) => node?.name === name));
   // Thousands of cells are compared only when something has changed.
   const matches = useMemo(
-    () => <Matches cluster={cluster} needle={search.trim().toLowerCase()} onlyTrouble={onlyTrouble} isList={query.view === "list"} />,
-    [cluster, search, onlyTrouble, query.view],
+    () => (
+      <Matches cluster={cluster} all={all} needle={search.trim().toLowerCase()} onlyTrouble={onlyTrouble} isList={query.view === "list"} />
+    ),
+    [cluster, all, search, onlyTrouble, query.view],
   );
   return (
     <>
       {query.disk && !disk && <Notice>That disk is no longer part of the store.</Notice>}
-      {query.node && !node && <Notice>That node is no longer part of the cluster.</Notice>}
+      {query.node && !chosen && <Notice>That {noun} is no longer part of the cluster.</Notice>}
       <MediaTable cluster={cluster} />
       {isCluster(cluster) && (
         <div class="row cluster-toolbar">
           <Segmented label="View" value={query.view ?? ""} options={VIEWS} onChange={show} />
-          <SearchField label="Find a zone, node or disk" value={search} onChange={setSearch} />
+          <SearchField label={`Find a zone, ${noun} or disk`} value={search} onChange={setSearch} />
           <Switch label="Needs attention" checked={onlyTrouble} onChange={setOnlyTrouble} />
         </div>
       )}
       {matches}
-      {isCluster(cluster) ? <Processes cluster={cluster} /> : <DiskTable cluster={cluster} disks={cluster.disks} />}
+      {isCluster(cluster) ? !mapShowsAllRoles && <Processes load={processes} /> : <DiskTable cluster={cluster} disks={cluster.disks} />}
       {disk && <DiskDrawer cluster={cluster} disk={disk} onClose={show} />}
-      {node && <NodeDrawer cluster={cluster} node={node} onClose={show} />}
+      {chosen?.node && <NodeDrawer cluster={cluster} node={chosen.node} processes={chosen.processes} onClose={show} />}
     </>
   );
 }

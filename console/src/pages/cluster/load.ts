@@ -39,6 +39,8 @@ export function useCluster(): Load<Cluster> {
   return useReport(async (signal) => {
     const status = await admin.get<Status>("status", {}, signal);
     const nodes = isCluster(status) ? await admin.list<ClusterNode>("nodes", "nodes", {}, signal) : [];
+    for (const node of nodes.filter(({ role }) => role === "storage-node"))
+      node.machineState = status.machines?.find(({ name }) => name === node.name)?.state;
     status.disks.sort((a, b) => compareNames(a.node ?? "", b.node ?? "") || compareNames(a.path, b.path));
     return { ...status, nodes: nodes.filter((node) => node.state !== "removed").sort((a, b) => compareNames(a.name, b.name)) };
   });

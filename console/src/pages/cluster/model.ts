@@ -39,6 +39,8 @@ export interface Outage {
   given_up_in_seconds: number | null;
 }
 
+type MachineState = "online" | "degraded" | "offline" | "maintenance" | "draining" | "replacing" | "removing";
+
 export interface ClusterNode {
   id: string;
   name: string;
@@ -49,6 +51,8 @@ export interface ClusterNode {
   rack: string;
   version: string | null;
   heartbeat_age_seconds: number | null;
+  /** Copied from Status.machines to the machine's storage node. */
+  machineState?: MachineState;
 }
 
 export interface Advice {
@@ -86,6 +90,8 @@ export interface Status {
   needs_salvage?: boolean;
   disks: Disk[];
   disks_away: Outage[];
+  /** Only if the cluster runs `cairn server --cluster`. */
+  machines?: { name: string; state: MachineState }[];
   links: object | null;
   site: { role: string } | null;
   quota_warnings: { scope: string; name: string; state: string }[];
@@ -175,7 +181,18 @@ const disksByNode = oncePerReport(({ disks }) => groupBy(disks, (disk) => disk.n
 const outagesById = oncePerReport((cluster) => new Map(cluster.disks_away.map((outage) => [outage.id, outage])));
 
 export function nodeOf(cluster: Cluster, disk: Disk): ClusterNode | undefined {
-  return nodesByName(cluster).get(disk.node)?.[0];
+  const nodes = nodesByName(cluster).get(disk.node);
+  return nodes?.find((node) => isSilent(node) !== isOnline(disk)) ?? nodes?.[0];
+}
+
+/** A replaced machine has two storage nodes of one name, until the data of the old one has been rebuilt. */
+export function isReplaced(cluster: Cluster, node: ClusterNode): boolean {
+  const namesakes = nodesByName(cluster).get(node.name) ?? [];
+  return node.machineState !== undefined && isSilent(node) && !namesakes.every(isSilent);
+}
+
+export function nodeNoun(node?: ClusterNode): string {
+  return node?.machineState ? "machine" : "node";
 }
 
 export function disksOf(cluster: Cluster, node: ClusterNode): Disk[] {
@@ -215,7 +232,10 @@ export function diskCondition(disk: Disk, node?: ClusterNode): Condition {
 
 export function nodeCondition(node: ClusterNode, disks: Disk[] = []): Condition {
   const offline = disks.filter((disk) => !isOnline(disk)).length;
+  if (node.machineState === "replacing") return { label: "Replacing", tone: "warning" };
+  if (node.machineState === "removing") return { label: "Removing", tone: "info" };
   if (node.state === "maintenance") return { label: "Maintenance", tone: "neutral" };
+  if (node.machineState === "degraded") return { label: "Degraded", tone: "danger" };
   if (isSilent(node) && offline === disks.length) return { label: "Offline", tone: "danger" };
   if (offline > 0) return { label: `${offline} offline`, tone: "danger" };
   if (node.state === "draining") return { label: disks.some((disk) => disk.shards > 0) ? "Draining" : "Drained", tone: "info" };

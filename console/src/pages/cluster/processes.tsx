@@ -1,7 +1,10 @@
+// Voters and gateways: as the roles of the machine that has their name, and as a table.
+import { useMemo } from "preact/hooks";
 import { admin } from "../../api";
-import { Card, Loaded, Name, Table } from "../../ui";
+import type { Load } from "../../lib";
+import { Badge, Card, Loaded, Name, Table } from "../../ui";
 import { useReport } from "./load";
-import { type Cluster, type Condition, nodeCondition } from "./model";
+import { type Cluster, type ClusterNode, type Condition, isCluster, isSilent, nodeCondition } from "./model";
 import { ConditionBadge } from "./parts";
 
 interface Member {
@@ -14,25 +17,48 @@ interface Member {
   version: string | null;
 }
 
+export type Process = ReturnType<typeof memberRow>;
+
 function memberRow({ node, name, address, role, leads, reachable, version }: Member) {
   const condition: Condition = reachable ? { label: "Online", tone: "ok" } : { label: "Offline", tone: "danger" };
   return { id: node, name: name || address, role: `Metadata ${leads ? "leader" : role.replace("-", "")}`, version, condition };
 }
 
-export function Processes({ cluster }: { cluster: Cluster }) {
-  const members = useReport((signal) => admin.list<Member>("metadata", "members", {}, signal));
-  const gateways = cluster.nodes
-    .filter(({ role }) => role === "gateway")
-    .map((node) => ({ ...node, role: "Gateway", condition: nodeCondition(node) }));
+export function useProcesses(cluster: Cluster): Load<Process[]> {
+  const members = useReport(async (signal) => (isCluster(cluster) ? admin.list<Member>("metadata", "members", {}, signal) : []));
+  const data = useMemo(() => {
+    const gateways = cluster.nodes
+      .filter(({ role }) => role === "gateway")
+      .map((node) => ({ ...node, role: "Gateway", condition: nodeCondition(node) }));
+    return members.data && [...members.data.map(memberRow), ...gateways];
+  }, [cluster, members.data]);
+  return { ...members, data };
+}
+
+/** If the whole machine is offline, its state says so once. */
+export function Roles({ node, processes }: { node: ClusterNode; processes: Process[] }) {
+  const roles = [
+    { id: node.id, role: "Storage", runs: !isSilent(node) },
+    ...processes.map(({ id, role, condition }) => ({ id, role, runs: condition.tone === "ok" })).reverse(),
+  ];
+  const isOff = !roles.some(({ runs }) => runs);
+  return (
+    <ul class="cluster-roles" aria-label="Roles">
+      {roles.map(({ id, role, runs }) => (
+        <li key={id}>{runs || isOff ? <Badge>{role}</Badge> : <Badge tone="danger">{role} offline</Badge>}</li>
+      ))}
+    </ul>
+  );
+}
+
+export function Processes({ load }: { load: Load<Process[]> }) {
   return (
     <Card title="Metadata and gateways" description="Voters keep the metadata, and gateways serve clients." flush>
-      <Loaded load={members}>
+      <Loaded load={load}>
         {(rows) => (
           <Table
             label="Processes"
-            rows={[...rows.map(memberRow), ...gateways].sort(
-              (a, b) => Number(a.condition.tone === "ok") - Number(b.condition.tone === "ok"),
-            )}
+            rows={[...rows].sort((a, b) => Number(a.condition.tone === "ok") - Number(b.condition.tone === "ok"))}
             rowKey={(row) => row.id}
             pageSize={15}
             columns={[
