@@ -35,6 +35,15 @@ CONTRADICTIONS = {
     "mode=cluster,storage.replicas=129,storage.disks=256": "at most 32768",
     "mode=cluster,voters.replicas=2": "/voters/replicas",
     "mode=cluster,voters.replicas=7": "/voters/replicas",
+    "mode=machines,machines.replicas=2": "/machines/replicas",
+    "mode=machines,machines.disks=65": "/machines/disks",
+    "mode=machines,machines.erasure=4+2": "cannot survive the loss of a pod",
+    "mode=machines,machines.erasure=5+1,machines.disks=2": "cannot survive the loss of a pod",
+    "mode=machines,erasure=2+1": "set machines.erasure",
+    "mode=machines,classes.ARCHIVE=3+1": "only 3 disks",
+    "mode=machines,machines.options.cluster=a": "the chart decides itself",
+    "mode=machines,machines.options.name=a": "the chart sets itself",
+    "machines.replicas=4": "add mode=machines",
     "storage.replicas=8": "add mode=cluster",
     "storage.replica=8": "'replica' not allowed",
     "classes.ARCHIVE=2+1": "classes.ARCHIVE is 2+1",
@@ -62,6 +71,8 @@ def helm(*arguments):
 
 def chart_renders(_):
     for values, sets in ((EVERYTHING, ["server"]),
+                         (EVERYTHING + ",machines=null", ["server"]),  # as after --reuse-values from an older chart
+                         (EVERYTHING + ",mode=machines,machines.disks=2,machines.erasure=4+2,zones.enabled=true", ["machine"]),
                          (EVERYTHING + ",mode=cluster,storage.replicas=128,storage.disks=256", ["gateway", "storage", "voter"]),
                          (EVERYTHING + ",mode=cluster,zones.enabled=true,tls.voters=true", ["gateway", "storage", "voter"])):
         linted = helm("lint", "--strict", CHART, "--set", values)
@@ -69,6 +80,7 @@ def chart_renders(_):
         text = helm("template", "cairn", CHART, "--set", values).stdout
         equal(sorted(re.findall(r"^kind: StatefulSet\nmetadata:\n  name: cairn-(\S+)", text, re.MULTILINE)), sets, "StatefulSets")
         has(text, [f"\nkind: {kind}\n" for kind in ("Certificate", "ServiceMonitor", "Ingress", "Job")], "objects")
+        equal(text.count("path: /metrics/voter"), sets.count("machine"), "endpoints for the voters of machines")
 
 
 def chart_is_of_this_release(world):

@@ -59,7 +59,7 @@ class Release:
             keys["AWS_ACCESS_KEY_ID"], keys["AWS_SECRET_ACCESS_KEY"])
         return lambda timeout=60: kind(address, 9000, access, secret, timeout=timeout)
 
-    def pods(self, component="voter,storage,gateway,server"):
+    def pods(self, component="voter,storage,gateway,server,machine"):
         return {pod["metadata"]["name"]: pod
                 for pod in self.get("pods", "--selector", f"app.kubernetes.io/component in ({component})")["items"]}
 

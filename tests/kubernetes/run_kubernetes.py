@@ -107,6 +107,71 @@ def one_server(world):
     release.helm("uninstall")
 
 
+def machines_in(release):
+    return [each["state"] for each in release.cairn("machine", "list", pod="cairn-machine-0")["machines"]]
+
+
+def machines_roll(release, load):
+    """While repair is paused, what was written without the first pod stays degraded, so the others must not be touched."""
+    before = release.uids()
+    release.cairn("repair", "pause", pod="cairn-machine-0")
+    with load:
+        upgrade = in_background(release.deploy, "upgrade", {"machines.podAnnotations.round": "two"})
+        until("the first pod waits", lambda: upgrade.done() or "stripes are" in release.kubectl("describe", "pod", "cairn-machine-2",
+                                                                                                status=None), START_S)
+        equal([name for name, uid in release.uids().items() if uid != before[name]], ["cairn-machine-2"], "new pods")
+        equal(release.get("pdb", "cairn-machine")["status"]["disruptionsAllowed"], 0, "evictions allowed")
+        release.cairn("repair", "resume", pod="cairn-machine-0")
+        upgrade.result()
+    equal(before.items() & release.uids().items(), set(), "old pods")
+
+
+def machines_scale(release, load):
+    before = release.uids()
+    with load:
+        release.deploy("upgrade", {"machines.replicas": 4})
+        equal(machines_in(release), ["online"] * 4, "machines")
+        release.refusal({"machines.replicas": 3})
+        true("cairn machine remove cairn-machine-3" in release.kubectl("logs", "job/cairn-prepare"), "the Job names the remedy")
+        release.cairn("machine", "remove", "cairn-machine-3", pod="cairn-machine-0")
+        until("the machine has left", lambda: len(machines_in(release)) == 3, START_S)
+        release.deploy("upgrade", {"machines.replicas": 3})
+    true(before.items() <= release.uids().items(), "a pod that was there has been restarted")
+
+
+def machines_start_degraded(release, load):
+    """All pods restart, one without its volumes. The others must serve before it is replaced."""
+    release.kubectl("delete", "pvc", "disk0-cairn-machine-1", "disk1-cairn-machine-1", "--wait=false")
+    release.kubectl("delete", "pods", "--all")
+    with load:
+        written = len(load.acknowledged)
+        until("writes go on", lambda: len(load.acknowledged) >= written + 10, START_S)
+        until("the pod names the remedy", lambda: "cairn machine replace" in release.kubectl("logs", "cairn-machine-1", status=None))
+        release.cairn("machine", "replace", "cairn-machine-1", pod="cairn-machine-0")
+        release.wait_ready()
+
+
+def machines_change_keys(release, load):
+    with load:
+        release.deploy("upgrade", {"rootKeys.accessKey": "second", "rootKeys.secretKey": "the-second-long-secret-key"})
+
+
+def three_machines(world):
+    """mode=machines, with https, zones and a user."""
+    release = world.release = Release(world.plane, "three")
+    https = certificate_put(release, "three")
+    release.deploy("install", {"mode": "machines", "machines.disks": 2, "zones.enabled": True, "tls.existingSecret": "https",
+                               "users.ann.policies": ["readwrite"], "buckets.logs.owner": "ann"})
+    equal(release.cairn("status", pod="cairn-machine-0")["tolerance"]["service"]["zones"], 1, "zones that may fail")
+    true("cannot become" in release.refusal({"machines.disks": 3}), "more disks are refused with a sentence")
+    load = Load(release.connector("cairn-user-ann", https), "logs")
+    for step in (machines_roll, machines_scale, machines_start_degraded, machines_change_keys):
+        step(release, load)
+        equal(machines_in(release), ["online"] * 3, f"machines after {step.__name__}")
+    load.verify()
+    release.helm("uninstall")
+
+
 def installs(world):
     with open(os.path.join(ROOT, "docs", "operate", "kubernetes.md"), encoding="utf-8") as f:
         page = re.search(r"```yaml\n(# cairn.yaml\n.*?)```", f.read(), re.DOTALL).group(1)
@@ -329,13 +394,13 @@ def takes_every_object(world):
 def kubeconform_agrees(world):
     folder = world.plane.path("schemas")
     schemas.schemas_write(json.loads(world.plane.kubectl("get", "--raw", "/openapi/v2")), folder)
-    for values in ("mode=single", EVERYTHING, EVERYTHING + ",mode=cluster,zones.enabled=true"):
+    for values in ("mode=single", EVERYTHING, EVERYTHING + ",mode=machines", EVERYTHING + ",mode=cluster,zones.enabled=true"):
         objects = world.plane.helm("template", "cairn", CHART, "--set", values)
         equal(schemas.faults(folder, objects), "", values)
     true("mountPoint" in schemas.faults(folder, objects.replace("readOnlyRootFilesystem", "mountPoint")), "an unknown field is found")
 
 
-ALONE = (takes_every_object, kubeconform_agrees, one_server)
+ALONE = (takes_every_object, kubeconform_agrees, one_server, three_machines)
 IN_TURN = (installs, loses_the_leaders_machine, loses_a_machine_with_all_roles, evicts_one_at_a_time, upgrades, scales_up,
            a_rollback_times_out, scales_down, rolls_back, changes_the_root_keys, starts_all_at_once, stays_within_its_memory,
            loses_a_machine_for_good)

@@ -1,6 +1,7 @@
 # See docs/operate/kubernetes.md. A value marked "Fixed" cannot be changed after the first install.
 
-# "single" runs one pod with one volume, and adds no redundancy. "cluster" runs voters, storage nodes and gateways. Fixed.
+# "single" runs one pod with one volume, and adds no redundancy. "machines" runs a cluster of three or more identical pods.
+# "cluster" runs voters, storage nodes and gateways in separate pods. Fixed.
 mode: single
 
 # The prefix of all resource names (NAME below). The default is the release name, plus "-cairn" unless it contains that.
@@ -27,6 +28,16 @@ single:
   resources:
     requests: {cpu: 250m, memory: 512Mi}
     limits: {memory: 2Gi}
+
+# Settings for mode: machines, which also uses antiAffinity, zones and upgrade below.
+machines:
+  replicas: 3             # 3 to 64. Run `cairn machine remove` before you lower it.
+  disks: 1                # Volumes per pod. Fixed.
+  erasure: ""             # K+M for new buckets. By default, Cairn chooses a scheme that survives the loss of any one pod.
+  volume: {size: 100Gi, storageClass: ""}
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+    limits: {memory: 3Gi}
 
 # Settings for mode: cluster.
 erasure: 4+2              # K data and M parity shards. Any M storage nodes can be lost. Fixed.

@@ -6,8 +6,10 @@
 {{- $fixed := dict "mode" $v.mode }}
 {{- if eq $v.mode "cluster" }}
 {{- $_ := merge $fixed (dict "erasure" $v.erasure "storage.disks" (toString $v.storage.disks) "zones.enabled" (toString $v.zones.enabled)) }}
+{{- else if eq $v.mode "machines" }}
+{{- $_ := merge $fixed (dict "machines.disks" (toString $v.machines.disks) "zones.enabled" (toString $v.zones.enabled)) }}
 {{- end }}
-{{- range ternary (list "voters" "storage" "gateways") (list "single") (eq $v.mode "cluster") }}
+{{- range ternary (list "voters" "storage" "gateways") (list $v.mode) (eq $v.mode "cluster") }}
 {{- $_ := set $fixed (printf "%s.volume.size" .) (index $v .).volume.size }}
 {{- $_ := set $fixed (printf "%s.volume.storageClass" .) (index $v .).volume.storageClass }}
 {{- end }}
@@ -38,6 +40,11 @@
 {{- if and (not $v.ingress.host) (or $v.ingress.className $v.ingress.tlsSecret $v.ingress.annotations) }}
 {{- fail "ingress has settings and no host: set ingress.host." }}
 {{- end }}
+{{- /* After --reuse-values, a release of an older chart has no `machines`. */}}
+{{- if and (ne $v.mode "machines") $v.machines (or (ne (int $v.machines.replicas) 3) (ne (int $v.machines.disks) 1) $v.machines.erasure) }}
+{{- fail (printf "mode is %s, but machines has replicas, disks or erasure: add mode=machines, or leave them out." $v.mode) }}
+{{- end }}
+{{- $setsRoles := or (ne $v.erasure "4+2") (ne (int $v.storage.replicas) 6) (ne (int $v.storage.disks) 1) (ne (int $v.voters.replicas) 3) (ne (toString $v.gateways.replicas) "2") }}
 {{- $shards := 1 }}
 {{- if eq $v.mode "cluster" }}
 {{- $shards = include "cairn.shards" $v.erasure | int }}
@@ -48,7 +55,21 @@
 {{- if gt $shards 32768 }}
 {{- fail (printf "storage.replicas and storage.disks give %d disks, and a cluster can have at most 32768: use fewer, larger volumes." $shards) }}
 {{- end }}
-{{- else if or $v.zones.enabled (ne $v.erasure "4+2") (ne (int $v.storage.replicas) 6) (ne (int $v.storage.disks) 1) (ne (int $v.voters.replicas) 3) (ne (toString $v.gateways.replicas) "2") }}
+{{- else if eq $v.mode "machines" }}
+{{- if $setsRoles }}
+{{- fail "erasure, voters, storage and gateways are for mode=cluster: set machines.erasure, machines.replicas and machines.disks instead." }}
+{{- end }}
+{{- $shards = mul $v.machines.replicas $v.machines.disks }}
+{{- with $v.machines.erasure }}
+{{- $pods := int $v.machines.replicas }}
+{{- if gt (include "cairn.shards" . | int) (min $v.machines.disks (splitList "+" . | last) | mul $pods | int) }}
+{{- fail (printf "machines.erasure %s cannot survive the loss of a pod with %d pods and %d disks: leave it out, or add pods." . $pods $shards) }}
+{{- end }}
+{{- end }}
+{{- range $key, $_ := pick ($v.machines.options | default dict) "cluster" "init" "metadata-dir" }}
+{{- fail (printf "machines.options has %s, which the chart decides itself: remove it." $key) }}
+{{- end }}
+{{- else if or $v.zones.enabled $setsRoles }}
 {{- fail "mode is single, which is one pod with one volume, but erasure, zones, replicas or disks are set: add mode=cluster, or leave them out." }}
 {{- end }}
 {{- range $class, $code := $v.classes }}
@@ -56,7 +77,7 @@
 {{- fail (printf "classes.%s is %s, and there are only %d disks: use a smaller erasure scheme, or more disks." $class $code $shards) }}
 {{- end }}
 {{- end }}
-{{- range $role := list "single" "voters" "storage" "gateways" }}
+{{- range $role := pick $v "single" "machines" "voters" "storage" "gateways" | keys | sortAlpha }}
 {{- range $key, $_ := (index $v $role).options }}
 {{- if has $key (list "data" "dir" "listen" "advertise" "join" "token" "token-file" "name" "zone" "config" "s3-listen" "admin-listen" "region" "erasure" "tls-cert" "tls-key") }}
 {{- fail (printf "%s.options has %s, which the chart sets itself: remove it, and see values.yaml for the available settings." $role $key) }}

@@ -31,7 +31,7 @@ labels: {{- include "cairn.labels" (initial .) | nindent 2 }}
 
 {{/* The component that serves S3. */}}
 {{- define "cairn.front" -}}
-{{ ternary "gateway" "server" (eq .Values.mode "cluster") }}
+{{ get (dict "single" "server" "machines" "machine" "cluster" "gateway") .Values.mode }}
 {{- end }}
 
 {{- define "cairn.rootSecret" -}}
@@ -102,6 +102,16 @@ labels: {{- include "cairn.labels" (initial .) | nindent 2 }}
   valueFrom: {secretKeyRef: {name: {{ include "cairn.rootSecret" (first .) | quote }}, key: accessKey}}
 - name: {{ last . }}_SECRET_KEY
   valueFrom: {secretKeyRef: {name: {{ include "cairn.rootSecret" (first .) | quote }}, key: secretKey}}
+{{- end }}
+
+{{/* (root, the Secret for TLS or ""): lets admin commands reach the Service without options. */}}
+{{- define "cairn.adminVariables" -}}
+{{- $root := first . -}}
+{{ include "cairn.keys" (list $root "CAIRN") }}
+- {name: CAIRN_ADMIN, value: "http{{ if last . }}s{{ end }}://{{ include "cairn.fullname" $root }}.{{ $root.Release.Namespace }}.svc:9001"}
+{{- if last . }}
+- {name: CAIRN_CA, value: /tls/ca.crt}
+{{- end }}
 {{- end }}
 
 {{/* What changes with the number of voters comes from the ConfigMap, so that no pod is restarted for it. */}}

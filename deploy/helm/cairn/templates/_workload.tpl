@@ -59,7 +59,7 @@ spec:
           "https://kubernetes.default.svc/api/v1/nodes/$MACHINE?pretty=true")
       zone=$(printf '%s\n' "$node" | grep -F "\"$LABEL\": \"" | head -n 1 | cut -d '"' -f 4)
       [ -n "$zone" ] || { echo "machine $MACHINE has no label $LABEL" >&2; exit 1; }
-      printf '[common]\nzone = %s\n' "$zone" >/run/cairn/zone.ini
+      printf '[{{ ternary "server" "common" (eq .Values.mode "machines") }}]\nzone = %s\n' "$zone" >/run/cairn/zone.ini
   env:
     - {name: LABEL, value: {{ .Values.zones.label | quote }}}
     - {name: MACHINE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
@@ -129,11 +129,15 @@ livenessProbe: { {{- . }}, periodSeconds: 10, timeoutSeconds: 10, failureThresho
 {{- end }}
 {{- end }}
 
-{{- define "cairn.frontPorts" -}}
+{{- define "cairn.frontAlive" -}}
 {{- $scheme := include "cairn.scheme" . | upper -}}
 ports: [{name: s3, containerPort: 9000}, {name: admin, containerPort: 9001}]
 {{ include "cairn.alive" (printf "httpGet: {path: /healthz, port: admin, scheme: %s}" $scheme) }}
-readinessProbe: {httpGet: {path: /readyz, port: admin, scheme: {{ $scheme }}}, periodSeconds: 2, timeoutSeconds: 5}
+{{- end }}
+
+{{- define "cairn.frontPorts" -}}
+{{ include "cairn.frontAlive" . }}
+readinessProbe: {httpGet: {path: /readyz, port: admin, scheme: {{ include "cairn.scheme" . | upper }}}, periodSeconds: 2, timeoutSeconds: 5}
 {{- end }}
 
 {{/* (root, component, hooks, weight, what follows the full name): a Job, down to its containers. One that has failed stays, with its log. */}}
@@ -154,6 +158,6 @@ spec:
     metadata:
       labels: {{- include "cairn.selector" (list $root (index . 1)) | nindent 8 }}
     spec:
-      {{- include "cairn.pod" (list $root (ternary $root.Values.gateways $root.Values.single (eq $root.Values.mode "cluster"))) | nindent 6 }}
+      {{- include "cairn.pod" (list $root (get $root.Values (ternary "gateways" $root.Values.mode (eq $root.Values.mode "cluster")))) | nindent 6 }}
       restartPolicy: Never
 {{- end }}

@@ -20,8 +20,8 @@ data:
           args:
             - |
               until curl -sS -m 10 -o /dev/null {{ if $tls }}--cacert /tls/ca.crt {{ end }}{{ include "cairn.s3" . }}; do sleep 2; done
-              {{- if and (eq .Values.mode "cluster") (or .Release.IsInstall .Values.upgrade.requireFullStrength) }}
-              cairn status --wait={{ .Values.upgrade.wait }} --admin={{ include "cairn.admin" . }}{{ if .Values.tls.voters }} --ca=/tls/ca.crt{{ end }}
+              {{- if and (ne .Values.mode "single") (or .Release.IsInstall .Values.upgrade.requireFullStrength) }}
+              cairn status --wait={{ .Values.upgrade.wait }} --admin={{ include "cairn.admin" . }}{{ if or .Values.tls.voters (and $tls (eq .Values.mode "machines")) }} --ca=/tls/ca.crt{{ end }}
               {{- end }}
           env: {{- include "cairn.keys" (list . "CAIRN") | nindent 12 }}
           volumeMounts: [{{ if $tls }}{name: tls, mountPath: /tls}{{ end }}]

@@ -1,5 +1,5 @@
-{{- if eq .Values.mode "cluster" }}
-{{- range list "voter" "storage" "gateway" }}
+{{- if ne .Values.mode "single" }}
+{{- range ternary (list "voter" "storage" "gateway") (list "machine") (eq .Values.mode "cluster") }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

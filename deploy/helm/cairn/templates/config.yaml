@@ -9,4 +9,7 @@ data:
   voterTlsSecret: {{ include "cairn.voterTlsSecret" . | quote }}
   join: {{ include "cairn.voters" (list . 0 7000) | quote }}
   others: {{ include "cairn.voters" (list . 1 7001) | quote }}
+  {{- else if eq .Values.mode "machines" }}
+  machines: {{ printf "%s-machine-{0...%d}" (include "cairn.fullname" .) (sub .Values.machines.replicas 1) | quote }}
+  tlsSecret: {{ include "cairn.tlsSecret" . | quote }}
   {{- end }}

@@ -11,16 +11,25 @@ spec:
     matchLabels: {{- include "cairn.selector" (list . "pods") | nindent 6 }}
   jobLabel: app.kubernetes.io/name
   endpoints:
-    {{- range ternary (list "voter" "gateway") (list "server") (eq .Values.mode "cluster") }}
+    {{- range ternary (list "voter" "gateway") (list (include "cairn.front" .)) (eq .Values.mode "cluster") }}
+    {{- $component := . }}
+    {{- range $ofVoter := ternary (list false true) (list false) (eq . "machine") }}
     - port: admin
+      {{- if $ofVoter }}
+      path: /metrics/voter
+      {{- end }}
       relabelings:
-        - {action: keep, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: {{ . }}}
+        - {action: keep, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: {{ $component }}}
         - {action: replace, targetLabel: cairn, replacement: "{{ $.Release.Namespace }}/{{ $name }}"} # docs/operate/monitoring.md
-      {{- if and (include "cairn.tlsSecret" $) (or (ne . "voter") $.Values.tls.voters) }}
+        {{- if $ofVoter }}
+        - {action: replace, sourceLabels: [__address__], targetLabel: instance, replacement: $1/voter}
+        {{- end }}
+      {{- if and (include "cairn.tlsSecret" $) (or (ne $component "voter") $.Values.tls.voters) }}
       scheme: https
       tlsConfig:
         serverName: {{ $name }}.{{ $.Release.Namespace }}.svc
         ca: {secret: {name: {{ include "cairn.tlsSecret" $ | quote }}, key: ca.crt}}
       {{- end }}
+    {{- end }}
     {{- end }}
 {{- end }}

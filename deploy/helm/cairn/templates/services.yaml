@@ -6,7 +6,7 @@ spec:
   selector: {{- include "cairn.selector" $front | nindent 4 }}
   ports:
     - {name: s3, port: 9000}
-    {{- if eq .Values.mode "single" }}
+    {{- if ne .Values.mode "cluster" }}
     - {name: admin, port: 9001}
     {{- end }}
 ---
