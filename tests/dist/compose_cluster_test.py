@@ -46,7 +46,11 @@ def wait_healthy(engine: Engine, *nodes: str) -> None:
         check = ["podman", "healthcheck", "run", f"cairn-cluster-{node}-1"]
         until(lambda: engine.compose("logs", "--tail=10"),
               lambda check=check: subprocess.run(check, env=engine.environment, capture_output=True, check=False).returncode == 0)
-    engine.compose("exec", "-T", nodes[0], "cairn", "status", "--wait=3m", "--spread")
+    try:
+        engine.compose("exec", "-T", nodes[0], "cairn", "status", "--wait=3m", "--spread")
+    except AssertionError:
+        print(engine.compose("logs", "--tail=40"), flush=True)
+        raise
 
 
 def write_and_read(engine: Engine, size: int, done: threading.Event) -> int:
