@@ -31,7 +31,7 @@ struct machine_dir {
     int claim_fd;          /* locked until the storage node takes over; else -1 */
 };
 
-/* Written by machine_keys.c and share_dealer.c. */
+/* The state of machine_keys.c and share_dealer.c. Whoever sees the disks or the machines change clears settle_due_ns. */
 struct machine_keys {
     bool has_file_key;
     struct master_key file_key;

@@ -21,7 +21,7 @@ from survival import assert_ok
 from waiting import until
 
 sys.path.append(str(ROOT / "tests" / "encryption"))
-import open_credentials  # noqa: E402
+import open_credentials
 
 
 def secret_from(*disks):
@@ -145,11 +145,12 @@ def any_machine_answers_every_admin_command():
         recovery, endpoint = plain.folder / "recovery.txt", f"http://{plain.network.client_address}:9000"
         for line in ("node list", "disk list", "metadata list", "master-key status", "durability", "fsck", "scrub start", "ca status",
                      "kms key create one", "usage", "token create --role gateway", f"recovery export {recovery}",
-                     f"recovery check {recovery}", f"bucket clone {BUCKET} copy --wait", f"support bundle --output {plain.folder}/bundle.tgz",
+                     f"recovery check {recovery}", f"bucket clone {BUCKET} copy --wait", f"support bundle --output {plain.folder}/all.tgz",
                      f"metadata backup --to s3://{BUCKET}/backups --endpoint {endpoint}"):
             cluster.command(*line.split())
         admin = Client(plain, ADMIN_PORT)
-        routes = [line.split('"')[3] for line in (ROOT / "server/admin/admin_routes.def").read_text().splitlines() if '"GET", "/admin' in line]
+        routes = [line.split('"')[3] for line in (ROOT / "server/admin/admin_routes.def").read_text().splitlines()
+                  if '"GET", "/admin' in line]
         unserved = [route for route in routes if admin.request("GET", route).body == b"not found\n"]
         equal(unserved, ["/admin/v1/metadata/checkpoint/files", "/admin/v1/metadata/checkpoint/bytes"], "routes that only voters serve")
         equal(admin.request("GET", "/metrics/voter").body, b"", "the voter's metrics on a machine without one")
@@ -160,7 +161,8 @@ def any_machine_answers_every_admin_command():
         alice.access, alice.secret = user["access_key"], user["secret_key"]
         equal(alice.request("GET", "/admin/v1/machines").status, 403, "a tenant's request")
         cluster.try_command("user", "create", "audited", voters=[leader]).check_returncode()
-        found = until("the change is audited", lambda: [record for record in json.loads(admin.request("GET", "/admin/v1/audit").body)["records"]
+        found = until("the change is audited", lambda: [record for record
+                         in json.loads(admin.request("GET", "/admin/v1/audit").body)["records"]
                                                         if "audited" in json.dumps(record)])
         equal(len(found), 1, "records of one change")
 

@@ -10,7 +10,19 @@ from client import ONE_CALL, SHAPES, STREAMED, Client
 from counter import NeedsPrivilege, equal
 from founding_cases import fill_single_server, refusal
 from load import Load
-from supervised import SERVER, add_disk, await_log, children_of, insert, log_of, publish_names, pull, running_machines, stopped_machines, wipe
+from supervised import (
+    SERVER,
+    add_disk,
+    await_log,
+    children_of,
+    insert,
+    log_of,
+    publish_names,
+    pull,
+    running_machines,
+    stopped_machines,
+    wipe,
+)
 from survival import assert_ok, assert_readable, without
 from waiting import until
 
