@@ -135,12 +135,16 @@ static bool list_restricts(const struct policy_statement *parsed, const struct p
     return (parsed->effect == POLICY_DENY) != list->negated;
 }
 
+static bool statement_has_principal(const json_t *statement)
+{
+    return json_object_get(statement, "Principal") != NULL || json_object_get(statement, "NotPrincipal") != NULL;
+}
+
 static void actions_extend(json_t *statement, const struct policy_statement *parsed, size_t number, json_t *notes)
 {
     json_t *actions = member_as_list(statement, parsed->actions.negated ? "NotAction" : "Action");
     /* A bucket policy's grants stay as they are written: whoever publishes objects rarely means their old versions too. */
-    const bool grants_to_user = parsed->effect == POLICY_ALLOW && json_object_get(statement, "Principal") == NULL &&
-                                json_object_get(statement, "NotPrincipal") == NULL;
+    const bool grants_to_user = parsed->effect == POLICY_ALLOW && !statement_has_principal(statement);
     if (!grants_to_user && !list_restricts(parsed, &parsed->actions)) {
         return;
     }
@@ -166,6 +170,10 @@ static bool has_bucket_action(const struct policy_patterns *actions)
 static void resources_extend(json_t *statement, const struct policy_statement *parsed, size_t number, json_t *notes)
 {
     json_t *resources = member_as_list(statement, parsed->resources.negated ? "NotResource" : "Resource");
+    /* It does so only for a user's policy. A bucket policy that publishes objects must not publish the bucket. */
+    if (statement_has_principal(statement) && !list_restricts(parsed, &parsed->resources)) {
+        return;
+    }
     const size_t count = has_bucket_action(&parsed->actions) ? json_array_size(resources) : 0;
     for (size_t i = 0; i < count; i++) {
         const char *arn = json_string_value(json_array_get(resources, i)), *slash = strchr(arn, '/');

@@ -170,6 +170,15 @@ def anonymous_status(store, path):
         return connection.getresponse().status
 
 
+def public_objects_do_not_publish_their_bucket(world):
+    source, target = connected(world, "photos", source_type=Minio)
+    policy_put(source, {**statement("Allow"), "Action": ["s3:*"]})
+    equal(states(target, "start", "old", "--wait"), {"photos": "copied"}, "start")
+    paths = ("/photos/first", "/photos", "/photos?versioning", "/photos?policy")
+    equal([anonymous_status(source, path) for path in paths], [200, 403, 403, 403], "anonymous requests to MinIO")
+    equal([anonymous_status(target, path) for path in paths], [200, 403, 403, 403], "anonymous requests to Cairn")
+
+
 def nothing_is_left_out_without_consent(world):
     source, target = connected(world, "photos", "plain")
     source.verb("user", "create", "analyst", "--account", "root")
@@ -508,6 +517,7 @@ def a_start_is_repeatable_after_crashes(world):
 run_cases("migration_commands", {case.__name__: case for case in (
     settings_arrive, settings_arrive_from_minio, minios_own_forms, nothing_is_left_out_without_consent, a_plan_counts_and_changes_nothing,
     a_huge_source_with_refusals, bad_requests_start_nothing, many_buckets_are_listed, another_account_owns_the_bucket,
+    public_objects_do_not_publish_their_bucket,
     finish_needs_a_current_comparison, the_same_in_a_cluster, abandoning_deletes_nothing, a_remote_in_use_is_guarded,
     tenants_cannot_write_to_the_source, no_rule_writes_to_a_migrating_source, verify_writes_a_full_report, mistakes_have_a_way_out,
     an_unfinished_upgrade_refuses, a_standby_refuses, a_silent_source_holds_up_nothing, a_start_is_repeatable_after_crashes)})
