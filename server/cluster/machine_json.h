@@ -8,8 +8,8 @@
 /* Declares `item`, and visits the array in a member of `json`. */
 #define FOR_EACH_IN(item, json, member)                                                                                                    \
     for (size_t item##_index = 0, item##_goes_on = 1; item##_goes_on; item##_index++)                                                      \
-        for (json_t *item = (item##_goes_on = 0, json_array_get(json_object_get(json, member), item##_index)); item != NULL;               \
-             item = NULL, item##_goes_on = 1)
+        for (json_t * (item) = (item##_goes_on = 0, json_array_get(json_object_get(json, member), item##_index)); (item) != NULL;          \
+             (item) = NULL, item##_goes_on = 1)
 
 /* A member that is missing counts as empty, false or 0. */
 const char *member_text(const json_t *json, const char *name);

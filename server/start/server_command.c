@@ -111,7 +111,10 @@ static int serve(const struct server_options *options)
     stop_watch_begin(&stop, STOP_WATCH_MS);
     rc = server_stop(server, &stop);
     stop_watch_end(&stop);
-    return rc != ERRC_OK ? EXIT_FAILED : again && options->supervision == NULL ? SERVER_AGAIN : 0;
+    if (rc != ERRC_OK) {
+        return EXIT_FAILED;
+    }
+    return again && options->supervision == NULL ? SERVER_AGAIN : 0;
 }
 
 /* A role process does not repeat its supervisor's warnings about the options. */

@@ -492,13 +492,14 @@ def health_without_metadata(world, host, port):
 
 def urls_make_a_cluster(world):
     """Four machines are four addresses of the loopback."""
-    ports = dict(zip(("9000", "9001"), free_ports(2)))
+    ports = dict(zip(("9000", "9001", "console"), free_ports(3)))
     env = {**world.environment({**KEYS, "MINIO_DEFAULT_BUCKETS": "first"}), "PATH": path_with(world)}
     hosts = [f"127.0.0.{i}" for i in range(2, 6)]
     urls = " ".join(f"http://{host}:{ports['9000']}{world.base}/{host}-disk{{1...2}}" for host in hosts)
     try:
         for host in hosts:
-            type_in(world, f"cairn server --address {host}:{ports['9000']} --console-address {host}:{ports['9001']} {urls} &", env)
+            type_in(world, f"cairn server --address {host}:{ports['9000']} --admin-listen {host}:{ports['9001']} "
+                    f"--console-address {host}:{ports['console']} {urls} &", env)
         type_in(world, f"cairn status --wait 90s --admin 127.0.0.2:{ports['9001']}", {**env, "CAIRN_ACCESS_KEY": KEYS["MINIO_ROOT_USER"],
                                                                                      "CAIRN_SECRET_KEY": KEYS["MINIO_ROOT_PASSWORD"]})
         first, last = (S3(f"127.0.0.{i}", ports["9000"], *KEYS.values()) for i in (2, 4))

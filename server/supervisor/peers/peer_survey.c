@@ -63,7 +63,7 @@ static void *call_main(void *data)
 
 void peer_survey_run(const struct supervisor *supervisor, struct peer_survey *survey, const struct peer_key *key, const char *op)
 {
-    struct survey_call calls[PEERS_MAX] = { { NULL } };
+    struct survey_call calls[PEERS_MAX] = { 0 };
     peer_survey_list(supervisor, survey);
     for (unsigned i = 0; i < survey->count; i++) {
         if (survey->replies[i].answer != NULL || survey->replies[i].error.code == ERRC_UNAVAILABLE) {
