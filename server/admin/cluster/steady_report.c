@@ -1,6 +1,7 @@
 #include "server/admin/cluster/steady_report.h"
 
 #include "common/base/mem.h"
+#include "server/cluster/cluster_hearing.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
 
@@ -9,6 +10,10 @@
 /* Updates is_up, which has an entry for each disk of the map. Returns whether an entry changed. */
 static bool disk_states_refresh(struct server *server, const struct meta_cluster_reply *map, bool *is_up)
 {
+    /* The list of disks goes by the clock, while the states would change only at the next heartbeat of another node. */
+    if (server->node == NULL) {
+        cluster_silence_judge(server);
+    }
     bool has_changed = false;
     for (uint32_t i = 0; i < map->disk_count; i++) {
         const bool is_up_now = strength_disk_up(server, map->disks[i].id);
