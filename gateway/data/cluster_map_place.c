@@ -32,7 +32,8 @@ static void positions_choose(const struct offer_terms *terms, const struct group
     const bool has_primaries = choice->offer.usable == group->primary && group->of_primaries >= level;
     struct scheme scheme = { wish->k, wish->m };
     struct spread_place places[GROUP_DISKS_MAX];
-    struct placement_view view = view_of(group, wish->m, places);
+    struct placement_view view = view_of(group, wish->m, NULL);
+    view.places = places; /* filled below if needed; as an argument, gcc -O0 would warn about it */
     if (has_primaries && scheme.k + scheme.m == __builtin_popcountll(group->primary)) { /* spares and domains play no part */
         placement_spread(wish->id, &view, group->primary, (unsigned)scheme.k + scheme.m, positions);
     } else {
