@@ -274,6 +274,20 @@ static const char *advice_of(const struct key_standing *standing)
     return NULL;
 }
 
+json_t *machine_keys_method(const struct supervisor *supervisor)
+{
+    const struct machine_keys *keys = &supervisor->keys;
+    if (!keys->standing.is_settled) {
+        return NULL;
+    }
+    if (!keys->has_file_key) {
+        return json_string("shares");
+    }
+    char id[MASTER_KEY_ID_TEXT_BYTES];
+    hex_encode(keys->file_key.id, MASTER_KEY_ID_BYTES, id);
+    return json_string(keys->file_key.kind == MASTER_KEY_SERVICE ? "service" : id); /* a service wraps one key for each machine */
+}
+
 static json_t *status_make(const struct supervisor *supervisor)
 {
     struct key_standing shown = supervisor->keys.standing;
@@ -290,7 +304,7 @@ static json_t *status_make(const struct supervisor *supervisor)
     return json_pack("{s:s,s:s,s:o,s:i,s:s,s:s?,s:b,s:s?}", "kept", master_key_kind_name(shown.kind), "id", id, "threshold",
                      shown.kind == MASTER_KEY_SHARES ? json_integer(shown.threshold) : json_null(), "holders", (int)shown.holding,
                      "held_by", is_shared ? "machines" : "directories", "file", supervisor->options->master_key_file, "settled",
-                     shown.is_settled, "advice", advice_of(&supervisor->keys.standing));
+                     shown.is_settled && supervisor->keys.machines_agree, "advice", advice_of(&supervisor->keys.standing));
 }
 
 void machine_keys_follow(struct supervisor *supervisor)

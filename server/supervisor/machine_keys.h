@@ -28,6 +28,8 @@ void machine_keys_derive(const struct supervisor *supervisor, struct peer_key *k
 
 /* Writes the credentials to the directories, in the form that their number calls for. */
 MUST_CHECK enum errc machine_keys_settle(struct supervisor *supervisor, struct error *e);
+/* A text that is equal on machines that protect their credentials alike, or NULL during a change. */
+json_t *machine_keys_method(const struct supervisor *supervisor);
 /* In each round: settles if that is due, and tells the voter how the credentials are protected. */
 void machine_keys_follow(struct supervisor *supervisor);
 

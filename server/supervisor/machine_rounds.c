@@ -203,8 +203,8 @@ static void peers_compare(struct supervisor *supervisor)
         peer_reply_check_clock(reply);
         if (reply->error.code == ERRC_CONFLICT) {
             LOG_WARN(log_event("machine_differs"), log_text("machine", reply->name), log_error_of(&reply->error));
-            (void)snprintf(difference, sizeof(difference), "The machine %s differs from %s: %s.", reply->name, supervisor->self->name,
-                           reply->error.text);
+            (void)snprintf(difference, sizeof(difference), "The machine %.*s differs from %.*s: %.*s.", CLUSTER_NAME_BYTES_MAX, reply->name,
+                           CLUSTER_NAME_BYTES_MAX, supervisor->self->name, (int)sizeof(reply->error.text), reply->error.text);
         }
     }
     if (supervisor->roles.of[CHILD_VOTER].pid != 0) {

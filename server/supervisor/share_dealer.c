@@ -16,7 +16,7 @@
 struct dealing {
     struct supervisor *supervisor;
     const json_t *machines[KEY_HOLDERS_MAX];
-    bool is_whole;
+    bool is_whole, machines_agree;
     bool has_failed; /* another dealer may be at work, so nothing more is written */
 };
 
@@ -40,7 +40,8 @@ json_t *share_get(struct supervisor *supervisor, const json_t *request, struct e
 {
     (void)request;
     (void)e;
-    return json_pack("{s:b,s:s}", "declines", supervisor->keys.has_file_key, "shares", member_text(supervisor->record, "shares"));
+    return json_pack("{s:o*,s:b,s:s}", "method", machine_keys_method(supervisor), "declines", supervisor->keys.has_file_key, "shares",
+                     member_text(supervisor->record, "shares"));
 }
 
 /* Only over the share that the dealer has seen, so that two who both believe that they lead cannot drop each other's. */
@@ -88,6 +89,8 @@ static void holder_add(struct dealing *dealing, struct key_holders *holders, con
     const bool may_answer = machine_role_runs(machine, "storage-node") && holders->count < KEY_HOLDERS_MAX;
     json_auto_t *answer = may_answer ? peer_service_call(dealing->supervisor, machine, json_pack("{s:s}", "op", "get-share"), &e) : NULL;
     dealing->is_whole = dealing->is_whole && answer != NULL;
+    json_auto_t *own_method = machine_keys_method(dealing->supervisor);
+    dealing->machines_agree = dealing->machines_agree && json_equal(own_method, json_object_get(answer, "method"));
     if (answer != NULL && !member_flag(answer, "declines")) {
         (void)share_parse(dealing->supervisor, answer, &holders->of[holders->count].file);
         dealing->machines[holders->count++] = machine;
@@ -97,7 +100,7 @@ static void holder_add(struct dealing *dealing, struct key_holders *holders, con
 /* Returns whether every machine has what it should. */
 static bool shares_deal(struct supervisor *supervisor, bool rotates)
 {
-    struct dealing dealing = { .supervisor = supervisor, .is_whole = true };
+    struct dealing dealing = { .supervisor = supervisor, .is_whole = true, .machines_agree = true };
     struct key_holders *holders = key_holders_create(env_real(), supervisor->cluster);
     holders->write = holder_write;
     holders->data = &dealing;
@@ -115,6 +118,7 @@ static bool shares_deal(struct supervisor *supervisor, bool rotates)
         holders->count < plan.threshold || key_holders_settle(holders, &supervisor->credentials, &plan, &standing, &e) == ERRC_OK;
     key_keeper_log(&standing, &e);
     key_holders_destroy(holders);
+    supervisor->keys.machines_agree = dealing.machines_agree;
     return is_written && dealing.is_whole;
 }
 
@@ -141,7 +145,7 @@ void share_dealer_follow(struct supervisor *supervisor)
     const bool rotates = asked != atomic_load(&voter->rotations_done) || member_number(supervisor->record, "dealt_for") != disks;
     const bool is_complete = shares_deal(supervisor, rotates);
     keys->dealt_to = disks ^ running ^ asked;
-    keys->deal_due_ns = peer_deadline_ns(is_complete ? CHECK_MS : RETRY_MS);
+    keys->deal_due_ns = peer_deadline_ns(is_complete && keys->machines_agree ? CHECK_MS : RETRY_MS);
     if (!is_complete || !rotates) {
         return;
     }

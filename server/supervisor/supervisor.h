@@ -38,6 +38,7 @@ struct machine_keys {
     struct key_standing standing; /* of this machine's directories */
     uint64_t settle_due_ns;       /* 0: now */
     bool wants_rotation;
+    bool machines_agree; /* as the leader last saw them: every machine has finished the same change of its key */
     uint64_t deal_due_ns;
     uint32_t dealt_to; /* a checksum of the machines that were running then */
 };

@@ -6,7 +6,6 @@ it changes; and where secrets must not turn up.
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
-import base64
 import gzip
 import http.server
 import itertools
@@ -24,6 +23,7 @@ from pathlib import Path
 
 from open_credentials import Locked, key_of_file, open_credentials
 from sse_world import PROXIED, SSE, customer
+from transit_mock import TransitMock
 
 from cluster import BINARY, with_cluster  # isort: skip
 from server_world import ROOT, NeedsPrivilege, Skip, equal, has, run_cases, true  # isort: skip
@@ -316,36 +316,6 @@ def a_change_of_the_key_file_is_killed_at_each_step(world):
         true(all(opens([folder], key_of_file(old if step <= len(dirs) else new)) for folder in dirs), f"no key opens all after step {step}")
         up, old = world.up(dirs, *both), new
         check(up.s3())
-
-
-class TransitMock(http.server.BaseHTTPRequestHandler):
-    """A mock of the two calls of Vault's Transit engine; the client itself meets the real one in the suite of the key services."""
-
-    def do_POST(self):
-        asked = json.loads(self.rfile.read(int(self.headers["content-length"])))
-        _, _, _, verb, name = self.path.split("/")
-        held, status, answer = self.server.held, 403, {"errors": ["permission denied"]}
-        if verb == "encrypt":
-            cipher = "vault:v1:" + base64.b64encode(os.urandom(60)).decode()
-            held[name, cipher] = asked["plaintext"]
-            status, answer = 200, {"data": {"ciphertext": cipher}}
-        elif name != "write-only":
-            plain = held.get((name, asked.get("ciphertext")))
-            status, answer = (200, {"data": {"plaintext": plain}}) if plain else (400, {"errors": ["invalid ciphertext"]})
-        self.answer(status, answer)
-
-    def do_GET(self):
-        self.answer(200, {"data": {"ttl": 0, "renewable": False}})
-
-    def answer(self, status, answer):
-        body = json.dumps(answer).encode()
-        self.send_response(status)
-        self.send_header("content-length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
 
 
 def a_key_service_wraps_it(world):

@@ -1,4 +1,5 @@
 """Keys and secrets of machines that run one command, and the admin port that each of them offers."""
+import http.server
 import json
 import socket
 import ssl
@@ -6,6 +7,7 @@ import struct
 import subprocess
 import sys
 import tempfile
+import threading
 from pathlib import Path
 
 from client import BUCKET, Client
@@ -22,6 +24,7 @@ from waiting import until
 
 sys.path.append(str(ROOT / "tests" / "encryption"))
 import open_credentials
+from transit_mock import TransitMock
 
 
 def secret_from(*disks):
@@ -79,6 +82,33 @@ def a_key_file_replaces_the_shares():
             opens = secret_from(*(disk for machine in cluster.machines for disk in machine.disks)) is not None
             equal(opens, kept == "shares", "whether the disks alone open the credentials")
             cluster.check_samples()
+
+
+def a_key_service_replaces_the_shares_machine_by_machine():
+    with running_machines("1,2,1") as cluster, http.server.ThreadingHTTPServer((f"{CLIENT_NETWORK}.254", 0), TransitMock) as mock:
+        mock.held = {}
+        threading.Thread(target=mock.serve_forever, daemon=True).start()
+        token, service = (cluster.machines[0].folder / name for name in ("token", "service"))
+        token.write_text("a-token\n")
+        service.write_text(f"transit=http://{CLIENT_NETWORK}.254:{mock.server_port}\nkey=cairn\ntoken-file={token}\n")
+        cluster.await_status("the shares are settled", lambda status: status["master_key"]["settled"])
+        for machine in cluster.machines:
+            machine.stop()
+            cluster.start(machine, "--master-key-file", service)
+            cluster.await_complete()
+            is_last = machine is cluster.machines[-1]
+            cluster.await_status(f"settled is {is_last}", lambda status, is_last=is_last: status["master_key"]["settled"] == is_last)
+        for _ in range(2):  # each start makes a new key, so the service may forget the earlier ones
+            earlier = list(mock.held)
+            cluster.kill_all()
+            cluster.start_all("--master-key-file", service)
+            cluster.await_complete()
+            cluster.await_status("the key is settled", lambda status: status["master_key"]["settled"])
+            for wrapped in earlier:
+                del mock.held[wrapped]
+        equal(cluster.query("master-key", "status")["kept"], "service", "where the key is kept")
+        equal(secret_from(*(disk for machine in cluster.machines for disk in machine.disks)), None, "what all disks reveal")
+        cluster.check_samples()
 
 
 def the_root_keys_rotate_machine_by_machine():
@@ -148,6 +178,7 @@ def any_machine_answers_every_admin_command():
                      f"recovery check {recovery}", f"bucket clone {BUCKET} copy --wait", f"support bundle --output {plain.folder}/all.tgz",
                      f"metadata backup --to s3://{BUCKET}/backups --endpoint {endpoint}"):
             cluster.command(*line.split())
+        assert "at the old path" in cluster.try_command("disk", "replace", "/mnt/other", "--for", f"{plain}:{plain.disks[0]}").stderr
         admin = Client(plain, ADMIN_PORT)
         routes = [line.split('"')[3] for line in (ROOT / "server/admin/admin_routes.def").read_text().splitlines()
                   if '"GET", "/admin' in line]
@@ -168,4 +199,5 @@ def any_machine_answers_every_admin_command():
 
 
 CASES = [no_single_disk_reveals_a_secret, a_key_file_replaces_the_shares, the_root_keys_rotate_machine_by_machine,
-         a_proof_is_useless_on_another_connection, any_machine_answers_every_admin_command]
+         a_key_service_replaces_the_shares_machine_by_machine, a_proof_is_useless_on_another_connection,
+         any_machine_answers_every_admin_command]

@@ -101,9 +101,9 @@ class SupervisedCluster(Cluster):
         machine.arguments[SERVER] = self.words(machine, *options, listed=listed)
         machine.start()
 
-    def start_all(self):
+    def start_all(self, *options):
         for machine in self.machines:
-            self.start(machine)
+            self.start(machine, *options)
 
     def kill_all(self):
         for machine in self.machines:

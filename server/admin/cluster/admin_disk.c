@@ -238,6 +238,9 @@ static unsigned replace(const struct admin_query *query, const struct meta_clust
     if (path != NULL && path[0] != '/') {
         return server_fail(e, 400, "specify an absolute path on the node");
     }
+    if (server->options.supervision != NULL && path != NULL && !slice_equal(old->path, slice_str(path))) {
+        return server_fail(e, 409, "mount the new disk at the old path, or restart the machine with one more directory");
+    }
     if (server_disk_serves(server, old->id)) {
         return server_fail(e, 409, "the disk is in service: empty it with 'cairn disk drain' first");
     }

@@ -152,11 +152,13 @@ unsigned admin_machine_ok_to_stop(const struct admin_query *query, json_t **ret_
 
 /* ---- replace and remove ---- */
 
-static unsigned supervision_check(const struct machine_request *request, struct error *e)
+static bool is_supervised(const struct machine_request *request)
 {
-    if (member_flag(request->view, "supervised") && request->storage != NULL) {
-        return 200;
-    }
+    return member_flag(request->view, "supervised") && request->storage != NULL;
+}
+
+static unsigned separate_roles_refuse(struct error *e)
+{
     return server_fail(
         e, 409,
         "this command is for machines that run 'cairn server --cluster': with separate roles, use 'cairn node' and 'cairn metadata'");
@@ -192,8 +194,8 @@ static unsigned disks_fail(const struct machine_request *request, struct error *
 
 static unsigned replacement_begin(const struct machine_request *request, json_t **ret_json, struct error *e)
 {
-    if (supervision_check(request, e) != 200) {
-        return 409;
+    if (!is_supervised(request)) {
+        return separate_roles_refuse(e);
     }
     if (!cluster_node_silent(request->query->server, request->storage->id)) {
         if (!machine_role_runs(request->machine, "storage-node") || awaits_heartbeats(request)) {
@@ -241,10 +243,10 @@ static unsigned tolerance_check(const struct machine_request *request, struct er
 
 static unsigned removal_begin(const struct machine_request *request, json_t **ret_json, struct error *e)
 {
-    unsigned status = supervision_check(request, e);
-    if (status == 200) {
-        status = tolerance_check(request, e);
+    if (!is_supervised(request)) {
+        return separate_roles_refuse(e);
     }
+    unsigned status = tolerance_check(request, e);
     if (status != 200) {
         return status;
     }

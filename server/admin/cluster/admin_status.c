@@ -177,7 +177,7 @@ static enum errc disks_json(const struct admin_query *query, json_t *json, json_
             disks_add(server, &answer.op.cluster, &reports, is_brief, json);
         }
         if (rc == ERRC_OK && status != NULL) {
-            status_facts_add(server, &answer.op.cluster, &reports, status);
+            rc = status_facts_add(server, &answer.op.cluster, &reports, status, e);
             json_t *clocks = cluster_clocks_json(server, &answer.op.cluster);
             (void)json_object_set_new(status, "clocks_off", clocks != NULL ? clocks : json_array());
             (void)json_object_set_new(status, "links",

@@ -192,10 +192,12 @@ static unsigned overdue_scrub_count(const struct disk_reports *heard)
     return count;
 }
 
-static json_t *machines_json(struct server *server, const struct meta_cluster_reply *map)
+static json_t *machines_json(struct server *server, const struct meta_cluster_reply *map, struct error *e)
 {
-    struct error e = ERROR_INIT;
-    json_auto_t *view = machine_view_make(server, map, &e);
+    json_auto_t *view = machine_view_make(server, map, e);
+    if (view == NULL) {
+        return NULL;
+    }
     json_t *rows = json_array();
     FOR_EACH_IN (machine, view, "machines") {
         const json_t *storage = machine_process(machine, "storage-node");
@@ -209,11 +211,12 @@ static json_t *machines_json(struct server *server, const struct meta_cluster_re
     return rows;
 }
 
-void status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *heard, json_t *status)
+enum errc status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *heard, json_t *status,
+                           struct error *e)
 {
     struct upkeep_setting upkeep;
-    struct error e = ERROR_INIT;
-    const bool is_paused = upkeep_setting_get(server, &upkeep, &e) == ERRC_OK && upkeep.repair_paused;
+    struct error ignored = ERROR_INIT;
+    const bool is_paused = upkeep_setting_get(server, &upkeep, &ignored) == ERRC_OK && upkeep.repair_paused;
     (void)json_object_set_new(status, "repair_paused", json_boolean(is_paused));
     (void)json_object_set_new(status, "disks_away", admin_disks_away_json(server, map));
     codes_add(server, map, status);
@@ -221,10 +224,14 @@ void status_facts_add(struct server *server, const struct meta_cluster_reply *ma
     json_number_set(status, "scrubs_overdue", overdue_scrub_count(heard));
     (void)json_object_set_new(status, "recovery_file_exported", json_boolean(admin_recovery_is_exported(server)));
     if (server->cluster == NULL) {
-        return;
+        return ERRC_OK;
     }
     if (server->options.supervision != NULL) {
-        (void)json_object_set_new(status, "machines", machines_json(server, map));
+        json_t *machines = machines_json(server, map, e);
+        if (machines == NULL) {
+            return e->code; /* without them, the status could say ok beside a dead machine */
+        }
+        (void)json_object_set_new(status, "machines", machines);
         char difference[SUPERVISION_TEXT_BYTES];
         supervision_text_read(&server->options.supervision->difference, difference);
         (void)json_object_set_new(status, "machines_differ", json_safe_text(slice_str(difference)));
@@ -241,4 +248,5 @@ void status_facts_add(struct server *server, const struct meta_cluster_reply *ma
     (void)json_object_set_new(status, "shards_kept", setting_flag_json(server, SETTING_RESTORE, "shards_kept"));
     (void)json_object_set_new(status, "kms_keys_pending", setting_flag_json(server, SETTING_RESTORED_KEYS, "pending"));
     (void)json_object_set_new(status, "ca", cluster_authority_json(server));
+    return ERRC_OK;
 }

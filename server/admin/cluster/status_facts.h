@@ -10,7 +10,8 @@
 struct server;
 
 /* `heard`: the disks as their nodes report them. */
-void status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *heard, json_t *status);
+MUST_CHECK enum errc status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *heard,
+                                      json_t *status, struct error *e);
 
 json_t *admin_disks_away_json(struct server *server, const struct meta_cluster_reply *map); /* admin_repair.c; gives */
 
