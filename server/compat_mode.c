@@ -4,37 +4,52 @@
 #include "server/server.h"
 #include "service/json_setting.h"
 
-static enum errc mode_store(struct server *server, bool is_minio, struct error *e)
+enum errc compat_mode_store(struct server *server, enum compat_mode mode, struct error *e)
 {
-    return json_setting_put(&server->context, SETTING_COMPAT, json_pack("{s:b}", "minio", is_minio), e);
+    json_t *value = json_pack("{s:b,s:b}", "minio", mode != COMPAT_AWS, "exact", mode == COMPAT_MINIO_EXACT);
+    return json_setting_put(&server->context, SETTING_COMPAT, value, e);
 }
 
-enum errc compat_mode_read(struct server *server, bool *ret_is_minio, struct error *e)
+const char *compat_mode_name(enum compat_mode mode)
 {
-    json_t *setting = json_setting_get(&server->context, SETTING_COMPAT, e);
+    static const char *const names[] = { "aws", "minio", "minio-exact" };
+    return names[mode];
+}
+
+enum errc compat_mode_read(struct server *server, enum compat_mode *ret_mode, struct error *e)
+{
+    json_auto_t *setting = json_setting_get(&server->context, SETTING_COMPAT, e);
     if (setting == NULL) {
         return e->code;
     }
-    *ret_is_minio = json_is_true(json_object_get(setting, "minio"));
-    json_decref(setting);
+    *ret_mode = json_is_true(json_object_get(setting, "minio")) ? COMPAT_MINIO : COMPAT_AWS;
+    if (json_is_true(json_object_get(setting, "exact"))) {
+        *ret_mode = COMPAT_MINIO_EXACT;
+    }
     return ERRC_OK;
 }
 
 enum errc compat_mode_initialize(struct server *server, struct error *e)
 {
-    return environment_keys_are_minios() ? mode_store(server, true, e) : ERRC_OK;
+    if (server->options.minio.is_named_minio || server->options.minio.names_cluster) {
+        return compat_mode_store(server, COMPAT_MINIO_EXACT, e);
+    }
+    return environment_keys_are_minios() ? compat_mode_store(server, COMPAT_MINIO, e) : ERRC_OK;
 }
 
 enum errc compat_mode_start(struct server *server, struct error *e)
 {
-    const enum errc rc = compat_mode_read(server, &server->context.answers_as_minio, e);
-    if (rc != ERRC_OK || server->options.compat == NULL) {
-        return rc;
+    enum compat_mode stored = COMPAT_AWS;
+    if (compat_mode_read(server, &stored, e) != ERRC_OK) {
+        return e->code;
     }
-    const bool wants_minio = strcmp(server->options.compat, "minio") == 0;
-    if (wants_minio == server->context.answers_as_minio) {
-        return ERRC_OK;
+    enum compat_mode wanted = stored;
+    for (int mode = COMPAT_AWS; mode <= COMPAT_MINIO_EXACT && server->options.compat != NULL; mode++) {
+        if (strcmp(server->options.compat, compat_mode_name((enum compat_mode)mode)) == 0) {
+            wanted = (enum compat_mode)mode;
+        }
     }
-    server->context.answers_as_minio = wants_minio;
-    return mode_store(server, wants_minio, e);
+    server->context.answers_as_minio = wanted != COMPAT_AWS;
+    server->context.is_minio_exact = wanted == COMPAT_MINIO_EXACT;
+    return wanted == stored ? ERRC_OK : compat_mode_store(server, wanted, e);
 }

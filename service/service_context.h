@@ -43,7 +43,7 @@ struct service_context {
     atomic_uint scheme_seen; /* see default_scheme.c */
 
     /* Fixed before requests are served. */
-    bool is_cluster, has_voter, answers_as_minio;
+    bool is_cluster, has_voter, answers_as_minio, is_minio_exact;
     uint8_t class_k, class_m; /* the erasure scheme of new buckets at startup; default_scheme.h has the current one */
     const char *region, *forbid_targets, *tenant_issuer_proxy;
 

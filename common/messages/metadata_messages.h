@@ -102,6 +102,10 @@ enum meta_document_kind {
     META_DOC_REPLICATION_AUTHOR, /* from level 11 on, and by REPLICATION_PUT only: gateway/access/author.h */
     META_DOC_MIGRATION,          /* this and the next one: from level 11 on, and not by DOCUMENT_PUT (metadata_migration.h) */
     META_DOC_MIGRATED,
+    META_DOC_IGNORES_ACLS, /* this and the next three: from level 12 on (gateway/access/bucket_compat.h) */
+    META_DOC_TRIMS_SLASHES,
+    META_DOC_IMPLIES_KMS,
+    META_DOC_UPLOAD_EXPIRY,
     META_DOC_COUNT,
 };
 #define META_DOC_BIT(kind) (1u << (kind))

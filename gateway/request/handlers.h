@@ -69,7 +69,9 @@ struct gateway_config {
     struct edge_answers *edge_answers;
     struct fair_lane *costly_lane; /* request_offload.h. NULL: such work runs on the loops */
     bool any_region;
-    bool answers_as_minio;                /* --compat minio */
+    bool answers_as_minio;                /* --compat minio or minio-exact */
+    bool is_minio_exact;
+    uint64_t upload_expiry_ms;            /* of new buckets with --compat minio-exact; 0: the default */
     bool accepts_signature_v2;
     bool buckets_as_aws;                  /* new ones: BucketOwnerEnforced, all public access and SSE-C blocked */
     bool buckets_opaque;                  /* new ones have opaque ETags */

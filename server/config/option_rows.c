@@ -120,10 +120,11 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
       .help = "accept Signature Version 2, which boto3 uses by default for presigned URLs and forms" },
     { "minio-admin", "on|off", OPTION_WORD, .commands = SERVER_FRONT, TO(minio_admin), .initial = "on",
       .help = "serve `mc admin` on the S3 port, for root and operators" },
-    { "compat", "aws|minio", OPTION_WORD, .commands = SERVER_FRONT, TO(compat), .otherwise = "as stored", .example = "minio",
+    { "compat", "aws|minio|minio-exact", OPTION_WORD, .commands = SERVER_FRONT, TO(compat), .otherwise = "as stored", .example = "minio",
       .help = "which behavior to follow where AWS and MinIO differ; the store remembers the choice",
-      .more = "A store that is first started with MINIO_ROOT_USER uses minio; any other uses aws. Other gateways pick up a change when "
-              "they restart." },
+      .more = "A new store uses minio-exact if it is started under the name minio or with MinIO's cluster URLs, minio if it has "
+              "MINIO_ROOT_USER, and otherwise aws. Other gateways pick up a change when they restart. Existing buckets keep their "
+              "settings until 'cairn compat adopt'." },
     { "bucket-defaults", "classic|aws", OPTION_WORD, .commands = SERVER_FRONT, TO(bucket_defaults), .initial = "classic",
       .help = "initial settings of new buckets. classic: private ACLs that can be changed; aws: ACLs disabled, public access and SSE-C "
               "blocked",

@@ -44,6 +44,8 @@ struct minio_options {
     bool names_cluster;                                /* the DIRs are URLs */
     bool has_parity;                                   /* EC:M of a cluster, whose disks are counted later */
     uint8_t parity;
+    bool is_named_minio;       /* the program was started under that name */
+    uint64_t upload_expiry_ms; /* MINIO_API_STALE_UPLOADS_EXPIRY; 0: not set */
 };
 
 struct machine_list;

@@ -151,6 +151,8 @@ enum errc server_step_gateway(struct server *server, struct error *e)
         .any_region = options->any_region,
         .accepts_signature_v2 = strcmp(options->signature_v2, "on") == 0,
         .answers_as_minio = server->context.answers_as_minio,
+        .is_minio_exact = server->context.is_minio_exact,
+        .upload_expiry_ms = options->minio.upload_expiry_ms,
         .buckets_as_aws = strcmp(options->bucket_defaults, "aws") == 0,
         .buckets_opaque = strcmp(options->bucket_etag, "opaque") == 0,
         .proxies = { options->trusted_proxies, options->client_address_header },

@@ -306,9 +306,9 @@ static unsigned status_report(const struct admin_query *query, json_t **ret_json
         rc = tier_view_status_add(server, json, e);
     }
     if (rc == ERRC_OK) {
-        bool is_minio = false;
-        rc = compat_mode_read(server, &is_minio, e);
-        (void)json_object_set_new(json, "compat", json_string(is_minio ? "minio" : "aws"));
+        enum compat_mode compat = COMPAT_AWS;
+        rc = compat_mode_read(server, &compat, e);
+        (void)json_object_set_new(json, "compat", json_string(compat_mode_name(compat)));
     }
     status_advice_add(json);
     return rc == ERRC_OK ? 200 : 503;
