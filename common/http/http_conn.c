@@ -333,6 +333,19 @@ void conn_check_deadline(struct http_conn *conn, uint64_t now_ns)
 
 /* ---- birth ---- */
 
+/* An IPv6 socket reports an IPv4 client as ::ffff:a.b.c.d. Policies and logs must see the same address on every kind of socket. */
+static void address_unmap(struct sockaddr_storage *address)
+{
+    struct sockaddr_in6 in6;
+    memcpy(&in6, address, sizeof(in6));
+    if (in6.sin6_family != AF_INET6 || !IN6_IS_ADDR_V4MAPPED(&in6.sin6_addr)) {
+        return;
+    }
+    struct sockaddr_in in = { .sin_family = AF_INET, .sin_port = in6.sin6_port };
+    memcpy(&in.sin_addr, in6.sin6_addr.s6_addr + sizeof(in6.sin6_addr) - sizeof(in.sin_addr), sizeof(in.sin_addr));
+    memcpy(address, &in, sizeof(in));
+}
+
 static void conn_name_peer(struct http_conn *conn)
 {
     struct sockaddr_storage address;
@@ -340,6 +353,7 @@ static void conn_name_peer(struct http_conn *conn)
     char host[INET6_ADDRSTRLEN] = "";
     socklen_t len = sizeof(address);
     (void)getpeername(conn->sock.fd, (struct sockaddr *)&address, &len);
+    address_unmap(&address);
     if (address.ss_family == AF_INET) {
         const struct sockaddr_in *in = (const struct sockaddr_in *)&address;
         (void)inet_ntop(AF_INET, &in->sin_addr, host, sizeof(host));

@@ -51,6 +51,9 @@ static enum errc bind_socket(const struct sockaddr_storage *address, socklen_t l
     }
     (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)); /* its connections inherit it */
+    if (address->ss_family == AF_INET6) {                            /* "::" includes IPv4, whatever net.ipv6.bindv6only says */
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){ 0 }, sizeof(int));
+    }
     if (shared && setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof(on)) != 0) {
         enum errc rc = error_set_sys(e, errno, "cannot share a port between threads");
         (void)close(fd);

@@ -39,7 +39,7 @@ static enum errc address_parse(const char *text, bool takes_name, struct server_
     if (*end != '\0' || port > UINT16_MAX || host_len >= SERVER_HOST_BYTES || colon[1] < '0' || colon[1] > '9') {
         return error_set(e, ERRC_INVALID, "'%s' is not ADDR:PORT", text);
     }
-    struct server_address address = { .port = (uint16_t)port };
+    struct server_address address = { .port = (uint16_t)port, .includes_ipv6 = host_len == 0 };
     if (host_len == 0) {
         (void)snprintf(address.host, sizeof(address.host), "0.0.0.0");
     } else {

@@ -84,7 +84,7 @@ enum errc server_step_admin(struct server *server, struct error *e)
             .env = server->env,
             .loops = &server->admin.loop,
             .loop_count = 1,
-            .address = options->admin_listen.host,
+            .address = server_address_listen_host(&options->admin_listen),
             .port = options->admin_listen.port,
             .tls = server->tls,
             .handler = server->console != NULL ? console_port_admin_handler(server->console) : admin_api_handler(server),

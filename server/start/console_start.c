@@ -77,7 +77,7 @@ enum errc server_console_prepare(struct server *server, struct error *e)
 enum errc server_console_start(struct server *server, struct http_front_options front, struct error *e)
 {
     if (has_own_port(server)) {
-        front.address = server->options.console_listen.host;
+        front.address = server_address_listen_host(&server->options.console_listen);
         front.port = server->options.console_listen.port;
         front.handler = console_port_handler(server->console);
         front.shares_port = server_console_shares_port(server);

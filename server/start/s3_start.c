@@ -232,7 +232,7 @@ enum errc server_step_front(struct server *server, struct error *e)
         .env = server->env,
         .loops = server->s3.loops,
         .loop_count = server->s3.loop_count,
-        .address = options->s3_listen.host,
+        .address = server_address_listen_host(&options->s3_listen),
         .port = options->s3_listen.port,
         .tls = server->tls,
         .handler = server->console != NULL ? console_port_s3_handler(server->console) : query_door_handler(server->s3.query),
@@ -244,7 +244,7 @@ enum errc server_step_front(struct server *server, struct error *e)
     if (rc != ERRC_OK || options->website_listen.host[0] == '\0') {
         return rc;
     }
-    front.address = options->website_listen.host;
+    front.address = server_address_listen_host(&options->website_listen);
     front.port = options->website_listen.port;
     front.handler = gateway_website_handler(server->s3.gateway);
     return http_front_start(&front, &server->s3.website, e);

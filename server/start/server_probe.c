@@ -42,3 +42,11 @@ enum errc server_address_probe(const struct server_address *address, struct erro
     }
     return rc;
 }
+
+/* IPv4 alone is also right if another program has the port for IPv6, for example to forward it here. */
+const char *server_address_listen_host(const struct server_address *address)
+{
+    const struct server_address ipv6 = { .host = "::", .port = address->port };
+    const bool wants_both = address->includes_ipv6 && server_address_is_any(address);
+    return wants_both && server_address_probe(&ipv6, NULL) == ERRC_OK ? "::" : address->host;
+}

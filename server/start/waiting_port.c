@@ -65,7 +65,7 @@ static enum errc front_open(struct waiting_port *port, struct error *e)
         .env = server->env,
         .loops = &port->loop,
         .loop_count = 1,
-        .address = server->options.admin_listen.host,
+        .address = server_address_listen_host(&server->options.admin_listen),
         .port = server->options.admin_listen.port,
         .tls = server->tls,
         .handler = { on_request, admin_call_bad, server },

@@ -75,7 +75,7 @@ static void addresses_choose(struct supervisor *supervisor, const char *numeric)
 {
     struct server_options *options = supervisor->options;
     const struct server_address *listed = &supervisor->self->s3;
-    struct server_address any = { .host = "0.0.0.0", .port = listed->port };
+    struct server_address any = { .host = "0.0.0.0", .port = listed->port, .includes_ipv6 = true };
     if (strchr(numeric, ':') != NULL || strchr(listed->host, ':') != NULL ||
         (numeric[0] == '\0' && strchr(options->s3_listen.host, ':') != NULL)) {
         (void)snprintf(any.host, sizeof(any.host), "::");
@@ -123,7 +123,8 @@ static enum errc search_conclude(struct supervisor *supervisor, const struct sel
 enum errc machine_self_find(struct supervisor *supervisor, struct error *e)
 {
     const struct machine_list *list = supervisor->options->machines;
-    public_addresses_default(supervisor->options, (struct server_address){ .host = "0.0.0.0", .port = list->default_port });
+    const struct server_address any = { .host = "0.0.0.0", .port = list->default_port, .includes_ipv6 = true };
+    public_addresses_default(supervisor->options, any);
     for (;; supervisor_pause(supervisor, SUPERVISOR_WAIT_MS)) {
         struct self_search search = { .unresolved = ENC_INIT };
         for (unsigned i = 0; i < list->count; i++) {

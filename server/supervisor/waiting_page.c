@@ -80,7 +80,7 @@ static bool page_opens(struct supervisor *supervisor)
     const struct http_front_options front = { .env = env_real(),
                                               .loops = &page->loop,
                                               .loop_count = 1,
-                                              .address = options->admin_listen.host,
+                                              .address = server_address_listen_host(&options->admin_listen),
                                               .port = options->admin_listen.port,
                                               .tls = page->tls,
                                               .handler = { on_request, admin_call_bad, supervisor },
