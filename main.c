@@ -4,6 +4,7 @@
  * Exit status: 0 if the command succeeded, 1 if it failed, 2 if the command line is wrong.
  */
 #include "common/base/mem.h"
+#include "server/config/minio_line.h"
 #include "server/config/option_rows.h"
 #include "server/datadir/core_files.h"
 #include "server/start/server_command.h"
@@ -137,7 +138,10 @@ int main(int argc, char **argv)
         command_overview_print(stderr, false);
         return EXIT_USAGE;
     }
-    int status = line_run(argc - 1, argv + 1);
+    int count = 0;
+    char **words = minio_line_arrange(argc, argv, &count);
+    int status = line_run(count, words);
+    mem_free(words);
     if (status == SERVER_AGAIN) { /* the program that has this name now, which may be a newer one */
         (void)execvp(argv[0], argv);
         perror("cairn: cannot begin again");

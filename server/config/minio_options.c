@@ -21,6 +21,7 @@
 #define SEPARATORS        " \t\r\n"
 #define SET_DRIVES_MAX    16 /* of a stripe there */
 #define CODE_TEXT_BYTES   24
+#define DURATION_MS_MAX   9e12 /* about the longest that Go has */
 
 /* ---- values that mean one of our options ---- */
 
@@ -152,7 +153,17 @@ typedef enum errc (*variable_take)(struct server_options *options, const char *n
 
 static enum errc domain_take(struct server_options *options, const char *name, const char *value, struct error *e)
 {
-    return value_take(options, "domain", name, value, e);
+    char *hosts = mem_strdup(value);
+    for (char *colon = strchr(hosts, ':'); colon != NULL; colon = strchr(colon, ':')) { /* a request's port is not compared */
+        const char *rest = colon + 1 + strspn(colon + 1, "0123456789");
+        if (*rest != ',' && *rest != '\0') {
+            break;
+        }
+        memmove(colon, rest, strlen(rest) + 1);
+    }
+    const enum errc rc = value_take(options, "domain", name, hosts, e);
+    mem_free(hosts);
+    return rc;
 }
 
 static enum errc region_take(struct server_options *options, const char *name, const char *value, struct error *e)
@@ -253,6 +264,37 @@ static enum errc parity_take(struct server_options *options, const char *name, c
     return value_take(options, "erasure", name, code, e);
 }
 
+/* A duration of Go's, such as 1h30m or 1.5h. 0: it is none. */
+static uint64_t duration_ms(const char *text)
+{
+    static const struct {
+        const char *name;
+        double ms;
+    } units[] = { { "ms", 1 }, { "s", 1e3 }, { "m", 60e3 }, { "h", 3600e3 }, { "d", 86400e3 }, { NULL, 0 } };
+    double sum = 0;
+    while (*text >= '0' && *text <= '9') {
+        char *end = NULL;
+        const double number = strtod(text, &end);
+        size_t i = 0;
+        while (units[i].name != NULL && !slice_starts(slice_str(end), slice_str(units[i].name))) {
+            i++;
+        }
+        if (units[i].name == NULL) {
+            return 0;
+        }
+        sum += number * units[i].ms;
+        text = end + strlen(units[i].name);
+    }
+    return *text == '\0' && sum <= DURATION_MS_MAX ? (uint64_t)sum : 0;
+}
+
+static enum errc upload_expiry_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    (void)e;
+    options->minio.upload_expiry_ms = duration_ms(value);
+    return options->minio.upload_expiry_ms > 0 ? ERRC_OK : setting_ignore(name, "it is not a duration such as 24h or 1h30m");
+}
+
 static enum errc encryption_take(struct server_options *options, const char *name, const char *value, struct error *e)
 {
     const char *word = strcasecmp(value, "on") == 0 ? "on" : strcasecmp(value, "off") == 0 ? "off" : value;
@@ -321,6 +363,7 @@ static const struct variable variables[] = {
     { "MINIO_KMS_SECRET_KEY_FILE", SERVER_FRONT, master_key_file_take },
     { "MINIO_KMS_KES_ENDPOINT", SERVER_FRONT, key_server_take },
     { "MINIO_KMS_SERVER", SERVER_FRONT, key_server_take },
+    { "MINIO_API_STALE_UPLOADS_EXPIRY", SERVER_FRONT, upload_expiry_take },
     { "MINIO_DEFAULT_BUCKETS", SERVER_FRONT, buckets_take },
     { "MINIO_ADDRESS", SERVER_ALL, nothing_take },
     { "MINIO_VOLUMES", SERVER_ALL, nothing_take },
@@ -466,6 +509,18 @@ static enum errc dirs_take(struct server_options *options, struct error *e)
 
 /* ---- certificates ---- */
 
+static char *certificates_folder(const struct minio_options *minio)
+{
+    if (minio->certs_dir != NULL) {
+        return mem_strdup(minio->certs_dir);
+    }
+    if (minio->config_dir != NULL) {
+        return mem_format("%s/certs", minio->config_dir);
+    }
+    const char *home = getenv("HOME");
+    return mem_format("%s/.minio/certs", home != NULL ? home : "");
+}
+
 /* As there, https is served where the files are, and http where they are not. */
 static enum errc certificates_take(struct server_options *options, struct error *e)
 {
@@ -473,9 +528,7 @@ static enum errc certificates_take(struct server_options *options, struct error 
         return options->minio.certs_dir == NULL ? ERRC_OK
                                                 : error_set(e, ERRC_INVALID, "--tls-self-signed cannot be combined with --certs-dir");
     }
-    const char *home = getenv("HOME");
-    char *folder =
-        options->minio.certs_dir != NULL ? mem_strdup(options->minio.certs_dir) : mem_format("%s/.minio/certs", home != NULL ? home : "");
+    char *folder = certificates_folder(&options->minio);
     char *cert = mem_format("%s/public.crt", folder);
     char *key = mem_format("%s/private.key", folder);
     bool there = access(cert, F_OK) == 0 && access(key, F_OK) == 0;
@@ -505,9 +558,10 @@ static bool is_given(const struct server_options *options, const char *option)
 static enum errc defaults_take(struct server_options *options, struct error *e)
 {
     enum errc rc = ERRC_OK;
-    const struct minio_options *minio = &options->minio;
-    bool is_minios = environment_keys_are_minios() || minio->address != NULL || minio->console_address != NULL || minio->certs_dir != NULL;
-    if (!is_minios && !minio->names_cluster) {
+    struct minio_options *minio = &options->minio;
+    minio->is_minio_start = minio->is_named_minio || minio->names_cluster || environment_keys_are_minios() || minio->address != NULL ||
+                            minio->console_address != NULL || minio->certs_dir != NULL || minio->config_dir != NULL;
+    if (!minio->is_minio_start) {
         return rc;
     }
     if (!is_given(options, "s3-listen") && options->cluster == NULL && !minio->names_cluster) {

@@ -227,6 +227,10 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
     { "certs-dir", "DIR", OPTION_PATH, OPTION_COMMAND_LINE, SERVER_ALL, TO(minio.certs_dir),
       .help = "MinIO's certificate directory: public.crt and private.key, if present, are used as --tls-cert and --tls-key. Short form:"
               " -S" },
+    { "config-dir", "DIR", OPTION_PATH, OPTION_COMMAND_LINE, SERVER_ALL, TO(minio.config_dir),
+      .help = "MinIO's configuration directory: DIR/certs is the default for --certs-dir. Short form: -C" },
+    { "as-minio", NULL, OPTION_SWITCH, OPTION_COMMAND_LINE, SERVER_ALL, TO(minio.is_named_minio),
+      .help = "start as if the program were named minio: with MinIO's defaults, and with --compat minio-exact for a new store" },
     { "quiet", NULL, OPTION_SWITCH, OPTION_COMMAND_LINE, SERVER_ALL, TO(minio.quiet),
       .help = "log only warnings and errors, and print the banner only if keys were generated" },
     { "small-classes", "INLINE:COPIES", OPTION_SMALL_CLASSES, .commands = SERVER_ALL },

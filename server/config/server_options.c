@@ -7,6 +7,7 @@
 #include "server/config/machine_list.h"
 #include "server/config/machine_options.h"
 #include "server/config/medium_option.h"
+#include "server/config/minio_line.h"
 #include "server/config/minio_options.h"
 #include "server/config/option_kinds.h"
 #include "server/config/option_path.h"
@@ -25,14 +26,14 @@ static enum errc flag_parse(enum server_command command, int argc, char **argv, 
     const char *text = argv[(*at)++];
     if (strcmp(text, "-h") == 0) {
         text = "--help";
-    } else if (strcmp(text, "-S") == 0) {
-        text = "--certs-dir";
     }
     const char *equals = strchr(text, '=');
-    size_t name_len = equals != NULL ? (size_t)(equals - text) : strlen(text);
-    const struct option_row *row = name_len > 2 && text[1] == '-' ? option_row_find(command, text + 2, name_len - 2) : NULL;
+    const char *long_name = command == SERVER_ALL ? minio_line_long_name(text) : NULL;
+    const char *name = long_name != NULL ? long_name : text;
+    const size_t name_len = strcspn(name, "=");
+    const struct option_row *row = name_len > 2 && name[1] == '-' ? option_row_find(command, name + 2, name_len - 2) : NULL;
     if (row == NULL || row->place == OPTION_FILE) {
-        const char *why = command == SERVER_ALL ? minio_flag_refused(text, name_len) : NULL;
+        const char *why = command == SERVER_ALL ? minio_flag_refused(name, name_len) : NULL;
         return error_set(e, ERRC_INVALID, "unknown option '%s'%s%s", text, why != NULL ? ": " : "", why != NULL ? why : "");
     }
     const char *value = equals != NULL ? equals + 1 : NULL;
@@ -74,6 +75,8 @@ static enum errc line_apply(int argc, char **argv, struct server_options *option
         const char *text = argv[at];
         if (!only_dirs && strcmp(text, "--") == 0) {
             only_dirs = true;
+            at++;
+        } else if (!only_dirs && options->command == SERVER_ALL && minio_line_is_bare_compat(text, at + 1 < argc ? argv[at + 1] : NULL)) {
             at++;
         } else if (!only_dirs && text[0] == '-') {
             const struct option_row *row = NULL;

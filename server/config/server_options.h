@@ -38,6 +38,11 @@ enum server_command {
 /* What only somebody who comes from MinIO says (minio_options.c). */
 struct minio_options {
     const char *address, *console_address, *certs_dir; /* NULL: not given */
+    const char *config_dir, *cors_origins;             /* likewise */
+    bool is_minio_start;                               /* by the program's name, its options or the variables of the root keys */
+    bool json;                                         /* the format of the log and the banner */
+    bool refuses_root;                                 /* MINIO_API_ROOT_ACCESS=off */
+    bool chose_admin_port;                             /* it was derived, so it gives way if it is in use */
     bool chose_console_listen;                         /* then an address that is in use does not stop the start */
     bool quiet;                                        /* no banner but for keys that were made, and no log below warnings */
     bool metrics_are_public;                           /* of /minio/v2/metrics/cluster */
