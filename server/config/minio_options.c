@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #define LISTEN_EVERYWHERE ":9000"
+#define USUAL_S3_PORT     9000
 #define SEPARATORS        " \t\r\n"
 #define SET_DRIVES_MAX    16 /* of a stripe there */
 #define CODE_TEXT_BYTES   24
@@ -126,7 +127,12 @@ static void admin_port_follow(struct server_options *options)
 {
     const struct option_row *row = option_row_find(SERVER_ALL, "admin-listen", strlen("admin-listen"));
     uint16_t port = options->s3_listen.port;
-    if (!option_is_given(options, row) && port != 0 && port != UINT16_MAX) {
+    if (option_is_given(options, row)) {
+        return;
+    }
+    if (options->minio.is_named_minio && port != USUAL_S3_PORT) {
+        options->admin_listen.port = 0; /* a script that was written for MinIO may give the next port to its next server */
+    } else if (port != 0 && port != UINT16_MAX) {
         options->admin_listen.port = (uint16_t)(port + 1);
     }
 }
@@ -564,6 +570,7 @@ static enum errc defaults_take(struct server_options *options, struct error *e)
     if (!minio->is_minio_start) {
         return rc;
     }
+    minio->chose_admin_port = !is_given(options, "admin-listen");
     if (!is_given(options, "s3-listen") && options->cluster == NULL && !minio->names_cluster) {
         rc = value_take(options, "s3-listen", "--address", LISTEN_EVERYWHERE, e);
         LOG_INFO(log_event("listens_everywhere"),

@@ -37,6 +37,7 @@
 #include "server/fsck/disk_logs.h"
 #include "server/metrics/traffic_history.h"
 #include "server/server.h"
+#include "server/start/admin_port.h"
 #include "server/start/banner.h"
 #include "server/start/self_signed.h"
 #include "server/start/server_steps.h"
@@ -107,6 +108,7 @@ enum errc server_step_tls(struct server *server, struct error *e)
 
 static enum errc start_ports(struct server *server, struct error *e)
 {
+    admin_port_settle(&server->options);
     enum errc rc = server_probe_front(server, e);
     rc = rc == ERRC_OK ? server_address_probe(&server->options.admin_listen, e) : rc;
     return rc == ERRC_OK ? server_logs_probe(&server->options, e) : rc;

@@ -3,6 +3,7 @@
 #include "common/http/http_tls.h"
 #include "server/cluster/roles/server_logs.h"
 #include "server/config/machine_options.h"
+#include "server/start/admin_port.h"
 #include "server/supervisor/peers/peer_socket.h"
 #include "server/supervisor/waiting_page.h"
 
@@ -180,6 +181,7 @@ enum errc machine_self_probe(const struct supervisor *supervisor, struct error *
     while (ports_probe(supervisor, NULL) != ERRC_OK && peer_deadline_ns(0) < deadline_ns) {
         (void)usleep(PROBE_PAUSE_US);
     }
+    admin_port_settle(supervisor->options);
     const enum errc rc = ports_probe(supervisor, e);
     return rc == ERRC_OK ? server_logs_probe(options, e) : rc;
 }
