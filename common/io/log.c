@@ -14,10 +14,11 @@
 #include <unistd.h>
 
 #define LOG_TAIL "...\n" /* of a line that was cut */
+#define LOG_JSON_TAIL ",\"truncated\":true}\n"
 
 struct log_line {
     size_t len;
-    bool is_cut;
+    bool is_cut, is_json;
     char text[LOG_LINE_BYTES_MAX];
 };
 
@@ -39,6 +40,13 @@ void log_set_process(const char *name)
     process_name = name;
 }
 
+static bool writes_json;
+
+void log_set_json(bool is_json)
+{
+    writes_json = is_json;
+}
+
 void log_set_fd(int fd)
 {
     atomic_store(&log_fd, fd);
@@ -51,7 +59,7 @@ bool log_is_on(enum log_level level)
 
 static void line_add(struct log_line *line, const char *text, size_t len)
 {
-    size_t room = sizeof(line->text) - sizeof(LOG_TAIL) - line->len;
+    size_t room = sizeof(line->text) - (line->is_json ? sizeof(LOG_JSON_TAIL) : sizeof(LOG_TAIL)) - line->len;
     if (len > room) {
         line->is_cut = true;
         return; /* whole pieces only: an escape is never cut in two */
@@ -96,6 +104,43 @@ static void line_add_escaped(struct log_line *line, struct slice value)
     line_add(line, "\"", 1);
 }
 
+/* The length of the multi-byte character that `text` begins with; 0 if there is none (RFC 3629, section 4). */
+static size_t utf8_length(struct slice text)
+{
+    const uint8_t first = text.data[0];
+    const size_t len = 2u + (first >= 0xe0) + (first >= 0xf0);
+    if (first < 0xc2 || first > 0xf4 || len > text.len) {
+        return 0;
+    }
+    for (size_t i = 1; i < len; i++) {
+        if ((text.data[i] & 0xc0) != 0x80) {
+            return 0;
+        }
+    }
+    const uint8_t second = text.data[1];
+    const bool is_overlong = (first == 0xe0 && second < 0xa0) || (first == 0xf0 && second < 0x90);
+    const bool is_excluded = (first == 0xed && second > 0x9f) || (first == 0xf4 && second > 0x8f);
+    return is_overlong || is_excluded ? 0 : len;
+}
+
+static void line_add_json_string(struct log_line *line, struct slice value)
+{
+    line_add(line, "\"", 1);
+    while (value.len > 0 && !line->is_cut) {
+        const uint8_t byte = value.data[0];
+        const size_t plain = byte >= ' ' && byte < 0x7f && byte != '"' && byte != '\\' ? 1 : utf8_length(value);
+        if (plain > 0) {
+            line_add(line, (const char *)value.data, plain);
+        } else {
+            char escape[8];
+            (void)snprintf(escape, sizeof(escape), "\\u%04x", byte);
+            line_add_text(line, escape);
+        }
+        value = slice_skip(value, plain > 0 ? plain : 1);
+    }
+    line_add(line, "\"", 1);
+}
+
 static void line_add_number(struct log_line *line, uint64_t number, unsigned digits_min)
 {
     char digits[20];
@@ -106,14 +151,13 @@ static void line_add_number(struct log_line *line, uint64_t number, unsigned dig
     line_add(line, digits + at, sizeof(digits) - at);
 }
 
-static void line_add_field(struct log_line *line, const struct log_field *field)
+static void line_add_value(struct log_line *line, const struct log_field *field)
 {
-    line_add(line, " ", 1);
-    line_add_text(line, field->key);
-    line_add(line, "=", 1);
     switch (field->kind) {
     case LOG_FIELD_SLICE:
-        if (needs_quotes(field->text)) {
+        if (line->is_json) {
+            line_add_json_string(line, field->text);
+        } else if (needs_quotes(field->text)) {
             line_add_escaped(line, field->text);
         } else {
             line_add(line, (const char *)field->text.data, field->text.len);
@@ -134,7 +178,35 @@ static void line_add_field(struct log_line *line, const struct log_field *field)
     }
 }
 
-static void line_begin(struct log_line *line, enum log_level level, const struct log_field *fields, size_t count)
+/* A member that does not fit is left out whole, so that the line stays valid JSON. */
+static void line_add_member(struct log_line *line, const struct log_field *field)
+{
+    const size_t len_before = line->len;
+    const bool was_cut = line->is_cut;
+    line->is_cut = false;
+    line_add_text(line, ",\"");
+    line_add_text(line, field->key);
+    line_add_text(line, strcmp(field->key, "level") == 0 ? "_\":" : "\":"); /* it must not replace the line's own level */
+    line_add_value(line, field);
+    if (line->is_cut) {
+        line->len = len_before;
+    }
+    line->is_cut = line->is_cut || was_cut;
+}
+
+static void line_add_field(struct log_line *line, const struct log_field *field)
+{
+    if (line->is_json) {
+        line_add_member(line, field);
+        return;
+    }
+    line_add(line, " ", 1);
+    line_add_text(line, field->key);
+    line_add(line, "=", 1);
+    line_add_value(line, field);
+}
+
+static void line_begin(struct log_line *line, bool is_json, enum log_level level, const struct log_field *fields, size_t count)
 {
     static const char *const names[] = { "debug", "info", "warn", "error" };
     static __thread struct {
@@ -152,10 +224,13 @@ static void line_begin(struct log_line *line, enum log_level level, const struct
     }
     line->len = 0;
     line->is_cut = false;
+    line->is_json = is_json;
+    line_add_text(line, is_json ? "{\"time\":\"" : "");
     line_add_text(line, stamp.text);
     line_add_number(line, (uint64_t)now.tv_nsec / 1000000, 3);
-    line_add_text(line, "Z level=");
+    line_add_text(line, is_json ? "Z\",\"level\":\"" : "Z level=");
     line_add_text(line, names[level]);
+    line_add_text(line, is_json ? "\"" : "");
     for (size_t i = 0; i < count; i++) {
         line_add_field(line, &fields[i]);
     }
@@ -168,6 +243,9 @@ static void line_begin(struct log_line *line, enum log_level level, const struct
 static void line_end(struct log_line *line)
 {
     const char *tail = line->is_cut ? LOG_TAIL : "\n";
+    if (line->is_json) {
+        tail = line->is_cut ? LOG_JSON_TAIL : "}\n";
+    }
     memcpy(line->text + line->len, tail, strlen(tail));
     line->len += strlen(tail);
 }
@@ -212,10 +290,15 @@ static void lines_emit(char *text, size_t len, size_t capacity, unsigned lines)
         (void)pthread_mutex_unlock(&log_lock);
         return;
     }
-    size_t more = log_dropped == 0 ? 0 : (size_t)snprintf(dropped, sizeof(dropped), " dropped=%llu\n", (unsigned long long)log_dropped);
-    if (more > 0 && len - 1 + more <= capacity) { /* else the next line says it */
-        memcpy(text + len - 1, dropped, more);
-        len += more - 1;
+    const size_t kept = len - strlen(writes_json ? "}\n" : "\n");
+    size_t more = 0;
+    if (log_dropped > 0) {
+        more = (size_t)snprintf(dropped, sizeof(dropped), writes_json ? ",\"dropped\":%llu}\n" : " dropped=%llu\n",
+                                (unsigned long long)log_dropped);
+    }
+    if (more > 0 && kept + more <= capacity) { /* else the next line says it */
+        memcpy(text + kept, dropped, more);
+        len = kept + more;
         log_dropped = 0;
     }
     ssize_t n = write(fd, text, len);
@@ -226,7 +309,7 @@ static void lines_emit(char *text, size_t len, size_t capacity, unsigned lines)
 enum errc log_append(const char *path, const struct log_field *fields, size_t count, struct error *e)
 {
     struct log_line line;
-    line_begin(&line, LOG_LEVEL_INFO, fields, count);
+    line_begin(&line, false, LOG_LEVEL_INFO, fields, count);
     line_end(&line);
     int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600); /* anew each time: it may be rotated */
     if (fd < 0) {
@@ -241,6 +324,14 @@ enum errc log_append(const char *path, const struct log_field *fields, size_t co
     return rc;
 }
 
+static void line_add_suppressed(struct log_line *line, uint32_t suppressed)
+{
+    if (suppressed > 0) {
+        const struct log_field field = log_u64("suppressed", suppressed);
+        line_add_field(line, &field);
+    }
+}
+
 void log_write(struct log_site *site, enum log_level level, const struct log_field *fields, size_t count)
 {
     uint32_t suppressed = 0;
@@ -248,13 +339,14 @@ void log_write(struct log_site *site, enum log_level level, const struct log_fie
         return;
     }
     struct log_line line;
-    line_begin(&line, level, fields, count);
-    if (suppressed > 0) {
-        struct log_field field = log_u64("suppressed", suppressed);
-        line_add_field(&line, &field);
-    }
+    line_begin(&line, false, level, fields, count);
+    line_add_suppressed(&line, suppressed);
     if (site != NULL) {
-        log_recent_keep(line.text, line.len);
+        log_recent_keep(line.text, line.len); /* its readers expect key=value */
+    }
+    if (writes_json) {
+        line_begin(&line, true, level, fields, count);
+        line_add_suppressed(&line, suppressed);
     }
     line_end(&line);
     lines_emit(line.text, line.len, sizeof(line.text), 1);
@@ -266,7 +358,7 @@ void log_batch_add(struct log_batch *batch, const struct log_field *fields, size
     if (!log_is_on(LOG_LEVEL_INFO)) {
         return;
     }
-    line_begin(&line, LOG_LEVEL_INFO, fields, count);
+    line_begin(&line, writes_json, LOG_LEVEL_INFO, fields, count);
     line_end(&line);
     if (line.len > sizeof(batch->text) - batch->len) {
         log_batch_flush(batch);

@@ -54,6 +54,7 @@ void log_batch_flush(struct log_batch *batch);
 void log_set_level(enum log_level level); /* INFO at first */
 void log_set_fd(int fd);                  /* 2 at first; borrowed */
 void log_set_process(const char *name);   /* added to every line; borrowed. Call it before threads start */
+void log_set_json(bool is_json);          /* one JSON object per line, except in log_append(). Call it before threads start */
 bool log_is_on(enum log_level level);
 /* site NULL: no limit of lines */
 void log_write(struct log_site *site, enum log_level level, const struct log_field *fields, size_t count);

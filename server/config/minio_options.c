@@ -588,6 +588,7 @@ enum errc minio_options_apply(struct server_options *options, struct error *e)
     if ((options->command & SERVER_FRONT) == 0) {
         return rc;
     }
+    log_set_json(options->minio.json);
     if (options->minio.quiet) {
         log_set_level(LOG_LEVEL_WARN);
     }
@@ -611,7 +612,6 @@ const char *minio_flag_refused(const char *flag, size_t len)
     static const char *const flags[][2] = {
         { "--ftp", "files are not served over FTP" },
         { "--sftp", "files are not served over SFTP" },
-        { "--json", "the log format is always key=value" },
         { "--anonymous", "names of objects and clients cannot be hidden from the log" },
     };
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {

@@ -231,6 +231,8 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
       .help = "MinIO's configuration directory: DIR/certs is the default for --certs-dir. Short form: -C" },
     { "as-minio", NULL, OPTION_SWITCH, OPTION_COMMAND_LINE, SERVER_ALL, TO(minio.is_named_minio),
       .help = "start as if the program were named minio: with MinIO's defaults, and with --compat minio-exact for a new store" },
+    { "json", NULL, OPTION_SWITCH, OPTION_COMMAND_LINE, SERVER_ALL, TO(minio.json),
+      .help = "write the log and the banner as one JSON object per line" },
     { "quiet", NULL, OPTION_SWITCH, OPTION_COMMAND_LINE, SERVER_ALL, TO(minio.quiet),
       .help = "log only warnings and errors, and print the banner only if keys were generated" },
     { "small-classes", "INLINE:COPIES", OPTION_SMALL_CLASSES, .commands = SERVER_ALL },

@@ -134,7 +134,19 @@ static void facts_print(const struct server *server)
     }
 }
 
-void banner_print(const struct server *server)
+static void json_print(const struct server *server)
+{
+    const struct url s3 = listening_url(server, server->options.s3_listen, server->s3.front);
+    const struct url admin = listening_url(server, server->options.admin_listen, server->admin.front);
+    json_auto_t *facts =
+        json_pack("{s:s,s:s,s:s,s:s,s:s*}", "version", CAIRN_VERSION, "s3", s3.text, "admin", admin.text, "access_key",
+                  server->credentials.access_key, "secret_key", server->print_keys ? server->credentials.secret_key : NULL);
+    char *text = json_dumps(facts, JSON_COMPACT | JSON_ENSURE_ASCII);
+    (void)puts(text != NULL ? text : "{}");
+    free(text);
+}
+
+static void text_print(const struct server *server)
 {
     const struct url s3 = client_url(server, server->options.s3_listen, server->s3.front);
     const struct url admin = client_url(server, server->options.admin_listen, server->admin.front);
@@ -148,6 +160,17 @@ void banner_print(const struct server *server)
     if (server->context.class_m == 0) {
         (void)printf("WARNING: %u+0 stores no parity, so a lost or damaged disk loses data. Use several directories, with parity.\n",
                      server->context.class_k);
+    }
+}
+
+void banner_print(const struct server *server)
+{
+    if (server->options.minio.json) {
+        json_print(server);
+    } else {
+        text_print(server);
+    }
+    if (server->context.class_m == 0) {
         LOG_WARN(log_event("no_redundancy"), log_text("note", "one disk holds the only copy of everything"));
     }
     (void)fflush(stdout);

@@ -5,6 +5,7 @@
 #include "common/io/log.h"
 #include "server/console/console_assets.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define PROFILE_ADMINS_MAX 5
@@ -100,6 +101,17 @@ static void facts_print(const struct supervisor *supervisor)
     (void)printf("  access key              %s\n", supervisor->credentials.access_key);
 }
 
+static void json_print(const struct supervisor *supervisor)
+{
+    const struct url s3 = url_of(supervisor, supervisor->options->s3_listen), admin = url_of(supervisor, supervisor->options->admin_listen);
+    json_auto_t *facts = json_pack("{s:s,s:s,s:s,s:s}", "version", CAIRN_VERSION, "s3", s3.text, "admin", admin.text, "access_key",
+                                   supervisor->credentials.access_key);
+    char *text = json_dumps(facts, JSON_COMPACT | JSON_ENSURE_ASCII);
+    (void)puts(text != NULL ? text : "{}");
+    free(text);
+    (void)fflush(stdout);
+}
+
 void machine_banner_print(const struct supervisor *supervisor)
 {
     const char *risk = risk_of(supervisor->view);
@@ -107,6 +119,10 @@ void machine_banner_print(const struct supervisor *supervisor)
         LOG_WARN(log_event("no_machine_may_fail"), log_text("note", risk));
     }
     if (supervisor->options->minio.quiet) {
+        return;
+    }
+    if (supervisor->options->minio.json) {
+        json_print(supervisor);
         return;
     }
     facts_print(supervisor);
