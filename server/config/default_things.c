@@ -65,7 +65,7 @@ static bool access_parse(const char *text, enum default_access *ret)
 }
 
 /* -an ends names of the accounts' own namespaces alone (S3-SURFACE 1.2). */
-static bool bucket_name_fits(const char *name)
+bool default_bucket_name_fits(const char *name)
 {
     size_t len = strlen(name);
     return s3_bucket_name_valid(slice_str(name)) && (len < 3 || strcmp(name + len - 3, "-an") != 0);
@@ -75,7 +75,7 @@ static enum errc bucket_add(struct default_things *things, const char *variable,
 {
     struct default_bucket *bucket = &things->buckets[things->bucket_count];
     const char *access = colon_cut(entry);
-    if (!bucket_name_fits(entry)) {
+    if (!default_bucket_name_fits(entry)) {
         return error_set(e, ERRC_INVALID, "%s: '%.80s' is not a valid bucket name: use 3 to 63 lowercase letters, digits, '-' and '.'",
                          variable, entry);
     }

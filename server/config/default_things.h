@@ -14,6 +14,7 @@
 
 #include "common/base/error.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #define DEFAULT_THINGS_MAX 100 /* of either kind */
@@ -42,5 +43,6 @@ struct default_things {
 /* INVALID: a name that no bucket or user can have, with that name; never a secret. Gives what default_things_free() takes. */
 MUST_CHECK enum errc default_things_read(struct default_things *ret_things, struct error *e);
 void default_things_free(struct default_things *things);
+bool default_bucket_name_fits(const char *name);
 
 #endif

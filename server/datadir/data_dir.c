@@ -90,8 +90,8 @@ static enum errc dir_inspect_unformatted(struct env *env, struct data_dir *dir, 
         return ERRC_OK;
     }
     if (found.foreign[0] != '\0') {
-        return error_set(e, ERRC_INVALID, "'%s' is not empty and not a Cairn directory (it has '%s')", dir->path,
-                         found.foreign);
+        return error_set(e, ERRC_INVALID, "'%s' is not empty and not a Cairn directory (it has '%s'): name a new folder inside it instead",
+                         dir->path, found.foreign);
     }
     dir->kind = DATA_DIR_EMPTY;
     dir->unfinished = found.some;

@@ -6,7 +6,9 @@
 
 #include "common/base/mem.h"
 #include "secrets/sealed_credentials.h"
+#include "server/datadir/bucket_folders.h"
 #include "server/datadir/machine_file.h"
+#include "server/datadir/system_files.h"
 #include "storage-node/superblock.h"
 
 #include <dirent.h>
@@ -96,19 +98,16 @@ static bool metadata_is_ours(int parent)
     return ours;
 }
 
-static bool is_kept(const char *name)
-{
-    return strcmp(name, "lock") == 0 || strcmp(name, "lost+found") == 0;
-}
-
-static bool is_ours(struct env *env, int folder, const char *dir, const char *name)
+static bool is_kept(int folder, const char *name)
 {
     if (strcmp(name, "lock") == 0) {
         return is_kind(folder, name, S_IFREG);
     }
-    if (strcmp(name, "lost+found") == 0) {
-        return is_kind(folder, name, S_IFDIR);
-    }
+    return system_files_include(folder, name) || bucket_folders_include(folder, name);
+}
+
+static bool is_ours(struct env *env, int folder, const char *dir, const char *name)
+{
     if (strcmp(name, "credentials") == 0) {
         return credentials_are_ours(env, folder, dir);
     }
@@ -138,8 +137,8 @@ static enum errc look(struct env *env, DIR *folder, const char *dir, struct unfi
     *ret = (struct unfinished_format){ .some = false };
     while ((entry = folder_next(folder)) != NULL) {
         if (is_ours(env, dirfd(folder), dir, entry->d_name)) {
-            ret->some = ret->some || !is_kept(entry->d_name);
-        } else {
+            ret->some = true;
+        } else if (!is_kept(dirfd(folder), entry->d_name)) {
             ret->stored = ret->stored || strcmp(entry->d_name, "segments") == 0;
             foreign_note(ret, entry->d_name);
         }
@@ -195,13 +194,13 @@ enum errc folder_tree_remove(const char *path, struct error *e)
 }
 
 /* Credentials go last: what else is there is known by them. */
-static enum errc all_remove(DIR *folder, struct error *e)
+static enum errc all_remove(struct env *env, DIR *folder, const char *dir, struct error *e)
 {
     const struct dirent *entry;
     enum errc rc = ERRC_OK;
     rewinddir(folder);
     while (rc == ERRC_OK && (entry = folder_next(folder)) != NULL) {
-        if (!is_kept(entry->d_name) && strcmp(entry->d_name, "credentials") != 0) {
+        if (strcmp(entry->d_name, "credentials") != 0 && is_ours(env, dirfd(folder), dir, entry->d_name)) {
             rc = tree_remove(dirfd(folder), entry->d_name, DEPTH_MAX, e);
         }
     }
@@ -222,7 +221,7 @@ enum errc unfinished_format_remove(struct env *env, const char *dir, struct erro
         if (rc == ERRC_OK && found.foreign[0] != '\0') {
             rc = error_set(&why, ERRC_INVALID, "it is not empty (it has '%s')", found.foreign);
         }
-        rc = rc == ERRC_OK ? all_remove(folder, &why) : rc;
+        rc = rc == ERRC_OK ? all_remove(env, folder, dir, &why) : rc;
         (void)closedir(folder);
     }
     return rc == ERRC_OK ? rc : error_set(e, rc, "'%s': %s", dir, why.text);

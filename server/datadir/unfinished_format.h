@@ -11,14 +11,14 @@
 #include "common/base/env.h"
 
 struct unfinished_format {
-    bool some;           /* of ours, beside the lock and lost+found */
+    bool some;           /* of ours, beside the lock */
     bool stored;         /* it has segments: a disk that lost its superblock */
     char foreign[64];    /* the first name that is not ours, "" if there is none */
 };
 
 MUST_CHECK enum errc unfinished_format_look(struct env *env, const char *dir, struct unfinished_format *ret, struct error *e);
-/* Looks again and removes what is ours, the lock and lost+found excepted. INVALID, and nothing was removed: something else
- * is there. */
+/* Looks again and removes what is ours, except the lock. INVALID, and nothing was removed: something is there that is neither ours,
+ * nor in system_files.h or bucket_folders.h. */
 MUST_CHECK enum errc unfinished_format_remove(struct env *env, const char *dir, struct error *e);
 /* Removes a folder of Cairn's own with its contents, if it exists. Links are not followed. */
 MUST_CHECK enum errc folder_tree_remove(const char *path, struct error *e);

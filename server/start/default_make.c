@@ -8,6 +8,8 @@
 #include "replication/bucket/site_state.h"
 #include "server/admin/admin_api.h"
 #include "server/config/default_things.h"
+#include "server/config/supervision.h"
+#include "server/datadir/bucket_folders.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
 #include "service/default_scheme.h"
@@ -110,6 +112,30 @@ static enum errc bucket_make(struct server *server, const struct default_bucket 
     return rc;
 }
 
+/* A stray folder must not keep a store from starting. */
+static void on_bucket_folder(void *data, const char *name)
+{
+    struct server *server = data;
+    struct error e = ERROR_INIT;
+    struct site_state site = { .role = META_SITE_NONE };
+    enum errc rc = site_state_get(&server->context, &site, &e);
+    if (rc == ERRC_OK && site.role != META_SITE_STAND_BY) {
+        rc = bucket_make(server, &(struct default_bucket){ name, DEFAULT_PRIVATE }, &e);
+    }
+    if (rc != ERRC_OK) {
+        LOG_WARN(log_event("bucket_folder_ignored"), log_text("bucket", name), log_error_of(&e));
+    }
+}
+
+static void folder_buckets_make(struct server *server)
+{
+    const struct supervision *machine = server->options.supervision;
+    const unsigned count = machine != NULL ? machine->dir_count : server->options.dir_count;
+    for (unsigned i = 0; i < count; i++) {
+        bucket_folders_walk(machine != NULL ? machine->dirs[i] : server->options.dirs[i], on_bucket_folder, server);
+    }
+}
+
 /* ---- users ---- */
 
 /* 200, 404, or another status with why. */
@@ -170,6 +196,9 @@ enum errc server_step_defaults(struct server *server, struct error *e)
     }
     for (unsigned i = 0; rc == ERRC_OK && i < things.bucket_count; i++) {
         rc = bucket_make(server, &things.buckets[i], e);
+    }
+    if (rc == ERRC_OK) { /* after the named buckets, which may have a policy */
+        folder_buckets_make(server);
     }
     for (unsigned i = 0; rc == ERRC_OK && i < things.user_count; i++) {
         rc = user_make(server, &things.users[i], e);

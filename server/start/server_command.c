@@ -4,6 +4,7 @@
 #include "server/config/environment.h"
 #include "server/config/server_options.h"
 #include "server/config/supervision.h"
+#include "server/datadir/bucket_folders.h"
 #include "server/datadir/dir_owner.h"
 #include "server/server.h"
 #include "server/start/server_lifecycle.h"
@@ -150,10 +151,11 @@ static int command_run(enum server_command command, int argc, char **argv, serve
         status = EXIT_USAGE;
     } else if (options.help) {
         server_options_help(command);
-    } else if (options.command == SERVER_ALL && options.machines != NULL) {
-        status = supervise(&options, argc, argv);
     } else {
-        status = serve(&options);
+        if (options.minio.is_minio_start) {
+            bucket_folders_enable();
+        }
+        status = options.command == SERVER_ALL && options.machines != NULL ? supervise(&options, argc, argv) : serve(&options);
     }
     server_options_close(&options);
     return status;
