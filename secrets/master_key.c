@@ -5,6 +5,7 @@
 #include "common/base/digest.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "secrets/master_key_variable.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -15,7 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define KEY_TEXT_BYTES_MAX 128
+#define KEY_TEXT_BYTES_MAX 256
 
 const char *master_key_kind_name(enum master_key_kind kind)
 {
@@ -56,6 +57,11 @@ static bool folder_sync(const char *path)
 static bool key_parse(const char *text, size_t len, uint8_t ret_bytes[KEY_TEXT_BYTES_MAX])
 {
     size_t decoded = 0;
+    const char *colon = memchr(text, ':', len); /* MinIO puts the key's name first */
+    if (colon != NULL) {
+        len -= (size_t)(colon + 1 - text);
+        text = colon + 1;
+    }
     while (len > 0 && isspace((unsigned char)text[len - 1]) != 0) {
         len--;
     }
@@ -74,19 +80,33 @@ static void place_set(struct master_key *key, const char *path)
     }
 }
 
-enum errc master_key_file_read(const char *path, struct master_key *ret, struct error *e)
+static enum errc key_text_read(const char *path, char ret_text[KEY_TEXT_BYTES_MAX], size_t *ret_len, struct error *e)
 {
-    char text[KEY_TEXT_BYTES_MAX];
-    uint8_t bytes[KEY_TEXT_BYTES_MAX];
+    const char *variable = strcmp(path, MASTER_KEY_VARIABLE_PATH) == 0 ? getenv(MASTER_KEY_VARIABLE) : NULL;
+    if (variable != NULL) {
+        *ret_len = strnlen(variable, KEY_TEXT_BYTES_MAX);
+        memcpy(ret_text, variable, *ret_len);
+        return ERRC_OK;
+    }
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t len = fd >= 0 ? read(fd, text, sizeof(text)) : -1;
+    ssize_t len = fd >= 0 ? read(fd, ret_text, KEY_TEXT_BYTES_MAX) : -1;
     enum errc rc = len < 0 ? error_set_sys(e, errno, "key file '%s'", path) : ERRC_OK;
     if (fd >= 0) { /* one that was made a moment ago must outlive a power cut, as what it seals will; not every place can say so */
         (void)fsync(fd);
         (void)folder_sync(path);
         (void)close(fd);
     }
-    if (rc == ERRC_OK && !key_parse(text, (size_t)len, bytes)) {
+    *ret_len = len > 0 ? (size_t)len : 0;
+    return rc;
+}
+
+enum errc master_key_file_read(const char *path, struct master_key *ret, struct error *e)
+{
+    char text[KEY_TEXT_BYTES_MAX] = "";
+    uint8_t bytes[KEY_TEXT_BYTES_MAX];
+    size_t len = 0;
+    enum errc rc = key_text_read(path, text, &len, e);
+    if (rc == ERRC_OK && !key_parse(text, len, bytes)) {
         rc = error_set(e, ERRC_INVALID, "'%s' holds no key of 32 random bytes, in hex or base64", path);
     }
     if (rc == ERRC_OK) {

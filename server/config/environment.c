@@ -59,6 +59,11 @@ bool environment_has(const char *name)
     return text_of(name, "") != NULL || text_of(name, "_FILE") != NULL;
 }
 
+char *environment_secret_path(const char *file)
+{
+    return access(file, F_OK) != 0 && strchr(file, '/') == NULL ? mem_format(SECRETS_FOLDER "/%s", file) : mem_strdup(file);
+}
+
 typedef enum errc (*file_take)(const char *path, char **ret_text, struct error *e);
 
 static enum errc value_read(const char *name, file_take take, char **ret_text, struct error *e)
@@ -69,7 +74,7 @@ static enum errc value_read(const char *name, file_take take, char **ret_text, s
     if (text != NULL || file == NULL) {
         return ERRC_OK;
     }
-    char *path = access(file, F_OK) != 0 && strchr(file, '/') == NULL ? mem_format(SECRETS_FOLDER "/%s", file) : mem_strdup(file);
+    char *path = environment_secret_path(file);
     enum errc rc = take(path, ret_text, e);
     if (rc == ERRC_OK && *ret_text == NULL) {
         rc = error_set(e, ERRC_INVALID, "'%s' does not exist", path);

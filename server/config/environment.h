@@ -47,4 +47,7 @@ bool environment_keys_are_minios(void);
 /* Keys that the environment has, into `credentials`: taken at the first start, rotated to later. INVALID: one without the other. */
 MUST_CHECK enum errc credentials_from_environment(struct credentials *credentials, bool *ret_changed, struct error *e);
 
+/* The path that the value of a _FILE variable means: a bare name may be in /run/secrets. The caller frees it. */
+char *environment_secret_path(const char *file);
+
 #endif

@@ -4,6 +4,7 @@
 #include "common/base/extent.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "secrets/master_key_variable.h"
 #include "server/config/dir_pattern.h"
 #include "server/config/environment.h"
 #include "server/config/option_kinds.h"
@@ -307,22 +308,29 @@ static enum errc encryption_take(struct server_options *options, const char *nam
     return value_take(options, "encryption", name, word, e);
 }
 
-/* Who believes that his data depends on a key that he holds, and is wrong, would find it out too late. No value is repeated: a secret. */
-static enum errc master_key_take(struct server_options *options, const char *name, const char *value, struct error *e)
+/* It is refused where it would have no effect: its owner believes that the data cannot be read without it. */
+static enum errc master_key_path_take(struct server_options *options, const char *name, const char *path, struct error *e)
 {
-    (void)options, (void)value;
-    return error_set(e, ERRC_INVALID,
-                     "%s: Cairn has a master key of its own and would not use this one. Unset the variable; to keep "
-                     "the key apart from the data, see --master-key-file",
-                     name);
+    if (options->command == SERVER_GATEWAY) {
+        return error_set(e, ERRC_INVALID, "%s: a gateway has no master key. Unset the variable, and give the voters --master-key-file", name);
+    }
+    return value_take(options, "master-key-file", name, path, e);
 }
 
-/* MinIO's image names this file whether it is there or not. */
+static enum errc master_key_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    (void)value;
+    return master_key_path_take(options, name, MASTER_KEY_VARIABLE_PATH, e);
+}
+
+/* MinIO's image names the file kms_master_key whether it is there or not. */
 static enum errc master_key_file_take(struct server_options *options, const char *name, const char *value, struct error *e)
 {
-    const bool is_idle =
-        strcmp(value, "kms_master_key") == 0 && access(value, F_OK) != 0 && access("/run/secrets/kms_master_key", F_OK) != 0;
-    return is_idle ? ERRC_OK : master_key_take(options, name, value, e);
+    char *path = environment_secret_path(value);
+    const bool is_idle = strcmp(value, "kms_master_key") == 0 && access(path, F_OK) != 0;
+    const enum errc rc = is_idle ? ERRC_OK : master_key_path_take(options, name, path, e);
+    mem_free(path);
+    return rc;
 }
 
 /* The other MINIO_KMS_* say how to speak to that server, and nothing without it. */

@@ -172,12 +172,16 @@ static void auto_encryption_is_encryption(void **state)
 static void what_cannot_be_is_refused(void **state)
 {
     static const char *const wrong[][2] = {
-        { "MINIO_REGION=Nowhere!", "MINIO_REGION" },         { "MINIO_DOMAIN=a.org,-", "MINIO_DOMAIN" },
-        { "MINIO_SERVER_URL=s3.a.org", "MINIO_SERVER_URL" }, { "MINIO_SERVER_URL=http://a.org/b", "MINIO_SERVER_URL" },
-        { "MINIO_BROWSER=perhaps", "MINIO_BROWSER" },        { "MINIO_STORAGE_CLASS_STANDARD=EC:2", "MINIO_STORAGE_CLASS_STANDARD" },
-        { "MINIO_STORAGE_CLASS_STANDARD=2", "EC:M" },        { "MINIO_PROMETHEUS_AUTH_TYPE=none", "MINIO_PROMETHEUS_AUTH_TYPE" },
-        { "MINIO_KMS_AUTO_ENCRYPTION=perhaps", "on|off" },   { "MINIO_KMS_SECRET_KEY=name:AAAA", "--master-key-file" },
-        { "MINIO_KMS_SECRET_KEY_FILE=/k", "--master-key-file" }, { "MINIO_KMS_KES_ENDPOINT=https://kes.example.org", "cairn kms" },
+        { "MINIO_REGION=Nowhere!", "MINIO_REGION" },
+        { "MINIO_DOMAIN=a.org,-", "MINIO_DOMAIN" },
+        { "MINIO_SERVER_URL=s3.a.org", "MINIO_SERVER_URL" },
+        { "MINIO_SERVER_URL=http://a.org/b", "MINIO_SERVER_URL" },
+        { "MINIO_BROWSER=perhaps", "MINIO_BROWSER" },
+        { "MINIO_STORAGE_CLASS_STANDARD=EC:2", "MINIO_STORAGE_CLASS_STANDARD" },
+        { "MINIO_STORAGE_CLASS_STANDARD=2", "EC:M" },
+        { "MINIO_PROMETHEUS_AUTH_TYPE=none", "MINIO_PROMETHEUS_AUTH_TYPE" },
+        { "MINIO_KMS_AUTO_ENCRYPTION=perhaps", "on|off" },
+        { "MINIO_KMS_KES_ENDPOINT=https://kes.example.org", "cairn kms" },
         { "MINIO_KMS_SERVER=https://kms.example.org", "cairn kms" },
     };
     (void)state;
