@@ -44,6 +44,7 @@ struct service_context {
 
     /* Fixed before requests are served. */
     bool is_cluster, has_voter, answers_as_minio, is_minio_exact;
+    bool refuses_root;        /* MINIO_API_ROOT_ACCESS=off */
     uint8_t class_k, class_m; /* the erasure scheme of new buckets at startup; default_scheme.h has the current one */
     const char *region, *forbid_targets, *tenant_issuer_proxy;
 

@@ -77,6 +77,7 @@ struct gateway_config {
     bool buckets_opaque;                  /* new ones have opaque ETags */
     bool refuse_unsigned_without_tls;
     struct proxy_trust proxies;
+    const char *cors_origins;             /* the only origins that CORS may allow: patterns with commas between them. NULL: any */
     struct slice ignored_headers;         /* see s3_known_names.h */
     struct slice account;                 /* 12 digits; empty: "000000000000" */
     struct slice display_name;            /* of the owner; empty: "root" */

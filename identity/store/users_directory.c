@@ -9,6 +9,7 @@
 #include "common/io/log.h"
 #include "gateway/access/identity_login.h"
 #include "identity/store/key_use.h"
+#include "identity/store/root_keys.h"
 #include "identity/store/users_read.h"
 
 #include <pthread.h>
@@ -235,6 +236,25 @@ static __attribute__((cold)) void use_note(const struct users_directory *directo
     }
 }
 
+/* Root's sessions, its service accounts, and their sessions. An import adds suffixes to the name of the service accounts' holder. */
+static bool stems_from_root(const struct users_directory *directory, const struct principal *principal)
+{
+    const struct session_token *session = principal->session;
+    if (session == NULL) {
+        return slice_starts(principal_full_name(principal), slice_str(ROOT_KEY_HOLDER));
+    }
+    if (session->kind == SESSION_USER || session->kind == SESSION_FEDERATED) {
+        return session->source.len == 0 || slice_starts(session->source, slice_str(ROOT_KEY_HOLDER));
+    }
+    return slice_equal_str(session->parent_key, directory->config.credentials->access_key);
+}
+
+static void root_refuse(struct auth_identity *ret_identity)
+{
+    ret_identity->refusal = S3_ERROR_INVALID_ACCESS_KEY_ID;
+    ret_identity->why = "Root access is turned off by MINIO_API_ROOT_ACCESS.";
+}
+
 /* token NULL: a permanent key. */
 static bool login(struct users_directory *directory, struct slice access_key, const struct slice *token, struct auth_identity *ret_identity)
 {
@@ -249,7 +269,10 @@ static bool login(struct users_directory *directory, struct slice access_key, co
     const uint64_t misses = identity_set_misses(set);
     const enum login_outcome outcome = token != NULL ? identity_login_session(set, access_key, *token, as_of_ms, &found)
                                                      : identity_login_key(set, access_key, wall_ms, &found);
-    if (outcome == LOGIN_OK) {
+    const bool is_turned_off = outcome == LOGIN_OK && directory->config.refuses_root && stems_from_root(directory, found.principal);
+    if (is_turned_off) {
+        root_refuse(ret_identity);
+    } else if (outcome == LOGIN_OK) {
         identity_fill(found.secret_key, found.principal, ret_identity);
         if (wall_ms >= *found.note_ms) {
             use_note(directory, access_key, &found, wall_ms, service);
@@ -262,18 +285,22 @@ static bool login(struct users_directory *directory, struct slice access_key, co
             outcome == LOGIN_VOID ? "This session has been revoked, or the identity that it was issued for no longer exists." : NULL;
     }
     (void)pthread_mutex_unlock(&directory->lock);
-    return outcome == LOGIN_OK;
+    return outcome == LOGIN_OK && !is_turned_off;
 }
 
 static bool key_find(void *data, struct slice access_key, struct auth_identity *ret_identity)
 {
     struct users_directory *directory = data;
     const struct credentials *root = directory->config.credentials;
-    if (slice_equal_str(access_key, root->access_key)) {
-        identity_fill(slice_str(root->secret_key), directory->config.root, ret_identity);
-        return true;
+    if (!slice_equal_str(access_key, root->access_key)) {
+        return login(directory, access_key, NULL, ret_identity);
     }
-    return login(directory, access_key, NULL, ret_identity);
+    if (directory->config.refuses_root) {
+        root_refuse(ret_identity);
+        return false;
+    }
+    identity_fill(slice_str(root->secret_key), directory->config.root, ret_identity);
+    return true;
 }
 
 static bool session_find(void *data, struct slice access_key, struct slice token, struct auth_identity *ret_identity)

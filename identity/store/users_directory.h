@@ -29,6 +29,7 @@ struct users_directory_config {
     const struct credentials *credentials; /* borrowed: root keys; the records' key is derived from the secret */
     struct principal *root;                /* borrowed */
     bool on_demand;                        /* it looks only when somebody waits: a voter's, which few ask */
+    bool refuses_root;                     /* its keys, its sessions and its service accounts */
     struct key_use *use;                   /* borrowed; NULL: uses are not noted */
 };
 

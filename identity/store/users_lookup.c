@@ -10,7 +10,7 @@
 bool server_root_find(const struct service_context *process, struct slice access_key, struct auth_identity *ret_identity)
 {
     const char *secret = process->credentials->secret_key;
-    if (!slice_equal_str(access_key, process->credentials->access_key)) {
+    if (process->refuses_root || !slice_equal_str(access_key, process->credentials->access_key)) {
         return false;
     }
     *ret_identity = (struct auth_identity){ .secret_len = strlen(secret), .principal = principal_ref(process->root) };
@@ -28,6 +28,7 @@ static void start_there(void *data)
         .credentials = process->credentials,
         .root = process->root,
         .on_demand = process->is_cluster && process->has_voter,
+        .refuses_root = process->refuses_root,
         .use = key_use_create(process),
     };
     process->identities = users_directory_start(&config);

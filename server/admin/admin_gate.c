@@ -188,6 +188,15 @@ static bool authorize(struct call_gate *entry)
 
 /* ---- through the gate ---- */
 
+static const char *unauthenticated_text(const struct call_gate *entry)
+{
+    if (entry->gate.auth_error == S3_ERROR_EXPIRED_TOKEN) {
+        return "access denied: the session has expired";
+    }
+    return entry->server->context.refuses_root ? "access denied: use the keys of an operator, since MINIO_API_ROOT_ACCESS is off"
+                                               : STRANGER;
+}
+
 static void on_end(struct call_gate *entry)
 {
     struct admin_gate *admin = container_of(entry, struct admin_gate, entry);
@@ -197,7 +206,7 @@ static void on_end(struct call_gate *entry)
     case GATE_DENIED:
         break; /* authorize() has said why */
     case GATE_UNAUTHENTICATED:
-        refuse(caller, 403, entry->gate.auth_error == S3_ERROR_EXPIRED_TOKEN ? "access denied: the session has expired" : STRANGER);
+        refuse(caller, 403, unauthenticated_text(entry));
         break;
     case GATE_THROTTLED:
         refuse(caller, 503, entry->gate.message);

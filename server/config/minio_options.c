@@ -7,6 +7,7 @@
 #include "secrets/master_key_variable.h"
 #include "server/config/dir_pattern.h"
 #include "server/config/environment.h"
+#include "server/config/minio_restrictions.h"
 #include "server/config/option_kinds.h"
 #include "server/config/public_url.h"
 
@@ -312,7 +313,8 @@ static enum errc encryption_take(struct server_options *options, const char *nam
 static enum errc master_key_path_take(struct server_options *options, const char *name, const char *path, struct error *e)
 {
     if (options->command == SERVER_GATEWAY) {
-        return error_set(e, ERRC_INVALID, "%s: a gateway has no master key. Unset the variable, and give the voters --master-key-file", name);
+        return error_set(e, ERRC_INVALID, "%s: a gateway has no master key. Unset the variable, and give the voters --master-key-file",
+                         name);
     }
     return value_take(options, "master-key-file", name, path, e);
 }
@@ -413,7 +415,7 @@ static bool is_known(const char *name, size_t len, enum server_command command)
             return (variables[i].commands & command) != 0;
         }
     }
-    return false;
+    return minio_restrictions_include(slice_of(name, len));
 }
 
 /* Every one of them, however many there are: LOG_WARN would leave some out. */
@@ -593,10 +595,13 @@ static enum errc defaults_take(struct server_options *options, struct error *e)
 enum errc minio_options_apply(struct server_options *options, struct error *e)
 {
     enum errc rc = ERRC_OK;
+    log_set_json(options->minio.json);
+    if ((options->command & (SERVER_FRONT | SERVER_METADATA)) != 0) {
+        minio_restrictions_apply(options);
+    }
     if ((options->command & SERVER_FRONT) == 0) {
         return rc;
     }
-    log_set_json(options->minio.json);
     if (options->minio.quiet) {
         log_set_level(LOG_LEVEL_WARN);
     }

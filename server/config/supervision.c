@@ -95,6 +95,7 @@ void supervision_apply(struct supervision *supervision, struct server_options *o
     dirs_apply(supervision, options);
     if (options->command != SERVER_GATEWAY) {
         options->admin_listen = supervision->voter_admin;
+        options->minio.refuses_root = false; /* the supervisor signs with the root keys, on this loopback port */
         options->tls_cert = options->tls_key = NULL;
         options->traces_endpoint = options->trusted_proxies = options->client_address_header = NULL;
     }

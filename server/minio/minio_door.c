@@ -203,8 +203,9 @@ static void metrics(struct door_call *call)
     struct server *server = call->door->server;
     struct slice authorization = http_header_find(call->http, "Authorization");
     struct slice token = is_bearer(authorization) ? slice_skip(authorization, strlen(BEARER)) : SLICE_EMPTY;
-    if (!server->options.minio.metrics_are_public &&
-        !minio_token_valid(token, server->credentials.access_key, server->credentials.secret_key, env_wall_ms(server->env) / 1000)) {
+    const bool is_root = !server->context.refuses_root && minio_token_valid(token, server->credentials.access_key,
+                                                                            server->credentials.secret_key, env_wall_ms(server->env) / 1000);
+    if (!server->options.minio.metrics_are_public && !is_root) {
         LOG_WARN(log_event("admin_refused"), log_text("peer", call->http->peer), log_text("path", call->path->path));
         reply(call, 403, "text/plain",
               slice_str("access denied: use a token from 'mc admin prometheus generate', created with the root keys\n"));

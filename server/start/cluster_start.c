@@ -24,6 +24,7 @@
 #include "server/cluster/roles/server_node.h"
 #include "server/cluster/voter_links.h"
 #include "server/compat_mode.h"
+#include "server/config/minio_restrictions.h"
 #include "server/start/banner.h"
 #include "server/start/server_steps.h"
 #include "server/start/waiting_port.h"
@@ -52,6 +53,8 @@ static enum errc step_probe(struct server *server, struct error *e)
     enum errc rc = ERRC_OK;
     if (options->command == SERVER_GATEWAY) {
         rc = server_probe_front(server, e);
+    } else if (options->command == SERVER_CLUSTER_INIT && options->from == NULL) {
+        rc = minio_restrictions_check(e);
     }
     bool serves_admin = options->command == SERVER_METADATA || options->command == SERVER_GATEWAY; /* not `cluster init` */
     if (rc == ERRC_OK && serves_admin) {

@@ -156,6 +156,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
         .buckets_as_aws = strcmp(options->bucket_defaults, "aws") == 0,
         .buckets_opaque = strcmp(options->bucket_etag, "opaque") == 0,
         .proxies = { options->trusted_proxies, options->client_address_header },
+        .cors_origins = options->minio.cors_origins,
         .ignored_headers = slice_str(options->ignore_headers != NULL ? options->ignore_headers : ""),
         .site = { server->s3.website_domains, options->website_domain_count, slice_str(options->region) },
         .class_k = server->context.class_k,

@@ -33,6 +33,7 @@
 #include "server/cluster/space_watch.h"
 #include "server/cluster/survey_desk.h"
 #include "server/compat_mode.h"
+#include "server/config/minio_restrictions.h"
 #include "server/datadir/first_start.h"
 #include "server/fsck/disk_logs.h"
 #include "server/metrics/traffic_history.h"
@@ -81,6 +82,7 @@ static void context_init(struct server *server, const struct server_options *opt
                                                 .credentials = &server->credentials,
                                                 .meta = &server->meta,
                                                 .is_cluster = options->command != SERVER_ALL,
+                                                .refuses_root = options->minio.refuses_root,
                                                 .region = options->region,
                                                 .forbid_targets = options->forbid_targets,
                                                 .tenant_issuer_proxy = options->tenant_issuer_proxy };
@@ -139,7 +141,7 @@ static enum errc start_dirs(struct server *server, struct error *e)
     }
     server->context.class_k = k;
     server->context.class_m = m;
-    return ERRC_OK;
+    return minio_restrictions_check(e);
 }
 
 /* ---- step 3: metadata ---- */

@@ -1,6 +1,7 @@
 #include "server/supervisor/supervisor_command.h"
 
 #include "common/base/mem.h"
+#include "server/config/minio_restrictions.h"
 #include "server/datadir/dir_owner.h"
 #include "server/start/server_command.h"
 #include "server/start/service_notify.h"
@@ -61,7 +62,7 @@ static enum errc record_check(const struct supervisor *supervisor, struct error 
 {
     const struct server_options *options = supervisor->options;
     if (machine_entry_is_needed(supervisor)) {
-        return ERRC_OK;
+        return cluster_id_is_zero(supervisor->cluster) ? minio_restrictions_check(e) : ERRC_OK;
     }
     if (options->inits_cluster) {
         return error_set(e, ERRC_INVALID, "the directories already belong to a cluster: start it without --init");

@@ -1,7 +1,10 @@
 #include "gateway/request/access/cors.h"
 
+#include "common/base/mem.h"
 #include "gateway/request/document_load.h"
 #include "gateway/s3/documents/s3_cors.h"
+
+#include <fnmatch.h>
 
 #define VARY "Origin, Access-Control-Request-Headers, Access-Control-Request-Method"
 /* Browsers ignore the star in requests with credentials. */
@@ -63,10 +66,31 @@ static bool allows_every_origin(const struct request *r)
     return request_config(r)->answers_as_minio && r->site == NULL && r->document == NULL && r->document_status == ERRC_OK;
 }
 
+/* The server's list limits a bucket's own rules too. It does not cover websites. */
+static bool server_allows_origin(const struct request *r, struct slice origin)
+{
+    if (request_config(r)->cors_origins == NULL || r->site != NULL) {
+        return true;
+    }
+    char *patterns = mem_strdup(request_config(r)->cors_origins), *text = mem_strndup((const char *)origin.data, origin.len);
+    bool is_listed = false;
+    for (char *rest = patterns; rest != NULL && !is_listed;) {
+        const char *pattern = strsep(&rest, ", ");
+        const bool is_ipv6 = strchr(pattern, '[') != NULL; /* fnmatch() would read a set of characters */
+        is_listed = (is_ipv6 ? strcmp(pattern, text) : fnmatch(pattern, text, FNM_NOESCAPE)) == 0;
+    }
+    mem_free(text);
+    mem_free(patterns);
+    return is_listed;
+}
+
 /* False: no rule allows it. */
 static bool allow(struct request *r, const struct s3_cors_request *wanted, bool is_preflight)
 {
     struct s3_cors_answer answer;
+    if (!server_allows_origin(r, wanted->origin)) {
+        return false;
+    }
     if (allows_every_origin(r)) {
         answer = (struct s3_cors_answer){ .origin = wanted->origin,
                                           .methods = slice_str("GET, PUT, POST, DELETE, HEAD"),

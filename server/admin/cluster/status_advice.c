@@ -295,6 +295,14 @@ static void recovery_advise(const struct advice *advice)
     }
 }
 
+static void restriction_advise(const struct advice *advice)
+{
+    const char *text = text_of(advice->status, "restriction_ignored");
+    if (text[0] != '\0') {
+        advise(advice->notices, "restriction_ignored", "cairn access report", "%s.", text);
+    }
+}
+
 static void migrations_advise(const struct advice *advice)
 {
     const json_t *migrations = json_object_get(advice->status, "migrations"), *troubled = json_object_get(migrations, "troubled");
@@ -386,6 +394,7 @@ void status_advice_add(json_t *status)
     status_advice_tolerance(&advice);
     limits_advise(&advice);
     recovery_advise(&advice);
+    restriction_advise(&advice);
     migrations_advise(&advice);
     tiers_advise(&advice);
     if (json_array_size(advice.problems) > 0 && strcmp(text_of(status, "state"), "ok") == 0) {

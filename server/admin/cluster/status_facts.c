@@ -11,6 +11,7 @@
 #include "server/cluster/stripe_strength.h"
 #include "server/cluster/upkeep_setting.h"
 #include "server/config/supervision.h"
+#include "server/config/minio_restrictions.h"
 #include "server/server.h"
 #include "service/json_set.h"
 #include "service/json_setting.h"
@@ -211,6 +212,12 @@ static json_t *machines_json(struct server *server, const struct meta_cluster_re
     return rows;
 }
 
+static json_t *ignored_restriction_json(void)
+{
+    struct error e = ERROR_INIT;
+    return minio_restrictions_check(&e) == ERRC_OK ? json_null() : json_string(e.text);
+}
+
 enum errc status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *heard, json_t *status,
                            struct error *e)
 {
@@ -223,6 +230,7 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     (void)failing_links_find(server, map, status);
     json_number_set(status, "scrubs_overdue", overdue_scrub_count(heard));
     (void)json_object_set_new(status, "recovery_file_exported", json_boolean(admin_recovery_is_exported(server)));
+    (void)json_object_set_new(status, "restriction_ignored", ignored_restriction_json());
     if (server->cluster == NULL) {
         return ERRC_OK;
     }
