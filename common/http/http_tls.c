@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #define PEM_LOOK_BYTES  32768
@@ -234,6 +235,15 @@ struct ssl_ctx_st *http_tls_get(struct http_tls *tls)
     (void)SSL_CTX_up_ref(ctx);
     (void)pthread_mutex_unlock(&tls->lock);
     return ctx;
+}
+
+int64_t http_tls_expiry_s(struct http_tls *tls)
+{
+    struct tm end;
+    SSL_CTX *ctx = http_tls_get(tls);
+    const bool is_read = ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(ctx)), &end) == 1;
+    SSL_CTX_free(ctx);
+    return is_read ? (int64_t)timegm(&end) : 0;
 }
 
 void http_tls_close(struct http_tls *tls)

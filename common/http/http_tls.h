@@ -11,6 +11,7 @@
 #include "common/base/error.h"
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct http_tls;
 struct ssl_ctx_st; /* OpenSSL's SSL_CTX */
@@ -21,6 +22,8 @@ MUST_CHECK enum errc http_tls_reload(struct http_tls *tls, struct error *e);
 /* The context in force, with a reference that the caller gives back (SSL_CTX_free). */
 struct ssl_ctx_st *http_tls_get(struct http_tls *tls);
 void http_tls_close(struct http_tls *tls);
+/* When the certificate in force expires, in Unix time. */
+int64_t http_tls_expiry_s(struct http_tls *tls);
 const char *http_tls_certificate_path(const struct http_tls *tls);
 
 #endif

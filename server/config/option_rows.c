@@ -167,7 +167,7 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
       .help = "base domain for websites at BUCKET.NAME; may be repeated. Any other host name is taken as a bucket name",
       .example = "web.example.org" },
     { "tls-cert", "FILE", OPTION_PATH, .commands = ADMIN_PORT, .not_from_common = SERVER_METADATA, TO(tls_cert),
-      .help = "serve HTTPS on the S3 and admin ports with this PEM certificate chain; SIGHUP reloads it",
+      .help = "serve HTTPS on the S3 and admin ports with this PEM certificate chain, which is reloaded when it changes",
       .more = "A voter ignores this key and tls-key in [common]: give them in [metadata].", .otherwise = "plain http",
       .example = "/etc/cairn/tls/cert.pem" },
     { "tls-key", "FILE", OPTION_PATH, .commands = ADMIN_PORT, .not_from_common = SERVER_METADATA, TO(tls_key),

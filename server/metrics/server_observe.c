@@ -3,6 +3,7 @@
 #include "common/base/buffer.h"
 #include "common/base/build_id.h"
 #include "common/base/mem.h"
+#include "common/http/http_tls.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "identity/store/users_directory.h"
 #include "kms/kms.h"
@@ -361,6 +362,10 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
         site_watch_write(server->admin.site, text);
         tier_watch_write(server->admin.tiers, text);
         safety_watch_write(server->admin.safety, text);
+    }
+    if (server->tls != NULL) {
+        single(text, "cairn_https_certificate_expiry_seconds", "gauge", "Unix time at which this process's HTTPS certificate expires.",
+               (uint64_t)http_tls_expiry_s(server->tls));
     }
     if (server->cluster != NULL) {
         single(text, "cairn_certificate_expiry_seconds", "gauge", "Unix time at which this process's certificate expires.",

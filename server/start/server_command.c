@@ -7,13 +7,13 @@
 #include "server/datadir/bucket_folders.h"
 #include "server/datadir/dir_owner.h"
 #include "server/server.h"
+#include "server/start/certificate_watch.h"
 #include "server/start/server_lifecycle.h"
 #include "server/start/service_notify.h"
 #include "server/start/start_watch.h"
 #include "server/start/stop_watch.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,8 +22,7 @@
 #include <sys/stat.h>
 
 #define EXIT_FAILED 1
-#define EXIT_USAGE 2
-#define CERTIFICATE_LOOK_S 2
+#define EXIT_USAGE  2
 
 /* Connections, segments and tables are all open files: take what the machine allows. */
 static void file_limit_raise(void)
@@ -48,32 +47,16 @@ static void signals_block(sigset_t *ret_set)
     (void)sigaction(SIGPIPE, &ignore, NULL);
 }
 
-/* Does the certificate's path lead to another file than `known`? Kubernetes renews by turning a link, and sends no signal. A file that
- * is written in place waits for SIGHUP: its key may not be there yet. */
-static bool certificate_moved(const char *path, char known[PATH_MAX])
-{
-    char now[PATH_MAX];
-    if (path == NULL || realpath(path, now) == NULL || strcmp(now, known) == 0) {
-        return false;
-    }
-    (void)snprintf(known, PATH_MAX, "%s", now);
-    return true;
-}
-
 /* The one that ends the process. */
-static int signals_serve(struct server *server, const sigset_t *set, char certificate[PATH_MAX])
+static int signals_serve(struct server *server, const sigset_t *set, struct certificate_watch *certificate)
 {
-    const struct timespec look = { .tv_sec = CERTIFICATE_LOOK_S };
-    const char *path = server->options.tls_cert;
-    for (;;) {
-        int number = sigtimedwait(set, NULL, path != NULL ? &look : NULL);
-        if (number > 0 && number != SIGHUP) {
-            return number;
-        }
-        if (certificate_moved(path, certificate) || number == SIGHUP) {
-            server_reload(server);
-        }
+    const struct timespec pause = { .tv_sec = CERTIFICATE_LOOK_S };
+    int number = 0;
+    while (number <= 0 || number == SIGHUP) {
+        const bool looks_again = certificate_watch_look(certificate, server, number == SIGHUP);
+        number = sigtimedwait(set, NULL, looks_again ? &pause : NULL);
     }
+    return number;
 }
 
 /* From start to stop; the options are good. */
@@ -87,8 +70,8 @@ static int serve(const struct server_options *options)
     struct server *server = NULL;
     struct start_watch watch;
     bool again = false;
-    char certificate[PATH_MAX] = "";
-    (void)certificate_moved(options->tls_cert, certificate); /* before it is read */
+    struct certificate_watch certificate;
+    certificate_watch_init(&certificate, options);
     start_watch_begin(&watch, server_command_name(options->command));
     enum errc rc = server_start(options, &server, &e);
     start_watch_end(&watch);
@@ -105,7 +88,7 @@ static int serve(const struct server_options *options)
         if (options->supervision != NULL) {
             atomic_store(&options->supervision->is_ready, true);
         }
-        again = signals_serve(server, &set, certificate) == SERVER_AGAIN_SIGNAL;
+        again = signals_serve(server, &set, &certificate) == SERVER_AGAIN_SIGNAL;
         service_notify(again ? "RELOADING=1" : "STOPPING=1"); /* after the second one systemd would wait for the end only */
     }
     struct stop_watch stop;

@@ -303,6 +303,19 @@ static void restriction_advise(const struct advice *advice)
     }
 }
 
+static void https_advise(const struct advice *advice)
+{
+    const json_t *expiring = json_object_get(advice->status, "https_expiring");
+    for (size_t i = 0; i < json_array_size(expiring); i++) {
+        const json_t *row = json_array_get(expiring, i);
+        const long long left_s = number_of(row, "seconds_left"), days = left_s / 86400 + 1;
+        char *when = left_s < 0 ? mem_strdup("has expired") : mem_format("expires within %lld day%s", days, days == 1 ? "" : "s");
+        advise(advice->notices, "https_expiry", "cairn status", "The HTTPS certificate of %s %s. Renew it (docs/operate/tls.md).",
+               text_of(row, "process"), when);
+        mem_free(when);
+    }
+}
+
 static void migrations_advise(const struct advice *advice)
 {
     const json_t *migrations = json_object_get(advice->status, "migrations"), *troubled = json_object_get(migrations, "troubled");
@@ -395,6 +408,7 @@ void status_advice_add(json_t *status)
     limits_advise(&advice);
     recovery_advise(&advice);
     restriction_advise(&advice);
+    https_advise(&advice);
     migrations_advise(&advice);
     tiers_advise(&advice);
     if (json_array_size(advice.problems) > 0 && strcmp(text_of(status, "state"), "ok") == 0) {

@@ -6,6 +6,7 @@
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
+#include "server/cluster/https_expiry.h"
 #include "server/cluster/links/failing_links.h"
 #include "server/cluster/medium_room.h"
 #include "server/cluster/stripe_strength.h"
@@ -231,6 +232,7 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     json_number_set(status, "scrubs_overdue", overdue_scrub_count(heard));
     (void)json_object_set_new(status, "recovery_file_exported", json_boolean(admin_recovery_is_exported(server)));
     (void)json_object_set_new(status, "restriction_ignored", ignored_restriction_json());
+    (void)json_object_set_new(status, "https_expiring", https_expiry_json(server, map));
     if (server->cluster == NULL) {
         return ERRC_OK;
     }
