@@ -6,11 +6,13 @@
 #include "common/io/log.h"
 #include "gateway/s3/s3_request.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_gate.h"
 #include "server/cluster/class_codes.h"
-#include "server/cluster/gateway_readiness.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/gateway_readiness.h"
 #include "server/cluster/links/link_watch.h"
 #include "server/minio/minio_admin.h"
+#include "server/minio/minio_metric_names.h"
 #include "server/minio/minio_metrics.h"
 #include "server/minio/minio_token.h"
 #include "server/server.h"
@@ -43,7 +45,7 @@ struct door_path {
     const char *path;
     door_answer *answer;
     uint32_t wait_ms;           /* for the metadata */
-    minio_metrics_write *write; /* of metrics, where ... */
+    minio_metrics_write *write; /* of metrics (NULL: version 3), where ... */
     bool blocks;                /* ... this one waits: it runs on admin_jobs, others on the admin loop */
 };
 
@@ -192,7 +194,8 @@ static void metrics_make(struct task *task)
 {
     struct door_call *call = container_of(task, struct door_call, task);
     struct server *server = call->door->server;
-    call->is_whole = call->path->write(server, &call->text);
+    call->is_whole = call->path->write != NULL ? call->path->write(server, &call->text)
+                                               : minio_metrics_v3(server, admin_target_path(call->http->target), &call->text);
     (void)atomic_fetch_sub(&server->admin.verbs, 1);
     call->task.run = metrics_made;
     executor_post(call->http->executor, &call->task);
@@ -203,8 +206,9 @@ static void metrics(struct door_call *call)
     struct server *server = call->door->server;
     struct slice authorization = http_header_find(call->http, "Authorization");
     struct slice token = is_bearer(authorization) ? slice_skip(authorization, strlen(BEARER)) : SLICE_EMPTY;
-    const bool is_root = !server->context.refuses_root && minio_token_valid(token, server->credentials.access_key,
-                                                                            server->credentials.secret_key, env_wall_ms(server->env) / 1000);
+    const bool is_root =
+        !server->context.refuses_root &&
+        minio_token_valid(token, server->credentials.access_key, server->credentials.secret_key, env_wall_ms(server->env) / 1000);
     if (!server->options.minio.metrics_are_public && !is_root) {
         LOG_WARN(log_event("admin_refused"), log_text("peer", call->http->peer), log_text("path", call->path->path));
         reply(call, 403, "text/plain",
@@ -213,7 +217,8 @@ static void metrics(struct door_call *call)
     }
     call->task.run = metrics_make;
     (void)atomic_fetch_add(&server->admin.verbs, 1);
-    executor_post(call->path->blocks ? server->admin_jobs : loop_executor(server->admin.loop), &call->task);
+    const bool blocks = call->path->write != NULL ? call->path->blocks : minio_metrics_v3_blocks(admin_target_path(call->http->target));
+    executor_post(blocks ? server->admin_jobs : loop_executor(server->admin.loop), &call->task);
 }
 
 /* ---- the admin API ---- */
@@ -243,13 +248,18 @@ static const struct door_path paths[] = {
     { "/minio/v2/metrics/cluster", metrics, SOON_MS, minio_metrics_of_cluster, false },
     { "/minio/v2/metrics/node", metrics, SOON_MS, minio_metrics_of_disks, false },
     { "/minio/v2/metrics/bucket", metrics, SOON_MS, minio_metrics_of_buckets, true },
+    { "/minio/v2/metrics/resource", metrics, SOON_MS, minio_metrics_of_disks, false },
+    { "/minio/prometheus/metrics", metrics, SOON_MS, minio_metrics_legacy, false },
+    { MINIO_METRICS_V3_PATH, metrics, SOON_MS, NULL, false },
 };
 /* clang-format on */
 
 static const struct door_path *path_find(struct slice target)
 {
-    const uint8_t *mark = target.len > 0 ? memchr(target.data, '?', target.len) : NULL;
-    struct slice path = slice_of(target.data, mark != NULL ? (size_t)(mark - target.data) : target.len);
+    struct slice path = admin_target_path(target);
+    if (slice_starts(path, slice_str(MINIO_METRICS_V3_PATH "/"))) {
+        path = slice_str(MINIO_METRICS_V3_PATH);
+    }
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
         if (slice_equal_str(path, paths[i].path)) {
             return &paths[i];
@@ -347,7 +357,7 @@ static void on_answer(struct meta_op *op)
                 "/minio/health and /minio/v2/metrics now refer to objects in this bucket: use /readyz and /metrics on the admin port"));
     }
     meta_op_release(op);
-    const bool needs_scheme = call->path->answer == cluster || call->path->write == minio_metrics_of_cluster;
+    const bool needs_scheme = call->path->answer == cluster || call->path->answer == metrics;
     if (!known || there || call->settled || !needs_scheme) {
         question_end(call, known);
         return;

@@ -95,28 +95,28 @@ static void usage_write(struct server *server, struct enc *text)
 
 /* ---- requests ---- */
 
-/* Operations have the names of S3 in small letters, but for these. */
-static void api_name(enum s3_operation operation, char ret_name[API_BYTES])
+/* Operations have the names of S3 but for these. Before version 3 they are in small letters. */
+static void api_name(enum s3_operation operation, bool is_v3, char ret_name[API_BYTES])
 {
     static const struct {
         enum s3_operation operation;
         const char *name;
     } others[] = {
-        { S3_OPERATION_LIST_OBJECTS, "listobjectsv1" },
-        { S3_OPERATION_CREATE_MULTIPART_UPLOAD, "newmultipartupload" },
-        { S3_OPERATION_UPLOAD_PART, "putobjectpart" },
-        { S3_OPERATION_UPLOAD_PART_COPY, "copyobjectpart" },
-        { S3_OPERATION_DELETE_OBJECTS, "deletemultipleobjects" },
-        { S3_OPERATION_CREATE_BUCKET, "putbucket" },
+        { S3_OPERATION_LIST_OBJECTS, "ListObjectsV1" },
+        { S3_OPERATION_CREATE_MULTIPART_UPLOAD, "NewMultipartUpload" },
+        { S3_OPERATION_UPLOAD_PART, "PutObjectPart" },
+        { S3_OPERATION_UPLOAD_PART_COPY, "CopyObjectPart" },
+        { S3_OPERATION_DELETE_OBJECTS, "DeleteMultipleObjects" },
+        { S3_OPERATION_CREATE_BUCKET, "PutBucket" },
     };
     (void)snprintf(ret_name, API_BYTES, "%s", s3_operation_name(operation));
-    for (char *at = ret_name; *at != '\0'; at++) {
-        *at = (char)tolower((unsigned char)*at);
-    }
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
         if (others[i].operation == operation) {
             (void)snprintf(ret_name, API_BYTES, "%s", others[i].name);
         }
+    }
+    for (char *at = ret_name; !is_v3 && *at != '\0'; at++) {
+        *at = (char)tolower((unsigned char)*at);
     }
 }
 
@@ -125,7 +125,7 @@ struct request_counter {
     unsigned first, last; /* classes of status that count: 0 is 1xx */
 };
 
-static void counter_write(struct server *server, const struct request_counter *counter, struct enc *text)
+static void counter_write(struct server *server, const struct request_counter *counter, bool is_v3, struct enc *text)
 {
     enc_format(text, "# HELP %s %s\n# TYPE %s counter\n", counter->name, counter->help, counter->name);
     for (int i = 1; i < S3_OPERATION_COUNT; i++) {
@@ -137,13 +137,13 @@ static void counter_write(struct server *server, const struct request_counter *c
             sum += stats.by_status[k];
         }
         if (sum > 0) {
-            api_name((enum s3_operation)i, api);
-            enc_format(text, "%s{api=\"%s\"} %" PRIu64 "\n", counter->name, api, sum);
+            api_name((enum s3_operation)i, is_v3, api);
+            enc_format(text, "%s{%s=\"%s\"} %" PRIu64 "\n", counter->name, is_v3 ? "type=\"s3\",name" : "api", api, sum);
         }
     }
 }
 
-static void requests_write(struct server *server, struct enc *text)
+static void requests_write(struct server *server, bool is_v3, struct enc *text)
 {
     static const struct request_counter counters[] = {
         { "minio_s3_requests_total", "Requests by operation.", 0, 4 },
@@ -153,7 +153,7 @@ static void requests_write(struct server *server, struct enc *text)
     };
     struct gateway_stats stats;
     for (size_t i = 0; i < sizeof(counters) / sizeof(counters[0]); i++) {
-        counter_write(server, &counters[i], text);
+        counter_write(server, &counters[i], is_v3, text);
     }
     gateway_stats(server->s3.gateway, &stats);
     enc_format(text,
@@ -166,13 +166,18 @@ static void requests_write(struct server *server, struct enc *text)
                stats.sent_bytes);
 }
 
+void minio_metrics_totals_write(struct server *server, bool has_v3_labels, struct enc *text)
+{
+    disks_write(server, text);
+    usage_write(server, text);
+    requests_write(server, has_v3_labels, text);
+}
+
 bool minio_metrics_of_cluster(struct server *server, struct enc *text)
 {
     single(text, "minio_cluster_health_status", "1 while requests are served.",
            server_ready(server) && gateway_readiness_obstacle(server) == NULL ? 1 : 0);
-    disks_write(server, text);
-    usage_write(server, text);
-    requests_write(server, text);
+    minio_metrics_totals_write(server, false, text);
     server_metrics_write(server, !server->options.minio.metrics_are_public, text);
     return true;
 }

@@ -19,5 +19,7 @@ minio_metrics_write minio_metrics_of_cluster;
 minio_metrics_write minio_metrics_of_disks;
 /* Bucket by bucket, which is asked of the metadata. Thread: server->admin_jobs. */
 minio_metrics_write minio_metrics_of_buckets;
+/* Capacity, usage and requests. Thread: either of those. */
+void minio_metrics_totals_write(struct server *server, bool has_v3_labels, struct enc *text);
 
 #endif
