@@ -107,6 +107,13 @@ static enum errc buckets_read(struct default_things *things, struct error *e)
 
 /* ---- users ---- */
 
+/* The built-in policies of operators have a prefix that no stored policy may have. */
+static bool policy_name_fits(struct slice name)
+{
+    const struct slice prefix = slice_str("cairn/");
+    return identity_name_valid(IDENTITY_POLICY, slice_starts(name, prefix) ? slice_skip(name, prefix.len) : name);
+}
+
 /* What stands behind the second colon may be the end of a secret: it is not repeated. */
 static enum errc user_add(struct default_things *things, char *entry, struct error *e)
 {
@@ -119,7 +126,7 @@ static enum errc user_add(struct default_things *things, char *entry, struct err
     if (!identity_name_valid(IDENTITY_USER, slice_str(entry)) || credentials_check(entry, secret, &why) != ERRC_OK) {
         return error_set(e, ERRC_INVALID, USERS ": user '%.80s': %s", entry, why.text[0] != '\0' ? why.text : "not a valid user name");
     }
-    if (policy != NULL && !identity_name_valid(IDENTITY_POLICY, slice_str(policy))) {
+    if (policy != NULL && !policy_name_fits(slice_str(policy))) {
         return error_set(e, ERRC_INVALID,
                          USERS ": user '%s': the text after the second ':' must be a policy name, as in %s:SECRET:readonly", entry, entry);
     }
