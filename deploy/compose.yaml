@@ -6,7 +6,8 @@ services:
     build:
       context: ..
       dockerfile: deploy/Dockerfile
-    command: server /data --console-address ":9001"
+    # Under the name minio, a new store gets --compat minio-exact.
+    command: minio server /data --console-address ":9001"
     environment: # from your shell or a .env file; without them, the first start generates keys and prints them
       MINIO_ROOT_USER:
       MINIO_ROOT_PASSWORD:

@@ -13,6 +13,7 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+from pathlib import Path
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.dont_write_bytecode = True
@@ -25,6 +26,8 @@ from waiting import until  # noqa: E402
 START_S = 60
 STOP_S = 60
 KEYS = ("CAIRN_ROOT_ACCESS_KEY=imagetest", "CAIRN_ROOT_SECRET_KEY=imagetestsecret")
+MINIO_KEYS = ("MINIO_ROOT_USER=imagetest", "MINIO_ROOT_PASSWORD=imagetestsecret", "MC_CONFIG_DIR=/dev/shm/mc",
+              "CAIRN_ACCESS_KEY=imagetest", "CAIRN_SECRET_KEY=imagetestsecret")
 
 
 def run(*argv, **more):
@@ -34,7 +37,7 @@ def run(*argv, **more):
 class Container:
     """One that runs in the background; its output goes into a file."""
 
-    def __init__(self, image, volume, user=(0, 0), arguments=None, env=KEYS):
+    def __init__(self, image, volume, user=(0, 0), arguments=None, env=KEYS, script=None):
         self.name = f"cairn-image-test-{os.getpid()}-{image.count}"
         image.count += 1
         with open(os.path.join(image.bundle, "config.json"), encoding="utf-8") as f:
@@ -45,6 +48,8 @@ class Container:
         process["env"] += env
         if arguments is not None:
             process["args"] = image.settings["Entrypoint"] + arguments
+        if script is not None:
+            process["args"] = ["sh", "-ec", script]
         config["root"]["readonly"] = True
         config["mounts"] = [mount for mount in config["mounts"] if mount["destination"] != "/data"]
         config["mounts"].append({"destination": "/data", "source": volume, "type": "bind", "options": ["rbind", "rw"]})
@@ -189,8 +194,80 @@ def takes_the_command_of_minio(image):
             done = container.run(*check)
             assert done.returncode == 0, f"{check}: {done.stderr}"
 
-    one_start(image, image.volume(), work, arguments=["minio", *command],
+    one_start(image, image.volume(), work, arguments=command,
               env=["MINIO_ROOT_USER=imagetest", "MINIO_ROOT_PASSWORD=imagetestsecret"])
+
+
+def runs_the_start_files_of_minio(image):
+    """Each runs twice on its volume, and must leave the bucket `uploads`."""
+    files = sorted(Path(ROOT, "tests/tools/start_files").glob("*.sh"))
+    assert files
+    for path, volume in [(path, image.volume()) for path in files] * 2:
+        container = image.start(volume, env=MINIO_KEYS, script=path.read_text())
+        try:
+            container.wait_healthy()
+            until(container.output, lambda container=container: "<Name>uploads<" in container.s3("GET", ""))
+            assert json.loads(container.run("cairn", "status", "--json").stdout)["compat"] == "minio-exact", path
+        finally:
+            container.remove()
+
+
+def moves_its_admin_port(image):
+    """The shell stays process 1, so the health check has to look for the server."""
+    container = image.start(image.volume(), env=MINIO_KEYS, script="cairn-entrypoint server --address :9001 /data & wait $!")
+    try:
+        container.wait_healthy()
+        host = "[::1]" if container.run("cat", "/proc/net/if_inet6").stdout else "127.0.0.2"
+        for url in (f"http://{host}:9001/minio/health/live", f"http://{host}:9002/readyz"):
+            assert container.run("curl", "-f", url).returncode == 0, url
+    finally:
+        container.remove()
+
+
+def runs_the_lines_of_init_containers(image):
+    url = "http://127.0.0.1:9000"
+    lines = f"""! mc mb s/one
+        ! mc alias set s {url} imagetest wrong-secret
+        mc config host add s {url} imagetest imagetestsecret --api S3v4
+        mc ready s && mc mb s/one && mc mb -p s/one
+        ! mc mb s/one s/two
+        MC_HOST_e=http://imagetest:imagetestsecret@127.0.0.1:9000 mc version enable e/two
+        cairn bucket show two | grep -i 'versioning.*enabled'
+        mc mb --with-lock s/locked && cairn bucket show locked | grep -i 'versioning.*enabled'
+        export CAIRN_REGION=eu-west-1; cairn cp /etc/group s3://one/k && cairn cp /etc/group s3://one/open/k
+        ! curl -f -T /etc/group {url}/one/new
+        mc anonymous set upload s/one && curl -f -T /etc/group {url}/one/new
+        ! curl -f {url}/one/k
+        mc anonymous set download s/one && curl -f {url}/one/k
+        ! curl -f -T /etc/group {url}/one/k
+        mc anonymous set none s/one && mc anonymous set download s/one/open && curl -f {url}/one/open/k
+        ! mc anonymous set public s/one
+        ! curl -f {url}/one/k
+        ! curl -f {url}/one
+        ! mc anonymous set download s/absent
+        ! mc mb --unknown s/three
+        ! mc mb s/three/folder
+        ! mc rm -r --force s/one
+        ! mc admin user add s ann anns-secret
+        ! mc"""
+
+    def work(container):
+        for line in lines.splitlines():
+            done = container.run("sh", "-c", line)
+            assert done.returncode == 0, done
+
+    one_start(image, image.volume(), work, arguments=["minio", "server", "/data"], env=[*MINIO_KEYS, "MINIO_REGION=eu-west-1"])
+
+
+def runs_the_page_on_tests(image):
+    page = Path(ROOT, "docs/start/ci.md").read_text()
+    setup = re.search(r"- \|\n(.*?)```", page, re.S).group(1).replace("//s3:", "//127.0.0.1:")
+    script = re.sub("# Run your tests.*", setup + "curl -f $AWS_ENDPOINT_URL/uploads", re.search(r"```sh\n(.*?)```", page, re.S).group(1))
+    container = image.start(image.volume(), env=["TMPDIR=/data", "MC_CONFIG_DIR=/dev/shm/mc"], script=script)
+    try:
+        assert container.process.wait(START_S) == 0 and "<Name>uploads<" in container.output(), container.output()
+    finally:
+        container.remove()
 
 
 def has_what_scripts_call(image):
@@ -234,7 +311,8 @@ def says_what_the_dockerfile_says(image):
 
 
 CASES = (serves_as_root, serves_as_any_user, names_the_owner_of_a_volume, is_unhealthy_where_nothing_serves, takes_the_command_of_minio,
-         says_what_the_dockerfile_says, has_what_scripts_call, takes_another_authority)
+         says_what_the_dockerfile_says, has_what_scripts_call, takes_another_authority, runs_the_start_files_of_minio,
+         moves_its_admin_port, runs_the_lines_of_init_containers, runs_the_page_on_tests)
 
 
 def containers_run():

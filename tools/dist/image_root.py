@@ -13,6 +13,8 @@ from steps import ROOT, fresh_folder, run, write
 
 TOOLS = ["bash", "busybox", "ca-certificates", "curl", "ncurses-base", "openssl"]
 SCRIPTS = {"entrypoint": "cairn-entrypoint", "healthcheck": "cairn-healthcheck", "mc": "mc"}
+# Where start files that were written for MinIO's images expect them.
+LINKS = {"minio": "cairn-entrypoint", "docker-entrypoint.sh": "cairn-entrypoint", "mc": "mc"}
 UNUSED = ["usr/share/bash-completion", "usr/share/info", "usr/share/lintian", "usr/share/locale", "usr/share/man", "usr/share/zsh"]
 
 
@@ -72,6 +74,8 @@ def _add_cairn(program: Program, work: Path, root: Path) -> None:
             shutil.move(path, documents)
     for source, name in SCRIPTS.items():
         write(root / "usr/local/bin" / name, (ROOT / "deploy/image" / source).read_text(), 0o755)
+    for name, script in LINKS.items():
+        (root / "usr/bin" / name).symlink_to(f"../local/bin/{script}")
     # Volumes may belong to the user cairn, so its ids must not change.
     write(root / "etc/passwd", "root:x:0:0:root:/root:/bin/bash\ncairn:x:100:101:Cairn:/var/lib/cairn:/bin/false\n"
                                "nobody:x:65534:65534:nobody:/nonexistent:/bin/false\n")
