@@ -4,7 +4,7 @@ name: cairn-cluster
 x-node: &node
   image: cairn:0.10.0
   pull_policy: never # node1 builds it if it is missing
-  command: server --cluster node{1...4} /data
+  command: server --compat minio-exact --cluster node{1...4} /data
   environment:
     CAIRN_ROOT_ACCESS_KEY: &access-key ${CAIRN_ROOT_ACCESS_KEY:?set it in your shell or in .env}
     CAIRN_ROOT_SECRET_KEY: &secret-key ${CAIRN_ROOT_SECRET_KEY:?set it in your shell or in .env}

@@ -120,8 +120,8 @@ livenessProbe: { {{- . }}, periodSeconds: 10, timeoutSeconds: 10, failureThresho
 
 {{/* Of the container that serves S3: its last arguments, and what follows them. */}}
 {{- define "cairn.frontArguments" -}}
-- --s3-listen=0.0.0.0:9000
-- --admin-listen=0.0.0.0:9001
+- --s3-listen=:9000
+- --admin-listen=:9001
 - --region={{ .Values.region }}
 {{- if include "cairn.tlsSecret" . }}
 - --tls-cert=/tls/tls.crt
