@@ -207,3 +207,14 @@ tests:
         expr: count by (cairn) (ALERTS{alertname="CairnAuthorityEnds",alertstate="firing"})
         exp_samples:
           - {labels: '{cairn="a"}', value: 1}
+
+  - name: an HTTPS certificate that expires in 13 days, and one that has 15
+    interval: 1m
+    input_series:
+      - {series: 'cairn_https_certificate_expiry_seconds{cairn="a",job="j",instance="g1"}', values: '1130400x120'}
+      - {series: 'cairn_https_certificate_expiry_seconds{cairn="a",job="j",instance="g2"}', values: '1303200x120'}
+    promql_expr_test:
+      - eval_time: 2h
+        expr: count by (instance) (ALERTS{alertname="CairnHttpsCertificateEnds",alertstate="firing"})
+        exp_samples:
+          - {labels: '{instance="g1"}', value: 1}
