@@ -58,6 +58,24 @@ static void refused(const char *word)
     server_options_close(&options);
 }
 
+static void upload_expiry_is_a_duration_of_go(void **state)
+{
+    static const struct {
+        const char *variable;
+        uint64_t ms;
+    } rows[] = {
+        { "MINIO_API_STALE_UPLOADS_EXPIRY=1h30m", 5400000 }, { "MINIO_API_STALE_UPLOADS_EXPIRY=1.5s20ms", 1520 },
+        { "MINIO_API_STALE_UPLOADS_EXPIRY=24", 0 },          { "MINIO_API_STALE_UPLOADS_EXPIRY=1month", 0 },
+        { "MINIO_API_STALE_UPLOADS_EXPIRY=-1h", 0 },         { "MINIO_API_STALE_UPLOADS_EXPIRY=1e99h", 0 },
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        assert_int_equal(start(rows[i].variable, "--", "/a", NULL), ERRC_OK);
+        assert_int_equal(options.minio.upload_expiry_ms, rows[i].ms);
+        server_options_close(&options);
+    }
+}
+
 static void variables_mean_our_options(void **state)
 {
     (void)state;
@@ -312,6 +330,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(variables_mean_our_options),
+        cmocka_unit_test(upload_expiry_is_a_duration_of_go),
         cmocka_unit_test(our_options_win),
         cmocka_unit_test(keys_of_minio_bring_its_defaults),
         cmocka_unit_test(so_does_an_option_of_its_console),
