@@ -157,23 +157,32 @@ static bool meta_name_valid(struct slice name)
     return name.len > 0;
 }
 
-static enum s3_error meta_add(const struct s3_request *request, struct s3_object_headers *headers,
-                              struct slice name, struct slice value, struct s3_error_info *err)
+static bool meta_is_header(const struct s3_request *request, struct slice name)
 {
+    return s3_name_starts(name, META_PREFIX) || (request->takes_minio_meta && s3_name_starts(name, S3_MINIO_META_PREFIX));
+}
+
+static enum s3_error meta_add(const struct s3_request *request, struct s3_object_headers *headers, struct slice header, struct slice value,
+                              struct s3_error_info *err)
+{
+    const bool is_minio = s3_name_starts(header, S3_MINIO_META_PREFIX);
+    const bool decodes = request->operation != S3_OPERATION_POST_OBJECT && !request->keeps_encoded_words;
+    const struct slice name = slice_skip(header, strlen(is_minio ? S3_MINIO_META_PREFIX : META_PREFIX));
     if (!meta_name_valid(name)) {
         return s3_fail_argument(err, "The name of a metadata header is not valid", "x-amz-meta", name);
     }
-    char *lower = arena_strndup(request->arena, name.data, name.len);
-    if (lower == NULL || (request->operation != S3_OPERATION_POST_OBJECT && !meta_decode(request->arena, value, &value))) {
+    char *lower = is_minio ? arena_format(request->arena, S3_MINIO_META_STORED_PREFIX "%.*s", (int)name.len, (const char *)name.data)
+                           : arena_strndup(request->arena, name.data, name.len);
+    if (lower == NULL || (decodes && !meta_decode(request->arena, value, &value))) {
         return meta_too_large(err);
     }
-    for (size_t i = 0; i < name.len; i++) {
+    for (size_t i = 0; lower[i] != '\0'; i++) {
         lower[i] = lower[i] >= 'A' && lower[i] <= 'Z' ? (char)(lower[i] + 32) : lower[i];
     }
     if (!s3_utf8_valid(value)) {
         return s3_fail_argument(err, "A metadata header is not valid UTF-8", "x-amz-meta", value);
     }
-    return meta_insert(request->arena, headers, slice_of(lower, name.len), value, err);
+    return meta_insert(request->arena, headers, slice_str(lower), value, err);
 }
 
 static size_t meta_count_most(const struct s3_request *request)
@@ -182,7 +191,7 @@ static size_t meta_count_most(const struct s3_request *request)
     struct slice name;
     struct slice value;
     for (size_t cursor = 0; s3_value_next(request, &cursor, &name, &value);) {
-        count += s3_name_starts(name, META_PREFIX);
+        count += meta_is_header(request, name);
     }
     return count;
 }
@@ -199,10 +208,10 @@ enum s3_error s3_meta_read(const struct s3_request *request, struct s3_object_he
     struct slice name;
     struct slice value;
     for (size_t cursor = 0; s3_value_next(request, &cursor, &name, &value);) {
-        if (!s3_name_starts(name, META_PREFIX)) {
+        if (!meta_is_header(request, name)) {
             continue;
         }
-        enum s3_error code = meta_add(request, headers, slice_skip(name, strlen(META_PREFIX)), value, err);
+        enum s3_error code = meta_add(request, headers, name, value, err);
         if (code != S3_ERROR_NONE) {
             return code;
         }
@@ -278,15 +287,20 @@ static bool meta_looks_encoded(struct slice value)
     return s3_name_starts(value, "=?") && memmem(value.data + 2, value.len - 2, "?=", 2) != NULL;
 }
 
+bool s3_meta_fits_header(struct slice value)
+{
+    for (size_t i = 0; i < value.len; i++) {
+        if ((value.data[i] < 0x20 && value.data[i] != '\t') || value.data[i] == 0x7f) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Base64 is for what is no text: control characters, and U+FFFD, which stands for bytes that were none (S3-SURFACE E15). */
 static bool meta_is_binary(struct slice value)
 {
-    bool is_binary = value.len > 2 && memmem(value.data, value.len, "\xef\xbf\xbd", 3) != NULL;
-    for (size_t i = 0; i < value.len; i++) {
-        uint8_t c = value.data[i];
-        is_binary = is_binary || (c < 0x20 && c != '\t') || c == 0x7f;
-    }
-    return is_binary;
+    return !s3_meta_fits_header(value) || (value.len > 2 && memmem(value.data, value.len, "\xef\xbf\xbd", 3) != NULL);
 }
 
 static bool meta_is_plain(struct slice value)

@@ -6,6 +6,13 @@
 
 #include "gateway/s3/s3_headers.h"
 
+/* x-minio-meta-NAME is stored as x-amz-meta-cairn-minio-NAME, which every release, replica and mode can carry. */
+#define S3_MINIO_META_PREFIX        "x-minio-meta-"
+#define S3_MINIO_META_STORED_PREFIX "cairn-minio-"
+
+/* Whether a header can carry the value without RFC 2047, as MinIO sends it. */
+bool s3_meta_fits_header(struct slice value);
+
 /* Fills headers->meta and meta_count. MetadataTooLarge, InvalidArgument. */
 MUST_CHECK enum s3_error s3_meta_read(const struct s3_request *request, struct s3_object_headers *headers,
                                       struct s3_error_info *err);

@@ -65,6 +65,10 @@ struct s3_request {
     bool is_nonsense;  /* METHOD_NOT_ALLOWED that is told before a signature is asked for */
     enum s3_operation operation;
     bool values_unsorted; /* to be signed as minio-go does: parameters of one name in the order in which they came */
+
+    /* set by the caller of s3_object_headers_read() */
+    bool takes_minio_meta;    /* x-minio-meta-* is user metadata too */
+    bool keeps_encoded_words; /* values of user metadata are not decoded by RFC 2047 */
 };
 
 /* What a signature covers, whatever it asks for: all but the operation. InvalidURI, InvalidArgument, RequestHeaderSectionTooLarge. */

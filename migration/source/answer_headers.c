@@ -3,6 +3,7 @@
 #include "gateway/request/object/object_record.h"
 #include "gateway/s3/s3_headers.h"
 #include "gateway/s3/s3_lock.h"
+#include "gateway/s3/s3_meta.h"
 #include "gateway/s3/s3_time.h"
 #include "migration/source/source_answer.h"
 #include "remote/http/answer_text.h"
@@ -22,7 +23,8 @@ static struct slice text_cut(struct slice *rest, char separator)
 /* A PUT may not name an archive class. MinIO sends empty lock headers after a retention was removed. */
 static bool header_is_skipped(struct s3_header header)
 {
-    return s3_name_equal(header.name, "x-amz-storage-class") || (header.value.len == 0 && !s3_name_starts(header.name, "x-amz-meta-"));
+    const bool is_metadata = s3_name_starts(header.name, "x-amz-meta-") || s3_name_starts(header.name, S3_MINIO_META_PREFIX);
+    return s3_name_equal(header.name, "x-amz-storage-class") || (header.value.len == 0 && !is_metadata);
 }
 
 static void headers_split(struct slice lines, struct enc *list)
@@ -159,7 +161,8 @@ static enum errc object_parse(const struct s3_request *answer, struct arena *are
     return record_keep(&headers, arena, object) ? ERRC_OK : error_set(e, ERRC_LIMIT, "the object's headers are too large");
 }
 
-enum errc source_answer_object(struct slice headers, struct arena *arena, struct source_object *ret, struct error *e)
+enum errc source_answer_object(struct slice headers, bool keeps_encoded_words, struct arena *arena, struct source_object *ret,
+                               struct error *e)
 {
     struct enc list = ENC_INIT;
     struct arena scratch;
@@ -169,7 +172,9 @@ enum errc source_answer_object(struct slice headers, struct arena *arena, struct
     const struct s3_request answer = { .headers = (const void *)list.data,
                                        .header_count = list.len / sizeof(struct s3_header),
                                        .arena = &scratch,
-                                       .operation = S3_OPERATION_PUT_OBJECT };
+                                       .operation = S3_OPERATION_PUT_OBJECT,
+                                       .takes_minio_meta = true,
+                                       .keeps_encoded_words = keeps_encoded_words };
     const enum errc rc = object_parse(&answer, arena, ret, e);
     arena_done(&scratch);
     enc_free(&list);

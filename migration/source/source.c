@@ -244,6 +244,11 @@ void source_close(struct source *source)
     (void)pthread_mutex_unlock(&pool->lock);
 }
 
+bool source_keeps_encoded_words(const struct source *source)
+{
+    return source->pool->process->is_minio_exact;
+}
+
 unsigned source_parallel(const struct source *source)
 {
     return source->remote->config.parallel;

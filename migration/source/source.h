@@ -43,6 +43,8 @@ MUST_CHECK enum errc source_open_fresh(struct source_pool *pool, struct slice na
                                        struct error *e);
 /* Also ends a download. Does not block. NULL is fine. */
 void source_close(struct source *source);
+/* Whether this store keeps the values of user metadata exactly as the source sends them. */
+bool source_keeps_encoded_words(const struct source *source);
 unsigned source_parallel(const struct source *source);
 /* From now on, its calls keep to the remote's `parallel`, and to its `bandwidth`, which `process_count` processes share. */
 void source_throttle(struct source *source, unsigned process_count);

@@ -23,7 +23,8 @@ enum errc source_answer_refusal(long status, struct slice headers, struct slice 
 
 /* ---- answer_headers.c ---- */
 uint16_t source_answer_part_count(struct slice etag); /* 0: it is not the ETag of a multipart object */
-MUST_CHECK enum errc source_answer_object(struct slice headers, struct arena *arena, struct source_object *ret, struct error *e);
+MUST_CHECK enum errc source_answer_object(struct slice headers, bool keeps_encoded_words, struct arena *arena, struct source_object *ret,
+                                          struct error *e);
 
 /* ---- answer_documents.c ---- */
 MUST_CHECK enum errc source_answer_page(struct slice xml, struct arena *arena, struct source_page *ret, struct error *e);

@@ -124,7 +124,7 @@ static enum errc object_ask(struct source *source, const struct source_request *
     if (rc != ERRC_OK) {
         return refusal_explain(&call, &cause, arena, ret, e);
     }
-    rc = source_answer_object(enc_slice(&call.answer_headers), arena, ret, e);
+    rc = source_answer_object(enc_slice(&call.answer_headers), source_keeps_encoded_words(source), arena, ret, e);
     return rc == ERRC_OK ? answer_check(request, ret, e) : rc;
 }
 

@@ -12,9 +12,11 @@
 #include "gateway/keys/version_etag.h"
 #include "gateway/s3/s3_etag.h"
 #include "gateway/s3/s3_headers.h"
+#include "gateway/s3/s3_meta.h"
 #include "remote/http/backoff.h"
 #include "replication/bucket/parcel_call.h"
 #include "replication/bucket/version_key.h"
+#include "service/service_context.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -78,7 +80,9 @@ static void head_write(struct run *run, struct s3_call *call)
         s3_call_header(call, arena_strndup(&call->arena, pair.name.data, pair.name.len), pair.value);
     }
     for (size_t at = 0; meta_pairs_next(body->user_metadata, &at, &pair);) {
-        (void)s3_meta_header_value(&call->arena, pair.value, &pair.value); /* 2 KB of them fit */
+        if (!run->lane->partner->shop->process->is_minio_exact || !s3_meta_fits_header(pair.value)) { /* as a GET would send it */
+            (void)s3_meta_header_value(&call->arena, pair.value, &pair.value);                        /* 2 KB of them fit */
+        }
         s3_call_header(call, arena_format(&call->arena, "x-amz-meta-%.*s", (int)pair.name.len, (const char *)pair.name.data), pair.value);
     }
     if (run->key->seal != NULL) {

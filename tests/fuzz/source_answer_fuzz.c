@@ -29,7 +29,7 @@ static void page_try(struct slice input, struct arena *arena)
 static void object_try(struct slice input, struct arena *arena)
 {
     struct source_object object;
-    if (source_answer_object(input, arena, &object, NULL) == ERRC_OK) {
+    if (source_answer_object(input, false, arena, &object, NULL) == ERRC_OK) {
         require(object.first + object.length <= object.size && object.part_count <= PARTS_MAX && object.etag.len <= ETAG_BYTES_MAX);
         require(object_record_valid(&(const struct meta_body){ .headers = object.headers, .user_metadata = object.user_metadata }));
     }

@@ -4,6 +4,7 @@
 #include "gateway/request/access/acl_request.h"
 #include "gateway/request/object/archive_state.h"
 #include "gateway/request/object/replica_request.h"
+#include "gateway/s3/s3_meta.h"
 #include "gateway/s3/s3_uri.h"
 
 /* System headers that are stored, under the names that they are sent with. */
@@ -67,6 +68,8 @@ static void record_encode(struct request *r, const struct s3_object_headers *hea
 enum s3_error object_record_read(struct request *r, struct object_record *ret_record)
 {
     struct s3_object_headers headers;
+    r->s3.takes_minio_meta = request_config(r)->answers_as_minio;
+    r->s3.keeps_encoded_words = request_config(r)->is_minio_exact;
     if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE ||
         s3_object_headers_read(&r->s3, &headers, &r->err) != S3_ERROR_NONE) {
         return r->err.code;
@@ -339,15 +342,27 @@ static void system_headers_write(struct request *r, struct slice pairs, const st
     }
 }
 
+struct slice object_metadata_header(struct request *r, struct slice name)
+{
+    const char *prefix = META_PREFIX;
+    if (request_config(r)->answers_as_minio && slice_starts(name, slice_str(S3_MINIO_META_STORED_PREFIX)) &&
+        name.len > strlen(S3_MINIO_META_STORED_PREFIX)) {
+        prefix = S3_MINIO_META_PREFIX;
+        name = slice_skip(name, strlen(S3_MINIO_META_STORED_PREFIX));
+    }
+    const char *header = arena_format(&r->scratch, "%s%.*s", prefix, (int)name.len, (const char *)name.data);
+    return header != NULL ? slice_str(header) : SLICE_EMPTY;
+}
+
 static void user_headers_write(struct request *r, struct slice pairs)
 {
     struct meta_pair pair;
     uint64_t missing = 0;
     for (size_t at = 0; meta_pairs_next(pairs, &at, &pair);) {
-        struct slice text;
-        char *name = arena_format(&r->scratch, META_PREFIX "%.*s", (int)pair.name.len, (const char *)pair.name.data);
-        if (name == NULL || !s3_meta_header_value(&r->scratch, pair.value, &text) ||
-            !request_header_named(r, slice_str(name), text)) {
+        struct slice text = pair.value;
+        const bool is_verbatim = request_config(r)->is_minio_exact && s3_meta_fits_header(text);
+        if ((!is_verbatim && !s3_meta_header_value(&r->scratch, pair.value, &text)) ||
+            !request_header_named(r, object_metadata_header(r, pair.name), text)) {
             missing++;
         }
     }

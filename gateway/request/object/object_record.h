@@ -60,5 +60,7 @@ MUST_CHECK enum s3_error object_version_parse(struct request *r, struct slice te
 void object_version_header(struct request *r, const struct meta_result *result);
 /* The same of PutObject and CompleteMultipartUpload, which do not name a null version (S3-SURFACE A4). */
 void object_version_header_new(struct request *r, const struct meta_result *result);
+/* The header that carries the user metadata with this stored name. Empty if the scratch arena is full. */
+struct slice object_metadata_header(struct request *r, struct slice name);
 
 #endif
