@@ -12,6 +12,7 @@
 #include "gateway/request/access/request_authenticate.h"
 #include "gateway/request/operations.h"
 #include "gateway/s3/documents/s3_xml_write.h"
+#include "gateway/s3/minio_extensions.h"
 #include "gateway/s3/s3_form_headers.h"
 #include "gateway/s3/s3_known_names.h"
 #include "gateway/s3/s3_uri.h"
@@ -109,6 +110,7 @@ static void post_authenticated(struct request *r)
 {
     unsigned ignored; /* of reads */
     if (s3_form_headers(r->body.form, &r->s3, &r->err) != S3_ERROR_NONE ||
+        (request_config(r)->answers_as_minio && minio_extensions_check(&r->s3, &r->err) != S3_ERROR_NONE) ||
         s3_known_names_check(&r->s3, request_config(r)->ignored_headers, &ignored, &r->err) != S3_ERROR_NONE) {
         request_fail(r);
     } else {

@@ -18,6 +18,7 @@
 #include "gateway/request/request_end.h"
 #include "gateway/request/request_revision.h"
 #include "gateway/request/request_span.h"
+#include "gateway/s3/minio_extensions.h"
 #include "gateway/s3/s3_http_headers.h"
 #include "gateway/s3/s3_known_names.h"
 #include "gateway/s3/s3_router.h"
@@ -175,6 +176,7 @@ struct request *dispatch_begin(struct gateway *gateway, struct http_request *htt
     r->http = http;
     r->arena = &http->arena;
     r->executor = http->executor;
+    r->started_ns = http->started_ns;
     r->wall_ms = env_wall_ms(gateway->config.env);
     r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;
     arena_init(&r->scratch, REQUEST_SCRATCH_BYTES);
@@ -251,6 +253,7 @@ static void handler_run(struct request *r)
         (void)atomic_fetch_add(&r->gateway->ignored_headers, ignored); /* the old value is not needed */
     }
     if (!known || s3_http_headers_check(&r->s3, body_bytes, &r->err) != S3_ERROR_NONE ||
+        (request_config(r)->answers_as_minio && minio_extensions_check(&r->s3, &r->err) != S3_ERROR_NONE) ||
         request_revision_check(r, r->s3.key.len == 0 && changes_document(handler_find(&r->s3))) != S3_ERROR_NONE) {
         request_fail(r);
     } else if (!gateway_knows_transforms(r->gateway, r->http) && reads_stored_bytes(r->s3.operation)) {

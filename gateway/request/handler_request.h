@@ -71,6 +71,8 @@ struct request {
     struct arena *arena;
     struct arena scratch;
     struct executor *executor;
+    struct request *parent; /* NULL unless this is a subrequest (subrequest.h), which must not read from `http` or write to it */
+    uint64_t started_ns;
 
     struct gate gate;
     request_step *admitted_next;
@@ -144,7 +146,7 @@ struct request {
     struct record_subject *subjects; /* besides its own */
     struct record_subject *kept;   /* its own, where that is not the last that it worked on */
     size_t kept_header_count;
-    unsigned record_number; /* 0, except during an inner_get */
+    unsigned record_number; /* 0, except during an inner_get and in a subrequest */
     uint64_t sent_bytes;
     uint64_t read_ns, head_ns;     /* the end of its body, the head of a streamed answer; 0: none */
     bool has_written_size;

@@ -1,6 +1,7 @@
 #include "gateway/s3/s3_form_headers.h"
 
 #include "gateway/s3/s3_name.h"
+#include "gateway/s3/s3_tag_header.h"
 #include "gateway/s3/s3_tags.h"
 #include "gateway/s3/s3_uri.h"
 
@@ -32,7 +33,8 @@ static bool field_is_header(struct slice name)
     static const char *const others[] = { "x-amz-algorithm", "x-amz-credential", "x-amz-date", "x-amz-signature",
                                           "x-amz-security-token", "x-amz-content-sha256", "x-amz-decoded-content-length",
                                           "x-amz-trailer", "x-amz-copy-source", "x-amz-expected-bucket-owner", NULL };
-    return name_is_one_of(name, names) || (s3_name_starts(name, "x-amz-") && !name_is_one_of(name, others));
+    return name_is_one_of(name, names) || s3_name_starts(name, "x-minio-") ||
+           (s3_name_starts(name, "x-amz-") && !name_is_one_of(name, others));
 }
 
 /* <Tagging> to what x-amz-tagging holds. Another document has no tags (S3-SURFACE E30). */
@@ -59,12 +61,7 @@ static enum s3_error tagging_convert(struct arena *arena, struct slice document,
         return code;
     }
     struct enc text = ENC_INIT;
-    for (size_t i = 0; i < count; i++) {
-        enc_raw(&text, "&", i > 0 ? 1 : 0);
-        s3_uri_encode(&text, tags[i].key, false);
-        enc_raw(&text, "=", 1);
-        s3_uri_encode(&text, tags[i].value, false);
-    }
+    s3_tag_header_write(&text, tags, count);
     *ret_value = arena_copy(arena, enc_slice(&text));
     bool is_full = text.len > 0 && ret_value->data == NULL;
     enc_free(&text);

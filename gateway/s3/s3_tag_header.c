@@ -58,3 +58,13 @@ enum s3_error s3_tag_header_read(const struct s3_request *request, struct s3_tag
     *ret_count = count;
     return s3_tags_check(tags, count, S3_OBJECT_TAGS_MAX, S3_ERROR_BAD_REQUEST, err);
 }
+
+void s3_tag_header_write(struct enc *out, const struct s3_tag *tags, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        enc_raw(out, "&", i > 0 ? 1 : 0);
+        s3_uri_encode(out, tags[i].key, false);
+        enc_raw(out, "=", 1);
+        s3_uri_encode(out, tags[i].value, false);
+    }
+}

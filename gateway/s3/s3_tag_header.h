@@ -6,6 +6,7 @@
 #ifndef GATEWAY_S3_TAG_HEADER_H
 #define GATEWAY_S3_TAG_HEADER_H
 
+#include "common/base/codec.h"
 #include "gateway/s3/s3_request.h"
 #include "gateway/s3/s3_tags.h"
 
@@ -13,5 +14,6 @@
  * InvalidTag, BadRequest for too many. */
 MUST_CHECK enum s3_error s3_tag_header_read(const struct s3_request *request, struct s3_tag **ret, size_t *ret_count,
                                             struct s3_error_info *err);
+void s3_tag_header_write(struct enc *out, const struct s3_tag *tags, size_t count);
 
 #endif

@@ -90,7 +90,7 @@ enum s3_error object_lock_integrity(struct request *r, const struct meta_attribu
 {
     bool locked = attributes->lock_mode != META_LOCK_NONE || attributes->hold != META_HOLD_UNSET ||
                   (r->bucket.lock.mode != META_LOCK_NONE && !request_config(r)->answers_as_minio);
-    if (!locked || s3_has_integrity(&r->s3)) {
+    if (!locked || s3_has_integrity(r->parent != NULL ? &r->parent->s3 : &r->s3)) {
         return S3_ERROR_NONE;
     }
     return s3_fail(&r->err, S3_ERROR_INVALID_REQUEST,
@@ -120,12 +120,27 @@ static void retention_headers(struct request *r, const struct meta_attributes *a
     }
 }
 
+/* This is how `mc cp -a` learns the tags that it copies. */
+static void minio_tags_header(struct request *r, const struct s3_tag *tags, size_t count)
+{
+    struct slice directive;
+    if (!request_config(r)->answers_as_minio || !s3_value_get(&r->s3, "x-amz-tagging-directive", &directive) ||
+        !slice_equal_str(directive, "ACCESS")) {
+        return;
+    }
+    struct enc text = ENC_INIT;
+    s3_tag_header_write(&text, tags, count);
+    (void)request_header(r, "x-amz-tagging", enc_slice(&text)); /* encoded, so it is valid */
+    enc_free(&text);
+}
+
 void object_attributes_headers(struct request *r, const struct meta_attributes *attributes)
 {
     struct s3_tag tags[S3_OBJECT_TAGS_MAX];
     size_t count = object_tags_decode(attributes->tags, tags);
     if (count > 0 && access_may_see(r, ACCESS_SEE_TAG_COUNT)) {
         request_header_u64(r, "x-amz-tagging-count", count);
+        minio_tags_header(r, tags, count);
     }
     if (attributes->lock_mode != META_LOCK_NONE && access_may_see(r, ACCESS_SEE_RETENTION)) {
         retention_headers(r, attributes);
