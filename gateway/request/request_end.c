@@ -10,6 +10,7 @@
 #include "gateway/request/read_events.h"
 #include "gateway/request/request_migration.h"
 #include "gateway/request/request_span.h"
+#include "gateway/request/subrequest.h"
 #include "gateway/request/website.h"
 #include "gateway/s3/s3_router.h"
 
@@ -123,7 +124,7 @@ static void request_log(struct request *r, uint64_t sent_bytes)
         .error_code = has_code ? slice_str(s3_error_told_code(&r->err)) : SLICE_EMPTY,
         .received_bytes = r->body.seen_bytes,
         .sent_bytes = sent_bytes,
-        .duration_us = (now_ns - r->http->started_ns) / 1000,
+        .duration_us = (now_ns - r->started_ns) / 1000,
         .principal = r->auth.access_key,
         .peer = r->http->peer,
         .loop_index = r->http->loop_index,
@@ -207,6 +208,11 @@ static void reply_whole(struct request *r, unsigned status, struct http_part par
     common_headers(r);
     r->replied = true;
     r->status = r->gone ? 0 : status;
+    if (r->parent != NULL) {
+        subrequest_end(r);
+        request_dispose(r, 0);
+        return;
+    }
     struct http_request *http = r->http;
     struct arena scratch = r->scratch;
     struct http_response response = {
@@ -262,6 +268,7 @@ void request_reply_start(struct request *r, unsigned status, uint64_t content_le
 {
     ASSERT(!r->replied);
     ASSERT(r->gate.is_authorized);
+    ASSERT(r->parent == NULL);
     common_headers(r);
     r->replied = true;
     status = r->status_as != 0 ? r->status_as : status;
@@ -343,7 +350,7 @@ void request_fail(struct request *r)
         website_refused(r);
         return;
     }
-    if (r->http->is_head || !status_has_body(status)) {
+    if (r->http->is_head || r->parent != NULL || !status_has_body(status)) {
         request_reply_empty(r, status);
         return;
     }

@@ -163,6 +163,9 @@ static enum metered_kind kind_of(const struct request *r)
 
 static void totals_add(struct request *r, uint64_t sent_bytes)
 {
+    if (r->parent != NULL) { /* the parent counts what crosses the network */
+        return;
+    }
     (void)atomic_fetch_add_explicit(&r->gateway->received_bytes, r->body.seen_bytes - r->meter.received_bytes, memory_order_relaxed);
     (void)atomic_fetch_add_explicit(&r->gateway->sent_bytes, sent_bytes - r->meter.sent_bytes, memory_order_relaxed);
     r->meter.received_bytes = r->body.seen_bytes;

@@ -91,7 +91,8 @@ void request_migration_read(struct request *r, struct meta_op *op, const struct 
 
 static bool needs_tags(const struct request *r)
 {
-    return r->s3.operation == S3_OPERATION_GET_OBJECT_TAGGING ||
+    const bool is_for_listing = r->parent != NULL && r->s3.operation == S3_OPERATION_HEAD_OBJECT;
+    return r->s3.operation == S3_OPERATION_GET_OBJECT_TAGGING || is_for_listing ||
            access_wants(r->auth.principal, r->checking->documents, POLICY_WANTS_EXISTING_TAGS);
 }
 

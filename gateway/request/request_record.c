@@ -82,7 +82,7 @@ void request_record_tell(struct request *r, uint64_t sent_bytes)
         return;
     }
     uint64_t now_ns = env_now_ns(config->env);
-    uint64_t read_ns = r->read_ns != 0 ? r->read_ns : r->http->started_ns, head_ns = r->head_ns > read_ns ? r->head_ns : now_ns;
+    uint64_t read_ns = r->read_ns != 0 ? r->read_ns : r->started_ns, head_ns = r->head_ns > read_ns ? r->head_ns : now_ns;
     struct record_subject own = r->kept != NULL ? *r->kept : own_subject(r);
     struct s3_request s3 = r->s3;
     s3.header_count = r->kept != NULL ? r->kept_header_count : s3.header_count;
@@ -99,7 +99,7 @@ void request_record_tell(struct request *r, uint64_t sent_bytes)
         .wall_ms = r->wall_ms,
         .received_bytes = r->body.seen_bytes,
         .sent_bytes = sent_bytes,
-        .total_ms = (now_ns - r->http->started_ns) / NS_PER_MS,
+        .total_ms = (now_ns - r->started_ns) / NS_PER_MS,
         .turnaround_ms = (head_ns - read_ns) / NS_PER_MS,
     };
     own.next = r->subjects;

@@ -65,6 +65,11 @@ bool request_rate_admits(struct gate *gate)
     return false;
 }
 
+bool request_rate_admits_another(struct request *r)
+{
+    return !rate_meters_any(r->gateway->rates) || !rate_meters_begin(r->gateway->rates, caller_of(r), RATE_REQUESTS, 1, now_ns(r)).refused;
+}
+
 static enum s3_error refusal_set(struct request *r, enum rate_kind kind, const struct rate_verdict *verdict)
 {
     const char *message = refusal_text(&r->scratch, kind, verdict);
@@ -77,7 +82,7 @@ static enum s3_error refusal_set(struct request *r, enum rate_kind kind, const s
 static bool transfer_begin(struct request *r, enum rate_kind kind, uint64_t bytes)
 {
     r->rate.kind = kind;
-    if (bytes == 0 || !rate_meters_any(r->gateway->rates)) {
+    if (bytes == 0 || r->parent != NULL /* it has paid */ || !rate_meters_any(r->gateway->rates)) {
         return true;
     }
     const struct rate_verdict verdict = rate_meters_begin(r->gateway->rates, caller_of(r), kind, bytes, now_ns(r));

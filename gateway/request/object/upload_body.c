@@ -15,6 +15,7 @@
 #include "common/base/hex.h"
 #include "gateway/request/gateway_state.h"
 #include "gateway/request/handler_request.h"
+#include "gateway/request/subrequest.h"
 
 #define SHA_LANES_BYTES_MIN (256u << 10) /* A shorter body has too few chunks, and rarely overlaps with another. */
 
@@ -44,6 +45,11 @@ static enum s3_error length_read(struct request *r, bool document)
     bool has_decoded = false;
     uint64_t decoded = 0;
     body->has_body = sent != 0;
+    if (r->parent != NULL) {
+        body->length = subrequest_body_bytes(r);
+        body->length_known = true;
+        return S3_ERROR_NONE;
+    }
     if (auth_payload_is_chunked(r->auth.payload)) {
         body->length = r->auth.decoded_bytes;
         body->length_known = true;
@@ -454,6 +460,15 @@ static bool payload_push(struct request *r)
 
 static void on_piece(void *data, struct http_request *http, const struct http_piece *piece);
 
+static void piece_ask(struct request *r)
+{
+    if (r->parent != NULL) {
+        subrequest_body_read(r, on_piece);
+    } else {
+        http_body_read(r->http, on_piece, r);
+    }
+}
+
 /* Everything is here, and in the writer's hands. */
 static void body_end(struct request *r)
 {
@@ -472,11 +487,11 @@ static void on_paid(void *data)
     body_pump(data);
 }
 
-/* False: nothing yet; the pump is run again. Documents have a deadline, and no rate. */
+/* False: nothing yet; the pump is run again. Documents have a deadline, and no rate. A subrequest's parent has paid. */
 static bool input_take(struct request *r)
 {
     struct upload_body *body = &r->body;
-    size_t bytes = body->is_document ? body->unpaid.len : request_rate_allow(r, body->unpaid.len, on_paid, r);
+    size_t bytes = body->is_document || r->parent != NULL ? body->unpaid.len : request_rate_allow(r, body->unpaid.len, on_paid, r);
     body->input = slice_of(body->unpaid.data, bytes);
     body->unpaid = slice_skip(body->unpaid, bytes);
     return bytes > 0;
@@ -512,7 +527,7 @@ static void body_pump(struct request *r)
         return;
     }
     if (!body->at_end) {
-        http_body_read(r->http, on_piece, r);
+        piece_ask(r);
         return;
     }
     body_end(r);
@@ -581,7 +596,9 @@ void upload_body_run(struct request *r, struct object_writer *writer, void (*nex
     body->writer = writer;
     body->next = next;
     body->budget = body->is_document ? &r->gateway->documents[r->auth.principal->kind == PRINCIPAL_ANONYMOUS] : NULL;
-    http_body_deadline(r->http, body->is_document ? document_ms(body) : 0);
+    if (r->parent == NULL) {
+        http_body_deadline(r->http, body->is_document ? document_ms(body) : 0);
+    }
     body->is_chunked = auth_payload_is_chunked(r->auth.payload);
     body->hashes_sha = hash_is_claimed(r);
     hash_stream_init(&body->md5_stream, HASH_MD5);
@@ -607,7 +624,7 @@ void upload_body_run(struct request *r, struct object_writer *writer, void (*nex
         body->input = SLICE_EMPTY;
         body_pump(r);
     } else {
-        http_body_read(r->http, on_piece, r);
+        piece_ask(r);
     }
 }
 
