@@ -3,6 +3,7 @@
  *
  *   ASKED -> answered
  */
+#include "gateway/handlers/listing_metadata.h"
 #include "gateway/handlers/listing_rows.h"
 #include "gateway/request/operations.h"
 
@@ -10,6 +11,7 @@
 
 struct list_state {
     struct s3_list_params params;
+    struct listing_metadata *metadata;
     bool is_v2;
 };
 
@@ -59,18 +61,22 @@ static void list_answer(struct request *r, const struct list_state *state, const
         result.next_marker = last->key;
         result.next_token = s3_token_encode(&r->scratch, request_config(r)->token_key, token_scope(r), &position);
     }
+    result.entry_count = listing_metadata_apply(state->metadata, entries, count);
     listing_reply(r, &result, state->is_v2 ? s3_result_list_v2 : s3_result_list);
 }
 
 static void list_answered(struct request *r)
 {
-    const struct list_state *state = r->state;
+    struct list_state *state = r->state;
     const struct request_call *call = r->calls;
     if (request_call_failed(r, call)) {
         return;
     }
     if (call->op.list.outcome != META_OK) {
         request_fail_outcome(r, (enum meta_outcome)call->op.list.outcome);
+        return;
+    }
+    if (listing_metadata_await(r, &state->metadata, list_answered)) {
         return;
     }
     if ((!state->is_v2 || state->params.fetch_owner) && listing_owners_await(r, &call->op.list, list_answered)) {

@@ -7,6 +7,7 @@
  * by then: so what a truncated page hands out as NextVersionIdMarker names the place of every version, the null one's too. In a
  * bucket that never had versioning a key has nothing but its null version, and the marker is `null`, as on AWS.
  */
+#include "gateway/handlers/listing_metadata.h"
 #include "gateway/handlers/listing_rows.h"
 #include "gateway/request/operations.h"
 #include "gateway/request/request_migration.h"
@@ -15,6 +16,7 @@
 
 struct versions_state {
     struct s3_list_params params;
+    struct listing_metadata *metadata;
     struct listing_start start;
     uint64_t marker_seq;   /* 0: after all versions of the marker */
     uint64_t marker_nonce;
@@ -55,17 +57,22 @@ static void versions_answer(struct request *r, const struct meta_list_reply *rep
         result.next_marker = entries[count - 1].key;
         result.next_id_marker = place_marker(r, &reply->entries[count - 1], reply->bucket.versioning != META_VERSIONING_UNSET);
     }
+    result.entry_count = listing_metadata_apply(state->metadata, entries, count);
     listing_reply(r, &result, s3_result_versions);
 }
 
 static void versions_answered(struct request *r)
 {
+    struct versions_state *state = r->state;
     const struct request_call *call = r->calls;
     if (request_call_failed(r, call)) {
         return;
     }
     if (call->op.list.outcome != META_OK) {
         request_fail_outcome(r, (enum meta_outcome)call->op.list.outcome);
+        return;
+    }
+    if (listing_metadata_await(r, &state->metadata, versions_answered)) {
         return;
     }
     if (!listing_owners_await(r, &call->op.list, versions_answered)) {

@@ -118,6 +118,7 @@ static void result_contents(struct enc *out, const struct s3_list_result *result
         }
         s3_xml_element(out, "StorageClass", entry->storage_class);
         result_restore_status(out, entry);
+        enc_raw(out, entry->metadata_xml.data, entry->metadata_xml.len);
         s3_xml_close(out, "Contents");
     }
 }
@@ -187,6 +188,7 @@ static void result_version(struct enc *out, const struct s3_list_entry *entry, b
         s3_xml_element_u64(out, "Size", entry->bytes);
         s3_xml_element(out, "StorageClass", entry->storage_class);
         result_restore_status(out, entry);
+        enc_raw(out, entry->metadata_xml.data, entry->metadata_xml.len);
     }
     result_account(out, "Owner", &entry->owner);
     s3_xml_close(out, element);

@@ -53,6 +53,7 @@ struct s3_list_entry {
     struct s3_owner owner;
     bool has_restore_status, is_restoring;
     uint64_t restored_until_ms; /* 0: left out */
+    struct slice metadata_xml;  /* the elements that metadata=true adds */
     /* versions */
     struct slice version_id;
     bool is_latest;
