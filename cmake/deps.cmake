@@ -24,6 +24,7 @@ set_property(TARGET PkgConfig::HIREDIS PROPERTY INTERFACE_COMPILE_OPTIONS "") # 
 set_property(TARGET PkgConfig::HIREDIS PROPERTY INTERFACE_INCLUDE_DIRECTORIES ${HIREDIS_PREFIX}/include)
 pkg_check_modules(MINIZIP REQUIRED IMPORTED_TARGET minizip)
 set_property(TARGET PkgConfig::MINIZIP PROPERTY INTERFACE_INCLUDE_DIRECTORIES ${MINIZIP_PREFIX}/include) # it has a crypt.h of its own
+pkg_check_modules(ARCHIVE REQUIRED IMPORTED_TARGET libarchive>=3.6)
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 # Before 0.17.1 libraft commits entries of an old term by counting replicas (Raft paper, figure 8).
 pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22)
@@ -56,7 +57,7 @@ set(CAIRN_LINKED_IN "raft ${RAFT_VERSION}")
 list(APPEND CAIRN_SHARED "argon2 ${ARGON2_VERSION}" "curl ${CURL_VERSION}" "hiredis ${HIREDIS_VERSION}" "icu ${ICU_VERSION}"
      "jansson ${JANSSON_VERSION}" "libisal ${ISAL_VERSION}" "libuv1 ${UV_VERSION}" "libxml2 ${LIBXML2_VERSION_STRING}"
      "libyaml ${YAML_VERSION}" "minizip ${MINIZIP_VERSION}" "ncurses ${NCURSES_VERSION}" "openssl ${OPENSSL_VERSION}"
-     "rocksdb ${ROCKSDB_VERSION}" "xxhash ${XXHASH_VERSION}")
+     "rocksdb ${ROCKSDB_VERSION}" "xxhash ${XXHASH_VERSION}" "libarchive ${ARCHIVE_VERSION}")
 if(TARGET PkgConfig::H2O)
     list(APPEND CAIRN_SHARED "h2o 2.2")
 else()

@@ -8,6 +8,7 @@
  * Conditions and quotas are looked at before the body is asked for, to spare a hopeless upload, and decided at commit.
  */
 #include "gateway/handlers/object_post.h"
+#include "gateway/handlers/snowball_put.h"
 #include "gateway/request/access/quota_check.h"
 #include "gateway/request/object/expiration_header.h"
 #include "gateway/request/object/object_attributes.h"
@@ -19,6 +20,7 @@
 #include "gateway/request/request_migration.h"
 
 #include "common/base/assert.h"
+#include "gateway/s3/minio_extensions.h"
 #include "gateway/s3/s3_multipart.h"
 
 struct put_state {
@@ -159,6 +161,10 @@ static void put_cleanup(struct request *r)
 
 void object_put(struct request *r)
 {
+    if (request_config(r)->answers_as_minio && minio_extensions_is_snowball(&r->s3)) {
+        snowball_put(r);
+        return;
+    }
     struct put_state *state = request_zalloc(r, sizeof(*state));
     r->state = state;
     r->cleanup = put_cleanup;

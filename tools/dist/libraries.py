@@ -26,6 +26,7 @@ class StaticPackage:
 
 
 STATIC_PACKAGES = [
+    StaticPackage("libarchive-dev", "archive", "BSD-2-Clause AND BSD-3-Clause"),
     StaticPackage("libargon2-dev", "argon2", "CC0-1.0 OR Apache-2.0"),
     StaticPackage("libbz2-dev", "bz2", "bzip2-1.0.6", copyright_package="libbz2-1.0"),
     StaticPackage("libhiredis-dev", "hiredis", "BSD-3-Clause"),
