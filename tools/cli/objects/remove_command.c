@@ -10,6 +10,11 @@ struct search {
     bool is_found;
 };
 
+static const char *wildcard_hint(const char *key)
+{
+    return strchr(key, '*') != NULL ? " (a '*' in a key is not a wildcard)" : "";
+}
+
 static enum errc entry_match(void *data, const struct listed_entry *entry, struct error *e)
 {
     struct search *search = data;
@@ -34,7 +39,8 @@ static enum errc one_remove(const struct command_call *call, struct s3_session *
         return error_set(e, ERRC_NOT_FOUND, "%.150s has no such version: see 'cairn ls --versions'", call->arguments[0]);
     }
     if (rc == ERRC_OK && !search.is_found) {
-        return error_set(e, ERRC_NOT_FOUND, "there is no object %.150s; to remove a folder, add -r", call->arguments[0]);
+        return error_set(e, ERRC_NOT_FOUND, "there is no object %.150s; to remove a folder, add -r%s", call->arguments[0],
+                         wildcard_hint(removal->url->key));
     }
     return removal_run_one(removal, session, removal->url->key, search.version_id != NULL ? search.version_id : "", e);
 }
@@ -49,7 +55,8 @@ static enum errc many_remove(const struct command_call *call, struct s3_session 
         return e->code;
     }
     if (removal->listed_count == 0 && url->key[0] != '\0') {
-        return error_set(e, ERRC_NOT_FOUND, "there are no objects %s s3://%s/%s", relation, url->bucket, url->key);
+        return error_set(e, ERRC_NOT_FOUND, "there are no objects %s s3://%s/%s%s", relation, url->bucket, url->key,
+                         wildcard_hint(url->key));
     }
     char *amount = removal_describe(removal);
     char *what = mem_format("%s %s s3://%s/%s%s", amount, relation, url->bucket, url->key, removal->has_versions ? ", permanently" : "");
