@@ -11,8 +11,27 @@
 
 #define TIME_HEADER "x-amz-if-match-initiated-time"
 
+/* Clients abort in their clean-up code, also after a success. */
+static void completion_asked(struct request *r)
+{
+    if (request_call_failed(r, r->calls)) {
+        return;
+    }
+    if (r->calls->op.uploads.outcome == META_OK && r->calls->op.uploads.count == 0) {
+        request_reply_empty(r, 204);
+    } else {
+        request_fail_outcome(r, META_NO_UPLOAD);
+    }
+}
+
 static void abort_decided(struct request *r)
 {
+    if (r->calls->op.status == ERRC_OK && r->calls->op.result.outcome == META_NO_UPLOAD) {
+        struct meta_query query = { .type = META_QRY_UPLOAD, .bucket_id = r->bucket.id, .key = r->s3.key, .want_body = true };
+        upload_target_read(r, query.upload_id);
+        (void)request_query(r, &query, completion_asked);
+        return;
+    }
     if (request_change_taken(r)) {
         request_reply_empty(r, 204);
     }

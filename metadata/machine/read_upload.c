@@ -175,6 +175,22 @@ static enum errc upload_get(struct reader *r, uint64_t bucket, struct meta_uploa
     return rc == ERRC_OK ? ERRC_OK : record_error(r->e, rc, "an upload");
 }
 
+static enum errc completion_find(struct reader *r, uint64_t bucket)
+{
+    struct key key;
+    struct completed_record completed;
+    key_of_upload(&key, TABLE_COMPLETED, bucket, r->query->upload_id);
+    enum errc rc = read_get(r, &key, &r->row);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    rc = record_completed_decode(enc_slice(&r->row), &completed);
+    if (rc != ERRC_OK) {
+        return record_error(r->e, rc, "a completed upload");
+    }
+    return slice_equal(completed.key, r->query->key) ? ERRC_OK : ERRC_NOT_FOUND;
+}
+
 enum errc read_upload_query(struct reader *r)
 {
     struct meta_upload upload;
@@ -184,8 +200,11 @@ enum errc read_upload_query(struct reader *r)
         reply.outcome = META_NO_BUCKET;
     } else if (rc == ERRC_OK) {
         rc = upload_get(r, reply.bucket.id, &upload);
-        reply.outcome = rc == ERRC_NOT_FOUND ? META_NO_UPLOAD : META_OK;
         reply.count = rc == ERRC_OK ? 1 : 0;
+        if (rc == ERRC_NOT_FOUND && r->query->want_body) {
+            rc = completion_find(r, reply.bucket.id);
+        }
+        reply.outcome = rc == ERRC_NOT_FOUND ? META_NO_UPLOAD : META_OK;
     }
     if (rc == ERRC_OK || rc == ERRC_NOT_FOUND) {
         meta_uploads_reply_encode(r->reply, &reply);

@@ -311,14 +311,15 @@ def complete_twice_differently(world):
     answered(upload.complete([(1, hashlib.md5(b"y").hexdigest())]), 404, "NoSuchUpload")
 
 
-@case("CompleteMultipartUpload", "afterwards the upload takes no part, lists none and cannot be aborted: 404 NoSuchUpload", COMPLETE)
+@case("CompleteMultipartUpload", "afterwards the upload takes no part and lists none (404), and an abort removes nothing", COMPLETE)
 def after_complete(world):
     upload = Upload(world)
     upload.part(1, b"x")
     answered(upload.complete(), 200)
     answered(upload.raw("PUT", f"partNumber=1&uploadId={upload.id}", b"x"), 404, "NoSuchUpload")
     answered(upload.raw("GET"), 404, "NoSuchUpload")
-    answered(upload.raw("DELETE"), 404, "NoSuchUpload")
+    answered(upload.raw("DELETE"), 204)
+    answered(upload.complete(), 200)  # which it is only while the object exists
 
 
 @case("CompleteMultipartUpload", "of an upload that is not there is 404 NoSuchUpload", COMPLETE)
