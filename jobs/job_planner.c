@@ -8,6 +8,7 @@
 #include "jobs/lifecycle/lifecycle_plan.h"
 #include "jobs/lifecycle/restore_expiry.h"
 #include "jobs/lifecycle/rule_clock.h"
+#include "jobs/lifecycle/upload_expiry.h"
 #include "jobs/schedule_plan.h"
 
 #define REST_MS 60000  /* where a test has made days short: some times a day */
@@ -17,7 +18,8 @@
 #define LIVING_ROWS 1000
 #define WALK_ROWS 500
 
-static const struct job_plan *const plans[] = { &lifecycle_plan, &schedule_plan, &usage_plan, &job_prune_plan, &restore_expiry_plan };
+static const struct job_plan *const plans[] = { &lifecycle_plan, &schedule_plan,       &usage_plan,
+                                                &job_prune_plan, &restore_expiry_plan, &upload_expiry_plan };
 #define PLAN_COUNT (sizeof(plans) / sizeof(plans[0]))
 
 struct job_planner {

@@ -63,7 +63,8 @@ static bool bucket_take(struct job_act *act, enum job_side side)
         return false;
     }
     const bool has_abac = (reply->bucket.documents & META_DOC_BIT(META_DOC_ABAC)) != 0;
-    const struct bucket_documents documents = { .policy = job_document_found(reply, META_DOC_POLICY),
+    const struct bucket_documents documents = { .kinds = reply->bucket.documents,
+                                                .policy = job_document_found(reply, META_DOC_POLICY),
                                                 .ownership = job_document_found(reply, META_DOC_OWNERSHIP),
                                                 .public_access = job_document_found(reply, META_DOC_PUBLIC_ACCESS),
                                                 .snapshot = job_document_found(reply, META_DOC_SNAPSHOT),

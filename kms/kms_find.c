@@ -153,7 +153,7 @@ static void absence_tell(const struct kms_search *search, struct kms_fault *faul
 
 void kms_find_conceal(const struct kms_search *search, const struct kms_record *key, const struct principal *asker, struct kms_fault *fault)
 {
-    const struct key_guard guard = { slice_str(kms_text(key->json, "account")), key->policy, kms_key_is_default(key->json) };
+    const struct key_guard guard = { slice_str(kms_text(key->json, "account")), key->policy, kms_key_is_default(key->json), false };
     char room[CANONICAL_ID_BYTES + 1];
     if (slice_equal(canonical_of(guard.account, room), search->owner)) {
         return; /* its account lets the asker write to the bucket, so the refusal should name the missing right */

@@ -135,7 +135,12 @@ static bool decide(struct facts *facts, const char *action, const char *resource
 bool kms_may_use(struct kms *kms, const struct kms_asker *asker, const char *action, const json_t *key, const struct policy *policy,
                  struct kms_fault *fault)
 {
-    const struct key_guard guard = { slice_str(kms_text(key, "account")), policy, kms_key_is_default(key) };
+    struct key_guard guard = { .account = slice_str(kms_text(key, "account")), .policy = policy, .is_default = kms_key_is_default(key) };
+    if (asker->who.lender.len > 0) {
+        char owner[CANONICAL_ID_BYTES + 1];
+        account_canonical_id(guard.account, owner);
+        guard.is_lent = slice_equal_str(asker->who.lender, owner);
+    }
     return decide(&(struct facts){ .kms = kms, .asker = asker, .key = key }, action, kms_text(key, "arn"), &guard, fault);
 }
 

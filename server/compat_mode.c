@@ -1,5 +1,6 @@
 #include "server/compat_mode.h"
 
+#include "gateway/access/bucket_compat.h"
 #include "server/config/environment.h"
 #include "server/server.h"
 #include "service/json_setting.h"
@@ -7,7 +8,7 @@
 enum errc compat_mode_store(struct server *server, enum compat_mode mode, struct error *e)
 {
     json_t *value = json_pack("{s:b,s:b}", "minio", mode != COMPAT_AWS, "exact", mode == COMPAT_MINIO_EXACT);
-    return json_setting_put(&server->context, SETTING_COMPAT, value, e);
+    return json_setting_put(&server->context, COMPAT_SETTING, value, e);
 }
 
 const char *compat_mode_name(enum compat_mode mode)
@@ -18,7 +19,7 @@ const char *compat_mode_name(enum compat_mode mode)
 
 enum errc compat_mode_read(struct server *server, enum compat_mode *ret_mode, struct error *e)
 {
-    json_auto_t *setting = json_setting_get(&server->context, SETTING_COMPAT, e);
+    json_auto_t *setting = json_setting_get(&server->context, COMPAT_SETTING, e);
     if (setting == NULL) {
         return e->code;
     }

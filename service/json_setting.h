@@ -12,7 +12,6 @@
 #define SETTING_RESTORE       "restore"       /* whether a salvage has followed it */
 #define SETTING_KMS_INDEX     "kms-index"     /* every KMS key and alias has the term of its account */
 #define SETTING_MACHINES      "machines"      /* which are to be replaced or removed */
-#define SETTING_COMPAT        "compat"        /* compat_mode.h */
 
 struct service_context;
 

@@ -16,6 +16,7 @@
 #define LEVEL_RECOVERY 11u /* greetings, rotation of the certificate authority, copies of KMS keys, version ids that survive a restore */
 #define LEVEL_MINIO    11u /* read events, disabled groups, MinIO's forms of policies and lifecycle rules */
 #define LEVEL_MACHINES 12u /* surviving the loss of a machine, and changing the default erasure scheme */
+#define LEVEL_MINIO_EXACT 12u /* MinIO's behavior as bucket settings */
 
 unsigned level_ours(void);
 

@@ -775,6 +775,11 @@ static unsigned level_of_rows(const struct meta_command *in)
     if (level < LEVEL_MEDIA && uses_media(in)) {
         level = LEVEL_MEDIA;
     }
+    for (int kind = META_DOC_IGNORES_ACLS; kind <= META_DOC_UPLOAD_EXPIRY; kind++) {
+        if (level < LEVEL_MINIO_EXACT && has_document(in, (enum meta_document_kind)kind)) {
+            level = LEVEL_MINIO_EXACT;
+        }
+    }
     if (in->type == META_CMD_JOB_STEP && is_leveled(in->job_step.command)) {
         const unsigned nested = meta_command_level(in->job_step.command);
         if (nested >= META_COMMAND_LEVELED_FROM && nested <= level_ours()) { /* other bytes are no command, and apply refuses them */

@@ -104,7 +104,7 @@ enum meta_document_kind {
     META_DOC_MIGRATED,
     META_DOC_IGNORES_ACLS, /* this and the next three: from level 12 on (gateway/access/bucket_compat.h) */
     META_DOC_TRIMS_SLASHES,
-    META_DOC_IMPLIES_KMS,
+    META_DOC_MINIO_ACCESS,
     META_DOC_UPLOAD_EXPIRY,
     META_DOC_COUNT,
 };
@@ -810,7 +810,7 @@ enum meta_query_type {
     META_QRY_LIST,       /* current versions */
     META_QRY_LIST_VERSIONS,
     META_QRY_LIST_UPLOADS,
-    META_QRY_UPLOAD, /* its record */
+    META_QRY_UPLOAD, /* its record. With want_body, one that was recently completed gives OK and no record */
     META_QRY_LIST_PARTS,
     META_QRY_EXTENT,        /* one extent record by id; NO_KEY if none */
     META_QRY_EXTENTS_EXIST, /* which of many ids have a record or a gc item: orphan sweep */

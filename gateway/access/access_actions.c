@@ -138,10 +138,12 @@ static void needs_of_object(struct needs *needs)
 {
     const struct s3_request *request = needs->request;
     if (acl_admits_others(request)) {
-        need_add(needs, (struct access_need){ .action = "s3:PutObjectAcl", .on = ACCESS_ON_OBJECT, .bucket_acl = S3_PERMISSION_WRITE });
+        need_add(needs,
+                 (struct access_need){
+                     .action = "s3:PutObjectAcl", .is_of_acl_header = true, .on = ACCESS_ON_OBJECT, .bucket_acl = S3_PERMISSION_WRITE });
     }
     if (has_header(request, "x-amz-tagging")) {
-        need_add(needs, (struct access_need){ .action = "s3:PutObjectTagging", .on = ACCESS_ON_OBJECT });
+        need_add(needs, (struct access_need){ .action = "s3:PutObjectTagging", .is_aws_only = true, .on = ACCESS_ON_OBJECT });
     }
     if (has_header(request, "x-amz-object-lock-mode") || has_header(request, "x-amz-object-lock-retain-until-date") ||
         has_header(request, "x-amz-object-lock-event-hold")) {
@@ -158,7 +160,7 @@ static void needs_of_bucket(struct needs *needs)
     struct slice lock, acl;
     bool is_private = s3_value_get(request, "x-amz-acl", &acl) && slice_equal_str(acl, "private"); /* as without one */
     if (acl_headers_present(request) && !is_private) {
-        need_add(needs, (struct access_need){ .action = "s3:PutBucketAcl", .on = ACCESS_ON_BUCKET });
+        need_add(needs, (struct access_need){ .action = "s3:PutBucketAcl", .is_of_acl_header = true, .on = ACCESS_ON_BUCKET });
     }
     if (s3_value_get(request, "x-amz-bucket-object-lock-enabled", &lock) && s3_name_equal(lock, "true")) {
         need_add(needs, (struct access_need){ .action = "s3:PutBucketObjectLockConfiguration", .on = ACCESS_ON_BUCKET });
@@ -180,7 +182,8 @@ static void needs_of_bypass(struct needs *needs)
 /* An ETag tells what is there, `If-None-Match: *` only whether. The last need: of a key that isn't there s3:ListBucket decides. */
 static void needs_of_match(struct needs *needs)
 {
-    need_add(needs, (struct access_need){ .action = "s3:GetObject", .on = ACCESS_ON_OBJECT, .object_acl = S3_PERMISSION_READ });
+    need_add(needs, (struct access_need){
+                        .action = "s3:GetObject", .is_aws_only = true, .on = ACCESS_ON_OBJECT, .object_acl = S3_PERMISSION_READ });
 }
 
 /* Besides what the operation needs: a policy that forbids deletes forbids these too. */
@@ -218,7 +221,8 @@ size_t access_actions_source(bool has_version, bool copies_tags, struct access_n
                                          .on = ACCESS_ON_OBJECT,
                                          .object_acl = S3_PERMISSION_READ };
     ret_needs[1] = (struct access_need){ .action = has_version ? "s3:GetObjectVersionTagging" : "s3:GetObjectTagging",
-                                         .on = ACCESS_ON_OBJECT };
+                                         .on = ACCESS_ON_OBJECT,
+                                         .is_aws_only = true };
     return copies_tags ? 2 : 1;
 }
 
@@ -235,10 +239,12 @@ size_t access_actions_carry(bool has_grants, bool has_tags, struct access_need n
     const bool keeps_last = last.object_acl != 0; /* needs_of_match() must stay at the end */
     struct needs more = { .items = needs, .count = count - keeps_last };
     if (has_grants) {
-        need_add(&more, (struct access_need){ .action = "s3:PutObjectAcl", .on = ACCESS_ON_OBJECT, .bucket_acl = S3_PERMISSION_WRITE });
+        need_add(&more,
+                 (struct access_need){
+                     .action = "s3:PutObjectAcl", .is_of_acl_header = true, .on = ACCESS_ON_OBJECT, .bucket_acl = S3_PERMISSION_WRITE });
     }
     if (has_tags) {
-        need_add(&more, (struct access_need){ .action = "s3:PutObjectTagging", .on = ACCESS_ON_OBJECT });
+        need_add(&more, (struct access_need){ .action = "s3:PutObjectTagging", .is_aws_only = true, .on = ACCESS_ON_OBJECT });
     }
     if (keeps_last) {
         need_add(&more, last);

@@ -1,6 +1,7 @@
 #include "gateway/access/access_decide.h"
 
 #include "gateway/access/acl.h"
+#include "gateway/access/minio_rules.h"
 #include "gateway/access/policy/policy_document.h"
 #include "gateway/s3/s3_request.h"
 
@@ -31,6 +32,11 @@ static bool is_account(const struct run *run, struct slice canonical_id)
 static bool is_enforced(const struct run *run)
 {
     return run->question->bucket->ownership == OWNERSHIP_BUCKET_OWNER_ENFORCED;
+}
+
+static bool has_minio_rules(const struct access_question *question)
+{
+    return question->bucket != NULL ? question->bucket->has_minio_rules : question->is_minio_exact;
 }
 
 /* ---- policies ---- */
@@ -82,6 +88,7 @@ static struct policy_request request_of(const struct run *run, const char *actio
         .value = is_tagged ? tagged_value : question->value,
         .data = is_tagged ? (void *)(uintptr_t)question : question->data,
         .assume = question->assume,
+        .ignores_public = has_minio_rules(question) && question->principal->kind != PRINCIPAL_ANONYMOUS,
         .budget = run->budget,
         .lookup_steps = question->lookup_steps + (is_tagged ? question->bucket->tag_count : 0),
     };
@@ -157,6 +164,9 @@ static bool policies_ask(struct run *run)
     const struct access_question *question = run->question;
     const struct principal *principal = question->principal;
     for (size_t i = 0; i < principal->policy_count; i++) {
+        if (has_minio_rules(question) && minio_rule_withholds(principal->policies[i], run->need->action)) {
+            continue;
+        }
         enum policy_effect effect = policy_says(run, principal->policies[i], run->need->action, &run->own);
         if (effect == POLICY_DENY) {
             run->why = "denied by a policy of the user";
@@ -203,29 +213,19 @@ static bool source_denies(const struct run *run, const struct snapshot_source *s
     return denies;
 }
 
-static bool has_denial(const struct policy *policy)
-{
-    for (size_t i = 0; policy != NULL && i < policy->statement_count; i++) {
-        if (policy->statements[i].effect == POLICY_DENY) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Any Deny counts, because the keys and conditions of the caller's later requests are not known. */
 static bool may_inherit_denials(const struct principal *principal, const struct snapshot_mark *mark)
 {
     bool found = false;
     for (size_t i = 0; i < mark->source_count && !found; i++) {
-        found = has_denial(mark->sources[i].access->policy);
+        found = policy_has_denial(mark->sources[i].access->policy);
     }
     for (size_t i = 0; i < principal->policy_count && !found; i++) {
-        found = has_denial(principal->policies[i]);
+        found = policy_has_denial(principal->policies[i]);
     }
     for (size_t kind = 0; kind < PRINCIPAL_LIMITS; kind++) {
         for (size_t i = 0; i < principal->limits[kind].count && !found; i++) {
-            found = has_denial(principal->limits[kind].policies[i]);
+            found = policy_has_denial(principal->limits[kind].policies[i]);
         }
     }
     return found;
@@ -339,10 +339,15 @@ static enum access_verdict bucket_decide(struct run *run)
         run->why = "this program cannot read the bucket's policy";
         return ACCESS_DENIED;
     }
+    if (has_minio_rules(question) && question->principal->has_disabled_group) {
+        run->why = "one of the user's groups is disabled";
+        return ACCESS_DENIED;
+    }
     if (!pays(run)) {
         return ACCESS_DENIED;
     }
-    if (run->need->takes_account && question->principal->kind == PRINCIPAL_ANONYMOUS) {
+    const bool is_open_in_minio = has_minio_rules(question) && strcmp(run->need->action, "s3:PutObject") == 0;
+    if (run->need->takes_account && !is_open_in_minio && question->principal->kind == PRINCIPAL_ANONYMOUS) {
         run->why = "anonymous users may not do this, whatever is granted";
         return ACCESS_DENIED;
     }
@@ -359,7 +364,7 @@ static enum access_verdict bucket_decide(struct run *run)
     run->is_foreign = !is_account(run, authority);
     grants_ask(run);
     block_apply(run, &question->bucket->block);
-    if (run->need->of_upload && !is_allowed(run, authority)) {
+    if (run->need->of_upload && !has_minio_rules(question) && !is_allowed(run, authority)) {
         if (question->object == NULL) {
             return ACCESS_ASK_OBJECT;
         }
@@ -405,7 +410,7 @@ static struct access_ground ground_of(const struct run *run, bool allows)
     return ground;
 }
 
-enum access_verdict access_decide(const struct access_question *question, const struct access_need *need, const char **ret_why)
+static enum access_verdict action_decide(const struct access_question *question, const struct access_need *need, const char **ret_why)
 {
     struct policy_budget own_budget = { 0 };
     struct run run = { .question = question, .need = need, .budget = question->budget != NULL ? question->budget : &own_budget };
@@ -442,6 +447,30 @@ enum access_verdict access_decide(const struct access_question *question, const 
     }
     *ret_why = run.why;
     return verdict;
+}
+
+static enum access_verdict minio_rule_decide(struct access_question question, const struct minio_rule *rule, const char **ret_why)
+{
+    const uint8_t *slash = memchr(question.resource.data, '/', question.resource.len);
+    if (rule->on == ACCESS_ON_BUCKET && slash != NULL) {
+        question.resource.len = (size_t)(slash - question.resource.data);
+    }
+    const struct access_need need = { .action = rule->minio_action, .on = rule->on };
+    if (rule->need == MINIO_NOT_DENIED && !access_denies(&question, &need)) {
+        return ACCESS_ALLOWED;
+    }
+    return action_decide(&question, &need, ret_why);
+}
+
+enum access_verdict access_decide(const struct access_question *question, const struct access_need *need, const char **ret_why)
+{
+    const bool has_rules = question->bucket != NULL && has_minio_rules(question) && question->principal->kind != PRINCIPAL_ROOT;
+    const struct minio_rule *rule = has_rules ? minio_rule_find(need->action) : NULL;
+    if (rule != NULL && rule->need == MINIO_REPLACES_ACL_RIGHT) {
+        return question->bucket->ignores_acls ? minio_rule_decide(*question, rule, ret_why) : action_decide(question, need, ret_why);
+    }
+    const enum access_verdict verdict = action_decide(question, need, ret_why);
+    return verdict == ACCESS_ALLOWED && rule != NULL ? minio_rule_decide(*question, rule, ret_why) : verdict;
 }
 
 bool access_denies(const struct access_question *question, const struct access_need *need)

@@ -36,6 +36,8 @@ struct access_need {
     bool is_policy;                 /* of the bucket's policy itself: no policy shuts root out */
     bool takes_account;             /* never for anonymous users, whatever is granted */
     bool is_of_lock;                /* it is not needed in a bucket without Object Lock */
+    bool is_of_acl_header;          /* it is not needed where ACLs are ignored */
+    bool is_aws_only;               /* it is not needed with MinIO's rules */
     bool of_upload;                 /* `object` is the upload: who began it may, too */
 };
 
@@ -72,6 +74,7 @@ struct access_question {
     const struct bucket_access *bucket; /* NULL: of the service, or a bucket that is yet to be */
     struct slice bucket_owner;      /* canonical id */
     bool is_versioned;              /* the bucket, or was once */
+    bool is_minio_exact;            /* the store's mode, which counts where there is no bucket */
     bool accepts_charge;            /* x-amz-request-payer */
     const struct access_object *object; /* NULL: not looked up */
     const struct public_access_block *account_block; /* of the bucket owner's account; NULL: not looked up */

@@ -1,6 +1,7 @@
 #include "gateway/access/bucket_access.h"
 
 #include "common/base/mem.h"
+#include "gateway/access/bucket_compat.h"
 #include "gateway/s3/documents/s3_documents.h"
 #include "gateway/s3/documents/s3_xml_write.h"
 #include "gateway/s3/s3_request.h"
@@ -160,7 +161,9 @@ struct bucket_access *bucket_access_create(struct slice bucket, const struct buc
         memcpy(access + 1, documents->acl.data, documents->acl.len);
         access->acl = slice_of(access + 1, documents->acl.len);
     }
-    access->ownership = ownership_of(documents->ownership);
+    access->ignores_acls = (documents->kinds & META_DOC_BIT(META_DOC_IGNORES_ACLS)) != 0;
+    access->has_minio_rules = (documents->kinds & META_DOC_BIT(META_DOC_MINIO_ACCESS)) != 0;
+    access->ownership = access->ignores_acls ? OWNERSHIP_BUCKET_OWNER_ENFORCED : ownership_of(documents->ownership);
     access->block = public_access_block_parse(documents->public_access);
     arena_init(&access->arena, RULES_KEPT_BYTES);
     access->has_bad_encryption = !s3_bucket_encryption_parse(documents->encryption, &access->arena, &access->encryption);
@@ -188,4 +191,9 @@ void bucket_access_unref(struct bucket_access *access)
         enc_free(&access->read_filter);
         mem_free(access);
     }
+}
+
+bool bucket_access_obeys_public_acls(const struct bucket_access *access, const struct public_access_block *account_block)
+{
+    return access->ownership != OWNERSHIP_BUCKET_OWNER_ENFORCED && !access->block.ignore_acls && !account_block->ignore_acls;
 }

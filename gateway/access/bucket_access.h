@@ -37,6 +37,7 @@ struct bucket_documents { /* as they are stored; empty: not there */
     struct slice policy, acl, ownership, public_access, request_payment, lifecycle, encryption;
     struct slice snapshot;
     struct slice tagging; /* only where ABAC is enabled */
+    uint32_t kinds;       /* meta_bucket.documents, for the settings that have no value */
 };
 
 struct bucket_access {
@@ -48,6 +49,8 @@ struct bucket_access {
     struct snapshot_mark *snapshot; /* NULL: it is no snapshot or clone, or one of an earlier release */
     struct slice acl;
     enum bucket_ownership ownership;
+    bool ignores_acls; /* the ownership is then enforced, and ACL headers are dropped instead of refused */
+    bool has_minio_rules;
     struct public_access_block block;
     bool requester_pays;
     struct arena arena;          /* of the rules */
@@ -61,6 +64,9 @@ struct bucket_access {
 
 /* The value of the tag that a condition key names: of exactly that key, else of the first that differs in case alone. */
 bool bucket_tag_values(const struct s3_tag *tags, size_t count, struct slice key, struct policy_values *ret);
+
+/* Whether an ACL could make a single object public. */
+bool bucket_access_obeys_public_acls(const struct bucket_access *access, const struct public_access_block *account_block);
 
 /* One reference, for bucket_access_unref(). */
 struct bucket_access *bucket_access_create(struct slice bucket, const struct bucket_documents *documents);

@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "gateway/access/policy/policy.h"
+#include "gateway/access/policy/policy_document.h"
 
 static struct identity_entry *entry_make(size_t more_bytes)
 {
@@ -98,6 +99,7 @@ struct identity_entry *identity_entry_canned(size_t index)
                                           .text = slice_str(policy_canned(name)),
                                           .canned = true };
     policies_parse(entry);
+    entry->policy->is_built_in = true;
     return entry;
 }
 

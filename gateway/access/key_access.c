@@ -53,7 +53,7 @@ static bool allows_as_of_root(const struct key_guard *guard, struct policy_reque
 static const char *refusal_find(const struct policy_request *request, const struct key_guard *guard)
 {
     const struct principal *principal = request->principal;
-    if (principal->kind == PRINCIPAL_ANONYMOUS) {
+    if (principal->kind == PRINCIPAL_ANONYMOUS && !guard->is_lent) {
         return "the request is not signed";
     }
     const bool is_own = slice_equal(principal->account.number, guard->account), is_roots = slice_equal_str(guard->account, ACCOUNT_ROOT);
@@ -62,7 +62,7 @@ static const char *refusal_find(const struct policy_request *request, const stru
     if (own.denies || of_key == POLICY_DENY) {
         return own.denies ? "a policy of the user denies it" : "the key's policy denies it";
     }
-    if (principal->kind == PRINCIPAL_ROOT) {
+    if (principal->kind == PRINCIPAL_ROOT || (guard->is_lent && (guard->policy != NULL || guard->is_default))) {
         return NULL;
     }
     if (guard->is_default) {

@@ -16,6 +16,7 @@ struct key_guard {
     struct slice account;        /* the key's */
     const struct policy *policy; /* NULL: it cannot be read, and allows nothing */
     bool is_default;             /* its account's key for S3: anybody of the account may whom no Deny forbids it */
+    bool is_lent;                /* the same for anybody at all, because the bucket has allowed the request */
 };
 
 /* NULL: he may. Else why not, and what would help (static). */

@@ -64,6 +64,7 @@ struct principal {
     enum principal_kind kind;
     bool owns_account;         /* a user who is an account of his own, and so its root where a policy would shut that out */
     bool is_minio_user;        /* as `mc admin user add` makes them: in root's account, with the name as an access key */
+    bool has_disabled_group;   /* MinIO refuses all requests of such a user */
     struct account account;    /* anonymous: all empty */
     struct slice name;         /* aws:username; empty for root and anonymous */
     struct slice full_name;    /* of a user that his account has made: NUMBER/NAME; else empty */

@@ -153,6 +153,7 @@ void principal_grant(struct built_principal *built, struct identity_set *set, co
     for (uint32_t i = 0; i < identity->group_count; i++) {
         const struct identity *group = named_find(built, set, IDENTITY_GROUP, identity->groups[i]);
         if (group != NULL && group->disabled) {
+            built->principal.has_disabled_group = true;
             principal_hold(built, identity_entry_of(group));
         } else {
             holder_grant(built, set, group);

@@ -385,7 +385,9 @@ enum s3_error auth_claim_form_v2(const struct s3_form *form, struct arena *arena
 enum s3_error auth_claim_region(const struct auth_claim *claim, const struct auth_config *config, struct arena *arena,
                                 struct s3_error_info *err)
 {
-    if (slice_equal(claim->region, config->region) || (config->any_region && claim->region.len <= 64)) {
+    const bool is_old_name =
+        config->answers_as_minio && slice_equal_str(claim->region, "US") && slice_equal_str(config->region, "us-east-1");
+    if (is_old_name || slice_equal(claim->region, config->region) || (config->any_region && claim->region.len <= 64)) {
         return S3_ERROR_NONE;
     }
     enum s3_error code = auth_key_check(config, claim->access_key, err); /* which comes before the region */

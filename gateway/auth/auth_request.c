@@ -179,6 +179,18 @@ static bool run_is_signed(const struct auth_run *run, struct slice name)
     return false;
 }
 
+static bool run_tolerates_unsigned(struct auth_run *run, struct slice name)
+{
+    if (!run->config->answers_as_minio) {
+        return false;
+    }
+    if (s3_name_equal(name, "x-amz-acl") && run->request->operation == S3_OPERATION_PUT_OBJECT) {
+        run->result.has_unsigned_acl = true;
+        return true;
+    }
+    return s3_name_equal(name, "x-amz-cf-id"); /* CloudFront adds it */
+}
+
 static enum s3_error run_all_signed(struct auth_run *run)
 {
     struct arena *arena = run->request->arena;
@@ -186,7 +198,8 @@ static enum s3_error run_all_signed(struct auth_run *run)
     for (size_t i = 0; i < run->request->header_count; i++) {
         struct slice name = run->request->headers[i].name;
         /* The payload value is part of what is signed, whether its header is or not, and S3 takes it so. */
-        if (s3_name_starts(name, "x-amz-") && !s3_name_equal(name, "x-amz-content-sha256") && !run_is_signed(run, name)) {
+        if (s3_name_starts(name, "x-amz-") && !s3_name_equal(name, "x-amz-content-sha256") && !run_is_signed(run, name) &&
+            !run_tolerates_unsigned(run, name)) {
             char *more = arena_format(arena, "%s%s%.*s", missing == NULL ? "" : missing, missing == NULL ? "" : ", ", (int)name.len,
                                       (const char *)name.data);
             for (char *at = more; at != NULL && *at != '\0'; at++) {
@@ -378,6 +391,25 @@ static bool run_signs(struct auth_run *run, const struct s3_request *request, st
     return auth_signature_equal(run->claim.signature, run->result.seed_signature) && all_found;
 }
 
+/* The request as it was before nginx removed Expect, or Traefik the length of an empty body. */
+static struct s3_request run_before_proxy(const struct auth_run *run)
+{
+    struct s3_request before = *run->request;
+    struct slice value;
+    struct s3_header *headers = arena_alloc(before.arena, (before.header_count + 2) * sizeof(*headers));
+    if (headers == NULL) {
+        return before;
+    }
+    before.headers = memcpy(headers, before.headers, before.header_count * sizeof(*headers));
+    if (!s3_header_get(run->request, "expect", &value)) {
+        headers[before.header_count++] = (struct s3_header){ slice_str("expect"), slice_str("100-continue") };
+    }
+    if (!s3_header_get(run->request, "content-length", &value) && !s3_header_get(run->request, "transfer-encoding", &value)) {
+        headers[before.header_count++] = (struct s3_header){ slice_str("content-length"), slice_str("0") };
+    }
+    return before;
+}
+
 /* Unknown keys run the same steps with nobody's secret and are told apart only at the end. */
 static enum s3_error run_verify(struct auth_run *run)
 {
@@ -391,6 +423,10 @@ static enum s3_error run_verify(struct auth_run *run)
         struct s3_request unsorted = *run->request;
         unsorted.values_unsorted = true;
         is_equal = run_signs(run, &unsorted, &canonical, &to_sign);
+    }
+    if (!is_equal && run->config->answers_as_minio) {
+        const struct s3_request before = run_before_proxy(run);
+        is_equal = run_signs(run, &before, &canonical, &to_sign);
     }
 
     enum s3_error code = run_judge(run, &identity, is_equal, enc_slice(&canonical), enc_slice(&to_sign));

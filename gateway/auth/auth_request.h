@@ -55,6 +55,7 @@ struct auth_config {
     bool any_region;                    /* accept every region name in a scope */
     bool refuse_unsigned_without_tls;   /* UNSIGNED-PAYLOAD over plain http: AccessDenied */
     bool accepts_v2;                    /* signature version 2, else InvalidRequest */
+    bool answers_as_minio;              /* tolerate changes by proxies that cannot affect a request */
     bool allow_anonymous;               /* no credentials at all: principal_anonymous(); else AccessDenied */
     struct auth_key_cache *cache;       /* may be NULL */
     const char *service;                /* not NULL: a request of IAM or STS, signed for this service ... */
@@ -82,6 +83,7 @@ struct auth_result {
     struct slice access_key;              /* view of the arena; anonymous: empty */
     struct principal *principal;          /* a reference */
     bool is_v2;                           /* signature version 2 */
+    bool has_unsigned_acl;                /* of a PutObject, which must be refused unless its bucket ignores the header */
     enum auth_payload payload;
     struct slice payload_text;            /* x-amz-content-sha256 as sent, or what counts without it */
     uint8_t payload_sha256[SHA256_BYTES]; /* AUTH_PAYLOAD_SHA256 */

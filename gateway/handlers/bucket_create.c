@@ -7,8 +7,10 @@
  * What the bucket begins with besides its record (ACL, ownership, public access block, kind of ETags) is part of the one command.
  */
 #include "common/messages/scheme_setting.h"
+#include "gateway/access/bucket_compat.h"
 #include "gateway/handlers/bucket_head.h"
 #include "gateway/request/access/acl_request.h"
+#include "gateway/request/access/public_grant.h"
 #include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
@@ -17,7 +19,7 @@
 #define LOCK_HEADER "x-amz-bucket-object-lock-enabled"
 #define OWNERSHIP_HEADER "x-amz-object-ownership"
 #define OWNER_HEADER "x-amz-cairn-owner" /* ours; named so that a signature must cover it */
-#define DOCUMENTS_MAX 6
+#define DOCUMENTS_MAX    (6 + BUCKET_COMPAT_COUNT)
 #define ROOTS_BUCKET "minio" /* its keys are the paths of health checks and of MinIO's admin API (server/minio/minio_door.h) */
 
 struct create_state {
@@ -26,6 +28,8 @@ struct create_state {
     struct meta_command command;
     struct slice owner; /* canonical id */
     struct slice acl; /* empty: private */
+    bool is_exact;    /* --compat minio-exact */
+    char expiry[UPLOAD_EXPIRY_TEXT_BYTES];
     struct s3_create_bucket_request wanted;
     struct access_document document;
     struct access_check check; /* s3:TagResource, where the document has tags; s3:PutBucketAcl of a bucket that is there */
@@ -36,13 +40,23 @@ static bool region_is_classic(struct slice region)
     return slice_equal_str(region, "us-east-1");
 }
 
-static void create_answer(struct request *r)
+static void create_reply(struct request *r)
 {
     char *location = arena_format(&r->scratch, "/%.*s", (int)r->s3.bucket.len, (const char *)r->s3.bucket.data);
     ASSERT(location != NULL);
     request_header_str(r, "Location", location);
     bucket_arn_header(r);
     request_reply_empty(r, 200);
+}
+
+static void create_answer(struct request *r)
+{
+    const struct create_state *state = r->state;
+    if (acl_is_public(state->acl)) {
+        public_grant_note(r, create_reply);
+    } else {
+        create_reply(r);
+    }
 }
 
 static void acl_decided(struct request *r)
@@ -76,8 +90,8 @@ static void acl_checked(struct request *r)
 static void create_again(struct request *r, const struct meta_bucket *bucket)
 {
     struct create_state *state = r->state;
-    if (state->acl.len == 0 && (bucket->documents & META_DOC_BIT(META_DOC_ACL)) == 0) {
-        create_answer(r);
+    if (bucket_has(bucket, META_DOC_IGNORES_ACLS) || (state->acl.len == 0 && !bucket_has(bucket, META_DOC_ACL))) {
+        create_reply(r);
         return;
     }
     state->check = (struct access_check){ .bucket = *bucket, .bucket_name = r->s3.bucket, .need_count = 1 };
@@ -137,9 +151,12 @@ static void create_decided(struct request *r)
         request_fail_with(r, S3_ERROR_BUCKET_ALREADY_EXISTS, NULL);
         return;
     }
+    if (acl_is_public(state->acl) && request_config(r)->answers_as_minio) {
+        r->bucket = result->bucket;
+    }
     if (result->outcome == META_OK) {
         create_done(r, result->bucket.id);
-    } else if (result->outcome == META_BUCKET_EXISTS && region_is_classic(request_config(r)->s3.region) &&
+    } else if (result->outcome == META_BUCKET_EXISTS && !state->is_exact && region_is_classic(request_config(r)->s3.region) &&
                !wants_more(r, &result->bucket)) {
         create_again(r, &result->bucket);
     } else {
@@ -259,12 +276,26 @@ static void create_read(struct request *r)
     if (r->err.code != S3_ERROR_NONE ||
         s3_xml_read_create_bucket(&r->scratch, r->body.document, &state->wanted, &r->err) != S3_ERROR_NONE ||
         constraint_check(r, state->wanted.location) != S3_ERROR_NONE) {
+        if (r->err.code == S3_ERROR_MALFORMED_XML && !slice_starts(r->body.document, slice_str("<"))) {
+            s3_error_add(&r->err, "Hint",
+                         slice_str("This was read as CreateBucket. To name a bucket in the host, the server needs --domain."));
+        }
         request_fail(r);
         return;
     }
     state->document = (struct access_document){ .location = state->wanted.location, .tags = state->wanted.tags,
                                                 .tag_count = state->wanted.tag_count };
     access_document(r, &state->document, create_allowed);
+}
+
+/* Whether it has twelve digits in a row, and so may lie in the namespace of some account. */
+static bool names_account(struct slice name)
+{
+    size_t digits = 0;
+    for (size_t i = 0; i < name.len && digits < ACCOUNT_NUMBER_BYTES; i++) {
+        digits = name.data[i] >= '0' && name.data[i] <= '9' ? digits + 1 : 0;
+    }
+    return digits == ACCOUNT_NUMBER_BYTES;
 }
 
 /* Only in the account's own namespace, and always there, names end in -an: after the account's number and the region. */
@@ -284,7 +315,7 @@ static enum s3_error namespace_check(struct request *r)
     ASSERT(end != NULL); /* a few bytes of a fresh arena */
     size_t len = strlen(end);
     bool ends = name.len > len && memcmp(name.data + name.len - len, end, len) == 0;
-    if (ends == regional) {
+    if (ends == regional || (!regional && request_config(r)->answers_as_minio && !names_account(name))) {
         return S3_ERROR_NONE;
     }
     (void)s3_fail(&r->err, S3_ERROR_INVALID_BUCKET_NAME,
@@ -320,7 +351,10 @@ static enum s3_error documents_make(struct request *r, struct create_state *stat
     if (is_named && !ownership_parse(name, &ownership)) {
         return s3_fail_argument(&r->err, "Invalid x-amz-object-ownership header", OWNERSHIP_HEADER, name);
     }
-    if (acl_headers_resolve(r, &place, OWNERSHIP_OBJECT_WRITER, &state->acl) != S3_ERROR_NONE) {
+    if (state->is_exact) {
+        state->document_count =
+            bucket_compat_documents(upload_expiry_write(request_config(r)->upload_expiry_ms, state->expiry), state->documents);
+    } else if (acl_headers_resolve(r, &place, OWNERSHIP_OBJECT_WRITER, &state->acl) != S3_ERROR_NONE) {
         return r->err.code;
     }
     if (ownership == OWNERSHIP_BUCKET_OWNER_ENFORCED && !acl_is_owners(state->acl, &place)) {
@@ -376,13 +410,26 @@ static enum s3_error create_headers(struct request *r)
     return is_fine ? documents_make(r, r->state) : r->err.code;
 }
 
-void bucket_create(struct request *r)
+static void mode_asked(struct request *r)
 {
-    r->state = request_zalloc(r, sizeof(struct create_state));
+    if (request_call_failed(r, r->calls)) {
+        return;
+    }
+    struct create_state *state = r->state = request_zalloc(r, sizeof(*state));
+    const struct slice stored = r->calls->op.setting.value;
+    json_auto_t *mode = json_loadb((const char *)stored.data, stored.len, 0, NULL);
+    state->is_exact = request_config(r)->is_minio_exact || json_is_true(json_object_get(mode, "exact"));
     if (create_headers(r) != S3_ERROR_NONE ||
         upload_body_prepare_document(r, S3_XML_BYTES_MAX, false) != S3_ERROR_NONE) {
         request_fail(r);
         return;
     }
     upload_body_run(r, NULL, create_read);
+}
+
+/* The store may have adopted another mode since this gateway started. */
+void bucket_create(struct request *r)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(COMPAT_SETTING) };
+    (void)request_query(r, &query, mode_asked);
 }

@@ -8,6 +8,7 @@
  * What is stored is the document as s3_xml_tree_write() spells it. Where the operation has a header that belongs to the
  * document, its value and a line end stand before it.
  */
+#include "gateway/request/access/acl_request.h"
 #include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
@@ -158,6 +159,9 @@ static enum s3_error ownership_check(struct request *r, const struct s3_xml_node
 {
     struct slice wanted = s3_xml_child_text(s3_xml_child(root, "Rule"), "ObjectOwnership");
     struct acl_place place = { .is_bucket = true, .owner = r->bucket.owner, .bucket_owner = r->bucket.owner };
+    if (r->access.documents->ignores_acls && !slice_equal_str(wanted, ownership_name(OWNERSHIP_BUCKET_OWNER_ENFORCED))) {
+        return acl_ignored_refuse(r);
+    }
     if (!slice_equal_str(wanted, ownership_name(OWNERSHIP_BUCKET_OWNER_ENFORCED)) || acl_is_owners(r->access.documents->acl, &place)) {
         return S3_ERROR_NONE;
     }
@@ -189,7 +193,7 @@ static void put_answer(struct request *r)
         (void)request_header(r, MINIMUM_SIZE, header); /* one of two texts of ours */
     }
     enc_reset(&r->out);
-    request_reply_empty(r, row->put_status);
+    request_reply_empty(r, row->kind == META_DOC_TAGGING && request_config(r)->is_minio_exact ? 200 : row->put_status);
 }
 
 static void put_decided(struct request *r)

@@ -10,6 +10,7 @@
 #include "common/base/assert.h"
 #include "common/base/id.h"
 
+#define LOCATION_ACTION   "s3:GetBucketLocation" /* MinIO also lists the buckets for which the caller has only this */
 #define CLUSTER_HEADER "x-amz-cairn-cluster" /* ours */
 #define BUCKETS_PAGE 1000
 #define BUCKETS_MAX 10000       /* of max-buckets, and the default where paging is asked for */
@@ -131,7 +132,7 @@ static void page_walk(struct request *r);
 bool bucket_list_is_filtered(const struct request *r)
 {
     const struct principal *principal = r->auth.principal;
-    const bool is_denied_by_statement = r->access.ground.statement > 0 && !r->access.ground.allows;
+    const bool is_denied_by_statement = r->access.ground.statement > 0 && !r->access.ground.allows && !request_config(r)->is_minio_exact;
     return r->s3.operation == S3_OPERATION_LIST_BUCKETS && !r->access.allowed && !is_denied_by_statement &&
            principal->kind != PRINCIPAL_ANONYMOUS && (principal->is_minio_user || request_config(r)->answers_as_minio);
 }
@@ -165,6 +166,12 @@ static void bucket_checked(struct request *r)
     struct buckets_state *state = r->state;
     if (state->check.failed != S3_ERROR_NONE && state->check.failed != S3_ERROR_NO_SUCH_BUCKET) {
         request_fail_with(r, state->check.failed, NULL);
+        return;
+    }
+    if (!state->check.allowed && state->check.failed == S3_ERROR_NONE && request_config(r)->is_minio_exact &&
+        strcmp(state->check.needs[0].action, LOCATION_ACTION) != 0) {
+        state->check.needs[0] = access_action_need(LOCATION_ACTION, ACCESS_ON_BUCKET);
+        access_check_run(r, &state->check, bucket_checked);
         return;
     }
     if (state->check.allowed) {

@@ -8,6 +8,8 @@
  * The policy is returned as it was sent, to the byte. x-amz-confirm-remove-self-bucket-access changes nothing: as on AWS, a policy that
  * shuts its author out is taken, and root can always replace it. Source: S3-SURFACE 3, 4.16, 4.17.
  */
+#include "common/io/log.h"
+#include "gateway/access/policy/minio_policy.h"
 #include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
@@ -112,6 +114,18 @@ static void put_read(struct request *r)
         request_fail(r);
         return;
     }
+    if (r->access.documents->has_minio_rules && minio_policy_grants_by_name(policy)) {
+        policy_destroy(policy);
+        request_fail_with(r, S3_ERROR_MALFORMED_POLICY,
+                          "A grant to a named principal has no effect in MinIO, whose rules this bucket follows. Attach a policy to the "
+                          "user, or have the operator run 'cairn compat set BUCKET --access aws'.");
+        return;
+    }
+    if (r->access.documents->has_minio_rules && policy_has_denial(policy)) {
+        LOG_WARN(
+            log_event("policy_adapted"), log_slice("name", r->s3.bucket),
+            log_text("note", "MinIO applies a bucket policy's denials only to anonymous requests, and Cairn applies them to users too"));
+    }
     r->state = stored_text_make(r, policy);
     bool is_public = policy_is_public(policy);
     policy_destroy(policy);
@@ -120,6 +134,23 @@ static void put_read(struct request *r)
     } else {
         change_propose(r, slice_str(r->state));
     }
+}
+
+static void put_arrived(struct request *r)
+{
+    struct enc adapted = ENC_INIT;
+    struct error error = ERROR_INIT;
+    /* A longer text is refused by the parser, and must not be read into memory as JSON first. */
+    if (r->access.documents->has_minio_rules && r->body.document.len <= POLICY_TEXT_BYTES_MAX &&
+        minio_policy_adapt(r->body.document, MINIO_POLICY_SENT, &adapted, NULL, &error) == ERRC_OK) {
+        r->body.document = slice_of(memcpy(request_zalloc(r, adapted.len), adapted.data, adapted.len), adapted.len);
+    }
+    enc_free(&adapted);
+    if (error.code != ERRC_OK) {
+        request_fail_with(r, S3_ERROR_MALFORMED_POLICY, arena_strndup(&r->scratch, error.text, strlen(error.text)));
+        return;
+    }
+    put_read(r);
 }
 
 /* No Content-MD5 or checksum is asked for: minio-go and mc send none (S3-SURFACE 1.8). What is sent is checked. */
@@ -132,7 +163,7 @@ void bucket_policy_put(struct request *r)
         request_fail(r);
         return;
     }
-    request_bucket_document(r, put_read);
+    request_bucket_document(r, put_arrived);
 }
 
 void bucket_policy_delete(struct request *r)

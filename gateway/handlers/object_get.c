@@ -137,6 +137,9 @@ static void get_headers(struct request *r, const struct get_state *state)
     request_header_etag(r, reply->row.etag);
     request_header_time(r, "Last-Modified", reply->row.mtime_ms);
     request_header_str(r, "Accept-Ranges", "bytes");
+    if (request_config(r)->is_minio_exact && r->site == NULL) {
+        request_header_str(r, "X-Content-Type-Options", "nosniff");
+    }
     version_header(r, state);
     object_headers_write(r, &reply->row, &reply->body, &state->overrides);
     object_attributes_headers(r, &reply->attributes);

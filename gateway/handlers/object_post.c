@@ -10,6 +10,7 @@
 
 #include "common/base/assert.h"
 #include "gateway/request/access/request_authenticate.h"
+#include "gateway/request/key_slashes.h"
 #include "gateway/request/operations.h"
 #include "gateway/s3/documents/s3_xml_write.h"
 #include "gateway/s3/minio_extensions.h"
@@ -106,6 +107,11 @@ void object_post_answer(struct request *r, const char *etag)
 
 /* ---- from the form to PutObject ---- */
 
+static void post_named(struct request *r)
+{
+    request_bucket(r, object_put);
+}
+
 static void post_authenticated(struct request *r)
 {
     unsigned ignored; /* of reads */
@@ -114,7 +120,7 @@ static void post_authenticated(struct request *r)
         s3_known_names_check(&r->s3, request_config(r)->ignored_headers, &ignored, &r->err) != S3_ERROR_NONE) {
         request_fail(r);
     } else {
-        request_bucket(r, object_put);
+        key_slashes_then(r, post_named);
     }
 }
 

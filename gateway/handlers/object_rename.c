@@ -8,6 +8,7 @@
  * A request with a client token may have been done before, and its source be gone for that reason: so before one is refused for what
  * stands at either key, the metadata are asked for the token (PROBING).
  */
+#include "gateway/request/key_slashes.h"
 #include "gateway/request/object/expiration_header.h"
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/operations.h"
@@ -46,7 +47,7 @@ static void refuse(struct request *r)
     const struct rename *state = r->state;
     bool is_missing = state->refusal == S3_ERROR_NO_SUCH_KEY;
     r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;
-    if (is_missing && !access_may_list(r)) {
+    if (is_missing && !access_may_see(r, ACCESS_SEE_ABSENCE)) { /* no right to this key has been checked yet */
         request_fail_with(r, S3_ERROR_ACCESS_DENIED, NULL);
         return;
     }
@@ -312,6 +313,10 @@ void object_rename(struct request *r)
         s3_condition_dates_check(&r->s3, SOURCE_PREFIX, &r->err) != S3_ERROR_NONE ||
         s3_condition_dates_check(&r->s3, "", &r->err) != S3_ERROR_NONE) {
         request_fail(r);
+        return;
+    }
+    if (key_slashes_trim(r, &r->bucket, &state->wanted.source) && slice_equal(state->wanted.source, r->s3.key)) {
+        request_fail_with(r, S3_ERROR_INVALID_REQUEST, "The source and the destination are the same object.");
         return;
     }
     s3_conditions_read(&r->s3, SOURCE_PREFIX, &state->of_source);

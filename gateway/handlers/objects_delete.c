@@ -7,6 +7,7 @@
  * Each entry is decided by itself, right before it is proposed; the answer keeps the order of the request.
  */
 #include "gateway/handlers/delete_entries.h"
+#include "gateway/request/key_slashes.h"
 #include "gateway/request/object/edge_read.h"
 #include "gateway/request/object/object_attributes.h"
 #include "gateway/request/object/object_record.h"
@@ -380,6 +381,7 @@ static void deletes_begin(struct request *r)
     state->tries = request_zalloc(r, count * sizeof(*state->tries));
     for (size_t i = 0; i < count; i++) {
         state->turns[i] = (uint16_t)i;
+        (void)key_slashes_trim(r, &r->bucket, &state->wanted.entries[i].key);
         state->results[i].key = state->wanted.entries[i].key;
         state->results[i].version_id = state->wanted.entries[i].version_id;
         state->results[i].error = state->wanted.entries[i].key.len > KEY_BYTES_MAX ? S3_ERROR_KEY_TOO_LONG : S3_ERROR_NONE;

@@ -21,6 +21,7 @@ struct key_asker {
     const struct principal *principal; /* NULL: the store itself, which no policy is asked about */
     struct slice address;              /* aws:SourceIp */
     bool is_tls;
+    struct slice lender; /* canonical id of the account whose keys need no Allow, as in MinIO; empty: none */
 };
 
 enum key_step {

@@ -42,10 +42,15 @@ static json_t *context_parse(struct slice text)
     return fits ? context : NULL;
 }
 
-bool key_context_valid(struct slice text)
+bool key_context_valid(struct slice text, struct slice bucket, struct slice key)
 {
     const char *name;
     json_t *value, *context = context_parse(text);
+    json_auto_t *own_arn =
+        json_sprintf("arn:aws:s3:::%.*s/%.*s", (int)bucket.len, (const char *)bucket.data, (int)key.len, (const char *)key.data);
+    if (json_equal(own_arn, json_object_get(context, OWN_CONTEXT))) {
+        (void)json_object_del(context, OWN_CONTEXT);
+    }
     bool is_valid = context != NULL;
     json_object_foreach(context, name, value) {
         is_valid = is_valid && !s3_name_equal(slice_str(name), OWN_CONTEXT); /* in any case of letters, as conditions find it */

@@ -26,8 +26,8 @@ struct key_choice {
 /* What the request asks for (NULL: nothing), else the bucket, else the process (service NULL: nothing). */
 struct key_choice key_choose(const struct key_service *service, const struct s3_encryption *asked,
                              const struct s3_bucket_encryption *bucket);
-/* A client's context: a JSON object of texts, none of which is S3's own. */
-bool key_context_valid(struct slice context);
+/* A client's context: a JSON object of texts, which may repeat the ARN that S3 adds for this object. */
+bool key_context_valid(struct slice context, struct slice bucket, struct slice key);
 
 struct key_task {
     /* set by the owner; the rest is zero at first */

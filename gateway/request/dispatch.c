@@ -14,6 +14,7 @@
 #include "gateway/request/foresight.h"
 #include "gateway/request/gateway_state.h"
 #include "gateway/request/handler_request.h"
+#include "gateway/request/key_slashes.h"
 #include "gateway/request/operations.h"
 #include "gateway/request/request_end.h"
 #include "gateway/request/request_revision.h"
@@ -390,6 +391,32 @@ static void operation_start(struct request *r)
     }
 }
 
+/* MinIO takes an empty storage class for none. The signature has been checked by now. */
+static void empty_class_drop(struct request *r)
+{
+    struct slice class;
+    if (!s3_header_get(&r->s3, "x-amz-storage-class", &class) || class.len > 0) {
+        return;
+    }
+    struct s3_header *kept = request_zalloc(r, r->s3.header_count * sizeof(*kept));
+    size_t count = 0;
+    for (size_t i = 0; i < r->s3.header_count; i++) {
+        if (!s3_name_equal(r->s3.headers[i].name, "x-amz-storage-class")) {
+            kept[count++] = r->s3.headers[i];
+        }
+    }
+    r->s3.headers = kept;
+    r->s3.header_count = count;
+}
+
+static void request_normalize(struct request *r)
+{
+    if (request_config(r)->answers_as_minio) {
+        empty_class_drop(r);
+    }
+    key_slashes_then(r, operation_start);
+}
+
 static void authenticated(struct request *r)
 {
     const struct handler *handler = handler_find(&r->s3);
@@ -397,8 +424,12 @@ static void authenticated(struct request *r)
         request_fail_with(r, S3_ERROR_MISSING_AUTHENTICATION_TOKEN, NULL);
         return;
     }
+    if (request_config(r)->is_minio_exact && r->auth.principal->has_disabled_group) {
+        request_fail_with(r, S3_ERROR_ACCESS_DENIED, "One of the user's groups is disabled.");
+        return;
+    }
     if (handler != NULL && r->parsed != S3_ERROR_METHOD_NOT_ALLOWED) {
-        cors_then(r, operation_start);
+        cors_then(r, request_normalize);
         return;
     }
     if (r->auth.principal->kind == PRINCIPAL_ANONYMOUS) { /* a stranger does not learn what is offered */

@@ -39,6 +39,7 @@ struct gateway *gateway_create(const struct gateway_config *config)
             .any_region = config->any_region,
             .accepts_v2 = config->accepts_signature_v2,
             .refuse_unsigned_without_tls = config->refuse_unsigned_without_tls,
+            .answers_as_minio = config->answers_as_minio,
             .allow_anonymous = true,
             .cache = auth_key_cache_create(),
         };

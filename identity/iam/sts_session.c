@@ -1,6 +1,7 @@
 #include "identity/iam/sts_session.h"
 
 #include "common/base/mem.h"
+#include "gateway/access/policy/minio_policy.h"
 #include "gateway/access/session_revocation.h"
 #include "gateway/access/text_list.h"
 #include "gateway/s3/documents/s3_xml_write.h"
@@ -36,7 +37,14 @@ static bool policy_read(struct query_call *call, struct identity_set *set, const
     session->policy = arena_copy(&call->arena, slice_str(packed != NULL ? packed : text));
     free(packed);
     json_decref(json);
-    if (policy_parse(session->policy, &(struct policy_scope){ .kind = POLICY_IDENTITY }, &policy, &e) != ERRC_OK) {
+    if (call->process->is_minio_exact) {
+        struct enc adapted = ENC_INIT;
+        if (minio_policy_adapt(session->policy, MINIO_POLICY_SENT, &adapted, NULL, &e) == ERRC_OK) {
+            session->policy = arena_copy(&call->arena, enc_slice(&adapted));
+        }
+        enc_free(&adapted);
+    }
+    if (e.code != ERRC_OK || policy_parse(session->policy, &(struct policy_scope){ .kind = POLICY_IDENTITY }, &policy, &e) != ERRC_OK) {
         return query_fail(call, 400, "MalformedPolicyDocument", "%s", e.text);
     }
     const bool is_too_new = policy_needs_level_11(policy) && users_view_level(set) < IDENTITY_FORMS_LEVEL;

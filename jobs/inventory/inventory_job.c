@@ -108,7 +108,8 @@ static void range_begin(struct job_act *act)
     struct job_run *run = act->run;
     struct inventory *inventory = run->state;
     const struct meta_documents_reply *reply = &act->call.op.documents;
-    const struct bucket_documents documents = { .ownership = job_document_found(reply, META_DOC_OWNERSHIP) };
+    const struct bucket_documents documents = { .kinds = reply->bucket.documents,
+                                                .ownership = job_document_found(reply, META_DOC_OWNERSHIP) };
     struct bucket_access *access = bucket_access_create(reply->bucket.name, &documents);
     struct slice rules = arena_copy(&run->arena, job_document_found(reply, META_DOC_LIFECYCLE));
     inventory->source.owns_all = access->ownership == OWNERSHIP_BUCKET_OWNER_ENFORCED;

@@ -1,11 +1,11 @@
 #include "migration/buckets/carried_settings.h"
 
+#include "gateway/access/policy/minio_policy.h"
 #include "gateway/access/policy/policy_document.h"
 #include "gateway/access/policy/policy_edition.h"
 #include "gateway/s3/s3_encryption.h"
 #include "gateway/s3/s3_lock.h"
 #include "migration/buckets/held_rules.h"
-#include "migration/users/minio_policy.h"
 #include "service/json_set.h"
 
 #include <stdarg.h>
@@ -172,41 +172,16 @@ static bool principal_exists(void *data, struct slice name)
     return carry->scope->principal_find(carry->scope->data, name) != NULL;
 }
 
-static bool has_denial(const struct policy *policy)
-{
-    for (size_t i = 0; i < policy->statement_count; i++) {
-        if (policy->statements[i].effect == POLICY_DENY) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool grants_by_name(const struct policy *policy)
-{
-    for (size_t i = 0; i < policy->statement_count; i++) {
-        const struct policy_statement *statement = &policy->statements[i];
-        for (size_t k = 0; statement->effect == POLICY_ALLOW && k < statement->principals.count; k++) {
-            if (statement->principals.items[k].form != POLICY_PRINCIPAL_ANYONE) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 /* Some denials reach further in MinIO than they would here. A policy that needs no change keeps its text. */
-static enum errc minio_policy_adapt(struct carry *carry, struct error *e)
+static enum errc policy_adapt(struct carry *carry, struct error *e)
 {
-    json_t *document = json_loadb((const char *)carry->text.data, carry->text.len, JSON_REJECT_DUPLICATES, NULL);
     struct enc adapted = ENC_INIT;
-    const enum errc rc = minio_policy_translate(document, &adapted, NULL, e);
-    if (rc == ERRC_OK && !minio_policy_equal(enc_slice(&adapted), carry->text)) {
+    const enum errc rc = minio_policy_adapt(carry->text, MINIO_POLICY_EXPORTED, &adapted, NULL, e);
+    if (rc == ERRC_OK && !slice_equal(enc_slice(&adapted), carry->text)) {
         carry->text = text_keep(carry, &adapted);
         problem_add(carry, false, "it is reworded to cover the same actions and resources as in MinIO");
     }
     enc_free(&adapted);
-    json_decref(document);
     return rc;
 }
 
@@ -222,7 +197,11 @@ static void policy_add(struct carry *carry, const struct policy *policy)
     if (policy_is_public(policy)) {
         problem_add(carry, false, "it is carried over, and grants public access");
     }
-    if (carry->is_minio && has_denial(policy)) {
+    if (carry->is_minio && policy_is_public(policy) && carry->out->versioning != META_VERSIONING_UNSET) {
+        problem_add(carry, false,
+                    "MinIO lets the public use old versions too, and Cairn only if the policy names s3:GetObjectVersion and the like");
+    }
+    if (carry->is_minio && policy_has_denial(policy)) {
         problem_add(carry, false, "MinIO applies its denials only to anonymous requests, and Cairn will apply them to users too");
     }
 }
@@ -236,9 +215,9 @@ static void policy_carry(struct carry *carry)
     struct policy *policy = NULL;
     struct error e = ERROR_INIT;
     carry->text = s3_xml_strip(carry->text); /* trailing white space could pass for pins */
-    if ((carry->is_minio && minio_policy_adapt(carry, &e) != ERRC_OK) || policy_parse(carry->text, &scope, &policy, &e) != ERRC_OK) {
+    if ((carry->is_minio && policy_adapt(carry, &e) != ERRC_OK) || policy_parse(carry->text, &scope, &policy, &e) != ERRC_OK) {
         refuse(carry, "Cairn does not accept it, and would apply neither its grants nor its denials: %s", e.text);
-    } else if (carry->is_minio && grants_by_name(policy)) {
+    } else if (carry->is_minio && minio_policy_grants_by_name(policy)) {
         refuse(carry, "it grants access to named principals, which has no effect in MinIO but would have here");
     } else if (policy_is_public(policy) && carry->scope->blocks_public_policies) {
         refuse(carry, "it is public, and the account blocks public policies");
@@ -468,6 +447,7 @@ enum errc carried_settings_make(const json_t *found, const struct carry_scope *s
         }
     }
     if (json_is_true(json_object_get(found, "is_minio"))) {
+        ret->document_count += bucket_compat_documents(upload_expiry_write(0, ret->upload_expiry), ret->documents + ret->document_count);
         unlisted_keys_note(ret);
     }
     return ERRC_OK;

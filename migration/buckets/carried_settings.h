@@ -8,6 +8,7 @@
 
 #include "common/base/storage_class.h"
 #include "common/messages/metadata_messages.h"
+#include "gateway/access/bucket_compat.h"
 #include "gateway/access/policy/policy.h"
 #include "gateway/events/notification.h"
 
@@ -30,6 +31,7 @@ struct carried_settings {
     struct meta_bucket_lock lock;
     struct meta_document documents[META_DOC_COUNT]; /* for BUCKET_CREATE */
     uint32_t document_count;
+    char upload_expiry[UPLOAD_EXPIRY_TEXT_BYTES];
     struct slice held_rules; /* held_rules.h */
 
     /* These need commands of their own. */

@@ -1,7 +1,7 @@
 #include "migration/users/import_rights.h"
 
+#include "gateway/access/policy/minio_policy.h"
 #include "gateway/access/policy/policy.h"
-#include "migration/users/minio_policy.h"
 
 #include <stdio.h>
 
@@ -91,7 +91,8 @@ static enum errc policy_plan(struct import_step *step, const char *name, struct 
         return ERRC_INVALID;
     }
     struct enc text = ENC_INIT;
-    const enum errc rc = minio_policy_translate(iam_archive_entry(step->options->archive, IAM_FILE_POLICIES, name), &text, notes, e);
+    const enum errc rc =
+        minio_policy_translate(iam_archive_entry(step->options->archive, IAM_FILE_POLICIES, name), MINIO_POLICY_EXPORTED, &text, notes, e);
     policy->text = import_step_keep(step, enc_slice(&text));
     enc_free(&text);
     return rc == ERRC_OK ? policy_name_choose(step, name, policy, e) : rc;

@@ -2,6 +2,7 @@
 
 #include "common/base/level.h"
 #include "common/base/mem.h"
+#include "gateway/access/bucket_compat.h"
 #include "gateway/access/session_revocation.h"
 #include "identity/store/limits_walk.h"
 #include "identity/store/users_change.h"
@@ -20,7 +21,7 @@
 /* The others name targets and remotes of their own site, or have a site write objects of its own. */
 #define KINDS_MIRRORED                                                                                                                     \
     ((META_DOC_BIT(META_DOC_OPAQUE_ETAGS + 1) - META_DOC_BIT(META_DOC_POLICY)) | META_DOC_BIT(META_DOC_ABAC) |                             \
-     META_DOC_BIT(META_DOC_SNAPSHOT) | META_DOC_BIT(META_DOC_MIGRATED))
+     META_DOC_BIT(META_DOC_SNAPSHOT) | META_DOC_BIT(META_DOC_MIGRATED) | BUCKET_COMPAT_DOCUMENTS)
 #define KINDS_OF_MIGRATION (META_DOC_BIT(META_DOC_MIGRATION) | META_DOC_BIT(META_DOC_MIGRATED))
 
 /* ---- lists ---- */

@@ -86,7 +86,7 @@ static bool is_denied(const struct policy_request *request)
 }
 
 /* An Allow of either action is enough, and a Deny of either refuses. */
-static bool either_allows(struct policy_request own, const char *minio_action, struct access_ground *ret_ground)
+static bool either_allows(struct policy_request own, const char *minio_action, bool needs_allow, struct access_ground *ret_ground)
 {
     struct policy_budget budget = { 0 };
     own.budget = &budget;
@@ -96,7 +96,7 @@ static bool either_allows(struct policy_request own, const char *minio_action, s
     if (access_allows(&own, ret_ground)) {
         return !is_denied(&minio);
     }
-    return access_allows(&minio, NULL) && !is_denied(&own);
+    return (needs_allow ? access_allows(&minio, NULL) : !is_denied(&minio)) && !is_denied(&own);
 }
 
 static bool allows(const struct call_gate *entry, const struct principal *principal, struct admin_need need,
@@ -117,16 +117,24 @@ static bool allows(const struct call_gate *entry, const struct principal *princi
                                             .principal = principal,
                                             .value = context_value,
                                             .data = &context };
-    return need.minio_action != NULL ? either_allows(request, need.minio_action, ret_ground) : access_allows(&request, ret_ground);
+    if (entry->server->context.is_minio_exact && principal->has_disabled_group) {
+        return false;
+    }
+    return need.minio_action != NULL ? either_allows(request, need.minio_action, need.action != MAY_OWN_KEY_WRITE, ret_ground)
+                                     : access_allows(&request, ret_ground);
 }
 
-/* Of any account. It takes an Allow, unlike at MinIO: a key that he makes has no rate, and outlives the one that he was given. */
+/* Of any account. Outside exact mode it takes an Allow, because a new key has no rate limit and outlives the user's first one. */
 static bool own_keys_may(const struct admin_gate *admin, const struct principal *principal)
 {
     const struct call_gate *entry = &admin->entry;
+    const bool is_as_in_minio =
+        entry->server->context.is_minio_exact && principal->is_minio_user && !principal->limits[PRINCIPAL_BOUNDARY].applies;
     return admin->need.or_own_keys && admin->caller.user[0] != '\0' && entry->gate.http->content_length >= 0 &&
            entry->gate.http->content_length <= OWN_BODY_BYTES_MAX &&
-           allows(entry, principal, (struct admin_need){ .action = MAY_OWN_KEY_WRITE }, NULL);
+           allows(entry, principal,
+                  (struct admin_need){ .action = MAY_OWN_KEY_WRITE, .minio_action = is_as_in_minio ? admin->need.minio_action : NULL },
+                  NULL);
 }
 
 static void caller_fill(struct call_gate *entry, struct admin_caller *caller)

@@ -178,20 +178,26 @@ static void member_take(json_t *asked, const char *ours, json_t *body, const cha
 }
 
 /* As there, a policy without statements is none, and the year 1970 is no end. */
-static void limits_take(json_t *asked, json_t *body, const char *policy_member, const char *end_member)
+static bool limits_take(struct minio_request *request, json_t *asked, json_t *body, const char *policy_member, const char *end_member)
 {
     const json_t *policy = json_object_get(body, policy_member), *statements = json_object_get(policy, "Statement");
     const bool is_none = json_is_object(policy) && json_object_size(policy) <= (json_object_get(policy, "Version") != NULL ? 1u : 0u) +
                                                                                    (statements != NULL ? 1u : 0u) &&
                          (statements == NULL || json_is_null(statements) || (json_is_array(statements) && json_array_size(statements) == 0));
     if (is_given(body, policy_member)) {
-        (void)json_object_set_new(asked, "key_policy", is_none ? json_null() : document_text(policy));
+        json_auto_t *given = document_text(policy);
+        json_t *text =
+            is_none ? json_null() : minio_policy_text(request, minio_text(asked, "access_key"), slice_str(json_string_value(given)));
+        if (json_object_set_new(asked, "key_policy", text) != 0) {
+            return false;
+        }
         (void)json_object_set_new(asked, "minio_forms", json_true());
     }
     member_take(asked, "expires_at", body, end_member);
     if (strcmp(minio_text(body, end_member), NEVER) == 0) {
         (void)json_object_set_new(asked, "expires_at", json_null());
     }
+    return true;
 }
 
 /* Takes `asked`. Start scripts run again, so the same access key replaces the earlier one. */
@@ -227,7 +233,10 @@ static unsigned key_add(struct minio_request *request, json_t *body, json_t **re
     member_take(asked, "secret_key", body, "secretKey");
     member_take(asked, "key_name", body, "name");
     member_take(asked, "description", body, is_given(body, "description") ? "description" : "comment");
-    limits_take(asked, body, "policy", "expiration");
+    if (!limits_take(request, asked, body, "policy", "expiration")) {
+        json_decref(asked);
+        return 400;
+    }
     if (request->caller->is_root && strcmp(user, ROOT_KEY_HOLDER) == 0) {
         return root_key_add(request, asked, ret_made);
     }
@@ -264,7 +273,10 @@ static unsigned key_change(struct minio_request *request, json_t *body)
     member_take(asked, "secret_key", body, "newSecretKey");
     member_take(asked, "key_name", body, "newName");
     member_take(asked, "description", body, "newDescription");
-    limits_take(asked, body, "newPolicy", "newExpiration");
+    if (!limits_take(request, asked, body, "newPolicy", "newExpiration")) {
+        json_decref(asked);
+        return 400;
+    }
     return minio_change(request, "/admin/v1/keys/change", asked);
 }
 

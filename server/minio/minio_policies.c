@@ -1,4 +1,6 @@
 /* Policies as MinIO's admin API has them. The built-in ones have its names (gateway/access/policy/policy_canned.c). */
+#include "common/io/log.h"
+#include "gateway/access/policy/minio_policy.h"
 #include "gateway/s3/s3_time.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
@@ -47,13 +49,27 @@ unsigned minio_policy(struct minio_request *request, json_t **ret_json)
     return status;
 }
 
+json_t *minio_policy_text(struct minio_request *request, const char *name, struct slice given)
+{
+    struct enc text = ENC_INIT;
+    json_auto_t *notes = json_array();
+    const bool is_valid = minio_policy_adapt(given, MINIO_POLICY_SENT, &text, notes, &request->e) == ERRC_OK;
+    json_t *json = is_valid ? json_stringn((const char *)text.data, text.len) : NULL;
+    enc_free(&text);
+    if (is_valid && json_array_size(notes) > 0) { /* mc has no way to show them */
+        json_auto_t *joined = minio_joined(notes);
+        LOG_WARN(log_event("policy_adapted"), log_text("name", name), log_text("note", json_string_value(joined)));
+    }
+    return json;
+}
+
 unsigned minio_policy_add(struct minio_request *request, json_t **ret_json)
 {
     (void)ret_json;
     request->code = "MalformedPolicy";
-    json_t *text = json_stringn((const char *)request->body.data, request->body.len);
+    json_t *text = minio_policy_text(request, minio_param(request, "name"), request->body);
     if (text == NULL) {
-        return server_fail(&request->e, 400, "the policy is not valid UTF-8");
+        return 400;
     }
     return minio_change(request, "/admin/v1/policies",
                         json_pack("{s:s,s:o,s:b}", "name", minio_param(request, "name"), "policy", text, "minio_forms", true));

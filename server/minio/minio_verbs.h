@@ -88,6 +88,8 @@ unsigned minio_group_state(struct minio_request *request, json_t **ret_json);
 /* minio_policies.c */
 unsigned minio_policies(struct minio_request *request, json_t **ret_json);
 unsigned minio_policy(struct minio_request *request, json_t **ret_json);
+/* Gives the text that has MinIO's meaning here. `name` is for the log. NULL: request->e is set. */
+json_t *minio_policy_text(struct minio_request *request, const char *name, struct slice given);
 unsigned minio_policy_add(struct minio_request *request, json_t **ret_json);
 unsigned minio_policy_remove(struct minio_request *request, json_t **ret_json);
 unsigned minio_policy_attach(struct minio_request *request, json_t **ret_json);

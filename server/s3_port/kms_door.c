@@ -76,7 +76,7 @@ static bool action_run(struct query_call *call)
     struct door_action *at = container_of((struct query_action *)(uintptr_t)call->action, struct door_action, action);
     struct kms_request *request = &at->request;
     request->kms = kms_of(call->process);
-    request->who = (struct key_asker){ call->principal, http_client_address(call->http), call->http->client_uses_tls };
+    request->who = (struct key_asker){ call->principal, http_client_address(call->http), call->http->client_uses_tls, SLICE_EMPTY };
     memcpy(request->account, call->principal->account.number.data, ACCOUNT_NUMBER_BYTES);
     request->in = at->body.len > 0 ? json_loadb((const char *)at->body.data, at->body.len, JSON_REJECT_DUPLICATES, NULL) : json_object();
     request->done = on_done;

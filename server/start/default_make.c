@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "gateway/access/bucket_access.h"
+#include "gateway/access/bucket_compat.h"
 #include "replication/bucket/site_state.h"
 #include "server/admin/admin_api.h"
 #include "server/config/default_things.h"
@@ -96,9 +97,13 @@ static enum errc bucket_propose(struct server *server, const struct default_buck
 static enum errc bucket_make(struct server *server, const struct default_bucket *bucket, struct error *e)
 {
     struct enc texts[DOCUMENTS_MAX] = { ENC_INIT, ENC_INIT, ENC_INIT };
-    struct meta_document documents[DOCUMENTS_MAX + 1];
+    struct meta_document documents[DOCUMENTS_MAX + BUCKET_COMPAT_COUNT + 1];
+    char expiry[UPLOAD_EXPIRY_TEXT_BYTES];
     char *policy = policy_make(bucket);
     uint32_t count = documents_make(server, policy, texts, documents);
+    if (server->context.is_minio_exact) {
+        count += bucket_compat_documents(upload_expiry_write(server->options.minio.upload_expiry_ms, expiry), documents + count);
+    }
     bool is_opaque = strcmp(server->options.bucket_etag, "opaque") == 0;
     documents[count] = (struct meta_document){ .kind = META_DOC_OPAQUE_ETAGS };
     enum errc rc = bucket_propose(server, bucket, documents, count + (is_opaque ? 1 : 0), e);

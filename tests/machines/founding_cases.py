@@ -138,7 +138,7 @@ def minios_command_works_unchanged():
                                          *(f"http://{other}{other.folder}/disk{{1...2}}" for other in cluster.machines)]
             machine.start()
         status = cluster.await_complete()
-        equal((status["erasure"], status["compat"], status["buckets"]), ("5+3", "minio", 1), "what MinIO's variables ask for")
+        equal((status["erasure"], status["compat"], status["buckets"]), ("5+3", "minio-exact", 1), "what MinIO's variables ask for")
         cluster.store_samples()
         equal(unsigned_status(cluster.machines[3], S3_PORT, "/minio/health/cluster"), 200, "MinIO's health check")
         equal([unsigned_status(cluster.leader(), ADMIN_PORT, path) for path in ("/metrics", "/metrics/voter")], [403, 403], "the metrics")

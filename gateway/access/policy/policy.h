@@ -99,6 +99,7 @@ struct policy_request {
     struct slice provider;
     enum policy_naming naming;
     enum policy_assume assume;
+    bool ignores_public;               /* an Allow for "*" does not count */
     bool is_limit;                     /* the policy gives nothing: its "*" is every action */
     struct policy_budget *budget;      /* shared by all policies of one authorization; NULL: the call has its own */
     size_t lookup_steps;               /* what `value` costs beyond POLICY_LOOKUP_STEPS, if the caller can send very many keys */
@@ -139,6 +140,8 @@ bool policy_needs_level_11(const struct policy *policy); /* older programs canno
 
 /* Public in the sense of "Blocking public access", The meaning of "public": some Allow is not tied to fixed values. */
 bool policy_is_public(const struct policy *policy);
+
+bool policy_has_denial(const struct policy *policy); /* NULL has none */
 
 size_t policy_bytes(const struct policy *policy); /* of memory; NULL: 0 */
 

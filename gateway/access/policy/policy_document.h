@@ -62,6 +62,7 @@ struct policy {
     bool star_is_iam;
     bool is_strict;
     bool needs_level_11;
+    bool is_built_in;
     struct slice name;
     const struct policy_statement *statements;
     size_t statement_count;

@@ -38,12 +38,17 @@ static bool names_enough(const struct policy_principal *named, const struct prin
 }
 
 /* A later holder of a name gains nothing from it, and is still denied by it. */
-static bool principals_match(const struct policy_statement *statement, const struct principal *principal, enum policy_naming naming)
+static bool principals_match(const struct policy_statement *statement, const struct policy_request *request, enum policy_naming naming)
 {
+    const struct principal *principal = request->principal;
     const struct policy_principals *principals = &statement->principals;
     const bool favours = statement->effect == POLICY_ALLOW || principals->negated;
     for (size_t i = 0; i < principals->count; i++) {
         const struct policy_principal *named = &principals->items[i];
+        if (named->form == POLICY_PRINCIPAL_ANYONE && request->ignores_public && statement->effect == POLICY_ALLOW &&
+            !principals->negated) {
+            continue;
+        }
         const bool is_named = principals->negated ? principal_spared(named, principal)
                                                   : principal_is(named, principal) && names_enough(named, principal, naming);
         if (is_named && (!favours || name_pin_admits(named->pin, policy_pinned_id(principal)))) {
@@ -89,7 +94,7 @@ static bool asker_match(const struct policy_statement *statement, const struct p
         return outsider_match(statement, POLICY_PRINCIPAL_FEDERATED, request->provider);
     }
     const enum policy_naming naming = statement->effect == POLICY_ALLOW ? request->naming : POLICY_NAMES_ANYHOW;
-    return principals_match(statement, request->principal, naming);
+    return principals_match(statement, request, naming);
 }
 
 static bool key_starts(struct slice key, const char *prefix)
@@ -300,6 +305,16 @@ void policy_keys_mark(struct policy *policy)
 bool policy_wants(const struct policy *policy, unsigned wants)
 {
     return (policy->wants & wants) != 0;
+}
+
+bool policy_has_denial(const struct policy *policy)
+{
+    for (size_t i = 0; policy != NULL && i < policy->statement_count; i++) {
+        if (policy->statements[i].effect == POLICY_DENY) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void policy_destroy(struct policy *policy)

@@ -2,10 +2,12 @@
 
 #include "common/base/assert.h"
 #include "gateway/access/acl.h"
+#include "gateway/access/bucket_compat.h"
 #include "gateway/keys/key_wrap.h"
 #include "gateway/request/access/access_cache.h"
 #include "gateway/request/access/access_moved.h"
 #include "gateway/request/access/access_need.h"
+#include "gateway/request/access/public_grant.h"
 #include "gateway/request/access/request_accounts.h"
 #include "gateway/request/gateway_state.h"
 #include "gateway/request/handler_request.h"
@@ -17,6 +19,7 @@
 #include "gateway/request/request_migration.h"
 
 #define CACHED_DOCUMENTS (ACCESS_DOCUMENTS | META_DOC_BIT(META_DOC_NOTIFICATION))
+#define ACCESS_SETTINGS  (META_DOC_BIT(META_DOC_IGNORES_ACLS) | META_DOC_BIT(META_DOC_MINIO_ACCESS))
 #define PRESUMED_SEQ     UINT64_MAX /* a real null version has the imported_seq 0 */
 
 static void check_decide(struct request *r);
@@ -60,7 +63,7 @@ static void documents_hold(struct request *r, struct access_check *check, struct
 
 struct bucket_documents access_documents(const struct meta_documents_reply *reply)
 {
-    struct bucket_documents documents = { .policy = SLICE_EMPTY };
+    struct bucket_documents documents = { .kinds = reply->bucket.documents };
     const bool has_abac = (reply->bucket.documents & META_DOC_BIT(META_DOC_ABAC)) != 0;
     for (uint32_t i = 0; i < reply->count; i++) {
         const struct meta_document *document = &reply->documents[i];
@@ -134,9 +137,10 @@ static bool documents_get(struct request *r, struct access_check *check)
     if (check->bucket.id == 0) {
         return true;
     }
-    struct bucket_access *access = (check->bucket.documents & CACHED_DOCUMENTS & ~META_DOC_BIT(META_DOC_TAGGING)) == 0 /* labels */
-                                       ? access_cache_none(cache_of(r))
-                                       : access_cache_find(cache_of(r), check->bucket.id, check->bucket.revision);
+    struct bucket_access *access =
+        (check->bucket.documents & (CACHED_DOCUMENTS | ACCESS_SETTINGS) & ~META_DOC_BIT(META_DOC_TAGGING)) == 0 /* labels */
+            ? access_cache_none(cache_of(r))
+            : access_cache_find(cache_of(r), check->bucket.id, check->bucket.revision);
     if (access != NULL) {
         documents_hold(r, check, access);
         return true;
@@ -356,10 +360,16 @@ static struct access_need absence_need(const struct request *r)
     return r->site != NULL ? access_action_page() : access_action_list();
 }
 
+/* In MinIO, whoever may read a key may know that it is missing. With ACLs, that right is not decided for a missing key. */
+static bool reveals_absence(const struct access_check *check)
+{
+    return check->documents != NULL && check->documents->has_minio_rules && check->documents->ignores_acls;
+}
+
 /* A key that isn't there is told from one that is by who may list the bucket. */
 static void absence_guard(struct access_check *check, const struct access_need *need)
 {
-    if (need->object_acl != 0 && check->has_object && !check->object.exists) {
+    if (need->object_acl != 0 && check->has_object && !check->object.exists && !reveals_absence(check)) {
         check->needs[check->need_count++] = absence_need(check->request);
     }
 }
@@ -471,6 +481,17 @@ static bool extras_decide(struct request *r, struct access_check *check)
     return true;
 }
 
+static bool ignores_acls(const struct request *r, const struct access_check *check)
+{
+    return check->documents != NULL ? check->documents->ignores_acls : request_config(r)->is_minio_exact;
+}
+
+static bool need_is_waived(const struct request *r, const struct access_check *check, const struct access_need *need)
+{
+    return (need->is_of_lock && !check->bucket.lock.enabled) || (need->is_of_acl_header && ignores_acls(r, check)) ||
+           (need->is_aws_only && check->documents != NULL && check->documents->has_minio_rules);
+}
+
 static void check_decide(struct request *r)
 {
     struct access_check *check = r->checking;
@@ -484,7 +505,7 @@ static void check_decide(struct request *r)
     }
     while (check->at < check->need_count) {
         const struct access_need *need = &check->needs[check->at];
-        if (need->is_of_lock && !check->bucket.lock.enabled) {
+        if (need_is_waived(r, check, need)) {
             check->at++;
             continue;
         }
@@ -580,7 +601,7 @@ static void public_acl_known(struct request *r)
         r->access.why = "public ACLs are blocked";
         access_refuse(r, &r->access);
     } else {
-        r->access_next(r);
+        public_grant_note(r, r->access_next);
     }
 }
 
@@ -589,7 +610,7 @@ static void public_acl_known(struct request *r)
 static bool wants_public_acl(const struct request *r)
 {
     const struct bucket_access *documents = r->access.documents;
-    bool has_acls = documents == NULL || documents->ownership != OWNERSHIP_BUCKET_OWNER_ENFORCED;
+    bool has_acls = documents != NULL ? documents->ownership != OWNERSHIP_BUCKET_OWNER_ENFORCED : !ignores_acls(r, &r->access);
     if (r->s3.operation == S3_OPERATION_RENAME_OBJECT) {
         return has_acls && r->access.moved != NULL && acl_is_public(r->access.moved->attributes.acl);
     }
@@ -600,6 +621,9 @@ static void operation_decided(struct request *r)
 {
     if ((!r->access.allowed && !bucket_list_is_filtered(r)) || is_hopeless(r)) {
         access_refuse(r, &r->access);
+    } else if (r->auth.has_unsigned_acl &&
+               (!ignores_acls(r, &r->access) || access_wants(r->auth.principal, r->access.documents, POLICY_WANTS_OTHER_HEADERS))) {
+        request_fail_with(r, S3_ERROR_ACCESS_DENIED, "There were headers present in the request which were not signed: x-amz-acl");
     } else if (r->body_error != S3_ERROR_NONE) {
         request_fail_with(r, r->body_error, NULL);
     } else if (wants_public_acl(r)) {
@@ -721,7 +745,7 @@ bool access_may_see(struct request *r, enum access_extra extra)
 
 bool access_may_list(struct request *r)
 {
-    return access_may_see(r, ACCESS_SEE_ABSENCE);
+    return reveals_absence(&r->access) || access_may_see(r, ACCESS_SEE_ABSENCE);
 }
 
 bool access_charges(const struct request *r)

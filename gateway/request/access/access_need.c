@@ -60,6 +60,7 @@ static enum access_verdict need_evaluate(struct request *r, struct access_check 
         .bucket = check->documents,
         .bucket_owner = check->bucket.owner,
         .is_versioned = check->bucket.versioning != META_VERSIONING_UNSET,
+        .is_minio_exact = request_config(r)->is_minio_exact,
         .accepts_charge = check->documents != NULL && check->documents->requester_pays && access_accepts_charge(r),
         .object = check->has_object ? &check->object : NULL,
         .account_block = check->has_account_block ? &check->account_block : NULL,

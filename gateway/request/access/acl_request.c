@@ -1,6 +1,7 @@
 #include "gateway/request/access/acl_request.h"
 
 #include "common/base/assert.h"
+#include "gateway/request/access/public_grant.h"
 #include "gateway/request/access/request_accounts.h"
 #include "gateway/request/object/replica_request.h"
 
@@ -85,9 +86,8 @@ enum s3_error acl_body_check(struct request *r)
                         : s3_fail(&r->err, S3_ERROR_MISSING_SECURITY_HEADER, NULL); /* as AWS answers: x-amz-acl is missing */
 }
 
-enum s3_error acl_body_resolve(struct request *r, const struct acl_place *place, struct slice *ret_acl)
+static enum s3_error body_resolve(struct request *r, const struct acl_place *place, enum bucket_ownership ownership, struct slice *ret_acl)
 {
-    enum bucket_ownership ownership = r->access.documents->ownership;
     struct s3_acl wanted;
     struct enc bytes = ENC_INIT;
     if (acl_headers_present(&r->s3)) {
@@ -103,6 +103,22 @@ enum s3_error acl_body_resolve(struct request *r, const struct acl_place *place,
         return code;
     }
     return acl_is_owners(*ret_acl, place) ? S3_ERROR_NONE : s3_fail(&r->err, S3_ERROR_ACCESS_CONTROL_LIST_NOT_SUPPORTED, NULL);
+}
+
+enum s3_error acl_ignored_refuse(struct request *r)
+{
+    return s3_fail(
+        &r->err, S3_ERROR_NOT_IMPLEMENTED,
+        "This bucket ignores ACLs, as MinIO does. Use a policy, or have the operator run 'cairn compat set BUCKET --acls obey'.");
+}
+
+enum s3_error acl_body_resolve(struct request *r, const struct acl_place *place, struct slice *ret_acl)
+{
+    if (!r->access.documents->ignores_acls) {
+        return body_resolve(r, place, r->access.documents->ownership, ret_acl);
+    }
+    const enum s3_error code = body_resolve(r, place, OWNERSHIP_OBJECT_WRITER, ret_acl);
+    return code != S3_ERROR_NONE || acl_is_owners(*ret_acl, place) ? code : acl_ignored_refuse(r);
 }
 
 /* ---- owners ---- */
@@ -135,7 +151,7 @@ static void guard_known(struct request *r)
         r->access.why = "public ACLs are blocked";
         access_refuse(r, &r->access);
     } else {
-        r->access_next(r);
+        public_grant_note(r, r->access_next);
     }
 }
 

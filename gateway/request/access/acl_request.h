@@ -36,4 +36,7 @@ void acl_answer(struct request *r, struct slice acl, struct slice owner, bool hi
 /* Before an ACL is resolved: looks up whom its headers name, or its document. True: `again` runs when they are known. */
 bool acl_grantees_await(struct request *r, request_step *again);
 
+/* For a request whose only purpose is an ACL, in a bucket that ignores them. */
+MUST_CHECK enum s3_error acl_ignored_refuse(struct request *r);
+
 #endif

@@ -1,6 +1,7 @@
 #include "gateway/request/object/copy_source.h"
 
 #include "common/base/assert.h"
+#include "gateway/request/key_slashes.h"
 #include "gateway/request/object/archive_state.h"
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/object/write_class.h"
@@ -258,6 +259,7 @@ static void source_decided(struct request *r)
     }
     r->has_written_size = true;
     r->written_size = source->range.len;
+    source->seal.bucket = &source->reply.bucket;
     request_seal_open(r, &source->seal, source->reply.body.user_metadata, SEAL_BYTES, source_opened);
 }
 
@@ -292,6 +294,16 @@ static void source_checked(struct request *r)
     }
 }
 
+/* A condition on s3:x-amz-copy-source has seen the key with its slash, and may have missed a Deny. */
+static void trimmed_ask(struct request *r, struct copy_source *source)
+{
+    if (access_wants(r->auth.principal, r->access.documents, POLICY_WANTS_OTHER_HEADERS)) {
+        request_fail_with(r, S3_ERROR_ACCESS_DENIED, "A policy has conditions on headers, so name the source without a leading slash.");
+        return;
+    }
+    copy_source_ask(r, source, source->next);
+}
+
 static void source_asked(struct request *r)
 {
     struct copy_source *source = r->state;
@@ -304,6 +316,10 @@ static void source_asked(struct request *r)
     session_read_at(request_store(r)->session, &source->pin, source->reply.index);
     if (source->reply.outcome == META_NO_BUCKET) {
         source_absent(r, source);
+        return;
+    }
+    if (key_slashes_trim(r, &source->reply.bucket, &source->from.key)) {
+        trimmed_ask(r, source);
         return;
     }
     if (access_expected_owner(r, "x-amz-source-expected-bucket-owner", source->reply.bucket.owner) != S3_ERROR_NONE) {

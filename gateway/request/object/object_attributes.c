@@ -75,8 +75,8 @@ enum s3_error object_attributes_read(struct request *r, struct meta_attributes *
     }
     struct slice owner = acl_object_owner(r);
     struct acl_place place = { .owner = owner.len > 0 ? owner : r->bucket.owner, .bucket_owner = r->bucket.owner };
-    struct slice acl;
-    if (acl_headers_resolve(r, &place, r->access.documents->ownership, &acl) != S3_ERROR_NONE) {
+    struct slice acl = SLICE_EMPTY;
+    if (!r->access.documents->ignores_acls && acl_headers_resolve(r, &place, r->access.documents->ownership, &acl) != S3_ERROR_NONE) {
         return r->err.code;
     }
     *ret = object_lock_attributes(&lock);

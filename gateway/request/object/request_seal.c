@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "gateway/access/bucket_compat.h"
 #include "gateway/keys/envelope.h"
 #include "gateway/keys/tag_seal.h"
 #include "gateway/request/object/object_record.h"
@@ -29,9 +30,10 @@ enum s3_error request_seal_read(struct request *r, struct request_seal *seal, bo
     if (s3_encryption_read(&r->s3, is_source, is_secure(r), &seal->asked, &r->err) != S3_ERROR_NONE) {
         return r->err.code;
     }
-    if (seal->asked.context_text.len > 0 && !key_context_valid(seal->asked.context)) {
-        return s3_fail_argument(&r->err, "The encryption context must be a JSON object of strings, without the name aws:s3:arn.",
-                                SSE_HEADER "-context", seal->asked.context_text);
+    if (seal->asked.context_text.len > 0 && !key_context_valid(seal->asked.context, r->s3.bucket, r->s3.key)) {
+        return s3_fail_argument(
+            &r->err, "The encryption context must be a JSON object of strings, in which aws:s3:arn can only be the object's own ARN.",
+            SSE_HEADER "-context", seal->asked.context_text);
     }
     return S3_ERROR_NONE;
 }
@@ -124,7 +126,11 @@ static struct key_task *task_prepare(struct request *r, struct request_seal *sea
     work->task.service = request_store(r)->keys;
     work->task.env = request_config(r)->env;
     work->task.executor = r->executor;
-    work->task.asker = (struct key_asker){ needs_right ? r->auth.principal : NULL, http_client_address(r->http), r->http->client_uses_tls };
+    const struct meta_bucket *bucket = seal->bucket != NULL ? seal->bucket : &r->bucket;
+    work->task.asker = (struct key_asker){ .principal = needs_right ? r->auth.principal : NULL,
+                                           .address = http_client_address(r->http),
+                                           .is_tls = r->http->client_uses_tls,
+                                           .lender = bucket_has(bucket, META_DOC_MINIO_ACCESS) ? bucket->owner : SLICE_EMPTY };
     work->task.done = on_task;
     return &work->task;
 }

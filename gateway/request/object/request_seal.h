@@ -16,6 +16,7 @@
 struct request_seal {
     struct s3_encryption asked;
     struct key_wrap wrap;       /* mode NONE: the object is not sealed */
+    const struct meta_bucket *bucket; /* of the object; NULL: the request's */
     struct seal_work *work;     /* NULL until a key is needed */
     struct request_seal *older; /* r->seals */
 };

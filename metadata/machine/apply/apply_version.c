@@ -248,6 +248,12 @@ static enum errc push(struct apply *a, struct stack *stack, struct meta_row *row
 /* Where versions go elsewhere or come from there, their times alone must tell their order. */
 enum errc stack_push(struct apply *a, struct stack *stack, struct meta_row *row)
 {
+    /* No client could name such a key. Jobs, and uploads that began before the setting, may still bring one. */
+    if ((a->bucket->bucket.documents & META_DOC_BIT(META_DOC_TRIMS_SLASHES)) != 0 && slice_starts(stack->key, slice_str("/")) &&
+        a->cause != META_CAUSE_SALVAGE) {
+        apply_outcome(a, META_BUCKET_STATE);
+        return ERRC_OK;
+    }
     const struct meta_row *current = &stack->current.row;
     bool is_replicated = (a->bucket->bucket.documents & META_DOC_BIT(META_DOC_REPLICATION_PLAN)) != 0 || current->replication.alias != 0;
     uint64_t least_ms = stack->exists && !current->is_imported ? current->mtime_ms + is_replicated : 0;

@@ -1,11 +1,12 @@
 /*
  * Admin verbs that show buckets: the record, and what the documents say about who else may come in; and the one that sets their ETags.
  *
- * Cost: a question for each page, and two more for each bucket that has a policy or grants. No object is looked at.
+ * Cost: a question for each page, and two more for each bucket that has access settings. No object is looked at.
  */
 #include "common/io/log.h"
 #include "gateway/access/acl.h"
 #include "gateway/access/bucket_access.h"
+#include "gateway/access/bucket_compat.h"
 #include "gateway/keys/key_task.h"
 #include "gateway/request/access/access_check.h"
 #include "gateway/s3/documents/s3_documents.h"
@@ -13,6 +14,7 @@
 #include "gateway/s3/s3_time.h"
 #include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/buckets/admin_compat.h"
 #include "server/admin/buckets/bucket_rules.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/server.h"
@@ -61,7 +63,7 @@ static bool is_public(const struct bucket_doors *doors)
 {
     const struct bucket_access *access = doors->access;
     struct public_access_block block = public_access_block_join(&access->block, &doors->account_block);
-    bool by_grants = access->ownership != OWNERSHIP_BUCKET_OWNER_ENFORCED && !block.ignore_acls && acl_is_public(access->acl);
+    bool by_grants = bucket_access_obeys_public_acls(access, &doors->account_block) && acl_is_public(access->acl);
     bool by_policy = access->policy_is_public && !block.restrict_buckets;
     return !access->is_unreadable && (by_grants || by_policy);
 }
@@ -76,7 +78,7 @@ static json_t *owner_json(struct identity_set *set, struct slice canonical_id)
     return json;
 }
 
-static json_t *bucket_json(const struct meta_bucket *bucket, struct identity_set *set, bool open)
+static json_t *bucket_json(const struct meta_bucket *bucket, struct identity_set *set, bool open, bool obeys_acls)
 {
     static const char *const versioning[] = { "unset", "enabled", "suspended" };
     char code[16];
@@ -94,23 +96,36 @@ static json_t *bucket_json(const struct meta_bucket *bucket, struct identity_set
     (void)json_object_set_new(json, "owner_id", identity_text_json(bucket->owner));
     (void)json_object_set_new(json, "object_lock", json_boolean(bucket->lock.enabled));
     (void)json_object_set_new(json, "public", json_boolean(open));
+    (void)json_object_set_new(json, "acls_can_publish", json_boolean(obeys_acls));
     return json;
 }
 
-static enum errc entry_add(struct server *server, const struct meta_bucket *bucket, struct identity_set *set, json_t *buckets,
-                           struct error *e)
+/* The last account's block, since neighbors in a page mostly have one owner. */
+struct known_block {
+    struct slice owner;
+    struct public_access_block block;
+};
+
+static enum errc entry_add(struct server *server, const struct meta_bucket *bucket, struct identity_set *set, struct known_block *known,
+                           json_t *buckets, struct error *e)
 {
-    bool open = false;
-    if ((bucket->documents & (META_DOC_BIT(META_DOC_POLICY) | META_DOC_BIT(META_DOC_ACL))) != 0) {
+    if (!slice_equal(known->owner, bucket->owner) && account_block_get(server, bucket->owner, &known->block, e) != ERRC_OK) {
+        return e->code;
+    }
+    known->owner = bucket->owner;
+    bool open = false, obeys_acls = !bucket_has(bucket, META_DOC_IGNORES_ACLS) && !known->block.ignore_acls;
+    if (bucket_has(bucket, META_DOC_POLICY) || bucket_has(bucket, META_DOC_ACL) || bucket_has(bucket, META_DOC_OWNERSHIP) ||
+        bucket_has(bucket, META_DOC_PUBLIC_ACCESS)) {
         struct bucket_doors doors;
         enum errc rc = doors_get(server, bucket, &doors, e);
         if (rc != ERRC_OK) {
             return rc;
         }
         open = is_public(&doors);
+        obeys_acls = bucket_access_obeys_public_acls(doors.access, &doors.account_block);
         bucket_access_unref(doors.access);
     }
-    (void)json_array_append_new(buckets, bucket_json(bucket, set, open));
+    (void)json_array_append_new(buckets, bucket_json(bucket, set, open, obeys_acls));
     return ERRC_OK;
 }
 
@@ -123,9 +138,10 @@ static json_t *buckets_page(const struct admin_query *query, struct identity_set
     json_t *json = json_object();
     json_t *buckets = json_array();
     enum errc rc = meta_call_query(&server->context, &call, &ask, e);
+    struct known_block known = { .owner = SLICE_EMPTY };
     uint32_t count = rc == ERRC_OK ? call.op.buckets.count : 0;
     for (uint32_t i = 0; rc == ERRC_OK && i < count; i++) {
-        rc = entry_add(server, &call.op.buckets.buckets[i], set, buckets, e);
+        rc = entry_add(server, &call.op.buckets.buckets[i], set, &known, buckets, e);
     }
     bool more = count > 0 && call.op.buckets.truncated;
     (void)json_object_set_new(json, "buckets", buckets);
@@ -255,7 +271,7 @@ static enum errc bucket_describe(struct server *server, const struct meta_bucket
     if (rc != ERRC_OK) {
         return rc;
     }
-    json_t *json = bucket_json(bucket, set, is_public(&doors));
+    json_t *json = bucket_json(bucket, set, is_public(&doors), bucket_access_obeys_public_acls(doors.access, &doors.account_block));
     (void)json_object_set_new(json, "default_retention", retention_json(&bucket->lock));
     (void)json_object_set_new(json, "default_event_hold", event_hold_json(&bucket->lock));
     bool is_tiering = (bucket->documents & META_DOC_BIT(META_DOC_DEFAULT_CLASS)) != 0;
@@ -266,7 +282,7 @@ static enum errc bucket_describe(struct server *server, const struct meta_bucket
     (void)json_object_set_new(json, "default_encryption", encryption_json(doors.access));
     bucket_access_unref(doors.access);
     documents_set(json, bucket->documents);
-    rc = tags_set(server, bucket, json, e);
+    rc = json_object_set_new(json, "compat", admin_compat_settings(server, bucket, e)) == 0 ? tags_set(server, bucket, json, e) : e->code;
     rc = rc == ERRC_OK ? lifecycle_set(server, bucket, json, e) : rc;
     rc = rc == ERRC_OK ? quota_rows_of_bucket(server, bucket->id, set, json, e) : rc;
     const char *defaults = server_bucket_defaults(&server->options); /* NULL in a cluster: an option of each gateway, not of voters */

@@ -258,6 +258,20 @@ static void unknown_process_advise(const struct advice *advice, const json_t *pr
     mem_free(command);
 }
 
+static void public_acls_advise(const struct advice *advice)
+{
+    const json_t *buckets = json_object_get(advice->status, "public_acl_buckets");
+    for (size_t i = 0; i < json_array_size(buckets); i++) {
+        const char *name = json_string_value(json_array_get(buckets, i));
+        char *command = mem_format("cairn compat set %s --acls ignore", name);
+        advise(advice->notices, "public_acl", command,
+               "A client has set a public ACL in the bucket %s. MinIO ignores ACLs, but this bucket obeys them. If that is intended, run "
+               "the command with 'obey' instead.",
+               name);
+        mem_free(command);
+    }
+}
+
 static void recovery_advise(const struct advice *advice)
 {
     const json_t *status = advice->status;
@@ -402,6 +416,7 @@ void status_advice_add(json_t *status)
     service_advise(&advice);
     status_advice_links(&advice);
     status_advice_machines(&advice);
+    public_acls_advise(&advice);
     redundancy_advise(&advice);
     placement_advise(&advice);
     status_advice_tolerance(&advice);

@@ -1,5 +1,6 @@
 #include "server/admin/cluster/status_facts.h"
 
+#include "server/admin/buckets/admin_compat.h"
 #include "server/admin/cluster/machine_view.h"
 #include "server/admin/cluster/status_scheme.h"
 #include "server/admin/security/admin_recovery.h"
@@ -11,8 +12,8 @@
 #include "server/cluster/medium_room.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/cluster/upkeep_setting.h"
-#include "server/config/supervision.h"
 #include "server/config/minio_restrictions.h"
+#include "server/config/supervision.h"
 #include "server/server.h"
 #include "service/json_set.h"
 #include "service/json_setting.h"
@@ -226,6 +227,8 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     struct error ignored = ERROR_INIT;
     const bool is_paused = upkeep_setting_get(server, &upkeep, &ignored) == ERRC_OK && upkeep.repair_paused;
     (void)json_object_set_new(status, "repair_paused", json_boolean(is_paused));
+    error_clear(&e);
+    (void)json_object_set_new(status, "public_acl_buckets", admin_compat_public_grants(server, &e));
     (void)json_object_set_new(status, "disks_away", admin_disks_away_json(server, map));
     codes_add(server, map, status);
     (void)failing_links_find(server, map, status);

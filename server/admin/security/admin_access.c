@@ -107,8 +107,11 @@ static json_t *bucket_show(const struct admin_query *query, struct identity_set 
         }
         records_walk(&report, KIND(IDENTITY_USER) | KIND(IDENTITY_ROLE) | KIND(IDENTITY_MAPPING));
     }
+    const bool obeys_acls = report.reach != NULL && bucket_reach_obeys_public_acls(report.reach);
     bucket_reach_close(report.reach);
-    return report_end(&report, "access", ret_status);
+    json_t *json = report_end(&report, "access", ret_status);
+    (void)json_object_set_new(json, "acls_can_publish", json_boolean(obeys_acls));
+    return json;
 }
 
 /* ---- what lies idle ---- */

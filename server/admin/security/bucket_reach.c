@@ -270,3 +270,8 @@ void bucket_reach_close(struct bucket_reach *reach)
         mem_free(reach);
     }
 }
+
+bool bucket_reach_obeys_public_acls(const struct bucket_reach *reach)
+{
+    return bucket_access_obeys_public_acls(reach->documents, &reach->block);
+}

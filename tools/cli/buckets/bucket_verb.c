@@ -16,12 +16,26 @@ static const char *yes_of(const json_t *json, const char *name)
 
 /* ---- list ---- */
 
+static bool has_marked_row;
+
+static void footnote_print(const json_t *page)
+{
+    (void)page;
+    if (has_marked_row) {
+        (void)fflush(stdout);
+        (void)fputs("* Object ACLs can still make single objects public.\n", stderr); /* scripts count the lines of the table */
+    }
+}
+
 static void row_print(const json_t *bucket)
 {
+    const bool is_marked = !format_flag(bucket, "public") && format_flag(bucket, "acls_can_publish");
+    has_marked_row = has_marked_row || is_marked;
     char amount[FORMAT_AMOUNT_BYTES];
-    (void)printf("%-24s  %-6s  %12lld  %12s  %-10s  %-4s  %-6s  %-16s  %s\n", format_text(bucket, "created"), format_text(bucket, "erasure"),
-                 format_number(bucket, "objects"), format_bytes(format_number(bucket, "bytes"), amount), format_text(bucket, "versioning"),
-                 yes_of(bucket, "object_lock"), yes_of(bucket, "public"), format_text(bucket, "owner"), format_text(bucket, "name"));
+    (void)printf("%-24s  %-6s  %12lld  %12s  %-10s  %-4s  %-6s  %-16s  %s\n", format_text(bucket, "created"),
+                 format_text(bucket, "erasure"), format_number(bucket, "objects"), format_bytes(format_number(bucket, "bytes"), amount),
+                 format_text(bucket, "versioning"), yes_of(bucket, "object_lock"), is_marked ? "no*" : yes_of(bucket, "public"),
+                 format_text(bucket, "owner"), format_text(bucket, "name"));
 }
 
 int bucket_list_command(const struct command_call *call)
@@ -29,7 +43,7 @@ int bucket_list_command(const struct command_call *call)
     char header[160];
     (void)snprintf(header, sizeof(header), "%-24s  %-6s  %12s  %12s  %-10s  %-4s  %-6s  %-16s  %s", "CREATED", "SCHEME", "OBJECTS", "SIZE",
                    "VERSIONING", "LOCK", "PUBLIC", "OWNER", "NAME");
-    const struct admin_pages pages = { "/admin/v1/buckets?", "buckets", header, NULL, row_print, NULL };
+    const struct admin_pages pages = { "/admin/v1/buckets?", "buckets", header, NULL, row_print, footnote_print };
     return admin_pages_print(call, &pages);
 }
 
@@ -165,6 +179,12 @@ static void format_bucket(const json_t *json)
     lock_print(json);
     encryption_print(json);
     (void)printf("%-20s  %s\n", "public", yes_of(json, "public"));
+    if (json_object_get(json, "compat") != NULL) {
+        const json_t *compat = json_object_get(json, "compat");
+        (void)printf("%-20s  %s make single objects public\n", "object ACLs", format_flag(json, "acls_can_publish") ? "can" : "cannot");
+        (void)printf("%-20s  acls=%s access=%s slashes=%s upload_expiry=%s\n", "compatibility", format_text(compat, "acls"),
+                     format_text(compat, "access"), format_text(compat, "slashes"), format_text(compat, "upload_expiry"));
+    }
     (void)printf("%-20s  %s\n", "policy", format_text(json, "policy"));
     (void)printf("%-20s  %s\n", "object ownership", format_text(json, "ownership"));
     pairs_print("grants", json_object_get(json, "grants"), "grantee", " ", "permission");

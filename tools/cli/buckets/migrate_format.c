@@ -102,6 +102,7 @@ void migrate_format_plan(const json_t *plan)
     if (blocks) {
         (void)puts("Solve each problem, or accept it with 'cairn migrate start --without SETTING'.");
     }
+    (void)puts("Buckets from MinIO keep its handling of ACLs, access, leading slashes and abandoned uploads (see 'cairn compat').");
     (void)puts("Object ACLs and unfinished uploads stay behind. The copy reports objects that it cannot read, such as those with SSE-C.");
 }
 

@@ -102,6 +102,9 @@ static void format_report(const json_t *json)
     if (access != NULL) {
         access_print(access);
     }
+    if (format_flag(json, "acls_can_publish")) {
+        (void)puts("Object ACLs can also make single objects public. This report does not read them.");
+    }
     if (has_unused) {
         (void)printf("%s", access != NULL ? "\n" : "");
         unused_print(json);

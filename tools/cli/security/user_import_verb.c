@@ -88,6 +88,9 @@ static void item_format(const json_t *item)
 
 static void summary_format(const json_t *report)
 {
+    if (format_flag(report, "dry_run")) {
+        (void)puts("Users create their own access keys only with --compat minio-exact, or with the permission cairn:OwnKeyWrite.");
+    }
     (void)printf("%zu %s, %zu already here, %zu skipped, %zu not needed.\n", action_count(report, "create"),
                  format_flag(report, "dry_run") ? "to create" : "created", action_count(report, "exists"), action_count(report, "skip"),
                  action_count(report, "ignore"));

@@ -17,6 +17,7 @@ export interface Summary {
   versioning: "unset" | "enabled" | "suspended";
   owner: string | null;
   public: boolean;
+  acls_can_publish: boolean;
 }
 
 const SETTINGS = [

@@ -51,7 +51,7 @@ export function CreateBucket({ onClose }: { onClose: () => void }) {
   return (
     <FormDialog
       title="Create a bucket"
-      description="It is private until you give someone access."
+      description="It is private until a policy or an ACL gives someone access."
       submitLabel="Create bucket"
       onSubmit={submit}
       onClose={onClose}

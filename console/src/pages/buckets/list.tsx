@@ -19,7 +19,7 @@ export function Features({ bucket }: { bucket: Row }) {
           Public
         </Badge>
       ) : (
-        <Badge>Private</Badge>
+        <Badge>{bucket.acls_can_publish ? "Private, except by object ACLs" : "Private"}</Badge>
       )}
       {bucket.versioning === "enabled" && <Badge icon="history">Versioned</Badge>}
       {bucket.object_lock && <Badge icon="lock">Object Lock</Badge>}

@@ -1,4 +1,4 @@
-#include "migration/users/minio_policy.h"
+#include "gateway/access/policy/minio_policy.h"
 
 #include "gateway/access/policy/policy_document.h"
 #include "gateway/access/policy/policy_names.h"
@@ -49,6 +49,10 @@ static bool values_equal(json_t *value, json_t *other)
 {
     if (json_is_array(value) && json_is_array(other)) {
         return list_covers(value, other) && list_covers(other, value);
+    }
+    if (json_is_array(value) != json_is_array(other)) { /* a single value is a list of one */
+        json_t *list = json_is_array(value) ? value : other;
+        return json_array_size(list) == 1 && values_equal(json_array_get(list, 0), list == value ? other : value);
     }
     if (!json_is_object(value) || !json_is_object(other)) {
         return json_equal(value, other) != 0;
@@ -185,6 +189,8 @@ static void resources_extend(json_t *statement, const struct policy_statement *p
         const bool is_exact = plain_len == len || strcmp(arn + plain_len, "*/*") == 0;
         if (len > strlen(S3_ARN) && (is_exact || list_restricts(parsed, &parsed->resources))) {
             list_extend(resources, json_stringn(arn, len), number, notes);
+        } else {
+            (void)json_array_append_new(notes, json_sprintf("statement %zu: %s does not match the buckets themselves here", number, arn));
         }
     }
 }
@@ -222,9 +228,30 @@ static struct policy *document_parse(const json_t *document, struct enc *text, s
     return policy_parse(enc_slice(text), &scope, &policy, e) == ERRC_OK ? policy : NULL;
 }
 
-static enum errc statement_check(const struct policy_statement *statement, size_t number, struct error *e)
+/* A pattern such as "*-logs" matches buckets here, but not the "BUCKET/" of MinIO. */
+static enum errc bucket_patterns_check(json_t *statement, const struct policy_statement *parsed, size_t number, struct error *e)
 {
-    for (size_t i = 0; i < statement->actions.count && statement->effect == POLICY_ALLOW; i++) {
+    const json_t *resources = member_as_list(statement, parsed->resources.negated ? "NotResource" : "Resource");
+    const bool may_widen = has_bucket_action(&parsed->actions) && !list_restricts(parsed, &parsed->resources);
+    for (size_t i = 0; may_widen && i < json_array_size(resources); i++) {
+        const char *arn = json_string_value(json_array_get(resources, i));
+        if (!slice_starts(slice_str(arn), slice_str(S3_ARN)) || strchr(arn, '/') != NULL || strpbrk(arn, "*?") == NULL ||
+            arn[strlen(arn) - 1] == '*') {
+            continue;
+        }
+        json_auto_t *objects = json_sprintf("%s/*", arn);
+        if (!list_has(resources, objects)) {
+            return error_set(e, ERRC_INVALID,
+                             "in statement %zu, %.80s matches no bucket in MinIO, but would here: remove it, or also list it with /*",
+                             number, arn);
+        }
+    }
+    return ERRC_OK;
+}
+
+static enum errc statement_check(const struct policy_statement *statement, size_t number, enum minio_policy_origin origin, struct error *e)
+{
+    for (size_t i = 0; i < statement->actions.count && statement->effect == POLICY_ALLOW && origin == MINIO_POLICY_EXPORTED; i++) {
         if (s3_name_starts(statement->actions.items[i].text, "cairn:") || s3_name_starts(statement->actions.items[i].text, "iam:")) {
             return error_set(e, ERRC_INVALID, "statement %zu allows cairn: or iam: actions, which MinIO does not have", number);
         }
@@ -244,7 +271,7 @@ static enum errc statement_check(const struct policy_statement *statement, size_
     return ERRC_OK;
 }
 
-static enum errc statements_adapt(json_t *document, struct enc *text, json_t *notes, struct error *e)
+static enum errc statements_adapt(json_t *document, enum minio_policy_origin origin, struct enc *text, json_t *notes, struct error *e)
 {
     struct policy *policy = document_parse(document, text, e);
     enum errc rc = policy != NULL ? ERRC_OK : ERRC_INVALID;
@@ -252,7 +279,10 @@ static enum errc statements_adapt(json_t *document, struct enc *text, json_t *no
         json_t *statement = json_array_get(json_object_get(document, "Statement"), i);
         actions_extend(statement, &policy->statements[i], i + 1, notes);
         resources_extend(statement, &policy->statements[i], i + 1, notes);
-        rc = statement_check(&policy->statements[i], i + 1, e);
+        rc = statement_check(&policy->statements[i], i + 1, origin, e);
+        if (rc == ERRC_OK) {
+            rc = bucket_patterns_check(statement, &policy->statements[i], i + 1, e);
+        }
     }
     policy_destroy(policy);
     return rc;
@@ -263,14 +293,14 @@ static void on_warning(void *notes, const struct policy_warning *warning)
     (void)json_array_append_new(notes, json_sprintf("statement %zu: %s", warning->statement, warning->text));
 }
 
-enum errc minio_policy_translate(const json_t *document, struct enc *text, json_t *notes, struct error *e)
+enum errc minio_policy_translate(const json_t *document, enum minio_policy_origin origin, struct enc *text, json_t *notes, struct error *e)
 {
     if (!json_is_object(document) || json_dumpb(document, NULL, 0, JSON_COMPACT) > POLICY_TEXT_BYTES_MAX) {
         return error_set(e, ERRC_INVALID, "a policy must be a JSON object of at most %d bytes", POLICY_TEXT_BYTES_MAX);
     }
     json_t *copy = json_deep_copy(document);
     form_adapt(copy);
-    struct policy *policy = statements_adapt(copy, text, notes, e) == ERRC_OK ? document_parse(copy, text, e) : NULL;
+    struct policy *policy = statements_adapt(copy, origin, text, notes, e) == ERRC_OK ? document_parse(copy, text, e) : NULL;
     const bool is_valid = policy != NULL;
     if (is_valid && notes != NULL) {
         policy_review(policy, SLICE_EMPTY, on_warning, notes);
@@ -278,4 +308,33 @@ enum errc minio_policy_translate(const json_t *document, struct enc *text, json_
     policy_destroy(policy);
     json_decref(copy);
     return is_valid ? ERRC_OK : ERRC_INVALID;
+}
+
+enum errc minio_policy_adapt(struct slice given, enum minio_policy_origin origin, struct enc *text, json_t *notes, struct error *e)
+{
+    json_error_t flaw;
+    json_auto_t *document = json_loadb((const char *)given.data, given.len, JSON_REJECT_DUPLICATES, &flaw);
+    if (document == NULL) {
+        return error_set(e, ERRC_INVALID, "the policy is not valid JSON: see line %d, column %d", flaw.line, flaw.column);
+    }
+    const enum errc rc = minio_policy_translate(document, origin, text, notes, e);
+    if (rc == ERRC_OK && minio_policy_equal(enc_slice(text), given)) {
+        enc_reset(text);
+        enc_raw(text, given.data, given.len);
+    }
+    return rc;
+}
+
+bool minio_policy_grants_by_name(const struct policy *policy)
+{
+    for (size_t i = 0; i < policy->statement_count; i++) {
+        const struct policy_statement *statement = &policy->statements[i];
+        for (size_t k = 0; statement->effect == POLICY_ALLOW && k < statement->principals.count; k++) {
+            if (statement->principals.items[k].form != POLICY_PRINCIPAL_ANYONE &&
+                statement->principals.items[k].form != POLICY_PRINCIPAL_SERVICE) {
+                return true;
+            }
+        }
+    }
+    return false;
 }

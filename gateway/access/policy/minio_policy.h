@@ -1,0 +1,35 @@
+/*
+ * minio_policy - rewrites a policy of MinIO where Cairn, which follows AWS, would read it differently. Pure.
+ * The rules are in docs/start/migrate-users.md.
+ */
+#ifndef GATEWAY_ACCESS_POLICY_MINIO_POLICY_H
+#define GATEWAY_ACCESS_POLICY_MINIO_POLICY_H
+
+#include "common/base/codec.h"
+#include "common/base/error.h"
+
+#include <jansson.h>
+
+struct policy;
+
+enum minio_policy_origin {
+    MINIO_POLICY_EXPORTED, /* by another store, which must not hand out Cairn's own actions */
+    MINIO_POLICY_SENT,     /* by a caller who may store any policy */
+};
+
+/*
+ * text    empty; receives a policy that Cairn accepts
+ * notes   an array that receives a sentence for each change and warning, or NULL
+ * Errors  INVALID: Cairn cannot read the policy, or it could allow more here
+ */
+MUST_CHECK enum errc minio_policy_translate(const json_t *document, enum minio_policy_origin origin, struct enc *text, json_t *notes,
+                                            struct error *e);
+/* The same for a text, which stays as it is if it needs no change. */
+MUST_CHECK enum errc minio_policy_adapt(struct slice given, enum minio_policy_origin origin, struct enc *text, json_t *notes,
+                                        struct error *e);
+/* Whether a bucket policy allows something to a user or an account, which has no effect in MinIO. */
+bool minio_policy_grants_by_name(const struct policy *policy);
+/* Ignores layout and the order within lists, which differs from one export to the next. */
+bool minio_policy_equal(struct slice text, struct slice other_text);
+
+#endif
