@@ -48,7 +48,7 @@ def draw_statement(draw, effect):
     buckets = draw.choices((*BUCKETS, "app-*", "*"), k=draw.randint(1, 3))
     if draw.random() < 0.1:
         return statement(effect, "ListBucket", " ".join(buckets),
-                         Condition={"StringLike": {"s3:prefix": ["pub/*", "home/${aws:username}/*"]}})
+                         Condition={"StringLike": {"s3:prefix": [draw.choice(("", "pub/*")), "home/${aws:username}/*"]}})
     actions = draw.choices(OBJECT_ACTIONS + BUCKET_ACTIONS + WIDE_ACTIONS, k=draw.randint(1, 6 if effect == "Allow" else 2))
     drawn = statement(effect, " ".join(actions), " ".join(bucket + draw.choice((*OBJECT_PATTERNS, "", "")) for bucket in buckets))
     if draw.random() < 0.15:
@@ -59,13 +59,14 @@ def draw_statement(draw, effect):
 
 
 def draw_bucket_policy(draw, bucket):
-    """Only the bucket "guarded" has a Deny, so that it excuses no difference elsewhere."""
+    """Only the bucket "guarded" has a Deny, so that it excuses no difference elsewhere. It spares root, who does the set-up."""
     statements = [statement("Allow", " ".join(draw.choices(OBJECT_ACTIONS, k=4)), bucket + draw.choice(OBJECT_PATTERNS)),
                   statement("Allow", " ".join(draw.choices(BUCKET_ACTIONS[:4], k=2)), bucket),
                   statement("Allow", "GetObject PutObject", f"{bucket}/*", Condition=draw.choice(CONDITIONS))]
     statements = draw.sample(statements, draw.randint(1, 3))
     if bucket == "guarded":
-        statements.append(statement("Deny", draw.choice(OBJECT_ACTIONS), f"{bucket}/private/*"))
+        statements.append(statement("Deny", draw.choice(OBJECT_ACTIONS), f"{bucket}/private/*",
+                                    Condition={"StringNotEquals": {"aws:UserAgent": [ROOT]}}))
     return policy_of(*({**one, "Principal": {"AWS": ["*"]}} for one in statements))
 
 
@@ -156,9 +157,11 @@ class Comparison:
 
     def manual_row(self, request, at_minio, at_cairn):
         """The row that explains a difference, or None."""
-        if request.operation.endswith(("_tags", "_attributes")) and "bucket" not in request.operation \
+        if request.operation.endswith(("_tags", "_attributes", "_acl", "publish")) and "bucket" not in request.operation \
                 and {at_minio[0], at_cairn[0]} <= {403, 404, 405}:
-            return "Tags or attributes of a missing object"
+            return "Tags, ACL or attributes of a missing object"
+        if request.operation == "list_buckets" and [name for name in at_cairn[1] or () if name in BUCKETS] == (at_minio[1] or []):
+            return "ListBuckets after a migration" if any(name.startswith("cairn-reports-") for name in at_cairn[1] or ()) else None
         if at_cairn != DENIED:
             return None
         paths = (request.path, request.source) if request.operation == "copy" else (request.path,)
@@ -189,7 +192,10 @@ class Comparison:
 
     def run_requests(self, count):
         for number in range(1, count + 1):
-            self.compare(Request.draw(self.draw, IDENTITIES))
+            request = Request.draw(self.draw, IDENTITIES)
+            self.compare(request)
+            if request.operation in ("delete", "delete_many"):
+                equal(len(request.version_ids(self.cairn)), len(request.version_ids(self.minio)), f"the versions after {request}")
             if number % REQUESTS_PER_ROUND == 0 and number < count:
                 self.change_policies()
         print(*self.faults, sep="\n", end="")

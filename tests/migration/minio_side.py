@@ -58,7 +58,7 @@ class Side:
         digest = {"content-md5": md5_base64(body.encode())} if body else {}
         if isinstance(self.store, Minio):  # it closes connections after some errors without saying so
             self.clients[who].close()
-        return self.clients[who].request(method, path, query, body.encode(), {**digest, **(headers or {})})
+        return self.clients[who].request(method, path, query, body.encode(), {"user-agent": who, **digest, **(headers or {})})
 
     def must(self, method, path, *rest, **options):
         response = self.send(ROOT, method, path, *rest, **options)

@@ -76,10 +76,11 @@ class Request:
             return side.send(self.who, "GET", f"/{self.bucket}", f"{LISTINGS[self.operation]}prefix={self.prefix}")
         return self.upload_step(side) if self.operation in ON_UPLOAD else getattr(self, self.operation)(side)
 
+    def version_ids(self, side):
+        return [version for version, is_marker in versions_of(side, self.bucket, self.key.lstrip("/")) if not is_marker]
+
     def version_id(self, side):
-        if self.version is None:
-            return None
-        ids = [version for version, is_marker in versions_of(side, self.bucket, self.key.lstrip("/")) if not is_marker]
+        ids = self.version_ids(side) if self.version is not None else []
         return ids[self.version % len(ids)] if ids else None
 
     def put(self, side):

@@ -6,6 +6,7 @@
 #include "gateway/s3/s3_request.h"
 
 #define S3_ARN "arn:aws:s3:::"
+#define IMPLIED_FOR_PUBLIC 1 /* the first rows below, which add no access to old versions */
 
 /* In MinIO, a statement with the first action also decides the requests for which AWS has the second. */
 static const struct {
@@ -147,12 +148,14 @@ static bool statement_has_principal(const json_t *statement)
 static void actions_extend(json_t *statement, const struct policy_statement *parsed, size_t number, json_t *notes)
 {
     json_t *actions = member_as_list(statement, parsed->actions.negated ? "NotAction" : "Action");
-    /* A bucket policy's grants stay as they are written: whoever publishes objects rarely means their old versions too. */
+    /* A bucket policy's grants gain no versions: whoever publishes objects rarely means their old versions too. */
     const bool grants_to_user = parsed->effect == POLICY_ALLOW && !statement_has_principal(statement);
-    if (!grants_to_user && !list_restricts(parsed, &parsed->actions)) {
+    const bool takes_all = grants_to_user || list_restricts(parsed, &parsed->actions);
+    const size_t count = takes_all ? sizeof(implied_actions) / sizeof(implied_actions[0]) : IMPLIED_FOR_PUBLIC;
+    if (!takes_all && parsed->effect == POLICY_DENY) {
         return;
     }
-    for (size_t i = 0; i < sizeof(implied_actions) / sizeof(implied_actions[0]); i++) {
+    for (size_t i = 0; i < count; i++) {
         if (actions_name(&parsed->actions, implied_actions[i].action) && !actions_name(&parsed->actions, implied_actions[i].implied)) {
             list_extend(actions, json_string(implied_actions[i].implied), number, notes);
         }
@@ -167,7 +170,7 @@ static bool has_bucket_action(const struct policy_patterns *actions)
             return true;
         }
     }
-    return actions->negated;
+    return actions->negated || actions_name(actions, "s3:ListAllMyBuckets");
 }
 
 /* MinIO matches a request for a bucket against "BUCKET/", so a pattern for all of a bucket's objects covers the bucket too. */

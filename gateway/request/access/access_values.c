@@ -351,6 +351,10 @@ static bool s3_value(struct access_check *check, struct slice key, struct policy
     struct request *r = check->request;
     struct slice rest;
     struct slice value;
+    const bool filters_as_minio = r->s3.operation == S3_OPERATION_LIST_BUCKETS && check != &r->access && request_config(r)->is_minio_exact;
+    if (filters_as_minio && (s3_name_equal(key, "prefix") || s3_name_equal(key, "delimiter"))) { /* as if its top folder were listed */
+        return one(r, slice_str(s3_name_equal(key, "prefix") ? "" : "/"), ret);
+    }
     if (s3_name_equal(key, "prefix") && is_absence(check)) {
         return one(r, check->key, ret);
     }

@@ -1,6 +1,7 @@
 #include "server/admin/migration/report_place.h"
 
 #include "common/base/hex.h"
+#include "gateway/access/bucket_compat.h"
 #include "gateway/events/account_use.h"
 #include "gateway/s3/s3_name.h"
 #include "identity/store/users_change.h"
@@ -41,13 +42,19 @@ unsigned report_place_read(struct server *server, json_t *report, struct job_pla
 }
 
 /* Also succeeds if the bucket exists or was refused, so the caller has to look at it. */
-static enum errc bucket_propose(const struct service_context *process, const char *name, struct error *e)
+static enum errc bucket_propose(const struct service_context *process, const char *name, bool follows_minio, struct error *e)
 {
+    struct meta_document documents[BUCKET_COMPAT_COUNT];
+    char expiry[UPLOAD_EXPIRY_TEXT_BYTES];
     struct meta_command command = { .type = META_CMD_BUCKET_CREATE,
                                     .bucket_create.bucket = { .name = slice_str(name),
                                                               .owner = process->root->account.canonical_id,
                                                               .region = slice_str(process->region),
                                                               .created_ms = env_wall_ms(process->env) } };
+    if (follows_minio) { /* users from MinIO reach it with their policies for all buckets */
+        command.bucket_create.documents = documents;
+        command.bucket_create.document_count = bucket_compat_documents(upload_expiry_write(0, expiry), documents);
+    }
     uint8_t outcome;
     const enum errc rc = default_scheme_assign(process, &command.bucket_create.bucket, e);
     return rc == ERRC_OK ? meta_call_outcome(process, &command, &outcome, e) : rc;
@@ -61,7 +68,8 @@ static unsigned default_place_make(const struct migration_view *view, char name[
     char suffix[2 * SUFFIX_BYTES + 1] = "";
     hex_encode(view->server->dirs.cluster.bytes, SUFFIX_BYTES, suffix);
     (void)snprintf(name, BUCKET_NAME_BYTES_MAX + 1, "cairn-reports-%s", suffix);
-    if (bucket_propose(&view->server->context, name, e) != ERRC_OK || bucket_read(view->server, slice_str(name), &call, e) != ERRC_OK) {
+    if (bucket_propose(&view->server->context, name, bucket_has(&view->bucket, META_DOC_MINIO_ACCESS), e) != ERRC_OK ||
+        bucket_read(view->server, slice_str(name), &call, e) != ERRC_OK) {
         return 503;
     }
     if (found->outcome != META_OK) {
