@@ -33,9 +33,15 @@ size_t conn_read_ahead_bytes(const struct http_conn *conn)
     return room_bytes > 0 && room_bytes < allowed_bytes ? room_bytes : allowed_bytes; /* the input moves only when its block is full */
 }
 
-bool conn_is_idle(const struct http_conn *conn)
+static bool conn_is_idle(const struct http_conn *conn)
 {
     return conn->state == CONN_HANDSHAKE || (conn->state == CONN_HEAD && conn->sock.input.len == 0);
+}
+
+/* Clients expect a connection that they have used to close at any time, but a new one that closes is an error to them. */
+bool conn_may_close(const struct http_conn *conn)
+{
+    return conn_is_idle(conn) && env_now_ns(conn->owner->env) >= conn->first_request_due_ns;
 }
 
 static void conn_free_if_done(struct http_conn *conn)
@@ -206,6 +212,7 @@ static void conn_begin_request(struct http_conn *conn, const struct http_head *h
     http_socket_consume(&conn->sock, head_len);
     conn->exchange = exchange;
     conn->state = CONN_REQUEST;
+    conn->first_request_due_ns = 0;
     conn->scanned = 0;
     conn_set_deadline(conn, 0);
     (void)atomic_fetch_add(&conn->owner->started, 1);
@@ -318,6 +325,10 @@ static void conn_request_overdue(struct http_conn *conn)
 
 void conn_check_deadline(struct http_conn *conn, uint64_t now_ns)
 {
+    if (conn->owner->draining && conn_may_close(conn)) {
+        conn_close(conn, false);
+        return;
+    }
     if (conn->deadline_ns == 0 || now_ns < conn->deadline_ns) {
         return;
     }
@@ -397,6 +408,7 @@ static void conn_take(struct front_loop *owner, int fd)
     }
     (void)atomic_fetch_add(&owner->accepted, 1);
     conn->owner = owner;
+    conn->first_request_due_ns = env_now_ns(owner->env) + (uint64_t)conn_options(conn)->drain_deadline_ms * 1000000u;
     list_append(&owner->conns, &conn->node);
     conn_name_peer(conn);
     conn_begin(conn, open);
@@ -415,11 +427,7 @@ static void on_handed_over(struct task *task)
     struct handover *self = container_of(task, struct handover, task);
     struct front_loop *owner = self->owner;
     struct http_front *front = owner->front;
-    if (owner->draining) {
-        (void)close(self->fd);
-    } else {
-        conn_take(owner, self->fd);
-    }
+    conn_take(owner, self->fd);
     (void)atomic_fetch_sub(&owner->coming, 1);
     mem_free(self);
     (void)atomic_fetch_sub(&front->handing_over, 1); /* from here on it may be gone */
@@ -464,13 +472,15 @@ void conn_accept(struct front_loop *listening, uv_stream_t *listener)
         return;
     }
     struct front_loop *owner = loop_of_fewest(listening);
-    if (owner == listening) {
+    /* Counted first: either the other loop waits for this connection, or this one sees that the other may have finished draining. */
+    (void)atomic_fetch_add(&listening->front->handing_over, 1);
+    if (owner == listening || atomic_load(&listening->front->loops_draining) > 0) {
+        (void)atomic_fetch_sub(&listening->front->handing_over, 1);
         conn_take(listening, own_fd);
         return;
     }
     struct handover *handover = mem_alloc(sizeof(*handover));
     *handover = (struct handover){ .task.run = on_handed_over, .owner = owner, .fd = own_fd };
-    (void)atomic_fetch_add(&listening->front->handing_over, 1);
     (void)atomic_fetch_add(&owner->coming, 1);
     executor_post(loop_executor(owner->loop), &handover->task);
 }

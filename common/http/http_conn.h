@@ -85,6 +85,7 @@ struct http_conn {
     bool skipped_line;          /* the empty line that may stand before a head */
     bool head_begun;            /* its first byte is here: the head deadline runs */
     uint64_t linger_end_ns;
+    uint64_t first_request_due_ns; /* a draining front waits that long for it; 0: it has come */
     size_t scanned;      /* of the head in sock.input */
     uint64_t sent_bytes; /* at the last look, to see progress */
     struct tcp_reader reader;
@@ -165,7 +166,7 @@ void conn_check_deadline(struct http_conn *conn, uint64_t now_ns);
 void conn_exchange_done(struct http_conn *conn);
 /* Closes the socket; a running exchange is told so. `reset`: with RST. */
 void conn_close(struct http_conn *conn, bool reset);
-bool conn_is_idle(const struct http_conn *conn);
+bool conn_may_close(const struct http_conn *conn); /* when the front drains */
 /* The front ends: who sends on after his answer is not waited for longer than for one who is silent. */
 void conn_hurry(struct http_conn *conn);
 

@@ -209,7 +209,7 @@ static void on_drain(struct task *task)
     for (struct list *node = self->conns.next; node != &self->conns; node = next) {
         struct http_conn *conn = container_of(node, struct http_conn, node);
         next = node->next;
-        if (conn_is_idle(conn)) {
+        if (conn_may_close(conn)) {
             conn_close(conn, false);
         } else {
             conn_hurry(conn);

@@ -667,6 +667,33 @@ static void test_drain(void **state)
     mem_free(f);
 }
 
+static int start_with_long_drain(void **state)
+{
+    return start_front(state, (struct http_front_options){ .drain_deadline_ms = NEVER_MS });
+}
+
+static void test_drain_serves_a_new_connection(void **state)
+{
+    static const char ask[] = "GET /loop HTTP/1.1\r\nHost: a\r\n\r\n";
+    struct fixture *f = *state;
+    bool eof;
+    const int fresh = client_connect(f), used = client_connect(f);
+    client_say(used, ask);
+    assert_true(client_read(used, reply, sizeof(reply), 1, PATIENCE_MS, &eof) > 0);
+    http_front_drain(f->front, NEVER_MS, fixture_on_drained, f);
+    client_read(used, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
+    assert_true(eof);
+    client_say(fresh, ask);
+    assert_true(client_read(fresh, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof) > 0);
+    assert_non_null(strstr(reply, "200 OK"));
+    (void)close(fresh);
+    (void)close(used);
+    assert_int_equal(sem_wait(&f->drained), 0);
+    loop_destroy(f->loops[0]);
+    http_front_destroy(f->front);
+    mem_free(f);
+}
+
 #define FRONT_TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void)
@@ -697,6 +724,7 @@ int main(void)
         cmocka_unit_test_setup(test_loops_have_equally_many, start_two_loops),
         cmocka_unit_test_setup_teardown(test_connections_are_counted, start_with_two_places, stop),
         cmocka_unit_test_setup(test_drain, start),
+        cmocka_unit_test_setup(test_drain_serves_a_new_connection, start_with_long_drain),
         cmocka_unit_test_setup(test_drain_cuts_who_does_not_read, start),
         cmocka_unit_test_setup(test_drain_of_a_refused_upload, start),
     };
