@@ -1,4 +1,5 @@
-# One server with one disk. To convert such a file from MinIO, change `image` and name a new volume: MinIO's own data is refused.
+# One server with one disk. To convert such a file from MinIO, change `image`, begin `command` with `minio`,
+# and name a new volume: MinIO's own data is refused.
 services:
   minio:
     image: cairn:0.10.0

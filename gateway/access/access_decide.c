@@ -43,6 +43,10 @@ static bool has_minio_rules(const struct access_question *question)
 
 bool access_wants(const struct principal *principal, const struct bucket_access *bucket, unsigned keys)
 {
+    const unsigned tags = POLICY_WANTS_EXISTING_TAGS | POLICY_WANTS_OBJECT_TAGS;
+    if (bucket != NULL && bucket->has_minio_rules && (keys & tags) != 0) {
+        keys |= tags; /* MinIO takes one kind for the other */
+    }
     bool wants = bucket != NULL && bucket->policy != NULL && policy_wants(bucket->policy, keys);
     for (size_t i = 0; bucket != NULL && bucket->snapshot != NULL && i < bucket->snapshot->source_count && !wants; i++) {
         const struct policy *policy = bucket->snapshot->sources[i].access->policy;

@@ -3,8 +3,8 @@
  *
  * Each is a document, so the bucket's record shows whether it is set. Only the expiry has a value: seconds, in decimal.
  */
-#ifndef ___EXACT_GATEWAY_ACCESS_BUCKET_COMPAT_H
-#define ___EXACT_GATEWAY_ACCESS_BUCKET_COMPAT_H
+#ifndef GATEWAY_ACCESS_BUCKET_COMPAT_H
+#define GATEWAY_ACCESS_BUCKET_COMPAT_H
 
 #include "common/messages/metadata_messages.h"
 

@@ -4,8 +4,8 @@
  * They open no data, because policies that were written for AWS apply to such a bucket too. What MinIO allows in addition is written
  * into the policies that come from it (policy/minio_policy.h).
  */
-#ifndef ___EXACT_GATEWAY_ACCESS_MINIO_RULES_H
-#define ___EXACT_GATEWAY_ACCESS_MINIO_RULES_H
+#ifndef GATEWAY_ACCESS_MINIO_RULES_H
+#define GATEWAY_ACCESS_MINIO_RULES_H
 
 #include "gateway/access/access_decide.h"
 

@@ -87,6 +87,12 @@ static char *stored_text_make(struct request *r, const struct policy *policy)
     return text;
 }
 
+/* A policy from before the bucket had MinIO's rules must stay editable, or its grants could not be revoked one by one. */
+static bool refuses_named_grants(const struct bucket_access *stored)
+{
+    return stored->has_minio_rules && (stored->policy == NULL || !minio_policy_grants_by_name(stored->policy, MINIO_POLICY_SENT));
+}
+
 static void put_read(struct request *r)
 {
     struct policy_scope scope = { .kind = POLICY_BUCKET,
@@ -114,11 +120,11 @@ static void put_read(struct request *r)
         request_fail(r);
         return;
     }
-    if (r->access.documents->has_minio_rules && minio_policy_grants_by_name(policy)) {
+    if (refuses_named_grants(r->access.documents) && minio_policy_grants_by_name(policy, MINIO_POLICY_SENT)) {
         policy_destroy(policy);
         request_fail_with(r, S3_ERROR_MALFORMED_POLICY,
                           "A grant to a named principal has no effect in MinIO, whose rules this bucket follows. Attach a policy to the "
-                          "user, or have the operator run 'cairn compat set BUCKET --access aws'.");
+                          "user, use 'cairn bucket allow', or have the operator run 'cairn compat set BUCKET --access aws'.");
         return;
     }
     if (r->access.documents->has_minio_rules && policy_has_denial(policy)) {
@@ -136,19 +142,26 @@ static void put_read(struct request *r)
     }
 }
 
+#define LOGGED_NOTES_MAX 10
+
 static void put_arrived(struct request *r)
 {
     struct enc adapted = ENC_INIT;
     struct error error = ERROR_INIT;
+    json_auto_t *notes = json_array();
     /* A longer text is refused by the parser, and must not be read into memory as JSON first. */
     if (r->access.documents->has_minio_rules && r->body.document.len <= POLICY_TEXT_BYTES_MAX &&
-        minio_policy_adapt(r->body.document, MINIO_POLICY_SENT, &adapted, NULL, &error) == ERRC_OK) {
+        minio_policy_adapt(r->body.document, MINIO_POLICY_SENT, &adapted, notes, &error) == ERRC_OK) {
         r->body.document = slice_of(memcpy(request_zalloc(r, adapted.len), adapted.data, adapted.len), adapted.len);
     }
     enc_free(&adapted);
     if (error.code != ERRC_OK) {
         request_fail_with(r, S3_ERROR_MALFORMED_POLICY, arena_strndup(&r->scratch, error.text, strlen(error.text)));
         return;
+    }
+    for (size_t i = 0; i < json_array_size(notes) && i < LOGGED_NOTES_MAX; i++) {
+        LOG_WARN(log_event("policy_adapted"), log_slice("name", r->s3.bucket),
+                 log_text("note", json_string_value(json_array_get(notes, i))));
     }
     put_read(r);
 }

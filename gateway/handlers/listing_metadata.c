@@ -3,7 +3,7 @@
  *
  *   looked up -> tags authorized -> object authorized -> key opened -> headers
  *
- * Scripts delete objects by what is missing here. So only a lack of rights or of a customer's key leaves something out, and any other
+ * Scripts delete objects by what is missing here. So only a lack of rights or of a usable key leaves something out, and any other
  * failure fails the listing.
  */
 #include "gateway/handlers/listing_metadata.h"
@@ -192,7 +192,9 @@ static void object_start(struct request *r)
 static bool failure_is_expected(struct request *r)
 {
     const struct object_read *read = r->state;
-    return object_of(r)->is_deleted || (r->err.code == S3_ERROR_ACCESS_DENIED && !read->is_allowed);
+    const bool key_is_withdrawn =
+        r->err.code == S3_ERROR_KMS_DISABLED || r->err.code == S3_ERROR_KMS_INVALID_STATE || r->err.code == S3_ERROR_KMS_NOT_FOUND;
+    return object_of(r)->is_deleted || key_is_withdrawn || (r->err.code == S3_ERROR_ACCESS_DENIED && !read->is_allowed);
 }
 
 static bool header_is_inherited(struct slice name)

@@ -405,6 +405,7 @@ static void empty_class_drop(struct request *r)
             kept[count++] = r->s3.headers[i];
         }
     }
+    r->as_signed = memcpy(request_zalloc(r, sizeof(r->s3)), &r->s3, sizeof(r->s3));
     r->s3.headers = kept;
     r->s3.header_count = count;
 }

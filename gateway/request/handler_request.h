@@ -70,6 +70,7 @@ struct request {
     struct http_request *http;
     struct arena *arena;
     struct arena scratch;
+    const struct s3_request *as_signed; /* NULL: `s3` still has the headers that were sent */
     struct executor *executor;
     struct request *parent; /* NULL unless this is a subrequest (subrequest.h), which must not read from `http` or write to it */
     uint64_t started_ns;

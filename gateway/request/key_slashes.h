@@ -1,7 +1,7 @@
 /* key_slashes - in a bucket that trims slashes, "/a//b" names the object "a/b", as in MinIO. Keys are trimmed before they are authorized.
  */
-#ifndef ___EXACT_GATEWAY_REQUEST_KEY_SLASHES_H
-#define ___EXACT_GATEWAY_REQUEST_KEY_SLASHES_H
+#ifndef GATEWAY_REQUEST_KEY_SLASHES_H
+#define GATEWAY_REQUEST_KEY_SLASHES_H
 
 #include "gateway/request/handler_request.h"
 

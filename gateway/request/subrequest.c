@@ -102,7 +102,7 @@ static void request_derive(struct request *r, struct request *parent, struct are
     r->executor = parent->executor;
     r->started_ns = env_now_ns(request_config(r)->env);
     r->wall_ms = parent->wall_ms;
-    r->s3 = parent->s3;
+    r->s3 = parent->as_signed != NULL ? *parent->as_signed : parent->s3;
     r->arena = r->s3.arena = arena;
     arena_init(&r->scratch, REQUEST_SCRATCH_BYTES);
     memcpy(r->id, parent->id, sizeof(r->id));

@@ -4,6 +4,7 @@
 #include "gateway/s3/documents/s3_xml_write.h"
 #include "identity/iam/sts_session.h"
 #include "identity/iam/sts_vouched.h"
+#include "service/service_context.h"
 
 #define USERS_SECONDS_USUAL 43200u
 #define USERS_SECONDS_MAX 129600u
@@ -121,6 +122,9 @@ static bool no_role_run(struct query_call *call, struct identity_set *set)
         if (query_text(call, of_roles[i]) != NULL) {
             return query_fail(call, 400, "ValidationError", "Tags and a source identity need a RoleArn");
         }
+    }
+    if (call->process->is_minio_exact && call->principal->is_minio_user && !slice_equal(call->access_key, call->principal->name)) {
+        return query_fail(call, 403, "AccessDenied", "As in MinIO, only a user's own key can call AssumeRole without a role");
     }
     call->has_asked_policies = true; /* like GetSessionToken, it needs no right */
     return sts_own_session(call, set, SESSION_USER, &session) &&

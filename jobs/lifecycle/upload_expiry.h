@@ -1,6 +1,6 @@
 /* upload_expiry - aborts the multipart uploads that have received no part for longer than their bucket allows (bucket_compat.h). */
-#ifndef ___EXACT_JOBS_LIFECYCLE_UPLOAD_EXPIRY_H
-#define ___EXACT_JOBS_LIFECYCLE_UPLOAD_EXPIRY_H
+#ifndef JOBS_LIFECYCLE_UPLOAD_EXPIRY_H
+#define JOBS_LIFECYCLE_UPLOAD_EXPIRY_H
 
 #include "jobs/job_planner.h"
 

@@ -201,6 +201,9 @@ static void policy_add(struct carry *carry, const struct policy *policy)
         problem_add(carry, false,
                     "MinIO lets the public use old versions too, and Cairn only if the policy names s3:GetObjectVersion and the like");
     }
+    if (carry->is_minio && policy_wants(policy, POLICY_WANTS_EXISTING_TAGS | POLICY_WANTS_OBJECT_TAGS)) {
+        problem_add(carry, false, MINIO_POLICY_TAGS_NOTE);
+    }
     if (carry->is_minio && policy_has_denial(policy)) {
         problem_add(carry, false, "MinIO applies its denials only to anonymous requests, and Cairn will apply them to users too");
     }
@@ -217,7 +220,7 @@ static void policy_carry(struct carry *carry)
     carry->text = s3_xml_strip(carry->text); /* trailing white space could pass for pins */
     if ((carry->is_minio && policy_adapt(carry, &e) != ERRC_OK) || policy_parse(carry->text, &scope, &policy, &e) != ERRC_OK) {
         refuse(carry, "Cairn does not accept it, and would apply neither its grants nor its denials: %s", e.text);
-    } else if (carry->is_minio && minio_policy_grants_by_name(policy)) {
+    } else if (carry->is_minio && minio_policy_grants_by_name(policy, MINIO_POLICY_EXPORTED)) {
         refuse(carry, "it grants access to named principals, which has no effect in MinIO but would have here");
     } else if (policy_is_public(policy) && carry->scope->blocks_public_policies) {
         refuse(carry, "it is public, and the account blocks public policies");
@@ -447,7 +450,8 @@ enum errc carried_settings_make(const json_t *found, const struct carry_scope *s
         }
     }
     if (json_is_true(json_object_get(found, "is_minio"))) {
-        ret->document_count += bucket_compat_documents(upload_expiry_write(0, ret->upload_expiry), ret->documents + ret->document_count);
+        ret->document_count +=
+            bucket_compat_documents(upload_expiry_write(scope->upload_expiry_ms, ret->upload_expiry), ret->documents + ret->document_count);
         unlisted_keys_note(ret);
     }
     return ERRC_OK;

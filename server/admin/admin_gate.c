@@ -124,17 +124,20 @@ static bool allows(const struct call_gate *entry, const struct principal *princi
                                      : access_allows(&request, ret_ground);
 }
 
-/* Of any account. Outside exact mode it takes an Allow, because a new key has no rate limit and outlives the user's first one. */
-static bool own_keys_may(const struct admin_gate *admin, const struct principal *principal)
+/* Of any account. It takes an Allow, because a new key has no rate limit and outlives the user's first one. */
+static bool own_keys_may(struct admin_gate *admin, const struct principal *principal)
 {
     const struct call_gate *entry = &admin->entry;
-    const bool is_as_in_minio =
-        entry->server->context.is_minio_exact && principal->is_minio_user && !principal->limits[PRINCIPAL_BOUNDARY].applies;
-    return admin->need.or_own_keys && admin->caller.user[0] != '\0' && entry->gate.http->content_length >= 0 &&
-           entry->gate.http->content_length <= OWN_BODY_BYTES_MAX &&
-           allows(entry, principal,
-                  (struct admin_need){ .action = MAY_OWN_KEY_WRITE, .minio_action = is_as_in_minio ? admin->need.minio_action : NULL },
-                  NULL);
+    if (!admin->need.or_own_keys || admin->caller.user[0] == '\0' || entry->gate.http->content_length < 0 ||
+        entry->gate.http->content_length > OWN_BODY_BYTES_MAX) {
+        return false;
+    }
+    const bool has_allow = allows(entry, principal, (struct admin_need){ .action = MAY_OWN_KEY_WRITE }, NULL);
+    if (!entry->server->context.is_minio_exact || !principal->is_minio_user || principal->limits[PRINCIPAL_BOUNDARY].applies) {
+        return has_allow;
+    }
+    admin->caller.only_by_default = !has_allow;
+    return allows(entry, principal, (struct admin_need){ .action = MAY_OWN_KEY_WRITE, .minio_action = admin->need.minio_action }, NULL);
 }
 
 static void caller_fill(struct call_gate *entry, struct admin_caller *caller)

@@ -24,6 +24,7 @@ struct admin_caller {
     const char *user;       /* his name, if he signs with a permanent key that has no policy; else "" */
     const struct admin_request *change; /* what the audit record shows; set by admin_task.h */
     bool only_own;          /* he lacks the action, and is let in for the keys of `user` alone */
+    bool only_by_default;   /* with only_own: no policy allows it, but MinIO lets users add and remove their service accounts */
     bool is_root;
     char secret[AUTH_SECRET_BYTES_MAX + 1]; /* that signed, if it is wanted; then whoever has wanted it wipes it */
 };

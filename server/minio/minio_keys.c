@@ -282,6 +282,9 @@ static unsigned key_change(struct minio_request *request, json_t *body)
 
 unsigned minio_key_change(struct minio_request *request, json_t **ret_json)
 {
+    if (request->caller->only_by_default) {
+        return denied(request, "access denied: changing a key requires admin:UpdateServiceAccount or cairn:OwnKeyWrite");
+    }
     json_t *body = minio_body(request);
     (void)ret_json;
     unsigned status = body != NULL ? changer_check(request) : 400;
@@ -293,6 +296,9 @@ unsigned minio_key_change(struct minio_request *request, json_t **ret_json)
 unsigned minio_key_remove(struct minio_request *request, json_t **ret_json)
 {
     (void)ret_json;
+    if (request->caller->only_by_default && strcmp(minio_param(request, "accessKey"), request->caller->user) == 0) {
+        return denied(request, "access denied: this is the user's own key, and not a service account");
+    }
     const unsigned status = changer_check(request);
     return status == 200 ? minio_change(request, "/admin/v1/keys/delete", key_named(request)) : status;
 }

@@ -33,9 +33,14 @@ BUCKET_ACTIONS = ("ListBucket", "ListBucket", "ListBucketVersions", "GetBucketLo
 WIDE_ACTIONS = ("*", "*", "*", "Get*", "Put*", "List*", "Delete*", "*Object", "CreateBucket", "ListAllMyBuckets")
 OBJECT_PATTERNS = ("/*", "/*", "/*", "/pub/*", "/private/*", "/home/${aws:username}/*", "/top", "/*/a")
 CONDITIONS = ({"StringEquals": {"aws:username": ["user0", "user1"]}}, {"StringNotEquals": {"aws:userid": ["user2"]}},
-              {"IpAddress": {"aws:SourceIp": ["127.0.0.0/8"]}}, {"Bool": {"aws:SecureTransport": ["true"]}})
+              {"IpAddress": {"aws:SourceIp": ["127.0.0.0/8"]}}, {"Bool": {"aws:SecureTransport": ["true"]}},
+              {"StringLike": {"aws:Referer": ["*"]}}, {"StringNotLike": {"aws:Referer": ["", "https://site/*"]}},
+              {"StringNotEquals": {"aws:username": [""]}}, {"ForAnyValue:StringEquals": {"aws:Referer": [""]}})
+VERSION_CONDITIONS = ({"StringEquals": {"s3:versionid": [""]}}, {"StringNotEquals": {"s3:versionid": [""]}})
+TAG_CONDITIONS = tuple({operator: {f"s3:{kind}ObjectTag/keep": ["yes"]}}
+                       for operator in ("StringEquals", "StringNotEquals") for kind in ("Existing", "Request"))
 RELATED_ACTIONS = {"head_bucket": ["ListBucket"], "list_versions": ["ListBucket", "ListBucketVersions"],
-                   "get_tags": ["GetObjectVersionTagging"], "put_tags": ["PutObjectVersionTagging"]}
+                   "get_tags": ["GetObjectVersionTagging"], "put_tags": ["PutObjectVersionTagging"], "get_attributes": ["GetObject"]}
 POLICIES = [f"policy{number}" for number in range(7)]
 USERS = {"user0": ["policy0"], "user1": ["policy1", "policy2"], "user2": ["readwrite", "policy3"], "user3": ["policy4"],
          "reader": ["readonly"], "writer": ["writeonly", "diagnostics"], "nobody": [], "suspended": ["readwrite"]}
@@ -49,6 +54,10 @@ def draw_statement(draw, effect):
     if draw.random() < 0.1:
         return statement(effect, "ListBucket", " ".join(buckets),
                          Condition={"StringLike": {"s3:prefix": [draw.choice(("", "pub/*")), "home/${aws:username}/*"]}})
+    if draw.random() < 0.05:
+        return statement(effect, draw.choice(("GetObject", "DeleteObject")), f"{buckets[0]}/*", Condition=draw.choice(VERSION_CONDITIONS))
+    if draw.random() < 0.05:  # only in this folder, so that it excuses no difference elsewhere
+        return statement(effect, "*", f"{buckets[0]}/pub/*", Condition=draw.choice(TAG_CONDITIONS))
     actions = draw.choices(OBJECT_ACTIONS + BUCKET_ACTIONS + WIDE_ACTIONS, k=draw.randint(1, 6 if effect == "Allow" else 2))
     drawn = statement(effect, " ".join(actions), " ".join(bucket + draw.choice((*OBJECT_PATTERNS, "", "")) for bucket in buckets))
     if draw.random() < 0.15:
@@ -167,6 +176,8 @@ class Comparison:
         paths = (request.path, request.source) if request.operation == "copy" else (request.path,)
         if any(path.replace("//", "/").startswith("/guarded/private/") for path in paths) and request.who != ANONYMOUS:
             return "A Deny in a bucket policy"
+        if any("/pub/" in path for path in paths) and any(one.get("Condition") in TAG_CONDITIONS for one in self.statements_for(request)):
+            return "A condition on tags"
         is_of_versions = request.version is not None or request.operation == "list_versions"
         if is_of_versions and request.who == ANONYMOUS:
             return "Old versions without keys"

@@ -5,6 +5,7 @@ import hashlib
 import json
 from pathlib import Path
 
+import boto3
 from migration_world import KMS_KEY, ClusterTarget, Minio, Target, equal, has, run_cases, true, until
 
 # isort: split
@@ -95,6 +96,82 @@ def a_cluster_adopts_the_mode_after_a_preview(world):
     equal(settings(store), EXACT, "settings after refusals and a dry run")
 
 
+def add_tenant(side, name):
+    tenant = side.store.verb("user", "create", name, "--policy", "readwrite")
+    side.clients[name] = type(side.clients[ROOT])("127.0.0.1", side.store.port, tenant["access_key"], tenant["secret_key"])
+
+
+def adopting_publishes_nothing(world):
+    side, store = start(world, "aws")
+    add_tenant(side, "tenant")
+    store.verb("kms", "key", "create", "ours")
+    policy = policy_of(statement("Allow", "GetObject PutObject", "bucket/*", Principal="*"),
+                       statement("Deny", "GetObject", "bucket//secret/*", Principal="*"))
+    side.must("PUT", "/bucket", "policy", json.dumps(policy))
+    side.must("PUT", "/bucket/encrypted", "", "x", encrypted_with("ours"))
+    equal(side.send("tenant", "PUT", "/bucket/theirs").status, 200, "the tenant's upload")
+    has(store.text("compat", "adopt", "--yes"), ["--acls ignore is left out", "--access minio is left out", "policy names"], "the preview")
+    side.must("PUT", "/bucket//secret/key")
+    paths = ("/bucket/encrypted", "/bucket/theirs", "/bucket//secret/key")
+    equal([read_status(side, path) for path in paths], [403] * 3, "anonymous reads")
+    equal(store.text("compat", "set", "bucket", "--acls", "ignore", "--access", "minio").count("PUBLIC"), 2, "warnings")
+    equal([read_status(side, path) for path in paths], [200, 200, 403], "after the explicit change")
+
+
+def grants_can_be_given_and_revoked(world):
+    side, store = start(world, "minio-exact")
+    side.must("PUT", "/bucket/key")
+    for name in ("ann", "bob"):
+        side.add_user(name)
+        store.verb("bucket", "allow", "bucket", "--user", name, "--read", "--endpoint", store.url)
+    store.verb("bucket", "deny", "bucket", "--user", "ann", "--endpoint", store.url)
+    equal([read_status(side, "/bucket/key", name) for name in ("ann", "bob")], [403, 200], "reads")
+
+
+def service_accounts_can_do_no_more_than_in_minio(world):
+    for side in (Side(Minio(world)), start(world, "minio-exact")[0]):
+        side.add_user("app", "readwrite")
+        for key in ("first", "second"):
+            side.mc("admin", "accesskey", "create", "it", "--access-key", key, "--secret-key", secret_of(key), who="app")
+        side.mc("admin", "accesskey", "disable", "it", "second")
+        side.mc("admin", "accesskey", "enable", "it", "second", who="app", status=1)
+        side.mc("admin", "accesskey", "edit", "it", "app", "--secret-key", "another-secret", who="first", status=1)
+        side.mc("admin", "accesskey", "remove", "it", "app", who="first", status=0 if isinstance(side.store, Minio) else 1)  # no effect
+        equal([read_status(side, "/", who) for who in ("app", "first", "second")], [200, 200, 403], "the keys")
+        equal([may_assume_role(side, who) for who in ("app", "first")], [True, False], "AssumeRole")
+        side.mc("admin", "accesskey", "remove", "it", "second", who="app")
+
+
+def may_assume_role(side, who):
+    sts = boto3.client("sts", "us-east-1", endpoint_url=side.store.url, aws_access_key_id=who, aws_secret_access_key=secret_of(who))
+    try:
+        return "Credentials" in sts.assume_role(RoleArn="arn:xxx:xxx:xxx:xxxx", RoleSessionName="test")
+    except sts.exceptions.ClientError:
+        return False
+
+
+def a_missing_referer_is_empty(world):
+    conditions = [{operator: {"aws:Referer": [value]}} for value in ("", "*", "site")
+                  for operator in ("StringEquals", "StringNotEquals", "StringLike", "StringNotLike", "ForAllValues:StringLike")]
+    old, (side, _) = Side(Minio(world)), start(world, "minio-exact")
+    old.must("PUT", "/bucket")
+
+    def reads_with(one, policy):
+        one.must("PUT", "/bucket/key")
+        one.must("PUT", "/bucket", "policy", policy)
+        return [one.send(ANONYMOUS, "GET", "/bucket/key", headers=headers).status for headers in ({}, {"referer": "site"})]
+    public = statement("Allow", "GetObject", "bucket/*", Principal="*")
+    policies = [policy_of({**public, "Condition": condition}) for condition in conditions]
+    policies += [policy_of(public, {**public, "Effect": "Deny", "Condition": condition})
+                 for condition in (*conditions, {"Null": {"aws:Referer": ["false"]}})]
+    for policy in map(json.dumps, policies):
+        expected = reads_with(old, policy)
+        equal(reads_with(side, policy), expected, policy)
+        equal(reads_with(side, side.must("GET", "/bucket", "policy").body.decode()), expected, f"{policy}, stored again")
+    never = policy_of({**public, "Condition": {"Null": {"aws:Referer": True}}})
+    has(side.send(ROOT, "PUT", "/bucket", "policy", json.dumps(never)).body.decode(), ["never null"], "a grant that MinIO never applies")
+
+
 def no_key_hides_behind_a_slash(world):
     side, store = start(world, "minio-exact")
     side.must("PUT", "/bucket///a//b", body="x")
@@ -175,8 +252,7 @@ def a_bucket_lends_only_its_own_accounts_keys(world):
           [200, 403, 403], "reads")
     equal([side.send("app", "PUT", f"/{target}/copy", headers={"x-amz-copy-source": f"/{source}/key"}).status
            for source, target in (("strict", "bucket"), ("bucket", "strict"))], [403, 200], "copies follow the source's rules")
-    tenant = store.verb("user", "create", "tenant", "--policy", "readwrite")
-    side.clients["tenant"] = type(side.clients[ROOT])("127.0.0.1", store.port, tenant["access_key"], tenant["secret_key"])
+    add_tenant(side, "tenant")
     equal(side.send("tenant", "PUT", "/theirs").status, 200, "a tenant's bucket")
     equal(side.send("tenant", "PUT", "/theirs/key", "", "x", encrypted_with(arn)).status, 403, "root's key in that bucket")
 
@@ -262,7 +338,8 @@ CASES = (acls_are_not_stored_until_the_bucket_opts_in, the_first_public_grant_ra
          no_key_hides_behind_a_slash, only_idle_uploads_expire, clones_and_a_standby_get_the_settings,
          migrated_buckets_keep_their_behavior_in_any_store, a_bucket_lends_only_its_own_accounts_keys,
          only_policies_from_mc_have_minios_meaning, what_minio_lacks_gets_around_no_deny, answers_follow_the_mode,
-         a_context_may_repeat_the_objects_arn)
+         a_context_may_repeat_the_objects_arn, adopting_publishes_nothing, grants_can_be_given_and_revoked,
+         service_accounts_can_do_no_more_than_in_minio, a_missing_referer_is_empty)
 
 if __name__ == "__main__":
     run_cases("exact_mode", {case.__name__: case for case in CASES})

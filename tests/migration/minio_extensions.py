@@ -133,7 +133,8 @@ def listings_of_encrypted_objects(world):
           [([("keep", "yes")], "blue"), ([("keep", "yes")], None)], "tags and metadata")
     until("each object is audited", lambda: audited(world, "HeadObject") == [("kms", 200), ("own", 200)])
     store.verb("kms", "key", "disable", arn)
-    until("the listing fails", lambda: listing(client).code == "KMS.DisabledException")
+    until("only the tags are left", lambda: [(tags, metadata.get("X-Amz-Meta-Color")) for _, tags, metadata in details(client)]
+          == [([("keep", "yes")], None)] * 2)
 
 
 def listings_during_a_migration(world):
@@ -170,7 +171,7 @@ def snowballs_match_minio(world):
         store.s3.create_bucket(**BUCKET)
         minio_py(store, "for packs in (False, True): client.upload_snowball_objects("
                         "'bucket', [SnowballObject(f'py{packs}', data=io.BytesIO(b'abc'), length=3)], compression=packs)")
-        ok(snowball(raw(store), tar))
+        ok(snowball(raw(store), tar, {"x-amz-storage-class": ""}))
         ok(snowball(raw(store), gzip.compress(tar), {OPTION + "prefix": "in", OPTION + "ignore-dirs": "true"}))
         seen.append({key: md5_base64(data) for key, data in contents(store).items()})
         equal((len(seen[-1]), seen[-1]), (11, seen[0]), "the objects of Cairn and MinIO")

@@ -1,11 +1,13 @@
 #include "gateway/access/policy/minio_policy.h"
 
+#include "gateway/access/policy/minio_conditions.h"
 #include "gateway/access/policy/policy_document.h"
 #include "gateway/access/policy/policy_names.h"
 #include "gateway/access/policy/policy_review.h"
 #include "gateway/s3/s3_request.h"
 
 #define S3_ARN "arn:aws:s3:::"
+#define OWN_GRANT_SID      "CairnAllow" /* of `cairn bucket allow` and the console */
 #define IMPLIED_FOR_PUBLIC 1 /* the first rows below, which add no access to old versions */
 
 /* In MinIO, a statement with the first action also decides the requests for which AWS has the second. */
@@ -286,6 +288,12 @@ static enum errc statements_adapt(json_t *document, enum minio_policy_origin ori
         if (rc == ERRC_OK) {
             rc = bucket_patterns_check(statement, &policy->statements[i], i + 1, e);
         }
+        if (rc == ERRC_OK) {
+            rc = minio_conditions_adapt(statement, i + 1, notes, e);
+        }
+    }
+    if (rc == ERRC_OK && policy_wants(policy, POLICY_WANTS_EXISTING_TAGS | POLICY_WANTS_OBJECT_TAGS)) {
+        (void)json_array_append_new(notes, json_string(MINIO_POLICY_TAGS_NOTE));
     }
     policy_destroy(policy);
     return rc;
@@ -328,10 +336,13 @@ enum errc minio_policy_adapt(struct slice given, enum minio_policy_origin origin
     return rc;
 }
 
-bool minio_policy_grants_by_name(const struct policy *policy)
+bool minio_policy_grants_by_name(const struct policy *policy, enum minio_policy_origin origin)
 {
     for (size_t i = 0; i < policy->statement_count; i++) {
         const struct policy_statement *statement = &policy->statements[i];
+        if (origin == MINIO_POLICY_SENT && slice_starts(statement->sid, slice_str(OWN_GRANT_SID))) {
+            continue;
+        }
         for (size_t k = 0; statement->effect == POLICY_ALLOW && k < statement->principals.count; k++) {
             if (statement->principals.items[k].form != POLICY_PRINCIPAL_ANYONE &&
                 statement->principals.items[k].form != POLICY_PRINCIPAL_SERVICE) {

@@ -10,6 +10,8 @@
 
 #include <jansson.h>
 
+#define MINIO_POLICY_TAGS_NOTE "unlike MinIO, Cairn tells an object's tags from a request's: see docs/reference/minio-exact.md"
+
 struct policy;
 
 enum minio_policy_origin {
@@ -27,8 +29,8 @@ MUST_CHECK enum errc minio_policy_translate(const json_t *document, enum minio_p
 /* The same for a text, which stays as it is if it needs no change. */
 MUST_CHECK enum errc minio_policy_adapt(struct slice given, enum minio_policy_origin origin, struct enc *text, json_t *notes,
                                         struct error *e);
-/* Whether a bucket policy allows something to a user or an account, which has no effect in MinIO. */
-bool minio_policy_grants_by_name(const struct policy *policy);
+/* Whether a bucket policy allows something to a user or an account, which has no effect in MinIO. Cairn's own tools may do so. */
+bool minio_policy_grants_by_name(const struct policy *policy, enum minio_policy_origin origin);
 /* Ignores layout and the order within lists, which differs from one export to the next. */
 bool minio_policy_equal(struct slice text, struct slice other_text);
 

@@ -217,6 +217,28 @@ static bool sent_tag_names(struct request *r, struct policy_values *ret)
     return count > 0 && names != NULL;
 }
 
+static bool stored_tag_names(const struct access_check *check, struct policy_values *ret)
+{
+    struct slice *names = arena_alloc(&check->request->values, S3_OBJECT_TAGS_MAX * sizeof(*names));
+    struct meta_pair pair;
+    *ret = (struct policy_values){ names, 0 };
+    for (size_t at = 0; names != NULL && ret->count < S3_OBJECT_TAGS_MAX && meta_pairs_next(check->attributes.tags, &at, &pair);) {
+        names[ret->count++] = pair.name;
+    }
+    return ret->count > 0;
+}
+
+/* In MinIO, the operation decides which tags a condition sees, and not its key. */
+static bool means_stored_tags(const struct access_check *check, bool key_names_them)
+{
+    if (!check->reads_tags_as_minio) {
+        return key_names_them;
+    }
+    const enum s3_operation operation = check->request->s3.operation;
+    return operation == S3_OPERATION_GET_OBJECT || operation == S3_OPERATION_HEAD_OBJECT || operation == S3_OPERATION_GET_OBJECT_TAGGING ||
+           operation == S3_OPERATION_DELETE_OBJECT_TAGGING;
+}
+
 /* Bucket and key: without what they may begin with, and the version that may follow. */
 static bool copy_source_value(struct request *r, struct policy_values *ret)
 {
@@ -372,14 +394,12 @@ static bool s3_value(struct access_check *check, struct slice key, struct policy
     if (s3_name_equal(key, "VersionId")) { /* also of the source of a copy, and of each key of DeleteObjects */
         return check->version_id.len > 0 && one(r, check->version_id, ret);
     }
-    if (key_under(key, "ExistingObjectTag/", &rest)) {
-        return stored_tag(check, rest, ret);
-    }
-    if (key_under(key, "RequestObjectTag/", &rest)) {
-        return sent_tag(r, rest, ret);
+    const bool names_stored_tag = key_under(key, "ExistingObjectTag/", &rest);
+    if (names_stored_tag || key_under(key, "RequestObjectTag/", &rest)) {
+        return means_stored_tags(check, names_stored_tag) ? stored_tag(check, rest, ret) : sent_tag(r, rest, ret);
     }
     if (s3_name_equal(key, "RequestObjectTagKeys")) {
-        return sent_tag_names(r, ret);
+        return means_stored_tags(check, false) ? stored_tag_names(check, ret) : sent_tag_names(r, ret);
     }
     if (check->moved != NULL && s3_name_starts(key, "x-amz-") && !s3_name_starts(key, SSE_HEADER)) {
         char *name = arena_strndup(&r->values, key.data, key.len);

@@ -2,8 +2,8 @@
  * public_grant - records the buckets in which an ACL has granted public access, so that the status can tell an operator who expects MinIO
  * to ignore ACLs. Gateways may overwrite each other's entries, which the next such request restores.
  */
-#ifndef ___EXACT_GATEWAY_REQUEST_ACCESS_PUBLIC_GRANT_H
-#define ___EXACT_GATEWAY_REQUEST_ACCESS_PUBLIC_GRANT_H
+#ifndef GATEWAY_REQUEST_ACCESS_PUBLIC_GRANT_H
+#define GATEWAY_REQUEST_ACCESS_PUBLIC_GRANT_H
 
 #include "gateway/request/handler_request.h"
 

@@ -131,8 +131,9 @@ static unsigned setting_plan(struct change *change, const struct setting *settin
         return 200;
     }
     const struct meta_document_put put = document_of(change, setting, json_string_value(wanted), text);
-    const enum errc rc = compat_effects_add(&change->server->context, &put, change->effects, e);
-    if (rc == ERRC_CONFLICT && json_object_get(change->body, setting->name) == NULL) {
+    const bool is_named = json_object_get(change->body, setting->name) != NULL;
+    const enum errc rc = compat_effects_add(&change->server->context, &put, is_named, change->effects, e);
+    if (rc == ERRC_CONFLICT && !is_named) {
         (void)json_array_append_new(change->effects, json_string(e->text)); /* the other settings are still adopted */
         error_clear(e);
         return 200;

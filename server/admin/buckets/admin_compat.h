@@ -1,6 +1,6 @@
 /* admin_compat - shows and changes the settings that make a bucket behave as MinIO's do, and the store's mode. Blocks. */
-#ifndef ___EXACT_SERVER_ADMIN_BUCKETS_ADMIN_COMPAT_H
-#define ___EXACT_SERVER_ADMIN_BUCKETS_ADMIN_COMPAT_H
+#ifndef SERVER_ADMIN_BUCKETS_ADMIN_COMPAT_H
+#define SERVER_ADMIN_BUCKETS_ADMIN_COMPAT_H
 
 #include "common/messages/metadata_messages.h"
 

@@ -2,6 +2,8 @@
 
 #include "gateway/access/acl.h"
 #include "gateway/access/bucket_compat.h"
+#include "gateway/access/policy/policy_document.h"
+#include "gateway/keys/key_wrap.h"
 #include "gateway/request/access/access_check.h"
 #include "service/service_context.h"
 
@@ -10,6 +12,8 @@
 struct preview {
     const struct service_context *process;
     const struct meta_document_put *change;
+    const struct bucket_access *access;
+    bool may_publish;
     json_t *effects;
     struct error *e;
 };
@@ -25,8 +29,71 @@ static void effect_add(const struct preview *preview, json_t *text)
     (void)json_array_append_new(preview->effects, text);
 }
 
+/* A bucket policy does not reach these objects today. */
+struct shielded_versions {
+    unsigned of_others, with_kms;
+    bool is_sample;
+};
+
+static enum errc shielded_count(const struct preview *preview, struct shielded_versions *ret)
+{
+    META_CALL(list);
+    META_CALL(object);
+    enum errc rc = bucket_ask(preview, &list, (struct meta_query){ .type = META_QRY_LIST_VERSIONS, .limit = SAMPLE_ROWS });
+    *ret = (struct shielded_versions){ .is_sample = rc == ERRC_OK && list.op.list.truncated };
+    for (uint32_t i = 0; rc == ERRC_OK && i < list.op.list.count; i++) {
+        const struct meta_row *row = &list.op.list.entries[i].row;
+        const struct meta_query query = { .type = META_QRY_OBJECT,
+                                          .key = list.op.list.entries[i].key,
+                                          .has_version = true,
+                                          .version = { row->seq, row->nonce, row->null_version },
+                                          .want_body = true };
+        struct key_wrap wrap;
+        ret->of_others += !row->delete_marker && row->owner.len > 0 && !slice_equal(row->owner, list.op.list.bucket.owner);
+        if (preview->change->document.kind == META_DOC_MINIO_ACCESS) {
+            rc = bucket_ask(preview, &object, query);
+            ret->with_kms += rc == ERRC_OK && key_wrap_find(object.op.object.body.user_metadata, &wrap) && sse_has_kms(wrap.mode);
+        }
+    }
+    return rc;
+}
+
+/* For a setting that brings `what` within the reach of policies. */
+static enum errc exposure_add(const struct preview *preview, const char *what, const char *option, bool is_found)
+{
+    const char *extent = is_found ? "" : ", if it has any beyond the first 1,000 versions";
+    if (!preview->access->policy_is_public) {
+        effect_add(preview, json_sprintf("whoever may read the bucket can then read %s%s", what, extent));
+        return ERRC_OK;
+    }
+    if (!preview->may_publish) {
+        return error_set(preview->e, ERRC_CONFLICT,
+                         "%s is left out, because the bucket policy could publish %s%s: 'cairn compat set' sets it anyway", option, what,
+                         extent);
+    }
+    effect_add(preview, json_sprintf("the bucket policy can make %s PUBLIC%s", what, extent));
+    return ERRC_OK;
+}
+
+static enum errc owners_preview(const struct preview *preview)
+{
+    struct shielded_versions found;
+    if (preview->change->remove || preview->access->ownership == OWNERSHIP_BUCKET_OWNER_ENFORCED) {
+        return ERRC_OK;
+    }
+    if (shielded_count(preview, &found) != ERRC_OK) {
+        return preview->e->code;
+    }
+    return found.of_others > 0 || found.is_sample
+               ? exposure_add(preview, "the objects of other accounts", "--acls ignore", found.of_others > 0)
+               : ERRC_OK;
+}
+
 static enum errc acls_preview(const struct preview *preview)
 {
+    if (owners_preview(preview) != ERRC_OK) {
+        return preview->e->code;
+    }
     META_CALL(list);
     META_CALL(object);
     const char *fate = preview->change->remove ? "will take effect" : "will grant nothing";
@@ -54,23 +121,36 @@ static enum errc acls_preview(const struct preview *preview)
 
 static enum errc access_preview(const struct preview *preview)
 {
-    META_CALL(call);
-    if (bucket_ask(preview, &call, (struct meta_query){ .type = META_QRY_DOCUMENTS, .from = ACCESS_DOCUMENTS }) != ERRC_OK) {
+    struct shielded_versions found;
+    if (shielded_count(preview, &found) != ERRC_OK) {
         return preview->e->code;
     }
-    const bool ends = preview->change->remove;
-    const struct bucket_documents documents = access_documents(&call.op.documents);
-    struct bucket_access *access = bucket_access_create(call.op.documents.bucket.name, &documents);
-    if (access->policy != NULL) {
+    const bool ends = preview->change->remove, has_kms = found.with_kms > 0 || sse_has_kms(preview->access->encryption.mode);
+    if (ends && has_kms) {
+        effect_add(preview, json_string("its SSE-KMS objects will need kms: permissions"));
+    }
+    if (!ends && (has_kms || found.is_sample) && exposure_add(preview, "its SSE-KMS objects", "--access minio", has_kms) != ERRC_OK) {
+        return preview->e->code;
+    }
+    if (preview->access->policy != NULL) {
         effect_add(preview, json_sprintf("what the bucket policy allows to \"*\" will %s to signed requests",
                                          ends ? "also apply" : "no longer apply"));
     }
-    if (sse_has_kms(access->encryption.mode)) {
-        effect_add(preview, json_sprintf("its SSE-KMS objects will %s kms: permissions%s", ends ? "need" : "no longer need",
-                                         access->policy_is_public && !ends ? ", so the bucket policy will make them PUBLIC" : ""));
-    }
-    bucket_access_unref(access);
     return ERRC_OK;
+}
+
+static bool policy_names_leading_slash(const struct policy *policy)
+{
+    for (size_t i = 0; policy != NULL && i < policy->statement_count; i++) {
+        for (size_t k = 0; k < policy->statements[i].resources.count; k++) {
+            const struct slice arn = policy->statements[i].resources.items[k].text;
+            const uint8_t *slash = arn.len > 1 ? memchr(arn.data, '/', arn.len - 1) : NULL;
+            if (slash != NULL && slash[1] == '/') {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 static enum errc slashes_preview(const struct preview *preview)
@@ -86,6 +166,9 @@ static enum errc slashes_preview(const struct preview *preview)
         bucket_ask(preview, &versions, (struct meta_query){ .type = META_QRY_LIST_VERSIONS, .prefix = slice_str("/"), .limit = 1 }) !=
             ERRC_OK) {
         return preview->e->code;
+    }
+    if (policy_names_leading_slash(preview->access->policy)) {
+        return error_set(preview->e, ERRC_CONFLICT, "slashes cannot be trimmed, because its policy names keys that begin with one");
     }
     if (meta_bucket_is_migrating(&versions.op.list.bucket)) {
         return error_set(preview->e, ERRC_CONFLICT, "slashes cannot be trimmed until its migration has finished");
@@ -117,18 +200,32 @@ static enum errc expiry_preview(const struct preview *preview)
     return ERRC_OK;
 }
 
-enum errc compat_effects_add(const struct service_context *process, const struct meta_document_put *change, json_t *effects,
-                             struct error *e)
+static enum errc preview_run(const struct preview *preview)
 {
-    const struct preview preview = { process, change, effects, e };
-    switch (change->document.kind) {
+    switch (preview->change->document.kind) {
     case META_DOC_IGNORES_ACLS:
-        return acls_preview(&preview);
+        return acls_preview(preview);
     case META_DOC_MINIO_ACCESS:
-        return access_preview(&preview);
+        return access_preview(preview);
     case META_DOC_TRIMS_SLASHES:
-        return slashes_preview(&preview);
+        return slashes_preview(preview);
     default:
-        return expiry_preview(&preview);
+        return expiry_preview(preview);
     }
+}
+
+enum errc compat_effects_add(const struct service_context *process, const struct meta_document_put *change, bool may_publish,
+                             json_t *effects, struct error *e)
+{
+    struct preview preview = { .process = process, .change = change, .may_publish = may_publish, .effects = effects, .e = e };
+    META_CALL(call);
+    if (bucket_ask(&preview, &call, (struct meta_query){ .type = META_QRY_DOCUMENTS, .from = ACCESS_DOCUMENTS }) != ERRC_OK) {
+        return e->code;
+    }
+    const struct bucket_documents documents = access_documents(&call.op.documents);
+    struct bucket_access *access = bucket_access_create(call.op.documents.bucket.name, &documents);
+    preview.access = access;
+    const enum errc rc = preview_run(&preview);
+    bucket_access_unref(access);
+    return rc;
 }

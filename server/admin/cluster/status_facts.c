@@ -227,8 +227,8 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     struct error ignored = ERROR_INIT;
     const bool is_paused = upkeep_setting_get(server, &upkeep, &ignored) == ERRC_OK && upkeep.repair_paused;
     (void)json_object_set_new(status, "repair_paused", json_boolean(is_paused));
-    error_clear(&e);
-    (void)json_object_set_new(status, "public_acl_buckets", admin_compat_public_grants(server, &e));
+    error_clear(&ignored);
+    (void)json_object_set_new(status, "public_acl_buckets", admin_compat_public_grants(server, &ignored));
     (void)json_object_set_new(status, "disks_away", admin_disks_away_json(server, map));
     codes_add(server, map, status);
     (void)failing_links_find(server, map, status);

@@ -101,6 +101,7 @@ static unsigned settings_make(struct bucket_plan *plan, struct error *e)
     struct carry_scope scope = { .bucket = slice_str(plan->bucket),
                                  .events = { &plan->targets, options->audit_target, slice_str(options->region),
                                              .owner = slice_str(plan->owner) },
+                                 .upload_expiry_ms = options->minio.upload_expiry_ms,
                                  .principal_find = principal_find,
                                  .key_is_usable = key_is_usable,
                                  .data = plan };

@@ -78,7 +78,8 @@ static void preview_print(const json_t *json)
         bucket_print(json_array_get(buckets, i));
     }
     (void)puts("With access=minio, whoever may read an SSE-KMS object needs no kms: permission, even without keys, and the built-in\n"
-               "policy readonly does not allow listing. New buckets will get all four settings. See docs/reference/minio-exact.md.");
+               "policy readonly does not allow listing. With slashes=trim, users' policies must name keys without a leading slash.\n"
+               "New buckets will get all four settings. See docs/reference/minio-exact.md.");
 }
 
 static void adoption_print(const json_t *json)
