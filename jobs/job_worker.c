@@ -1,6 +1,7 @@
 #include "jobs/job_worker.h"
 
 #include "common/base/mem.h"
+#include "common/base/poll_delay.h"
 #include "common/io/log.h"
 #include "jobs/job_run.h"
 
@@ -172,7 +173,8 @@ static void answered(struct meta_op *op)
         pool_fill(worker, POOL_MOVES);
     } else {
         (void)atomic_fetch_add(&worker->shop.metrics.checks, 1);
-        timer_start(worker->shop.caller.executor, &worker->timer, worker->kicked ? 0 : LOOK_MS);
+        timer_start(worker->shop.caller.executor, &worker->timer,
+                    worker->kicked ? 0 : poll_delay_ms(worker->shop.caller.executor->env, LOOK_MS));
     }
 }
 
@@ -194,7 +196,7 @@ static void timer_run(struct task *task)
     } else if (moves_need_look(worker)) {
         pool_fill(worker, POOL_MOVES);
     } else {
-        timer_start(worker->shop.caller.executor, &worker->timer, LOOK_MS);
+        timer_start(worker->shop.caller.executor, &worker->timer, poll_delay_ms(worker->shop.caller.executor->env, LOOK_MS));
     }
 }
 

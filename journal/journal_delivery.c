@@ -2,6 +2,7 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/poll_delay.h"
 #include "common/io/log.h"
 #include "journal/duty.h"
 #include "journal/trade.h"
@@ -150,7 +151,7 @@ static void targets_asked(struct meta_op *op)
         delivery->is_unreadable = rc != ERRC_OK;
     }
     delivery->targets_ns = env_now_ns(delivery->shop->caller.env) + TARGETS_MS * UINT64_C(1000000);
-    rest(delivery, delivery->count > 0 ? 0 : TARGETS_MS);
+    rest(delivery, delivery->count > 0 ? 0 : poll_delay_ms(delivery->shop->caller.env, TARGETS_MS));
 }
 
 static void end_step(struct journal_delivery *delivery)

@@ -2,6 +2,7 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/poll_delay.h"
 #include "common/io/log.h"
 #include "journal/journal_limits.h"
 
@@ -38,7 +39,9 @@ static void rest(struct journal_keeper *keeper)
     meta_call_end(&keeper->call);
     keeper->is_busy = false;
     timer_start(keeper->config.caller.executor, &keeper->timer,
-                keeper->stopped != NULL || keeper->has_more ? 0 : ROUND_MS + keeper->sums.rows / ROWS_EACH_MS);
+                keeper->stopped != NULL || keeper->has_more
+                    ? 0
+                    : poll_delay_ms(keeper->config.caller.env, ROUND_MS) + keeper->sums.rows / ROWS_EACH_MS);
 }
 
 static void round_end(struct journal_keeper *keeper)

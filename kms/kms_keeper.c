@@ -1,6 +1,7 @@
 #include "kms/kms_keeper.h"
 
 #include "common/base/mem.h"
+#include "common/base/poll_delay.h"
 #include "common/io/log.h"
 #include "kms/key_copies.h"
 #include "kms/kms_key.h"
@@ -170,13 +171,13 @@ static void tick(struct task *task)
         atomic_store(&keeper->is_in_round, true);
         executor_post(process->admin_jobs, &keeper->round);
     }
-    timer_start(process->completions, &keeper->timer, TICK_MS);
+    timer_start(process->completions, &keeper->timer, poll_delay_ms(process->completions->env, TICK_MS));
 }
 
 static void start_there(void *data)
 {
     struct kms_keeper *keeper = data;
-    timer_start(keeper->kms->process->completions, &keeper->timer, TICK_MS);
+    timer_start(keeper->kms->process->completions, &keeper->timer, poll_delay_ms(keeper->kms->process->completions->env, TICK_MS));
 }
 
 static void stop_there(void *data)

@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/list.h"
+#include "common/base/poll_delay.h"
 
 static void duty_work(struct cluster_duty *duty)
 {
@@ -50,6 +51,11 @@ void cluster_duty_sleep(struct cluster_duty *duty, uint64_t wait_ms)
     } else {
         timer_start(duty->executor, &duty->timer, wait_ms);
     }
+}
+
+void cluster_duty_repeat(struct cluster_duty *duty, uint64_t period_ms)
+{
+    cluster_duty_sleep(duty, poll_delay_ms(duty->executor->env, period_ms));
 }
 
 void cluster_duty_stop(struct cluster_duty *duty)

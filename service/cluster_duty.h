@@ -24,6 +24,8 @@ void cluster_duty_init(struct cluster_duty *duty, struct executor *executor, voi
 void cluster_duty_begin(struct cluster_duty *duty);
 /* The end of the work, on the executor; once for each. It runs again in wait_ms, unless it was told to stop. */
 void cluster_duty_sleep(struct cluster_duty *duty, uint64_t wait_ms);
+/* The same for periodic work, which may run early to share a wake-up (common/base/poll_delay.h). */
+void cluster_duty_repeat(struct cluster_duty *duty, uint64_t period_ms);
 /* Waits for the work under way; it does not run again. Not on the executor. */
 void cluster_duty_stop(struct cluster_duty *duty);
 

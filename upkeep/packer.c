@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/base/poll_delay.h"
 #include "gateway/data/object_writer.h"
 #include "upkeep/pack_backlog.h"
 #include "upkeep/pack_job.h"
@@ -109,7 +110,7 @@ static void on_look_due(struct task *task)
 {
     struct packer *packer = container_of(task, struct packer, look_timer.task);
     const struct meta_query query = { .type = META_QRY_INLINE, .bucket_id = UINT64_MAX, .from = 1 };
-    timer_start(packer->config.executor, &packer->look_timer, LOOK_MS);
+    timer_start(packer->config.executor, &packer->look_timer, poll_delay_ms(packer->config.executor->env, LOOK_MS));
     if (!may_work(packer)) {
         packer->backlog = (struct pack_backlog){ .bytes = 0 };
         wake(packer);

@@ -9,6 +9,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/base/poll_delay.h"
 #include "common/base/spin_lock.h"
 
 #define RENEW_MS_DEFAULT 1000
@@ -318,7 +319,8 @@ static void renew_done(struct meta_op *op)
     if (session->close_done != NULL) {
         session_next_call(session);
     } else if (session->state == SESSION_OPEN || session->state == SESSION_OPENING) {
-        timer_start(session->config.executor, &session->renew_timer, session->config.renew_ms);
+        timer_start(session->config.executor, &session->renew_timer,
+                    poll_delay_ms(session->config.executor->env, session->config.renew_ms));
     }
 }
 
@@ -344,7 +346,8 @@ static void renew_run(struct task *task)
     if (session->state == SESSION_OPEN) {
         renew_start(session);
     } else {
-        timer_start(session->config.executor, &session->renew_timer, session->config.renew_ms);
+        timer_start(session->config.executor, &session->renew_timer,
+                    poll_delay_ms(session->config.executor->env, session->config.renew_ms));
     }
 }
 
@@ -373,7 +376,7 @@ void session_open(struct session *session, void (*done)(void *data, enum errc st
     session->state = SESSION_OPENING;
     session->open_done = done;
     session->open_data = data;
-    timer_start(session->config.executor, &session->renew_timer, session->config.renew_ms);
+    timer_start(session->config.executor, &session->renew_timer, poll_delay_ms(session->config.executor->env, session->config.renew_ms));
     session_next_call(session);
 }
 

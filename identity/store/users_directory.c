@@ -6,6 +6,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/poll_delay.h"
 #include "common/io/log.h"
 #include "gateway/access/identity_login.h"
 #include "identity/store/key_use.h"
@@ -127,7 +128,7 @@ static void directory_sleep(struct users_directory *directory)
         return;
     }
     if (!rests) {
-        timer_start(directory->config.executor, &directory->timer, since_ms < pause_ms ? pause_ms - since_ms : 0);
+        timer_start(directory->config.executor, &directory->timer, poll_rest_ms(directory->config.env, pause_ms, since_ms));
     }
 }
 

@@ -452,7 +452,7 @@ static void work(struct cluster_duty *duty)
     if (knows || !looks) {
         metrics_set(watch, &state, &report);
     }
-    cluster_duty_sleep(duty, ROUND_MS);
+    cluster_duty_repeat(duty, ROUND_MS);
 }
 
 struct site_watch *site_watch_start(struct service_context *process)

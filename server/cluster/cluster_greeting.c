@@ -72,7 +72,7 @@ static void round_end(struct cluster_greeter *greeter)
     }
     greeter->searches = !greeter->has_found_leader;
     bool rotates = server->cluster->authority.bundle.step % AUTHORITY_PHASE_COUNT != AUTHORITY_SETTLED;
-    cluster_duty_sleep(&greeter->duty, greeter->searches || rotates ? URGENT_ROUND_MS : ROUND_MS);
+    cluster_duty_repeat(&greeter->duty, greeter->searches || rotates ? URGENT_ROUND_MS : ROUND_MS);
 }
 
 static void on_call_end(struct rpc_call *call)

@@ -204,7 +204,7 @@ static void tell(struct cluster_heartbeat *beat)
         beat->told++;
         rpc_call_start(tale->channel, &tale->call);
     }
-    cluster_duty_sleep(&beat->duty, BEAT_MS);
+    cluster_duty_repeat(&beat->duty, BEAT_MS);
 }
 
 /* They would refuse the whole heartbeat if it reported an overdue scrub. */

@@ -66,7 +66,7 @@ static void on_due(struct cluster_duty *duty)
         is_nearly_full = is_nearly_full || dirs[i].free_bytes < dirs[i].reserve_bytes + NEARLY_FULL_BYTES;
     }
     voter_space_report(server->voter, dirs, count);
-    cluster_duty_sleep(duty, is_nearly_full ? NEARLY_FULL_MS : USUAL_MS);
+    cluster_duty_repeat(duty, is_nearly_full ? NEARLY_FULL_MS : USUAL_MS);
 }
 
 struct space_watch *space_watch_start(struct server *server)

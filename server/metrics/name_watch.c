@@ -65,7 +65,7 @@ static void look_end(struct name_watch *watch, bool is_whole)
     rest_ns = !is_whole || rest_ns < REST_NS ? REST_NS : rest_ns < REST_NS_MAX ? rest_ns : REST_NS_MAX;
     watch->again_ns = now_ns + rest_ns;
     usage_tally_done(&watch->tally);
-    cluster_duty_sleep(&watch->duty, WAKE_MS);
+    cluster_duty_repeat(&watch->duty, WAKE_MS);
 }
 
 static void ask(struct name_watch *watch, const struct meta_query *query, void (*answered)(struct meta_op *op))
@@ -189,7 +189,7 @@ static void look_begin(struct cluster_duty *duty)
         ask(watch, &(const struct meta_query){ .type = META_QRY_CLUSTER }, on_map);
         return;
     }
-    cluster_duty_sleep(duty, WAKE_MS);
+    cluster_duty_repeat(duty, WAKE_MS);
 }
 
 struct name_watch *name_watch_start(struct server *server)

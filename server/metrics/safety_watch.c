@@ -70,7 +70,7 @@ static void round_run(struct cluster_duty *duty)
         const uint64_t ended_ns = env_now_ns(server->env);
         watch->again_ns = ended_ns + MIN(REST_NS + (ended_ns - began_ns) * REST_FACTOR, REST_NS_MAX);
     }
-    cluster_duty_sleep(duty, WAKE_MS);
+    cluster_duty_repeat(duty, WAKE_MS);
 }
 
 struct safety_watch *safety_watch_start(struct server *server)

@@ -54,7 +54,7 @@ static void work(struct cluster_duty *duty)
             break;
         }
     }
-    cluster_duty_sleep(duty, ROUND_MS);
+    cluster_duty_repeat(duty, ROUND_MS);
 }
 
 struct edge_watch *edge_watch_start(struct server *server)

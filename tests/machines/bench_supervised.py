@@ -56,7 +56,7 @@ def measure(disks, idle_seconds):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--disks", default="4,4,4", help="of each machine")
+    parser.add_argument("--disks", default="4x65536,4x65536,4x65536", help="of each machine; a nearly full one is checked more often")
     parser.add_argument("--runs", type=int, default=3)
     parser.add_argument("--idle-seconds", type=int, default=60)
     options = parser.parse_args()

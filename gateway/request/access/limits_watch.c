@@ -8,6 +8,7 @@
 #include "common/base/id_table.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/poll_delay.h"
 #include "gateway/request/gateway_state.h"
 
 #include <stdio.h>
@@ -76,7 +77,7 @@ static void round_end(struct limits_watch *watch)
     if (watch->stopping) {
         watch_free(watch);
     } else {
-        timer_start(watch->config.executor, &watch->timer, spent_ms < LIMITS_ROUND_MS ? LIMITS_ROUND_MS - spent_ms : 0);
+        timer_start(watch->config.executor, &watch->timer, poll_rest_ms(watch->config.executor->env, LIMITS_ROUND_MS, spent_ms));
     }
     if (done != NULL) {
         done(data);

@@ -80,7 +80,7 @@ static void refresh(struct cluster_duty *duty)
         report->again_ns = began_ns + REST_NS + (parts != NULL ? (env_now_ns(server->env) - began_ns) * REST_FACTOR : 0);
         parts_replace(report, parts, began_ns);
     }
-    cluster_duty_sleep(duty, WAKE_MS);
+    cluster_duty_repeat(duty, WAKE_MS);
 }
 
 static bool kept_parts_add(struct bucket_report *report, json_t *status)

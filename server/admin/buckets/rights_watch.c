@@ -97,7 +97,7 @@ static void work(struct cluster_duty *duty)
             wait_run(server->admin_jobs, bindings_upgrade, watch);
         }
     }
-    cluster_duty_sleep(duty, ROUND_MS);
+    cluster_duty_repeat(duty, ROUND_MS);
 }
 
 struct rights_watch *rights_watch_start(struct server *server)

@@ -202,7 +202,7 @@ static void attempt_end(struct cluster_renewal *self, enum errc rc, const struct
         self->retry_ms = 0;
         self->error_at_s = 0;
         LOG_INFO(log_event("certificate_renewed"), log_i64("days_left", left_s / DAY_S), log_i64("seconds_left", left_s));
-        cluster_duty_sleep(&self->duty, LOOK_MS);
+        cluster_duty_repeat(&self->duty, LOOK_MS);
         return;
     }
     uint64_t most_ms = (uint64_t)life_of(&self->held) * 1000 / 20;
@@ -213,7 +213,7 @@ static void attempt_end(struct cluster_renewal *self, enum errc rc, const struct
     failure_log(self, e);
     bool holds_up_rotation = !self->server->cluster->authority.has_issued_certificate;
     self->retry_ns = holds_up_rotation ? 0 : env_now_ns(self->server->env) + wait_ms * 1000000;
-    cluster_duty_sleep(&self->duty, LOOK_MS);
+    cluster_duty_repeat(&self->duty, LOOK_MS);
 }
 
 static void on_answer(struct rpc_call *call)
@@ -266,7 +266,7 @@ static void look(struct cluster_duty *duty)
     bool is_early = own && now_s < self->held.not_before_s;                           /* it was issued while the clock ran ahead */
     bool is_due = now_s >= self->due_s || too_long || is_early || !server->cluster->authority.has_issued_certificate;
     if (!is_due || env_now_ns(server->env) < self->retry_ns) {
-        cluster_duty_sleep(&self->duty, LOOK_MS);
+        cluster_duty_repeat(&self->duty, LOOK_MS);
     } else if (own) {
         struct error e = ERROR_INIT;
         char *certificate = NULL;

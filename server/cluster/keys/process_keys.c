@@ -131,7 +131,7 @@ void process_keys_follow(struct server *server)
 static void on_duty(struct cluster_duty *duty)
 {
     process_keys_follow(container_of(duty, struct key_keeper, duty)->server);
-    cluster_duty_sleep(duty, LOOK_MS);
+    cluster_duty_repeat(duty, LOOK_MS);
 }
 
 /* ---- the start ---- */

@@ -130,7 +130,7 @@ static void on_scheme(struct meta_op *op)
         default_scheme_remember(&watch->server->context, &op->setting);
     }
     meta_op_release(op);
-    cluster_duty_sleep(&watch->duty, ROUND_MS);
+    cluster_duty_repeat(&watch->duty, ROUND_MS);
 }
 
 /* For the next round: nothing else tells a gateway that the default scheme has changed. */
@@ -160,7 +160,7 @@ static void round_run(struct cluster_duty *duty)
     if (needs_scheme) {
         scheme_ask(watch);
     } else {
-        cluster_duty_sleep(duty, ROUND_MS);
+        cluster_duty_repeat(duty, ROUND_MS);
     }
 }
 

@@ -39,7 +39,7 @@ static void on_echo(struct rpc_call *call)
     }
     (void)pthread_mutex_unlock(&probes->lock);
     if (--probes->pending == 0) {
-        cluster_duty_sleep(&probes->duty, ROUND_MS);
+        cluster_duty_repeat(&probes->duty, ROUND_MS);
     }
 }
 
@@ -61,7 +61,7 @@ static void round_begin(struct cluster_duty *duty)
     }
     (void)pthread_mutex_unlock(&probes->lock);
     if (probes->pending == 0) {
-        cluster_duty_sleep(duty, ROUND_MS);
+        cluster_duty_repeat(duty, ROUND_MS);
     }
 }
 

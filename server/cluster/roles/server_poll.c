@@ -5,6 +5,7 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/poll_delay.h"
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/cluster_map_durability.h"
 #include "server/cluster/class_codes.h"
@@ -55,7 +56,7 @@ static void poll_sleep(struct server_poll *poll)
     if (poll->stopping) {
         poll_free(poll);
     } else {
-        timer_start(poll->executor, &poll->timer, POLL_MS);
+        timer_start(poll->executor, &poll->timer, poll_delay_ms(poll->executor->env, POLL_MS));
     }
 }
 
