@@ -204,7 +204,7 @@ def service_accounts_with_mc(world):
     equal(rights(lister), ["ok", "AccessDenied"], "a key with a policy")
     info = mc(ann, "user", "svcacct", "info", "m", lister.access)
     equal((info["name"], info["description"], info["expiration"], info["policy"]["Statement"][0]["Action"]),
-          ("lister", "only lists", end, "s3:ListBucket"), "svcacct info")
+          ("lister", "only lists", end, ["s3:ListBucket", "s3:ListBucketVersions"]), "svcacct info")
     for who in (lister, ann.session(ann.sts.get_session_token())):
         has(mc(who, "accesskey", "create", "m"), "cairn:IdentityWrite")
     has(mc(Caller(0, verb(up, "key", "create", "ann", "--expires", "1d")), "accesskey", "create", "m"), "a key that expires")
