@@ -17,6 +17,7 @@ from runner import catalog
 SUITES = ["iam", "roles", "sessions", "kms", "replication", "sites",
           "tenant_gate", "tenant_effects", "tenant_rights", "tenant_limits", "tenant_owners", "tenant_authors", "tenant_jobs",
           "applications", "outbound", "minio_scripts", "aws_answers", "objects", "admin_waits",
+          "exact_mode", "minio_extensions", "minio_starts",
           "console_port", "console_archives", "console_edits", "console_live",
           "migration_ids", "migration_copying", "migration_read_through", "migration_users", "migration_commands",
           "tiering_moves", "tiering_collector", "tiering_reads", "tiering_restores", "tiering_other_features", "tiering_classes",

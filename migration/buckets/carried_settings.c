@@ -201,8 +201,8 @@ static void policy_add(struct carry *carry, const struct policy *policy)
         problem_add(carry, false,
                     "MinIO lets the public use old versions too, and Cairn only if the policy names s3:GetObjectVersion and the like");
     }
-    if (carry->is_minio && policy_wants(policy, POLICY_WANTS_EXISTING_TAGS | POLICY_WANTS_OBJECT_TAGS)) {
-        problem_add(carry, false, MINIO_POLICY_TAGS_NOTE);
+    if (carry->is_minio && policy_wants(policy, MINIO_POLICY_STRICTER_KEYS)) {
+        problem_add(carry, false, MINIO_POLICY_STRICTER_NOTE);
     }
     if (carry->is_minio && policy_has_denial(policy)) {
         problem_add(carry, false, "MinIO applies its denials only to anonymous requests, and Cairn will apply them to users too");

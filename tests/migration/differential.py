@@ -176,8 +176,11 @@ class Comparison:
         paths = (request.path, request.source) if request.operation == "copy" else (request.path,)
         if any(path.replace("//", "/").startswith("/guarded/private/") for path in paths) and request.who != ANONYMOUS:
             return "A Deny in a bucket policy"
-        if any("/pub/" in path for path in paths) and any(one.get("Condition") in TAG_CONDITIONS for one in self.statements_for(request)):
+        conditions = [one.get("Condition") for one in self.statements_for(request)]
+        if any("/pub/" in path for path in paths) and any(one in TAG_CONDITIONS for one in conditions):
             return "A condition on tags"
+        if request.operation == "delete_many" and request.version is not None and any(one in VERSION_CONDITIONS for one in conditions):
+            return "A condition on version ids"
         is_of_versions = request.version is not None or request.operation == "list_versions"
         if is_of_versions and request.who == ANONYMOUS:
             return "Old versions without keys"

@@ -292,8 +292,8 @@ static enum errc statements_adapt(json_t *document, enum minio_policy_origin ori
             rc = minio_conditions_adapt(statement, i + 1, notes, e);
         }
     }
-    if (rc == ERRC_OK && policy_wants(policy, POLICY_WANTS_EXISTING_TAGS | POLICY_WANTS_OBJECT_TAGS)) {
-        (void)json_array_append_new(notes, json_string(MINIO_POLICY_TAGS_NOTE));
+    if (rc == ERRC_OK && policy_wants(policy, MINIO_POLICY_STRICTER_KEYS)) {
+        (void)json_array_append_new(notes, json_string(MINIO_POLICY_STRICTER_NOTE));
     }
     policy_destroy(policy);
     return rc;

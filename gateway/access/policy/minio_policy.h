@@ -10,7 +10,8 @@
 
 #include <jansson.h>
 
-#define MINIO_POLICY_TAGS_NOTE "unlike MinIO, Cairn tells an object's tags from a request's: see docs/reference/minio-exact.md"
+#define MINIO_POLICY_STRICTER_KEYS (POLICY_WANTS_EXISTING_TAGS | POLICY_WANTS_OBJECT_TAGS | POLICY_WANTS_VERSION_ID)
+#define MINIO_POLICY_STRICTER_NOTE "conditions on tags and version ids differ from MinIO's: see docs/reference/minio-exact.md"
 
 struct policy;
 

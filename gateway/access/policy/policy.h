@@ -130,6 +130,7 @@ enum policy_want {
     POLICY_WANTS_INVENTORY_FIELDS = 1 << 5,
     POLICY_WANTS_ENCRYPTION = 1 << 6,
     POLICY_WANTS_OTHER_HEADERS = 1 << 7,
+    POLICY_WANTS_VERSION_ID = 1 << 8,
 };
 
 /* Does any condition or variable name a key of one of these groups (enum policy_want)? Takes constant time. */

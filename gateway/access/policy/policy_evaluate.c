@@ -265,6 +265,7 @@ static unsigned key_wants(struct slice key)
     } groups[] = {
         { "s3:ExistingObjectTag/", POLICY_WANTS_EXISTING_TAGS },
         { "s3:RequestObjectTag", POLICY_WANTS_OBJECT_TAGS },
+        { "s3:VersionId", POLICY_WANTS_VERSION_ID },
         { "s3:object-lock-", POLICY_WANTS_LOCK },
         { "s3:LocationConstraint", POLICY_WANTS_LOCATION },
         { "aws:RequestTag/", POLICY_WANTS_BUCKET_TAGS },

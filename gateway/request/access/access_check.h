@@ -68,7 +68,7 @@ struct access_check {
     enum access_extra_state extras[ACCESS_EXTRAS];
     struct access_decision decision;
     struct policy_budget budget;    /* of all needs together */
-    bool reads_tags_as_minio;       /* during the second of two decisions */
+    bool reads_as_minio;            /* during the second of two decisions */
     const struct access_need *deciding; /* what conditions are asked about; NULL between decisions */
     struct request *request;
     void (*next)(struct request *r);

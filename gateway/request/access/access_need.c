@@ -73,12 +73,12 @@ static enum access_verdict need_evaluate(struct request *r, struct access_check 
     };
     check->deciding = need;
     enum access_verdict verdict = access_decide(&question, need, &check->why);
-    /* MinIO's reading alone would let a client choose the tags that protect an object from it. So both must allow. */
+    /* MinIO's reading alone would let a client get around conditions on tags and version ids. So both must allow. */
     if (verdict == ACCESS_ALLOWED && check->documents != NULL && check->documents->has_minio_rules &&
-        access_wants(r->auth.principal, check->documents, POLICY_WANTS_EXISTING_TAGS)) {
-        check->reads_tags_as_minio = true;
+        access_wants(r->auth.principal, check->documents, POLICY_WANTS_EXISTING_TAGS | POLICY_WANTS_VERSION_ID)) {
+        check->reads_as_minio = true;
         verdict = access_decide(&question, need, &check->why);
-        check->reads_tags_as_minio = false;
+        check->reads_as_minio = false;
     }
     check->deciding = NULL;
     if (r->values.used_bytes > VALUES_BYTES_MAX || request_accounts_missing(r)) {

@@ -231,7 +231,7 @@ static bool stored_tag_names(const struct access_check *check, struct policy_val
 /* In MinIO, the operation decides which tags a condition sees, and not its key. */
 static bool means_stored_tags(const struct access_check *check, bool key_names_them)
 {
-    if (!check->reads_tags_as_minio) {
+    if (!check->reads_as_minio) {
         return key_names_them;
     }
     const enum s3_operation operation = check->request->s3.operation;
@@ -392,7 +392,8 @@ static bool s3_value(struct access_check *check, struct slice key, struct policy
         }
     }
     if (s3_name_equal(key, "VersionId")) { /* also of the source of a copy, and of each key of DeleteObjects */
-        return check->version_id.len > 0 && one(r, check->version_id, ret);
+        const bool is_unseen = check->reads_as_minio && r->s3.operation == S3_OPERATION_DELETE_OBJECTS;
+        return !is_unseen && check->version_id.len > 0 && one(r, check->version_id, ret);
     }
     const bool names_stored_tag = key_under(key, "ExistingObjectTag/", &rest);
     if (names_stored_tag || key_under(key, "RequestObjectTag/", &rest)) {
