@@ -50,7 +50,7 @@ struct service_context {
 
     struct kms *kms; /* NULL in a storage node, like the next */
     struct users_directory *identities;
-    struct source_pool *sources; /* of migrations; NULL in a storage node, like the next */
+    struct remote_pool *sources; /* of migrations; NULL in a storage node, like the next */
     struct copier *copier;
     struct principal *root;          /* whose keys `credentials` has */
     pthread_mutex_t identities_lock; /* changes of one process take turns, or each would make the others start again */

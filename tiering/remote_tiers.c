@@ -34,7 +34,7 @@ struct remote_tiers {
     struct tier_io io;
     struct service_context *process;
     struct cluster_id cluster;
-    struct source_pool *connections;
+    struct remote_pool *connections;
     pthread_mutex_t lock; /* of the lanes and their places; `stops` is set under it */
     struct list lanes;
     atomic_bool stops;
@@ -111,14 +111,14 @@ static enum errc call_send(const struct queued_call *queued)
     struct tier_call *call = queued->call;
     struct tier_request request = { .call = call, .cluster = tiers->cluster };
     if (place_find(queued, &request.place) != ERRC_OK ||
-        source_open(tiers->connections, slice_str(request.place.remote), &call->is_canceled, &request.source, &call->error) != ERRC_OK) {
+        remote_open(tiers->connections, slice_str(request.place.remote), &call->is_canceled, &request.source, &call->error) != ERRC_OK) {
         return ERRC_UNAVAILABLE;
     }
     if (!call->is_for_client && (call->verb == TIER_PUT || call->verb == TIER_COMPARE || call->verb == TIER_GET)) {
-        source_throttle(request.source, call->process_count > 0 ? call->process_count : 1);
+        remote_throttle(request.source, call->process_count > 0 ? call->process_count : 1);
     }
     const enum errc rc = request_repeat(tiers, &request);
-    source_close(request.source);
+    remote_close(request.source);
     return rc;
 }
 
@@ -207,7 +207,7 @@ static void on_read_failed(struct tier_io *io, const struct tier_call *call)
 struct tier_io *remote_tiers_create(struct service_context *process, struct cluster_id cluster)
 {
     struct remote_tiers *tiers = mem_alloc(sizeof(*tiers));
-    *tiers = (struct remote_tiers){ .process = process, .cluster = cluster, .connections = source_pool_create(process) };
+    *tiers = (struct remote_tiers){ .process = process, .cluster = cluster, .connections = remote_pool_create(process) };
     tier_io_init(&tiers->io, process->env, call_start);
     tiers->io.read_failed = on_read_failed;
     (void)pthread_mutex_init(&tiers->lock, NULL);
@@ -239,7 +239,7 @@ void remote_tiers_stop(struct tier_io *io)
     (void)pthread_mutex_lock(&tiers->lock);
     atomic_store(&tiers->stops, true);
     (void)pthread_mutex_unlock(&tiers->lock);
-    source_pool_stop(tiers->connections);
+    remote_pool_stop(tiers->connections);
 }
 
 void remote_tiers_join(struct tier_io *io)
@@ -257,7 +257,7 @@ void remote_tiers_destroy(struct tier_io *io)
         return;
     }
     struct remote_tiers *tiers = tiers_of(io);
-    source_pool_destroy(tiers->connections);
+    remote_pool_destroy(tiers->connections);
     (void)pthread_mutex_destroy(&tiers->lock);
     tier_io_done(io);
     mem_free(tiers);

@@ -17,7 +17,7 @@ typedef enum errc probe_step(const struct tier_probe *probe, struct slice key, s
 static enum errc call_run(const struct tier_probe *probe, struct s3_call *call, const char *action, struct error *e)
 {
     struct error cause = ERROR_INIT;
-    const enum errc rc = source_call(probe->source, call, &cause);
+    const enum errc rc = remote_call(probe->source, call, &cause);
     return rc == ERRC_OK ? rc : error_set(e, rc, "%s failed in the bucket %.*s: %s", action, S3_SHOWN(probe->bucket), cause.text);
 }
 
@@ -147,7 +147,7 @@ static const struct s3_xml_node *setting_read(const struct tier_probe *probe, co
     struct s3_error_info malformed = { .code = S3_ERROR_NONE };
     struct s3_xml_node *root = NULL;
     s3_call_param(&call, name, SLICE_EMPTY);
-    if (source_call(probe->source, &call, NULL) == ERRC_OK &&
+    if (remote_call(probe->source, &call, NULL) == ERRC_OK &&
         s3_xml_tree_read(arena, enc_slice(&call.answer), RULES_BYTES_MAX, &root, &malformed) == S3_ERROR_NONE) {
         return root;
     }

@@ -2,15 +2,15 @@
  * tier_probe - tests whether a place at a remote can hold a tier's data.
  *
  * The place gets a marker object that is never removed. Finding it later shows that the remote's address still leads to the same store.
- * Errors are those of migration/source/source.h, with a text for the operator. Thread: any that may block.
+ * Errors are those of remote/pool/remote_pool.h, with a text for the operator. Thread: any that may block.
  */
 #ifndef TIERING_TIER_PROBE_H
 #define TIERING_TIER_PROBE_H
 
-#include "migration/source/source.h"
+#include "remote/pool/remote_pool.h"
 
 struct tier_probe {
-    struct source *source;
+    struct remote *source;
     struct slice bucket;
     struct slice prefix; /* empty, or ending in '/' */
 };

@@ -1,8 +1,7 @@
 #include "tiering/tier_request.h"
 
 #include "gateway/data/bundle.h"
-#include "migration/source/source_answer.h"
-#include "migration/source/source_list.h"
+#include "remote/remote_answer.h"
 #include "remote/s3_link.h"
 
 #include <stdio.h>
@@ -30,7 +29,7 @@ static enum errc status_of(enum errc rc)
 /* ---- writing ---- */
 
 struct upload {
-    struct source *source;
+    struct remote *source;
     struct slice bytes;
     size_t sent;
 };
@@ -39,7 +38,7 @@ static size_t upload_read(void *data, uint8_t *bytes, size_t most)
 {
     struct upload *upload = data;
     const size_t left = upload->bytes.len - upload->sent;
-    const size_t len = source_bandwidth_wait(upload->source, left < most ? left : most);
+    const size_t len = remote_bandwidth_wait(upload->source, left < most ? left : most);
     memcpy(bytes, upload->bytes.data + upload->sent, len);
     upload->sent += len;
     return len;
@@ -64,13 +63,13 @@ static enum errc request_put(const struct tier_request *request, struct slice ke
     s3.read = upload_read;
     s3.rewind = upload_rewind;
     s3.data = &upload;
-    return status_of(source_call(request->source, &s3, &request->call->error));
+    return status_of(remote_call(request->source, &s3, &request->call->error));
 }
 
 static enum errc request_delete(const struct tier_request *request, struct slice key)
 {
     S3_CALL(s3, "DELETE", slice_str(request->place.bucket), key);
-    const enum errc rc = source_call(request->source, &s3, &request->call->error);
+    const enum errc rc = remote_call(request->source, &s3, &request->call->error);
     return rc == ERRC_NOT_FOUND ? ERRC_OK : status_of(rc);
 }
 
@@ -78,7 +77,7 @@ static enum errc request_delete(const struct tier_request *request, struct slice
 
 static enum errc download_begin(const struct tier_request *request, struct s3_call *s3)
 {
-    const enum errc rc = source_download(request->source, s3, &request->call->error);
+    const enum errc rc = remote_download(request->source, s3, &request->call->error);
     return rc == ERRC_NOT_FOUND ? rc : status_of(rc);
 }
 
@@ -88,7 +87,7 @@ static enum errc request_compare(const struct tier_request *request, struct slic
     S3_CALL(s3, "GET", slice_str(request->place.bucket), key);
     enum errc rc = download_begin(request, &s3);
     struct slice left = call->bytes, piece;
-    while (rc == ERRC_OK && (rc = status_of(source_read(request->source, &piece, &call->error))) == ERRC_OK) {
+    while (rc == ERRC_OK && (rc = status_of(remote_read(request->source, &piece, &call->error))) == ERRC_OK) {
         if (piece.len == 0 && left.len == 0) {
             break;
         }
@@ -104,21 +103,21 @@ static enum errc request_compare(const struct tier_request *request, struct slic
 static bool size_take(struct tier_call *call, const struct s3_call *s3, uint64_t first)
 {
     if (s3->status != 206) {
-        return first == 0 && source_answer_number(s3_call_answer_header(s3, "Content-Length"), &call->size);
+        return first == 0 && remote_answer_number(s3_call_answer_header(s3, "Content-Length"), &call->size);
     }
     char start[RANGE_TEXT_BYTES];
     const size_t start_len = (size_t)snprintf(start, sizeof(start), "bytes %llu-", (unsigned long long)first);
     const struct slice range = s3_call_answer_header(s3, "Content-Range");
     const uint8_t *slash = range.len > start_len ? memchr(range.data, '/', range.len) : NULL;
     return slash != NULL && memcmp(range.data, start, start_len) == 0 &&
-           source_answer_number(slice_skip(range, (size_t)(slash + 1 - range.data)), &call->size);
+           remote_answer_number(slice_skip(range, (size_t)(slash + 1 - range.data)), &call->size);
 }
 
 static enum errc body_take(const struct tier_request *request, uint8_t *target, uint64_t length)
 {
     for (uint64_t at = 0;;) {
         struct slice piece;
-        const enum errc rc = source_read(request->source, &piece, &request->call->error);
+        const enum errc rc = remote_read(request->source, &piece, &request->call->error);
         if (rc != ERRC_OK || (piece.len == 0 && at == length)) {
             return status_of(rc);
         }
@@ -163,7 +162,7 @@ static enum errc request_stat(const struct tier_request *request, struct slice k
 /* ---- listing ---- */
 
 /* Other keys are ignored. Ids only ascend, so that a listing ends even if the remote repeats itself. */
-static void page_take(const struct tier_call *call, struct slice folder, const struct source_page *listed)
+static void page_take(const struct tier_call *call, struct slice folder, const struct remote_page *listed)
 {
     struct tier_page *page = call->page;
     struct extent_id last = call->bundle, id;
@@ -180,12 +179,12 @@ static void page_take(const struct tier_call *call, struct slice folder, const s
 static enum errc pages_read(const struct tier_request *request, struct slice key, struct arena *arena)
 {
     struct tier_call *call = request->call;
-    struct source_listing listing = { .bucket = slice_str(request->place.bucket),
+    struct remote_listing listing = { .bucket = slice_str(request->place.bucket),
                                       .prefix = slice_of(key.data, key.len - ID_DIGITS),
                                       .after_key = extent_id_is_zero(call->bundle) ? SLICE_EMPTY : key };
     for (unsigned i = 0; i < FOREIGN_PAGES_MAX; i++) {
-        struct source_page listed;
-        const enum errc rc = source_list(request->source, &listing, arena, &listed, &call->error);
+        struct remote_page listed;
+        const enum errc rc = remote_list(request->source, &listing, arena, &listed, &call->error);
         if (rc != ERRC_OK) {
             return status_of(rc);
         }
@@ -201,7 +200,7 @@ static enum errc pages_read(const struct tier_request *request, struct slice key
 static enum errc request_list(const struct tier_request *request, struct slice key)
 {
     struct arena arena;
-    arena_init(&arena, SOURCE_PAGE_ARENA_BYTES);
+    arena_init(&arena, REMOTE_PAGE_ARENA_BYTES);
     request->call->page->count = 0;
     const enum errc rc = pages_read(request, key, &arena);
     arena_done(&arena);

@@ -8,11 +8,11 @@
 
 #include "common/base/storage_class.h"
 #include "gateway/data/tier_io.h"
-#include "migration/source/source.h"
+#include "remote/pool/remote_pool.h"
 
 struct tier_request {
     struct tier_call *call;
-    struct source *source;
+    struct remote *source;
     struct storage_tier place;
     struct cluster_id cluster;
 };

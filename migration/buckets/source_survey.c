@@ -17,7 +17,7 @@ enum errc source_survey_buckets(const struct source_survey *survey, json_t *answ
     struct source_bucket *buckets;
     size_t count = 0;
     json_t *names = json_array();
-    arena_init(&arena, SOURCE_PAGE_ARENA_BYTES);
+    arena_init(&arena, REMOTE_PAGE_ARENA_BYTES);
     const enum errc rc = source_buckets(survey->source, &arena, &buckets, &count, e);
     for (size_t i = 0; rc == ERRC_OK && i < count; i++) {
         (void)json_array_append_new(names, json_safe_text(buckets[i].name));
@@ -35,7 +35,7 @@ struct tally {
     struct enc cursor; /* the key and the version to continue after; empty at both ends of the bucket */
 };
 
-static void entry_count(struct tally *tally, const struct source_entry *entry)
+static void entry_count(struct tally *tally, const struct remote_entry *entry)
 {
     if (entry->is_marker) {
         tally->markers++;
@@ -52,8 +52,8 @@ static void entry_count(struct tally *tally, const struct source_entry *entry)
 
 static enum errc page_count(const struct source_survey *survey, struct tally *tally, struct arena *arena, struct error *e)
 {
-    struct source_listing listing = { .bucket = survey->bucket, .versions = true };
-    struct source_page page;
+    struct remote_listing listing = { .bucket = survey->bucket, .versions = true };
+    struct remote_page page;
     const struct slice before = arena_copy(arena, enc_slice(&tally->cursor));
     struct dec cursor = dec_of(before);
     if (before.len > 0) {
@@ -88,7 +88,7 @@ static enum errc pages_count(const struct source_survey *survey, struct tally *t
     }
     for (unsigned pages = 1;; pages++) {
         struct arena arena;
-        arena_init(&arena, SOURCE_PAGE_ARENA_BYTES);
+        arena_init(&arena, REMOTE_PAGE_ARENA_BYTES);
         const enum errc rc = page_count(survey, tally, &arena, e);
         arena_done(&arena);
         if (rc != ERRC_OK || tally->cursor.len == 0 || pages == COUNT_PAGES_MAX || env_now_ns(survey->env) >= until_ns) {
@@ -139,10 +139,10 @@ static bool is_absent(const struct s3_call *call)
 }
 
 /* A refusal becomes part of the answer. A source that is down fails the whole question. */
-static enum errc setting_fetch(struct source *source, struct s3_call *call, const char *name, json_t *answer, struct error *e)
+static enum errc setting_fetch(struct remote *source, struct s3_call *call, const char *name, json_t *answer, struct error *e)
 {
     struct error cause = ERROR_INIT;
-    const enum errc rc = source_call(source, call, &cause);
+    const enum errc rc = remote_call(source, call, &cause);
     if (call->bucket_len > 0 && call->status == 404 && slice_equal_str(s3_call_answer_text(call, "Code"), "NoSuchBucket")) {
         return error_set(e, ERRC_NOT_FOUND, "the source has no such bucket");
     }

@@ -8,12 +8,12 @@
 #define MIGRATION_BUCKETS_SOURCE_SURVEY_H
 
 #include "common/base/env.h"
-#include "migration/source/source.h"
+#include "remote/pool/remote_pool.h"
 
 #include <jansson.h>
 
 struct source_survey {
-    struct source *source;
+    struct remote *source;
     struct env *env;
     const struct service_context *process;
     struct slice bucket;

@@ -26,7 +26,7 @@ void copier_metrics_write(struct copier *copier, struct enc *text);
 /*
  * Copies all versions of one key, regardless of the bandwidth setting. It may run at the same time as the job and other pulls.
  * OK: the local metadata now has all that the source has of this key, which may be nothing, or the bucket is not migrating.
- * Otherwise it returns a result of migration/source/source.h, NO_SPACE, or LIMIT for a quota. `stops` may be NULL.
+ * Otherwise it returns a result of remote/pool/remote_pool.h, NO_SPACE, or LIMIT for a quota. `stops` may be NULL.
  * Thread: any that may block.
  */
 MUST_CHECK enum errc copier_pull(struct copier *copier, uint64_t bucket_id, struct slice key, const atomic_bool *stops, struct error *e);

@@ -126,12 +126,12 @@ static enum errc bucket_load(struct copy_lane *lane, struct lane_bucket *bucket)
 /* A job may start right after the remote has moved, and must not take the cached address for the new one. */
 static enum errc lane_connect(struct copy_lane *lane)
 {
-    struct source_pool *pool = lane->copier->config.process->sources;
+    struct remote_pool *pool = lane->copier->config.process->sources;
     const struct slice remote = lane->bucket.migration.remote;
     if (lane->crew == NULL || lane->has_connected) {
-        return source_open(pool, remote, lane->stops, &lane->source, &lane->error);
+        return remote_open(pool, remote, lane->stops, &lane->source, &lane->error);
     }
-    const enum errc rc = source_open_fresh(pool, remote, lane->stops, &lane->source, &lane->error);
+    const enum errc rc = remote_open_fresh(pool, remote, lane->stops, &lane->source, &lane->error);
     lane->has_connected = rc == ERRC_OK;
     return rc;
 }
@@ -154,7 +154,7 @@ static enum errc lane_prepare(struct copy_lane *lane)
         return ERRC_TIMEOUT;
     }
     if (lane->crew != NULL && !lane->only_lists) {
-        source_throttle(lane->source, atomic_load(&lane->crew->process_count));
+        remote_throttle(lane->source, atomic_load(&lane->crew->process_count));
     }
     return ERRC_OK;
 }
@@ -166,7 +166,7 @@ enum errc copy_lane_attempt(struct copy_lane *lane, lane_step *step, void *data)
     if (rc == ERRC_OK) {
         rc = step(lane, data);
     }
-    source_close(lane->source);
+    remote_close(lane->source);
     lane->source = NULL;
     return rc;
 }
@@ -190,8 +190,8 @@ static void waiting_set(struct copy_lane *lane, bool is_waiting)
 
 static enum errc source_probe(struct copy_lane *lane, void *data)
 {
-    const struct source_listing listing = { .bucket = lane->bucket.migration.source_bucket, .delimiter = slice_str("/"), .limit = 1 };
-    struct source_page page;
+    const struct remote_listing listing = { .bucket = lane->bucket.migration.source_bucket, .delimiter = slice_str("/"), .limit = 1 };
+    struct remote_page page;
     return source_list(lane->source, &listing, data, &page, &lane->error);
 }
 
@@ -200,7 +200,7 @@ static bool source_is_healthy(struct copy_lane *lane)
 {
     const struct error failure = lane->error;
     struct arena arena;
-    arena_init(&arena, SOURCE_PAGE_ARENA_BYTES);
+    arena_init(&arena, REMOTE_PAGE_ARENA_BYTES);
     const enum errc rc = copy_lane_attempt(lane, source_probe, &arena);
     arena_done(&arena);
     lane->error = failure;
@@ -276,7 +276,7 @@ void copy_lane_moved(struct copy_lane *lane, uint64_t bytes)
     }
 }
 
-struct source_request copy_lane_request(const struct copy_lane *lane, const struct source_entry *entry)
+struct source_request copy_lane_request(const struct copy_lane *lane, const struct remote_entry *entry)
 {
     /* A source without versioning may not understand versionId. */
     const bool is_plain = lane->bucket.record.versioning == META_VERSIONING_UNSET && slice_equal_str(entry->version_id, "null");

@@ -1,7 +1,7 @@
 /*
  * copy_lane - what one thread needs to copy or verify keys of a migrating bucket, and its rules for trying again.
  *
- * A function that takes a lane leaves its failure in lane->error. To the results of migration/source/source.h it adds:
+ * A function that takes a lane leaves its failure in lane->error. To the results of remote/pool/remote_pool.h it adds:
  *   TIMEOUT   this cluster cannot do it now: too few voters or disks, or a key service is offline
  *   NO_SPACE  the disks are full
  *   LIMIT     a quota is used up
@@ -55,7 +55,7 @@ struct copy_lane {
     bool only_lists;        /* it does not count towards the remote's `parallel` */
 
     struct lane_bucket bucket; /* this and the next one are valid within a step */
-    struct source *source;
+    struct remote *source;
     struct error error;
     bool has_ended;    /* the migration */
     bool has_advanced; /* the step has stored something that the next attempt keeps */
@@ -81,7 +81,7 @@ MUST_CHECK enum errc copy_lane_outcome(struct copy_lane *lane, uint8_t outcome);
 /* Counts bytes of the current key as progress. */
 void copy_lane_moved(struct copy_lane *lane, uint64_t bytes);
 /* Of a listed version. */
-struct source_request copy_lane_request(const struct copy_lane *lane, const struct source_entry *entry);
+struct source_request copy_lane_request(const struct copy_lane *lane, const struct remote_entry *entry);
 /* How a failure appears in a job's counts. */
 enum job_result copy_lane_result(enum errc rc);
 

@@ -67,7 +67,7 @@ static enum errc original_find(struct copy_lane *lane, const struct pruning *pru
     struct arena arena;
     version_id_of_row(lane->copier->config.cipher, pruning->row, id);
     const struct source_request request =
-        copy_lane_request(lane, &(const struct source_entry){ .key = pruning->key, .version_id = slice_str(id) });
+        copy_lane_request(lane, &(const struct remote_entry){ .key = pruning->key, .version_id = slice_str(id) });
     arena_init(&arena, HEAD_ARENA_BYTES);
     const enum errc rc = source_get(lane->source, &request, &arena, &object, &lane->error);
     arena_done(&arena);

@@ -28,7 +28,7 @@ void key_lister_end(struct key_lister *lister)
 }
 
 /* A right that this object leaves open is tried again on the next key. */
-static enum errc rights_check(struct key_lister *lister, const struct source_page *history)
+static enum errc rights_check(struct key_lister *lister, const struct remote_page *history)
 {
     struct copy_lane *lane = &lister->lane;
     uint32_t at = 0;
@@ -61,7 +61,7 @@ static enum errc source_advance(struct copy_lane *lane, void *data)
 {
     struct key_lister *lister = data;
     struct window_item *item = window_item_create();
-    lister->parallel = source_parallel(lane->source);
+    lister->parallel = remote_parallel(lane->source);
     lister->cursor.listing.bucket = lane->bucket.migration.source_bucket; /* the lane's text lasts for one step */
     enum errc rc = source_cursor_next(&lister->cursor, lane->source, &item->arena, &item->history, &lane->error);
     if (rc == ERRC_OK) {

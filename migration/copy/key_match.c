@@ -88,7 +88,7 @@ static bool row_keep(struct key_match *match, const struct meta_row *row)
 {
     struct local_row kept = { .row = *row };
     kept.row.owner = kept.row.storage_class = SLICE_EMPTY;
-    if (!source_answer_keep(&match->arena, &kept.row.etag) || !source_answer_keep(&match->arena, &kept.row.foreign_id)) {
+    if (!remote_answer_keep(&match->arena, &kept.row.etag) || !remote_answer_keep(&match->arena, &kept.row.foreign_id)) {
         return false;
     }
     enc_raw(&match->row_list, &kept, sizeof(kept));

@@ -7,7 +7,7 @@
 #include "migration/copy/copy_lane.h"
 
 struct version_match {
-    const struct source_entry *entry;
+    const struct remote_entry *entry;
     const char *refusal; /* why Cairn cannot hold it; NULL: it can */
     struct meta_import import;
     uint8_t probe;              /* enum meta_probe_state */
@@ -22,7 +22,7 @@ struct local_row {
 /* The caller sets the first two, and zeroes the rest. */
 struct key_match {
     struct slice key;
-    struct source_page history;
+    struct remote_page history;
 
     bool must_list;                 /* the history is to be fetched again */
     bool is_listed;                 /* it was fetched for this key alone */

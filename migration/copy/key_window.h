@@ -14,7 +14,7 @@ struct window_item {
     struct list node, queue_node;
     struct arena arena; /* of the next two */
     struct slice key;
-    struct source_page history;
+    struct remote_page history;
     bool is_finished;
     struct job_findings findings;
     uint64_t moved_bytes;

@@ -4,7 +4,7 @@
 
 #define ROUNDS_MAX 3
 
-void key_work_note(struct key_work *work, const struct source_entry *entry, enum job_result result, const char *reason)
+void key_work_note(struct key_work *work, const struct remote_entry *entry, enum job_result result, const char *reason)
 {
     struct job_finding finding = { .bucket = work->order->bucket, .key = work->match.key, .result = result, .reason = reason };
     if (entry != NULL) {
@@ -25,7 +25,7 @@ void key_work_note_row(struct key_work *work, const struct meta_row *row, enum j
             .bucket = work->order->bucket, .key = work->match.key, .version_id = slice_str(id), .result = result, .reason = reason });
 }
 
-void key_work_fail(struct key_work *work, const struct source_entry *entry, enum errc rc)
+void key_work_fail(struct key_work *work, const struct remote_entry *entry, enum errc rc)
 {
     if (work->failure.code == ERRC_OK || rc == ERRC_CANCELED) {
         work->failure = work->lane->error;

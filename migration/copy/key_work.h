@@ -33,10 +33,10 @@ void key_work_run(struct key_work *work);
 void key_copy_round(struct key_work *work);
 void key_verify_round(struct key_work *work);
 
-void key_work_note(struct key_work *work, const struct source_entry *entry, enum job_result result, const char *reason);
+void key_work_note(struct key_work *work, const struct remote_entry *entry, enum job_result result, const char *reason);
 void key_work_note_row(struct key_work *work, const struct meta_row *row, enum job_result result, const char *reason);
 /* Records the lane's error. `entry` NULL: it concerns the whole key. */
-void key_work_fail(struct key_work *work, const struct source_entry *entry, enum errc rc);
+void key_work_fail(struct key_work *work, const struct remote_entry *entry, enum errc rc);
 
 static inline bool key_work_is_canceled(const struct key_work *work)
 {

@@ -163,7 +163,7 @@ static enum errc download_pass(struct piece_copy *piece, struct checksum *md5, s
     struct copy_lane *lane = piece->lane;
     struct slice bytes;
     for (uint64_t left = piece->params.length; left > 0; left -= bytes.len) {
-        enum errc rc = source_read(lane->source, &bytes, &lane->error);
+        enum errc rc = remote_read(lane->source, &bytes, &lane->error);
         if (rc != ERRC_OK) {
             return rc;
         }

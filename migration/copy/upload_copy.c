@@ -325,7 +325,7 @@ static void helper_run(struct task *task)
 static unsigned helper_count(const struct copy_lane *lane, const struct upload_copy *upload)
 {
     unsigned count = 0;
-    while (count < HELPERS_MAX && count + 1 < upload->part_count && count + 1 < source_parallel(lane->source) &&
+    while (count < HELPERS_MAX && count + 1 < upload->part_count && count + 1 < remote_parallel(lane->source) &&
            count < upload->row.size / BYTES_EACH_HELPER) {
         count++;
     }
@@ -361,7 +361,7 @@ static enum errc parts_copy(struct copy_lane *lane, struct upload_copy *upload)
         executor_post(threads, &helpers[i].task);
     }
     enum errc rc = parts_take(lane, upload);
-    source_download_end(lane->source); /* a helper may be waiting for its turn */
+    remote_download_end(lane->source); /* a helper may be waiting for its turn */
     executor_destroy(threads);
     for (unsigned i = 0; i < count; i++) {
         rc = helper_join(lane, &helpers[i], rc);

@@ -155,7 +155,7 @@ static enum errc bytes_compare(struct check_run *run)
 {
     struct slice theirs = SLICE_EMPTY, *ours = &run->stream.held;
     for (;;) {
-        enum errc rc = theirs.len == 0 ? source_read(run->lane->source, &theirs, &run->lane->error) : ERRC_OK;
+        enum errc rc = theirs.len == 0 ? remote_read(run->lane->source, &theirs, &run->lane->error) : ERRC_OK;
         if (rc == ERRC_OK) {
             rc = copy_read(run);
         }

@@ -32,7 +32,7 @@ const char *version_compare_sums(const struct source_object *source, struct slic
     return NULL;
 }
 
-const char *version_compare_row(const struct source_entry *source, const struct meta_row *copy)
+const char *version_compare_row(const struct remote_entry *source, const struct meta_row *copy)
 {
     if (source->is_marker != copy->delete_marker) {
         return "only one side is a delete marker";

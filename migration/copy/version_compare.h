@@ -11,7 +11,7 @@
 
 /* `etag` and `checksum` were computed from the bytes. An empty ETag could not be, because the part boundaries are unknown. */
 const char *version_compare_sums(const struct source_object *source, struct slice etag, const struct checksum_value *checksum);
-const char *version_compare_row(const struct source_entry *source, const struct meta_row *copy);
+const char *version_compare_row(const struct remote_entry *source, const struct meta_row *copy);
 /* `copy` is decrypted. */
 const char *version_compare_record(const struct source_object *source, const struct meta_object_reply *copy, bool is_encrypted);
 /* The parts that differ, as enum meta_version_part. The tags are decrypted. */

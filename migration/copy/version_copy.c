@@ -127,7 +127,7 @@ static enum errc whole_copy(struct copy_lane *lane, struct version_copy *copy)
 
 static enum errc object_copy(struct copy_lane *lane, struct version_copy *copy)
 {
-    const struct source_entry *entry = copy->entry;
+    const struct remote_entry *entry = copy->entry;
     const bool has_parts = source_answer_part_count(entry->etag) > 0 || entry->size > S3_PART_BYTES_MAX;
     const enum errc rc = (has_parts ? source_head : source_get)(lane->source, &copy->request, &copy->arena, &copy->object, &lane->error);
     if (rc != ERRC_OK) {

@@ -8,7 +8,7 @@
 
 struct version_copy {
     /* The caller sets these. */
-    const struct source_entry *entry;
+    const struct remote_entry *entry;
     struct meta_import import;
 
     uint8_t outcome;  /* OK, EXISTS or SUPERSEDED */

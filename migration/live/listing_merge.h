@@ -15,7 +15,7 @@ struct block_cipher;
 
 struct listing_sides {
     /* Like source_list(), but the listing names no bucket. */
-    enum errc (*source)(void *data, const struct source_listing *listing, struct arena *arena, struct source_page *ret, struct error *e);
+    enum errc (*source)(void *data, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret, struct error *e);
     /* Like meta_call_query(). */
     enum errc (*local)(void *data, const struct meta_query *query, struct meta_call *call, struct error *e);
     void *data;

@@ -46,7 +46,7 @@ static enum errc piece_fill(struct migration_download *download, struct error *e
     const size_t wanted = download->left_bytes < PIECE_BYTES ? download->left_bytes : PIECE_BYTES;
     struct buffer *piece = download->piece = buffer_new(wanted);
     while (piece->len < wanted) {
-        const enum errc rc = download->unread.len == 0 ? source_read(download->step.source, &download->unread, e) : ERRC_OK;
+        const enum errc rc = download->unread.len == 0 ? remote_read(download->step.source, &download->unread, e) : ERRC_OK;
         if (rc != ERRC_OK) {
             return rc;
         }
@@ -60,7 +60,7 @@ static enum errc piece_fill(struct migration_download *download, struct error *e
     }
     download->left_bytes -= wanted;
     /* Reading the end leaves the connection ready for another request. */
-    return download->left_bytes == 0 ? source_read(download->step.source, &download->unread, e) : ERRC_OK;
+    return download->left_bytes == 0 ? remote_read(download->step.source, &download->unread, e) : ERRC_OK;
 }
 
 static enum errc download_work(struct live_step *step, struct error *e)

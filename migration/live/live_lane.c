@@ -37,7 +37,7 @@ static void step_return(struct live_step *step, enum errc rc)
     }
     step->error.code = rc;
     if (atomic_load(&step->lane->stops)) { /* the pool may be gone before the executor runs again */
-        source_close(step->source);
+        remote_close(step->source);
         step->source = NULL;
     }
     step->back.run = on_back;
@@ -100,7 +100,7 @@ void live_step_run(struct live_step *step)
 
 void live_step_end(struct live_step *step)
 {
-    source_close(step->source);
+    remote_close(step->source);
     meta_call_end(&step->record);
 }
 
@@ -109,5 +109,5 @@ enum errc live_step_connect(struct live_step *step, struct error *e)
     if (step->source != NULL) {
         return ERRC_OK;
     }
-    return source_open(step->lane->process->sources, step->migration.remote, &step->lane->stops, &step->source, e);
+    return remote_open(step->lane->process->sources, step->migration.remote, &step->lane->stops, &step->source, e);
 }

@@ -7,7 +7,7 @@
 #define MIGRATION_LIVE_LIVE_LANE_H
 
 #include "gateway/request/fair_lane.h"
-#include "migration/source/source.h"
+#include "remote/pool/remote_pool.h"
 #include "service/service_context.h"
 
 #define LIVE_DOWNLOADS_MAX 512 /* each holds about 1 MiB */
@@ -36,7 +36,7 @@ struct live_step {
     struct meta_migration migration;
 
     struct meta_call record;
-    struct source *source;
+    struct remote *source;
     struct fair_call turn;
     struct task back;
     uint64_t queued_ns;

@@ -7,11 +7,11 @@
 
 #define LISTING_NS_MAX UINT64_C(300000000000) /* a source could send pages for ever */
 
-static enum errc source_side(void *data, const struct source_listing *listing, struct arena *arena, struct source_page *ret,
+static enum errc source_side(void *data, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret,
                              struct error *e)
 {
     struct live_order *live = data;
-    struct source_listing of_bucket = *listing;
+    struct remote_listing of_bucket = *listing;
     of_bucket.bucket = live->step.migration.source_bucket;
     if (atomic_load(live->order->is_abandoned)) {
         return error_set(e, ERRC_CANCELED, "the client has left");

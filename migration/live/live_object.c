@@ -18,7 +18,7 @@ static struct source_request request_of(const struct live_order *live)
 
 static enum errc row_fill(const struct live_order *live, const struct source_object *object, struct meta_row *ret, struct error *e)
 {
-    const struct source_entry entry = { .is_marker = object->is_marker,
+    const struct remote_entry entry = { .is_marker = object->is_marker,
                                         .version_id = object->version_id,
                                         .mtime_ms = object->mtime_ms,
                                         .size = object->size,

@@ -5,7 +5,7 @@
 #define SPARE_ROWS         8 /* for rows before the marker, and the one that shows whether more follow */
 #define HISTORY_ROWS_FIRST 100
 
-enum errc source_row_make(const struct block_cipher *cipher, const struct source_entry *entry, struct meta_row *ret, struct error *e)
+enum errc source_row_make(const struct block_cipher *cipher, const struct remote_entry *entry, struct meta_row *ret, struct error *e)
 {
     struct meta_version_id id;
     if (version_id_import(cipher, entry->version_id, &id) != ERRC_OK) {
@@ -44,7 +44,7 @@ static void start_after_marker(struct source_rows *rows)
 {
     const struct meta_query *query = rows->query;
     rows->is_in_marker = rows->is_last = false;
-    rows->next = (struct source_listing){ .prefix = query->prefix,
+    rows->next = (struct remote_listing){ .prefix = query->prefix,
                                           .delimiter = query->delimiter,
                                           .versions = query->type == META_QRY_LIST_VERSIONS,
                                           .after_key = marker_before(rows),
@@ -61,17 +61,17 @@ static bool marker_is_listed(const struct meta_query *query)
 void source_rows_init(struct source_rows *rows, const struct listing_sides *sides, const struct meta_query *query)
 {
     *rows = (struct source_rows){ .sides = sides, .query = query };
-    arena_init(&rows->arena, SOURCE_PAGE_ARENA_BYTES);
+    arena_init(&rows->arena, REMOTE_PAGE_ARENA_BYTES);
     if (query->marker_seq == 0 || !marker_is_listed(query)) {
         start_after_marker(rows);
         return;
     }
     /* A place depends on the newer versions of its key, so the key is read from its start. It comes first under its own name. */
     rows->is_in_marker = true;
-    rows->next = (struct source_listing){ .prefix = query->marker, .versions = true, .limit = HISTORY_ROWS_FIRST };
+    rows->next = (struct remote_listing){ .prefix = query->marker, .versions = true, .limit = HISTORY_ROWS_FIRST };
 }
 
-static enum errc row_add(struct source_rows *rows, const struct source_entry *entry, struct error *e)
+static enum errc row_add(struct source_rows *rows, const struct remote_entry *entry, struct error *e)
 {
     const int order = slice_compare(entry->key, enc_slice(&rows->last_key));
     const bool has_place = rows->next.versions && !entry->is_prefix;
@@ -99,7 +99,7 @@ static bool is_wanted(const struct source_rows *rows, struct slice key)
     return order > 0 || (order == 0 && rows->query->marker_inclusive);
 }
 
-static enum errc page_take(struct source_rows *rows, const struct source_page *page, struct error *e)
+static enum errc page_take(struct source_rows *rows, const struct remote_page *page, struct error *e)
 {
     enum errc rc = ERRC_OK;
     rows->entries = arena_alloc(&rows->arena, (page->count + 1) * sizeof(*rows->entries));
@@ -114,7 +114,7 @@ static enum errc page_take(struct source_rows *rows, const struct source_page *p
     rows->is_last = !page->is_truncated;
     rows->next.after_key = page->next_key;
     rows->next.after_version = page->next_version;
-    rows->next.limit = SOURCE_PAGE_ROWS_MAX;
+    rows->next.limit = REMOTE_PAGE_ROWS_MAX;
     if (rows->is_in_marker && (rows->is_last || rows->count < page->count)) {
         start_after_marker(rows);
     }
@@ -123,10 +123,10 @@ static enum errc page_take(struct source_rows *rows, const struct source_page *p
 
 enum errc source_rows_next(struct source_rows *rows, struct error *e)
 {
-    struct source_page page;
+    struct remote_page page;
     struct arena before = rows->arena; /* it holds the markers */
     rows->count = 0;
-    arena_init(&rows->arena, SOURCE_PAGE_ARENA_BYTES);
+    arena_init(&rows->arena, REMOTE_PAGE_ARENA_BYTES);
     const enum errc rc = rows->sides->source(rows->sides->data, &rows->next, &rows->arena, &page, e);
     arena_done(&before);
     if (rc != ERRC_OK) {

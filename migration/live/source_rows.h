@@ -15,7 +15,7 @@ struct source_rows {
     const struct listing_sides *sides;
     const struct meta_query *query;
     bool is_in_marker; /* it is still reading the versions of the marker's key */
-    struct source_listing next;
+    struct remote_listing next;
     struct arena arena;
     struct enc last_key;
     uint64_t last_place;
@@ -28,7 +28,7 @@ MUST_CHECK enum errc source_rows_next(struct source_rows *rows, struct error *e)
 void source_rows_end(struct source_rows *rows);
 
 /* The row has no seq, and borrows from the entry. UNSUPPORTED: Cairn cannot keep the version's id. */
-MUST_CHECK enum errc source_row_make(const struct block_cipher *cipher, const struct source_entry *entry, struct meta_row *ret,
+MUST_CHECK enum errc source_row_make(const struct block_cipher *cipher, const struct remote_entry *entry, struct meta_row *ret,
                                      struct error *e);
 
 #endif

@@ -50,20 +50,20 @@ static bool range_parse(const struct s3_request *answer, struct source_object *o
 {
     struct slice range = header_value(answer, "content-range");
     uint64_t last;
-    if (!source_answer_number(header_value(answer, "content-length"), &object->length)) {
+    if (!remote_answer_number(header_value(answer, "content-length"), &object->length)) {
         return false;
     }
     object->size = object->length;
     return range.len == 0 ||
-           (slice_equal_str(text_cut(&range, ' '), "bytes") && source_answer_number(text_cut(&range, '-'), &object->first) &&
-            source_answer_number(text_cut(&range, '/'), &last) && source_answer_number(range, &object->size) && last < object->size &&
+           (slice_equal_str(text_cut(&range, ' '), "bytes") && remote_answer_number(text_cut(&range, '-'), &object->first) &&
+            remote_answer_number(text_cut(&range, '/'), &last) && remote_answer_number(range, &object->size) && last < object->size &&
             object->first + object->length == last + 1);
 }
 
 static uint16_t part_count_parse(struct slice text)
 {
     uint64_t count;
-    return source_answer_number(text, &count) && count <= PARTS_MAX ? (uint16_t)count : 0;
+    return remote_answer_number(text, &count) && count <= PARTS_MAX ? (uint16_t)count : 0;
 }
 
 uint16_t source_answer_part_count(struct slice etag)
@@ -113,13 +113,13 @@ static struct slice kms_key_parse(struct slice text)
 static bool facts_parse(const struct s3_request *answer, struct source_object *object)
 {
     uint64_t tag_count;
-    if (!range_parse(answer, object) || !source_answer_etag(header_value(answer, "etag"), &object->etag) ||
-        !source_answer_version(header_value(answer, "x-amz-version-id"), &object->version_id) ||
+    if (!range_parse(answer, object) || !remote_answer_etag(header_value(answer, "etag"), &object->etag) ||
+        !remote_answer_version(header_value(answer, "x-amz-version-id"), &object->version_id) ||
         !s3_time_parse_http(header_value(answer, "last-modified"), &object->mtime_ms)) {
         return false;
     }
     object->part_count = source_answer_part_count(object->etag);
-    object->tag_count = source_answer_number(header_value(answer, "x-amz-tagging-count"), &tag_count) ? (uint32_t)tag_count : 0;
+    object->tag_count = remote_answer_number(header_value(answer, "x-amz-tagging-count"), &tag_count) ? (uint32_t)tag_count : 0;
     object->encryption = encryption_parse(header_value(answer, SSE_HEADER));
     object->kms_key_id = kms_key_parse(header_value(answer, SSE_HEADER "-aws-kms-key-id"));
     checksum_find(answer, object);
@@ -132,11 +132,11 @@ static bool record_keep(const struct s3_object_headers *headers, struct arena *a
     object_record_encode(headers, &system, &user);
     object->headers = enc_slice(&system);
     object->user_metadata = enc_slice(&user);
-    const bool fits = source_answer_keep(arena, &object->headers) && source_answer_keep(arena, &object->user_metadata);
+    const bool fits = remote_answer_keep(arena, &object->headers) && remote_answer_keep(arena, &object->user_metadata);
     enc_free(&system);
     enc_free(&user);
-    return fits && source_answer_keep(arena, &object->etag) && source_answer_keep(arena, &object->version_id) &&
-           source_answer_keep(arena, &object->storage_class) && source_answer_keep(arena, &object->kms_key_id);
+    return fits && remote_answer_keep(arena, &object->etag) && remote_answer_keep(arena, &object->version_id) &&
+           remote_answer_keep(arena, &object->storage_class) && remote_answer_keep(arena, &object->kms_key_id);
 }
 
 static enum errc object_parse(const struct s3_request *answer, struct arena *arena, struct source_object *object, struct error *e)
@@ -166,7 +166,7 @@ enum errc source_answer_object(struct slice headers, bool keeps_encoded_words, s
 {
     struct enc list = ENC_INIT;
     struct arena scratch;
-    *ret = (struct source_object){ .storage_class = source_answer_class(answer_header(headers, "x-amz-storage-class")) };
+    *ret = (struct source_object){ .storage_class = remote_answer_class(answer_header(headers, "x-amz-storage-class")) };
     arena_init(&scratch, SCRATCH_BYTES);
     headers_split(headers, &list);
     const struct s3_request answer = { .headers = (const void *)list.data,

@@ -4,14 +4,14 @@
 #include "remote/s3_link.h"
 
 struct repair {
-    struct source *source;
-    const struct source_listing *listing;
+    struct remote *source;
+    const struct remote_listing *listing;
     struct arena scratch;
-    struct source_page found; /* at the current place; in `scratch` */
+    struct remote_page found; /* at the current place; in `scratch` */
     struct error *e;
 };
 
-static bool is_passed(const struct source_listing *listing, struct slice key)
+static bool is_passed(const struct remote_listing *listing, struct slice key)
 {
     const int order = slice_compare(key, listing->after_key);
     return order < 0 || (order == 0 && listing->after_version.len == 0);
@@ -22,10 +22,10 @@ static enum errc hidden_key_check(const struct repair *repair, struct slice key)
 {
     struct error cause = ERROR_INIT;
     S3_CALL(call, "HEAD", repair->listing->bucket, key);
-    const enum errc rc = source_call(repair->source, &call, &cause);
+    const enum errc rc = remote_call(repair->source, &call, &cause);
     if (rc == ERRC_OK || s3_call_answer_header(&call, "x-amz-delete-marker").len > 0) {
         return error_set(repair->e, ERRC_UNSUPPORTED, "SeaweedFS cannot list a key that more than %d others begin with; rename '%.*s'",
-                         SOURCE_PAGE_ROWS_MAX, (int)key.len, (const char *)key.data);
+                         REMOTE_PAGE_ROWS_MAX, (int)key.len, (const char *)key.data);
     }
     return rc == ERRC_NOT_FOUND ? ERRC_OK : error_set(repair->e, rc, "%s", cause.text);
 }
@@ -33,19 +33,19 @@ static enum errc hidden_key_check(const struct repair *repair, struct slice key)
 /* Finds the versions of the key `stem`. *ret_has_lower: some key continues it with a character below the slash. */
 static enum errc stem_list(struct repair *repair, struct slice stem, bool *ret_has_lower)
 {
-    struct source_listing listing = *repair->listing;
-    struct source_page *found = &repair->found;
+    struct remote_listing listing = *repair->listing;
+    struct remote_page *found = &repair->found;
     listing.prefix = stem;
     listing.delimiter = slice_str("/");
-    listing.limit = SOURCE_PAGE_ROWS_MAX;
-    const enum errc rc = source_page_fetch(repair->source, &listing, &repair->scratch, found, repair->e);
+    listing.limit = REMOTE_PAGE_ROWS_MAX;
+    const enum errc rc = remote_list(repair->source, &listing, &repair->scratch, found, repair->e);
     if (rc != ERRC_OK) {
         return rc;
     }
     uint32_t own_count = 0;
     bool is_complete = !found->is_truncated;
     for (uint32_t i = 0; i < found->count; i++) {
-        const struct source_entry entry = found->entries[i];
+        const struct remote_entry entry = found->entries[i];
         if (slice_equal(entry.key, stem) && !entry.is_prefix) {
             found->entries[own_count++] = entry;
         } else if (entry.key.len > stem.len) {
@@ -60,7 +60,7 @@ static enum errc stem_list(struct repair *repair, struct slice stem, bool *ret_h
 /* Finds the first keys that continue `stem` with a character below the slash. */
 static enum errc lower_list(struct repair *repair, struct slice stem)
 {
-    struct source_listing listing = *repair->listing;
+    struct remote_listing listing = *repair->listing;
     struct enc prefix = ENC_INIT;
     enum errc rc = ERRC_OK;
     enc_raw(&prefix, stem.data, stem.len);
@@ -73,7 +73,7 @@ static enum errc lower_list(struct repair *repair, struct slice stem)
     return rc;
 }
 
-static enum errc place_list(struct repair *repair, const struct source_entry *last, size_t len)
+static enum errc place_list(struct repair *repair, const struct remote_entry *last, size_t len)
 {
     const struct slice stem = slice_of(last->key.data, len), after = repair->listing->after_key;
     const bool is_whole = len == last->key.len;
@@ -88,7 +88,7 @@ static enum errc place_list(struct repair *repair, const struct source_entry *la
 }
 
 /* The page keeps what precedes the found entries, and ends with as many of them as it has room for. */
-static bool page_splice(struct source_page *page, const struct source_page *found, struct arena *arena)
+static bool page_splice(struct remote_page *page, const struct remote_page *found, struct arena *arena)
 {
     uint32_t count = 0;
     while (count < page->count && slice_compare(page->entries[count].key, found->entries[0].key) < 0) {
@@ -96,7 +96,7 @@ static bool page_splice(struct source_page *page, const struct source_page *foun
     }
     for (uint32_t i = 0; i < found->count && count < page->count; i++, count++) {
         page->entries[count] = found->entries[i];
-        if (!source_answer_keep(arena, &page->entries[count].key) || !source_answer_keep_version(arena, &page->entries[count])) {
+        if (!remote_answer_keep(arena, &page->entries[count].key) || !remote_entry_keep(arena, &page->entries[count])) {
             return false;
         }
     }
@@ -106,12 +106,12 @@ static bool page_splice(struct source_page *page, const struct source_page *foun
     return true;
 }
 
-static enum errc versions_repair(struct repair *repair, struct arena *arena, struct source_page *page)
+static enum errc versions_repair(struct repair *repair, struct arena *arena, struct remote_page *page)
 {
-    const struct source_entry last = page->entries[page->count - 1];
+    const struct remote_entry last = page->entries[page->count - 1];
     enum errc rc = ERRC_OK;
     for (size_t len = repair->listing->prefix.len; len <= last.key.len && rc == ERRC_OK && repair->found.count == 0; len++) {
-        arena_init(&repair->scratch, SOURCE_PAGE_ARENA_BYTES);
+        arena_init(&repair->scratch, REMOTE_PAGE_ARENA_BYTES);
         rc = place_list(repair, &last, len);
         if (rc == ERRC_OK && repair->found.count > 0 && !page_splice(page, &repair->found, arena)) {
             rc = error_set(repair->e, ERRC_LIMIT, "the source's answer is too large");
@@ -122,7 +122,7 @@ static enum errc versions_repair(struct repair *repair, struct arena *arena, str
 }
 
 /* ListObjects also reads its marker in folder order, so the objects are taken from the versions. The page may become empty. */
-static enum errc objects_list(struct source *source, struct source_listing listing, struct arena *arena, struct source_page *page,
+static enum errc objects_list(struct remote *source, struct remote_listing listing, struct arena *arena, struct remote_page *page,
                               struct error *e)
 {
     uint32_t kept = 0;
@@ -140,7 +140,7 @@ static enum errc objects_list(struct source *source, struct source_listing listi
     return rc;
 }
 
-static enum errc gaps_fill(struct source *source, struct source_listing listing, struct arena *arena, struct source_page *page,
+static enum errc gaps_fill(struct remote *source, struct remote_listing listing, struct arena *arena, struct remote_page *page,
                            struct error *e)
 {
     struct repair repair = { .source = source, .listing = &listing, .e = e };
@@ -151,7 +151,7 @@ static enum errc gaps_fill(struct source *source, struct source_listing listing,
         listing.after_key = page->entries[0].key;
         listing.after_version = SLICE_EMPTY;
         listing.keeps_marker = true;
-        const enum errc rc = source_page_fetch(source, &listing, arena, page, e);
+        const enum errc rc = remote_list(source, &listing, arena, page, e);
         if (rc != ERRC_OK) {
             return rc;
         }
@@ -160,7 +160,7 @@ static enum errc gaps_fill(struct source *source, struct source_listing listing,
 }
 
 /* For a null version of several chunks, the listing has an ETag of the chunks, which no other request shows. */
-static enum errc etag_correct(struct source *source, struct slice bucket, struct source_entry *entry, struct arena *arena, struct error *e)
+static enum errc etag_correct(struct remote *source, struct slice bucket, struct remote_entry *entry, struct arena *arena, struct error *e)
 {
     struct error cause = ERROR_INIT;
     struct source_object object;
@@ -181,7 +181,7 @@ static enum errc etag_correct(struct source *source, struct slice bucket, struct
     return rc == ERRC_UNAVAILABLE || rc == ERRC_CANCELED ? error_set(e, rc, "%s", cause.text) : ERRC_OK;
 }
 
-enum errc folder_order_repair(struct source *source, const struct source_listing *listing, struct arena *arena, struct source_page *page,
+enum errc folder_order_repair(struct remote *source, const struct remote_listing *listing, struct arena *arena, struct remote_page *page,
                               struct error *e)
 {
     if (!listing->versions) {

@@ -13,11 +13,7 @@
 #include "migration/source/source_list.h"
 
 /* Corrects the page that the source has answered for the listing. */
-MUST_CHECK enum errc folder_order_repair(struct source *source, const struct source_listing *listing, struct arena *arena,
-                                         struct source_page *page, struct error *e);
-
-/* In source_list.c: one request, without any correction. */
-MUST_CHECK enum errc source_page_fetch(struct source *source, const struct source_listing *listing, struct arena *arena,
-                                       struct source_page *ret, struct error *e);
+MUST_CHECK enum errc folder_order_repair(struct remote *source, const struct remote_listing *listing, struct arena *arena,
+                                         struct remote_page *page, struct error *e);
 
 #endif

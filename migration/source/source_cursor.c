@@ -5,7 +5,7 @@
 void source_cursor_init(struct source_cursor *cursor, struct slice bucket, struct slice after_key)
 {
     *cursor = (struct source_cursor){ .listing = { .bucket = bucket, .versions = true }, .page.is_truncated = true };
-    arena_init(&cursor->arena, SOURCE_PAGE_ARENA_BYTES);
+    arena_init(&cursor->arena, REMOTE_PAGE_ARENA_BYTES);
     cursor->listing.after_key = arena_copy(&cursor->arena, after_key);
 }
 
@@ -15,16 +15,16 @@ void source_cursor_end(struct source_cursor *cursor)
 }
 
 /* Some services begin a page with the key or version that it was to follow. */
-static bool is_repeated(const struct source_listing *listing, const struct source_entry *entry)
+static bool is_repeated(const struct remote_listing *listing, const struct remote_entry *entry)
 {
     return slice_equal(entry->key, listing->after_key) &&
            (listing->after_version.len == 0 || slice_equal(entry->version_id, listing->after_version));
 }
 
-static enum errc page_turn(struct source_cursor *cursor, struct source *source, struct error *e)
+static enum errc page_turn(struct source_cursor *cursor, struct remote *source, struct error *e)
 {
     struct arena previous = cursor->arena;
-    arena_init(&cursor->arena, SOURCE_PAGE_ARENA_BYTES);
+    arena_init(&cursor->arena, REMOTE_PAGE_ARENA_BYTES);
     const enum errc rc = source_list(source, &cursor->listing, &cursor->arena, &cursor->page, e);
     cursor->at = 0;
     while (rc == ERRC_OK && cursor->at < cursor->page.count && is_repeated(&cursor->listing, &cursor->page.entries[cursor->at])) {
@@ -32,7 +32,7 @@ static enum errc page_turn(struct source_cursor *cursor, struct source *source, 
     }
     cursor->listing.after_key = cursor->page.next_key;
     cursor->listing.after_version = cursor->page.next_version;
-    cursor->listing.limit = SOURCE_PAGE_ROWS_MAX;
+    cursor->listing.limit = REMOTE_PAGE_ROWS_MAX;
     arena_done(&previous);
     return rc;
 }
@@ -43,9 +43,9 @@ static enum errc too_many(struct error *e)
 }
 
 /* MinIO starts a key again if the marker's version was deleted. IsLatest alone is no proof, and would drop the newest versions. */
-static bool page_restarts_key(const struct source_page *page, const struct enc *entries)
+static bool page_restarts_key(const struct remote_page *page, const struct enc *entries)
 {
-    const struct source_entry *known = (const void *)entries->data;
+    const struct remote_entry *known = (const void *)entries->data;
     for (size_t k = 0; k < entries->len / sizeof(*known); k++) {
         for (uint32_t i = 0; i < page->count && slice_equal(page->entries[i].key, known[k].key); i++) {
             if (slice_equal(page->entries[i].version_id, known[k].version_id)) {
@@ -56,7 +56,7 @@ static bool page_restarts_key(const struct source_page *page, const struct enc *
     return false;
 }
 
-static enum errc history_collect(struct source_cursor *cursor, struct source *source, struct arena *arena, struct enc *entries,
+static enum errc history_collect(struct source_cursor *cursor, struct remote *source, struct arena *arena, struct enc *entries,
                                  struct error *e)
 {
     struct slice key = cursor->only_key;
@@ -68,7 +68,7 @@ static enum errc history_collect(struct source_cursor *cursor, struct source *so
             }
             continue;
         }
-        struct source_entry entry = cursor->page.entries[cursor->at];
+        struct remote_entry entry = cursor->page.entries[cursor->at];
         if (key.len > 0 && !slice_equal(entry.key, key)) {
             break;
         }
@@ -82,7 +82,7 @@ static enum errc history_collect(struct source_cursor *cursor, struct source *so
             key = arena_copy(arena, entry.key);
         }
         entry.key = key;
-        if (key.data == NULL || entries->len > SOURCE_HISTORY_ARENA_BYTES || !source_answer_keep_version(arena, &entry)) {
+        if (key.data == NULL || entries->len > SOURCE_HISTORY_ARENA_BYTES || !remote_entry_keep(arena, &entry)) {
             return too_many(e);
         }
         enc_raw(entries, &entry, sizeof(entry));
@@ -91,7 +91,7 @@ static enum errc history_collect(struct source_cursor *cursor, struct source *so
     return ERRC_OK;
 }
 
-static enum errc history_keep(const struct enc *entries, struct arena *arena, struct source_page *ret, struct error *e)
+static enum errc history_keep(const struct enc *entries, struct arena *arena, struct remote_page *ret, struct error *e)
 {
     ret->entries = arena_alloc(arena, entries->len);
     if (ret->entries == NULL) {
@@ -102,11 +102,11 @@ static enum errc history_keep(const struct enc *entries, struct arena *arena, st
     return ERRC_OK;
 }
 
-enum errc source_cursor_next(struct source_cursor *cursor, struct source *source, struct arena *arena, struct source_page *ret_history,
+enum errc source_cursor_next(struct source_cursor *cursor, struct remote *source, struct arena *arena, struct remote_page *ret_history,
                              struct error *e)
 {
     struct enc entries = ENC_INIT;
-    *ret_history = (struct source_page){ .count = 0 };
+    *ret_history = (struct remote_page){ .count = 0 };
     enum errc rc = history_collect(cursor, source, arena, &entries, e);
     if (rc == ERRC_OK && entries.len > 0) {
         rc = history_keep(&entries, arena, ret_history, e);

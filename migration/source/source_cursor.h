@@ -9,18 +9,18 @@
 #define SOURCE_HISTORY_ARENA_BYTES (256u << 20) /* about a million versions of one key */
 
 struct source_cursor {
-    struct source_listing listing; /* of the next page */
+    struct remote_listing listing; /* of the next page */
     struct slice only_key;         /* unless empty, the cursor ends at any other key */
     struct arena arena;
-    struct source_page page;
+    struct remote_page page;
     uint32_t at;
 };
 
 /* Borrows the bucket, and copies the key. */
 void source_cursor_init(struct source_cursor *cursor, struct slice bucket, struct slice after_key);
 /* The history is in the arena, and is empty at the end of the bucket. After an error, the cursor can only be ended. */
-MUST_CHECK enum errc source_cursor_next(struct source_cursor *cursor, struct source *source, struct arena *arena,
-                                        struct source_page *ret_history, struct error *e);
+MUST_CHECK enum errc source_cursor_next(struct source_cursor *cursor, struct remote *source, struct arena *arena,
+                                        struct remote_page *ret_history, struct error *e);
 void source_cursor_end(struct source_cursor *cursor);
 
 #endif

@@ -5,72 +5,22 @@
 #include "migration/source/source_cursor.h"
 #include "remote/s3_link.h"
 
-#include <stdio.h>
-
 #define HISTORY_FIRST_ROWS 16 /* the rest of that page is usually other keys with the same prefix */
 
-enum errc source_buckets(struct source *source, struct arena *arena, struct source_bucket **ret, size_t *ret_count, struct error *e)
+enum errc source_buckets(struct remote *source, struct arena *arena, struct source_bucket **ret, size_t *ret_count, struct error *e)
 {
     S3_CALL(call, "GET", SLICE_EMPTY, SLICE_EMPTY);
-    const enum errc rc = source_call(source, &call, e);
+    const enum errc rc = remote_call(source, &call, e);
     return rc == ERRC_OK ? source_answer_buckets(enc_slice(&call.answer), arena, ret, ret_count, e) : rc;
 }
 
 /* ---- listings ---- */
 
-static void param_add(struct s3_call *call, const char *name, struct slice value)
-{
-    if (value.len > 0) {
-        s3_call_param(call, name, value);
-    }
-}
-
-static void listing_params(struct s3_call *call, const struct source_listing *listing)
-{
-    char limit[16];
-    /* For a limit of 1, MinIO looks only at the object that is named like the prefix. */
-    (void)snprintf(limit, sizeof(limit), "%u", listing->limit > 1 ? listing->limit : 2);
-    if (listing->versions) {
-        s3_call_param(call, "versions", SLICE_EMPTY);
-    }
-    param_add(call, "encoding-type", slice_str("url"));
-    param_add(call, "max-keys", slice_str(limit));
-    param_add(call, "prefix", listing->prefix);
-    param_add(call, "delimiter", listing->delimiter);
-    if (listing->after_key.len > 0 && (listing->keeps_marker || slice_starts(listing->after_key, listing->prefix))) {
-        param_add(call, listing->versions ? "key-marker" : "marker", listing->after_key);
-        param_add(call, "version-id-marker", listing->versions ? listing->after_version : SLICE_EMPTY);
-    }
-}
-
-enum errc source_page_fetch(struct source *source, const struct source_listing *listing, struct arena *arena, struct source_page *ret,
-                            struct error *e)
-{
-    S3_CALL(call, "GET", listing->bucket, SLICE_EMPTY);
-    listing_params(&call, listing);
-    enum errc rc = source_call(source, &call, e);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    rc = source_answer_page(enc_slice(&call.answer), arena, ret, e);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    ret->has_folder_order = s3_name_starts(s3_call_answer_header(&call, "Server"), "SeaweedFS");
-    if (listing->versions && memmem(call.answer.data, call.answer.len, "<ListBucketResult", strlen("<ListBucketResult")) != NULL) {
-        return error_set(e, ERRC_UNSUPPORTED, "the source cannot list versions");
-    }
-    if (ret->is_truncated && slice_equal(ret->next_key, listing->after_key) && slice_equal(ret->next_version, listing->after_version)) {
-        return error_set(e, ERRC_CORRUPT, "the source's listing does not advance");
-    }
-    return ERRC_OK;
-}
-
-static enum errc page_fetch_unversioned(struct source *source, struct source_listing listing, struct arena *arena, struct source_page *ret,
+static enum errc page_fetch_unversioned(struct remote *source, struct remote_listing listing, struct arena *arena, struct remote_page *ret,
                                         struct error *e)
 {
     listing.versions = false;
-    const enum errc rc = source_page_fetch(source, &listing, arena, ret, e);
+    const enum errc rc = remote_list(source, &listing, arena, ret, e);
     for (uint32_t i = 0; rc == ERRC_OK && i < ret->count; i++) {
         ret->entries[i].version_id = ret->entries[i].is_prefix ? SLICE_EMPTY : slice_str("null");
     }
@@ -83,7 +33,7 @@ static bool is_past_prefix(struct slice key, struct slice prefix)
 }
 
 /* Keeps the entries that have the prefix and follow `after`. */
-static void page_filter(struct source_page *page, struct slice prefix, struct slice after)
+static void page_filter(struct remote_page *page, struct slice prefix, struct slice after)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < page->count; i++) {
@@ -97,48 +47,50 @@ static void page_filter(struct source_page *page, struct slice prefix, struct sl
 }
 
 /* MinIO refuses a prefix or marker with a segment such as "..". The listing then starts at the folder above that segment. */
-static enum errc page_fetch_wider(struct source *source, const struct source_listing *listing, struct arena *arena, struct source_page *ret,
+static enum errc page_fetch_wider(struct remote *source, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret,
                                   struct error *e)
 {
-    struct source_listing wider = *listing;
+    struct remote_listing wider = *listing;
     wider.prefix = source_key_plain_start(listing->prefix);
     wider.after_key = source_key_plain_start(listing->after_key);
-    wider.limit = SOURCE_PAGE_ROWS_MAX;
+    wider.limit = REMOTE_PAGE_ROWS_MAX;
     const bool has_moved = wider.after_key.len < listing->after_key.len;
     wider.after_version = has_moved ? SLICE_EMPTY : listing->after_version;
     do {
-        const enum errc rc = source_page_fetch(source, &wider, arena, ret, e);
+        const enum errc rc = remote_list(source, &wider, arena, ret, e);
         if (rc != ERRC_OK) {
             return rc;
         }
         page_filter(ret, listing->prefix, has_moved ? listing->after_key : SLICE_EMPTY);
         wider.after_key = ret->next_key;
         wider.after_version = ret->next_version;
+        wider.token = ret->next_token;
     } while (ret->count == 0 && ret->is_truncated);
     return ERRC_OK;
 }
 
-static void page_limit(struct source_page *page, uint32_t limit)
+static void page_limit(struct remote_page *page, uint32_t limit)
 {
     if (page->count > limit) {
         page->count = limit;
         page->is_truncated = true;
+        page->next_token = SLICE_EMPTY;
         page->next_key = page->entries[limit - 1].key;
         page->next_version = page->entries[limit - 1].version_id;
     }
 }
 
-enum errc source_list(struct source *source, const struct source_listing *listing, struct arena *arena, struct source_page *ret,
+enum errc source_list(struct remote *source, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret,
                       struct error *e)
 {
     struct error cause = ERROR_INIT;
-    struct source_listing asked = *listing;
-    asked.limit = listing->limit == 0 || listing->limit > SOURCE_PAGE_ROWS_MAX ? SOURCE_PAGE_ROWS_MAX : listing->limit;
-    *ret = (struct source_page){ .count = 0 };
+    struct remote_listing asked = *listing;
+    asked.limit = listing->limit == 0 || listing->limit > REMOTE_PAGE_ROWS_MAX ? REMOTE_PAGE_ROWS_MAX : listing->limit;
+    *ret = (struct remote_page){ .count = 0 };
     if (is_past_prefix(asked.after_key, asked.prefix)) {
         return ERRC_OK;
     }
-    enum errc rc = source_page_fetch(source, &asked, arena, ret, &cause);
+    enum errc rc = remote_list(source, &asked, arena, ret, &cause);
     if (rc == ERRC_UNSUPPORTED && asked.versions) {
         error_clear(&cause);
         rc = page_fetch_unversioned(source, asked, arena, ret, &cause);
@@ -156,7 +108,7 @@ enum errc source_list(struct source *source, const struct source_listing *listin
     return ERRC_OK;
 }
 
-enum errc source_history(struct source *source, struct slice bucket, struct slice key, struct arena *arena, struct source_page *ret,
+enum errc source_history(struct remote *source, struct slice bucket, struct slice key, struct arena *arena, struct remote_page *ret,
                          struct error *e)
 {
     struct source_cursor cursor;

@@ -46,8 +46,8 @@ static bool message_has(const struct s3_call *call, const char *words)
 
 static enum errc marker_report(const struct s3_call *call, struct arena *arena, struct source_object *ret, struct error *e)
 {
-    if (!source_answer_version(s3_call_answer_header(call, "x-amz-version-id"), &ret->version_id) ||
-        !source_answer_keep(arena, &ret->version_id)) {
+    if (!remote_answer_version(s3_call_answer_header(call, "x-amz-version-id"), &ret->version_id) ||
+        !remote_answer_keep(arena, &ret->version_id)) {
         return error_set(e, ERRC_CORRUPT, "the source names a delete marker with an invalid version id");
     }
     ret->is_marker = true;
@@ -91,9 +91,9 @@ static enum errc answer_check(const struct source_request *request, const struct
 }
 
 /* MinIO and SeaweedFS would answer for "/a" or "a//b" with another key, so only a listing shows whether such a key exists. */
-static enum errc odd_key_check(struct source *source, const struct source_request *request, struct error *e)
+static enum errc odd_key_check(struct remote *source, const struct source_request *request, struct error *e)
 {
-    struct source_page history;
+    struct remote_page history;
     struct arena arena;
     if (request->etag.len > 0 || source_key_plain_start(request->key).len == request->key.len) {
         return ERRC_OK;
@@ -104,7 +104,7 @@ static enum errc odd_key_check(struct source *source, const struct source_reques
     return rc == ERRC_OK && history.count == 0 ? error_set(e, ERRC_NOT_FOUND, "the source does not have this key") : rc;
 }
 
-static enum errc object_ask(struct source *source, const struct source_request *request, bool wants_bytes, struct arena *arena,
+static enum errc object_ask(struct remote *source, const struct source_request *request, bool wants_bytes, struct arena *arena,
                             struct source_object *ret, struct error *e)
 {
     struct error cause = ERROR_INIT;
@@ -115,54 +115,54 @@ static enum errc object_ask(struct source *source, const struct source_request *
         return rc;
     }
     request_write(&call, request);
-    rc = (wants_bytes ? source_download : source_call)(source, &call, &cause);
+    rc = (wants_bytes ? remote_download : remote_call)(source, &call, &cause);
     if (!wants_bytes && (call.status == 400 || call.status == 403 || (call.status == 404 && rc != ERRC_NOT_FOUND))) {
         error_clear(&cause);
         call.method = "GET"; /* only its body has the reason */
-        rc = source_download(source, &call, &cause);
+        rc = remote_download(source, &call, &cause);
     }
     if (rc != ERRC_OK) {
         return refusal_explain(&call, &cause, arena, ret, e);
     }
-    rc = source_answer_object(enc_slice(&call.answer_headers), source_keeps_encoded_words(source), arena, ret, e);
+    rc = source_answer_object(enc_slice(&call.answer_headers), remote_keeps_encoded_words(source), arena, ret, e);
     return rc == ERRC_OK ? answer_check(request, ret, e) : rc;
 }
 
-enum errc source_head(struct source *source, const struct source_request *request, struct arena *arena, struct source_object *ret,
+enum errc source_head(struct remote *source, const struct source_request *request, struct arena *arena, struct source_object *ret,
                       struct error *e)
 {
     return object_ask(source, request, false, arena, ret, e);
 }
 
-enum errc source_get(struct source *source, const struct source_request *request, struct arena *arena, struct source_object *ret,
+enum errc source_get(struct remote *source, const struct source_request *request, struct arena *arena, struct source_object *ret,
                      struct error *e)
 {
     return object_ask(source, request, true, arena, ret, e);
 }
 
-enum errc source_tags(struct source *source, const struct source_request *request, struct arena *arena, struct slice *ret_tags,
+enum errc source_tags(struct remote *source, const struct source_request *request, struct arena *arena, struct slice *ret_tags,
                       struct error *e)
 {
     S3_CALL(call, "GET", request->bucket, request->key);
     *ret_tags = SLICE_EMPTY;
     s3_call_param(&call, "tagging", SLICE_EMPTY);
     version_param(&call, request);
-    const enum errc rc = source_call(source, &call, e);
+    const enum errc rc = remote_call(source, &call, e);
     return rc == ERRC_OK ? source_answer_tags(enc_slice(&call.answer), arena, ret_tags, e) : rc;
 }
 
-static enum errc subresource_try(struct source *source, const struct source_request *request, const char *name)
+static enum errc subresource_try(struct remote *source, const struct source_request *request, const char *name)
 {
     S3_CALL(call, name != NULL ? "GET" : "HEAD", request->bucket, request->key);
     if (name != NULL) {
         s3_call_param(&call, name, SLICE_EMPTY);
     }
     version_param(&call, request);
-    const enum errc rc = source_call(source, &call, NULL);
+    const enum errc rc = remote_call(source, &call, NULL);
     return call.status == 500 ? ERRC_UNAVAILABLE : rc; /* unlike a 400, it does not show that the request was authorized */
 }
 
-enum source_right source_right_try(struct source *source, const struct source_request *request, const char *subresource)
+enum source_right source_right_try(struct remote *source, const struct source_request *request, const char *subresource)
 {
     const enum errc rc = subresource_try(source, request, subresource);
     if (rc == ERRC_DENIED) {
@@ -186,7 +186,7 @@ static bool sizes_add_up(const uint64_t *sizes, const struct source_object *obje
 }
 
 /* AWS lists only parts with checksums, and MinIO gives the stored sizes of encrypted or compressed parts. */
-static bool parts_list(struct source *source, const struct source_request *request, const struct source_object *object, uint64_t *sizes)
+static bool parts_list(struct remote *source, const struct source_request *request, const struct source_object *object, uint64_t *sizes)
 {
     uint64_t last = 0;
     for (uint32_t count = 0, added; count < object->part_count; count += added) {
@@ -195,7 +195,7 @@ static bool parts_list(struct source *source, const struct source_request *reque
         version_param(&call, request);
         s3_call_header(&call, "x-amz-object-attributes", slice_str("ObjectParts"));
         s3_call_header(&call, "x-amz-part-number-marker", number_text(&call, last));
-        if (source_call(source, &call, NULL) != ERRC_OK) {
+        if (remote_call(source, &call, NULL) != ERRC_OK) {
             return false;
         }
         added = source_answer_parts(enc_slice(&call.answer), object->part_count - count, sizes + count, &last);
@@ -206,7 +206,7 @@ static bool parts_list(struct source *source, const struct source_request *reque
     return sizes_add_up(sizes, object);
 }
 
-static enum errc part_measure(struct source *source, struct source_request request, uint16_t number, uint64_t *ret_size, struct error *e)
+static enum errc part_measure(struct remote *source, struct source_request request, uint16_t number, uint64_t *ret_size, struct error *e)
 {
     struct error cause = ERROR_INIT;
     struct source_object part;
@@ -217,14 +217,14 @@ static enum errc part_measure(struct source *source, struct source_request reque
     enum errc rc = source_head(source, &request, &arena, &part, &cause);
     if (rc == ERRC_OK && part.length == part.size) { /* SeaweedFS heeds the number only in a GET */
         rc = source_get(source, &request, &arena, &part, &cause);
-        source_download_end(source);
+        remote_download_end(source);
     }
     arena_done(&arena);
     *ret_size = part.length;
     return rc == ERRC_OK ? ERRC_OK : error_set(e, rc == ERRC_CONFLICT ? ERRC_UNSUPPORTED : rc, "%s", cause.text);
 }
 
-enum errc source_parts(struct source *source, const struct source_request *request, const struct source_object *object, uint64_t *ret_sizes,
+enum errc source_parts(struct remote *source, const struct source_request *request, const struct source_object *object, uint64_t *ret_sizes,
                        struct error *e)
 {
     uint64_t left = object->size;

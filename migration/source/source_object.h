@@ -1,5 +1,5 @@
 /*
- * source_object - one version at a source, in the form in which Cairn stores it. source.h describes the results.
+ * source_object - one version at a source, in the form in which Cairn stores it. remote_pool.h describes the results.
  *
  * Memory: everything that is returned is in the caller's arena. LIMIT means that it is full.
  */
@@ -9,7 +9,7 @@
 #include "common/base/checksum.h"
 #include "common/messages/metadata_messages.h"
 #include "gateway/s3/s3_encryption.h"
-#include "migration/source/source.h"
+#include "remote/pool/remote_pool.h"
 
 struct source_request {
     struct slice bucket, key;
@@ -36,19 +36,19 @@ struct source_object {
     struct slice kms_key_id;
 };
 
-MUST_CHECK enum errc source_head(struct source *source, const struct source_request *request, struct arena *arena,
+MUST_CHECK enum errc source_head(struct remote *source, const struct source_request *request, struct arena *arena,
                                  struct source_object *ret, struct error *e);
-/* source_read() then returns exactly ret->length bytes, or fails. */
-MUST_CHECK enum errc source_get(struct source *source, const struct source_request *request, struct arena *arena,
-                                struct source_object *ret, struct error *e);
+/* remote_read() then returns exactly ret->length bytes, or fails. */
+MUST_CHECK enum errc source_get(struct remote *source, const struct source_request *request, struct arena *arena, struct source_object *ret,
+                                struct error *e);
 /* As in meta_attributes.tags. */
-MUST_CHECK enum errc source_tags(struct source *source, const struct source_request *request, struct arena *arena, struct slice *ret_tags,
+MUST_CHECK enum errc source_tags(struct remote *source, const struct source_request *request, struct arena *arena, struct slice *ret_tags,
                                  struct error *e);
 /* DENIED: the remote's keys may read this version but not this subresource, which S3 then omits from the headers without an error. */
 enum source_right { SOURCE_RIGHT_UNKNOWN, SOURCE_RIGHT_GRANTED, SOURCE_RIGHT_DENIED };
-enum source_right source_right_try(struct source *source, const struct source_request *request, const char *subresource);
+enum source_right source_right_try(struct remote *source, const struct source_request *request, const char *subresource);
 /* The sizes of the object's part_count parts. UNSUPPORTED: the source does not tell them. */
-MUST_CHECK enum errc source_parts(struct source *source, const struct source_request *request, const struct source_object *object,
+MUST_CHECK enum errc source_parts(struct remote *source, const struct source_request *request, const struct source_object *object,
                                   uint64_t *ret_sizes, struct error *e);
 
 #endif

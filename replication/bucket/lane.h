@@ -10,8 +10,8 @@
 #include "gateway/data/data_store.h"
 #include "gateway/events/replication_rules.h"
 #include "journal/journal_shop.h"
+#include "remote/pool/remote_config.h"
 #include "replication/bucket/progress.h"
-#include "replication/bucket/remote_config.h"
 
 /* What all lanes of one remote share. */
 struct partner {

@@ -1,7 +1,7 @@
 #include "replication/bucket/site_state.h"
 
 #include "common/base/assert.h"
-#include "replication/bucket/remote_config.h"
+#include "remote/pool/remote_config.h"
 #include "service/service_context.h"
 
 #define VERSION     1

@@ -6,7 +6,7 @@
 #ifndef REPLICATION_SITE_SITE_LINK_H
 #define REPLICATION_SITE_SITE_LINK_H
 
-#include "replication/bucket/remote_config.h"
+#include "remote/pool/remote_config.h"
 #include "replication/site/site_message.h"
 
 struct site_link {

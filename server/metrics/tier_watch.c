@@ -89,9 +89,9 @@ static struct tier_health health_test(struct tier_watch *watch, const struct sto
     struct server *server = watch->server;
     struct tier_health health = { TIER_UNREADABLE, ERROR_INIT };
     struct tier_probe probe = { .bucket = slice_str(tier->bucket), .prefix = slice_str(tier->prefix) };
-    if (source_open(server->context.sources, slice_str(tier->remote), &watch->stops, &probe.source, &health.error) == ERRC_OK) {
+    if (remote_open(server->context.sources, slice_str(tier->remote), &watch->stops, &probe.source, &health.error) == ERRC_OK) {
         health.condition = place_test(&probe, is_full, &health.error);
-        source_close(probe.source);
+        remote_close(probe.source);
     }
     /* A remote that is nearly full still takes the small marker. */
     if (health.condition == TIER_WORKING && server->store.tiers != NULL &&

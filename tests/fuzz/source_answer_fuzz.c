@@ -13,13 +13,13 @@ static void require(bool condition)
     }
 }
 
-static void page_try(struct slice input, struct arena *arena)
+static void page_try(struct slice input, struct remote_listing listing, struct arena *arena)
 {
-    struct source_page page;
-    if (source_answer_page(input, arena, &page, NULL) != ERRC_OK) {
+    struct remote_page page;
+    if (remote_listing_read(&listing, input, arena, &page, NULL) != ERRC_OK) {
         return;
     }
-    require(!page.is_truncated || page.next_key.len > 0);
+    require(!page.is_truncated || page.next_key.len > 0 || page.next_token.len > 0);
     for (uint32_t i = 0; i < page.count; i++) {
         require(page.entries[i].key.len > 0 && page.entries[i].etag.len <= ETAG_BYTES_MAX);
         require(i == 0 || slice_compare(page.entries[i - 1].key, page.entries[i].key) <= 0);
@@ -43,13 +43,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct arena arena;
     uint64_t sizes[2], last;
     size_t count;
-    arena_init(&arena, SOURCE_PAGE_ARENA_BYTES);
-    page_try(input, &arena);
+    arena_init(&arena, REMOTE_PAGE_ARENA_BYTES);
+    page_try(input, (struct remote_listing){ .versions = true }, &arena);
+    page_try(input, (struct remote_listing){ .uses_tokens = true }, &arena);
     object_try(input, &arena);
     require(source_answer_tags(input, &arena, &tags, NULL) != ERRC_OK || !meta_is_envelope(tags));
     require(source_answer_buckets(input, &arena, &buckets, &count, NULL) != ERRC_OK || count < size);
     require(source_answer_parts(input, 2, sizes, &last) <= 2);
-    require(source_answer_refusal(404, input, input, NULL) != ERRC_OK);
+    require(remote_answer_refusal(404, input, input, NULL) != ERRC_OK);
     require(slice_starts(input, source_key_plain_start(input)));
     arena_done(&arena);
     return 0;

@@ -7,7 +7,7 @@
 #include "identity/store/users_change.h"
 #include "journal/courier.h"
 #include "journal/targets/target_kind.h"
-#include "replication/bucket/remote_config.h"
+#include "remote/pool/remote_config.h"
 #include "replication/bucket/replicator.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"

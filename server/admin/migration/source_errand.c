@@ -68,10 +68,10 @@ static void errand_run(struct task *task)
                                     .after = slice_str(errand->after) };
     struct error e = ERROR_INIT;
     json_t *answer = json_object();
-    e.code = source_open_fresh(server->context.sources, slice_str(errand->remote), &errand->stops, &survey.source, &e);
+    e.code = remote_open_fresh(server->context.sources, slice_str(errand->remote), &errand->stops, &survey.source, &e);
     if (e.code == ERRC_OK) {
         e.code = errand->question(&survey, answer, &e);
-        source_close(survey.source);
+        remote_close(survey.source);
     }
     const size_t bytes = json_dumpb(answer, NULL, 0, JSON_COMPACT);
     errand->result = mem_alloc(sizeof(*errand->result) + bytes);

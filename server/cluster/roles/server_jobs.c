@@ -12,7 +12,7 @@
 #include "jobs/job_worker.h"
 #include "migration/copy/copier.h"
 #include "migration/copy/migration_job.h"
-#include "migration/source/source.h"
+#include "remote/pool/remote_pool.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_clocks.h"
 #include "server/server.h"
@@ -169,7 +169,7 @@ struct server_jobs *server_jobs_start(struct server *server)
 {
     struct server_jobs *jobs = mem_zalloc(sizeof(*jobs));
     jobs->server = server;
-    server->context.sources = source_pool_create(&server->context);
+    server->context.sources = remote_pool_create(&server->context);
     server->context.copier = copier_create(&(const struct copier_config){ .process = &server->context,
                                                                           .store = &server->store,
                                                                           .accounts = { account_find, accounts_refresh, server },
@@ -275,7 +275,7 @@ void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text)
     if (metrics != NULL) {
         worker_write(metrics, text);
         copier_metrics_write(jobs->server->context.copier, text);
-        source_pool_metrics_write(jobs->server->context.sources, text);
+        remote_pool_metrics_write(jobs->server->context.sources, text);
     }
 }
 
@@ -319,7 +319,7 @@ void server_jobs_retire(struct server_jobs *jobs)
 void server_jobs_hurry(struct server_jobs *jobs)
 {
     if (jobs != NULL) {
-        source_pool_stop(jobs->server->context.sources);
+        remote_pool_stop(jobs->server->context.sources);
     }
 }
 
@@ -333,7 +333,7 @@ void server_jobs_stop(struct server_jobs *jobs)
             executor_destroy(jobs->lookups);
         }
         copier_destroy(jobs->server->context.copier);
-        source_pool_destroy(jobs->server->context.sources);
+        remote_pool_destroy(jobs->server->context.sources);
         block_cipher_destroy(jobs->cipher);
         mem_free(jobs);
     }

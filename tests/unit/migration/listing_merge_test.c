@@ -52,7 +52,7 @@ static size_t below(struct trial *trial, size_t limit)
     return (fixture_random(&trial->random) >> 16) % limit;
 }
 
-static size_t rows_of(const struct history *keys, const struct source_listing *listing, struct source_entry *rows)
+static size_t rows_of(const struct history *keys, const struct remote_listing *listing, struct remote_entry *rows)
 {
     size_t count = 0;
     for (size_t k = 0; k < COUNT(names); k++) {
@@ -63,13 +63,13 @@ static size_t rows_of(const struct history *keys, const struct source_listing *l
         }
         if (listing->delimiter.len > 0 && s3_common_prefix(key, listing->prefix, listing->delimiter, &group)) {
             if (count == 0 || !slice_equal(rows[count - 1].key, group)) {
-                rows[count++] = (struct source_entry){ .key = group, .is_prefix = true };
+                rows[count++] = (struct remote_entry){ .key = group, .is_prefix = true };
             }
             continue;
         }
         for (size_t v = 0; v < (listing->versions ? keys[k].count : 1); v++) {
             const struct version *version = &keys[k].versions[v];
-            rows[count++] = (struct source_entry){ .key = key,
+            rows[count++] = (struct remote_entry){ .key = key,
                                                    .is_marker = version->is_marker,
                                                    .is_latest = v == 0,
                                                    .version_id = slice_str(listing->versions ? version->id : ""),
@@ -131,21 +131,21 @@ static void copy_advance(struct trial *trial)
 
 /* ---- the two sides ---- */
 
-static enum errc mock_source(void *data, const struct source_listing *listing, struct arena *arena, struct source_page *ret,
+static enum errc mock_source(void *data, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret,
                              struct error *e)
 {
     struct trial *trial = data;
     if (trial->failure_in > 0 && --trial->failure_in == 0) {
         return error_set(e, ERRC_UNAVAILABLE, "the mock source is down");
     }
-    struct source_entry *rows = arena_alloc(arena, ROWS_MAX * sizeof(*rows));
+    struct remote_entry *rows = arena_alloc(arena, ROWS_MAX * sizeof(*rows));
     const size_t count = rows_of(trial->source, listing, rows), length = 1 + below(trial, 9);
     size_t first = 0;
     for (bool is_after = false; first < count && !is_after && slice_compare(rows[first].key, listing->after_key) <= 0; first++) {
         is_after = listing->after_version.len > 0 && slice_equal(rows[first].key, listing->after_key) &&
                    slice_equal(rows[first].version_id, listing->after_version);
     }
-    *ret = (struct source_page){ .entries = rows + first, .count = (uint32_t)(count - first), .is_truncated = count - first > length };
+    *ret = (struct remote_page){ .entries = rows + first, .count = (uint32_t)(count - first), .is_truncated = count - first > length };
     if (ret->is_truncated) {
         ret->count = (uint32_t)length;
         ret->next_key = rows[first + length - 1].key;
@@ -209,7 +209,7 @@ static void change_make(struct trial *trial)
 
 /* ---- listings ---- */
 
-static void row_expect(const struct trial *trial, const struct meta_list_entry *got, const struct source_entry *wanted)
+static void row_expect(const struct trial *trial, const struct meta_list_entry *got, const struct remote_entry *wanted)
 {
     char id[VERSION_ID_TEXT_BYTES] = "";
     if (!got->is_prefix) {
@@ -263,14 +263,14 @@ static struct meta_list_reply page_read(struct trial *trial, const struct meta_q
 
 static void listing_check(struct trial *trial)
 {
-    struct source_listing listing = { .versions = below(trial, 2) == 0 };
+    struct remote_listing listing = { .versions = below(trial, 2) == 0 };
     listing.prefix = slice_str(prefixes[below(trial, COUNT(prefixes))]);
     listing.delimiter = slice_str(delimiters[below(trial, COUNT(delimiters))]);
     struct meta_query query = { .type = listing.versions ? META_QRY_LIST_VERSIONS : META_QRY_LIST,
                                 .bucket_id = trial->bucket.id,
                                 .prefix = listing.prefix,
                                 .delimiter = listing.delimiter };
-    struct source_entry wanted[ROWS_MAX];
+    struct remote_entry wanted[ROWS_MAX];
     struct arena *arena = &trial->world->machine.arena;
     const size_t count = rows_of(trial->model, &listing, wanted);
     for (size_t at = 0;;) {

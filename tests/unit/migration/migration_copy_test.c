@@ -30,8 +30,8 @@ static void row_write(struct enc *xml, const struct row *row, unsigned index, ui
     s3_time_iso(mtime_ms, time);
     enc_format(xml, "<%s><Key>", name);
     s3_uri_encode(xml, slice_of(row->key, sizeof(row->key)), true);
-    enc_format(xml, "</Key><VersionId>%u</VersionId><IsLatest>%s</IsLatest><LastModified>%s</LastModified><Size>1</Size></%s>", index,
-               row->is_latest ? "true" : "false", time, name);
+    enc_format(xml, "</Key><VersionId>%u</VersionId><IsLatest>%s</IsLatest><LastModified>%s</LastModified><ETag/><Size>1</Size></%s>",
+               index, row->is_latest ? "true" : "false", time, name);
 }
 
 /* In order, all rows have the same time. Where markers are listed apart, only the times give the order. */
@@ -53,7 +53,8 @@ static void listings_keep_their_order(void **state)
         uint64_t random = seed, number;
         struct row rows[ROWS];
         struct enc xml = ENC_INIT;
-        struct source_page page;
+        const struct remote_listing listing = { .versions = true };
+        struct remote_page page;
         struct arena arena;
         for (unsigned i = 0; i < ROWS; i++) {
             const bool is_new = i == 0 || fixture_random(&random) % 5 == 0;
@@ -62,14 +63,15 @@ static void listings_keep_their_order(void **state)
             rows[i].is_marker = fixture_random(&random) % 3 == 0;
         }
         listing_write(&xml, rows, seed % 2 == 0);
-        arena_init(&arena, SOURCE_PAGE_ARENA_BYTES);
-        assert_int_equal(source_answer_page(enc_slice(&xml), &arena, &page, NULL), ERRC_OK);
+        arena_init(&arena, REMOTE_PAGE_ARENA_BYTES);
+        assert_int_equal(remote_listing_read(&listing, enc_slice(&xml), &arena, &page, NULL), ERRC_OK);
         assert_int_equal(page.count, ROWS);
         for (unsigned i = 0; i < ROWS; i++) {
-            assert_true(source_answer_number(page.entries[i].version_id, &number) && number == i);
+            assert_true(remote_answer_number(page.entries[i].version_id, &number) && number == i);
             assert_true(slice_equal(page.entries[i].key, slice_of(rows[i].key, sizeof(rows[i].key))));
         }
-        assert_int_equal(source_answer_page(slice_of(xml.data, fixture_random(&random) % xml.len), &arena, &page, NULL), ERRC_CORRUPT);
+        assert_int_equal(remote_listing_read(&listing, slice_of(xml.data, fixture_random(&random) % xml.len), &arena, &page, NULL),
+                         ERRC_CORRUPT);
         arena_done(&arena);
         enc_free(&xml);
     }
@@ -93,7 +95,7 @@ static void only_s3_can_say_that_a_key_is_absent(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        assert_int_equal(source_answer_refusal(rows[i].status, slice_str(rows[i].headers), slice_str(rows[i].body), NULL), rows[i].wanted);
+        assert_int_equal(remote_answer_refusal(rows[i].status, slice_str(rows[i].headers), slice_str(rows[i].body), NULL), rows[i].wanted);
     }
 }
 

@@ -1,11 +1,19 @@
-#include "migration/source/source_answer.h"
+#include "remote/remote_answer.h"
 
 #include "common/base/storage_class.h"
+#include "common/messages/metadata_messages.h"
 #include "remote/http/answer_text.h"
 
 #define NUMBER_DIGITS_MAX 18
 
-bool source_answer_number(struct slice text, uint64_t *ret)
+const struct s3_xml_node *remote_answer_tree(struct slice xml, struct arena *scratch)
+{
+    struct s3_error_info refusal = S3_ERROR_INFO_INIT;
+    struct s3_xml_node *root;
+    return s3_xml_tree_read(scratch, xml, xml.len, &root, &refusal) == S3_ERROR_NONE ? root : NULL;
+}
+
+bool remote_answer_number(struct slice text, uint64_t *ret)
 {
     *ret = 0;
     for (size_t i = 0; i < text.len; i++) {
@@ -27,7 +35,7 @@ static bool is_token(struct slice text, size_t bytes_max)
     return text.len <= bytes_max;
 }
 
-bool source_answer_etag(struct slice text, struct slice *ret)
+bool remote_answer_etag(struct slice text, struct slice *ret)
 {
     while (text.len >= 2 && text.data[0] == '"' && text.data[text.len - 1] == '"') {
         text = slice_of(text.data + 1, text.len - 2);
@@ -36,30 +44,24 @@ bool source_answer_etag(struct slice text, struct slice *ret)
     return is_token(text, ETAG_BYTES_MAX);
 }
 
-bool source_answer_version(struct slice text, struct slice *ret)
+bool remote_answer_version(struct slice text, struct slice *ret)
 {
     *ret = text.len > 0 ? text : slice_str("null");
-    return is_token(text, SOURCE_VERSION_ID_BYTES_MAX);
+    return is_token(text, REMOTE_VERSION_ID_BYTES_MAX);
 }
 
-struct slice source_answer_class(struct slice text)
+struct slice remote_answer_class(struct slice text)
 {
     return slice_equal_str(text, "STANDARD") || !storage_class_name_valid(text) ? SLICE_EMPTY : text;
 }
 
-bool source_answer_keep(struct arena *arena, struct slice *text)
+bool remote_answer_keep(struct arena *arena, struct slice *text)
 {
     *text = arena_copy(arena, *text);
     return text->len == 0 || text->data != NULL;
 }
 
-bool source_answer_keep_version(struct arena *arena, struct source_entry *entry)
-{
-    return source_answer_keep(arena, &entry->version_id) && source_answer_keep(arena, &entry->etag) &&
-           source_answer_keep(arena, &entry->storage_class);
-}
-
-struct slice source_answer_code(struct slice headers, struct slice body)
+struct slice remote_answer_code(struct slice headers, struct slice body)
 {
     const struct slice code = answer_element(body, "Code");
     return code.len > 0 ? code : answer_header(headers, "x-minio-error-code");
@@ -116,10 +118,10 @@ static enum errc errc_of_status(long status, bool is_from_s3)
     }
 }
 
-enum errc source_answer_refusal(long status, struct slice headers, struct slice body, struct error *e)
+enum errc remote_answer_refusal(long status, struct slice headers, struct slice body, struct error *e)
 {
     char code_text[ANSWER_MESSAGE_BYTES], message[ANSWER_MESSAGE_BYTES];
-    const struct slice code = source_answer_code(headers, body);
+    const struct slice code = remote_answer_code(headers, body);
     enum errc rc = errc_of_code(code);
     if (rc == ERRC_OK) {
         rc = errc_of_status(status, code.len > 0 || answer_header(headers, "x-amz-request-id").len > 0);

@@ -1,4 +1,4 @@
-#include "replication/bucket/remote_config.h"
+#include "remote/pool/remote_config.h"
 
 #include "common/base/amount_text.h"
 #include "common/base/mem.h"
@@ -7,9 +7,9 @@
 #include <stdlib.h>
 
 #define HOUR_MS   3600000
-#define PARALLEL 8
+#define PARALLEL  8
 #define TIMEOUT_S 30
-#define RATE_MIN 10000 /* below it the other side would give up on a request */
+#define RATE_MIN  10000 /* below it the other side would give up on a request */
 
 static const struct target_setting settings_known[] = {
     { "access-key", NULL, true }, { "secret-key", NULL, true },     { "region", NULL, false },
@@ -18,8 +18,9 @@ static const struct target_setting settings_known[] = {
     { NULL, NULL, false },
 };
 
-const struct target_kind remote_kind = { .name = "s3", .schemes = "http|https", .example = "https://s3.example.com[:9000]",
-                                         .settings = settings_known };
+const struct target_kind remote_kind = {
+    .name = "s3", .schemes = "http|https", .example = "https://s3.example.com[:9000]", .settings = settings_known
+};
 
 static bool hour_read(const char **text, char end, unsigned *ret)
 {

@@ -2,22 +2,22 @@
  * remote_config - another S3 service as a partner: its address, keys and limits. Remotes are kept as targets are, in a list of their own
  * (REMOTES_SETTING).
  */
-#ifndef REPLICATION_BUCKET_REMOTE_CONFIG_H
-#define REPLICATION_BUCKET_REMOTE_CONFIG_H
+#ifndef REMOTE_POOL_REMOTE_CONFIG_H
+#define REMOTE_POOL_REMOTE_CONFIG_H
 
 #include "journal/targets/target_kind.h"
 #include "remote/s3_link.h"
 
-#define REMOTE_IDS_FROM (UINT64_C(1) << 32) /* their duties stand beside those of targets */
+#define REMOTE_IDS_FROM     (UINT64_C(1) << 32) /* their duties stand beside those of targets */
 #define REMOTE_PARALLEL_MAX 64
-#define REMOTE_HOURS 24
+#define REMOTE_HOURS        24
 
 struct remote_config {
     struct target_config target;
     char *endpoint;
     struct s3_link_config link; /* borrows both; its stops and filter are the user's to set */
     unsigned parallel;
-    uint64_t rates[REMOTE_HOURS];   /* bytes a second in each hour of UTC; 0: no limit */
+    uint64_t rates[REMOTE_HOURS]; /* bytes a second in each hour of UTC; 0: no limit */
 };
 
 extern const struct target_kind remote_kind; /* its name and settings */

@@ -1,0 +1,396 @@
+#include "remote/pool/remote_pool.h"
+
+#include "common/base/list.h"
+#include "common/base/mem.h"
+#include "common/messages/metadata_targets.h"
+#include "gateway/s3/metric_text.h"
+#include "remote/bandwidth.h"
+#include "remote/pool/remote_config.h"
+#include "remote/remote_answer.h"
+#include "service/service_context.h"
+
+#include <semaphore.h>
+
+#define TURN_CHECK_S      1
+#define SETTINGS_LEASE_NS UINT64_C(1000000000)
+#define CONNECT_MS        5000
+#define IDLE_MAX          (2 * REMOTE_PARALLEL_MAX) /* connections to one remote */
+
+/* One edition of a remote's settings. It leaves the pool's list when they change, and is freed with its last connection. */
+struct edition {
+    struct list node;
+    char *name;
+    struct enc box;
+    struct remote_config config;
+    uint64_t confirmed_ns;
+    struct list idle;
+    unsigned idle_count, open_count;
+    sem_t turns;                 /* for throttled calls */
+    atomic_bool has_generations; /* as in struct remote_listing */
+    _Atomic uint64_t paid_until_ns;
+};
+
+struct remote_pool {
+    struct service_context *process;
+    pthread_mutex_t lock; /* of the editions, their lists and their counts */
+    struct list editions;
+    atomic_bool stops;
+    _Atomic uint64_t requests, failures, bytes;
+};
+
+struct remote {
+    struct list node;
+    struct remote_pool *pool;
+    struct edition *edition;
+    struct s3_link_config config;
+    struct s3_link *link;
+    unsigned sharing_count; /* processes that share the bandwidth; 0: it is not limited */
+    bool has_turn;
+    struct slice held;   /* received, and held back by the bandwidth */
+    uint64_t left_bytes; /* of the download, not yet received */
+};
+
+/* ---- editions; the pool is locked ---- */
+
+static void remote_free(struct remote *remote)
+{
+    s3_link_destroy(remote->link);
+    mem_free(remote);
+}
+
+static void edition_retire(struct edition *edition)
+{
+    list_remove(&edition->node);
+    for (struct list *node; (node = list_pop(&edition->idle)) != NULL;) {
+        remote_free(container_of(node, struct remote, node));
+    }
+    if (edition->open_count == 0) {
+        remote_config_end(&edition->config);
+        (void)sem_destroy(&edition->turns);
+        enc_free(&edition->box);
+        mem_free(edition->name);
+        mem_free(edition);
+    }
+}
+
+static struct edition *edition_find(struct remote_pool *pool, struct slice name)
+{
+    list_for_each(node, &pool->editions)
+    {
+        struct edition *edition = container_of(node, struct edition, node);
+        if (slice_equal_str(name, edition->name)) {
+            return edition;
+        }
+    }
+    return NULL;
+}
+
+static struct edition *edition_add(struct remote_pool *pool, const struct target *target, struct error *e)
+{
+    uint8_t key[SEALED_BOX_KEY_BYTES];
+    struct edition *edition = mem_zalloc(sizeof(*edition));
+    edition->name = mem_strndup((const char *)target->name.data, target->name.len);
+    enc_raw(&edition->box, target->box.data, target->box.len);
+    list_init(&edition->idle);
+    list_append(&pool->editions, &edition->node);
+    server_targets_key(pool->process, key);
+    const enum errc rc = remote_config_unseal(key, target->name, target->box, &edition->config, NULL);
+    mem_wipe(key, sizeof(key));
+    (void)sem_init(&edition->turns, 0, rc == ERRC_OK ? edition->config.parallel : 0);
+    if (rc != ERRC_OK) {
+        (void)error_set(e, ERRC_INVALID, "the settings of the remote '%s' cannot be read: add it again", edition->name);
+        edition_retire(edition);
+        return NULL;
+    }
+    return edition;
+}
+
+static struct edition *edition_confirm(struct remote_pool *pool, const struct target_list *list, struct slice name, struct error *e)
+{
+    const struct target *target = target_list_find(list, name);
+    struct edition *edition = edition_find(pool, name);
+    if (edition != NULL && target != NULL && slice_equal(enc_slice(&edition->box), target->box)) {
+        return edition;
+    }
+    if (edition != NULL) {
+        edition_retire(edition);
+    }
+    if (target == NULL) {
+        (void)error_set(e, ERRC_INVALID, "there is no remote named '%.*s': see 'cairn remote list'", (int)name.len,
+                        (const char *)name.data);
+        return NULL;
+    }
+    return edition_add(pool, target, e);
+}
+
+/* `asked_ns` is when the query for `list` began. A slow answer must not replace the settings from a later query. */
+static struct edition *edition_refresh(struct remote_pool *pool, const struct target_list *list, struct slice name, uint64_t asked_ns,
+                                       struct error *e)
+{
+    struct edition *edition = edition_find(pool, name);
+    if (edition != NULL && edition->confirmed_ns > asked_ns) {
+        return edition;
+    }
+    edition = edition_confirm(pool, list, name, e);
+    if (edition != NULL) {
+        edition->confirmed_ns = asked_ns;
+    }
+    return edition;
+}
+
+static struct remote *remote_create(struct remote_pool *pool, struct edition *edition)
+{
+    struct remote *remote = mem_alloc(sizeof(*remote));
+    *remote = (struct remote){ .pool = pool, .edition = edition, .config = edition->config.link };
+    remote->config.stops = &pool->stops;
+    remote->config.connect_ms = CONNECT_MS;
+    remote->config.route.filter.forbidden = pool->process->forbid_targets;
+    remote->link = s3_link_create(&remote->config);
+    return remote;
+}
+
+static struct remote *remote_take(struct remote_pool *pool, struct edition *edition, const atomic_bool *stops)
+{
+    struct list *node = list_pop(&edition->idle);
+    struct remote *remote = node != NULL ? container_of(node, struct remote, node) : remote_create(pool, edition);
+    edition->idle_count -= node != NULL;
+    edition->open_count++;
+    remote->config.cancels = stops != NULL ? stops : &pool->stops;
+    remote->sharing_count = 0;
+    return remote;
+}
+
+/* ---- the pool ---- */
+
+struct remote_pool *remote_pool_create(struct service_context *process)
+{
+    struct remote_pool *pool = mem_zalloc(sizeof(*pool));
+    pool->process = process;
+    (void)pthread_mutex_init(&pool->lock, NULL);
+    list_init(&pool->editions);
+    return pool;
+}
+
+void remote_pool_stop(struct remote_pool *pool)
+{
+    atomic_store(&pool->stops, true);
+}
+
+void remote_pool_destroy(struct remote_pool *pool)
+{
+    for (struct list *node; (node = list_pop(&pool->editions)) != NULL;) {
+        edition_retire(container_of(node, struct edition, node));
+    }
+    (void)pthread_mutex_destroy(&pool->lock);
+    mem_free(pool);
+}
+
+void remote_pool_metrics_write(struct remote_pool *pool, struct enc *text)
+{
+    metric_text_single(text, "cairn_migration_source_requests_total", "counter", "Requests sent to the sources of migrations.",
+                       atomic_load(&pool->requests));
+    metric_text_single(text, "cairn_migration_source_failures_total", "counter",
+                       "Requests to the sources of migrations that found the source unavailable or failing.", atomic_load(&pool->failures));
+    metric_text_single(text, "cairn_migration_source_bytes_total", "counter", "Object data read from the sources of migrations.",
+                       atomic_load(&pool->bytes));
+}
+
+enum errc remote_open_fresh(struct remote_pool *pool, struct slice name, const atomic_bool *stops, struct remote **ret, struct error *e)
+{
+    META_CALL(call);
+    struct target_list list;
+    const uint64_t asked_ns = env_now_ns(pool->process->env);
+    if (meta_call_setting(pool->process, &call, REMOTES_SETTING, NULL) != ERRC_OK ||
+        target_list_decode(call.op.setting.value, &call.arena, &list) != ERRC_OK) {
+        return error_set(e, ERRC_UNAVAILABLE, "the list of remotes cannot be read");
+    }
+    (void)pthread_mutex_lock(&pool->lock);
+    struct edition *edition = edition_refresh(pool, &list, name, asked_ns, e);
+    if (edition != NULL) {
+        *ret = remote_take(pool, edition, stops);
+    }
+    (void)pthread_mutex_unlock(&pool->lock);
+    return edition != NULL ? ERRC_OK : ERRC_INVALID;
+}
+
+enum errc remote_open(struct remote_pool *pool, struct slice name, const atomic_bool *stops, struct remote **ret, struct error *e)
+{
+    (void)pthread_mutex_lock(&pool->lock);
+    struct edition *known = edition_find(pool, name);
+    const bool is_fresh = known != NULL && env_now_ns(pool->process->env) - known->confirmed_ns < SETTINGS_LEASE_NS;
+    *ret = is_fresh ? remote_take(pool, known, stops) : NULL;
+    (void)pthread_mutex_unlock(&pool->lock);
+    return is_fresh ? ERRC_OK : remote_open_fresh(pool, name, stops, ret, e);
+}
+
+void remote_close(struct remote *remote)
+{
+    if (remote == NULL) {
+        return;
+    }
+    struct remote_pool *pool = remote->pool;
+    struct edition *edition = remote->edition;
+    remote_download_end(remote);
+    (void)pthread_mutex_lock(&pool->lock);
+    edition->open_count--;
+    if (edition->idle_count < IDLE_MAX) {
+        edition->idle_count++;
+        list_prepend(&edition->idle, &remote->node);
+    } else {
+        remote_free(remote);
+    }
+    if (list_empty(&edition->node)) {
+        edition_retire(edition);
+    }
+    (void)pthread_mutex_unlock(&pool->lock);
+}
+
+bool remote_keeps_encoded_words(const struct remote *remote)
+{
+    return remote->pool->process->is_minio_exact;
+}
+
+unsigned remote_parallel(const struct remote *remote)
+{
+    return remote->edition->config.parallel;
+}
+
+void remote_throttle(struct remote *remote, unsigned process_count)
+{
+    remote->sharing_count = process_count;
+}
+
+size_t remote_bandwidth_wait(struct remote *remote, size_t wanted)
+{
+    struct env *env = remote->pool->process->env;
+    if (remote->sharing_count == 0 || wanted == 0 || atomic_load(&remote->pool->stops)) {
+        return wanted;
+    }
+    const uint64_t rate = remote_rate(&remote->edition->config, env_wall_ms(env)) / remote->sharing_count;
+    return bandwidth_wait(env, &remote->edition->paid_until_ns, rate, remote->config.cancels, wanted);
+}
+
+/* ---- calls ---- */
+
+/* False: it was canceled. */
+static bool turn_take(struct remote *remote)
+{
+    while (remote->sharing_count > 0 && !remote->has_turn) {
+        if (atomic_load(remote->config.cancels) || atomic_load(&remote->pool->stops)) {
+            return false;
+        }
+        const struct timespec until = { .tv_sec = (time_t)(env_wall_ms(env_real()) / 1000) + TURN_CHECK_S };
+        remote->has_turn = sem_timedwait(&remote->edition->turns, &until) == 0;
+    }
+    return true;
+}
+
+static void turn_give(struct remote *remote)
+{
+    if (remote->has_turn) {
+        remote->has_turn = false;
+        (void)sem_post(&remote->edition->turns);
+    }
+}
+
+void remote_download_end(struct remote *remote)
+{
+    s3_link_download_end(remote->link);
+    turn_give(remote);
+}
+
+static enum errc failure_report(struct remote *remote, const struct error *cause, struct error *e)
+{
+    const enum errc rc = cause->code == ERRC_LIMIT ? ERRC_UNSUPPORTED : cause->code;
+    (void)atomic_fetch_add(&remote->pool->failures, rc == ERRC_UNAVAILABLE || rc == ERRC_IO);
+    return error_set(e, rc, "remote '%s': %s", remote->edition->name, cause->text);
+}
+
+static enum errc call_send(struct remote *remote, struct s3_call *call, bool is_download, struct error *e)
+{
+    struct error cause = ERROR_INIT;
+    if (!turn_take(remote)) {
+        return error_set(e, ERRC_CANCELED, "the request was canceled");
+    }
+    (void)atomic_fetch_add(&remote->pool->requests, 1);
+    enum errc rc = (is_download ? s3_call_download : s3_call_run)(remote->link, call, &cause);
+    if (rc == ERRC_OK && call->status / 100 != 2) {
+        rc = remote_answer_refusal(call->status, enc_slice(&call->answer_headers), enc_slice(&call->answer), &cause);
+    }
+    return rc == ERRC_OK ? ERRC_OK : failure_report(remote, &cause, e);
+}
+
+enum errc remote_call(struct remote *remote, struct s3_call *call, struct error *e)
+{
+    const enum errc rc = call_send(remote, call, false, e);
+    turn_give(remote);
+    return rc;
+}
+
+static enum errc page_fetch(struct remote *remote, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret,
+                            struct error *e)
+{
+    S3_CALL(call, "GET", listing->bucket, SLICE_EMPTY);
+    remote_listing_ask(listing, &call);
+    *ret = (struct remote_page){ .count = 0 };
+    enum errc rc = remote_call(remote, &call, e);
+    if (rc == ERRC_OK) {
+        rc = remote_listing_read(listing, enc_slice(&call.answer), arena, ret, e);
+    }
+    ret->has_folder_order = s3_name_starts(s3_call_answer_header(&call, "Server"), "SeaweedFS");
+    return rc;
+}
+
+enum errc remote_list(struct remote *remote, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret,
+                      struct error *e)
+{
+    struct error cause = ERROR_INIT;
+    struct remote_listing asked = *listing;
+    asked.has_generations = atomic_load(&remote->edition->has_generations);
+    const enum errc rc = page_fetch(remote, &asked, arena, ret, &cause);
+    if (ret->has_generations && !asked.has_generations) { /* it has not understood the markers */
+        asked.has_generations = true;
+        atomic_store(&remote->edition->has_generations, true);
+        return page_fetch(remote, &asked, arena, ret, e);
+    }
+    return rc == ERRC_OK ? rc : error_set(e, rc, "%s", cause.text);
+}
+
+enum errc remote_download(struct remote *remote, struct s3_call *call, struct error *e)
+{
+    remote->held = SLICE_EMPTY;
+    const enum errc rc = call_send(remote, call, true, e);
+    if (rc == ERRC_OK && !remote_answer_number(s3_call_answer_header(call, "Content-Length"), &remote->left_bytes)) {
+        return error_set(e, ERRC_CORRUPT, "the remote's answer has no Content-Length");
+    }
+    if (rc != ERRC_OK || remote->left_bytes == 0) {
+        turn_give(remote);
+    }
+    return rc;
+}
+
+static enum errc remote_receive(struct remote *remote, struct error *e)
+{
+    struct error cause = ERROR_INIT;
+    if (s3_link_read(remote->link, &remote->held, &cause) != ERRC_OK) {
+        return failure_report(remote, &cause, e);
+    }
+    if (remote->held.len > remote->left_bytes || (remote->held.len == 0 && remote->left_bytes > 0)) {
+        remote->held = SLICE_EMPTY;
+        return error_set(e, ERRC_CORRUPT, "the remote's answer does not have the length that it announced");
+    }
+    remote->left_bytes -= remote->held.len;
+    (void)atomic_fetch_add(&remote->pool->bytes, remote->held.len);
+    return ERRC_OK;
+}
+
+enum errc remote_read(struct remote *remote, struct slice *ret_bytes, struct error *e)
+{
+    const enum errc rc = remote->held.len == 0 ? remote_receive(remote, e) : ERRC_OK;
+    *ret_bytes = slice_of(remote->held.data, remote_bandwidth_wait(remote, remote->held.len));
+    remote->held = slice_skip(remote->held, ret_bytes->len);
+    if (remote->held.len == 0 && remote->left_bytes == 0) {
+        turn_give(remote);
+    }
+    return rc;
+}
