@@ -129,3 +129,15 @@ enum errc remote_answer_refusal(long status, struct slice headers, struct slice 
     (void)answer_message_suffix(code, code_text);
     return error_set(e, rc, "status %ld%s%s", status, code_text + strspn(code_text, ":"), answer_message_suffix(body, message));
 }
+
+/* MinIO also answers SlowDown and Retry-After while it starts, and for a damaged object, which no waiting cures. */
+bool remote_answer_is_throttle(long status, struct slice headers, struct slice body)
+{
+    const struct slice code = remote_answer_code(headers, body);
+    const struct slice message = body.len > 0 ? answer_element(body, "Message") : answer_header(headers, "x-minio-error-desc");
+    if (status != 503 || slice_starts(code, slice_str("XMinio")) || slice_equal_str(code, "SlowDownRead") ||
+        (message.len > 0 && memmem(message.data, message.len, "unreadable", strlen("unreadable")) != NULL)) {
+        return status == 429;
+    }
+    return slice_equal_str(code, "SlowDown") || answer_header(headers, "Retry-After").len > 0;
+}

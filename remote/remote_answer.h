@@ -21,5 +21,6 @@ bool remote_answer_keep(struct arena *arena, struct slice *text);
 struct slice remote_answer_code(struct slice headers, struct slice body);
 /* What a status other than 2xx means, as in pool/remote_pool.h. Never ERRC_OK. */
 enum errc remote_answer_refusal(long status, struct slice headers, struct slice body, struct error *e);
+bool remote_answer_is_throttle(long status, struct slice headers, struct slice body);
 
 #endif

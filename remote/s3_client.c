@@ -1,7 +1,8 @@
 #include "remote/s3_client.h"
 
 #include "common/base/mem.h"
-#include "remote/http/answer_text.h"
+#include "remote/remote_answer.h"
+#include "remote/remote_listing.h"
 #include "remote/s3_link.h"
 
 #include <stdbool.h>
@@ -69,16 +70,11 @@ enum errc s3_client_endpoint_set(struct s3_client *client, const char *endpoint,
 
 static enum errc refusal(const struct s3_call *call, struct error *e)
 {
-    char code[ANSWER_MESSAGE_BYTES], message[ANSWER_MESSAGE_BYTES];
-    enum errc rc = ERRC_IO;
+    (void)remote_answer_refusal(call->status, enc_slice(&call->answer_headers), enc_slice(&call->answer), e); /* for the text */
     if (call->status == 404) {
-        rc = ERRC_NOT_FOUND;
-    } else if (call->status == 403) {
-        rc = ERRC_DENIED;
+        return ERRC_NOT_FOUND;
     }
-    (void)answer_message_suffix(s3_call_answer_text(call, "Code"), code);
-    return error_set(e, rc, "status %ld%s%s", call->status, code + strspn(code, ":"),
-                     answer_message_suffix(enc_slice(&call->answer), message));
+    return call->status == 403 ? ERRC_DENIED : ERRC_IO;
 }
 
 static enum errc call_run(const struct s3_client *client, struct s3_call *call, struct error *e)
@@ -215,52 +211,31 @@ enum errc s3_client_delete(const struct s3_client *client, const char *key, stru
     return rc;
 }
 
-/* One page; *last is the key to go on behind, NULL at the end. Takes and gives it. */
-static enum errc list_page(const struct s3_client *client, const char *under, char **last,
-                           void (*visit)(void *data, const char *key), void *data, struct error *e)
-{
-    struct s3_call call;
-    char *prefix = mem_format("%s%s", client->prefix, under);
-    s3_call_init(&call, "GET", slice_str(client->bucket), SLICE_EMPTY);
-    s3_call_param(&call, "list-type", slice_str("2"));
-    s3_call_param(&call, "prefix", slice_str(prefix));
-    if (*last != NULL) {
-        s3_call_param(&call, "start-after", slice_str(*last));
-    }
-    call.result_element = "IsTruncated";
-    enum errc rc = call_run(client, &call, e);
-    enc_u8(&call.answer, 0);
-    const char *text = (const char *)call.answer.data;
-    bool more = rc == ERRC_OK && strstr(text, "<IsTruncated>true<") != NULL;
-    mem_free(*last);
-    *last = NULL;
-    for (const char *at = text; rc == ERRC_OK && (at = strstr(at, "<Key>")) != NULL;) {
-        at += strlen("<Key>");
-        char *key = mem_strndup(at, strcspn(at, "<"));
-        if (strncmp(key, client->prefix, strlen(client->prefix)) == 0 && strspn(key, PLAIN) == strlen(key)) {
-            visit(data, key + strlen(client->prefix));
-        }
-        mem_free(*last);
-        *last = key;
-    }
-    if (!more) {
-        mem_free(*last);
-        *last = NULL;
-    }
-    s3_call_end(&call);
-    mem_free(prefix);
-    return rc;
-}
-
 enum errc s3_client_list(const struct s3_client *client, const char *under, void (*visit)(void *data, const char *key), void *data,
                          struct error *e)
 {
-    char *last = NULL;
-    enum errc rc;
-    do {
-        rc = list_page(client, under, &last, visit, data, e);
-    } while (rc == ERRC_OK && last != NULL);
-    mem_free(last);
+    REMOTE_SCRATCH(markers);
+    char *prefix = mem_format("%s%s", client->prefix, under);
+    struct remote_listing listing = { .prefix = slice_str(prefix), .uses_tokens = true };
+    enum errc rc = ERRC_OK;
+    for (bool has_more = true; has_more;) {
+        struct remote_page page;
+        S3_CALL(call, "GET", slice_str(client->bucket), SLICE_EMPTY);
+        remote_listing_ask(&listing, &call);
+        rc = call_run(client, &call, e);
+        if (rc == ERRC_OK && remote_listing_read(&listing, enc_slice(&call.answer), &call.arena, &page, NULL) != ERRC_OK) {
+            rc = error_set(e, ERRC_UNAVAILABLE, "%s/%s: it answers without a result (no valid listing)", client->endpoint, client->bucket);
+        }
+        for (uint32_t i = 0; rc == ERRC_OK && i < page.count; i++) {
+            char *key = mem_strndup((const char *)page.entries[i].key.data, page.entries[i].key.len);
+            if (slice_starts(page.entries[i].key, listing.prefix) && strspn(key, PLAIN) == page.entries[i].key.len) {
+                visit(data, key + strlen(client->prefix));
+            }
+            mem_free(key);
+        }
+        has_more = rc == ERRC_OK && remote_listing_advance(&listing, &page, &markers);
+    }
+    mem_free(prefix);
     return rc;
 }
 

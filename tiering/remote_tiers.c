@@ -1,6 +1,7 @@
 #include "tiering/remote_tiers.h"
 
 #include "common/base/bytes.h"
+#include "common/base/leased_cache.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "gateway/access/principal.h"
@@ -9,8 +10,6 @@
 #include "service/service_context.h"
 #include "tiering/tier_request.h"
 
-#include <time.h>
-
 #define FULL_QUEUES        3 /* background work and one busy account leave a share for the others */
 #define QUEUE_THREADS      24
 #define QUEUE_CALLS_MAX    4096
@@ -18,16 +17,14 @@
 #define CLIENT_WAIT_MS_MAX 20000
 #define OUTAGE_WAIT_MS_MAX 5000
 #define PLACE_LEASE_MS     1000
-#define ATTEMPTS_MAX       3
 #define RETRY_WITHIN_MS    2000
-#define RETRY_PAUSE_NS     100000000L /* times the number of attempts so far */
 
 struct tier_lane {
     struct list node;
     uint64_t tier;
     struct fair_lane *workers;
     struct storage_tier place;
-    uint64_t place_until_ms;
+    struct leased_cache place_lease;
 };
 
 struct remote_tiers {
@@ -64,6 +61,7 @@ static enum errc place_load(struct remote_tiers *tiers, struct tier_lane *lane, 
 {
     META_CALL(call);
     struct storage_classes classes;
+    const uint64_t asked_ns = env_now_ns(tiers->io.env);
     if (meta_call_setting(tiers->process, &call, STORAGE_CLASSES_SETTING, NULL) != ERRC_OK ||
         storage_classes_decode(call.op.setting.value, &classes) != ERRC_OK) {
         return error_set(e, ERRC_UNAVAILABLE, "the list of storage classes cannot be read");
@@ -73,8 +71,11 @@ static enum errc place_load(struct remote_tiers *tiers, struct tier_lane *lane, 
         return error_set(e, ERRC_UNAVAILABLE, "the storage class was removed");
     }
     (void)pthread_mutex_lock(&tiers->lock);
-    *ret = lane->place = class->tier;
-    lane->place_until_ms = now_ms(tiers) + PLACE_LEASE_MS;
+    *ret = class->tier;
+    if (leased_cache_is_newer(&lane->place_lease, asked_ns)) {
+        lane->place = class->tier;
+        leased_cache_renew(&lane->place_lease, asked_ns);
+    }
     (void)pthread_mutex_unlock(&tiers->lock);
     return ERRC_OK;
 }
@@ -84,25 +85,11 @@ static enum errc place_find(const struct queued_call *queued, struct storage_tie
 {
     struct remote_tiers *tiers = queued->tiers;
     (void)pthread_mutex_lock(&tiers->lock);
-    const bool is_known = queued->call->verb == TIER_GET && now_ms(tiers) < queued->lane->place_until_ms;
+    const bool is_known =
+        queued->call->verb == TIER_GET && leased_cache_state(&queued->lane->place_lease, env_now_ns(tiers->io.env)) != LEASED_EXPIRED;
     *ret = queued->lane->place;
     (void)pthread_mutex_unlock(&tiers->lock);
     return is_known ? ERRC_OK : place_load(tiers, queued->lane, ret, &queued->call->error);
-}
-
-/* S3 services refuse a request now and then, and expect it to be repeated. One that has timed out is not. */
-static enum errc request_repeat(const struct remote_tiers *tiers, const struct tier_request *request)
-{
-    const uint64_t until_ms = now_ms(tiers) + RETRY_WITHIN_MS;
-    for (long attempt = 1;; attempt++) {
-        const enum errc rc = tier_request_run(request);
-        /* The writer must learn of every PUT that may still arrive. */
-        if (rc != ERRC_UNAVAILABLE || request->call->verb == TIER_PUT || attempt == ATTEMPTS_MAX || now_ms(tiers) > until_ms) {
-            return rc;
-        }
-        error_clear(&request->call->error);
-        (void)nanosleep(&(struct timespec){ .tv_nsec = attempt * RETRY_PAUSE_NS }, NULL);
-    }
 }
 
 static enum errc call_send(const struct queued_call *queued)
@@ -117,7 +104,12 @@ static enum errc call_send(const struct queued_call *queued)
     if (!call->is_for_client && (call->verb == TIER_PUT || call->verb == TIER_COMPARE || call->verb == TIER_GET)) {
         remote_throttle(request.source, call->process_count > 0 ? call->process_count : 1);
     }
-    const enum errc rc = request_repeat(tiers, &request);
+    /* A PUT is never repeated: the writer must learn of every one that may still arrive. */
+    const uint64_t until_ns = call->verb == TIER_PUT ? 0 : env_now_ns(tiers->io.env) + RETRY_WITHIN_MS * NS_PER_MS;
+    enum errc rc;
+    for (unsigned n = 1; (rc = tier_request_run(&request)) == ERRC_UNAVAILABLE && remote_retry(request.source, n, until_ns); n++) {
+        error_clear(&call->error);
+    }
     remote_close(request.source);
     return rc;
 }
@@ -163,7 +155,7 @@ static struct tier_lane *lane_find_or_add(struct remote_tiers *tiers, uint64_t t
         }
     }
     struct tier_lane *lane = mem_alloc(sizeof(*lane));
-    *lane = (struct tier_lane){ .tier = tier, .workers = fair_lane_create(tiers->io.env, &config) };
+    *lane = (struct tier_lane){ .tier = tier, .place_lease.lease_ms = PLACE_LEASE_MS, .workers = fair_lane_create(tiers->io.env, &config) };
     list_append(&tiers->lanes, &lane->node);
     return lane;
 }

@@ -3,19 +3,16 @@
 #include "jobs/own_object.h"
 #include "remote/http/backoff.h"
 
-#include <time.h>
-
 #define NS_PER_MS       UINT64_C(1000000)
-#define BUCKET_LEASE_NS (1000 * NS_PER_MS)
-#define SLEEP_MS        20
+#define BUCKET_LEASE_MS 1000
 #define BACKOFF         ((struct backoff){ .first_ms = 200, .most_ms = 5000 })
 
 /* ---- the metadata ---- */
 
 static enum errc local_failure(struct copy_lane *lane, const struct error *cause)
 {
-    if (cause->code == ERRC_NO_SPACE || cause->code == ERRC_INVALID) {
-        return lane_error(lane, cause->code, "%s", cause->text);
+    if (cause->code == ERRC_NO_SPACE || cause->code == ERRC_INVALID || cause->code == ERRC_CORRUPT) {
+        return lane_error(lane, cause->code == ERRC_NO_SPACE ? ERRC_NO_SPACE : ERRC_INVALID, "%s", cause->text);
     }
     return lane_error(lane, ERRC_TIMEOUT, "the metadata is unavailable: %s", cause->text);
 }
@@ -97,7 +94,7 @@ static enum errc classes_load(struct copy_lane *lane, struct storage_classes *re
     const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(STORAGE_CLASSES_SETTING) };
     const enum errc rc = copy_lane_query(lane, &call, &query);
     if (rc == ERRC_OK && call.op.setting.outcome == META_OK && storage_classes_decode(call.op.setting.value, ret) != ERRC_OK) {
-        return lane_error(lane, ERRC_TIMEOUT, "the list of storage classes cannot be read");
+        return lane_error(lane, ERRC_INVALID, "the list of storage classes cannot be read");
     }
     return rc;
 }
@@ -117,7 +114,7 @@ static enum errc bucket_load(struct copy_lane *lane, struct lane_bucket *bucket)
     }
     if (meta_migration_decode(job_document_found(reply, META_DOC_MIGRATION), &bucket->migration) != ERRC_OK ||
         !own_bucket_encryption(reply, &bucket->call.arena, &bucket->encryption)) {
-        return lane_error(lane, ERRC_TIMEOUT, "the bucket's migration record or encryption setting cannot be read");
+        return lane_error(lane, ERRC_INVALID, "the bucket's migration record or encryption setting cannot be read");
     }
     bucket->record = reply->bucket;
     return classes_load(lane, &bucket->classes);
@@ -143,18 +140,20 @@ static enum errc lane_prepare(struct copy_lane *lane)
     if (lane->stops != NULL && atomic_load(lane->stops)) {
         return lane_error(lane, ERRC_CANCELED, "the copy was stopped");
     }
-    if (bucket->loaded_ns == 0 || now_ns - bucket->loaded_ns > BUCKET_LEASE_NS) {
+    if (leased_cache_state(&bucket->lease, now_ns) == LEASED_EXPIRED) {
         const enum errc rc = bucket_load(lane, bucket);
         if (rc != ERRC_OK) {
             return rc;
         }
-        bucket->loaded_ns = now_ns;
+        bucket->lease.lease_ms = BUCKET_LEASE_MS;
+        leased_cache_renew(&bucket->lease, now_ns);
     }
     if (lane_connect(lane) != ERRC_OK) {
-        return ERRC_TIMEOUT;
+        return lane->error.code == ERRC_FORMAT ? ERRC_INVALID : ERRC_TIMEOUT;
     }
-    if (lane->crew != NULL && !lane->only_lists) {
-        remote_throttle(lane->source, atomic_load(&lane->crew->process_count));
+    if (lane->crew != NULL) {
+        remote_persist(lane->source);
+        remote_throttle(lane->source, lane->only_lists ? 0 : atomic_load(&lane->crew->process_count));
     }
     return ERRC_OK;
 }
@@ -166,6 +165,7 @@ enum errc copy_lane_attempt(struct copy_lane *lane, lane_step *step, void *data)
     if (rc == ERRC_OK) {
         rc = step(lane, data);
     }
+    lane->was_throttled = lane->source != NULL && remote_was_throttled(lane->source);
     remote_close(lane->source);
     lane->source = NULL;
     return rc;
@@ -223,14 +223,6 @@ static unsigned strikes_allowed(enum errc rc)
     }
 }
 
-static void lane_pause(struct copy_lane *lane, unsigned failures)
-{
-    const uint32_t pause_ms = backoff_pause_ms(copy_lane_env(lane), BACKOFF, failures, 0);
-    for (uint32_t slept_ms = 0; slept_ms < pause_ms && !atomic_load(lane->stops); slept_ms += SLEEP_MS) {
-        (void)nanosleep(&(struct timespec){ .tv_nsec = SLEEP_MS * NS_PER_MS }, NULL);
-    }
-}
-
 /* False: the failure is final. */
 static bool failure_judge(struct copy_lane *lane, enum errc rc, unsigned *strikes)
 {
@@ -238,7 +230,7 @@ static bool failure_judge(struct copy_lane *lane, enum errc rc, unsigned *strike
     if (!is_local && strikes_allowed(rc) == 0) {
         return false;
     }
-    const bool is_outage = is_local || (lane->only_lists && rc == ERRC_UNAVAILABLE) || !source_is_healthy(lane);
+    const bool is_outage = is_local || ((lane->only_lists || lane->was_throttled) && rc == ERRC_UNAVAILABLE) || !source_is_healthy(lane);
     *strikes = is_outage || lane->has_advanced ? 0 : *strikes + 1;
     waiting_set(lane, is_outage);
     return is_outage || *strikes < strikes_allowed(rc);
@@ -256,7 +248,8 @@ enum errc copy_lane_persist(struct copy_lane *lane, lane_step *step, void *data)
         }
         (void)atomic_fetch_sub(&lane->crew->moving_bytes, lane->moved_bytes - moved_before);
         lane->moved_bytes = moved_before;
-        lane_pause(lane, failures);
+        struct env *env = copy_lane_env(lane); /* after a stop, the next attempt returns at once */
+        (void)backoff_sleep(env, env_now_ns(env) + backoff_pause_ms(env, BACKOFF, failures, 0) * NS_PER_MS, lane->stops, lane->stops);
     }
 }
 

@@ -5,13 +5,14 @@
  *   TIMEOUT   this cluster cannot do it now: too few voters or disks, or a key service is offline
  *   NO_SPACE  the disks are full
  *   LIMIT     a quota is used up
- *   INVALID   this cluster refuses it
+ *   INVALID   this cluster refuses it, or cannot decode one of its records
  *   CANCELED  also if the migration has ended
  * Thread: the lane's, which blocks.
  */
 #ifndef MIGRATION_COPY_COPY_LANE_H
 #define MIGRATION_COPY_COPY_LANE_H
 
+#include "common/base/leased_cache.h"
 #include "common/base/storage_class.h"
 #include "gateway/s3/s3_encryption.h"
 #include "jobs/job_feed.h"
@@ -39,7 +40,7 @@ struct lane_crew {
 /* Borrows `call`. */
 struct lane_bucket {
     struct meta_call call;
-    uint64_t loaded_ns;
+    struct leased_cache lease;
     struct meta_bucket record;
     struct meta_migration migration;
     struct s3_bucket_encryption encryption;
@@ -60,7 +61,7 @@ struct copy_lane {
     bool has_ended;    /* the migration */
     bool has_advanced; /* the step has stored something that the next attempt keeps */
     bool has_connected;
-    bool is_waiting;
+    bool is_waiting, was_throttled;
     uint64_t moved_bytes; /* its share of crew->moving_bytes */
 };
 

@@ -485,7 +485,7 @@ static bool call_deserves_retry(const struct http_call *call)
         return false;
     }
     if (call->status >= 400) {
-        return call->status >= 500 && call->status != 501;
+        return backoff_is_transient(call->status);
     }
     return call->outcome == HTTP_CALL_TIMED_OUT || call->outcome == HTTP_CALL_HUNG_UP || call->outcome == HTTP_CALL_FAILED;
 }

@@ -22,6 +22,16 @@ const struct target_kind remote_kind = {
     .name = "s3", .schemes = "http|https", .example = "https://s3.example.com[:9000]", .settings = settings_known
 };
 
+enum errc remotes_read(const struct service_context *process, struct meta_call *call, struct target_list *ret, struct error *e)
+{
+    struct error cause = ERROR_INIT;
+    if (meta_call_setting(process, call, REMOTES_SETTING, &cause) != ERRC_OK) {
+        return error_set(e, ERRC_UNAVAILABLE, "%s", cause.text);
+    }
+    const enum errc rc = target_list_decode(call->op.setting.value, &call->arena, ret);
+    return rc == ERRC_OK ? rc : error_set(e, ERRC_FORMAT, "the list of remotes cannot be read");
+}
+
 static bool hour_read(const char **text, char end, unsigned *ret)
 {
     size_t digits = strspn(*text, "0123456789");

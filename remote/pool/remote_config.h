@@ -5,8 +5,10 @@
 #ifndef REMOTE_POOL_REMOTE_CONFIG_H
 #define REMOTE_POOL_REMOTE_CONFIG_H
 
+#include "common/messages/metadata_targets.h"
 #include "journal/targets/target_kind.h"
 #include "remote/s3_link.h"
+#include "service/meta_call.h"
 
 #define REMOTE_IDS_FROM     (UINT64_C(1) << 32) /* their duties stand beside those of targets */
 #define REMOTE_PARALLEL_MAX 64
@@ -21,6 +23,9 @@ struct remote_config {
 };
 
 extern const struct target_kind remote_kind; /* its name and settings */
+
+/* The list borrows the call. Blocks. UNAVAILABLE; FORMAT: it cannot be decoded. */
+MUST_CHECK enum errc remotes_read(const struct service_context *process, struct meta_call *call, struct target_list *ret, struct error *e);
 
 /* Both are to be ended in any case. INVALID, with a text for the operator; CORRUPT: the box is not of this name and key. */
 MUST_CHECK enum errc remote_config_read(json_t *settings, struct remote_config *ret, struct error *e);

@@ -1,10 +1,12 @@
 #include "remote/pool/remote_pool.h"
 
+#include "common/base/leased_cache.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/messages/metadata_targets.h"
 #include "gateway/s3/metric_text.h"
 #include "remote/bandwidth.h"
+#include "remote/http/backoff.h"
 #include "remote/pool/remote_config.h"
 #include "remote/remote_answer.h"
 #include "service/service_context.h"
@@ -12,7 +14,11 @@
 #include <semaphore.h>
 
 #define TURN_CHECK_S      1
-#define SETTINGS_LEASE_NS UINT64_C(1000000000)
+#define LEASE_MS          1000
+#define NS_PER_MS         UINT64_C(1000000)
+#define ATTEMPTS_MAX      3
+#define PERSIST_MS        3000
+#define BACKOFF           ((struct backoff){ .first_ms = 100, .most_ms = 1000 })
 #define CONNECT_MS        5000
 #define IDLE_MAX          (2 * REMOTE_PARALLEL_MAX) /* connections to one remote */
 
@@ -22,12 +28,13 @@ struct edition {
     char *name;
     struct enc box;
     struct remote_config config;
-    uint64_t confirmed_ns;
+    struct leased_cache lease;
     struct list idle;
     unsigned idle_count, open_count;
     sem_t turns;                 /* for throttled calls */
     atomic_bool has_generations; /* as in struct remote_listing */
     _Atomic uint64_t paid_until_ns;
+    _Atomic uint64_t held_until_ns; /* the remote has asked for a pause */
 };
 
 struct remote_pool {
@@ -45,7 +52,8 @@ struct remote {
     struct s3_link_config config;
     struct s3_link *link;
     unsigned sharing_count; /* processes that share the bandwidth; 0: it is not limited */
-    bool has_turn;
+    bool has_turn, persists;
+    uint64_t opened_ns;
     struct slice held;   /* received, and held back by the bandwidth */
     uint64_t left_bytes; /* of the download, not yet received */
 };
@@ -91,6 +99,7 @@ static struct edition *edition_add(struct remote_pool *pool, const struct target
     struct edition *edition = mem_zalloc(sizeof(*edition));
     edition->name = mem_strndup((const char *)target->name.data, target->name.len);
     enc_raw(&edition->box, target->box.data, target->box.len);
+    edition->lease.lease_ms = LEASE_MS;
     list_init(&edition->idle);
     list_append(&pool->editions, &edition->node);
     server_targets_key(pool->process, key);
@@ -98,44 +107,29 @@ static struct edition *edition_add(struct remote_pool *pool, const struct target
     mem_wipe(key, sizeof(key));
     (void)sem_init(&edition->turns, 0, rc == ERRC_OK ? edition->config.parallel : 0);
     if (rc != ERRC_OK) {
-        (void)error_set(e, ERRC_INVALID, "the settings of the remote '%s' cannot be read: add it again", edition->name);
+        (void)error_set(e, ERRC_FORMAT, "the settings of the remote '%s' cannot be read: add it again", edition->name);
         edition_retire(edition);
         return NULL;
     }
     return edition;
 }
 
-static struct edition *edition_confirm(struct remote_pool *pool, const struct target_list *list, struct slice name, struct error *e)
-{
-    const struct target *target = target_list_find(list, name);
-    struct edition *edition = edition_find(pool, name);
-    if (edition != NULL && target != NULL && slice_equal(enc_slice(&edition->box), target->box)) {
-        return edition;
-    }
-    if (edition != NULL) {
-        edition_retire(edition);
-    }
-    if (target == NULL) {
-        (void)error_set(e, ERRC_INVALID, "there is no remote named '%.*s': see 'cairn remote list'", (int)name.len,
-                        (const char *)name.data);
-        return NULL;
-    }
-    return edition_add(pool, target, e);
-}
-
-/* `asked_ns` is when the query for `list` began. A slow answer must not replace the settings from a later query. */
-static struct edition *edition_refresh(struct remote_pool *pool, const struct target_list *list, struct slice name, uint64_t asked_ns,
+/* Replaces the edition of this name, unless it is the same or comes from a later query. `target` is NULL if the remote is gone. */
+static struct edition *edition_confirm(struct remote_pool *pool, struct slice name, const struct target *target, uint64_t asked_ns,
                                        struct error *e)
 {
     struct edition *edition = edition_find(pool, name);
-    if (edition != NULL && edition->confirmed_ns > asked_ns) {
-        return edition;
-    }
-    edition = edition_confirm(pool, list, name, e);
     if (edition != NULL) {
-        edition->confirmed_ns = asked_ns;
+        if (!leased_cache_is_newer(&edition->lease, asked_ns) || (target != NULL && slice_equal(enc_slice(&edition->box), target->box))) {
+            return edition;
+        }
+        edition_retire(edition);
     }
-    return edition;
+    if (target == NULL) {
+        (void)error_set(e, ERRC_INVALID, "there is no remote named '%.*s': see 'cairn remote list'", S3_SHOWN(name));
+        return NULL;
+    }
+    return edition_add(pool, target, e);
 }
 
 static struct remote *remote_create(struct remote_pool *pool, struct edition *edition)
@@ -157,6 +151,8 @@ static struct remote *remote_take(struct remote_pool *pool, struct edition *edit
     edition->open_count++;
     remote->config.cancels = stops != NULL ? stops : &pool->stops;
     remote->sharing_count = 0;
+    remote->persists = false;
+    remote->opened_ns = env_now_ns(pool->process->env);
     return remote;
 }
 
@@ -200,24 +196,25 @@ enum errc remote_open_fresh(struct remote_pool *pool, struct slice name, const a
     META_CALL(call);
     struct target_list list;
     const uint64_t asked_ns = env_now_ns(pool->process->env);
-    if (meta_call_setting(pool->process, &call, REMOTES_SETTING, NULL) != ERRC_OK ||
-        target_list_decode(call.op.setting.value, &call.arena, &list) != ERRC_OK) {
-        return error_set(e, ERRC_UNAVAILABLE, "the list of remotes cannot be read");
+    const enum errc rc = remotes_read(pool->process, &call, &list, e);
+    if (rc != ERRC_OK) {
+        return rc;
     }
     (void)pthread_mutex_lock(&pool->lock);
-    struct edition *edition = edition_refresh(pool, &list, name, asked_ns, e);
+    struct edition *edition = edition_confirm(pool, name, target_list_find(&list, name), asked_ns, e);
     if (edition != NULL) {
+        leased_cache_renew(&edition->lease, asked_ns);
         *ret = remote_take(pool, edition, stops);
     }
     (void)pthread_mutex_unlock(&pool->lock);
-    return edition != NULL ? ERRC_OK : ERRC_INVALID;
+    return edition != NULL ? ERRC_OK : e->code;
 }
 
 enum errc remote_open(struct remote_pool *pool, struct slice name, const atomic_bool *stops, struct remote **ret, struct error *e)
 {
     (void)pthread_mutex_lock(&pool->lock);
     struct edition *known = edition_find(pool, name);
-    const bool is_fresh = known != NULL && env_now_ns(pool->process->env) - known->confirmed_ns < SETTINGS_LEASE_NS;
+    const bool is_fresh = known != NULL && leased_cache_state(&known->lease, env_now_ns(pool->process->env)) != LEASED_EXPIRED;
     *ret = is_fresh ? remote_take(pool, known, stops) : NULL;
     (void)pthread_mutex_unlock(&pool->lock);
     return is_fresh ? ERRC_OK : remote_open_fresh(pool, name, stops, ret, e);
@@ -272,6 +269,34 @@ size_t remote_bandwidth_wait(struct remote *remote, size_t wanted)
 
 /* ---- calls ---- */
 
+void remote_persist(struct remote *remote)
+{
+    remote->persists = true;
+}
+
+bool remote_was_throttled(const struct remote *remote)
+{
+    return atomic_load(&remote->edition->held_until_ns) > remote->opened_ns;
+}
+
+bool remote_retry(struct remote *remote, unsigned failures, uint64_t until_ns)
+{
+    struct env *env = remote->pool->process->env;
+    const uint64_t paused_ns = env_now_ns(env) + backoff_pause_ms(env, BACKOFF, failures, 0) * NS_PER_MS;
+    const uint64_t held_ns = atomic_load(&remote->edition->held_until_ns), again_ns = held_ns > paused_ns ? held_ns : paused_ns;
+    return (failures < ATTEMPTS_MAX || remote_was_throttled(remote)) && again_ns <= until_ns &&
+           backoff_sleep(env, again_ns, &remote->pool->stops, remote->config.cancels);
+}
+
+static void hold_extend(struct remote *remote, uint32_t retry_after_ms)
+{
+    struct env *env = remote->pool->process->env;
+    const uint64_t until_ns = env_now_ns(env) + backoff_pause_ms(env, BACKOFF, 1, retry_after_ms) * NS_PER_MS;
+    uint64_t held_ns = atomic_load(&remote->edition->held_until_ns);
+    while (held_ns < until_ns && !atomic_compare_exchange_weak(&remote->edition->held_until_ns, &held_ns, until_ns)) {
+    }
+}
+
 /* False: it was canceled. */
 static bool turn_take(struct remote *remote)
 {
@@ -282,7 +307,9 @@ static bool turn_take(struct remote *remote)
         const struct timespec until = { .tv_sec = (time_t)(env_wall_ms(env_real()) / 1000) + TURN_CHECK_S };
         remote->has_turn = sem_timedwait(&remote->edition->turns, &until) == 0;
     }
-    return true;
+    const bool may_wait = remote->persists || remote->sharing_count > 0;
+    return !may_wait || backoff_sleep(remote->pool->process->env, atomic_load(&remote->edition->held_until_ns), &remote->pool->stops,
+                                      remote->config.cancels);
 }
 
 static void turn_give(struct remote *remote)
@@ -306,18 +333,35 @@ static enum errc failure_report(struct remote *remote, const struct error *cause
     return error_set(e, rc, "remote '%s': %s", remote->edition->name, cause->text);
 }
 
+static enum errc call_attempt(struct remote *remote, struct s3_call *call, bool is_download, struct error *e)
+{
+    (void)atomic_fetch_add(&remote->pool->requests, 1);
+    const enum errc rc = (is_download ? s3_call_download : s3_call_run)(remote->link, call, e);
+    if (rc != ERRC_OK || call->status / 100 == 2) {
+        return rc;
+    }
+    if (remote_answer_is_throttle(call->status, enc_slice(&call->answer_headers), enc_slice(&call->answer))) {
+        hold_extend(remote, call->retry_after_ms);
+    }
+    return remote_answer_refusal(call->status, enc_slice(&call->answer_headers), enc_slice(&call->answer), e);
+}
+
 static enum errc call_send(struct remote *remote, struct s3_call *call, bool is_download, struct error *e)
 {
-    struct error cause = ERROR_INIT;
     if (!turn_take(remote)) {
         return error_set(e, ERRC_CANCELED, "the request was canceled");
     }
-    (void)atomic_fetch_add(&remote->pool->requests, 1);
-    enum errc rc = (is_download ? s3_call_download : s3_call_run)(remote->link, call, &cause);
-    if (rc == ERRC_OK && call->status / 100 != 2) {
-        rc = remote_answer_refusal(call->status, enc_slice(&call->answer_headers), enc_slice(&call->answer), &cause);
+    const bool may_repeat = remote->persists && (strcmp(call->method, "GET") == 0 || strcmp(call->method, "HEAD") == 0);
+    const uint64_t until_ns = env_now_ns(remote->pool->process->env) + PERSIST_MS * NS_PER_MS;
+    struct error cause = ERROR_INIT;
+    for (unsigned failures = 1; call_attempt(remote, call, is_download, &cause) != ERRC_OK; failures++) {
+        const bool is_transient = call->status < 300 ? cause.code == ERRC_UNAVAILABLE : backoff_is_transient(call->status);
+        if (!may_repeat || !is_transient || !remote_retry(remote, failures, until_ns)) {
+            return failure_report(remote, &cause, e);
+        }
+        error_clear(&cause);
     }
-    return rc == ERRC_OK ? ERRC_OK : failure_report(remote, &cause, e);
+    return ERRC_OK;
 }
 
 enum errc remote_call(struct remote *remote, struct s3_call *call, struct error *e)

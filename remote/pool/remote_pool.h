@@ -1,7 +1,7 @@
 /*
  * remote_pool - connections to the remotes that the operator has added. Migrations send only GET and HEAD; tiers also write.
  *
- * Calls make one attempt, and share these results:
+ * Calls make one attempt, unless remote_persist() was called. They share these results:
  *   NOT_FOUND    the remote has said that the key, version or document does not exist
  *   UNAVAILABLE  no answer, 429, 502 to 504, a bucket that is gone, or keys that it does not accept
  *   DENIED       it refuses this request
@@ -34,7 +34,7 @@ void remote_pool_metrics_write(struct remote_pool *pool, struct enc *text);
 
 /*
  * Cheap: connections are kept, and a remote's settings are cached for a second. Setting *stops, which may be NULL, cancels the calls.
- * INVALID: there is no such remote. UNAVAILABLE: the metadata cannot be read.
+ * INVALID: there is no such remote. FORMAT: its settings cannot be decoded. UNAVAILABLE: the metadata cannot be read.
  */
 MUST_CHECK enum errc remote_open(struct remote_pool *pool, struct slice name, const atomic_bool *stops, struct remote **ret,
                                  struct error *e);
@@ -50,6 +50,16 @@ unsigned remote_parallel(const struct remote *remote);
 void remote_throttle(struct remote *remote, unsigned process_count);
 /* For the body of an upload: sleeps, and returns how many of the wanted bytes may pass now. */
 size_t remote_bandwidth_wait(struct remote *remote, size_t wanted);
+
+/*
+ * The retry rule: pauses, and returns whether to make another attempt. A failure gets three attempts, and throttling gets any number,
+ * but none begins after until_ns or before the remote's Retry-After.
+ */
+bool remote_retry(struct remote *remote, unsigned failures, uint64_t until_ns);
+/* From now on, its calls wait while the remote is throttling this pool, and its reads follow that rule for a few seconds. */
+void remote_persist(struct remote *remote);
+/* Since it was opened. A failure then says nothing about the object. */
+bool remote_was_throttled(const struct remote *remote);
 
 /* Runs any request (remote/s3_link.h). The call keeps the answer, also that of a refusal. */
 MUST_CHECK enum errc remote_call(struct remote *remote, struct s3_call *call, struct error *e);

@@ -1,8 +1,8 @@
 #include "replication/bucket/destination_walk.h"
 
-#include "common/messages/metadata_targets.h"
 #include "gateway/events/replication_rules.h"
 #include "journal/reader_walk.h"
+#include "remote/pool/remote_config.h"
 #include "service/service_context.h"
 
 struct visit {
@@ -45,12 +45,6 @@ enum errc destinations_visit(struct service_context *process,
 {
     struct visit walk = { .process = process, .visit = visit, .data = data };
     META_CALL(call);
-    enum errc rc = meta_call_setting(process, &call, REMOTES_SETTING, e);
-    if (rc == ERRC_OK && target_list_decode(call.op.setting.value, &call.arena, &walk.remotes) != ERRC_OK) {
-        rc = error_set(e, ERRC_INTERNAL, "the list of remotes cannot be read");
-    }
-    if (rc == ERRC_OK) {
-        rc = journal_rows_visit(process, reader_visit, &walk, e);
-    }
-    return rc;
+    const enum errc rc = remotes_read(process, &call, &walk.remotes, e);
+    return rc == ERRC_OK ? journal_rows_visit(process, reader_visit, &walk, e) : rc;
 }

@@ -4,6 +4,7 @@
 #include "gateway/s3/s3_operations.h"
 #include "journal/duty_record.h"
 #include "remote/http/answer_text.h"
+#include "remote/http/backoff.h"
 #include "replication/bucket/rule_rights.h"
 #include "service/service_context.h"
 
@@ -113,8 +114,11 @@ static enum reason answer_judge(long status, struct slice code)
     if (status < 400) { /* a redirect, or an error in the body of a 200 */
         return status >= 300 ? REASON_BUCKET : REASON_BUSY;
     }
-    return status == 507 ? REASON_FULL : status == 401 ? REASON_KEYS : status == 403 ? REASON_DENIED
-           : status == 408 || status == 429 || (status >= 500 && status != 501) ? REASON_BUSY : REASON_REFUSED;
+    return status == 507                  ? REASON_FULL
+           : status == 401                ? REASON_KEYS
+           : status == 403                ? REASON_DENIED
+           : backoff_is_transient(status) ? REASON_BUSY
+                                          : REASON_REFUSED;
 }
 
 enum reason lane_call(struct lane *lane, struct s3_call *call)
@@ -143,6 +147,19 @@ enum reason lane_call(struct lane *lane, struct s3_call *call)
     enum reason reason = is_early ? REASON_BUCKET : answer_judge(call->status, code);
     return lane_fail(lane, reason, "%ld %.*s%s", call->status, (int)code.len, (const char *)code.data,
                      answer_message_suffix(enc_slice(&call->answer), message));
+}
+
+enum reason lane_list(struct lane *lane, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret)
+{
+    struct error e = ERROR_INIT;
+    __attribute__((cleanup(s3_call_end))) struct s3_call call;
+    call_init(lane, &call, "GET", SLICE_EMPTY);
+    remote_listing_ask(listing, &call);
+    const enum reason reason = lane_call(lane, &call);
+    if (reason == REASON_NONE && remote_listing_read(listing, enc_slice(&call.answer), arena, ret, &e) != ERRC_OK) {
+        return lane_fail(lane, REASON_BUSY, "it answers without a result: %s", e.text);
+    }
+    return reason;
 }
 
 enum reason lane_probe(struct lane *lane, bool *ret_is_cairn)

@@ -11,6 +11,8 @@
 #include "gateway/events/replication_rules.h"
 #include "journal/journal_shop.h"
 #include "remote/pool/remote_config.h"
+#include "remote/remote_answer.h"
+#include "remote/remote_listing.h"
 #include "replication/bucket/progress.h"
 
 /* What all lanes of one remote share. */
@@ -99,6 +101,8 @@ enum reason lane_ask(struct lane *lane, struct meta_call *call, const struct met
 enum reason lane_look(struct lane *lane, const struct meta_version_ref *version);
 void lane_call_init(const struct lane *lane, struct s3_call *call, const char *method); /* for the key */
 enum reason lane_call(struct lane *lane, struct s3_call *call);                         /* NONE: 2xx */
+/* One page of the destination's versions. */
+enum reason lane_list(struct lane *lane, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret);
 /* Is the bucket there, with versioning, and is it a Cairn's? */
 enum reason lane_probe(struct lane *lane, bool *ret_is_cairn);
 enum reason lane_terms_read(struct lane *lane, struct replication_terms *ret);

@@ -17,9 +17,8 @@
 #define SOURCE_NAME "cairn-source-version"
 #define SOURCE_HEADER "x-amz-meta-" SOURCE_NAME
 #define METADATA_BYTES_MAX 2048
-#define PAGE "100"
-#define PAGES_MAX 1000
-#define ID_BYTES_MAX 1024
+#define PAGE_ROWS          100
+#define PAGES_MAX          1000
 
 struct far_version {
     char *id, *etag;
@@ -52,84 +51,49 @@ void plain_partner_forget(struct lane *lane)
 
 /* ---- finding a copy ---- */
 
-static char *text_of(const struct s3_xml_node *node, const char *name)
+static char *text_of(struct slice text)
 {
-    struct slice text = s3_xml_child_text(node, name);
-    return mem_format("%.*s", (int)(text.len < ID_BYTES_MAX ? text.len : ID_BYTES_MAX), text.len > 0 ? (const char *)text.data : "");
+    return mem_strndup(text.len > 0 ? (const char *)text.data : "", text.len);
 }
 
 /* Returns whether the page had this key alone. */
-static bool page_take(struct lane *lane, struct arena *arena, const struct s3_xml_node *root)
+static bool page_take(struct lane *lane, const struct remote_page *page)
 {
     struct far_versions *far = lane->far;
     bool is_alone = true;
-    for (const struct s3_xml_node *node = root->child; node != NULL; node = node->next) {
-        bool is_marker = strcmp(node->name, "DeleteMarker") == 0;
-        struct slice key;
-        if (!is_marker && strcmp(node->name, "Version") != 0) {
-            continue;
-        }
-        if (s3_uri_decode_arena(arena, s3_xml_child_text(node, "Key"), true, &key) != ERRC_OK || !slice_equal(key, lane->key)) {
+    for (const struct remote_entry *entry = page->entries; entry < page->entries + page->count; entry++) {
+        if (!slice_equal(entry->key, lane->key)) {
             is_alone = false;
-        } else if (!is_marker) {
-            char *size = text_of(node, "Size");
+        } else if (!entry->is_marker) {
             far->all = mem_realloc(far->all, (far->count + 1) * sizeof(*far->all));
-            far->all[far->count++] = (struct far_version){ .id = text_of(node, "VersionId"), .etag = text_of(node, "ETag"),
-                                                           .size = strtoull(size, NULL, 10) };
-            mem_free(size);
-        } else if (far->top_marker == NULL && slice_equal_str(s3_xml_child_text(node, "IsLatest"), "true")) {
-            far->top_marker = text_of(node, "VersionId");
+            far->all[far->count++] =
+                (struct far_version){ .id = text_of(entry->version_id), .etag = text_of(entry->etag), .size = entry->size };
+        } else if (far->top_marker == NULL && entry->is_latest) {
+            far->top_marker = text_of(entry->version_id);
         }
     }
     return is_alone;
 }
 
-/* *after: the id that the next page follows; NULL: the first, or there is none. */
-static enum reason page_ask(struct lane *lane, char **after)
-{
-    struct s3_error_info err = S3_ERROR_INFO_INIT;
-    struct s3_xml_node *root = NULL;
-    struct s3_call call;
-    s3_call_init(&call, "GET", lane->errand->far_bucket, SLICE_EMPTY);
-    s3_call_param(&call, "versions", SLICE_EMPTY);
-    s3_call_param(&call, "prefix", lane->key);
-    s3_call_param(&call, "encoding-type", slice_str("url"));
-    s3_call_param(&call, "max-keys", slice_str(PAGE));
-    call.result_element = "IsTruncated";
-    if (*after != NULL) {
-        s3_call_param(&call, "key-marker", lane->key);
-        s3_call_param(&call, "version-id-marker", slice_str(*after));
-    }
-    enum reason reason = lane_call(lane, &call);
-    if (reason == REASON_NONE && s3_xml_tree_read(&call.arena, enc_slice(&call.answer), call.answer.len, &root, &err) != S3_ERROR_NONE) {
-        reason = lane_fail(lane, REASON_BUSY, "its list of versions cannot be read");
-    }
-    bool more = reason == REASON_NONE && page_take(lane, &call.arena, root) &&
-        slice_equal_str(s3_xml_child_text(root, "IsTruncated"), "true");
-    char *next = more ? text_of(root, "NextVersionIdMarker") : NULL;
-    mem_free(*after);
-    *after = next;
-    s3_call_end(&call);
-    return reason;
-}
-
 static enum reason far_list(struct lane *lane)
 {
+    if (lane->far != NULL) {
+        return REASON_NONE;
+    }
+    REMOTE_SCRATCH(markers);
+    struct remote_listing listing = { .versions = true, .prefix = lane->key, .limit = PAGE_ROWS };
     enum reason reason = REASON_NONE;
-    char *after = NULL;
-    if (lane->far == NULL) {
-        lane->far = mem_zalloc(sizeof(*lane->far));
-        for (unsigned pages = 0; reason == REASON_NONE && (pages == 0 || after != NULL); pages++) {
-            reason = pages < PAGES_MAX && lane->far->count < PAGES_MAX * 100 ? page_ask(lane, &after)
-                                                                             : lane_fail(lane, REASON_REFUSED,
-                                                                                         "its list of one key's versions does not end");
+    lane->far = mem_zalloc(sizeof(*lane->far));
+    for (unsigned pages = 0; reason == REASON_NONE && pages < PAGES_MAX && lane->far->count < PAGES_MAX * PAGE_ROWS; pages++) {
+        REMOTE_SCRATCH(arena);
+        struct remote_page page;
+        reason = lane_list(lane, &listing, &arena, &page);
+        if (reason == REASON_NONE && !(page_take(lane, &page) && remote_listing_advance(&listing, &page, &markers))) {
+            return REASON_NONE;
         }
-        mem_free(after);
     }
-    if (reason != REASON_NONE) {
-        plain_partner_forget(lane);
-    }
-    return reason;
+    plain_partner_forget(lane);
+    return reason != REASON_NONE ? reason : lane_fail(lane, REASON_REFUSED, "its list of one key's versions does not end");
 }
 
 static void version_call_init(const struct lane *lane, struct s3_call *call, const char *method, const char *id)

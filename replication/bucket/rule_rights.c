@@ -121,11 +121,7 @@ static enum reason same_service_refuse(struct lane *lane, struct slice name, con
     META_CALL(call);
     struct target_list remotes;
     char service[REMOTE_SERVICE_BYTES];
-    const enum reason reason = lane_ask(lane, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) });
-    if (reason != REASON_NONE) {
-        return reason;
-    }
-    if (target_list_decode(call.op.setting.value, &call.arena, &remotes) != ERRC_OK) {
+    if (remotes_read(lane->partner->shop->process, &call, &remotes, NULL) != ERRC_OK) {
         return lane_fail(lane, REASON_SOURCE, "the list of remotes cannot be read");
     }
     const struct target *remote = target_list_find(&remotes, name);

@@ -19,11 +19,9 @@
 #include "service/service_context.h"
 
 #include <stdio.h>
-#include <time.h>
 
 #define PART_TRIES 5
 #define PART_BACKOFF ((struct backoff){ .first_ms = 700, .most_ms = 6000 })
-#define PART_STEP_MS 50
 
 struct run {
     struct lane *lane;
@@ -274,12 +272,9 @@ static enum reason part_send(struct run *run, const struct meta_part *part)
     run->number = run->key->stays_sealed ? part->number : run->number + 1;
     enum reason reason = part_try(run, part);
     for (unsigned tries = 1; tries < PART_TRIES && (reason == REASON_AWAY || reason == REASON_BUSY) && !run->transfer->is_gone; tries++) {
-        const uint32_t pause_ms =
-            backoff_pause_ms(run->lane->partner->shop->caller.env, PART_BACKOFF, tries, atomic_load(&run->lane->partner->retry_after_ms));
-        for (unsigned pauses = 0; pauses * PART_STEP_MS < pause_ms && !atomic_load(&run->lane->partner->stops); pauses++) {
-            (void)nanosleep(&(struct timespec){ .tv_nsec = PART_STEP_MS * 1000000L }, NULL);
-        }
-        reason = atomic_load(&run->lane->partner->stops) ? reason : part_try(run, part);
+        const struct partner *partner = run->lane->partner;
+        const uint32_t pause_ms = backoff_pause_ms(env_real(), PART_BACKOFF, tries, atomic_load(&partner->retry_after_ms));
+        reason = backoff_sleep(env_real(), http_deadline_ns(pause_ms), &partner->stops, &partner->stops) ? part_try(run, part) : reason;
     }
     run->offset += part->size;
     return reason;

@@ -42,10 +42,7 @@ unsigned site_link_open(struct site_link *link, struct service_context *process,
 {
     META_CALL(call);
     struct target_list list = { .count = 0 };
-    unsigned status = http_status_of(meta_call_setting(process, &call, REMOTES_SETTING, e));
-    if (status == 200 && target_list_decode(call.op.setting.value, &call.arena, &list) != ERRC_OK) {
-        status = server_fail(e, 500, "the list of remotes cannot be read");
-    }
+    unsigned status = http_status_of(remotes_read(process, &call, &list, e));
     const struct target *remote = status == 200 ? target_list_find(&list, slice_str(state->remote)) : NULL;
     if (status == 200 && remote == NULL) {
         status = identity_fail(e, 404, "there is no remote '%s': add it with 'cairn remote add', using the root keys of that site",

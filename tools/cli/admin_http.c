@@ -5,10 +5,13 @@
 #include "gateway/s3/s3_uri.h"
 #include "remote/http/http_client.h"
 #include "tools/cli/connection_probe.h"
+#include "tools/cli/objects/dialog.h"
 #include "tools/cli/terminal.h"
 
 #include <string.h>
+#include <unistd.h>
 
+#define THROTTLED_TRIES_MAX 100
 #define ANSWER_BYTES_MAX (64u << 20)
 #define REQUEST_MS_MAX   300000
 #define CONNECT_MS_MAX   10000
@@ -77,6 +80,13 @@ static enum errc request_text(const struct connection *options, const char *admi
                               .connect_ms = CONNECT_MS_MAX,
                               .answer_bytes_max = ANSWER_BYTES_MAX };
     http_call_run_once(&(struct http_route){ .ca_file = connection_ca_file(options) }, &call);
+    /* Nothing was changed. The server itself waits for as long as the remote has asked. */
+    for (unsigned tries = 1; call.status == 429 && tries < THROTTLED_TRIES_MAX && options->timeout_s == 0; tries++) {
+        dialog_say("requests are being throttled: trying again");
+        (void)sleep(1);
+        call.deadline_ns = http_deadline_ns(REQUEST_MS_MAX);
+        http_call_run_once(&(struct http_route){ .ca_file = connection_ca_file(options) }, &call);
+    }
     const enum errc rc = call_judge(&call, admin, connection_ca_file(options), e);
     enc_raw(answer, call.answer.data, call.answer.len);
     http_call_end(&call);

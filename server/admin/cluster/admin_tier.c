@@ -6,6 +6,7 @@
 #include "common/io/log.h"
 #include "gateway/s3/s3_name.h"
 #include "identity/store/users_change.h"
+#include "remote/pool/remote_config.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/cluster/admin_class.h"
@@ -188,11 +189,8 @@ static unsigned remote_check(const struct definition *definition, struct error *
     META_CALL(call);
     struct server *server = definition->query->server;
     struct target_list remotes;
-    if (meta_call_setting(&server->context, &call, REMOTES_SETTING, e) != ERRC_OK) {
+    if (remotes_read(&server->context, &call, &remotes, e) != ERRC_OK) {
         return 503;
-    }
-    if (target_list_decode(call.op.setting.value, &call.arena, &remotes) != ERRC_OK) {
-        return server_fail(e, 500, "the list of remotes cannot be read");
     }
     const struct target *remote = target_list_find(&remotes, slice_str(definition->tier.remote));
     if (remote == NULL) {

@@ -70,7 +70,11 @@ static void errand_run(struct task *task)
     json_t *answer = json_object();
     e.code = remote_open_fresh(server->context.sources, slice_str(errand->remote), &errand->stops, &survey.source, &e);
     if (e.code == ERRC_OK) {
+        remote_persist(survey.source);
         e.code = errand->question(&survey, answer, &e);
+        if ((e.code == ERRC_UNAVAILABLE || e.code == ERRC_CANCELED) && remote_was_throttled(survey.source)) {
+            e.code = ERRC_WOULD_BLOCK;
+        }
         remote_close(survey.source);
     }
     const size_t bytes = json_dumpb(answer, NULL, 0, JSON_COMPACT);
@@ -92,6 +96,8 @@ static unsigned result_take(const struct errand_result *result, json_t **ret_jso
         return server_fail(e, 400, result->error.text);
     case ERRC_NOT_FOUND:
         return server_fail(e, 404, result->error.text);
+    case ERRC_WOULD_BLOCK:
+        return identity_fail(e, 429, "the remote is throttling requests (%s)", result->error.text);
     case ERRC_CANCELED:
         return identity_fail(e, 504, "the remote has not answered within %d s, or this server is stopping", DEADLINE_S);
     default:

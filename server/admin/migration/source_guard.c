@@ -2,6 +2,7 @@
 
 #include "gateway/events/account_use.h"
 #include "identity/store/users_change.h"
+#include "remote/pool/remote_config.h"
 #include "replication/bucket/replicator.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/cluster/admin_class.h"
@@ -49,11 +50,8 @@ unsigned source_guard_plan(struct bucket_plan *plan, struct error *e)
 {
     META_CALL(call);
     struct target_list remotes;
-    if (meta_call_setting(plan->query->process, &call, REMOTES_SETTING, e) != ERRC_OK) {
+    if (remotes_read(plan->query->process, &call, &remotes, e) != ERRC_OK) {
         return 503;
-    }
-    if (target_list_decode(call.op.setting.value, &call.arena, &remotes) != ERRC_OK) {
-        return server_fail(e, 500, "the list of remotes cannot be read");
     }
     const struct target *remote = target_list_find(&remotes, slice_str(plan->remote));
     if (remote == NULL) {

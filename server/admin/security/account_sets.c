@@ -4,6 +4,7 @@
 #include "gateway/events/replication_rules.h"
 #include "gateway/s3/s3_name.h"
 #include "identity/store/users_change.h"
+#include "remote/pool/remote_config.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/server.h"
@@ -75,18 +76,15 @@ static unsigned destination_find(struct server *server, const char *remote, cons
     if (remote == NULL || bucket == NULL || !s3_bucket_name_valid(slice_str(bucket))) {
         return server_fail(e, 400, "a destination needs the name of a remote and a valid bucket name");
     }
-    unsigned status = http_status_of(meta_call_setting(&server->context, &call, REMOTES_SETTING, e));
-    if (status == 200 && (target_list_decode(call.op.setting.value, &call.arena, &remotes) != ERRC_OK ||
-                          target_list_find(&remotes, slice_str(remote)) == NULL)) {
-        status = identity_fail(e, 404, "there is no remote '%.64s': see 'cairn remote list'", remote);
+    if (remotes_read(&server->context, &call, &remotes, e) != ERRC_OK) {
+        return 503;
     }
-    if (status == 200) {
-        char room[REMOTE_SERVICE_BYTES];
-        (void)meta_destination_setting(remote_service(target_list_find(&remotes, slice_str(remote)), room), slice_str(bucket), ret_setting);
+    const struct target *found = target_list_find(&remotes, slice_str(remote));
+    if (found == NULL) {
+        return identity_fail(e, 404, "there is no remote '%.64s': see 'cairn remote list'", remote);
     }
-    if (status != 200) {
-        return status;
-    }
+    char room[REMOTE_SERVICE_BYTES];
+    (void)meta_destination_setting(remote_service(found, room), slice_str(bucket), ret_setting);
     return http_status_of(service_level_check(&server->context, "owners of destinations", LEVEL_TENANTS, e));
 }
 

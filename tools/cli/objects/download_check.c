@@ -1,6 +1,7 @@
 #include "tools/cli/objects/download_check.h"
 
 #include "common/base/assert.h"
+#include "remote/remote_answer.h"
 #include "tools/cli/objects/s3_session.h"
 
 #include <sys/param.h>
@@ -17,7 +18,7 @@ static bool part_count_take(struct slice *text, uint32_t *ret_count)
     }
     const size_t len = (size_t)(dash - text->data);
     uint64_t count;
-    if (!s3_answer_number(slice_skip(*text, len + 1), &count) || count == 0 || count > PARTS_MAX) {
+    if (!remote_answer_number(slice_skip(*text, len + 1), &count) || count == 0 || count > PARTS_MAX) {
         return false;
     }
     text->len = len;

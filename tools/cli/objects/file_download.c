@@ -6,6 +6,7 @@
 #include "tools/cli/objects/file_download.h"
 
 #include "common/base/mem.h"
+#include "remote/remote_answer.h"
 #include "tools/cli/objects/download_check.h"
 #include "tools/cli/objects/local_file.h"
 
@@ -105,7 +106,7 @@ static enum errc next_part_measure(struct file_download *download, struct s3_ses
     request_init(download, &request, "HEAD");
     s3_call_param(&request, "partNumber", slice_str(arena_format(&request.arena, "%u", download->check.part_number + 1)));
     enum errc rc = request_run(download, session, &request, e);
-    if (rc == ERRC_OK && (!s3_answer_number(s3_call_answer_header(&request, "Content-Length"), &size_bytes) || size_bytes == 0)) {
+    if (rc == ERRC_OK && (!remote_answer_number(s3_call_answer_header(&request, "Content-Length"), &size_bytes) || size_bytes == 0)) {
         rc = error_set(e, ERRC_CORRUPT, "the server did not report the size of a part");
     }
     download_check_begin_part(&download->check, size_bytes);
@@ -199,7 +200,7 @@ static enum errc object_describe(struct file_download *download, struct s3_sessi
     struct s3_call request;
     request_init(download, &request, "HEAD");
     enum errc rc = request_run(download, session, &request, e);
-    if (rc == ERRC_OK && !s3_answer_number(s3_call_answer_header(&request, "Content-Length"), &download->size_bytes)) {
+    if (rc == ERRC_OK && !remote_answer_number(s3_call_answer_header(&request, "Content-Length"), &download->size_bytes)) {
         rc = error_set(e, ERRC_CORRUPT, "the server did not report the object's size");
     }
     download_check_init(&download->check, &request);

@@ -1,6 +1,6 @@
 #include "tools/cli/objects/s3_session.h"
 
-#include "common/base/amount_text.h"
+#include "remote/http/backoff.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/connection_probe.h"
 #include "tools/cli/objects/interrupt.h"
@@ -91,16 +91,6 @@ bool s3_call_has_code(const struct s3_call *request, const char *code)
     return slice_equal_str(s3_call_answer_text(request, "Code"), code);
 }
 
-bool s3_answer_number(struct slice text, uint64_t *ret_number)
-{
-    char digits[AMOUNT_TEXT_BYTES] = "";
-    if (text.len == 0 || text.len >= sizeof(digits)) {
-        return false;
-    }
-    memcpy(digits, text.data, text.len);
-    return amount_text_read_count(digits, ret_number);
-}
-
 /* NULL if the answer is not such a document. */
 static struct s3_xml_node *answer_tree(struct s3_call *request, const char *root_name)
 {
@@ -187,7 +177,7 @@ static enum errc request_send(struct s3_session *session, struct s3_call *reques
     }
     atomic_store(&endpoint_has_answered, true);
     session->config.retry = HTTP_RETRY_TRANSIENT;
-    const bool is_transient = rc == ERRC_UNAVAILABLE || request->status == 429 || request->status >= 500;
+    const bool is_transient = rc == ERRC_UNAVAILABLE || backoff_is_transient(request->status);
     return is_transient ? request_repeat(session, request, e) : rc;
 }
 

@@ -33,6 +33,5 @@ MUST_CHECK enum errc s3_session_run_to_end(struct s3_session *session, struct s3
 MUST_CHECK enum errc s3_session_run_xml(struct s3_session *session, struct s3_call *request, const char *root_name,
                                         struct s3_xml_node **ret_root, struct error *e);
 bool s3_call_has_code(const struct s3_call *request, const char *code);
-bool s3_answer_number(struct slice text, uint64_t *ret_number);
 
 #endif
