@@ -12,9 +12,16 @@
 #define RATE_MIN  10000 /* below it the other side would give up on a request */
 
 static const struct target_setting settings_known[] = {
-    { "access-key", NULL, true }, { "secret-key", NULL, true },     { "region", NULL, false },
-    { "ca-file", NULL, false },   { "parallel", "#", false },       { "bandwidth", NULL, false },
-    { "proxy", NULL, false },     { "session-token", NULL, false }, { "addressing", "path|virtual", false },
+    { "access-key", NULL, true },
+    { "secret-key", NULL, true },
+    { "region", NULL, false },
+    { "ca-file", NULL, false },
+    { "parallel", "#", false },
+    { "bandwidth", NULL, false },
+    { "proxy", NULL, false },
+    { "session-token", NULL, false },
+    { "addressing", "path|virtual", false },
+    { "total-bandwidth", NULL, false },
     { NULL, NULL, false },
 };
 
@@ -83,10 +90,12 @@ static enum errc rest_read(struct remote_config *config, struct error *e)
     if (config->parallel > REMOTE_PARALLEL_MAX) {
         return error_set(e, ERRC_INVALID, "'parallel' must be at most %d", REMOTE_PARALLEL_MAX);
     }
-    if (rates != NULL && !remote_rates_read(rates, config->rates)) {
-        return error_set(
-            e, ERRC_INVALID,
-            "'bandwidth' must be at least 10kB per second, such as 50MiB, or a schedule in UTC hours, such as 8-18=10MiB,100MiB");
+    const char *total = target_config_text(target, "total-bandwidth", NULL);
+    const bool is_total_valid = total == NULL || remote_rates_read(total, config->total_rates);
+    if (!is_total_valid || (rates != NULL && !remote_rates_read(rates, config->rates))) {
+        return error_set(e, ERRC_INVALID,
+                         "'%s' must be at least 10kB per second, such as 50MiB, or a schedule in UTC hours, such as 8-18=10MiB,100MiB",
+                         is_total_valid ? "bandwidth" : "total-bandwidth");
     }
     const bool uses_virtual_hosts = strcmp(target_config_text(target, "addressing", "path"), "virtual") == 0;
     if (uses_virtual_hosts && (strchr(target->host, ':') != NULL || target->host[strspn(target->host, "0123456789.")] == '\0')) {
@@ -119,9 +128,9 @@ enum errc remote_config_unseal(const uint8_t key[SEALED_BOX_KEY_BYTES], struct s
     return rc == ERRC_OK ? rest_read(ret, e) : rc;
 }
 
-uint64_t remote_rate(const struct remote_config *config, uint64_t wall_ms)
+uint64_t remote_rate(const uint64_t rates[REMOTE_HOURS], uint64_t wall_ms)
 {
-    return config->rates[wall_ms / HOUR_MS % REMOTE_HOURS];
+    return rates[wall_ms / HOUR_MS % REMOTE_HOURS];
 }
 
 void remote_config_end(struct remote_config *config)

@@ -20,6 +20,7 @@ struct remote_config {
     struct s3_link_config link; /* borrows both; its stops and filter are the user's to set */
     unsigned parallel;
     uint64_t rates[REMOTE_HOURS]; /* bytes a second in each hour of UTC; 0: no limit */
+    uint64_t total_rates[REMOTE_HOURS];
 };
 
 extern const struct target_kind remote_kind; /* its name and settings */
@@ -32,7 +33,7 @@ MUST_CHECK enum errc remote_config_read(json_t *settings, struct remote_config *
 MUST_CHECK enum errc remote_config_unseal(const uint8_t key[SEALED_BOX_KEY_BYTES], struct slice name, struct slice box,
                                           struct remote_config *ret, struct error *e);
 void remote_config_end(struct remote_config *config);
-uint64_t remote_rate(const struct remote_config *config, uint64_t wall_ms);
+uint64_t remote_rate(const uint64_t rates[REMOTE_HOURS], uint64_t wall_ms);
 
 /* "50MiB", "8-18=10MiB,100MiB": from one hour to before another, and at all other times. False: it is no such text. */
 bool remote_rates_read(const char *text, uint64_t ret_rates[REMOTE_HOURS]);

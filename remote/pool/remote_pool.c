@@ -3,6 +3,7 @@
 #include "common/base/leased_cache.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/role.h"
 #include "common/messages/metadata_targets.h"
 #include "gateway/s3/metric_text.h"
 #include "remote/bandwidth.h"
@@ -33,7 +34,7 @@ struct edition {
     unsigned idle_count, open_count;
     sem_t turns;                 /* for throttled calls */
     atomic_bool has_generations; /* as in struct remote_listing */
-    _Atomic uint64_t paid_until_ns;
+    _Atomic uint64_t paid_until_ns, total_paid_until_ns;
     _Atomic uint64_t held_until_ns; /* the remote has asked for a pause */
 };
 
@@ -41,8 +42,10 @@ struct remote_pool {
     struct service_context *process;
     pthread_mutex_t lock; /* of the editions, their lists and their counts */
     struct list editions;
+    struct leased_cache shares_lease;
+    atomic_uint share_count; /* of every total-bandwidth */
     atomic_bool stops;
-    _Atomic uint64_t requests, failures, bytes;
+    _Atomic uint64_t paid_until_ns, requests, failures, bytes;
 };
 
 struct remote {
@@ -162,6 +165,8 @@ struct remote_pool *remote_pool_create(struct service_context *process)
 {
     struct remote_pool *pool = mem_zalloc(sizeof(*pool));
     pool->process = process;
+    pool->shares_lease.lease_ms = LEASE_MS;
+    pool->share_count = 1;
     (void)pthread_mutex_init(&pool->lock, NULL);
     list_init(&pool->editions);
     return pool;
@@ -257,14 +262,57 @@ void remote_throttle(struct remote *remote, unsigned process_count)
     remote->sharing_count = process_count;
 }
 
+/* Each gateway has one share, and so has the leading voter, for fsck. While the metadata is away, the last count holds. */
+static unsigned shares_count(struct remote_pool *pool)
+{
+    const uint64_t now_ns = env_now_ns(pool->process->env);
+    if (pool->process->is_cluster && leased_cache_state(&pool->shares_lease, now_ns) == LEASED_EXPIRED &&
+        leased_cache_read_begin(&pool->shares_lease)) {
+        META_CALL(call);
+        if (meta_call_query(pool->process, &call, &(const struct meta_query){ .type = META_QRY_NODES }, NULL) == ERRC_OK) {
+            unsigned count = 1;
+            for (uint32_t i = 0; i < call.op.cluster.node_count; i++) {
+                count += call.op.cluster.nodes[i].role == ROLE_GATEWAY && call.op.cluster.nodes[i].state != META_NODE_REMOVED_FOR_EVER;
+            }
+            atomic_store(&pool->share_count, count);
+        }
+        leased_cache_renew(&pool->shares_lease, now_ns);
+        leased_cache_read_end(&pool->shares_lease);
+    }
+    return atomic_load(&pool->share_count);
+}
+
+/* Every kind of work pays into the same one of the process's pools. */
+size_t remote_total_wait(struct service_context *process, const char *name, const struct remote_config *config, const atomic_bool *stops,
+                         size_t wanted)
+{
+    const uint64_t total = remote_rate(config->total_rates, env_wall_ms(process->env));
+    if (total == 0) {
+        return wanted;
+    }
+    struct error e = ERROR_INIT;
+    struct remote *shared = NULL;
+    const uint64_t rate = total / shares_count(process->sources) + 1;
+    _Atomic uint64_t *paid_until_ns = &process->sources->paid_until_ns; /* for all remotes, while the metadata is away */
+    if (remote_open(process->sources, slice_str(name), stops, &shared, &e) == ERRC_OK && shared != NULL) {
+        paid_until_ns = &shared->edition->total_paid_until_ns;
+    }
+    const size_t len = bandwidth_wait(process->env, paid_until_ns, rate, stops, wanted);
+    remote_close(shared);
+    return len;
+}
+
 size_t remote_bandwidth_wait(struct remote *remote, size_t wanted)
 {
     struct env *env = remote->pool->process->env;
     if (remote->sharing_count == 0 || wanted == 0 || atomic_load(&remote->pool->stops)) {
         return wanted;
     }
-    const uint64_t rate = remote_rate(&remote->edition->config, env_wall_ms(env)) / remote->sharing_count;
-    return bandwidth_wait(env, &remote->edition->paid_until_ns, rate, remote->config.cancels, wanted);
+    struct edition *edition = remote->edition;
+    const uint64_t rate = remote_rate(edition->config.rates, env_wall_ms(env)) / remote->sharing_count;
+    const size_t len =
+        remote_total_wait(remote->pool->process, edition->name, &edition->config, remote->config.cancels, bandwidth_piece(rate, wanted));
+    return bandwidth_wait(env, &edition->paid_until_ns, rate, remote->config.cancels, len);
 }
 
 /* ---- calls ---- */

@@ -25,6 +25,7 @@
 struct s3_call;
 struct service_context;
 struct remote;
+struct remote_config;
 struct remote_pool;
 
 struct remote_pool *remote_pool_create(struct service_context *process);
@@ -50,6 +51,9 @@ unsigned remote_parallel(const struct remote *remote);
 void remote_throttle(struct remote *remote, unsigned process_count);
 /* For the body of an upload: sleeps, and returns how many of the wanted bytes may pass now. */
 size_t remote_bandwidth_wait(struct remote *remote, size_t wanted);
+/* The same for this process's share of the remote's `total-bandwidth`. Throttled connections call it by themselves. */
+size_t remote_total_wait(struct service_context *process, const char *name, const struct remote_config *config, const atomic_bool *stops,
+                         size_t wanted);
 
 /*
  * The retry rule: pauses, and returns whether to make another attempt. A failure gets three attempts, and throttling gets any number,

@@ -14,6 +14,7 @@
 #include "identity/store/users_lookup.h"
 #include "kms/kms.h"
 #include "kms/kms_record.h"
+#include "remote/pool/remote_pool.h"
 #include "replication/site/site_link.h"
 #include "server/admin/buckets/limits_end.h"
 #include "server/admin/buckets/quota_rows.h"
@@ -388,6 +389,7 @@ enum errc server_step_session(struct server *server, struct error *e)
     data_store_init(&server->store, server->env, &data, &server->meta, server->session, server->map);
     server->store.shard_failed = on_shard_failed;
     server->store.shard_failed_data = server;
+    server->context.sources = remote_pool_create(&server->context);
     server->store.tiers = remote_tiers_create(&server->context, server->dirs.cluster);
     const char *defaults = server_bucket_defaults(&server->options);
     const struct kms_options keys = { .encrypts_all = strcmp(server->options.encryption, "on") == 0,
@@ -633,6 +635,9 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     executor_end(server->meta_executor);
     executor_end(server->completions);
     remote_tiers_destroy(server->store.tiers);
+    if (server->context.sources != NULL) {
+        remote_pool_destroy(server->context.sources);
+    }
     survey_desk_free(server->surveys);
     metadata_client_done(&server->meta); /* its calls have ended with those who made them */
     block_cipher_destroy(server->admin.version_cipher);

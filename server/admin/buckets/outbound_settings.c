@@ -5,9 +5,13 @@
 
 unsigned outbound_settings_check(const struct admin_query *query, struct error *e)
 {
+    const json_t *settings = json_object_get(query->body, "settings");
+    if (json_object_get(settings, "total-bandwidth") != NULL) {
+        return http_status_of(service_level_check(query->process, "limits on the total bandwidth", LEVEL_MACHINES, e));
+    }
     static const char *const names[] = { "proxy", "session-token", "addressing" };
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (json_object_get(json_object_get(query->body, "settings"), names[i]) != NULL) {
+        if (json_object_get(settings, names[i]) != NULL) {
             return http_status_of(
                 service_level_check(query->process, "the settings proxy, session-token and addressing", LEVEL_TENANTS, e));
         }

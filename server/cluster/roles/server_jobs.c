@@ -169,7 +169,6 @@ struct server_jobs *server_jobs_start(struct server *server)
 {
     struct server_jobs *jobs = mem_zalloc(sizeof(*jobs));
     jobs->server = server;
-    server->context.sources = remote_pool_create(&server->context);
     server->context.copier = copier_create(&(const struct copier_config){ .process = &server->context,
                                                                           .store = &server->store,
                                                                           .accounts = { account_find, accounts_refresh, server },
@@ -333,7 +332,6 @@ void server_jobs_stop(struct server_jobs *jobs)
             executor_destroy(jobs->lookups);
         }
         copier_destroy(jobs->server->context.copier);
-        remote_pool_destroy(jobs->server->context.sources);
         block_cipher_destroy(jobs->cipher);
         mem_free(jobs);
     }
