@@ -5,6 +5,7 @@
 #include "remote/http/answer_text.h"
 
 #define NUMBER_DIGITS_MAX 18
+#define REGION_BYTES_MAX  64
 
 const struct s3_xml_node *remote_answer_tree(struct slice xml, struct arena *scratch)
 {
@@ -127,6 +128,12 @@ enum errc remote_answer_refusal(long status, struct slice headers, struct slice 
         rc = errc_of_status(status, code.len > 0 || answer_header(headers, "x-amz-request-id").len > 0);
     }
     (void)answer_message_suffix(code, code_text);
+    const struct slice region = answer_header(headers, "x-amz-bucket-region");
+    if ((status / 100 == 3 || slice_equal_str(code, "AuthorizationHeaderMalformed")) && region.len > 0 &&
+        is_token(region, REGION_BYTES_MAX)) {
+        return error_set(e, rc, "status %ld%s: the bucket needs region=%.*s and the URL of that region", status,
+                         code_text + strspn(code_text, ":"), (int)region.len, (const char *)region.data);
+    }
     return error_set(e, rc, "status %ld%s%s", status, code_text + strspn(code_text, ":"), answer_message_suffix(body, message));
 }
 

@@ -229,6 +229,7 @@ static struct http_call http_call_make(struct s3_link *link, struct s3_call *cal
     for (size_t i = 0; i < call->header_count; i++) {
         http_call_header_slices(&http, call->headers[i].name, call->headers[i].value);
     }
+    http_call_header(&http, "x-amz-request-payer", config->pays_requests ? "requester" : NULL);
     link->call = call;
     link->stoppable_ns = call->outlasts_stop ? http_deadline_ns(TIDY_MS) : 0;
     return http;

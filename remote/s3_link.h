@@ -24,6 +24,7 @@ struct s3_link_config {
     struct aws_keys keys;
     struct http_route route;
     bool uses_virtual_hosts;
+    bool pays_requests; /* it accepts the charges of Requester Pays buckets */
     enum http_retry retry;
     uint32_t connect_ms;      /* 0: timeout_ms */
     uint32_t timeout_ms;      /* without progress in either direction */

@@ -14,26 +14,30 @@ static enum errc too_large(struct error *e)
     return error_set(e, ERRC_LIMIT, "the source's answer is too large");
 }
 
-enum errc source_answer_buckets(struct slice xml, struct arena *arena, struct source_bucket **ret, size_t *ret_count, struct error *e)
+enum errc source_answer_buckets(struct slice xml, struct arena *arena, struct enc *buckets, struct slice *ret_token, struct error *e)
 {
     REMOTE_SCRATCH(scratch);
     const struct s3_xml_node *root = remote_answer_tree(xml, &scratch), *list = s3_xml_child(root, "Buckets");
-    *ret_count = 0;
     if (!is_named(root, "ListAllMyBucketsResult")) {
         return error_set(e, ERRC_CORRUPT, "the source's answer is not a list of buckets");
     }
-    *ret = arena_zalloc(arena, (s3_xml_count(list, "Bucket") + 1) * sizeof(**ret));
-    if (*ret == NULL) {
-        return too_large(e);
-    }
     for (const struct s3_xml_node *node = s3_xml_child(list, "Bucket"); node != NULL; node = s3_xml_again(node)) {
-        struct source_bucket *bucket = &(*ret)[(*ret_count)++];
-        bucket->name = s3_xml_child_text(node, "Name");
-        if (!remote_answer_keep(arena, &bucket->name)) {
+        struct source_bucket bucket = { .name = s3_xml_child_text(node, "Name") };
+        if (bucket.name.len == 0) {
+            return error_set(e, ERRC_CORRUPT, "the source lists a bucket without a name");
+        }
+        if (!remote_answer_keep(arena, &bucket.name)) {
             return too_large(e);
         }
+        enc_raw(buckets, &bucket, sizeof(bucket));
     }
-    return ERRC_OK;
+    /* AWS names only the next token. R2 pages as in ListObjectsV2. */
+    const struct slice truncated = s3_xml_child_text(root, "IsTruncated");
+    *ret_token = s3_xml_child_text(root, truncated.len > 0 ? "NextContinuationToken" : "ContinuationToken");
+    if (ret_token->len == 0 && slice_equal_str(truncated, "true")) {
+        return error_set(e, ERRC_CORRUPT, "the source's list of buckets does not say how it continues");
+    }
+    return remote_answer_keep(arena, ret_token) ? ERRC_OK : too_large(e);
 }
 
 static int tag_compare(const void *left, const void *right)

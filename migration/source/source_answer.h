@@ -15,7 +15,8 @@ MUST_CHECK enum errc source_answer_object(struct slice headers, bool keeps_encod
                                           struct error *e);
 
 /* ---- answer_documents.c ---- */
-MUST_CHECK enum errc source_answer_buckets(struct slice xml, struct arena *arena, struct source_bucket **ret, size_t *ret_count,
+/* Appends a struct source_bucket for each. *ret_token is empty after the last page. */
+MUST_CHECK enum errc source_answer_buckets(struct slice xml, struct arena *arena, struct enc *buckets, struct slice *ret_token,
                                            struct error *e);
 MUST_CHECK enum errc source_answer_tags(struct slice xml, struct arena *arena, struct slice *ret, struct error *e);
 /* Of GetObjectAttributes. Stores up to `most` sizes, and returns their count. *ret_last is the number of the last part. */

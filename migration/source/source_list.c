@@ -5,13 +5,54 @@
 #include "migration/source/source_cursor.h"
 #include "remote/s3_link.h"
 
+#define BUCKET_PAGES_MAX   1000
 #define HISTORY_FIRST_ROWS 16 /* the rest of that page is usually other keys with the same prefix */
+
+/* AWS demands max-buckets where the quota exceeds 10,000. Others may refuse a parameter that they do not know, so it comes second. */
+static enum errc buckets_collect(struct remote *source, struct arena *arena, struct enc *buckets, struct error *e)
+{
+    struct slice token = SLICE_EMPTY;
+    bool names_limit = false;
+    for (unsigned pages = 0; pages < BUCKET_PAGES_MAX; pages++) {
+        struct error cause = ERROR_INIT;
+        S3_CALL(call, "GET", SLICE_EMPTY, SLICE_EMPTY);
+        if (names_limit) {
+            s3_call_param(&call, "max-buckets", slice_str("10000"));
+        }
+        if (token.len > 0) {
+            s3_call_param(&call, "continuation-token", token);
+        }
+        enum errc rc = remote_call(source, &call, &cause);
+        if (call.status == 400 && pages == 0) {
+            names_limit = true;
+            continue;
+        }
+        if (rc != ERRC_OK) {
+            return error_set(e, rc, "%s", cause.text);
+        }
+        rc = source_answer_buckets(enc_slice(&call.answer), arena, buckets, &token, e);
+        if (rc != ERRC_OK || token.len == 0) {
+            return rc;
+        }
+    }
+    return error_set(e, ERRC_CORRUPT, "the source's list of buckets does not end");
+}
 
 enum errc source_buckets(struct remote *source, struct arena *arena, struct source_bucket **ret, size_t *ret_count, struct error *e)
 {
-    S3_CALL(call, "GET", SLICE_EMPTY, SLICE_EMPTY);
-    const enum errc rc = remote_call(source, &call, e);
-    return rc == ERRC_OK ? source_answer_buckets(enc_slice(&call.answer), arena, ret, ret_count, e) : rc;
+    __attribute__((cleanup(enc_free))) struct enc buckets = ENC_INIT;
+    const enum errc rc = buckets_collect(source, arena, &buckets, e);
+    *ret_count = 0;
+    if (rc != ERRC_OK || buckets.len == 0) {
+        return rc;
+    }
+    *ret = arena_alloc(arena, buckets.len);
+    if (*ret == NULL) {
+        return error_set(e, ERRC_LIMIT, "the source has too many buckets");
+    }
+    memcpy(*ret, buckets.data, buckets.len);
+    *ret_count = buckets.len / sizeof(**ret);
+    return ERRC_OK;
 }
 
 /* ---- listings ---- */

@@ -22,6 +22,7 @@ static const struct target_setting settings_known[] = {
     { "session-token", NULL, false },
     { "addressing", "path|virtual", false },
     { "total-bandwidth", NULL, false },
+    { "requester-pays", "on|off", false },
     { NULL, NULL, false },
 };
 
@@ -109,6 +110,7 @@ static enum errc rest_read(struct remote_config *config, struct error *e)
                                             .keys = target_post_keys(target),
                                             .route = target_post_route(target),
                                             .uses_virtual_hosts = uses_virtual_hosts,
+                                            .pays_requests = strcmp(target_config_text(target, "requester-pays", "off"), "on") == 0,
                                             .timeout_ms = target_config_number(target, "timeout", TIMEOUT_S) * 1000 };
     return ERRC_OK;
 }

@@ -38,17 +38,19 @@ static void object_try(struct slice input, struct arena *arena)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct slice input = slice_of(data, size);
-    struct source_bucket *buckets;
-    struct slice tags;
+    struct enc buckets = ENC_INIT;
+    struct slice tags, token;
     struct arena arena;
     uint64_t sizes[2], last;
-    size_t count;
     arena_init(&arena, REMOTE_PAGE_ARENA_BYTES);
     page_try(input, (struct remote_listing){ .versions = true }, &arena);
     page_try(input, (struct remote_listing){ .uses_tokens = true }, &arena);
     object_try(input, &arena);
     require(source_answer_tags(input, &arena, &tags, NULL) != ERRC_OK || !meta_is_envelope(tags));
-    require(source_answer_buckets(input, &arena, &buckets, &count, NULL) != ERRC_OK || count < size);
+    require(source_answer_buckets(input, &arena, &buckets, &token, NULL) != ERRC_OK || buckets.len < size);
+    enc_free(&buckets);
+    require(!remote_answer_is_throttle(503, input, input) || size > 0);
+    require(remote_answer_refusal(301, input, input, NULL) != ERRC_OK);
     require(source_answer_parts(input, 2, sizes, &last) <= 2);
     require(remote_answer_refusal(404, input, input, NULL) != ERRC_OK);
     require(slice_starts(input, source_key_plain_start(input)));
