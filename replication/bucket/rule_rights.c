@@ -115,8 +115,8 @@ static enum reason destination_check(struct lane *lane, struct slice owner)
     return reason;
 }
 
-/* Denies the rule if its remote leads to the same service as the remote `name`. */
-static enum reason same_service_refuse(struct lane *lane, struct slice name, const char *why)
+/* Denies the rule if its remote leads to the same service as the remote `name`. Any remote might, so only root's are trusted not to. */
+static enum reason same_service_refuse(struct lane *lane, struct slice owner, struct slice name, const char *why)
 {
     META_CALL(call);
     struct target_list remotes;
@@ -125,14 +125,14 @@ static enum reason same_service_refuse(struct lane *lane, struct slice name, con
         return lane_fail(lane, REASON_SOURCE, "the list of remotes cannot be read");
     }
     const struct target *remote = target_list_find(&remotes, name);
-    if (remote != NULL && slice_equal_str(remote_service(remote, service), lane->partner->service)) {
+    if (!account_is_root(owner) || (remote != NULL && slice_equal_str(remote_service(remote, service), lane->partner->service))) {
         return lane_fail(lane, REASON_DENIED, "%s", why);
     }
     return REASON_NONE;
 }
 
 /* The source of a migration is only read, whoever put the rule and whichever remote leads there. A migrating bucket keeps its name. */
-static enum reason migration_source_refuse(struct lane *lane)
+static enum reason migration_source_refuse(struct lane *lane, struct slice owner)
 {
     const struct meta_query query = { .type = META_QRY_DOCUMENTS,
                                       .bucket = lane->errand->far_bucket,
@@ -146,11 +146,11 @@ static enum reason migration_source_refuse(struct lane *lane)
     if (meta_migration_decode(job_document_found(&bucket.op.documents, META_DOC_MIGRATION), &migration) != ERRC_OK) {
         return lane_fail(lane, REASON_SOURCE, "a migration's record cannot be read");
     }
-    return same_service_refuse(lane, migration.remote, "the destination is the source of a migration: see 'cairn migrate status'");
+    return same_service_refuse(lane, owner, migration.remote, "the destination is the source of a migration: see 'cairn migrate status'");
 }
 
 /* A replica or a delete marker with a bundle's name would replace the only copy of somebody else's data. */
-static enum reason tier_refuse(struct lane *lane)
+static enum reason tier_refuse(struct lane *lane, struct slice owner)
 {
     META_CALL(call);
     struct storage_classes list;
@@ -165,7 +165,8 @@ static enum reason tier_refuse(struct lane *lane)
     for (unsigned i = 0; reason == REASON_NONE && i < list.count; i++) {
         const struct storage_tier *tier = &list.classes[i].tier;
         if (storage_class_is_remote(&list.classes[i]) && slice_equal_str(lane->errand->far_bucket, tier->bucket)) {
-            reason = same_service_refuse(lane, slice_str(tier->remote), "the destination holds a storage class: choose another bucket");
+            reason =
+                same_service_refuse(lane, owner, slice_str(tier->remote), "the destination holds a storage class: choose another bucket");
         }
     }
     return reason;
@@ -248,10 +249,10 @@ enum reason rule_rights_open(struct rule_rights *rights, struct lane *lane, uint
     const struct slice author = job_document_found(reply, META_DOC_REPLICATION_AUTHOR);
     reason = destination_check(lane, reply->bucket.owner);
     if (reason == REASON_NONE) {
-        reason = migration_source_refuse(lane);
+        reason = migration_source_refuse(lane, reply->bucket.owner);
     }
     if (reason == REASON_NONE) {
-        reason = tier_refuse(lane);
+        reason = tier_refuse(lane, reply->bucket.owner);
     }
     if (reason == REASON_NONE) {
         reason = principals_read(rights, lane, author);

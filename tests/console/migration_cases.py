@@ -35,11 +35,11 @@ def plan_and_start(world, page, source):
     for label, value in (("Name", "old"), ("URL", f"http://127.0.0.1:{source.s3().port}"), ("Access key", source.access),
                          ("Secret key", source.secret)):
         dialog.get_by_label(label, exact=True).fill(value)
+    expect(dialog.get_by_label("Accounts that may use it")).to_have_value("root")
     button(dialog, "Add remote").click()
     expect(dialog).to_have_count(0)
     button(page, "Show plan").click()
     expect(page.get_by_text("The data fits")).to_be_visible()
-    expect(page.get_by_text("The start restricts the remote")).to_be_visible()
     expect(page.get_by_role("checkbox", name="taken")).to_be_disabled()
     expect(button(page, "Migrate 2 buckets")).to_be_disabled()
     page.get_by_label("Migrate without what cannot be carried over").check()

@@ -5,6 +5,7 @@
  */
 #include "metadata/machine/machine_state.h"
 
+#include "common/base/level.h"
 #include "common/messages/metadata_targets.h"
 
 #include <stdlib.h>
@@ -49,18 +50,14 @@ static struct slice owners_setting(const struct target_list *remotes, const stru
     return meta_destination_setting(remote != NULL ? remote_service(remote, room) : destination->remote, destination->bucket, ret_name);
 }
 
-static enum errc destination_claim(struct apply *a, struct slice setting)
+/* NOT_FOUND: nobody has claimed it. */
+static enum errc owners_check(struct apply *a, struct slice setting)
 {
     struct enc *record = machine_record(a->m);
     struct key key;
     struct slice accounts;
     key_table_raw(&key, TABLE_SETTING, setting.data, setting.len);
     const enum errc rc = apply_get(a, &key, record);
-    if (rc == ERRC_NOT_FOUND) {
-        owners_put(a, setting, a->bucket->bucket.owner);
-        a->limit_changes[META_LIMIT_DESTINATIONS]++;
-        return ERRC_OK;
-    }
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -70,6 +67,25 @@ static enum errc destination_claim(struct apply *a, struct slice setting)
     if (!meta_accounts_admit(accounts, a->bucket->bucket.owner)) {
         apply_outcome(a, META_FOREIGN);
     }
+    return ERRC_OK;
+}
+
+/* No address proves that two remotes are different stores, so a name that is another account's at any remote cannot be claimed. */
+static enum errc destination_claim(struct apply *a, const struct target_list *remotes, struct slice bucket, struct slice setting)
+{
+    enum errc rc = owners_check(a, setting);
+    if (rc != ERRC_NOT_FOUND) {
+        return rc;
+    }
+    for (uint32_t i = 0; i < remotes->count && machine_level(a->m) >= LEVEL_MACHINES; i++) {
+        char room[REMOTE_SERVICE_BYTES], name[META_DESTINATION_SETTING_BYTES];
+        rc = owners_check(a, meta_destination_setting(remote_service(&remotes->targets[i], room), bucket, name));
+        if (rc != ERRC_NOT_FOUND && (rc != ERRC_OK || !apply_ok(a))) {
+            return rc;
+        }
+    }
+    owners_put(a, setting, a->bucket->bucket.owner);
+    a->limit_changes[META_LIMIT_DESTINATIONS]++;
     return ERRC_OK;
 }
 
@@ -88,7 +104,7 @@ enum errc apply_destinations_claim(struct apply *a, const struct meta_plan *plan
             first++;
         }
         if (first == slot) { /* a bucket that is named through two remotes counts once */
-            rc = destination_claim(a, setting);
+            rc = destination_claim(a, &remotes, plan->slots[slot].bucket, setting);
         }
     }
     return rc;

@@ -115,7 +115,7 @@ static unsigned settings_make(struct bucket_plan *plan, struct error *e)
         status = 503;
     }
     json_decref(found);
-    return status;
+    return status == 200 && plan->refusal.code == ERRC_OK ? source_guard_warn(plan, e) : status;
 }
 
 unsigned bucket_plan_store_check(struct server *server, struct error *e)

@@ -97,7 +97,8 @@ void migrate_format_plan(const json_t *plan)
         restricts_remote |= format_flag(json_array_get(rows, i), "restricts_remote");
     }
     if (restricts_remote) {
-        (void)puts("note     the start restricts the remote to root's account, so that other accounts cannot replicate to the source");
+        (void)puts(
+            "note     other accounts can write to the source by replication, until the start restricts the remote to root's account");
     }
     if (blocks) {
         (void)puts("Solve each problem, or accept it with 'cairn migrate start --without SETTING'.");

@@ -104,7 +104,7 @@ function PlanForm({ source, plan }: { source: Source; plan: Plan }) {
       <ErrorNotice error={counting.error} />
       {chosen.length > 0 && <Fit counts={chosen.map((row) => counts.get(row))} plan={plan} />}
       {chosen.some((row) => row.restricts_remote) && (
-        <Notice>The start restricts the remote to root's account, so that other accounts cannot replicate to the source.</Notice>
+        <Notice tone="warning">Other accounts can replicate to the source. The start restricts the remote to root's account.</Notice>
       )}
       {chosen.map((row) => (
         <Findings key={row.bucket} plan={row} count={counts.get(row)} />

@@ -23,11 +23,13 @@ function parseSettings(text: string): string[][] {
 
 export function ServiceDialog({ services, replaced, onSaved, onClose }: ServiceDialogProps) {
   const { noun, protocols, description, settingsExample } = services.kind;
+  // Whoever may use a remote can write with its keys.
+  const newAccounts = noun === "remote" ? "root" : "";
   const [initial] = useState({
     name: replaced?.name ?? "",
     kind: replaced?.kind ?? protocols[0].value,
     url: replaced?.url ?? "",
-    accounts: replaced?.accounts?.join(", ") ?? "",
+    accounts: replaced ? (replaced.accounts?.join(", ") ?? "") : newAccounts,
     further: "",
   });
   const { draft, field } = bindDraft(...useState(initial));
@@ -88,7 +90,7 @@ export function ServiceDialog({ services, replaced, onSaved, onClose }: ServiceD
       <TextField
         label="Accounts that may use it"
         placeholder="All accounts"
-        hint="Separate their names with commas."
+        hint="Separate their names with commas, or leave it empty for all."
         {...field("accounts")}
       />
       <TextArea label="Further settings" mono rows={2} hint={`Write one on each line, such as ${settingsExample}.`} {...field("further")} />
