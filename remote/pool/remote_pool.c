@@ -225,6 +225,19 @@ enum errc remote_open(struct remote_pool *pool, struct slice name, const atomic_
     return is_fresh ? ERRC_OK : remote_open_fresh(pool, name, stops, ret, e);
 }
 
+enum errc remote_open_trial(struct remote_pool *pool, const struct target *target, const atomic_bool *stops, struct remote **ret,
+                            struct error *e)
+{
+    (void)pthread_mutex_lock(&pool->lock);
+    struct edition *edition = edition_add(pool, target, e);
+    if (edition != NULL) {
+        *ret = remote_take(pool, edition, stops);
+        list_remove(&edition->node);
+    }
+    (void)pthread_mutex_unlock(&pool->lock);
+    return edition != NULL ? ERRC_OK : ERRC_FORMAT;
+}
+
 void remote_close(struct remote *remote)
 {
     if (remote == NULL) {
@@ -250,6 +263,11 @@ void remote_close(struct remote *remote)
 bool remote_keeps_encoded_words(const struct remote *remote)
 {
     return remote->pool->process->is_minio_exact;
+}
+
+const char *remote_name_of(const struct remote *remote)
+{
+    return remote->edition->name;
 }
 
 unsigned remote_parallel(const struct remote *remote)

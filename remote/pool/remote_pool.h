@@ -27,6 +27,7 @@ struct service_context;
 struct remote;
 struct remote_config;
 struct remote_pool;
+struct target;
 
 struct remote_pool *remote_pool_create(struct service_context *process);
 void remote_pool_stop(struct remote_pool *pool);    /* all calls end within a second */
@@ -42,10 +43,14 @@ MUST_CHECK enum errc remote_open(struct remote_pool *pool, struct slice name, co
 /* The same without that cache, for a command that may follow a change of the remote. */
 MUST_CHECK enum errc remote_open_fresh(struct remote_pool *pool, struct slice name, const atomic_bool *stops, struct remote **ret,
                                        struct error *e);
+/* With settings that are not stored yet. Nobody else gets them. */
+MUST_CHECK enum errc remote_open_trial(struct remote_pool *pool, const struct target *target, const atomic_bool *stops, struct remote **ret,
+                                       struct error *e);
 /* Also ends a download. Does not block. NULL is fine. */
 void remote_close(struct remote *remote);
 /* Whether this store keeps the values of user metadata exactly as the source sends them. */
 bool remote_keeps_encoded_words(const struct remote *remote);
+const char *remote_name_of(const struct remote *remote);
 unsigned remote_parallel(const struct remote *remote);
 /* From now on, its calls keep to the remote's `parallel`, and to its `bandwidth`, which `process_count` processes share. */
 void remote_throttle(struct remote *remote, unsigned process_count);

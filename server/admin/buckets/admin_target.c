@@ -12,6 +12,7 @@
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/buckets/outbound_settings.h"
+#include "server/admin/buckets/remote_settings.h"
 #include "server/admin/cluster/admin_class.h"
 #include "server/admin/migration/migration_view.h"
 #include "server/admin/migration/source_guard.h"
@@ -98,10 +99,11 @@ static json_t *target_json(const struct targets *targets, const struct target *t
                                                : json_sprintf("arn:cairn:sqs:%s:%.*s:%.*s", targets->server->options.region, len, name,
                                                               (int)target->kind.len, (const char *)target->kind.data);
     const struct slice accounts = is_audits(targets, target->name) ? targets->server->context.root->account.canonical_id : target->accounts;
-    return json_pack("{s:o,s:o,s:o,s:o,s:I,s:o,s:o*}", "name", identity_text_json(target->name), "kind", identity_text_json(target->kind),
-                     "url", identity_text_json(target->place), "arn", arn, "tests_asked", (json_int_t)target->tests, "accounts",
-                     account_set_json(targets->server, accounts), "default",
-                     targets->book == &of_remotes ? json_boolean(target->is_default) : NULL);
+    return json_pack("{s:o,s:o,s:o,s:o,s:I,s:o,s:o*,s:o*}", "name", identity_text_json(target->name), "kind",
+                     identity_text_json(target->kind), "url", identity_text_json(target->place), "arn", arn, "tests_asked",
+                     (json_int_t)target->tests, "accounts", account_set_json(targets->server, accounts), "default",
+                     targets->book == &of_remotes ? json_boolean(target->is_default) : NULL, "settings",
+                     targets->book == &of_remotes ? remote_settings_json(&targets->server->context, target) : NULL);
 }
 
 /* NULL: it is the reader of none of them. */
@@ -293,19 +295,17 @@ static unsigned source_change_check(const struct admin_query *query, struct targ
     if (replaced == NULL || !json_is_true(json_object_get(query->body, "replace"))) {
         return 200;
     }
-    const unsigned status = slice_equal(replaced->accounts, added->accounts) ? 200 : source_guard_accounts_check(query->server, added, e);
-    if (status != 200 || slice_equal(replaced->place, added->place)) {
-        return status;
-    }
-    if (json_is_true(json_object_get(query->body, "moved"))) {
-        return migrations_verifications_forget(query->server, added->name, e);
-    }
     const char *remedy = "if the same store has a new URL, confirm that with --moved";
-    const unsigned class_status = admin_class_remote_check(query->server, added->name, remedy, e);
-    if (class_status != 200) {
-        return class_status;
+    const bool has_moved = !slice_equal(replaced->place, added->place), is_confirmed = json_is_true(json_object_get(query->body, "moved"));
+    unsigned status = slice_equal(replaced->accounts, added->accounts) ? 200 : source_guard_accounts_check(query->server, added, e);
+    if (status == 200 && has_moved && !is_confirmed) {
+        status = admin_class_remote_check(query->server, added->name, remedy, e);
+        return status == 200 ? migrations_remote_check(query->server, added->name, remedy, e) : status;
     }
-    return migrations_remote_check(query->server, added->name, remedy, e);
+    if (status == 200) {
+        status = remote_settings_try(query, replaced, added, e);
+    }
+    return status == 200 && has_moved ? migrations_verifications_forget(query->server, added->name, e) : status;
 }
 
 static unsigned target_add(const struct admin_query *query, const struct target_kind *kind, const struct target_config *config,
@@ -339,8 +339,11 @@ static unsigned target_add(const struct admin_query *query, const struct target_
     if (status == 200 && kind == &remote_kind && voter_level(query->server->voter) >= LEVEL_TENANTS) {
         target.service = remote_service_choose(&targets.list, &target, service);
     }
+    const struct target *replaced = kind == &remote_kind ? target_list_find(&targets.list, target.name) : NULL;
+    json_t *dropped = replaced != NULL ? remote_settings_dropped(query, replaced) : NULL;
     status = status == 200 ? target_place(&targets, &target, json_is_true(json_object_get(query->body, "replace")), e) : status;
     *ret_json = status == 200 ? target_json(&targets, targets.meant) : NULL;
+    (void)json_object_set_new(*ret_json, "dropped_settings", dropped); /* either may be NULL */
     enc_free(&box);
     enc_free(&accounts);
     return targets_end(&targets, status);

@@ -25,6 +25,7 @@ struct errand {
     atomic_bool stops;
     source_question *question;
     char *remote, *bucket, *prefix, *after;
+    struct enc box;
     struct errand_result *result;
 };
 
@@ -48,6 +49,7 @@ static void on_returned(struct task *task)
     executor_destroy(errand->thread);
     turn->wait.state = errand->result;
     mem_free(errand->remote);
+    enc_free(&errand->box);
     mem_free(errand->bucket);
     mem_free(errand->prefix);
     mem_free(errand->after);
@@ -68,7 +70,9 @@ static void errand_run(struct task *task)
                                     .after = slice_str(errand->after) };
     struct error e = ERROR_INIT;
     json_t *answer = json_object();
-    e.code = remote_open_fresh(server->context.sources, slice_str(errand->remote), &errand->stops, &survey.source, &e);
+    const struct target trial = { .name = slice_str(errand->remote), .box = enc_slice(&errand->box) };
+    e.code = trial.box.len > 0 ? remote_open_trial(server->context.sources, &trial, &errand->stops, &survey.source, &e)
+                               : remote_open_fresh(server->context.sources, trial.name, &errand->stops, &survey.source, &e);
     if (e.code == ERRC_OK) {
         remote_persist(survey.source);
         e.code = errand->question(&survey, answer, &e);
@@ -114,6 +118,12 @@ unsigned source_errand_ask(const struct admin_query *query, const char *remote, 
 unsigned source_errand_ask_below(const struct admin_query *query, const char *remote, const char *bucket, const char *prefix,
                                  source_question *question, json_t **ret_json, struct error *e)
 {
+    return source_errand_try(query, &(const struct target){ .name = slice_str(remote) }, bucket, prefix, question, ret_json, e);
+}
+
+unsigned source_errand_try(const struct admin_query *query, const struct target *remote, const char *bucket, const char *prefix,
+                           source_question *question, json_t **ret_json, struct error *e)
+{
     struct server *server = query->server;
     if (query->wait->state != NULL) {
         return result_take(query->wait->state, ret_json, e);
@@ -128,10 +138,11 @@ unsigned source_errand_ask_below(const struct admin_query *query, const char *re
                                .watch.task.run = on_watch,
                                .deadline_ns = env_now_ns(server->env) + DEADLINE_S * UINT64_C(1000000000),
                                .question = question,
-                               .remote = mem_strdup(remote),
+                               .remote = mem_strndup((const char *)remote->name.data, remote->name.len),
                                .bucket = mem_strdup(bucket),
                                .prefix = mem_strdup(prefix),
                                .after = mem_strdup(admin_param_or(query, "after", "")) };
+    enc_raw(&errand->box, remote->box.data, remote->box.len);
     (void)atomic_fetch_add(&errand_count, 1);
     admin_repeat(query->wait, 0); /* discards this run's answer */
     errand->turn->is_suspended = true;

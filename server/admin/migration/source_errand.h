@@ -7,6 +7,7 @@
 #ifndef SERVER_ADMIN_MIGRATION_SOURCE_ERRAND_H
 #define SERVER_ADMIN_MIGRATION_SOURCE_ERRAND_H
 
+#include "common/messages/metadata_targets.h"
 #include "migration/buckets/source_survey.h"
 #include "service/admin_query.h"
 
@@ -17,5 +18,8 @@ unsigned source_errand_ask(const struct admin_query *query, const char *remote, 
                            json_t **ret_json, struct error *e);
 unsigned source_errand_ask_below(const struct admin_query *query, const char *remote, const char *bucket, const char *prefix,
                                  source_question *question, json_t **ret_json, struct error *e);
+/* If the remote has a box, those settings are used instead of the stored ones. */
+unsigned source_errand_try(const struct admin_query *query, const struct target *remote, const char *bucket, const char *prefix,
+                           source_question *question, json_t **ret_json, struct error *e);
 
 #endif

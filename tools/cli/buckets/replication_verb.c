@@ -10,8 +10,24 @@
 
 /* ---- remote ---- */
 
+static void settings_print(const char *label, json_t *settings)
+{
+    const char *name;
+    const json_t *value;
+    if (json_object_size(settings) == 0) {
+        return;
+    }
+    (void)fputs(label, stdout);
+    json_object_foreach(settings, name, value)
+    {
+        (void)printf(" %s=%s", name, json_is_string(value) ? json_string_value(value) : "(hidden)");
+    }
+    (void)putchar('\n');
+}
+
 static void format_added(const json_t *json)
 {
+    settings_print("Warning: these settings were not repeated, and no longer apply:", json_object_get(json, "dropped_settings"));
     (void)printf("In replication rules, refer to a bucket of the remote %s as %s\nTry it: cairn remote test %s\n",
                  format_text(json, "name"), format_text(json, "arn"), format_text(json, "name"));
     (void)printf("To move its buckets here: cairn migrate plan %s\n", format_text(json, "name"));
@@ -33,6 +49,9 @@ int remote_add_command(const struct command_call *call)
     if (command_has(call, "--default") || command_has(call, "--no-default")) {
         (void)json_object_set_new(body, "default", json_boolean(command_has(call, "--default")));
     }
+    if (command_has(call, "--force")) {
+        (void)json_object_set_new(body, "force", json_true());
+    }
     if (command_has(call, "--moved")) {
         (void)json_object_set_new(body, "moved", json_true());
     }
@@ -50,6 +69,7 @@ static void format_remotes(const json_t *json)
         }
         (void)printf("%s\n", at == 0 ? " none" : "");
         accounts_option_print("  Accounts   ", row);
+        settings_print("  Settings  ", json_object_get(row, "settings"));
         if (format_flag(row, "default")) {
             (void)printf("  Default    for rules whose Role names no remote\n");
         }

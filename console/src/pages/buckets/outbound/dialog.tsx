@@ -25,17 +25,21 @@ export function ServiceDialog({ services, replaced, onSaved, onClose }: ServiceD
   const { noun, protocols, description, settingsExample } = services.kind;
   // Whoever may use a remote can write with its keys.
   const newAccounts = noun === "remote" ? "root" : "";
+  const stored = Object.entries(replaced?.settings ?? {});
+  const secrets = stored.filter(([, value]) => value === null).map(([name]) => name);
+  const further = stored.filter(([name, value]) => value !== null && !protocols[0].settings.some((setting) => setting.name === name));
+  const [initialValues] = useState<Record<string, string>>(Object.fromEntries(stored.map(([name, value]) => [name, value ?? ""])));
   const [initial] = useState({
     name: replaced?.name ?? "",
     kind: replaced?.kind ?? protocols[0].value,
     url: replaced?.url ?? "",
     accounts: replaced ? (replaced.accounts?.join(", ") ?? "") : newAccounts,
-    further: "",
+    further: further.map((setting) => setting.join("=")).join("\n"),
   });
   const { draft, field } = bindDraft(...useState(initial));
-  const values = bindDraft(...useState<Record<string, string>>({}));
+  const values = bindDraft(...useState(initialValues));
   const protocol = protocols.find(({ value }) => value === draft.kind) ?? protocols[0];
-  const dismiss = useGuardedClose(draft !== initial || Object.values(values.draft).some(Boolean), onClose);
+  const dismiss = useGuardedClose(draft !== initial || values.draft !== initialValues, onClose);
 
   const submit = async () => {
     if (!replaced && services.data?.some(({ name }) => name === draft.name)) throw new Error(`A ${noun} with this name already exists.`);
@@ -65,8 +69,10 @@ export function ServiceDialog({ services, replaced, onSaved, onClose }: ServiceD
     >
       {replaced ? (
         <Notice tone="warning">
-          The stored settings and the URL's query string cannot be shown, and will be lost. Enter all that you need again. The backlog is
-          kept.
+          {secrets.length > 0
+            ? `These settings cannot be shown, and will be lost unless you enter them again: ${secrets.join(", ")}. `
+            : "The stored settings and the URL's query string cannot be shown, and will be lost. Enter all that you need again. "}
+          The backlog is kept.
         </Notice>
       ) : (
         <div class="columns narrow">

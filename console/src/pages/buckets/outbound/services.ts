@@ -8,6 +8,8 @@ export interface Service {
   url: string;
   arn: string;
   accounts: string[] | null;
+  /** Of a remote. A secret is null. */
+  settings?: Record<string, string|null>;
   buckets: string[];
   waiting: number;
   dropped: number;
