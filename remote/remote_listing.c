@@ -225,9 +225,10 @@ enum errc remote_listing_read(const struct remote_listing *listing, struct slice
     const struct s3_xml_node *root = remote_answer_tree(xml, &scratch);
     /* Google lists versions in a ListBucketResult. */
     const bool is_google = has(root, "GenerationMarker") || has(s3_xml_child(root, "Version"), "Generation");
-    const bool has_versions = is_google || is_named(root, "ListVersionsResult") || has(root, "Version");
+    const bool has_versions = is_google || !is_named(root, "ListBucketResult") || has(root, "Version");
     *ret = (struct remote_page){ .has_generations = is_google && is_named(root, "ListBucketResult") && !has(root, "KeyMarker") };
-    if (!is_named(root, "ListBucketResult") && !(listing->versions && is_named(root, "ListVersionsResult"))) {
+    if (root == NULL || !slice_starts(slice_str(root->name), slice_str("List")) ||
+        (!listing->versions && is_named(root, "ListVersionsResult"))) {
         return error_set(e, ERRC_CORRUPT, "the answer is not a listing");
     }
     if (listing->versions && (has(root, "Contents") || !(has_versions || listing->has_generations))) {

@@ -224,7 +224,7 @@ enum errc s3_client_list(const struct s3_client *client, const char *under, void
         remote_listing_ask(&listing, &call);
         rc = call_run(client, &call, e);
         if (rc == ERRC_OK && remote_listing_read(&listing, enc_slice(&call.answer), &call.arena, &page, NULL) != ERRC_OK) {
-            rc = error_set(e, ERRC_UNAVAILABLE, "%s/%s: it answers without a result (no valid listing)", client->endpoint, client->bucket);
+            rc = error_set(e, ERRC_UNAVAILABLE, "%s: it answers %ld without a result (no valid listing)", client->endpoint, call.status);
         }
         for (uint32_t i = 0; rc == ERRC_OK && i < page.count; i++) {
             char *key = mem_strndup((const char *)page.entries[i].key.data, page.entries[i].key.len);

@@ -157,7 +157,7 @@ enum reason lane_list(struct lane *lane, const struct remote_listing *listing, s
     remote_listing_ask(listing, &call);
     const enum reason reason = lane_call(lane, &call);
     if (reason == REASON_NONE && remote_listing_read(listing, enc_slice(&call.answer), arena, ret, &e) != ERRC_OK) {
-        return lane_fail(lane, REASON_BUSY, "it answers without a result: %s", e.text);
+        return lane_fail(lane, REASON_BUSY, "it answers %ld without a result: %s", call.status, e.text);
     }
     return reason;
 }
