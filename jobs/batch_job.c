@@ -112,3 +112,14 @@ static void class_row(struct job_run *run, const struct job_row *row)
 
 const struct job_kind change_class_job = { .name = "change-class", .state_bytes = sizeof(struct class_codes), .open = class_open,
                                            .row = class_row };
+
+static void repack_row(struct job_run *run, const struct job_row *row)
+{
+    const struct class_codes *codes = run->state;
+    const struct storage_class *class = storage_classes_find(&codes->own, row->entry->row.storage_class);
+    if (row->entry->row.is_tiered && storage_class_is_remote(class) && batch_row_is_object(run, row)) {
+        (void)class_move_begin(run, row, codes, (struct class_move){ .name = slice_str(class->name), .only_repacks = true });
+    }
+}
+
+const struct job_kind repack_job = { .name = "repack", .state_bytes = sizeof(struct class_codes), .open = class_open, .row = repack_row };

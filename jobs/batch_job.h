@@ -4,13 +4,14 @@
  *   delete        as a DELETE does: the current version, or with head.versions or a version's id that version for good
  *   tag           head.text: the tags that take the place of a version's, as meta_pairs
  *   change-class  head.text: the name of the class
+ *   repack        tiered versions leave bundles that are mostly dead, and keep their class
  */
 #ifndef JOBS_BATCH_JOB_H
 #define JOBS_BATCH_JOB_H
 
 #include "jobs/job_kind.h"
 
-extern const struct job_kind delete_job, tag_job, change_class_job;
+extern const struct job_kind delete_job, tag_job, change_class_job, repack_job;
 
 /* It came after the job began. Counts an object that did as changed. */
 bool batch_row_is_new(struct job_run *run, const struct job_row *row);

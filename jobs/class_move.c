@@ -57,8 +57,12 @@ static struct meta_command command_of(const struct job_act *act, uint64_t length
     const struct meta_list_entry *entry = act->row.entry;
     struct meta_command command = { .type = META_CMD_VERSION_MOVE };
     command.version_move = (struct meta_version_move){
-        .bucket_id = act->run->head.source.bucket_id, .key = entry->key, .seq = entry->row.seq, .nonce = entry->row.nonce,
-        .offset = move->offset, .sets_class = move->offset + length >= entry->row.size,
+        .bucket_id = act->run->head.source.bucket_id,
+        .key = entry->key,
+        .seq = entry->row.seq,
+        .nonce = entry->row.nonce,
+        .offset = move->offset,
+        .sets_class = !move->only_repacks && move->offset + length >= entry->row.size,
         .storage_class = slice_equal_str(move->name, STANDARD) ? SLICE_EMPTY : move->name,
     };
     if (command.version_move.sets_class && move->remote != NULL) {
@@ -127,7 +131,8 @@ static bool is_in_place(const struct job_act *act, const struct extent *extent)
 {
     const struct class_move *move = act->state;
     if (move->remote != NULL) {
-        return extent_is_tiered(extent) && extent->remote.tier == move->remote->tier.id && !move->is_repacking;
+        const bool is_there = extent_is_tiered(extent) && extent->remote.tier == move->remote->tier.id;
+        return is_there ? !move->is_repacking : move->only_repacks;
     }
     return !extent_is_tiered(extent) && !extent->is_twin && extent->class_m == move->m &&
            cluster_map_group_medium(act->run->shop->store->map, extent->group) == move->medium &&
@@ -170,8 +175,12 @@ static void row_move(struct job_act *act)
 {
     const struct class_move *move = act->state;
     const struct meta_row *row = &act->call.op.object.row;
-    if (move->remote != NULL && row->is_tiered && slice_equal(row->storage_class, move->name) &&
-        row->is_archived == move->remote->tier.is_archival) {
+    if (move->only_repacks && move->is_repacking) { /* another job has taken the reference elsewhere */
+        job_act_end(act, ROW_CHANGED);
+        return;
+    }
+    if (move->only_repacks || (move->remote != NULL && row->is_tiered && slice_equal(row->storage_class, move->name) &&
+                               row->is_archived == move->remote->tier.is_archival)) {
         repack_consider(act);
         return;
     }
@@ -185,7 +194,7 @@ static void asked(struct job_act *act)
 {
     struct class_move *move = act->state;
     const struct meta_object_reply *reply = &act->call.op.object;
-    if (move->remote != NULL && reply->parts_count == 0 && reply->inline_bytes.len >= TIER_INLINE_BYTES_MIN) {
+    if (move->remote != NULL && !move->only_repacks && reply->parts_count == 0 && reply->inline_bytes.len >= TIER_INLINE_BYTES_MIN) {
         move->length = reply->inline_bytes.len;
         job_tier_send(act, move->remote, NULL, sent);
         return;

@@ -26,6 +26,7 @@ struct slice class_of_row(const struct meta_row *row);
 struct class_move {
     struct slice name;  /* lives as long as the run */
     struct slice tags;  /* that the version must have when the move begins; empty: any */
+    bool only_repacks;  /* the row stays as it is, and so does data that is not in the class */
     size_t place;       /* the caller's */
     uint8_t k, m, medium;               /* class_move's own, like the rest */
     const struct storage_class *remote; /* NULL: the class is local */

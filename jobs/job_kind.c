@@ -12,19 +12,13 @@
 static const struct job_kind *own_kind(enum job_kind_number number)
 {
     static const struct job_kind *const kinds[JOB_KIND_END] = {
-        [JOB_LIFECYCLE] = &lifecycle_job,
-        [JOB_DELETE] = &delete_job,
-        [JOB_COPY] = &copy_job,
-        [JOB_TAG] = &tag_job,
-        [JOB_RESTORE] = &restore_job,
-        [JOB_CHANGE_CLASS] = &change_class_job,
-        [JOB_VERIFY] = &verify_job,
-        [JOB_UNDO] = &undo_job,
-        [JOB_CLONE] = &clone_job,
-        [JOB_RENAME] = &rename_job,
-        [JOB_INVENTORY] = &inventory_job,
-        [JOB_USAGE] = &usage_job,
-        [JOB_REENCRYPT] = &reencrypt_job,
+        [JOB_LIFECYCLE] = &lifecycle_job, [JOB_DELETE] = &delete_job,
+        [JOB_COPY] = &copy_job,           [JOB_TAG] = &tag_job,
+        [JOB_RESTORE] = &restore_job,     [JOB_CHANGE_CLASS] = &change_class_job,
+        [JOB_VERIFY] = &verify_job,       [JOB_UNDO] = &undo_job,
+        [JOB_CLONE] = &clone_job,         [JOB_RENAME] = &rename_job,
+        [JOB_INVENTORY] = &inventory_job, [JOB_USAGE] = &usage_job,
+        [JOB_REENCRYPT] = &reencrypt_job, [JOB_REPACK] = &repack_job,
     };
     ASSERT(number < JOB_KIND_END && kinds[number] != NULL);
     return kinds[number];

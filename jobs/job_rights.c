@@ -97,7 +97,7 @@ void rights_read(struct run *run)
     struct job_run *job = &run->job;
     const uint8_t kind = job->head.kind;
     /* A clone inherits its source's denials, and the other two leave objects as readers see them. */
-    if (!job->head.has_author || kind == JOB_CLONE || kind == JOB_VERIFY || kind == JOB_CHANGE_CLASS) {
+    if (!job->head.has_author || kind == JOB_CLONE || kind == JOB_VERIFY || kind == JOB_CHANGE_CLASS || kind == JOB_REPACK) {
         return;
     }
     job->wants_attributes = true;

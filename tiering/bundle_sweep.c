@@ -110,6 +110,11 @@ static void condemn_answered(struct meta_op *op)
     }
 }
 
+static bool may_delete(const struct bundle_sweep *sweep)
+{
+    return sweep->failure_count < FAILURES_MAX && tier_io_may_delete(sweep->params.store->tiers, sweep->params.class.tier.id);
+}
+
 /* These return false if the bundle has to wait. */
 static bool abandon_begin(struct lane *lane)
 {
@@ -136,7 +141,7 @@ static bool condemn_begin(struct lane *lane)
 {
     struct bundle_holds holds = lane->sweep->params.holds;
     holds.horizon = session_horizon(lane->sweep->params.store->session);
-    if (lane->sweep->failure_count >= FAILURES_MAX || bundle_keeper_of(lane->bundle, &holds) != META_KEPT_BY_NOTHING) {
+    if (!may_delete(lane->sweep) || bundle_keeper_of(lane->bundle, &holds) != META_KEPT_BY_NOTHING) {
         return false;
     }
     const struct meta_bundle_put put = { .step = META_BUNDLE_CONDEMN, .now_ms = holds.now_ms, .horizon = holds.horizon };
@@ -146,7 +151,7 @@ static bool condemn_begin(struct lane *lane)
 
 static bool delete_again_begin(struct lane *lane)
 {
-    if (lane->sweep->failure_count >= FAILURES_MAX || put_may_arrive(lane)) {
+    if (!may_delete(lane->sweep) || put_may_arrive(lane)) {
         return false;
     }
     remote_delete(lane);

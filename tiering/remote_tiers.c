@@ -8,6 +8,7 @@
 #include "gateway/request/fair_lane.h"
 #include "gateway/s3/metric_text.h"
 #include "service/service_context.h"
+#include "tiering/tier_damage.h"
 #include "tiering/tier_request.h"
 
 #define FULL_QUEUES        3 /* background work and one busy account leave a share for the others */
@@ -15,6 +16,7 @@
 #define QUEUE_CALLS_MAX    4096
 #define NS_PER_MS          UINT64_C(1000000)
 #define CLIENT_WAIT_MS_MAX 20000
+#define REPORT_EVERY_MS    5000
 #define OUTAGE_WAIT_MS_MAX 5000
 #define PLACE_LEASE_MS     1000
 #define RETRY_WITHIN_MS    2000
@@ -23,6 +25,7 @@ struct tier_lane {
     struct list node;
     uint64_t tier;
     struct fair_lane *workers;
+    uint64_t next_report_ms;
     struct storage_tier place;
     struct leased_cache place_lease;
 };
@@ -188,10 +191,45 @@ static void call_start(struct tier_io *io, struct tier_call *call)
     }
 }
 
+struct queued_report {
+    struct fair_call turn;
+    struct remote_tiers *tiers;
+    uint64_t tier;
+    struct extent_id bundle;
+};
+
+static void on_report_turn(struct fair_call *turn)
+{
+    struct queued_report *report = container_of(turn, struct queued_report, turn);
+    const enum errc rc = tier_suspect_store(report->tiers->process, report->tier, report->bundle);
+    (void)rc; /* the next failed read reports it again */
+    mem_free(report);
+}
+
+/* Under the lock. */
+static void report_queue(struct remote_tiers *tiers, const struct tier_call *call)
+{
+    struct tier_lane *lane = lane_find_or_add(tiers, call->tier);
+    if (now_ms(tiers) < lane->next_report_ms) {
+        return;
+    }
+    lane->next_report_ms = now_ms(tiers) + REPORT_EVERY_MS;
+    struct queued_report *report = mem_alloc(sizeof(*report));
+    *report = (struct queued_report){ { .run = on_report_turn, .places = 1 }, tiers, call->tier, call->bundle };
+    if (!fair_lane_submit(lane->workers, SLICE_EMPTY, &report->turn)) {
+        mem_free(report);
+    }
+}
+
 static void on_read_failed(struct tier_io *io, const struct tier_call *call)
 {
     char bundle[ID_HEX_BYTES];
-    (void)io;
+    struct remote_tiers *tiers = tiers_of(io);
+    (void)pthread_mutex_lock(&tiers->lock);
+    if ((call->status == ERRC_CORRUPT || call->status == ERRC_NOT_FOUND) && !atomic_load(&tiers->stops)) {
+        report_queue(tiers, call);
+    }
+    (void)pthread_mutex_unlock(&tiers->lock);
     id_hex(call->bundle.bytes, bundle);
     LOG_WARN(log_event("tier_read_failed"), log_text("bundle", bundle), log_u64("offset", call->offset), log_error_of(&call->error));
 }
@@ -202,6 +240,7 @@ struct tier_io *remote_tiers_create(struct service_context *process, struct clus
     *tiers = (struct remote_tiers){ .process = process, .cluster = cluster, .connections = remote_pool_create(process) };
     tier_io_init(&tiers->io, process->env, call_start);
     tiers->io.read_failed = on_read_failed;
+    tiers->io.needs_permits = true;
     (void)pthread_mutex_init(&tiers->lock, NULL);
     list_init(&tiers->lanes);
     return &tiers->io;

@@ -1,16 +1,15 @@
 #include "tiering/tier_probe.h"
 
 #include "common/base/mem.h"
-#include "gateway/s3/documents/s3_xml_tree.h"
+#include "remote/remote_answer.h"
 #include "remote/s3_link.h"
 #include "service/service_context.h"
+#include "tiering/tier_rules.h"
 
 #define MARKER_NAME       "cairn-probe"
 #define CONTENT           "A Cairn store keeps object data beside this file. Do not change, archive or delete anything here.\n"
 #define RANGE             "bytes=2-"
 #define RANGE_FIRST       2
-#define RULES_BYTES_MAX   (1u << 20)
-#define RULES_ARENA_BYTES (16u << 20)
 
 typedef enum errc probe_step(const struct tier_probe *probe, struct slice key, struct error *e);
 
@@ -112,71 +111,135 @@ enum errc tier_probe_marker_read(const struct tier_probe *probe, struct error *e
     return marker_run(probe, probe_get, e);
 }
 
+/* ---- the record of ownership ---- */
+
+/* Unrelated stores may share a place. */
+static char *owner_key(const struct tier_probe *probe, struct cluster_id cluster)
+{
+    char id[ID_HEX_BYTES];
+    id_hex(cluster.bytes, id);
+    return mem_format("%.*s" MARKER_NAME "-owner-%s", (int)probe->prefix.len, (const char *)probe->prefix.data, id);
+}
+
+/* Keys that may list only a prefix can get 403 for an object that does not exist. */
+static bool is_unlisted(const struct tier_probe *probe, struct slice key)
+{
+    REMOTE_SCRATCH(arena);
+    struct remote_page page;
+    const struct remote_listing listing = { .bucket = probe->bucket, .prefix = key };
+    return remote_list(probe->source, &listing, &arena, &page, NULL) == ERRC_OK && page.count == 0 && !page.is_truncated;
+}
+
+enum errc tier_probe_owner_read(const struct tier_probe *probe, struct cluster_id cluster, struct owner_record *ret, struct error *e)
+{
+    char *key = owner_key(probe, cluster);
+    S3_CALL(call, "GET", probe->bucket, slice_str(key));
+    enum errc rc = call_run(probe, &call, "s3:GetObject", e);
+    if (rc == ERRC_DENIED && is_unlisted(probe, slice_str(key))) {
+        rc = ERRC_NOT_FOUND;
+    }
+    mem_free(key);
+    if (rc == ERRC_OK && !owner_record_decode(enc_slice(&call.answer), ret)) {
+        return error_set(e, ERRC_FORMAT, "the record is damaged, or from a newer release");
+    }
+    return rc;
+}
+
+enum errc tier_probe_owner_write(const struct tier_probe *probe, struct cluster_id cluster, const struct owner_record *record,
+                                 struct error *e)
+{
+    struct enc body = ENC_INIT;
+    char *key = owner_key(probe, cluster);
+    S3_CALL(call, "PUT", probe->bucket, slice_str(key));
+    mem_free(key);
+    owner_record_encode(&body, record);
+    call.body = enc_slice(&body);
+    const enum errc rc = call_run(probe, &call, "s3:PutObject", e);
+    enc_free(&body);
+    return rc;
+}
+
 /* ---- the bucket's settings ---- */
 
-/* Bundles have no tags, and can have any size. */
-static bool rule_may_match(const struct s3_xml_node *rule, struct slice prefix)
-{
-    const struct s3_xml_node *filter = s3_xml_child(rule, "Filter");
-    if (s3_xml_child(filter, "And") != NULL) {
-        filter = s3_xml_child(filter, "And");
-    }
-    const struct slice matched = s3_xml_child_text(s3_xml_child(filter, "Prefix") != NULL ? filter : rule, "Prefix");
-    return slice_equal_str(s3_xml_child_text(rule, "Status"), "Enabled") &&
-           s3_xml_child_text(s3_xml_child(filter, "Tag"), "Key").len == 0 &&
-           (slice_starts(prefix, matched) || slice_starts(matched, prefix));
-}
+struct setting {
+    enum errc status;
+    long http_status;
+    const struct s3_xml_node *root; /* NULL after an error, or if it is malformed */
+};
 
-static bool rule_takes_data(const struct s3_xml_node *rule)
-{
-    for (const struct s3_xml_node *move = s3_xml_child(rule, "Transition"); move != NULL; move = s3_xml_again(move)) {
-        const struct slice class = s3_xml_child_text(move, "StorageClass");
-        if (slice_equal_str(class, "GLACIER") || slice_equal_str(class, "DEEP_ARCHIVE")) {
-            return true;
-        }
-    }
-    const struct s3_xml_node *expiration = s3_xml_child(rule, "Expiration");
-    return s3_xml_child(expiration, "Days") != NULL || s3_xml_child(expiration, "Date") != NULL;
-}
-
-/* NULL: the bucket does not have the setting, or it could not be read. */
-static const struct s3_xml_node *setting_read(const struct tier_probe *probe, const char *name, struct arena *arena,
-                                              struct tier_bucket_traits *traits)
+static struct setting setting_read(const struct tier_probe *probe, const char *name, struct arena *arena)
 {
     S3_CALL(call, "GET", probe->bucket, SLICE_EMPTY);
-    struct s3_error_info malformed = { .code = S3_ERROR_NONE };
-    struct s3_xml_node *root = NULL;
     s3_call_param(&call, name, SLICE_EMPTY);
-    if (remote_call(probe->source, &call, NULL) == ERRC_OK &&
-        s3_xml_tree_read(arena, enc_slice(&call.answer), RULES_BYTES_MAX, &root, &malformed) == S3_ERROR_NONE) {
-        return root;
+    struct setting setting = { .status = remote_call(probe->source, &call, NULL) };
+    setting.http_status = call.status;
+    if (setting.status != ERRC_OK) {
+        return setting;
     }
-    traits->is_unknown |= call.status != 404 && call.status != 405 && call.status != 501;
-    return NULL;
+    setting.root = remote_answer_tree(enc_slice(&call.answer), arena);
+    /* A service that ignores the parameter lists the bucket. */
+    if (call.answer.len == 0 || (setting.root != NULL && strcmp(setting.root->name, "ListBucketResult") == 0)) {
+        setting.status = ERRC_UNSUPPORTED;
+    }
+    return setting;
 }
 
-static enum errc rules_check(const struct tier_probe *probe, const struct s3_xml_node *rules, struct error *e)
+static bool is_hidden(const struct setting *setting)
 {
-    for (const struct s3_xml_node *rule = s3_xml_child(rules, "Rule"); rule != NULL; rule = s3_xml_again(rule)) {
-        if (rule_may_match(rule, probe->prefix) && rule_takes_data(rule)) {
-            const struct slice id = s3_xml_child_text(rule, "ID");
-            return error_set(e, ERRC_INVALID,
-                             "the lifecycle rule '%.*s' of the remote's bucket could delete or archive the class's data: "
-                             "remove the rule, or keep it and the class to separate prefixes",
-                             S3_SHOWN(id));
-        }
+    return setting->root == NULL && setting->http_status != 404 && setting->http_status != 405 && setting->http_status != 501;
+}
+
+static void unread_explain(enum errc status, struct error *doubt)
+{
+    const char *cause = "the request failed";
+    if (status == ERRC_DENIED) {
+        cause = "the keys need s3:GetLifecycleConfiguration";
+    } else if (status == ERRC_UNSUPPORTED) {
+        cause = "the service does not show them";
+    }
+    (void)error_set(doubt, status == ERRC_UNAVAILABLE ? status : ERRC_DENIED,
+                    "the lifecycle rules of the remote's bucket could not be read (%s)", cause);
+}
+
+static enum errc rules_check(const struct tier_probe *probe, struct arena *arena, struct error *doubt, struct error *e)
+{
+    const struct setting rules = setting_read(probe, "lifecycle", arena);
+    if (rules.status == ERRC_NOT_FOUND) {
+        return ERRC_OK;
+    }
+    if (rules.status != ERRC_OK) {
+        unread_explain(rules.status, doubt);
+        return ERRC_OK;
+    }
+    struct tier_rules_verdict verdict = tier_rules_judge(rules.root, probe->prefix);
+    const char *rule = verdict.rule.len > 0 ? arena_format(arena, "the lifecycle rule '%.*s'", S3_SHOWN(verdict.rule)) : NULL;
+    const char *unknown = "is of a kind that Cairn does not understand";
+    if (rule == NULL) {
+        rule = "a lifecycle rule";
+    }
+    if (verdict.risk == TIER_RULES_INTELLIGENT) {
+        verdict.risk = tier_rules_judge_archives(setting_read(probe, "intelligent-tiering", arena).root, probe->prefix);
+        unknown = "may archive data, and s3:GetIntelligentTieringConfiguration failed";
+    }
+    if (verdict.risk == TIER_RULES_HARMFUL) {
+        return error_set(e, ERRC_INVALID,
+                         "%s of the remote's bucket could delete or archive the class's data: "
+                         "remove the rule, or keep it and the class to separate prefixes",
+                         rule);
+    }
+    if (verdict.risk == TIER_RULES_UNKNOWN) {
+        (void)error_set(doubt, ERRC_UNSUPPORTED, "%s of the remote's bucket %s", rule, unknown);
     }
     return ERRC_OK;
 }
 
 enum errc tier_probe_settings(const struct tier_probe *probe, struct tier_bucket_traits *ret, struct error *e)
 {
-    struct arena arena;
-    arena_init(&arena, RULES_ARENA_BYTES);
-    *ret = (struct tier_bucket_traits){ .is_unknown = false };
-    ret->is_versioned = slice_equal_str(s3_xml_child_text(setting_read(probe, "versioning", &arena, ret), "Status"), "Enabled");
-    ret->is_locked = s3_xml_child(setting_read(probe, "object-lock", &arena, ret), "Rule") != NULL;
-    const enum errc rc = rules_check(probe, setting_read(probe, "lifecycle", &arena, ret), e);
-    arena_done(&arena);
-    return rc;
+    REMOTE_SCRATCH(arena);
+    const struct setting versioning = setting_read(probe, "versioning", &arena);
+    const struct setting lock = setting_read(probe, "object-lock", &arena);
+    *ret = (struct tier_bucket_traits){ .is_versioned = slice_equal_str(s3_xml_child_text(versioning.root, "Status"), "Enabled"),
+                                        .is_locked = s3_xml_child(lock.root, "Rule") != NULL,
+                                        .is_unknown = is_hidden(&versioning) || is_hidden(&lock) };
+    return rules_check(probe, &arena, &ret->doubt, e);
 }

@@ -7,7 +7,9 @@
 #ifndef TIERING_TIER_PROBE_H
 #define TIERING_TIER_PROBE_H
 
+#include "common/base/id.h"
 #include "remote/pool/remote_pool.h"
+#include "tiering/tier_owner.h"
 
 struct tier_probe {
     struct remote *source;
@@ -17,7 +19,9 @@ struct tier_probe {
 
 struct tier_bucket_traits {
     bool is_versioned, is_locked;
-    bool is_unknown; /* the keys may not read one of the bucket's settings */
+    bool is_unknown; /* one of these two could not be read */
+    /* Why its lifecycle rules may be harmful. UNSUPPORTED: one is not understood. DENIED, or UNAVAILABLE for now: they cannot be read. */
+    struct error doubt;
 };
 
 /* Writes, reads, lists and deletes a test object. INVALID: the remote is this store. */
@@ -26,5 +30,10 @@ MUST_CHECK enum errc tier_probe_access(const struct tier_probe *probe, const str
 MUST_CHECK enum errc tier_probe_settings(const struct tier_probe *probe, struct tier_bucket_traits *ret, struct error *e);
 MUST_CHECK enum errc tier_probe_marker_write(const struct tier_probe *probe, struct error *e);
 MUST_CHECK enum errc tier_probe_marker_read(const struct tier_probe *probe, struct error *e);
+/* NOT_FOUND: there is no record. FORMAT: it cannot be decoded. */
+MUST_CHECK enum errc tier_probe_owner_read(const struct tier_probe *probe, struct cluster_id cluster, struct owner_record *ret,
+                                           struct error *e);
+MUST_CHECK enum errc tier_probe_owner_write(const struct tier_probe *probe, struct cluster_id cluster, const struct owner_record *record,
+                                            struct error *e);
 
 #endif

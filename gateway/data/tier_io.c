@@ -10,6 +10,7 @@ struct tier_state {
     uint64_t tier;
     struct data_budget client_budget, background_budget;
     _Atomic uint64_t failed_ns[TIER_LIST + 1]; /* by verb; 0: its latest call was answered */
+    _Atomic uint64_t deletes_until_ns;
 };
 
 void tier_io_init(struct tier_io *io, struct env *env, void (*start)(struct tier_io *io, struct tier_call *call))
@@ -61,6 +62,16 @@ bool tier_io_is_failing(struct tier_io *io, uint64_t tier, enum tier_verb verb, 
 {
     const uint64_t failed_ns = atomic_load(&state_of(io, tier)->failed_ns[verb]);
     return failed_ns != 0 && env_now_ns(io->env) < failed_ns + within_ms * NS_PER_MS;
+}
+
+void tier_io_permit_deletions(struct tier_io *io, uint64_t tier, uint64_t until_ns)
+{
+    atomic_store(&state_of(io, tier)->deletes_until_ns, until_ns);
+}
+
+bool tier_io_may_delete(struct tier_io *io, uint64_t tier)
+{
+    return !io->needs_permits || env_now_ns(io->env) < atomic_load(&state_of(io, tier)->deletes_until_ns);
 }
 
 static void on_finished(struct task *task)

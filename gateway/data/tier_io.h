@@ -72,9 +72,10 @@ struct tier_counters {
 struct tier_io {
     struct env *env;
     void (*start)(struct tier_io *io, struct tier_call *call); /* leads to tier_io_finish() */
-    /* A read of an object has failed, for the log. May be NULL. */
+    /* A read of an object has failed. May be NULL. */
     void (*read_failed)(struct tier_io *io, const struct tier_call *call);
     uint64_t read_budget_bytes;
+    bool needs_permits; /* otherwise tier_io_may_delete() is always true */
     struct tier_counters counters;
     struct spin_lock lock; /* of the list */
     struct list states;
@@ -87,6 +88,9 @@ void tier_io_cancel(struct tier_call *call);
 bool tier_io_is_failing(struct tier_io *io, uint64_t tier, enum tier_verb verb, uint64_t within_ms);
 /* Bounds the buffers of reads. Each tier has its own, so that one that hangs holds up nothing else. It lasts as long as `io`. */
 struct data_budget *tier_io_read_budget(struct tier_io *io, uint64_t tier, bool is_for_client);
+/* The collector may delete the tier's bundles until this time (tiering/README.md, "Ownership"). */
+void tier_io_permit_deletions(struct tier_io *io, uint64_t tier, uint64_t until_ns);
+bool tier_io_may_delete(struct tier_io *io, uint64_t tier);
 
 /* For implementations. */
 void tier_io_init(struct tier_io *io, struct env *env, void (*start)(struct tier_io *io, struct tier_call *call));

@@ -1,27 +1,36 @@
 /*
- * copy_guard - keeps a copy of a single server's directories from deleting the remote data that it shares with the original.
+ * copy_guard - keeps a store and its copies from deleting the remote data that they share (tiering/README.md, "Ownership").
  *
- * A copy has the original's disk ids in files with other inodes. It records the original like a destination of backups, which keeps dead
- * bundles until the operator has it forgotten. A restored cluster needs none of this: the destination of its own backup has that effect.
+ * It records the other store like a destination of backups, which keeps dead bundles until the operator has it forgotten.
+ * Thread: the leader's tier watch. Blocks.
  */
 #ifndef SERVER_CLUSTER_COPY_GUARD_H
 #define SERVER_CLUSTER_COPY_GUARD_H
 
-#include "server/datadir/data_dir.h"
+#include "common/base/storage_class.h"
+#include "common/messages/metadata_messages.h"
+#include "tiering/tier_owner.h"
+
+#include <jansson.h>
 
 #define COPY_GUARD_DESTINATION "original"
-#define COPY_GUARD_MARK_BYTES  (ID_BYTES + 8)
 
-struct service_context;
+struct server;
+struct tier_probe;
 
-/* A zeroed one does nothing. */
+/* Of one tier. It starts zeroed. */
 struct copy_guard {
-    unsigned count;
-    uint8_t marks[SERVER_DIRS_MAX][COPY_GUARD_MARK_BYTES];
+    uint64_t lead_ns; /* identifies the period of leadership that the session belongs to */
+    struct owner_session session;
+    bool is_claimed; /* by the operator, so a record that is damaged or cannot be written does not stop deletions */
 };
 
-void copy_guard_init(struct copy_guard *guard, const struct data_dirs *dirs);
-/* Blocks. Call it repeatedly: it does nothing once it has succeeded. */
-void copy_guard_run(struct copy_guard *guard, const struct service_context *process);
+/* Holds deletions if the store's files are copies. `own`: file_identities_read(). False: it could not find out. */
+bool copy_guard_check_files(struct server *server, const json_t *own);
+/* After that: reads and renews the record at the remote, and permits the tier's deletions for a minute if nothing speaks against it. */
+MUST_CHECK enum errc copy_guard_check_tier(struct copy_guard *guard, struct server *server, const struct storage_tier *tier,
+                                           const struct tier_probe *probe, struct error *e);
+/* Of a reply that was asked with want_body. */
+bool copy_guard_is_held(const struct meta_tiers_reply *reply);
 
 #endif

@@ -70,8 +70,11 @@ enum errc bundle_fetch_index(struct bundle_fetch *fetch)
     return bundle_index_check(&fetch->trailer, enc_slice(&fetch->index));
 }
 
-static enum errc blocks_verify(struct bundle_fetch *fetch, const struct extent *extent)
+enum errc bundle_fetch_verify_blocks(struct bundle_fetch *fetch, const struct extent *extent)
 {
+    if (extent->remote.offset + bundle_framed_bytes(extent->stored_bytes) > fetch->size) {
+        return ERRC_CORRUPT;
+    }
     for (uint64_t at = 0; at < extent->stored_bytes; at += BUNDLE_BLOCK_BYTES) {
         const uint64_t length = extent->stored_bytes - at < BUNDLE_BLOCK_BYTES ? extent->stored_bytes - at : BUNDLE_BLOCK_BYTES;
         uint8_t *block = NULL;
@@ -92,7 +95,7 @@ enum errc bundle_fetch_verify(struct bundle_fetch *fetch)
     enum errc rc = bundle_fetch_index(fetch);
     struct dec index = dec_of(enc_slice(&fetch->index));
     while (rc == ERRC_OK && bundle_entry_next(&index, &fetch->trailer, &entry)) {
-        rc = blocks_verify(fetch, &entry.reference.extent);
+        rc = bundle_fetch_verify_blocks(fetch, &entry.reference.extent);
     }
     return rc;
 }
@@ -110,7 +113,7 @@ enum errc bundle_fetch_verify_extent(struct server *server, const struct extent 
                                   .id = extent->remote.bundle,
                                   .size = extent->remote.offset + bundle_framed_bytes(extent->stored_bytes),
                                   .outage = outage };
-    const enum errc rc = blocks_verify(&fetch, extent);
+    const enum errc rc = bundle_fetch_verify_blocks(&fetch, extent);
     bundle_fetch_done(&fetch);
     return rc;
 }

@@ -31,6 +31,8 @@ MUST_CHECK enum errc tier_call_wait(struct server *server, struct tier_call *cal
 MUST_CHECK enum errc bundle_fetch_index(struct bundle_fetch *fetch);
 /* Verifies the index and every block. */
 MUST_CHECK enum errc bundle_fetch_verify(struct bundle_fetch *fetch);
+/* Verifies one of its extents, without the index. */
+MUST_CHECK enum errc bundle_fetch_verify_blocks(struct bundle_fetch *fetch, const struct extent *extent);
 void bundle_fetch_done(struct bundle_fetch *fetch);
 /* Verifies the blocks of one tiered extent. */
 MUST_CHECK enum errc bundle_fetch_verify_extent(struct server *server, const struct extent *extent, struct error *outage);

@@ -5,11 +5,14 @@
 #include "common/io/log.h"
 #include "metadata/machine/machine_audit.h"
 #include "metadata/voter/voter.h"
+#include "server/fsck/tier_scrub.h"
 #include "server/server.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+
+#define RECOVER_FIRST "fetch it from a standby, replica or backup; deleting it here can delete it there (docs/operate/lost-objects.md)"
 
 static const struct {
     const char *kind;
@@ -30,8 +33,7 @@ static const struct {
     { "shard_stray", "a copy is in progress or left this behind, and reads do not use it: run fsck again in a few minutes" },
     { "shard_orphan", "left by an interrupted write: it is freed within minutes, or after the disk is back" },
     { "shard_forgotten", "written after the backup that the metadata was rebuilt from: 'cairn metadata salvage' brings objects back" },
-    { FSCK_OBJECT_UNREADABLE,
-      "bring back any offline disks; if there are none, restore the object from a copy or delete it: 'cairn explain' shows its shards" },
+    { FSCK_OBJECT_UNREADABLE, "bring back any offline disks; otherwise " RECOVER_FIRST },
     { "placement_crowded",
       "losing one failure domain would make it unreadable: see 'cairn durability', and add a domain or wait for repair" },
     { "restored_copy_unreadable",
@@ -39,8 +41,9 @@ static const struct {
     { "tier_unreachable", "this does not mean that data is lost: bring the remote back, or correct its keys, then run fsck again" },
     { "bundle_missing", "put it back from a copy of the remote's bucket, and check that no rule there expires objects" },
     { "bundle_damaged", "put it back from a copy of the remote's bucket: 'cairn fsck --read-tiers' names all affected objects" },
-    { "bundle_unknown", "newer than the restored metadata: in a cluster, run 'cairn metadata salvage'; see docs/operate/verify.md" },
-    { "tiered_object_unreadable", "put its bundle back, restore the object from a copy, or delete it: 'cairn explain' shows its bundles" },
+    { "bundle_unknown", "it may be the only copy of newer objects, so keep it: after a cluster's restore, run 'cairn metadata salvage'; "
+                        "see docs/operate/verify.md" },
+    { "tiered_object_unreadable", "put back the bundles that 'cairn explain' shows, or " RECOVER_FIRST },
 };
 
 static const char *todo_of(const char *kind)
@@ -243,6 +246,23 @@ static void on_timer(struct task *task)
 static void on_begin(struct task *task)
 {
     timer_begin(container_of(task, struct fsck, begin_task));
+}
+
+static void on_scrub(struct task *task)
+{
+    struct fsck *fsck = container_of(task, struct fsck, scrub_task);
+    if (!fsck_stopped(fsck)) {
+        tier_scrub_run(fsck->server);
+    }
+    atomic_store(&fsck->is_scrub_queued, false);
+}
+
+void fsck_scrub_tiers(struct fsck *fsck)
+{
+    if (!atomic_exchange(&fsck->is_scrub_queued, true)) {
+        fsck->scrub_task.run = on_scrub;
+        executor_post(fsck->executor, &fsck->scrub_task);
+    }
 }
 
 json_t *fsck_answer(struct fsck *fsck)

@@ -25,6 +25,8 @@ struct fsck *fsck_create(struct server *server);
 void fsck_destroy(struct fsck *fsck);
 /* Begins a run; false: one is under way. Without reads_tiers, the bundles at remotes are only listed. */
 bool fsck_start(struct fsck *fsck, bool reads_tiers);
+/* Runs tier_scrub.h on fsck's thread, as soon as that is free. Any thread. */
+void fsck_scrub_tiers(struct fsck *fsck);
 /* Of the last complete run of this process: its age and what it found. False: there was none. Any thread. */
 bool fsck_last(struct fsck *fsck, uint64_t *ret_age_s, uint64_t *ret_findings);
 /* Names: docs/reference/admin-api.md, "fsck". Gives. */

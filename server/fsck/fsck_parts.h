@@ -25,7 +25,8 @@ enum fsck_scope {
 struct fsck {
     struct server *server;
     struct executor *executor;     /* one thread */
-    struct task task, begin_task;
+    struct task task, begin_task, scrub_task;
+    atomic_bool is_scrub_queued;
     struct timer timer;            /* of the runs that nobody asks for */
     struct fsck *for_leader;       /* kept apart, so that an audit alone never passes for a whole run; NULL until one is asked for */
     unsigned next_follower;

@@ -2,7 +2,7 @@
 #include "common/base/mem.h"
 #include "server/fsck/bundle_fetch.h"
 #include "server/fsck/fsck_parts.h"
-#include "server/fsck/tier_walk.h"
+#include "server/fsck/tier_scrub.h"
 #include "server/server.h"
 
 #include <stdlib.h>
@@ -15,6 +15,7 @@ struct bad_bundle {
 struct tier_check {
     struct fsck_walk *run;
     struct tier_walk walk;
+    struct tier_findings findings;
     size_t bad_count, lost_count;
     struct bad_bundle bad[FSCK_LOST_MAX]; /* ascending, like the next */
     struct extent_id lost[FSCK_LOST_MAX];
@@ -37,14 +38,11 @@ static void bad_add(struct tier_check *check, const struct walked_bundle *bundle
     }
 }
 
-static bool has_wrong_bytes(struct tier_walk *walk, const struct walked_bundle *bundle)
+/* A run that the operator has started also reads the bundles that are known to be bad, because they may have been put back. */
+static bool is_to_be_read(const struct tier_check *check, struct extent_id id)
 {
-    struct bundle_fetch fetch = {
-        .server = walk->server, .tier = walk->class->tier.id, .id = bundle->id, .size = bundle->size, .outage = &walk->outage
-    };
-    const enum errc rc = bundle_fetch_verify(&fetch);
-    bundle_fetch_done(&fetch);
-    return rc == ERRC_CORRUPT || rc == ERRC_FORMAT;
+    const struct fsck *fsck = check->run->fsck;
+    return fsck->reads_tiers || (fsck->scope == FSCK_ALL_HERE && tier_damage_find(&check->findings.damage, id) != NULL);
 }
 
 static enum errc on_bundle(struct tier_walk *walk, const struct walked_bundle *bundle)
@@ -59,11 +57,12 @@ static enum errc on_bundle(struct tier_walk *walk, const struct walked_bundle *b
     if (bundle->row == NULL || bundle->row->live_extents == 0) {
         return ERRC_OK;
     }
+    const enum bundle_health health = tier_findings_check(&check->findings, walk, bundle, is_to_be_read(check, bundle->id));
     if (!bundle->is_present) {
         bad_add(check, bundle, "is not at the remote");
     } else if (bundle->size != bundle->row->bytes) {
         bad_add(check, bundle, bundle->size < bundle->row->bytes ? "is too short" : "is too long");
-    } else if (fsck->reads_tiers && has_wrong_bytes(walk, bundle)) {
+    } else if (health != BUNDLE_SOUND) {
         bad_add(check, bundle, "has a wrong checksum");
     }
     return ERRC_OK;
@@ -84,7 +83,7 @@ static bool is_lost(struct tier_check *check, const struct extent *extent)
     if (extent->remote.offset + bundle_framed_bytes(extent->stored_bytes) > bad->size) {
         return true;
     }
-    return check->run->fsck->reads_tiers && check->walk.outage.code == ERRC_OK &&
+    return is_to_be_read(check, bad->id) && check->walk.outage.code == ERRC_OK &&
            bundle_fetch_verify_extent(check->walk.server, extent, &check->walk.outage) == ERRC_CORRUPT;
 }
 
@@ -110,7 +109,14 @@ static enum errc class_check(struct fsck_walk *run, const struct storage_class *
     check->run = run;
     check->walk = (struct tier_walk){ .server = run->server, .class = class, .visit = on_bundle, .data = check, .e = run->e };
     fsck_phase(run->fsck, "tiers");
-    enum errc rc = tier_walk_run(&check->walk);
+    enum errc rc = tier_damage_load(&run->server->context, class->tier.id, &check->findings.damage, run->e);
+    const bool had_findings = tier_damage_total(&check->findings.damage) > 0 || check->findings.damage.has_scrub_failed;
+    if (rc == ERRC_OK) {
+        rc = tier_walk_run(&check->walk);
+    }
+    if (rc == ERRC_OK && (had_findings || check->bad_count > 0)) {
+        rc = tier_findings_store(&check->findings, &check->walk);
+    }
     if (rc == ERRC_OK && check->bad_count > 0) {
         rc = objects_name(check);
     }

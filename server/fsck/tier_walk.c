@@ -84,7 +84,7 @@ static enum errc listing_pass(struct tier_walk *walk, struct listing *listing, c
     const struct tier_listed *listed;
     while (rc == ERRC_OK && (listed = listing_peek(walk, listing)) != NULL &&
            (end == NULL || memcmp(listed->bundle.bytes, end->bytes, ID_BYTES) < 0)) {
-        rc = unrecorded_visit(walk, listed->bundle);
+        rc = walk->skips_unknown ? ERRC_OK : unrecorded_visit(walk, listed->bundle);
         listing_advance(listing);
     }
     return rc;
@@ -118,6 +118,11 @@ static enum errc row_visit(struct tier_walk *walk, struct listing *listing, cons
         return ERRC_OK;
     }
     return bundle.is_present && bundle.size == row->bytes ? walk->visit(walk, &bundle) : doubtful_visit(walk, &bundle);
+}
+
+enum errc tier_walk_one(struct tier_walk *walk, struct extent_id id)
+{
+    return doubtful_visit(walk, &(struct walked_bundle){ .id = id });
 }
 
 enum errc tier_walk_run(struct tier_walk *walk)

@@ -24,11 +24,14 @@ struct tier_walk {
     /* For each bundle that has extents, awaits a salvage or has no row, in the order of ids. An error ends the walk. */
     enum errc (*visit)(struct tier_walk *walk, const struct walked_bundle *bundle);
     void *data;
+    bool skips_unknown; /* bundles without a row, each of which costs a request */
     struct error *e;
     struct error outage; /* of the remote, which ends the walk without an error. `visit` may set it too */
 };
 
 MUST_CHECK enum errc tier_walk_classes(struct server *server, struct storage_classes *ret, struct error *e);
 MUST_CHECK enum errc tier_walk_run(struct tier_walk *walk);
+/* Visits only this bundle, if the metadata needs it. */
+MUST_CHECK enum errc tier_walk_one(struct tier_walk *walk, struct extent_id id);
 
 #endif

@@ -1,6 +1,7 @@
 /*
  * tier_watch - the leader tests the remote of each class every ten seconds, for `cairn status` and /metrics.
  *
+ * Each round also runs the copy guard, and has the bundles checked when that is due.
  * Thread: started and stopped by the main thread, and read by any. It works on a thread of its own. A NULL watch is fine everywhere.
  */
 #ifndef SERVER_METRICS_TIER_WATCH_H
@@ -23,15 +24,23 @@ enum tier_condition {
 struct tier_health {
     enum tier_condition condition;
     struct error error;
+    struct error rules_doubt; /* see struct tier_bucket_traits */
+    struct error owner_error; /* the record of ownership cannot be read or written, which stops deletions */
 };
 
 struct tier_figures {
     struct meta_tier_total total;
     struct meta_tier_usage usage; /* of all buckets */
+    uint64_t bad_bundles, is_held, may_delete; /* only for the metrics */
 };
 
 struct tier_watch *tier_watch_start(struct server *server); /* NULL where the process has no voter */
-void tier_watch_stop(struct tier_watch *watch);
+void tier_watch_stop(struct tier_watch *watch);             /* before fsck ends. The results can still be read */
+void tier_watch_free(struct tier_watch *watch);
+/* Begins a full test now. Not after the stop, like the next. */
+void tier_watch_hurry(struct tier_watch *watch);
+/* The operator has said that no copy of this store needs its remote data. */
+void tier_watch_claim(struct tier_watch *watch);
 /* A tier that has not been tested yet counts as working. */
 struct tier_health tier_watch_health(struct tier_watch *watch, uint64_t tier);
 /* Prometheus text; nothing where another voter leads. */

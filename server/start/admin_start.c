@@ -127,6 +127,7 @@ void server_proof_end(struct server *server)
 {
     disk_logs_destroy(server->proof.disk_logs);
     server->proof.disk_logs = NULL;
+    tier_watch_stop(server->admin.tiers);
     fsck_destroy(server->proof.fsck);
     salvage_destroy(server->proof.salvage);
 }
@@ -136,7 +137,7 @@ void server_admin_end(struct server *server)
     quota_watch_stop(server->admin.quotas);
     name_watch_stop(server->admin.names);
     site_watch_stop(server->admin.site);
-    tier_watch_stop(server->admin.tiers);
+    tier_watch_free(server->admin.tiers);
     safety_watch_stop(server->admin.safety);
     bucket_report_stop(server->admin.bucket_report);
     index_filler_stop(server->admin.index_filler);

@@ -10,8 +10,11 @@ from client import ONE_CALL, SHAPES, STREAMED, Client
 from counter import NeedsPrivilege, equal
 from founding_cases import fill_single_server, refusal
 from load import Load
+from client import BUCKET, S3_PORT
+from cluster import ADMIN_PORT
+from rig import ACCESS_KEY, SECRET_KEY
+from supervised import SERVER
 from supervised import (
-    SERVER,
     add_disk,
     await_log,
     children_of,
@@ -316,9 +319,42 @@ def a_directory_below_its_mount_point_is_replaced():
         await_new_disk(cluster, disk, ids)
 
 
+def copied_machines_delete_nothing_at_a_tier():
+    with stopped_machines("2,2,2,1") as cluster:
+        remote = cluster.machines.pop()
+        remote.arguments[SERVER] = [SERVER, "--s3-listen", f"0.0.0.0:{S3_PORT}", *remote.disks]
+        remote.start()
+        cluster.start_all()
+        cluster.await_complete()
+        cluster.store_samples()
+        until("the remote has a bucket", lambda: Client(remote).make_bucket("tier").status == 200)
+        cluster.command("remote", "add", "far", f"http://{remote.network.address}:{S3_PORT}", f"access-key={ACCESS_KEY}",
+                        f"secret-key={SECRET_KEY}")
+        cluster.command("class", "set", "COLD", "--remote", "far", "--bucket", "tier")
+        cluster.command("batch", "change-class", f"s3://{BUCKET}", "--class", "COLD", "--wait")
+
+        def await_gauge(name):
+            line = f'cairn_tier_{name}{{class="COLD"}} 1'.encode()
+            until(name, lambda: line in Client(cluster.leader(), ADMIN_PORT).request("GET", "/metrics/voter").body, pause_seconds=0.5)
+        await_gauge("owned")
+        ids, disk = disk_ids(cluster), next(cluster.leader().folder.glob("*/voter")).parent
+        pull(disk)
+        insert(disk)
+        await_new_disk(cluster, disk, ids)
+        await_gauge("owned")
+        cluster.kill_all()
+        for machine in cluster.machines:
+            for shelf, disk in zip(wipe(machine), machine.disks, strict=True):
+                subprocess.run(["cp", "-a", "--sparse=always", f"{shelf}/.", disk], check=True)
+        cluster.start_all()
+        cluster.await_complete()
+        await_gauge("deletions_held")
+        cluster.check_samples()
+
+
 CASES = [machines_exchange_their_names, a_mistyped_option_costs_no_voter, a_directory_below_its_mount_point_is_replaced,
          each_disk_is_lost_in_turn, the_only_disk_of_a_running_machine_is_replaced, a_voter_leaves_a_disk_that_returns_errors,
          a_voter_with_damaged_data_joins_anew, a_bare_mount_point_is_not_a_replacement, a_dead_machine_is_replaced_under_its_name,
          an_absent_voter_is_replaced_by_another_machine, one_server_grows_to_five_machines_and_shrinks_to_four,
          a_cluster_of_one_grows_without_a_restart, names_get_new_addresses, a_rolling_restart_fails_no_request,
-         a_lost_majority_is_recovered]
+         a_lost_majority_is_recovered, copied_machines_delete_nothing_at_a_tier]

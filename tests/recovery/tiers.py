@@ -11,6 +11,7 @@ from stores import ACCESS, MIB, SECRET, TESTS, Cluster, run_cases
 
 sys.path.append(str(TESTS / "tiering"))
 
+from move_checks import is_ownership_known
 from tier_world import FaultLink, client, code_of, equal, fill, is_probe, put_parts, true, until, versioned
 
 
@@ -209,6 +210,7 @@ def only_a_discard_gives_up_an_incomplete_version(world):
     equal(([finding["key"] for finding in report["findings"]], report["bundles_damaged"]), (["large"], 1), "the report")
     equal((cluster.tier()["bundles"], cluster.tier()["deleted_bundles"]), (1, 0), "the bundles before the discard")
     cluster.run("metadata", "salvage", "--discard")
+    until("the cluster knows whether it may delete", lambda: is_ownership_known(cluster.leader().admin))
     for destination in cluster.ask("metadata", "backup-destinations")["destinations"]:
         cluster.run("metadata", "forget-backups", destination["name"])
     until("only the bundle that cannot be read is left", lambda: cluster.bundles() == [damaged])

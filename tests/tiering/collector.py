@@ -52,9 +52,14 @@ def a_wrong_clock_does_not_end_the_delay(world):
     move_and_delete(store)
     await_sweeps(store.admin)
     store.stop()
-    ahead = world.up(store.dirs, env={"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(30 * 86400)})
+    remote.stop()
+    clock = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(30 * 86400)}
+    remote_ahead = world.up(remote.dirs, s3=f"127.0.0.1:{remote.port}", env=clock)  # otherwise it would refuse the store's signatures
+    ahead = world.up(store.dirs, env=clock)
     await_sweeps(f"127.0.0.1:{ahead.admin_port}")
     ahead.stop()
+    remote_ahead.stop()
+    remote.start()
     store.start()
     await_sweeps(store.admin)
     equal(remote.link.sent("DELETE"), [], "deletions")

@@ -5,7 +5,7 @@ import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from move_checks import assert_bodies, await_held, await_no_local_data, await_sweeps, delete_all
+from move_checks import assert_bodies, await_held, await_no_local_data, await_sweeps, delete_all, is_ownership_known
 from restore_world import restore_and_wait
 from tier_world import MIB, ClusterStore, equal, has, put_parts, run_cases, tiered, true, until
 
@@ -20,7 +20,7 @@ def a_copy_of_a_server_spares_the_original(world):
     store, remote = tiered(world, "--keep-deleted", "0")
     bodies = {"shared": store.put("shared", MIB)}
     store.move()
-    until("the class is watched", lambda: "cairn_tier_failing" in store.up.http("/metrics")[1])
+    until("the class is watched", lambda: is_ownership_known(store.admin))
     store.stop()
     original, copy = store.dirs, [f"{path}-copy" for path in store.dirs]
     for source, target in zip(original, copy, strict=True):
@@ -35,11 +35,10 @@ def a_copy_of_a_server_spares_the_original(world):
     until("the copy is recognized", lambda: "original" in store.text("metadata", "backup-destinations"))
     delete_all(store, bodies)
     await_sweeps(store.admin)
-    has(store.text("class", "list"), "cairn metadata forget-backups original")
+    has(store.text("class", "list"), "cairn class claim")
     restart(store, original)
     assert_bodies(store, bodies)
-    until("the class is watched", lambda: "cairn_tier_failing" in store.up.http("/metrics")[1])
-    equal(store.verb("metadata", "backup-destinations")["destinations"], [], "the original's destinations")
+    until("the original has noticed the copy", lambda: "tier_deletions_held" in store.advice())
     restart(store, copy)
     store.verb("metadata", "forget-backups", "original")
     until("the copy has deleted its bundles", lambda: len(remote.bundles()) == 1)

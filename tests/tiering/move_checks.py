@@ -1,5 +1,6 @@
 """What the tests of moves and of the collector observe."""
 import concurrent.futures
+import contextlib
 
 from tier_world import equal, is_probe, until
 
@@ -52,8 +53,15 @@ def await_bundles(store, remote, count):
     until(lambda: f"{count} bundles: {remote.bundles()}, {store.tier()}", lambda: len(remote.bundles()) == store.tier()["bundles"] == count)
 
 
+def is_ownership_known(admin):
+    with contextlib.suppress(KeyError):
+        return read_metric(admin, "cairn_tier_owned") + read_metric(admin, "cairn_tier_deletions_held") > 0
+    return False
+
+
 def await_sweeps(admin):
     """Until the collector has had the passes that it needs to close, date and delete a bundle."""
+    until("the store knows whether it may delete", lambda: is_ownership_known(admin))
     await_checks(admin, "cairn_tier_sweeps_total", 5)
 
 

@@ -47,6 +47,7 @@ class FaultLink(SourceLink):
     def __init__(self, port):
         self.refuses = self.corrupts = None
         self.refusal, self.damaged = b"", set()
+        self.mocked = {}  # XML that answers a GET of a bucket's setting, by the name of the setting
         super().__init__(port)
 
     def refuse(self, condition, status=507, code="InsufficientStorage"):
@@ -82,6 +83,9 @@ class FaultLink(SourceLink):
                 (self.damaged.add if corrupts and corrupts(*request) else self.damaged.discard)(far)
                 if is_refused := refuses and refuses(*request):
                     near.sendall(self.refusal)
+                elif body := self.mocked.get(request[1].partition("?")[2].rstrip("=")):
+                    is_refused = True
+                    near.sendall(f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\nConnection: close\r\n\r\n{body}".encode())
             if not is_refused:
                 self.bytes += len(data)
                 far.sendall(data)

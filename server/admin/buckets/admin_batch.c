@@ -36,6 +36,7 @@ static const struct batch_kind {
     { "tag", JOB_TAG, false, " tags ", " list all_versions " },
     { "restore-version", JOB_RESTORE, true, "", " list " },
     { "change-class", JOB_CHANGE_CLASS, false, " class ", " list all_versions " },
+    { "repack", JOB_REPACK, true, "", "" },
     { "verify", JOB_VERIFY, false, "", " list all_versions " },
     { "reencrypt", JOB_REENCRYPT, true, "", " list all_versions mode key bucket_key seal " },
     { "undo", JOB_UNDO, true, " time ", "" },
@@ -124,7 +125,7 @@ static bool is_changed(const struct job_head *head, const struct job_place *plac
         return true;
     }
     const bool keeps_source = head->kind == JOB_COPY || head->kind == JOB_CLONE || head->kind == JOB_VERIFY ||
-                              head->kind == JOB_CHANGE_CLASS || head->kind == JOB_REENCRYPT;
+                              head->kind == JOB_CHANGE_CLASS || head->kind == JOB_REPACK || head->kind == JOB_REENCRYPT;
     return !head->dry_run && (place == &head->target || !keeps_source);
 }
 
@@ -361,6 +362,9 @@ unsigned admin_batch_begin(const struct admin_query *query, json_t **ret_json, s
         return server_fail(e, 400, "there is no such kind of job: see 'cairn batch --help'");
     }
     unsigned status = admin_job_level_check(b.server, e);
+    if (status == 200 && b.kind->kind == JOB_REPACK) {
+        status = http_status_of(service_level_check(query->process, "repack jobs", JOB_REPACK_LEVEL, e));
+    }
     status = status == 200 ? members_check(&b) : status;
     status = status == 200 ? batch_read(&b) : status;
     bool only_reads = (b.head.kind == JOB_VERIFY || b.head.dry_run) && b.head.report.bucket_id == 0;

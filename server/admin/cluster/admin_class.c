@@ -54,10 +54,11 @@ unsigned admin_class_empty_check(struct server *server, const struct storage_cla
         return server_fail(e, 409, "the metadata was restored, so the remote may hold newer data: first run 'cairn metadata salvage'");
     }
     if (figures.usage.versions > 0) {
-        return identity_fail(e, 409,
-                             "the class %s holds data at its remote: first delete its versions, or move them with "
-                             "'cairn batch change-class s3://BUCKET --class STANDARD --all-versions'. 'cairn usage' shows the buckets",
-                             class->name);
+        return identity_fail(
+            e, 409,
+            "the class %s holds data at its remote: first move its versions with "
+            "'cairn batch change-class s3://BUCKET --class STANDARD --all-versions'. If it is lost, see docs/operate/lost-objects.md",
+            class->name);
     }
     if (figures.total.bundles > figures.total.dead_bundles) {
         return identity_fail(e, 409,

@@ -1,5 +1,5 @@
 /*
- * The admin route that defines a class at a remote, or changes its settings.
+ * The admin routes that define a class at a remote, and that claim the remote data for this store. A definition takes these steps:
  *
  *   checks -> probe, on another thread -> the checks again -> restrict the remote to root's account -> store the class
  */
@@ -14,8 +14,11 @@
 #include "server/admin/migration/source_errand.h"
 #include "server/admin/migration/source_guard.h"
 #include "server/cluster/class_codes.h"
+#include "server/cluster/copy_guard.h"
+#include "server/metrics/tier_watch.h"
 #include "server/server.h"
 #include "service/job_call.h"
+#include "service/json_set.h"
 #include "tiering/tier_probe.h"
 
 #define KEEP_DELETED_S_MAX (INT64_C(3650) * 86400)
@@ -218,23 +221,41 @@ static json_t *warnings_json(const struct tier_bucket_traits *traits)
     }
     if (traits->is_unknown) {
         (void)json_array_append_new(warnings,
-                                    json_string("The settings of the remote's bucket could not be read. Make sure that no lifecycle "
-                                                "rule there expires or archives current objects."));
+                                    json_string("The versioning or Object Lock settings of the remote's bucket could not be read. If it "
+                                                "has either, deleting data there may free no space."));
+    }
+    if (traits->doubt.code != ERRC_OK) {
+        json_auto_t *doubt = json_safe_text(slice_str(traits->doubt.text));
+        (void)json_array_append_new(
+            warnings, json_sprintf("Make sure that nothing expires or archives the class's data: %s.", json_string_value(doubt)));
     }
     return warnings;
 }
 
 /* On the errand's thread. */
-static enum errc place_question(const struct source_survey *survey, json_t *answer, struct error *e)
+static enum errc place_test(const struct source_survey *survey, bool is_new, json_t *answer, struct error *e)
 {
     const struct tier_probe probe = { survey->source, survey->bucket, survey->prefix };
     struct tier_bucket_traits traits;
     if (tier_probe_access(&probe, survey->process, e) != ERRC_OK || tier_probe_settings(&probe, &traits, e) != ERRC_OK) {
         return e->code;
     }
+    if (is_new && traits.doubt.code == ERRC_UNSUPPORTED) {
+        return error_set(e, ERRC_INVALID, "%s: remove the rule, or choose another bucket", traits.doubt.text);
+    }
     (void)json_object_set_new(answer, "warnings", warnings_json(&traits));
     (void)json_object_set_new(answer, "lacked_marker", json_boolean(tier_probe_marker_read(&probe, NULL) == ERRC_NOT_FOUND));
     return tier_probe_marker_write(&probe, e);
+}
+
+static enum errc new_place_test(const struct source_survey *survey, json_t *answer, struct error *e)
+{
+    return place_test(survey, true, answer, e);
+}
+
+static enum errc known_place_test(const struct source_survey *survey, json_t *answer, struct error *e)
+{
+    return place_test(survey, false, answer, e);
 }
 
 static unsigned place_prepare(const struct definition *definition, struct error *e)
@@ -243,7 +264,8 @@ static unsigned place_prepare(const struct definition *definition, struct error 
     json_t *found = NULL;
     unsigned status = remote_check(definition, e);
     if (status == 200) {
-        status = source_errand_ask_below(definition->query, tier->remote, tier->bucket, tier->prefix, place_question, &found, e);
+        status = source_errand_ask_below(definition->query, tier->remote, tier->bucket, tier->prefix,
+                                         definition->is_new_place ? new_place_test : known_place_test, &found, e);
     }
     if (status != 200) {
         return status;
@@ -293,9 +315,31 @@ unsigned admin_tier_set(const struct admin_query *query, json_t **ret_json, stru
     if (status == 200) {
         LOG_INFO(log_event("remote_class_set"), log_text("name", name), log_text("remote", definition.tier.remote),
                  log_text("bucket", definition.tier.bucket));
+        tier_watch_hurry(query->server->admin.tiers);
         *ret_json = tier_view_settings(storage_classes_find(&definition.list, slice_str(name)));
         (void)json_object_set(*ret_json, "warnings", definition.warnings);
     }
     json_decref(definition.warnings);
     return status;
+}
+
+unsigned admin_tier_claim(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    const struct meta_command command = { .type = META_CMD_BACKUP_PUT,
+                                          .backup_put = { .step = META_BACKUP_FORGET, .name = slice_str(COPY_GUARD_DESTINATION) } };
+    struct storage_classes list;
+    uint8_t outcome;
+    if (class_list_get(query->server, &list, e) != ERRC_OK) {
+        return 503;
+    }
+    if (!storage_classes_have_tier(&list)) {
+        return server_fail(e, 409, "this store has no remote class");
+    }
+    if (meta_call_outcome(query->process, &command, &outcome, e) != ERRC_OK) {
+        return 503;
+    }
+    LOG_INFO(log_event("tiers_claimed"));
+    tier_watch_claim(query->server->admin.tiers);
+    *ret_json = json_pack("{s:b}", "was_held", outcome == META_OK);
+    return 200;
 }

@@ -345,47 +345,6 @@ static void migrations_advise(const struct advice *advice)
     }
 }
 
-static void tier_advise(const struct advice *advice, const json_t *tier)
-{
-    const char *name = text_of(tier, "name"), *state = text_of(tier, "state"), *error = text_of(tier, "error");
-    json_t *list = number_of(tier, "live_bytes") > 0 ? advice->problems : advice->notices;
-    char *test = mem_format("cairn class set %s --remote %s", name, text_of(tier, "remote"));
-    char *way_out = mem_format("Only if its data is gone for good, %srun 'cairn class remove %s --force'.",
-                               number_of(tier, "versions") > 0 ? "delete the versions in the class and " : "", name);
-    if (strcmp(state, "unreadable") == 0) {
-        advise(list, "tier_unreadable", test,
-               "The class %s cannot be read (%s). Bring its remote back, or correct it with "
-               "'cairn remote add --replace', and test it with the command below. %s",
-               name, error, way_out);
-    } else if (strcmp(state, "unmarked") == 0) {
-        advise(list, "tier_unmarked", "cairn fsck",
-               "The remote of the class %s lacks the object cairn-probe: it is another store, or data "
-               "was deleted there. If a check finds nothing missing, run '%s'. %s",
-               name, test, way_out);
-    } else if (strcmp(state, "endangered") == 0) {
-        advise(list, "tier_endangered", test, "The class %s is at risk, because %s. Then test it.", name, error);
-    } else if (strcmp(state, "unwritable") == 0) {
-        advise(advice->notices, "tier_unwritable", test,
-               "Objects cannot move to the class %s, and stay where they are (%s). "
-               "Check the remote's free space and permissions. Then test it.",
-               name, error);
-    }
-    mem_free(way_out);
-    mem_free(test);
-}
-
-static void tiers_advise(const struct advice *advice)
-{
-    const json_t *tiers = json_object_get(advice->status, "tiers");
-    for (size_t i = 0; i < json_array_size(tiers); i++) {
-        tier_advise(advice, json_array_get(tiers, i));
-    }
-    if (flag_of(advice->status, "restores_lack_space")) {
-        advise(advice->notices, "restores_lack_space", "cairn disk list",
-               "Restores of archived objects are waiting for local space. Add disks, or wait until restored copies expire.");
-    }
-}
-
 /* Takes the list. Advice of one kind is adjacent. */
 static json_t *shortened(json_t *list)
 {
@@ -425,7 +384,9 @@ void status_advice_add(json_t *status)
     restriction_advise(&advice);
     https_advise(&advice);
     migrations_advise(&advice);
-    tiers_advise(&advice);
+    if (status_advice_tiers(&advice)) {
+        (void)json_object_set_new(status, "state", json_string("unreadable data"));
+    }
     if (json_array_size(advice.problems) > 0 && strcmp(text_of(status, "state"), "ok") == 0) {
         (void)json_object_set_new(status, "state", json_string("degraded"));
     }

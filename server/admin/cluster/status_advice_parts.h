@@ -44,5 +44,6 @@ bool status_machine_is_down(const struct advice *advice, const char *name);
 void status_advice_links(const struct advice *advice);
 /* status_advice_tolerance.c. It comes after all problems with disks, voters and links. */
 void status_advice_tolerance(const struct advice *advice);
+bool status_advice_tiers(const struct advice *advice); /* true: some tiered data is lost or damaged */
 
 #endif

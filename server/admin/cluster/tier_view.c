@@ -1,5 +1,6 @@
 #include "server/admin/cluster/tier_view.h"
 
+#include "gateway/data/tier_io.h"
 #include "gateway/s3/s3_time.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/copy_guard.h"
@@ -8,6 +9,7 @@
 #include "server/server.h"
 #include "service/json_set.h"
 #include "tiering/bundle_keeper.h"
+#include "tiering/tier_damage.h"
 
 #define BUNDLE_PAGES_MAX 20 /* the reason comes from a sample, so that a mass deletion does not hold up the admin thread */
 
@@ -19,7 +21,25 @@ json_t *tier_view_settings(const struct storage_class *class)
                      "cost_per_gib_month", tier->has_price ? json_real((double)tier->price_nanos / TIER_PRICE_NANOS) : json_null());
 }
 
-static json_t *row_json(struct server *server, const struct storage_class *class, const struct meta_tiers_reply *reply)
+static json_t *error_json(const struct error *error)
+{
+    return error->code != ERRC_OK ? json_safe_text(slice_str(error->text)) : json_null();
+}
+
+static void health_add(json_t *row, const struct tier_health *health, const struct tier_damage *damage)
+{
+    const bool is_damaged = health->condition == TIER_WORKING && tier_damage_total(damage) > 0;
+    (void)json_object_set_new(row, "state", json_string(is_damaged ? "damaged" : tier_condition_name(health->condition)));
+    (void)json_object_set_new(row, "error",
+                              is_damaged ? json_string("bundles are missing or damaged: run 'cairn fsck'") : error_json(&health->error));
+    json_number_set(row, "bad_bundles", tier_damage_total(damage));
+    (void)json_object_set_new(row, "check_failed", json_boolean(damage->has_scrub_failed));
+    (void)json_object_set_new(row, "rules_doubt", error_json(&health->rules_doubt));
+    (void)json_object_set_new(row, "owner_error", error_json(&health->owner_error));
+}
+
+static json_t *row_json(struct server *server, const struct storage_class *class, const struct meta_tiers_reply *reply,
+                        const struct tier_damage *damage)
 {
     const struct tier_figures figures = tier_figures_of(reply, class);
     const struct tier_health health = tier_watch_health(server->admin.tiers, class->tier.id);
@@ -34,8 +54,8 @@ static json_t *row_json(struct server *server, const struct storage_class *class
     json_number_set(row, "restoring", figures.usage.restoring);
     json_number_set(row, "restored", figures.usage.restored);
     json_number_set(row, "restored_bytes", figures.usage.restored_bytes);
-    (void)json_object_set_new(row, "state", json_string(tier_condition_name(health.condition)));
-    (void)json_object_set_new(row, "error", health.condition != TIER_WORKING ? json_safe_text(slice_str(health.error.text)) : json_null());
+    (void)json_object_set_new(row, "deletions_held", json_boolean(copy_guard_is_held(reply)));
+    health_add(row, &health, damage);
     return row;
 }
 
@@ -45,10 +65,12 @@ enum errc tier_view_rows(struct server *server, const struct storage_classes *li
         return ERRC_OK;
     }
     META_CALL(call);
-    const enum errc rc = meta_call_query(&server->context, &call, &(const struct meta_query){ .type = META_QRY_TIERS }, e);
+    enum errc rc = meta_call_query(&server->context, &call, &(const struct meta_query){ .type = META_QRY_TIERS, .want_body = true }, e);
     for (unsigned i = 0; rc == ERRC_OK && i < list->count; i++) {
         if (storage_class_is_remote(&list->classes[i])) {
-            (void)json_array_append_new(rows, row_json(server, &list->classes[i], &call.op.tiers));
+            struct tier_damage damage;
+            rc = tier_damage_load(&server->context, list->classes[i].tier.id, &damage, e);
+            (void)json_array_append_new(rows, row_json(server, &list->classes[i], &call.op.tiers, &damage));
         }
     }
     return rc;
@@ -90,10 +112,6 @@ static enum errc oldest_find(struct server *server, const struct storage_classes
 
 static json_t *backup_json(const struct meta_backup *backup)
 {
-    if (slice_equal_str(backup->name, COPY_GUARD_DESTINATION)) {
-        return json_string("this server runs on copied directories, and the original may need it: if that is gone for good, "
-                           "run 'cairn metadata forget-backups " COPY_GUARD_DESTINATION "'");
-    }
     json_t *name = json_safe_text(backup->name);
     json_t *text = json_sprintf("a metadata backup in %s may need it: see 'cairn metadata backup-destinations'", json_string_value(name));
     json_decref(name);
@@ -110,6 +128,9 @@ static json_t *delay_json(uint64_t until_ms)
 static json_t *keeper_json(struct server *server, const struct meta_tiers_reply *reply, const struct storage_tier *tier,
                            const struct meta_bundle *bundle)
 {
+    if (copy_guard_is_held(reply)) {
+        return json_string("a copy of this store, or its original, may need it: see 'cairn class claim --help'");
+    }
     if (bundle->state == META_BUNDLE_CONDEMNED) {
         return json_string(bundle->is_unsure ? "an interrupted upload may still arrive, so its deletion is repeated after a day"
                                              : "the remote has not confirmed its deletion yet");
@@ -127,7 +148,9 @@ static json_t *keeper_json(struct server *server, const struct meta_tiers_reply 
     case META_KEPT_BY_BACKUP:
         return backup_json(bundle_oldest_backup(reply));
     default:
-        return json_string("reads that began before its deletion may still use it");
+        return json_string(tier_io_may_delete(server->store.tiers, tier->id)
+                               ? "reads that began before its deletion may still use it"
+                               : "the remote has not confirmed yet that no copy of this store uses it");
     }
 }
 

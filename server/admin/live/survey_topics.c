@@ -1,5 +1,6 @@
 #include "server/admin/live/survey_topics.h"
 
+#include "server/cluster/file_identity.h"
 #include "server/fsck/fsck.h"
 #include "server/server.h"
 
@@ -16,9 +17,21 @@ static json_t *fsck_respond(struct server *server, const struct survey_question 
 
 static const struct survey_topic fsck_topic = { .name = FSCK_SURVEY_TOPIC, .asks_voters = true, .answer = fsck_respond };
 
+static json_t *identity_respond(struct server *server, const struct survey_question *question, struct error *e)
+{
+    (void)question;
+    if (server->cluster == NULL || server->voter == NULL) {
+        (void)error_set(e, ERRC_UNSUPPORTED, "it is not a voter");
+        return NULL;
+    }
+    return json_pack("{s:o}", "identities", file_identities_read(server));
+}
+
+static const struct survey_topic identity_topic = { .name = FILE_IDENTITY_SURVEY_TOPIC, .asks_voters = true, .answer = identity_respond };
+
 static const struct survey_topic *topic_find(const char *name)
 {
-    static const struct survey_topic *const topics[] = { &traffic_topic, &trace_topic, &audit_topic, &fsck_topic, NULL };
+    static const struct survey_topic *const topics[] = { &traffic_topic, &trace_topic, &audit_topic, &fsck_topic, &identity_topic, NULL };
     for (size_t i = 0; name != NULL && topics[i] != NULL; i++) {
         if (strcmp(name, topics[i]->name) == 0) {
             return topics[i];

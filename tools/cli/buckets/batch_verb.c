@@ -190,7 +190,8 @@ static int batch_run(struct batch *b, const char *kind)
     struct error e = ERROR_INIT;
     json_t *job = NULL;
     b->wrong = b->is_prefix && !is_place(b->from) ? "--prefix requires a source of the form s3://BUCKET/PREFIX" : b->wrong;
-    b->is_prefix = b->is_prefix || strcmp(kind, "undo") == 0 || strcmp(kind, "rename") == 0; /* they take no list */
+    /* These take no list. */
+    b->is_prefix = b->is_prefix || strcmp(kind, "undo") == 0 || strcmp(kind, "rename") == 0 || strcmp(kind, "repack") == 0;
     if (b->key_encoding != NULL && (is_place(b->from) || (strcmp(b->key_encoding, "url") != 0 && strcmp(b->key_encoding, "raw") != 0))) {
         b->wrong = "--key-encoding is url or raw, and applies only to a file of keys";
     }

@@ -2,12 +2,14 @@
 #include "gateway/s3/s3_headers.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
+#include "tools/cli/objects/dialog.h"
 #include "tools/cli/tier_options.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 #define DAY_S 86400
+#define REPACK_HINT_BYTES (1 << 20)
 
 static void tier_settings_print(const json_t *class)
 {
@@ -38,6 +40,11 @@ static void tier_print(const json_t *class)
         const char *reason = json_string_value(json_object_get(class, "kept_because"));
         (void)printf("  To delete     %s%s%s\n", format_bytes(format_number(class, "deleted_bytes"), amount),
                      reason != NULL ? ", kept because " : "", reason != NULL ? reason : "");
+    }
+    const long long used = format_number(class, "live_bytes");
+    const long long unused = format_number(class, "stored_bytes") - format_number(class, "deleted_bytes") - used;
+    if (unused > used && unused >= REPACK_HINT_BYTES) {
+        (void)printf("  Unused        %s in the other bundles: see 'cairn batch repack --help'\n", format_bytes(unused, amount));
     }
     if (format_number(class, "restoring") + format_number(class, "restored") > 0) {
         (void)printf("  Restored      %lld, with %s; %lld in progress\n", format_number(class, "restored"),
@@ -121,7 +128,7 @@ static void format_forced(const json_t *json)
 {
     format_removed(json);
     if (json_object_get(json, "remote") != NULL) {
-        (void)printf("Its deleted data stays at the remote. Delete it there once no older backup of this store needs it.\n");
+        (void)printf("Its deleted data stays at the remote. Delete it there once no backup or copy of this store needs it.\n");
     }
 }
 
@@ -199,6 +206,22 @@ int class_set_command(const struct command_call *call)
         return local_set(call, body);
     }
     return admin_post_print(call, "/admin/v1/classes/remote", body, format_tier_set);
+}
+
+static void format_claimed(const json_t *json)
+{
+    (void)printf("%s\n", format_flag(json, "was_held")
+                             ? "This store now owns the data in its remote classes. Deletions resume within a minute."
+                             : "No copy of this store has been noticed. Deletions stop if one appears.");
+}
+
+int class_claim_command(const struct command_call *call)
+{
+    struct error e = ERROR_INIT;
+    if (dialog_confirm(call, "remote data that a copy of this store, or its original, may still need", &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    return admin_post_print(call, "/admin/v1/classes/claim", json_object(), format_claimed);
 }
 
 int class_remove_command(const struct command_call *call)

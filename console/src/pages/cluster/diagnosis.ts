@@ -81,6 +81,7 @@ const OUTAGE_IDS = [
   "medium_full",
   "medium_offline",
   "key_service_failing",
+  "tier_damaged",
   "tier_unreadable",
   "tier_unmarked",
 ];
