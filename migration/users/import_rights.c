@@ -114,7 +114,7 @@ void import_rights_decide_policy(struct import_step *step, const char *name)
     json_decref(notes);
 }
 
-static enum errc policies_attach(struct import_step *step, const json_t *mapping, struct identity *holder, struct error *e)
+enum errc import_rights_attach(struct import_step *step, const json_t *mapping, struct identity *holder, struct error *e)
 {
     json_t *policies = json_object_get(mapping, "policies"), *unused;
     const char *name;
@@ -146,7 +146,7 @@ static enum errc group_plan(struct import_step *step, const char *name, struct i
     *group = (struct identity){ .kind = IDENTITY_GROUP, .name = slice_str(name) };
     if (import_name_check(step, IAM_FILE_GROUPS, IDENTITY_GROUP, name, e) != ERRC_OK ||
         import_status_read(iam_archive_entry(archive, IAM_FILE_GROUPS, name), &group->disabled, e) != ERRC_OK ||
-        policies_attach(step, iam_archive_entry(archive, IAM_FILE_GROUP_MAPPINGS, name), group, e) != ERRC_OK) {
+        import_rights_attach(step, iam_archive_entry(archive, IAM_FILE_GROUP_MAPPINGS, name), group, e) != ERRC_OK) {
         return ERRC_INVALID;
     }
     const struct identity *existing = identity_set_find(step->set, IDENTITY_GROUP, group->name);
@@ -189,5 +189,5 @@ enum errc import_rights_give(struct import_step *step, const char *user, json_t 
         }
         step->record.groups[step->record.group_count++] = group.name;
     }
-    return policies_attach(step, iam_archive_entry(step->options->archive, IAM_FILE_USER_MAPPINGS, user), &step->record, e);
+    return import_rights_attach(step, iam_archive_entry(step->options->archive, IAM_FILE_USER_MAPPINGS, user), &step->record, e);
 }

@@ -11,6 +11,8 @@
 import_decide import_rights_decide_policy;
 import_decide import_rights_decide_group;
 
+/* Gives the holder the mapping's policies, by the names that they have here. */
+MUST_CHECK enum errc import_rights_attach(struct import_step *step, const json_t *mapping, struct identity *holder, struct error *e);
 /* Sets the policies and groups of step->record, and disables it if one of the groups is disabled. */
 MUST_CHECK enum errc import_rights_give(struct import_step *step, const char *user, json_t *notes, struct error *e);
 /* Whether a user or group that exists has the wanted status, policies and groups, and nothing else. */

@@ -35,9 +35,9 @@ bool import_run_walk(const struct iam_archive *archive, size_t *position, import
         { files[IAM_FILE_USERS], NULL, import_users_decide },
         { archive->keys_by_parent, files[IAM_FILE_USERS], import_users_decide_parent },
         { archive->single_keys, NULL, import_users_decide_single_key },
-        { files[IAM_FILE_USER_MAPPINGS], files[IAM_FILE_USERS], import_users_decide_external },
-        { files[IAM_FILE_GROUP_MAPPINGS], files[IAM_FILE_GROUPS], import_users_decide_external },
-        { files[IAM_FILE_EXTERNAL_MAPPINGS], files[IAM_FILE_USERS], import_users_decide_external },
+        { files[IAM_FILE_USER_MAPPINGS], files[IAM_FILE_USERS], import_users_decide_user_mapping },
+        { files[IAM_FILE_GROUP_MAPPINGS], files[IAM_FILE_GROUPS], import_users_decide_group_mapping },
+        { files[IAM_FILE_EXTERNAL_MAPPINGS], files[IAM_FILE_USERS], import_users_decide_external_mapping },
     };
     size_t index = 0;
     for (size_t i = 0; i < sizeof(phases) / sizeof(phases[0]); i++) {

@@ -2,6 +2,7 @@
 
 #include "common/base/bytes.h"
 #include "common/base/digest.h"
+#include "common/base/typed_text.h"
 #include "gateway/s3/s3_request.h"
 #include "identity/store/root_keys.h"
 #include "migration/users/import_keys.h"
@@ -151,10 +152,46 @@ void import_users_decide_single_key(struct import_step *step, const char *name)
     holder_report(step, holder);
 }
 
-void import_users_decide_external(struct import_step *step, const char *name)
+/* No command is offered if a policy is missing, because that one may hold a Deny. */
+static void mapping_report(struct import_step *step, enum iam_file file, const char *name)
 {
-    struct error reason = ERROR_INIT;
+    struct error reason = ERROR_INIT, flaw = ERROR_INIT;
+    struct identity holder = { .attached_count = 0 };
     const enum errc outcome =
         error_set(&reason, ERRC_UNSUPPORTED, "the archive has no such user or group: for one of LDAP or OpenID, use 'cairn idp attach'");
-    (void)import_step_report(step, "mapping", name, outcome, &reason);
+    json_t *details = import_step_report(step, "mapping", name, outcome, &reason);
+    if (import_rights_attach(step, iam_archive_entry(step->options->archive, file, name), &holder, &flaw) != ERRC_OK) {
+        (void)json_array_append_new(details, json_string(flaw.text));
+        return;
+    }
+    if (holder.attached_count == 0) {
+        return;
+    }
+    struct enc command = ENC_INIT;
+    enc_format(&command, "cairn idp attach PROVIDER");
+    for (uint32_t i = 0; i < holder.attached_count; i++) {
+        char policy[IDENTITY_NAME_BYTES_MAX + 1];
+        (void)snprintf(policy, sizeof(policy), "%.*s", (int)holder.attached[i].len, (const char *)holder.attached[i].data);
+        enc_u8(&command, ' ');
+        typed_text_shell_word(&command, policy);
+    }
+    enc_format(&command, " --%s ", file == IAM_FILE_GROUP_MAPPINGS ? "group" : "user");
+    typed_text_shell_word(&command, name);
+    (void)json_array_append_new(details, json_stringn((const char *)command.data, command.len));
+    enc_free(&command);
+}
+
+void import_users_decide_user_mapping(struct import_step *step, const char *name)
+{
+    mapping_report(step, IAM_FILE_USER_MAPPINGS, name);
+}
+
+void import_users_decide_group_mapping(struct import_step *step, const char *name)
+{
+    mapping_report(step, IAM_FILE_GROUP_MAPPINGS, name);
+}
+
+void import_users_decide_external_mapping(struct import_step *step, const char *name)
+{
+    mapping_report(step, IAM_FILE_EXTERNAL_MAPPINGS, name);
 }

@@ -10,6 +10,6 @@ import_decide import_users_decide_parent;
 /* For a service account in single_keys, which gets a user of its own. */
 import_decide import_users_decide_single_key;
 /* For a mapping whose user or group is not in the archive. */
-import_decide import_users_decide_external;
+import_decide import_users_decide_user_mapping, import_users_decide_group_mapping, import_users_decide_external_mapping;
 
 #endif

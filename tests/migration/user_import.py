@@ -151,7 +151,8 @@ def a_skipped_policy_widens_nothing(world):
         world, policies={"all": EVERYTHING, "guard": UNKNOWN_KEY, "operator": operator, "cairn/OnCall": READ},
         users={**users("plain", "direct", "member", "dangling", "operator", "builtin", "escape\x1b[2J"),
                "secretless": {"status": "enabled"}},
-        groups={"guests": group("member")}, group_mappings=mappings(guests="guard"), stsuser_mappings=mappings(external="all"),
+        groups={"guests": group("member")}, group_mappings=mappings(guests="guard", **{"cn=a b": "all"}),
+        stsuser_mappings=mappings(external="all", limited="all,guard"),
         user_mappings=mappings(plain="all", direct="all,guard", member="all", dangling="readwrite", operator="operator",
                                builtin="cairn/OnCall"),
         svcaccts={**key("guarded", "plain", sessionPolicy=UNKNOWN_KEY), **key("lost", "plain", sessionPolicy=None),
@@ -162,7 +163,9 @@ def a_skipped_policy_widens_nothing(world):
     items = imported(target, path, status=1)
     equal(with_action(items, "create"), ["policy all", "user plain"], f"of {items}")
     equal([row["access_key"] for row in target.verb("key", "list")["keys"]], ["plain"], "keys")
-    causes = {"policy guard": "aws:groups", "user member": "'guests'", "key orphan": "--root-user", "mapping external": "idp"}
+    causes = {"policy guard": "aws:groups", "user member": "'guests'", "key orphan": "--root-user",
+              "mapping external": "cairn idp attach PROVIDER all --user external", "mapping cn=a b": "all --group 'cn=a b'",
+              "mapping limited": "'guard' is not imported"}
     for name, cause in causes.items():
         has(items[name], cause)
     true("\x1b" not in target.text("migrate", "users", path, status=1), "a name reaches the terminal unescaped")
