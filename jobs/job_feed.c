@@ -40,6 +40,9 @@ void job_findings_move(struct job_findings *to, struct job_findings *from)
 {
     job_counts_add(&to->counts, &from->counts);
     to->passed_bytes += from->passed_bytes;
+    for (size_t i = 0; i < JOB_FINDINGS_TALLY_COUNT; i++) {
+        to->tally[i] += from->tally[i];
+    }
     enc_raw(&to->failures, from->failures.data, from->failures.len);
     enc_raw(&to->notes, from->notes.data, from->notes.len);
     job_findings_clear(from);
@@ -95,6 +98,9 @@ void job_feed_take(struct job_run *job, struct job_feed *feed, const struct job_
     run->is_busy = !feed->is_idle;
     page_set_more(&run->page, !feed->is_last);
     job_counts_add(&run->range.counts, &feed->findings.counts);
+    for (size_t i = 0; i < JOB_FINDINGS_TALLY_COUNT; i++) {
+        *job_tally(job, i) += feed->findings.tally[i];
+    }
     metrics_add(&job->shop->metrics, job->head.kind, &feed->findings.counts);
     lines_take(run, enc_slice(&feed->findings.failures), JOB_SAMPLES_BYTES_MAX);
     lines_take(run, enc_slice(&feed->findings.notes), NOTE_SAMPLES_BYTES);

@@ -7,11 +7,14 @@
 
 #include "jobs/job_kind.h"
 
+#define JOB_FINDINGS_TALLY_COUNT 12
+
 /* The results of some rows. Zeroed at first. Thread: any. */
 struct job_findings {
     struct job_counts counts;
     uint64_t passed_bytes;      /* as in struct job_outlook */
     struct enc failures, notes; /* lines of the report */
+    uint64_t tally[JOB_FINDINGS_TALLY_COUNT]; /* is added to job_tally() */
 };
 
 struct job_finding {

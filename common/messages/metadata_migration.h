@@ -15,6 +15,7 @@
 #include "common/base/error.h"
 
 #define META_MIGRATION_LEVEL            11u
+#define META_MIGRATION_PROOF_LEVEL      12u /* expected keys, and version ids of any form */
 #define META_FOREIGN_ID_BYTES_MAX       128
 #define META_MIGRATION_DETAIL_BYTES_MAX (64u << 10)
 #define META_ARRIVALS_MAX               1000
@@ -42,7 +43,9 @@ enum meta_migration_step {
     META_MIGRATION_NOTE,    /* replaces `detail` */
     META_MIGRATION_ARRIVED, /* every version that the source has of these keys is here or was superseded */
     META_MIGRATION_FINISH,  /* enables the lifecycle rules and hands the traces to garbage collection */
+    META_MIGRATION_EXPECT,  /* records those of these keys that have not arrived as expected, and forgets the others */
 };
+#define META_LIST_EXPECTED 1 /* in `from` of a LIST of a migrating bucket: the entries are its expected keys, as common prefixes */
 struct meta_migration_put {
     uint64_t bucket_id;
     uint8_t step;             /* enum meta_migration_step */

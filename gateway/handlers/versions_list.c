@@ -163,7 +163,8 @@ static enum s3_error id_marker_read(struct request *r, struct versions_state *st
     if (params->id_marker.len == 0) {
         return s3_fail_argument(&r->err, "A version-id marker cannot be empty.", "version-id-marker", params->id_marker);
     }
-    if (version_id_find(request_cipher(r), params->id_marker, &version) != ERRC_OK) { /* told first: S3-SURFACE B25 */
+    const bool names_nothing = params->marker.len == 0 && request_migration_id_is_invalid(r, &r->bucket, params->id_marker);
+    if (names_nothing || version_id_find(request_cipher(r), params->id_marker, &version) != ERRC_OK) { /* told first: S3-SURFACE B25 */
         return s3_fail_argument(&r->err, "Invalid version id specified", "version-id-marker", params->id_marker);
     }
     if (params->marker.len == 0) {

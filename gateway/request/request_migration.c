@@ -129,7 +129,7 @@ bool request_migration_created(const struct meta_bucket *bucket)
 bool request_migration_id_is_invalid(const struct request *r, const struct meta_bucket *bucket, struct slice version_id)
 {
     /* Replication may repeat the delete of a migrated version. */
-    return r->replica == NULL && !request_migration_created(bucket) && foreign_id_form(version_id) == FOREIGN_ID_TOKEN;
+    return r->replica == NULL && !request_migration_created(bucket) && foreign_id_form(version_id) >= FOREIGN_ID_TOKEN;
 }
 
 bool request_migration_id_refused(struct request *r, const struct meta_bucket *bucket, struct slice version_id)

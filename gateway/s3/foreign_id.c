@@ -44,10 +44,24 @@ static bool is_token(struct slice text)
     return has_lower && has_upper;
 }
 
+/* Ids go into headers, XML, JSON and CSV as they are. */
+static bool is_printable(struct slice text)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.data[i] <= ' ' || text.data[i] > '~' || strchr("\",<>&%\\", text.data[i]) != NULL) {
+            return false;
+        }
+    }
+    return text.len > 0;
+}
+
 enum foreign_id_form foreign_id_form(struct slice text)
 {
     if (is_common(text)) {
         return FOREIGN_ID_COMMON;
     }
-    return is_token(text) ? FOREIGN_ID_TOKEN : FOREIGN_ID_NONE;
+    if (is_token(text)) {
+        return FOREIGN_ID_TOKEN;
+    }
+    return is_printable(text) && !slice_equal_str(text, "null") ? FOREIGN_ID_OTHER : FOREIGN_ID_NONE;
 }

@@ -10,6 +10,7 @@ enum foreign_id_form {
     FOREIGN_ID_NONE,
     FOREIGN_ID_COMMON, /* well-formed in every bucket */
     FOREIGN_ID_TOKEN,  /* well-formed only in a migrated bucket, or if a version has it */
+    FOREIGN_ID_OTHER,  /* likewise, but programs before level 12 refuse it */
 };
 
 enum foreign_id_form foreign_id_form(struct slice text);

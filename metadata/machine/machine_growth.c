@@ -111,7 +111,7 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_VERSION_RESTORE:
         return command->version_restore.step <= META_RESTORE_TWIN ? GROWTH_ORDINARY : GROWTH_NONE;
     case META_CMD_MIGRATION_PUT:
-        return command->migration_put.step == META_MIGRATION_ARRIVED ? GROWTH_ESSENTIAL : GROWTH_NONE;
+        return command->migration_put.key_count > 0 ? GROWTH_ESSENTIAL : GROWTH_NONE;
     case META_CMD_IDENTITY_PUT:
         return identity_growth(machine, command->identity_put.access_key, !command->identity_put.remove);
     case META_CMD_IDENTITY_SET:

@@ -12,6 +12,12 @@ void migration_trace_key(struct key *key, uint64_t bucket, struct slice object_k
     key_u64(key, version->null_version ? 0 : version->nonce);
 }
 
+void migration_expected_key(struct key *key, uint64_t bucket, struct slice object_key)
+{
+    key_object(key, TABLE_TRACE, bucket, SLICE_EMPTY);
+    key_raw(key, object_key.data, object_key.len);
+}
+
 void migration_trace_encode(struct enc *enc, uint8_t trace)
 {
     record_bytes_encode(enc, slice_of(&trace, 1));

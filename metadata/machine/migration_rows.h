@@ -24,6 +24,8 @@ void migration_view_close(struct migration_rows *rows);
 /* The name of a version in its trace. */
 struct meta_version_ref migration_ref_of(const struct meta_row *row);
 void migration_trace_key(struct key *key, uint64_t bucket, struct slice object_key, const struct meta_version_ref *version);
+/* These rows lie together, under the empty key that no object has. */
+void migration_expected_key(struct key *key, uint64_t bucket, struct slice object_key);
 void migration_trace_encode(struct enc *enc, uint8_t trace);
 bool migration_trace_decode(struct slice value, uint8_t *ret_trace);
 
@@ -40,7 +42,7 @@ MUST_CHECK enum errc migration_is_final(const struct migration_rows *rows, struc
 /* Whether it is final that a version which is not here does not exist. */
 MUST_CHECK enum errc migration_is_absent(const struct migration_rows *rows, struct slice key, const struct meta_version_ref *version,
                                          bool *ret_absent);
-/* Gives an enum meta_probe_state. Needs a view. */
+/* Gives an enum meta_probe_state. The probe of a prefix needs a view. */
 MUST_CHECK enum errc migration_probe(const struct migration_rows *rows, const struct meta_probe *probe, uint8_t *ret_state);
 
 static inline struct migration_rows migration_rows_of(struct apply *a)

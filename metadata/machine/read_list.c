@@ -286,6 +286,26 @@ static enum errc probes_answer(struct list_walk *w)
     return dec_done(&probes) ? ERRC_OK : error_set(w->r->e, ERRC_INVALID, "metadata query: malformed or too many probes");
 }
 
+static enum errc expected_walk(struct list_walk *w)
+{
+    struct kv *kv = w->r->kv;
+    struct key first, end;
+    migration_expected_key(&end, w->reply.bucket.id, SLICE_EMPTY);
+    const size_t key_at = key_slice(&end).len;
+    key_successor(&end);
+    migration_expected_key(&first, w->reply.bucket.id, w->r->query->marker);
+    if (!w->r->query->marker_inclusive) {
+        key_u8(&first, 0);
+    }
+    struct kv_iterator *it = kv->vt->iterate(kv, key_slice(&first), key_slice(&end));
+    for (kv->vt->iterator_seek(it, key_slice(&first)); kv->vt->iterator_valid(it); kv->vt->iterator_next(it)) {
+        if (!emit(w, &(const struct meta_list_entry){ .is_prefix = true, .key = slice_skip(kv->vt->iterator_key(it), key_at) })) {
+            break;
+        }
+    }
+    return read_walk_end(w->r, it, ERRC_OK);
+}
+
 static enum errc migrating_walk(struct list_walk *w)
 {
     struct meta_migration migration;
@@ -296,6 +316,9 @@ static enum errc migrating_walk(struct list_walk *w)
     if (migration.phase == META_MIGRATION_PREPARING) {
         w->reply.outcome = META_MIGRATING;
         return ERRC_OK;
+    }
+    if (w->r->query->from == META_LIST_EXPECTED) {
+        return expected_walk(w);
     }
     rc = probes_answer(w);
     return rc == ERRC_OK ? walk(w) : rc;

@@ -233,9 +233,9 @@ static void policy_carry(struct carry *carry)
 static void acl_check(struct carry *carry)
 {
     const struct s3_xml_node *root = tree_read(carry);
-    const struct slice owner = s3_xml_child_text(s3_xml_child(root, "Owner"), "ID");
-    for (const struct s3_xml_node *grant = s3_xml_child(s3_xml_child(root, "AccessControlList"), "Grant"); grant != NULL;
-         grant = s3_xml_again(grant)) {
+    const struct s3_xml_node *first = s3_xml_child(s3_xml_child(root, "AccessControlList"), "Grant"), *named = s3_xml_child(root, "Owner");
+    const struct slice owner = s3_xml_child_text(named != NULL ? named : s3_xml_child(first, "Grantee"), "ID"); /* Garage names none */
+    for (const struct s3_xml_node *grant = first; grant != NULL; grant = s3_xml_again(grant)) {
         const struct s3_xml_node *grantee = s3_xml_child(grant, "Grantee");
         if (!child_is(grantee, "URI", "") || !slice_equal(s3_xml_child_text(grantee, "ID"), owner)) {
             refuse(carry, "it has grants to others than the owner, who would lose their access until a policy allows it");
@@ -267,6 +267,23 @@ static void document_carry(struct carry *carry)
     if (root != NULL) {
         document_add(carry, tree_text(carry, root));
     }
+}
+
+/* Ceph 16 gives the document another name, and answers with all four switches off if there is none. */
+static void public_access_carry(struct carry *carry)
+{
+    struct s3_xml_node *root = tree_read(carry);
+    if (root == NULL) {
+        return;
+    }
+    if (strcmp(root->name, "BlockPublicAccessBlockConfiguration") == 0) {
+        if (memmem(carry->text.data, carry->text.len, "true", strlen("true")) == NULL) {
+            return;
+        }
+        root->name = "PublicAccessBlockConfiguration";
+        carry->text = tree_text(carry, root);
+    }
+    document_carry(carry);
 }
 
 /* A bucket whose default cannot be carried over still encrypts new objects. */
@@ -397,7 +414,8 @@ const struct setting_kind setting_kinds[] = {
     { "lock", "object-lock", .carry = lock_carry },
     { "policy", "policy", policy_carry, .document_kind = META_DOC_POLICY },
     { "acl", "acl", .carry = acl_check },
-    { "public-access-block", "publicAccessBlock", document_carry, &s3_document_public_access, .document_kind = META_DOC_PUBLIC_ACCESS },
+    { "public-access-block", "publicAccessBlock", public_access_carry, &s3_document_public_access,
+      .document_kind = META_DOC_PUBLIC_ACCESS },
     { "ownership", "ownershipControls", document_carry, &s3_document_ownership, .document_kind = META_DOC_OWNERSHIP },
     { "abac", "abac", document_carry, &s3_document_abac, .document_kind = META_DOC_ABAC },
     { "request-payment", "requestPayment", document_carry, &s3_document_payment, .document_kind = META_DOC_REQUEST_PAYMENT },
@@ -414,17 +432,30 @@ const struct setting_kind setting_kinds[] = {
     { "metrics", "metrics", use_report, .element = "MetricsConfiguration" },
     { "analytics", "analytics", use_report, .element = "AnalyticsConfiguration" },
     { "intelligent-tiering", "intelligent-tiering", use_report, .element = "IntelligentTieringConfiguration" },
+    { .name = "old-versions" }, /* these two are no settings, but --without accepts their problems likewise */
+    { .name = "tier" },
     { .name = NULL },
 };
 
-/* No S3 request finds these keys, so a comparison cannot warn about them. */
-static void unlisted_keys_note(struct carried_settings *settings)
+void carried_settings_problem(struct carried_settings *settings, const char *name, bool blocks, const char *reason)
 {
-    static const struct setting_kind listing = { .name = "listing" };
-    struct carry carry = { .kind = &listing, .out = settings };
-    problem_add(&carry, false,
-                "MinIO does not list a key 'a/b' while an object 'a' exists, so such keys would stay behind unreported. "
-                "Check for them before you finish: docs/start/minio-unlisted-keys.md");
+    problem_add(&(struct carry){ .kind = &(const struct setting_kind){ .name = name }, .out = settings }, blocks, reason);
+}
+
+static void objects_judge(const json_t *found, struct carried_settings *settings)
+{
+    const json_t *unreadable = json_object_get(found, "unreadable");
+    settings->sampled_count = (uint64_t)json_integer_value(json_object_get(found, "sampled"));
+    for (size_t i = 0; i < json_array_size(unreadable); i++) {
+        carried_settings_problem(settings, "sample", false, json_string_value(json_array_get(unreadable, i)));
+    }
+    if (json_is_true(json_object_get(found, "lacks_versions")) && settings->versioning != META_VERSIONING_UNSET) {
+        carried_settings_problem(settings, "old-versions", true,
+                                 "the source does not list versions, so only current objects would be copied, into a bucket without "
+                                 "versioning or Object Lock");
+        settings->versioning = META_VERSIONING_UNSET;
+        settings->lock = (struct meta_bucket_lock){ .enabled = false };
+    }
 }
 
 enum errc carried_settings_make(const json_t *found, const struct carry_scope *scope, struct carried_settings *ret, struct error *e)
@@ -439,7 +470,7 @@ enum errc carried_settings_make(const json_t *found, const struct carry_scope *s
         if (error != NULL) {
             refuse(&carry, "it cannot be read: %s", error);
             carry.is_fatal = kind->carry == versioning_carry;
-        } else if (text != NULL) {
+        } else if (text != NULL && kind->carry != NULL) {
             kind->carry(&carry);
         }
         if (carry.is_fatal) {
@@ -452,8 +483,11 @@ enum errc carried_settings_make(const json_t *found, const struct carry_scope *s
     if (json_is_true(json_object_get(found, "is_minio"))) {
         ret->document_count +=
             bucket_compat_documents(upload_expiry_write(scope->upload_expiry_ms, ret->upload_expiry), ret->documents + ret->document_count);
-        unlisted_keys_note(ret);
+        carried_settings_problem(ret, "listing", false,
+                                 "MinIO does not list a key 'a/b' while an object 'a' exists, and a comparison cannot find all such keys. "
+                                 "Check for them before you finish: docs/start/minio-unlisted-keys.md");
     }
+    objects_judge(found, ret);
     return ERRC_OK;
 }
 

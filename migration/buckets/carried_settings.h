@@ -39,6 +39,7 @@ struct carried_settings {
     struct meta_notification_put events;
     uint64_t quota_bytes; /* 0: none */
 
+    uint64_t sampled_count;
     json_t *names;    /* of the settings that are carried over */
     json_t *problems; /* {"setting", "reason", "blocks"}. One that blocks needs the operator's consent */
 };
@@ -59,6 +60,7 @@ extern const struct setting_kind setting_kinds[]; /* ends with a row without a n
 /* `found` is the answer of source_survey_settings(). INVALID: the bucket's versioning is unknown. *ret is to be ended in any case. */
 MUST_CHECK enum errc carried_settings_make(const json_t *found, const struct carry_scope *scope, struct carried_settings *ret,
                                            struct error *e);
+void carried_settings_problem(struct carried_settings *settings, const char *name, bool blocks, const char *reason);
 void carried_settings_end(struct carried_settings *settings); /* a zeroed one is fine */
 
 #endif

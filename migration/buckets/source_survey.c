@@ -2,8 +2,10 @@
 
 #include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "gateway/s3/foreign_id.h"
 #include "migration/buckets/carried_settings.h"
 #include "migration/source/source_list.h"
+#include "remote/remote_answer.h"
 #include "remote/s3_link.h"
 #include "service/json_set.h"
 
@@ -30,13 +32,15 @@ enum errc source_survey_buckets(const struct source_survey *survey, json_t *answ
 /* ---- counts ---- */
 
 struct tally {
-    uint64_t objects, versions, markers, bytes, archived;
+    uint64_t objects, versions, markers, bytes, archived, unusable_ids;
     json_t *archived_keys;
     struct enc cursor; /* the key and the version to continue after; empty at both ends of the bucket */
 };
 
 static void entry_count(struct tally *tally, const struct remote_entry *entry)
 {
+    const struct slice id = entry->version_id;
+    tally->unusable_ids += !slice_equal_str(id, "null") && (id.len > META_FOREIGN_ID_BYTES_MAX || foreign_id_form(id) == FOREIGN_ID_NONE);
     if (entry->is_marker) {
         tally->markers++;
         return;
@@ -114,6 +118,7 @@ enum errc source_survey_count(const struct source_survey *survey, json_t *answer
     json_number_set(answer, "versions", tally.versions);
     json_number_set(answer, "delete_markers", tally.markers);
     json_number_set(answer, "bytes", tally.bytes);
+    json_number_set(answer, "unusable_ids", tally.unusable_ids);
     json_number_set(answer, "archived", tally.archived);
     (void)json_object_set_new(answer, "archived_keys", tally.archived_keys);
     (void)json_object_set_new(answer, "next", rc == ERRC_OK && tally.cursor.len > 0 ? cursor_json(enc_slice(&tally.cursor)) : json_null());
@@ -146,7 +151,9 @@ static enum errc setting_fetch(struct remote *source, struct s3_call *call, cons
     if (call->bucket_len > 0 && call->status == 404 && slice_equal_str(s3_call_answer_text(call, "Code"), "NoSuchBucket")) {
         return error_set(e, ERRC_NOT_FOUND, "the source has no such bucket");
     }
-    if ((rc == ERRC_OK || call->status >= 400) && is_absent(call)) {
+    /* A proxy's error page says nothing about the setting. Garage answers 404 without any body if there is none. */
+    const bool is_from_proxy = rc == ERRC_UNAVAILABLE && call->bucket_len > 0 && call->answer.len > 0;
+    if ((rc == ERRC_OK || call->status >= 400) && !is_from_proxy && is_absent(call)) {
         return ERRC_OK;
     }
     if (rc == ERRC_UNAVAILABLE || rc == ERRC_CANCELED) {
@@ -176,7 +183,16 @@ static enum errc quota_fetch(const struct source_survey *survey, json_t *answer,
 static bool lacks_admin_api(const struct s3_call *call)
 {
     const struct slice server = s3_call_answer_header(call, "server");
-    return slice_equal_str(server, "AmazonS3") || slice_starts(server, slice_str("SeaweedFS"));
+    return slice_equal_str(server, "AmazonS3") || slice_starts(server, slice_str("SeaweedFS")) || slice_equal_str(server, "UploadServer");
+}
+
+/* If the listing fails, so will the count and the copy, which both say why. */
+static bool lacks_versions(const struct source_survey *survey)
+{
+    REMOTE_SCRATCH(scratch);
+    struct remote_page page;
+    const struct remote_listing listing = { .bucket = survey->bucket, .versions = true, .limit = 1 };
+    return source_list(survey->source, &listing, &scratch, &page, NULL) == ERRC_OK && page.lacks_versions;
 }
 
 enum errc source_survey_settings(const struct source_survey *survey, json_t *answer, struct error *e)
@@ -198,6 +214,7 @@ enum errc source_survey_settings(const struct source_survey *survey, json_t *ans
             return rc;
         }
     }
+    (void)json_object_set_new(answer, "lacks_versions", json_boolean(lacks_versions(survey)));
     const enum errc rc = may_have_quota ? quota_fetch(survey, answer, e) : ERRC_OK;
     const bool acts_like_minio = lacks_ownership && json_object_get(json_object_get(answer, "quota"), "text") != NULL;
     (void)json_object_set_new(answer, "is_minio", json_boolean(says_minio || acts_like_minio));

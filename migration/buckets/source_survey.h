@@ -27,7 +27,7 @@ typedef enum errc source_question(const struct source_survey *survey, json_t *an
 source_question source_survey_buckets;
 /* Counts a part of the bucket. The parts add up, so a bucket of any size needs no state here. */
 source_question source_survey_count;
-/* Sets "is_minio", and {"text"} or {"error"} for each setting that the bucket has. NOT_FOUND: there is no such bucket. */
+/* Sets "is_minio", "lacks_versions", and {"text"} or {"error"} for each of its settings. NOT_FOUND: there is no such bucket. */
 source_question source_survey_settings;
 
 #endif

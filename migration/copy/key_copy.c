@@ -1,4 +1,5 @@
 /* Copies the versions of a key that are not here yet, the newest first, and then marks the key as arrived. */
+#include "common/base/assert.h"
 #include "gateway/s3/version_id.h"
 #include "migration/copy/key_work.h"
 #include "migration/copy/version_check.h"
@@ -15,6 +16,8 @@ struct pruning {
 
 static void version_bring(struct key_work *work, const struct version_match *version, bool is_last)
 {
+    ASSERT(version->refusal == NULL);
+    ASSERT(!version_match_is_superseded(version));
     struct version_copy copy = { .entry = version->entry, .import = version->import };
     copy.import.completes_key = is_last && work->failure.code == ERRC_OK;
     const enum errc rc = copy_lane_persist(work->lane, version_copy_run, &copy);
@@ -80,6 +83,7 @@ static enum errc row_prune(struct copy_lane *lane, void *data)
     META_CALL(call);
     struct pruning *pruning = data;
     bool exists;
+    ASSERT(pruning->row->is_imported);
     enum errc rc = original_find(lane, pruning, &exists);
     if (rc != ERRC_OK || exists) {
         return rc;
@@ -159,6 +163,7 @@ void key_copy_round(struct key_work *work)
         version_handle(work, &match->versions[i], i + 1 == match->history.count);
     }
     if (work->failure.code == ERRC_OK && !match->has_arrived && (match->history.count > 0 || match->is_listed)) {
+        ASSERT(work->findings.counts.results[ROW_MISSING] == 0);
         const enum errc rc = copy_lane_persist(work->lane, arrival_mark, match);
         if (rc != ERRC_OK) {
             key_work_fail(work, NULL, rc);

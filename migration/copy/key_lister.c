@@ -1,18 +1,27 @@
 #include "migration/copy/key_lister.h"
 
+#include "common/base/assert.h"
+#include "migration/copy/expected_keys.h"
+#include "migration/source/source_count.h"
+
 static void key_set(struct enc *to, struct slice key)
 {
     enc_reset(to);
     enc_raw(to, key.data, key.len);
 }
 
-void key_lister_init(struct key_lister *lister, const struct copy_lane *lane, struct slice after_key, bool includes_local)
+void key_lister_init(struct key_lister *lister, const struct copy_lane *lane, struct slice after_key)
 {
-    *lister = (struct key_lister){ .lane = *lane, .has_more_local = includes_local };
+    *lister = (struct key_lister){ .lane = *lane };
     lister->lane.only_lists = true;
     key_set(&lister->source_key, after_key);
-    key_set(&lister->local_key, after_key);
+    key_set(&lister->position, after_key);
     source_cursor_init(&lister->cursor, SLICE_EMPTY, after_key);
+}
+
+void key_lister_include(struct key_lister *lister, enum key_stream_kind kind)
+{
+    key_stream_init(&lister->streams[kind], kind, enc_slice(&lister->position));
 }
 
 void key_lister_end(struct key_lister *lister)
@@ -21,9 +30,11 @@ void key_lister_end(struct key_lister *lister)
         window_item_destroy(lister->ahead);
     }
     source_cursor_end(&lister->cursor);
-    meta_call_end(&lister->local);
+    for (unsigned kind = 0; kind < KEY_STREAM_COUNT; kind++) {
+        key_stream_end(&lister->streams[kind]);
+    }
     enc_free(&lister->source_key);
-    enc_free(&lister->local_key);
+    enc_free(&lister->position);
     copy_lane_end(&lister->lane);
 }
 
@@ -57,15 +68,27 @@ static enum errc rights_check(struct key_lister *lister, const struct remote_pag
     return ERRC_OK;
 }
 
+/* A job continues from its last key, so it could skip what a source lists too late. */
+static enum errc history_check(struct key_lister *lister, struct remote_page *history)
+{
+    struct copy_lane *lane = &lister->lane;
+    if (history->count > 0 && slice_compare(history->entries[0].key, enc_slice(&lister->source_key)) <= 0) {
+        return lane_error(lane, ERRC_CORRUPT, "the source repeats keys, or does not list them in order");
+    }
+    const enum errc rc = source_versions_adopt(history, lane->bucket.record.versioning != META_VERSIONING_UNSET, &lane->error);
+    return rc == ERRC_OK ? rights_check(lister, history) : rc;
+}
+
 static enum errc source_advance(struct copy_lane *lane, void *data)
 {
     struct key_lister *lister = data;
     struct window_item *item = window_item_create();
     lister->parallel = remote_parallel(lane->source);
     lister->cursor.listing.bucket = lane->bucket.migration.source_bucket; /* the lane's text lasts for one step */
+    lister->cursor.checks_pages = lister->checks_pages;
     enum errc rc = source_cursor_next(&lister->cursor, lane->source, &item->arena, &item->history, &lane->error);
     if (rc == ERRC_OK) {
-        rc = rights_check(lister, &item->history);
+        rc = history_check(lister, &item->history);
     }
     if (rc != ERRC_OK) {
         window_item_destroy(item);
@@ -81,72 +104,74 @@ static enum errc source_advance(struct copy_lane *lane, void *data)
     return ERRC_OK;
 }
 
-static enum errc local_page_read(struct copy_lane *lane, void *data)
-{
-    struct key_lister *lister = data;
-    const struct meta_list_reply *reply = &lister->local.op.list;
-    const struct meta_query query = {
-        .type = META_QRY_LIST_VERSIONS, .bucket_id = lane->bucket_id, .marker = enc_slice(&lister->local_key), .limit = LIST_ROWS_MAX
-    };
-    const enum errc rc = copy_lane_query(lane, &lister->local, &query);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    lister->local_at = 0;
-    lister->local_count = reply->count;
-    lister->has_more_local = reply->truncated;
-    return copy_lane_outcome(lane, reply->outcome);
-}
-
-/* *ret_key is empty at the end. */
-static enum errc local_peek(struct key_lister *lister, struct slice *ret_key)
-{
-    for (;;) {
-        for (; lister->local_at < lister->local_count; lister->local_at++) {
-            *ret_key = lister->local.op.list.entries[lister->local_at].key;
-            if (!slice_equal(*ret_key, enc_slice(&lister->local_key))) {
-                return ERRC_OK;
-            }
-        }
-        *ret_key = SLICE_EMPTY;
-        if (!lister->has_more_local) {
-            return ERRC_OK;
-        }
-        const enum errc rc = copy_lane_persist(&lister->lane, local_page_read, lister);
-        if (rc != ERRC_OK) {
-            return rc;
-        }
-    }
-}
-
-static struct window_item *lower_take(struct key_lister *lister, struct slice local)
+/* Gives the item for the lowest of the source's next key and those of the streams. */
+static struct window_item *lowest_take(struct key_lister *lister, const struct remote_entry heads[KEY_STREAM_COUNT])
 {
     struct window_item *item = lister->ahead;
-    if (local.len > 0 && (item->key.len == 0 || slice_compare(local, item->key) < 0)) {
-        item = window_item_create();
-        item->key = arena_copy(&item->arena, local);
-    } else if (item->key.len > 0) {
-        lister->ahead = NULL;
-    } else {
+    struct slice key = item->key;
+    for (unsigned kind = 0; kind < KEY_STREAM_COUNT; kind++) {
+        if (heads[kind].key.len > 0 && (key.len == 0 || slice_compare(heads[kind].key, key) < 0)) {
+            key = heads[kind].key;
+        }
+    }
+    if (key.len == 0) {
         return NULL;
     }
-    if (slice_equal(local, item->key)) {
-        key_set(&lister->local_key, local);
+    ASSERT(slice_compare(key, enc_slice(&lister->position)) > 0);
+    key_set(&lister->position, key);
+    if (slice_equal(key, item->key)) {
+        lister->ahead = NULL;
+    } else {
+        item = window_item_create();
+        item->key = arena_copy(&item->arena, key);
+    }
+    item->evidence.is_expected = slice_equal(key, heads[KEY_STREAM_EXPECTED].key);
+    item->evidence.is_object = slice_equal(key, heads[KEY_STREAM_OBJECTS].key);
+    if (item->evidence.is_object) {
+        item->evidence.object_etag = arena_copy(&item->arena, heads[KEY_STREAM_OBJECTS].etag);
     }
     return item;
 }
 
 enum errc key_lister_next(struct key_lister *lister, struct window_item **ret)
 {
-    struct slice local;
-    *ret = NULL;
+    struct remote_entry heads[KEY_STREAM_COUNT];
     enum errc rc = lister->ahead == NULL ? copy_lane_persist(&lister->lane, source_advance, lister) : ERRC_OK;
-    if (rc != ERRC_OK) {
-        return rc;
+    for (unsigned kind = 0; rc == ERRC_OK && kind < KEY_STREAM_COUNT; kind++) {
+        rc = key_stream_peek(&lister->streams[kind], &lister->lane, enc_slice(&lister->position), &heads[kind]);
     }
-    rc = local_peek(lister, &local);
-    if (rc == ERRC_OK) {
-        *ret = lower_take(lister, local);
-    }
+    *ret = rc == ERRC_OK ? lowest_take(lister, heads) : NULL;
     return rc;
+}
+
+static enum errc bucket_examine(struct copy_lane *lane, void *data)
+{
+    META_CALL(call);
+    struct key_lister *lister = data;
+    const struct service_context *process = lane->copier->config.process;
+    struct source_count count = { .is_minio = (lane->bucket.record.documents & META_DOC_BIT(META_DOC_MINIO_ACCESS)) != 0 };
+    struct slice awaited;
+    unsigned level;
+    if (meta_level_read(process, &level, &lane->error) != ERRC_OK ||
+        expected_keys_first(process, lane->bucket_id, &call, &awaited, &lane->error) != ERRC_OK) {
+        return ERRC_TIMEOUT;
+    }
+    const enum errc rc = source_count_read(lane->source, lane->bucket.migration.source_bucket, &count, &lane->error);
+    uint64_t facts = PROOF_CROSS_CHECKED;
+    facts |= level >= META_MIGRATION_PROOF_LEVEL ? PROOF_SERVED_KEYS : 0;
+    facts |= lister->cursor.lacks_versions ? 0 : PROOF_LISTS_VERSIONS;
+    facts |= lane->bucket.record.lock.enabled ? PROOF_LOCKS : 0;
+    facts |= count.is_minio ? PROOF_IS_MINIO : 0;
+    lister->tally[TALLY_FACTS] = facts;
+    lister->tally[TALLY_COUNT_UNIT] = count.unit;
+    lister->tally[TALLY_COUNT_NUMBER] = count.number;
+    lister->tally[TALLY_AWAITS_KEY] = awaited.len > 0;
+    return rc;
+}
+
+enum errc key_lister_conclude(struct key_lister *lister)
+{
+    ASSERT(lister->ahead != NULL);
+    ASSERT(lister->ahead->key.len == 0);
+    return copy_lane_persist(&lister->lane, bucket_examine, lister);
 }

@@ -1,6 +1,8 @@
 #include "migration/copy/key_match.h"
 
+#include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "gateway/s3/foreign_id.h"
 #include "gateway/s3/s3_uri.h"
 #include "gateway/s3/version_id.h"
 #include "migration/copy/version_compare.h"
@@ -38,7 +40,10 @@ static enum errc history_fetch(struct copy_lane *lane, struct key_match *match)
     arena_done(&match->history_arena);
     arena_init(&match->history_arena, SOURCE_HISTORY_ARENA_BYTES);
     const struct slice bucket = lane->bucket.migration.source_bucket;
-    const enum errc rc = source_history(lane->source, bucket, match->key, &match->history_arena, &match->history, &lane->error);
+    enum errc rc = source_history(lane->source, bucket, match->key, &match->history_arena, &match->history, &lane->error);
+    if (rc == ERRC_OK) {
+        rc = source_versions_adopt(&match->history, lane->bucket.record.versioning != META_VERSIONING_UNSET, &lane->error);
+    }
     match->must_list = rc != ERRC_OK;
     match->is_listed = rc == ERRC_OK;
     return rc;
@@ -50,12 +55,31 @@ static void versions_make(const struct copy_lane *lane, struct key_match *match)
     for (uint32_t i = 0; i < match->history.count; i++) {
         struct version_match *version = &match->versions[i];
         version->entry = &match->history.entries[i];
+        ASSERT(slice_equal(version->entry->key, match->key));
         version->import.given = true;
         if (version_id_import(lane->copier->config.cipher, version->entry->version_id, &version->import.id) != ERRC_OK) {
             version->import.id = (struct meta_version_id){ .seq = 0 };
             version->refusal = "its version id has a form that Cairn cannot keep";
         }
     }
+}
+
+/* During a rolling upgrade, an older gateway could not serve such a version by its id. */
+static enum errc new_ids_gate(struct copy_lane *lane, struct key_match *match)
+{
+    unsigned level = 0;
+    for (uint32_t i = 0; i < match->history.count; i++) {
+        if (foreign_id_form(match->versions[i].import.id.foreign_id) != FOREIGN_ID_OTHER) {
+            continue;
+        }
+        if (level == 0 && meta_level_read(lane->copier->config.process, &level, &lane->error) != ERRC_OK) {
+            return ERRC_TIMEOUT;
+        }
+        if (level < META_MIGRATION_PROOF_LEVEL) {
+            match->versions[i].refusal = "its version id needs format level 12: upgrade every process";
+        }
+    }
+    return ERRC_OK;
 }
 
 /* Sends the query with the probes of the versions from `first` on, and one for the key itself. */
@@ -188,7 +212,7 @@ static enum errc pairs_load(struct copy_lane *lane, struct key_match *match)
     }
     rows_pair(match);
     places_choose(match);
-    return rc;
+    return rc == ERRC_OK ? new_ids_gate(lane, match) : rc;
 }
 
 enum errc key_match_load(struct copy_lane *lane, void *data)

@@ -1,5 +1,6 @@
 #include "migration/copy/key_window.h"
 
+#include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "gateway/s3/s3_uri.h"
 #include "migration/source/source_cursor.h"
@@ -88,6 +89,9 @@ static void items_merge(struct window_item *earlier, struct window_item *later)
 
 void key_window_finish(struct key_window *window, struct window_item *item)
 {
+    ASSERT(window->busy_count > 0);
+    ASSERT(!item->is_finished);
+    ASSERT(window->open_bytes >= sizeof(*item) + item->arena.used_bytes);
     window->busy_count--;
     window->open_bytes -= sizeof(*item) + item->arena.used_bytes;
     window->report_bytes += item->findings.failures.len + item->findings.notes.len;

@@ -10,11 +10,19 @@
 #include "jobs/job_feed.h"
 #include "migration/source/source_list.h"
 
+/* What is known about a key besides its listed versions. */
+struct key_evidence {
+    bool is_expected;         /* expected_keys.h */
+    bool is_object;           /* the second listing has it */
+    struct slice object_etag; /* from there */
+};
+
 struct window_item {
     struct list node, queue_node;
-    struct arena arena; /* of the next two */
+    struct arena arena; /* of the next three */
     struct slice key;
     struct remote_page history;
+    struct key_evidence evidence;
     bool is_finished;
     struct job_findings findings;
     uint64_t moved_bytes;

@@ -52,6 +52,8 @@ static void round_run(struct key_work *work)
 
 void key_work_run(struct key_work *work)
 {
+    work->listed_count = work->match.history.count;
+    work->match.must_list |= work->evidence.is_expected && work->listed_count == 0 && !work->order->verifies;
     round_run(work);
     for (unsigned rounds = 1; rounds < ROUNDS_MAX && work->wants_round && !key_work_is_canceled(work); rounds++) {
         work->match.must_list = true;

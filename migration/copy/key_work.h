@@ -8,6 +8,7 @@
 #define MIGRATION_COPY_KEY_WORK_H
 
 #include "migration/copy/key_match.h"
+#include "migration/copy/key_window.h"
 
 struct key_order {
     struct slice bucket; /* for the report */
@@ -16,12 +17,14 @@ struct key_order {
     bool prunes;    /* copies whose original is gone */
 };
 
-/* The caller sets the first three, and zeroes the rest. */
+/* The caller sets the first four, and zeroes the rest. */
 struct key_work {
     struct copy_lane *lane;
     const struct key_order *order;
     struct key_match match;
+    struct key_evidence evidence;
 
+    uint32_t listed_count;        /* of its versions in the listing of the whole bucket */
     struct job_findings findings; /* the caller's to clear */
     struct error failure;         /* the first; CANCELED: the findings are incomplete */
     bool wants_round;

@@ -2,6 +2,7 @@
 
 #include "common/base/list.h"
 #include "common/io/log.h"
+#include "migration/copy/migration_proof.h"
 #include "migration/copy/source_walk.h"
 
 #define TICK_MS         20
@@ -167,11 +168,26 @@ static void uploads_answered(struct job_act *act)
     }
 }
 
+static void comparison_judge(struct job_run *run)
+{
+    struct error doubt = ERROR_INIT;
+    uint64_t facts;
+    (void)job_tally(run, TALLY_END - 1); /* makes room for all places */
+    if (migration_proof_judge(run->tally, run->head.counts.seen, &facts, &doubt) != ERRC_OK) {
+        job_fail(run, doubt.text);
+        return;
+    }
+    run->head.number |= facts;
+}
+
 static void migration_close(struct job_run *run)
 {
     const struct meta_query query = uploads_query(run);
     if (run->head.state == JOB_DONE) {
         run->head.total = run->head.counts.seen;
+    }
+    if (run->head.kind == JOB_MIGRATE_VERIFY && migration_job_is_clean(&run->head)) {
+        comparison_judge(run);
     }
     job_act_query(job_act_begin(run, NULL, 0, 0), &query, uploads_answered);
 }

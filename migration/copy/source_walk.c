@@ -1,5 +1,6 @@
 #include "migration/copy/source_walk.h"
 
+#include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "migration/copy/key_lister.h"
@@ -78,6 +79,7 @@ static void lane_run(struct task *task)
     struct copy_lane lane = walk->model;
     for (struct window_item *item; (item = item_await(walk)) != NULL;) {
         struct key_work work = { .lane = &lane, .order = &walk->order, .match = { .key = item->key, .history = item->history } };
+        work.evidence = item->evidence;
         lane.moved_bytes = 0;
         key_work_run(&work);
         item->findings = work.findings;
@@ -133,6 +135,9 @@ static void list_run(struct task *task)
             return;
         }
     }
+    if (rc == ERRC_OK && walk->order.verifies) {
+        rc = key_lister_conclude(&walk->lister);
+    }
     (void)pthread_mutex_lock(&walk->lock);
     walk->is_listed = rc == ERRC_OK;
     if (rc != ERRC_OK && rc != ERRC_CANCELED) {
@@ -183,10 +188,18 @@ static void walk_init(struct source_walk *walk, const struct key_order *order, c
     (void)pthread_cond_init(&walk->has_work, NULL);
     (void)pthread_cond_init(&walk->has_room, NULL);
     key_window_init(&walk->window);
-    key_lister_init(&walk->lister, &walk->model, range->key, order->verifies || order->prunes);
+    key_lister_init(&walk->lister, &walk->model, range->key);
+    key_lister_include(&walk->lister, KEY_STREAM_EXPECTED);
+    if (order->verifies || order->prunes) {
+        key_lister_include(&walk->lister, KEY_STREAM_LOCAL);
+    }
+    if (order->verifies) {
+        key_lister_include(&walk->lister, KEY_STREAM_OBJECTS);
+    }
+    walk->lister.checks_pages = order->verifies;
     walk->lister.checks_locks = true;
     walk->lister.checks_tags = order->verifies;
-    key_lister_init(&walk->counter, &walk->model, range->outlook.counted_key, false);
+    key_lister_init(&walk->counter, &walk->model, range->outlook.counted_key);
 }
 
 struct source_walk *source_walk_start(struct copier *copier, uint64_t bucket_id, const struct key_order *order,
@@ -249,6 +262,10 @@ const char *source_walk_collect(struct source_walk *walk, struct job_feed *ret_f
     (void)atomic_fetch_sub(&walk->crew.moving_bytes, key_window_collect(&walk->window, ret_feed));
     ret_outlook->moving_bytes = atomic_load(&walk->crew.moving_bytes);
     ret_feed->is_last = walk->is_listed && list_empty(&walk->window.items);
+    ASSERT(!ret_feed->is_last || walk->window.busy_count == 0);
+    for (unsigned place = TALLY_FACTS; ret_feed->is_last && place < TALLY_END; place++) {
+        ret_feed->findings.tally[place] = walk->lister.tally[place];
+    }
     ret_feed->is_idle = walk->drains && walk->window.busy_count <= waiting_count;
     const char *failure = walk->failure.code != ERRC_OK ? walk->failure.text : NULL;
     (void)pthread_cond_signal(&walk->has_room);

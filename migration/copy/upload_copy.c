@@ -4,6 +4,7 @@
  * The upload's nonce is a hash of what the source says about the version. A later attempt, by any process, therefore finds the upload
  * and copies only the parts that it lacks.
  */
+#include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "gateway/request/handler_request.h"
@@ -88,6 +89,7 @@ static enum errc parts_plan(struct copy_lane *lane, struct upload_copy *upload)
             rc = lane_error(lane, ERRC_UNSUPPORTED, "it has a part of more than 5 GiB");
         }
     }
+    ASSERT(rc != ERRC_OK || first == upload->row.size);
     mem_free(sizes);
     return rc;
 }
@@ -388,6 +390,19 @@ static const char *sums_check(struct upload_copy *upload)
     return version_compare_sums(&upload->version->object, upload->has_boundaries ? slice_str(etag) : SLICE_EMPTY, &upload->checksum);
 }
 
+/* A checksum of an unknown type is stored as the type that matches. */
+static const char *sums_check_any_type(struct upload_copy *upload)
+{
+    struct source_object *object = &upload->version->object;
+    const char *flaw = sums_check(upload);
+    if (flaw == NULL || !object->may_be_composite || !upload->has_boundaries) {
+        return flaw;
+    }
+    object->checksum.type = upload->checksum.type = CHECKSUM_COMPOSITE;
+    object->checksum.part_count = upload->part_count;
+    return sums_check(upload);
+}
+
 static enum errc upload_commit(struct copy_lane *lane, struct upload_copy *upload)
 {
     META_CALL(call);
@@ -431,7 +446,7 @@ static enum errc upload_fill(struct copy_lane *lane, struct upload_copy *upload)
     if (rc != ERRC_OK) {
         return rc;
     }
-    const char *flaw = sums_check(upload);
+    const char *flaw = sums_check_any_type(upload);
     return flaw != NULL ? lane_error(lane, ERRC_CORRUPT, "%s", flaw) : upload_commit(lane, upload);
 }
 
@@ -445,7 +460,7 @@ static bool is_worth_resuming(const struct copy_lane *lane, enum errc rc)
 static enum errc tags_fetch(struct copy_lane *lane, struct version_copy *copy)
 {
     const enum errc rc = version_copy_tags(lane, copy);
-    if (copy->object.tag_count == 0 && (rc == ERRC_UNSUPPORTED || rc == ERRC_DENIED || rc == ERRC_NOT_FOUND)) {
+    if (copy->object.tag_count == 0 && rc == ERRC_DENIED) { /* like a plain object, it arrives without them and fails the comparison */
         error_clear(&lane->error);
         return ERRC_OK;
     }

@@ -1,5 +1,6 @@
 #include "migration/copy/version_check.h"
 
+#include "common/base/assert.h"
 #include "common/base/list.h"
 #include "gateway/data/object_reader.h"
 #include "gateway/keys/envelope.h"
@@ -211,11 +212,18 @@ static const char *attributes_difference(unsigned parts)
 static enum errc attributes_compare(struct check_run *run, const struct source_request *request)
 {
     struct meta_attributes *theirs = &run->original.attributes, *ours = &run->call.op.object.attributes;
-    if (run->original.tag_count > 0 || ours->tags.len > 0) {
-        const enum errc rc = source_tags(run->lane->source, request, &run->arena, &theirs->tags, &run->lane->error);
-        if (rc != ERRC_OK) {
-            return rc;
-        }
+    struct copy_lane *lane = run->lane;
+    /* The headers omit what the remote's keys may not read, so only these requests prove that there is nothing. */
+    enum errc rc = source_tags(lane->source, request, &run->arena, &run->original, &lane->error);
+    if (rc == ERRC_OK && lane->bucket.record.lock.enabled) {
+        rc = source_lock(lane->source, request, &run->original, &lane->error);
+    }
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    run->check->lacks_tagging = run->original.lacks_tagging;
+    if (run->original.lacks_tagging) {
+        theirs->tags = ours->tags;
     }
     const unsigned parts = version_compare_attributes(theirs, ours) & ~(unsigned)run->check->version->probe;
     if (parts != 0 && run->check->depth == CHECK_REFRESH) {
@@ -238,6 +246,7 @@ static enum errc sides_compare(struct check_run *run)
     if (rc != ERRC_OK) {
         return rc;
     }
+    check->has_sum = version_compare_has_sum(&run->original, run->original.part_count == run->call.op.object.parts_count);
     check->difference = version_compare_record(&run->original, &run->call.op.object, run->key.is_used);
     if (check->difference == NULL && check->depth == CHECK_BYTES) {
         rc = bytes_compare(run);
@@ -248,6 +257,8 @@ static enum errc sides_compare(struct check_run *run)
 enum errc version_check_run(struct copy_lane *lane, void *data)
 {
     struct check_run run = { .lane = lane, .check = data };
+    ASSERT(run.check->version->row != NULL);
+    ASSERT(run.check->version->row->is_imported);
     arena_init(&run.arena, ARENA_BYTES);
     const enum errc rc = sides_compare(&run);
     if (run.stream.reader != NULL) {

@@ -19,6 +19,8 @@ struct version_check {
 
     const char *difference; /* that remains; NULL: none */
     bool was_refreshed;
+    bool lacks_tagging; /* the source does not implement the request for tags */
+    bool has_sum;       /* with which the copier could check the bytes */
 };
 
 /* A lane_step for a struct version_check. */

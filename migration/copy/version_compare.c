@@ -32,6 +32,15 @@ const char *version_compare_sums(const struct source_object *source, struct slic
     return NULL;
 }
 
+bool version_compare_has_sum(const struct source_object *source, bool has_same_parts)
+{
+    const bool has_checksum = source->checksum.kind != CHECKSUM_NONE;
+    if (has_same_parts) {
+        return has_checksum || etag_is_digest(source);
+    }
+    return has_checksum && source->checksum.type == CHECKSUM_FULL_OBJECT && checksum_combines(source->checksum.kind);
+}
+
 const char *version_compare_row(const struct remote_entry *source, const struct meta_row *copy)
 {
     if (source->is_marker != copy->delete_marker) {

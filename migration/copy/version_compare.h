@@ -11,6 +11,8 @@
 
 /* `etag` and `checksum` were computed from the bytes. An empty ETag could not be, because the part boundaries are unknown. */
 const char *version_compare_sums(const struct source_object *source, struct slice etag, const struct checksum_value *checksum);
+/* Whether that check had anything to compare with. */
+bool version_compare_has_sum(const struct source_object *source, bool has_same_parts);
 const char *version_compare_row(const struct remote_entry *source, const struct meta_row *copy);
 /* `copy` is decrypted. */
 const char *version_compare_record(const struct source_object *source, const struct meta_object_reply *copy, bool is_encrypted);

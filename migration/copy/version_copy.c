@@ -1,5 +1,6 @@
 #include "migration/copy/version_copy.h"
 
+#include "common/base/assert.h"
 #include "gateway/keys/envelope.h"
 #include "gateway/request/handler_request.h"
 #include "gateway/s3/s3_etag.h"
@@ -13,7 +14,7 @@
 
 enum errc version_copy_tags(struct copy_lane *lane, struct version_copy *copy)
 {
-    return source_tags(lane->source, &copy->request, &copy->arena, &copy->object.attributes.tags, &lane->error);
+    return source_tags(lane->source, &copy->request, &copy->arena, &copy->object, &lane->error);
 }
 
 /* A class that a PUT could not name here, such as a MinIO tier or a restored GLACIER object, becomes STANDARD. */
@@ -103,6 +104,8 @@ static enum errc piece_store(struct version_copy *copy, struct piece_copy *piece
     if (row.etag.len == 0) {
         row.etag = slice_str(etag);
     }
+    ASSERT(row.size == copy->object.size);
+    ASSERT(copy->import.given);
     struct meta_command command = put_make(copy, piece, row);
     return put_commit(copy, piece, &command);
 }

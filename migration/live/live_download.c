@@ -2,7 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
-#include "migration/source/source_object.h"
+#include "migration/copy/download_sums.h"
 
 #define PIECE_BYTES (256U << 10)
 #define ARENA_BYTES (1U << 20)
@@ -18,6 +18,7 @@ struct migration_download {
     uint64_t left_bytes;
     struct slice unread; /* in the source's memory */
     struct buffer *piece;
+    struct download_sums sums;
 };
 
 static enum errc download_begin(struct migration_download *download, struct error *e)
@@ -37,6 +38,9 @@ static enum errc download_begin(struct migration_download *download, struct erro
     rc = source_get(download->step.source, &request, &download->arena, &object, e);
     if (rc == ERRC_OK && (object.size != range->object_bytes || object.first != range->first || object.length != range->length)) {
         return error_set(e, ERRC_CORRUPT, "the source sent other bytes than were requested");
+    }
+    if (rc == ERRC_OK) {
+        download_sums_init(&download->sums, &object);
     }
     return rc;
 }
@@ -59,8 +63,13 @@ static enum errc piece_fill(struct migration_download *download, struct error *e
         download->unread = slice_skip(download->unread, bytes);
     }
     download->left_bytes -= wanted;
-    /* Reading the end leaves the connection ready for another request. */
-    return download->left_bytes == 0 ? remote_read(download->step.source, &download->unread, e) : ERRC_OK;
+    download_sums_add(&download->sums, buffer_slice(piece));
+    if (download->left_bytes > 0) {
+        return ERRC_OK;
+    }
+    /* Reading the end leaves the connection ready for another request. After a mismatch, the client never gets this last piece. */
+    const enum errc rc = remote_read(download->step.source, &download->unread, e);
+    return rc == ERRC_OK ? download_sums_check(&download->sums, e) : rc;
 }
 
 static enum errc download_work(struct live_step *step, struct error *e)
@@ -86,6 +95,7 @@ static void download_free(struct migration_download *download)
         (void)atomic_fetch_sub(&download->step.lane->download_count, 1);
     }
     live_step_end(&download->step);
+    download_sums_done(&download->sums);
     buffer_unref(download->piece);
     arena_done(&download->arena);
     mem_free(download);

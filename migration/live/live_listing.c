@@ -23,7 +23,11 @@ static enum errc source_side(void *data, const struct remote_listing *listing, s
     if (rc != ERRC_OK) {
         return rc;
     }
-    return source_list(live->step.source, &of_bucket, arena, ret, e);
+    rc = source_list(live->step.source, &of_bucket, arena, ret, e);
+    if (rc != ERRC_OK || !listing->versions) {
+        return rc;
+    }
+    return source_versions_adopt(ret, live->step.bucket.versioning != META_VERSIONING_UNSET, e);
 }
 
 static enum errc local_side(void *data, const struct meta_query *query, struct meta_call *call, struct error *e)

@@ -3,7 +3,9 @@
  */
 #include "migration/live/live_order.h"
 
+#include "common/io/log.h"
 #include "gateway/request/handler_request.h"
+#include "migration/copy/expected_keys.h"
 #include "migration/copy/lane_key.h"
 #include "migration/live/source_rows.h"
 #include "migration/source/source_object.h"
@@ -40,6 +42,9 @@ static enum errc version_find(struct live_order *live, struct source_object *obj
     error_clear(e);
     if (rc == ERRC_NOT_FOUND && !object->is_marker) {
         return ERRC_OK;
+    }
+    if (live->step.bucket.versioning == META_VERSIONING_UNSET) { /* Google and R2 name a version nevertheless */
+        object->version_id = slice_str("null");
     }
     struct meta_row row;
     rc = row_fill(live, object, &row, e);
@@ -82,10 +87,11 @@ static enum errc attributes_find(struct live_order *live, const struct source_ob
 {
     const struct source_request request = request_of(live);
     enum errc rc = ERRC_OK;
-    reply->attributes = object->attributes;
+    struct source_object tagged = *object;
     if (object->tag_count > 0 || live->order->needs_tags) {
-        rc = source_tags(live->step.source, &request, &live->arena, &reply->attributes.tags, e);
+        rc = source_tags(live->step.source, &request, &live->arena, &tagged, e);
     }
+    reply->attributes = tagged.attributes;
     reply->row.has_attributes = meta_attributes_any(&reply->attributes);
     return rc;
 }
@@ -155,6 +161,9 @@ static enum errc version_describe(struct live_order *live, const struct source_o
     reply.body = (struct meta_body){ .headers = object->headers,
                                      .user_metadata = object->user_metadata,
                                      .checksum = checksum_to_meta(&object->checksum) };
+    if (object->may_be_composite) { /* a client would take it for that of the whole object */
+        reply.body.checksum = (struct meta_checksum){ .algorithm = CHECKSUM_NONE };
+    }
     reply.parts_count = object->part_count;
     enum errc rc = attributes_find(live, object, &reply, e);
     if (rc != ERRC_OK) {
@@ -164,7 +173,22 @@ static enum errc version_describe(struct live_order *live, const struct source_o
     if (rc != ERRC_OK) {
         return rc;
     }
+    if (live->query.part_number > 0 && reply.parts_count > 1 && reply.part_size == reply.row.size) {
+        return version_pull(live, e); /* the source ignores the number, so only the copy can tell where its parts are */
+    }
     return description_send(&(struct description){ live, object, reply }, e);
+}
+
+/* Full disks must not stop the reads, since those are what a migration that does not fit still offers. */
+static enum errc key_expect(const struct live_order *live, struct error *e)
+{
+    struct error cause = ERROR_INIT;
+    const enum errc rc = expected_keys_add(live->step.lane->process, live->step.bucket_id, live->query.key, &cause);
+    if (rc == ERRC_NO_SPACE) {
+        LOG_WARN(log_event("migration_key_failed"), log_slice("bucket", live->step.bucket.name), log_slice("key", live->query.key),
+                 log_text("error", "there is no space to record that it was read from the source; continuing"));
+    }
+    return rc == ERRC_OK || rc == ERRC_NO_SPACE || rc == ERRC_CANCELED ? ERRC_OK : error_set(e, ERRC_UNAVAILABLE, "%s", cause.text);
 }
 
 enum errc live_object_answer(struct live_order *live, struct error *e)
@@ -182,6 +206,10 @@ enum errc live_object_answer(struct live_order *live, struct error *e)
     if (reply.outcome != META_OK || object.is_marker) {
         meta_object_reply_encode(&live->order->reply, &reply);
         return ERRC_OK;
+    }
+    rc = key_expect(live, e);
+    if (rc != ERRC_OK) {
+        return rc;
     }
     return live->order->work == MIGRATION_PULL ? version_pull(live, e) : version_describe(live, &object, reply, e);
 }

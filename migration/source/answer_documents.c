@@ -1,4 +1,6 @@
 /* Parses a source's XML documents: buckets, tags and parts. */
+#include "gateway/request/object/object_attributes.h"
+#include "gateway/s3/s3_lock.h"
 #include "gateway/s3/s3_tags.h"
 #include "migration/source/source_answer.h"
 
@@ -52,7 +54,7 @@ enum errc source_answer_tags(struct slice xml, struct arena *arena, struct slice
     struct s3_tag tags[S3_OBJECT_TAGS_MAX];
     size_t count = 0;
     const struct s3_xml_node *root = remote_answer_tree(xml, &scratch);
-    if (!is_named(root, "Tagging")) {
+    if (!is_named(root, "Tagging") || s3_xml_child(root, "TagSet") == NULL) {
         return error_set(e, ERRC_CORRUPT, "the source's answer is not a set of tags");
     }
     for (const struct s3_xml_node *node = s3_xml_child(s3_xml_child(root, "TagSet"), "Tag"); node != NULL; node = s3_xml_again(node)) {
@@ -72,6 +74,27 @@ enum errc source_answer_tags(struct slice xml, struct arena *arena, struct slice
     const bool fits = remote_answer_keep(arena, ret);
     enc_free(&pairs);
     return fits ? ERRC_OK : too_large(e);
+}
+
+enum errc source_answer_lock(struct slice xml, enum meta_version_part part, struct meta_attributes *attributes, struct error *e)
+{
+    REMOTE_SCRATCH(scratch);
+    struct s3_error_info refusal = S3_ERROR_INFO_INIT;
+    struct s3_lock lock = { .mode = S3_LOCK_NONE };
+    const enum s3_error flaw = part == META_SET_HOLD ? s3_legal_hold_read(&scratch, xml, &lock.hold, &refusal)
+                                                     : s3_retention_read(&scratch, xml, 0, &lock, &refusal);
+    if (flaw != S3_ERROR_NONE) {
+        return error_set(e, ERRC_CORRUPT, "the source's answer is not a retention or legal hold");
+    }
+    struct meta_attributes found = object_lock_attributes(&lock);
+    if (part == META_SET_HOLD) {
+        attributes->hold = found.hold;
+        return ERRC_OK;
+    }
+    found.hold = attributes->hold;
+    found.tags = attributes->tags;
+    *attributes = found;
+    return ERRC_OK;
 }
 
 uint32_t source_answer_parts(struct slice xml, uint32_t most, uint64_t *ret_sizes, uint64_t *ret_last)

@@ -27,12 +27,26 @@ static bool header_is_skipped(struct s3_header header)
     return s3_name_equal(header.name, "x-amz-storage-class") || (header.value.len == 0 && !is_metadata);
 }
 
-static void headers_split(struct slice lines, struct enc *list)
+/* Google may send metadata and retention under names of its own, which would otherwise be dropped. */
+static struct slice name_translate(struct slice name, struct slice all_lines, struct arena *scratch)
 {
-    while (lines.len > 0) {
+    if (!s3_name_starts(name, "x-goog-meta-") && !s3_name_starts(name, "x-goog-object-lock-")) {
+        return name;
+    }
+    const struct slice rest = slice_skip(name, strlen("x-goog-"));
+    const char *translated = arena_format(scratch, "x-amz-%.*s", (int)rest.len, (const char *)rest.data);
+    if (translated == NULL) {
+        return slice_str("x-amz-missing-meta");
+    }
+    return answer_header(all_lines, translated).len == 0 ? slice_str(translated) : name;
+}
+
+static void headers_split(struct slice all_lines, struct arena *scratch, struct enc *list)
+{
+    for (struct slice lines = all_lines; lines.len > 0;) {
         struct slice line = text_cut(&lines, '\n');
         line = text_cut(&line, '\r');
-        struct s3_header header = { .name = text_cut(&line, ':') };
+        struct s3_header header = { .name = name_translate(text_cut(&line, ':'), all_lines, scratch) };
         header.value = s3_trim(line);
         if (!header_is_skipped(header)) {
             enc_raw(list, &header, sizeof(header));
@@ -82,9 +96,11 @@ static void checksum_find(const struct s3_request *answer, struct source_object 
             continue;
         }
         value.part_count = part_count_parse(text);
-        if (value.part_count == 0 && object->length == object->size &&
-            s3_name_equal(header_value(answer, "x-amz-checksum-type"), "COMPOSITE")) {
-            value.part_count = object->part_count;
+        if (value.part_count == 0 && object->length == object->size && object->part_count > 0) {
+            const struct slice type = header_value(answer, "x-amz-checksum-type"); /* Garage sends neither this nor the count */
+            const bool is_composite = type.len > 0 ? s3_name_equal(type, "COMPOSITE") : !checksum_combines(kind);
+            value.part_count = is_composite ? object->part_count : 0;
+            object->may_be_composite = type.len == 0 && !is_composite;
         }
         value.type = value.part_count > 0 ? CHECKSUM_COMPOSITE : CHECKSUM_FULL_OBJECT;
         object->checksum = value;
@@ -110,11 +126,17 @@ static struct slice kms_key_parse(struct slice text)
     return slice_starts(text, prefix) && name.len > 0 && memchr(name.data, ':', name.len) == NULL ? name : text;
 }
 
+static struct slice version_find(const struct s3_request *answer)
+{
+    const struct slice id = header_value(answer, "x-amz-version-id");
+    return id.len > 0 ? id : header_value(answer, "x-goog-generation");
+}
+
 static bool facts_parse(const struct s3_request *answer, struct source_object *object)
 {
     uint64_t tag_count;
     if (!range_parse(answer, object) || !remote_answer_etag(header_value(answer, "etag"), &object->etag) ||
-        !remote_answer_version(header_value(answer, "x-amz-version-id"), &object->version_id) ||
+        !remote_answer_version(version_find(answer), &object->version_id) ||
         !s3_time_parse_http(header_value(answer, "last-modified"), &object->mtime_ms)) {
         return false;
     }
@@ -168,7 +190,7 @@ enum errc source_answer_object(struct slice headers, bool keeps_encoded_words, s
     struct arena scratch;
     *ret = (struct source_object){ .storage_class = remote_answer_class(answer_header(headers, "x-amz-storage-class")) };
     arena_init(&scratch, SCRATCH_BYTES);
-    headers_split(headers, &list);
+    headers_split(headers, &scratch, &list);
     const struct s3_request answer = { .headers = (const void *)list.data,
                                        .header_count = list.len / sizeof(struct s3_header),
                                        .arena = &scratch,

@@ -19,6 +19,8 @@ MUST_CHECK enum errc source_answer_object(struct slice headers, bool keeps_encod
 MUST_CHECK enum errc source_answer_buckets(struct slice xml, struct arena *arena, struct enc *buckets, struct slice *ret_token,
                                            struct error *e);
 MUST_CHECK enum errc source_answer_tags(struct slice xml, struct arena *arena, struct slice *ret, struct error *e);
+/* Sets the retention or the legal hold. */
+MUST_CHECK enum errc source_answer_lock(struct slice xml, enum meta_version_part part, struct meta_attributes *attributes, struct error *e);
 /* Of GetObjectAttributes. Stores up to `most` sizes, and returns their count. *ret_last is the number of the last part. */
 uint32_t source_answer_parts(struct slice xml, uint32_t most, uint64_t *ret_sizes, uint64_t *ret_last);
 

@@ -1,6 +1,11 @@
 #include "migration/source/source_cursor.h"
 
+#include "common/base/assert.h"
 #include "migration/source/source_answer.h"
+
+#include <stdlib.h>
+
+#define CHECKED_PAGE_ROWS 617 /* a prime, so that the pages rarely end where those of the copy did */
 
 void source_cursor_init(struct source_cursor *cursor, struct slice bucket, struct slice after_key)
 {
@@ -11,6 +16,7 @@ void source_cursor_init(struct source_cursor *cursor, struct slice bucket, struc
 
 void source_cursor_end(struct source_cursor *cursor)
 {
+    page_overlap_end(&cursor->overlap);
     arena_done(&cursor->arena);
 }
 
@@ -25,7 +31,15 @@ static enum errc page_turn(struct source_cursor *cursor, struct remote *source, 
 {
     struct arena previous = cursor->arena;
     arena_init(&cursor->arena, REMOTE_PAGE_ARENA_BYTES);
-    const enum errc rc = source_list(source, &cursor->listing, &cursor->arena, &cursor->page, e);
+    if (cursor->checks_pages) {
+        cursor->listing.limit = CHECKED_PAGE_ROWS;
+    }
+    enum errc rc = source_list(source, &cursor->listing, &cursor->arena, &cursor->page, e);
+    if (rc == ERRC_OK && cursor->checks_pages) {
+        rc = page_overlap_check(&cursor->overlap, source, &cursor->listing, &cursor->page, e);
+    }
+    cursor->lacks_versions |= cursor->page.lacks_versions;
+    cursor->has_generations |= cursor->page.has_generations;
     cursor->at = 0;
     while (rc == ERRC_OK && cursor->at < cursor->page.count && is_repeated(&cursor->listing, &cursor->page.entries[cursor->at])) {
         cursor->at++;
@@ -91,14 +105,47 @@ static enum errc history_collect(struct source_cursor *cursor, struct remote *so
     return ERRC_OK;
 }
 
+static int newest_generation_first(const void *left, const void *right)
+{
+    const struct remote_entry *a = left, *b = right;
+    if (a->is_latest != b->is_latest) {
+        return a->is_latest ? -1 : 1;
+    }
+    if (a->mtime_ms != b->mtime_ms) {
+        return a->mtime_ms > b->mtime_ms ? -1 : 1;
+    }
+    return slice_compare(b->version_id, a->version_id);
+}
+
+/* Google has no delete markers: a deleted key just has no live version. Without a marker, its copy would come back to life. */
+static void history_order_generations(struct remote_page *history, struct arena *arena)
+{
+    qsort(history->entries, history->count, sizeof(*history->entries), newest_generation_first);
+    const struct remote_entry newest = history->entries[0];
+    if (newest.is_latest) {
+        return;
+    }
+    memmove(history->entries + 1, history->entries, history->count++ * sizeof(newest));
+    const char *id = arena_format(arena, "%.*s-deleted", (int)newest.version_id.len, (const char *)newest.version_id.data);
+    history->entries[0] = (struct remote_entry){ .key = newest.key,
+                                                 .is_marker = true,
+                                                 .is_latest = true,
+                                                 .version_id = slice_str(id != NULL ? id : "deleted"),
+                                                 .mtime_ms = newest.mtime_ms };
+}
+
 static enum errc history_keep(const struct enc *entries, struct arena *arena, struct remote_page *ret, struct error *e)
 {
-    ret->entries = arena_alloc(arena, entries->len);
+    ret->entries = arena_alloc(arena, entries->len + (ret->has_generations ? sizeof(*ret->entries) : 0));
     if (ret->entries == NULL) {
         return too_many(e);
     }
     memcpy(ret->entries, entries->data, entries->len);
     ret->count = (uint32_t)(entries->len / sizeof(*ret->entries));
+    ASSERT(slice_equal(ret->entries[0].key, ret->entries[ret->count - 1].key));
+    if (ret->has_generations) {
+        history_order_generations(ret, arena);
+    }
     return ERRC_OK;
 }
 
@@ -106,8 +153,8 @@ enum errc source_cursor_next(struct source_cursor *cursor, struct remote *source
                              struct error *e)
 {
     struct enc entries = ENC_INIT;
-    *ret_history = (struct remote_page){ .count = 0 };
     enum errc rc = history_collect(cursor, source, arena, &entries, e);
+    *ret_history = (struct remote_page){ .lacks_versions = cursor->lacks_versions, .has_generations = cursor->has_generations };
     if (rc == ERRC_OK && entries.len > 0) {
         rc = history_keep(&entries, arena, ret_history, e);
     }

@@ -4,16 +4,19 @@
 #ifndef MIGRATION_SOURCE_SOURCE_CURSOR_H
 #define MIGRATION_SOURCE_SOURCE_CURSOR_H
 
-#include "migration/source/source_list.h"
+#include "migration/source/page_overlap.h"
 
 #define SOURCE_HISTORY_ARENA_BYTES (256u << 20) /* about a million versions of one key */
 
 struct source_cursor {
     struct remote_listing listing; /* of the next page */
     struct slice only_key;         /* unless empty, the cursor ends at any other key */
+    bool checks_pages;             /* with page_overlap, and with another page size */
+    struct page_overlap overlap;
     struct arena arena;
     struct remote_page page;
     uint32_t at;
+    bool lacks_versions, has_generations; /* any page so far */
 };
 
 /* Borrows the bucket, and copies the key. */

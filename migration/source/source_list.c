@@ -65,6 +65,7 @@ static enum errc page_fetch_unversioned(struct remote *source, struct remote_lis
     for (uint32_t i = 0; rc == ERRC_OK && i < ret->count; i++) {
         ret->entries[i].version_id = ret->entries[i].is_prefix ? SLICE_EMPTY : slice_str("null");
     }
+    ret->lacks_versions = true;
     return rc;
 }
 
@@ -146,6 +147,19 @@ enum errc source_list(struct remote *source, const struct remote_listing *listin
     }
     page_filter(ret, asked.prefix, SLICE_EMPTY);
     page_limit(ret, asked.limit);
+    return ERRC_OK;
+}
+
+enum errc source_versions_adopt(struct remote_page *page, bool is_versioned, struct error *e)
+{
+    if (is_versioned && page->lacks_versions) {
+        return error_set(e, ERRC_UNSUPPORTED, "the bucket has versioning, but the source does not list its versions");
+    }
+    for (uint32_t i = 0; !is_versioned && page->has_generations && i < page->count; i++) {
+        if (page->entries[i].is_latest && !page->entries[i].is_marker) { /* Google numbers every object, even without versioning */
+            page->entries[i].version_id = slice_str("null");
+        }
+    }
     return ERRC_OK;
 }
 

@@ -17,6 +17,8 @@ MUST_CHECK enum errc source_buckets(struct remote *source, struct arena *arena, 
 /* remote_list() with corrections. A source that cannot list versions is asked for its objects, which appear as null versions. */
 MUST_CHECK enum errc source_list(struct remote *source, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret,
                                  struct error *e);
+/* Prepares listed versions for a bucket here. UNSUPPORTED: old versions would be lost. */
+MUST_CHECK enum errc source_versions_adopt(struct remote_page *page, bool is_versioned, struct error *e);
 /* All versions of one key, as one page. It is empty if the source has none. */
 MUST_CHECK enum errc source_history(struct remote *source, struct slice bucket, struct slice key, struct arena *arena,
                                     struct remote_page *ret, struct error *e);

@@ -104,6 +104,14 @@ static enum errc odd_key_check(struct remote *source, const struct source_reques
     return rc == ERRC_OK && history.count == 0 ? error_set(e, ERRC_NOT_FOUND, "the source does not have this key") : rc;
 }
 
+/* Google and R2 unpack an object with Content-Encoding: gzip, unless the request accepts that. Others would then pack what is not. */
+static bool is_unpacked(const struct s3_call *call)
+{
+    return call->status / 100 == 2 && s3_call_answer_header(call, "Content-Encoding").len == 0 &&
+           (s3_call_answer_header(call, "Content-Length").len == 0 || slice_starts(s3_call_answer_header(call, "ETag"), slice_str("W/")) ||
+            s3_name_equal(s3_call_answer_header(call, "x-goog-stored-content-encoding"), "gzip"));
+}
+
 static enum errc object_ask(struct remote *source, const struct source_request *request, bool wants_bytes, struct arena *arena,
                             struct source_object *ret, struct error *e)
 {
@@ -116,6 +124,11 @@ static enum errc object_ask(struct remote *source, const struct source_request *
     }
     request_write(&call, request);
     rc = (wants_bytes ? remote_download : remote_call)(source, &call, &cause);
+    if (is_unpacked(&call)) {
+        error_clear(&cause);
+        s3_call_header(&call, "Accept-Encoding", slice_str("gzip"));
+        rc = (wants_bytes ? remote_download : remote_call)(source, &call, &cause);
+    }
     if (!wants_bytes && (call.status == 400 || call.status == 403 || (call.status == 404 && rc != ERRC_NOT_FOUND))) {
         error_clear(&cause);
         call.method = "GET"; /* only its body has the reason */
@@ -140,15 +153,60 @@ enum errc source_get(struct remote *source, const struct source_request *request
     return object_ask(source, request, true, arena, ret, e);
 }
 
-enum errc source_tags(struct remote *source, const struct source_request *request, struct arena *arena, struct slice *ret_tags,
+/* ---- tags and locks ---- */
+
+static bool code_is(const struct s3_call *call, const char *code)
+{
+    return slice_equal_str(s3_call_answer_text(call, "Code"), code);
+}
+
+enum errc source_tags(struct remote *source, const struct source_request *request, struct arena *arena, struct source_object *object,
                       struct error *e)
 {
+    struct error cause = ERROR_INIT;
     S3_CALL(call, "GET", request->bucket, request->key);
-    *ret_tags = SLICE_EMPTY;
+    object->attributes.tags = SLICE_EMPTY;
     s3_call_param(&call, "tagging", SLICE_EMPTY);
     version_param(&call, request);
-    const enum errc rc = remote_call(source, &call, e);
-    return rc == ERRC_OK ? source_answer_tags(enc_slice(&call.answer), arena, ret_tags, e) : rc;
+    enum errc rc = remote_call(source, &call, &cause);
+    if (rc != ERRC_OK) {
+        object->lacks_tagging =
+            object->tag_count == 0 && (call.status == 501 || code_is(&call, "NotImplemented") || code_is(&call, "InvalidArgument"));
+        const bool has_none = object->lacks_tagging || (object->tag_count == 0 && code_is(&call, "NoSuchTagSet"));
+        return has_none ? ERRC_OK : error_set(e, rc, "its tags cannot be read: %s", cause.text);
+    }
+    rc = source_answer_tags(enc_slice(&call.answer), arena, &object->attributes.tags, e);
+    if (rc == ERRC_OK && object->tag_count > 0 && object->attributes.tags.len == 0) {
+        return error_set(e, ERRC_CONFLICT, "the source announces tags but sends none");
+    }
+    return rc;
+}
+
+static enum errc lock_part_fetch(struct remote *source, const struct source_request *request, enum meta_version_part part,
+                                 struct meta_attributes *attributes, struct error *e)
+{
+    struct error cause = ERROR_INIT;
+    S3_CALL(call, "GET", request->bucket, request->key);
+    s3_call_param(&call, part == META_SET_HOLD ? "legal-hold" : "retention", SLICE_EMPTY);
+    version_param(&call, request);
+    const enum errc rc = remote_call(source, &call, &cause);
+    if (rc == ERRC_OK) {
+        return source_answer_lock(enc_slice(&call.answer), part, attributes, e);
+    }
+    const bool has_none = code_is(&call, "NoSuchObjectLockConfiguration") || code_is(&call, "ObjectLockConfigurationNotFoundError") ||
+                          code_is(&call, "NoSuchObjectLegalHold");
+    return has_none ? ERRC_OK : error_set(e, rc, "its retention or legal hold cannot be read: %s", cause.text);
+}
+
+enum errc source_lock(struct remote *source, const struct source_request *request, struct source_object *object, struct error *e)
+{
+    struct meta_attributes *attributes = &object->attributes;
+    const enum errc rc =
+        attributes->lock_mode == META_LOCK_NONE ? lock_part_fetch(source, request, META_SET_RETENTION, attributes, e) : ERRC_OK;
+    if (rc != ERRC_OK || attributes->hold != META_HOLD_UNSET) {
+        return rc;
+    }
+    return lock_part_fetch(source, request, META_SET_HOLD, attributes, e);
 }
 
 static enum errc subresource_try(struct remote *source, const struct source_request *request, const char *name)

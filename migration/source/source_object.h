@@ -30,8 +30,10 @@ struct source_object {
     struct slice storage_class;          /* empty: STANDARD */
     struct slice headers, user_metadata; /* as in struct meta_body */
     struct checksum_value checksum;      /* of the object, or of the part that was asked for */
+    bool may_be_composite;               /* the source does not tell the type of that checksum */
     struct meta_attributes attributes;   /* retention and holds, but no tags */
     uint32_t tag_count;                  /* some sources send it only with a GET */
+    bool lacks_tagging;                  /* source_tags() has found that the source does not implement them */
     enum sse_mode encryption;            /* SSE_CUSTOMER comes with UNSUPPORTED */
     struct slice kms_key_id;
 };
@@ -41,8 +43,11 @@ MUST_CHECK enum errc source_head(struct remote *source, const struct source_requ
 /* remote_read() then returns exactly ret->length bytes, or fails. */
 MUST_CHECK enum errc source_get(struct remote *source, const struct source_request *request, struct arena *arena, struct source_object *ret,
                                 struct error *e);
-/* As in meta_attributes.tags. */
-MUST_CHECK enum errc source_tags(struct remote *source, const struct source_request *request, struct arena *arena, struct slice *ret_tags,
+/* Sets object->attributes.tags. */
+MUST_CHECK enum errc source_tags(struct remote *source, const struct source_request *request, struct arena *arena,
+                                 struct source_object *object, struct error *e);
+/* In a bucket with Object Lock: asks for the retention and the legal hold, unless the headers had them. */
+MUST_CHECK enum errc source_lock(struct remote *source, const struct source_request *request, struct source_object *object,
                                  struct error *e);
 /* DENIED: the remote's keys may read this version but not this subresource, which S3 then omits from the headers without an error. */
 enum source_right { SOURCE_RIGHT_UNKNOWN, SOURCE_RIGHT_GRANTED, SOURCE_RIGHT_DENIED };

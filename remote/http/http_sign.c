@@ -51,12 +51,13 @@ bool http_sign(const struct http_call *call, uint64_t wall_ms, struct enc *heade
     }
     struct s3_header list[HEADERS_MAX];
     size_t count = 0;
-    for (struct dec dec = dec_of(enc_slice(headers)); dec_left(&dec) > 0; count++) {
+    for (struct dec dec = dec_of(enc_slice(headers)); dec_left(&dec) > 0;) {
         if (count == HEADERS_MAX) {
             return false;
         }
         list[count].name = dec_bytes(&dec);
         list[count].value = dec_bytes(&dec);
+        count += !s3_name_equal(list[count].name, "accept-encoding"); /* the front ends of Google and R2 rewrite it */
     }
     const struct auth_signer signer = { slice_str(keys->access_key), slice_str(keys->secret_key), slice_str(keys->region) };
     const struct slice host = host_of(call->url, slice_of(scheme_end + 3, (size_t)(target - scheme_end - 3)));

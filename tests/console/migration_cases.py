@@ -61,6 +61,7 @@ def copy_and_finish(world, page, source):
     page.keyboard.press("Escape")
     for scope, name in ((row, "Copy again"), (row, "Verify"), (page, "Start comparison"), (row, "Finish")):
         button(scope, name).click()
+    expect(page.get_by_role("dialog")).to_contain_text("Not proved")
     source.s3().request("DELETE", "/photos/first")
     button(page, "Finish migration").click()
     expect(page.get_by_role("dialog")).to_contain_text("The migration was not finished: 1 version differs")

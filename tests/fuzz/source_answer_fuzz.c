@@ -51,6 +51,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     enc_free(&buckets);
     require(!remote_answer_is_throttle(503, input, input) || size > 0);
     require(remote_answer_refusal(301, input, input, NULL) != ERRC_OK);
+    struct meta_attributes lock = { .hold = META_HOLD_UNSET };
+    require(source_answer_lock(input, META_SET_RETENTION, &lock, NULL) != ERRC_OK || lock.hold == META_HOLD_UNSET);
+    require(source_answer_lock(input, META_SET_HOLD, &lock, NULL) != ERRC_OK || lock.hold != META_HOLD_UNSET);
     require(source_answer_parts(input, 2, sizes, &last) <= 2);
     require(remote_answer_refusal(404, input, input, NULL) != ERRC_OK);
     require(slice_starts(input, source_key_plain_start(input)));

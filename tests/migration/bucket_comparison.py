@@ -1,5 +1,6 @@
 """Compares two buckets through boto3 alone, so that the result does not depend on `cairn migrate verify`."""
 import hashlib
+import itertools
 import re
 
 from counter import equal
@@ -62,3 +63,23 @@ def assert_same_bucket(source, target, bucket="bucket", prefix="", ignore=()):
         equal([row["id"] for row in copies[key]], [row["id"] for row in versions], f"versions of {key!r}")
         for original, copy in zip(versions, copies[key], strict=True):
             assert_same_version(original, copy, repr(key), ignore)
+
+
+def assert_equals_model(target, versions, bucket="bucket"):
+    """`versions` are those of a mock source."""
+    def modelled(one):
+        if not one.parts:
+            return one.key, one.id
+        return one.key, one.id, b"".join(one.parts), f'"{one.etag}"', one.tags, one.is_retained, one.is_held
+
+    def stored(row):
+        if "Size" not in row:
+            return row["Key"], row["VersionId"]
+        version = {"Bucket": bucket, "Key": row["Key"], "VersionId": row["VersionId"]}
+        got = target.get_object(**version)
+        tags = {tag["Key"]: tag["Value"] for tag in target.get_object_tagging(**version)["TagSet"]} if got.get("TagCount") else {}
+        return (row["Key"], row["VersionId"], got["Body"].read(), got["ETag"], tags, "ObjectLockMode" in got,
+                got.get("ObjectLockLegalHoldStatus") == "ON")
+
+    for row, one in itertools.zip_longest(version_rows(target, bucket), versions):
+        equal(row and stored(row), one and modelled(one), f"a version of {bucket}")

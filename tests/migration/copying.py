@@ -18,7 +18,6 @@ from migration_world import (
     ODD_KEYS,
     CairnSource,
     ClusterTarget,
-    ForeignSource,
     Minio,
     Target,
     assert_same_bucket,
@@ -35,28 +34,13 @@ from migration_world import (
 )
 
 # isort: split
-from conda import programs
 from counter import NeedsPrivilege
 from mock_source import Answer, MockSource, Version, document, refusal
-from ports import free_port
+from real_services import SeaweedFs
 from replica_world import replicate, rule
 from waiting import until
 
 PATH_KEYS = ("/leading", "a//b", "a/../b", "./c", "..", "a", "a/b")
-
-
-class SeaweedFs(ForeignSource):
-    def command(self):
-        identity = {"name": "root", "credentials": [{"accessKey": self.keys[0], "secretKey": self.keys[1]}], "actions": ["Admin"]}
-        with open(os.path.join(self.folder, "s3.json"), "w", encoding="utf-8") as file:
-            json.dump({"identities": [identity]}, file)
-        ports = [f"-{name}={free_port()}" for role in ("master", "volume", "filer") for name in (f"{role}.port", f"{role}.port.grpc")]
-        return [os.path.join(programs("seaweedfs"), "weed"), "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", *ports,
-                "-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=100", "-s3", f"-s3.port={self.port}",
-                f"-s3.port.grpc={free_port()}", "-s3.port.iceberg=0", "-s3.config=s3.json"]
-
-    def variables(self):
-        return {"TMPDIR": self.folder}  # for its log files
 
 
 def target_of(world, source, *settings, target_type=Target):

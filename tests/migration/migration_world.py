@@ -86,18 +86,25 @@ class SourceLink(Link):
 class ForeignSource:
     """Another product's server, which comes back on the same port. A subclass provides command() and variables()."""
 
-    def __init__(self, world, name):
-        self.world, self.port, self.keys = world, free_port(), (f"{name}-root", f"{name}-root-secret")
+    def __init__(self, world, name, keys=None):
+        self.world, self.port, self.keys = world, free_port(), keys or (f"{name}-root", f"{name}-root-secret")
         self.folder, self.log_path = world.dir(name), os.path.join(world.base, f"{name}.log")
         self.url, self.s3, self.link = f"http://127.0.0.1:{self.port}", client(self.port, *self.keys), SourceLink(self.port)
         self.process = None
         world.cleanup.callback(self.stop)
         self.start()
 
-    def start(self):
+    def spawn(self, command):
         with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen(self.command(), env=self.world.environment(self.variables()), stdin=subprocess.DEVNULL,
-                                            stdout=log, stderr=log, cwd=self.folder, start_new_session=True)
+            return subprocess.Popen(command, env=self.world.environment(self.variables()), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                    cwd=self.folder, start_new_session=True)
+
+    def configure(self):
+        """Whatever the running server needs before it accepts the keys."""
+
+    def start(self):
+        self.process = self.spawn(self.command())
+        self.configure()
         until(lambda: f"the source serves: {self.log_tail()}", self.serves)
 
     def log_tail(self):

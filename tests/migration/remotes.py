@@ -47,7 +47,7 @@ def mock_googles_own_markers_are_followed(world):
         def listing(self, query):
             names = {"marker": "key-marker", "generation-marker": "version-id-marker"}
             answer = super().listing({names.get(name, name): value for name, value in query.items() if name not in names.values()})
-            body = re.sub(rb"\bVersionId>", b"Generation>", answer.body.replace(b"ListVersionsResult", b"ListBucketResult"))
+            body = re.sub(rb"VersionId", b"Generation", answer.body.replace(b"ListVersionsResult", b"ListBucketResult"))
             return dataclasses.replace(answer, body=body)
     versions = [Version(key, [b"x" * n], id=f"{n:08}-0000-4000-8000-000000000000") for key in "ab" for n in (3, 2, 1)]
     target = connected(world, Google(world, versions, page_rows=2))

@@ -3,6 +3,8 @@
  */
 #include "metadata/machine/migration_rows.h"
 
+#define TRACE_EXPECTED 1
+
 static enum errc record_get(struct apply *a, struct meta_migration *ret)
 {
     const struct migration_rows rows = migration_rows_of(a);
@@ -187,6 +189,26 @@ static void arrivals_put(struct apply *a, const struct meta_migration *migration
     }
 }
 
+static enum errc expectations_put(struct apply *a, const struct meta_migration_put *cmd)
+{
+    for (uint32_t i = 0; i < cmd->key_count; i++) {
+        const struct migration_rows rows = migration_rows_of(a);
+        struct key key;
+        uint8_t state = 0;
+        const enum errc rc = migration_probe(&rows, &(const struct meta_probe){ .key = cmd->keys[i] }, &state);
+        if (rc != ERRC_OK) {
+            return rc;
+        }
+        migration_expected_key(&key, a->bucket->bucket.id, cmd->keys[i]);
+        if ((state & META_PROBE_ARRIVED) != 0) {
+            apply_delete(a, &key);
+        } else {
+            trace_put(a, &key, TRACE_EXPECTED);
+        }
+    }
+    return ERRC_OK;
+}
+
 static void record_change(struct apply *a, struct meta_migration *migration, const struct meta_migration_put *cmd)
 {
     if (cmd->step == META_MIGRATION_NOTE || cmd->detail.len > 0) {
@@ -212,6 +234,9 @@ enum errc apply_migration_put(struct apply *a, const struct meta_migration_put *
     if (!meta_bucket_is_migrating(&a->bucket->bucket)) {
         apply_outcome(a, META_BUCKET_STATE);
         return ERRC_OK;
+    }
+    if (cmd->step == META_MIGRATION_EXPECT) {
+        return expectations_put(a, cmd);
     }
     rc = record_get(a, &migration);
     if (rc != ERRC_OK) {

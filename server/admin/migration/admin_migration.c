@@ -2,6 +2,7 @@
 #include "common/base/revision.h"
 #include "identity/store/users_change.h"
 #include "migration/buckets/held_rules.h"
+#include "migration/copy/expected_keys.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/admin/migration/migration_jobs.h"
 #include "server/admin/migration/report_place.h"
@@ -135,6 +136,21 @@ static unsigned migration_end(struct migration_view *view, bool abandons, struct
     return status == 200 ? migration_view_step(view, META_MIGRATION_FINISH, e) : status;
 }
 
+/* A client may have read an unlisted key since the comparison. */
+static unsigned arrivals_check(const struct migration_view *view, struct error *e)
+{
+    META_CALL(call);
+    struct slice key;
+    if (expected_keys_first(&view->server->context, view->bucket.id, &call, &key, e) != ERRC_OK) {
+        return 503;
+    }
+    if (key.len == 0) {
+        return 200;
+    }
+    return identity_fail(e, 409, "a key was read from the source and has not arrived, so repeat 'cairn migrate start': %.*s",
+                         S3_SHOWN(key));
+}
+
 static unsigned finish(const struct admin_query *query, struct migration_view *view, struct error *e)
 {
     if (view->state == MIGRATION_FINISHED) {
@@ -143,7 +159,8 @@ static unsigned finish(const struct admin_query *query, struct migration_view *v
     if (view->record.phase != META_MIGRATION_LIVE || (view->state != MIGRATION_VERIFIED && !flag_of(query, "force"))) {
         return state_refuse(view, e);
     }
-    return flag_of(query, "dry_run") ? 200 : migration_end(view, false, e);
+    const unsigned status = flag_of(query, "force") ? 200 : arrivals_check(view, e);
+    return status != 200 || flag_of(query, "dry_run") ? status : migration_end(view, false, e);
 }
 
 unsigned admin_migration_finish(const struct admin_query *query, json_t **ret_json, struct error *e)

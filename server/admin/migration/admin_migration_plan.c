@@ -118,13 +118,14 @@ static unsigned plan_answer(const struct bucket_plan *plan, json_t **ret_json, s
     }
     *ret_json = bucket_plan_json(plan);
     json_number_set(*ret_json, "bytes_here", plan->has_started && call.op.buckets.count > 0 ? call.op.buckets.buckets[0].bytes : 0);
+    json_number_set(*ret_json, "sampled", plan->settings.sampled_count);
     return quota_room_add(plan, *ret_json, e);
 }
 
 unsigned admin_migration_plan(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct bucket_plan plan = { query, admin_param_or(query, "remote", ""), admin_param_or(query, "bucket", ""),
-                                .account = admin_param(query, "account") };
+                                .account = admin_param(query, "account"), .reads_sample = true };
     unsigned status = bucket_plan_make(&plan, e);
     if (status == 200) {
         status = plan_answer(&plan, ret_json, e);

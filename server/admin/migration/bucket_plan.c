@@ -5,10 +5,12 @@
 #include "gateway/s3/s3_name.h"
 #include "identity/store/users_change.h"
 #include "kms/kms_use.h"
+#include "migration/buckets/source_sample.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/migration/source_errand.h"
 #include "server/admin/migration/source_guard.h"
+#include "server/admin/migration/source_tiers.h"
 #include "server/server.h"
 #include "service/json_set.h"
 
@@ -95,6 +97,26 @@ static unsigned scope_read(struct bucket_plan *plan, struct carry_scope *scope, 
     return 200;
 }
 
+static unsigned tiers_check(struct bucket_plan *plan, struct error *e)
+{
+    json_t *tiers = json_array();
+    const unsigned status = source_tiers_find(plan->query->server, slice_str(plan->remote), slice_str(plan->bucket), tiers, e);
+    for (size_t i = 0; i < json_array_size(tiers); i++) {
+        const json_t *tier = json_array_get(tiers, i);
+        const bool is_certain = json_is_true(json_object_get(tier, "is_certain"));
+        char reason[ERROR_TEXT_BYTES];
+        (void)snprintf(reason, sizeof(reason),
+                       "%s holds the only copy of this store's class %s. A migration does not bring that data back, so never delete "
+                       "that bucket",
+                       is_certain ? "it" : "a bucket with this name", json_string_value(json_object_get(tier, "class")));
+        if (strcmp(json_string_value(json_object_get(tier, "bucket")), plan->bucket) == 0) {
+            carried_settings_problem(&plan->settings, "tier", is_certain, reason);
+        }
+    }
+    json_decref(tiers);
+    return status;
+}
+
 static unsigned settings_make(struct bucket_plan *plan, struct error *e)
 {
     const struct server_options *options = &plan->query->server->options;
@@ -106,7 +128,8 @@ static unsigned settings_make(struct bucket_plan *plan, struct error *e)
                                  .key_is_usable = key_is_usable,
                                  .data = plan };
     json_t *found = NULL;
-    unsigned status = source_errand_ask(plan->query, plan->remote, plan->bucket, source_survey_settings, &found, e);
+    source_question *question = plan->reads_sample ? source_sample_with_settings : source_survey_settings;
+    unsigned status = source_errand_ask(plan->query, plan->remote, plan->bucket, question, &found, e);
     if (status == 200) {
         status = scope_read(plan, &scope, e);
     }
@@ -115,7 +138,11 @@ static unsigned settings_make(struct bucket_plan *plan, struct error *e)
         status = 503;
     }
     json_decref(found);
-    return status == 200 && plan->refusal.code == ERRC_OK ? source_guard_warn(plan, e) : status;
+    if (status != 200 || plan->refusal.code != ERRC_OK) {
+        return status;
+    }
+    status = tiers_check(plan, e);
+    return status == 200 ? source_guard_warn(plan, e) : status;
 }
 
 unsigned bucket_plan_store_check(struct server *server, struct error *e)

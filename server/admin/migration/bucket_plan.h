@@ -12,6 +12,7 @@ struct bucket_plan {
     const struct admin_query *query;
     const char *remote, *bucket;
     const char *account; /* NULL: root's, or the one that an earlier start named */
+    bool reads_sample;
 
     struct migration_view here;
     char owner[CANONICAL_ID_BYTES + 1];

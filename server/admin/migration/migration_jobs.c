@@ -69,6 +69,7 @@ unsigned migration_jobs_cancel(const struct migration_view *view, struct error *
 unsigned migration_jobs_verification_forget(struct migration_view *view, struct error *e)
 {
     view->notes.doubts_contents = migration_view_doubts_contents(view); /* an unfinished job will never be judged */
+    view->notes.has_compared_bytes = false;
     view->notes.verify_job = 0;
     const unsigned status = migration_view_step(view, META_MIGRATION_NOTE, e);
     return status == 200 ? others_cancel(view, view->notes.copy_job, e) : status;
@@ -97,6 +98,7 @@ unsigned migration_jobs_begin(struct migration_view *view, const struct migratio
                                    .number = flags_of(order),
                                    .report = order->report,
                                    .state = order->is_paused ? JOB_PAUSED : JOB_RUNNING };
+    view->notes.has_compared_bytes &= !copies;
     unsigned status = others_cancel(view, copies ? 0 : view->notes.copy_job, e);
     if (status == 200) {
         status = admin_job_submit(view->server, &head, copies ? &view->notes.copy_job : &view->notes.verify_job, e);

@@ -4,7 +4,9 @@
 #include "gateway/s3/s3_name.h"
 #include "identity/store/users_change.h"
 #include "migration/copy/migration_job.h"
+#include "migration/copy/migration_proof.h"
 #include "server/admin/migration/migration_jobs.h"
+#include "server/admin/migration/source_tiers.h"
 #include "server/server.h"
 #include "service/json_set.h"
 
@@ -53,6 +55,7 @@ static void contents_judge(struct migration_notes *notes, const struct job_head 
     }
     if (verify->state != JOB_CANCELED || verify->counts.results[ROW_DIFFERS] > 0) {
         notes->doubts_contents = !migration_job_is_clean(verify);
+        notes->has_compared_bytes = !notes->doubts_contents && notes->verify_job > notes->copy_job;
     }
 }
 
@@ -153,6 +156,25 @@ static json_t *trouble_json(enum migration_state state, const json_t *job)
     }
 }
 
+static void statement_add(void *data, bool is_proved, const char *statement)
+{
+    (void)json_array_append_new(json_object_get(data, is_proved ? "proved" : "unproved"), json_string(statement));
+}
+
+static json_t *proof_json(const struct migration_view *view, bool is_verify_newer)
+{
+    if (view->state != MIGRATION_VERIFIED && view->state != MIGRATION_FINISHED) {
+        return NULL;
+    }
+    json_t *proof = json_pack("{s:[],s:[]}", "proved", "unproved");
+    if (is_verify_newer && migration_job_is_clean(head_of(view->verify))) {
+        migration_proof_describe(view->verify->job.head.number, view->notes.has_compared_bytes, statement_add, proof);
+    } else {
+        statement_add(proof, false, "that the copy is complete: no comparison without differences is on record");
+    }
+    return proof;
+}
+
 static json_t *view_json(const struct migration_view *view)
 {
     const bool is_verify_newer = view->verify != NULL && view->notes.verify_job > view->notes.copy_job;
@@ -161,10 +183,11 @@ static json_t *view_json(const struct migration_view *view)
     json_t *trouble = runs_at_primary(&view->record)
                           ? json_string("the primary site has not finished it, so objects may be missing here")
                           : trouble_json(view->state, is_verify_newer && view->state >= MIGRATION_COPIED ? verify : copy);
-    return json_pack("{s:o,s:o,s:s,s:o?,s:o,s:o,s:o?,s:o?,s:o?}", "bucket", json_safe_text(view->bucket.name), "remote",
+    return json_pack("{s:o,s:o,s:s,s:o?,s:o,s:o,s:o?,s:o?,s:o?,s:o?}", "bucket", json_safe_text(view->bucket.name), "remote",
                      json_safe_text(view->record.remote), "state", migration_state_word(view->state), "trouble", trouble, "started",
                      identity_time_json(view->record.started_ms), "ended", identity_time_json(view->record.finished_ms), "without",
-                     view->notes.left_out.len > 0 ? json_safe_text(view->notes.left_out) : NULL, "copy", copy, "verify", verify);
+                     view->notes.left_out.len > 0 ? json_safe_text(view->notes.left_out) : NULL, "copy", copy, "verify", verify, "proof",
+                     proof_json(view, is_verify_newer));
 }
 
 unsigned migration_view_answer(struct server *server, struct slice bucket, json_t **ret_json, struct error *e)
@@ -178,7 +201,9 @@ unsigned migration_view_answer(struct server *server, struct slice bucket, json_
         return server_fail(e, 404, "the bucket no longer exists");
     }
     *ret_json = view_json(&view);
-    return 200;
+    json_t *tiers = json_array();
+    (void)json_object_set_new(*ret_json, "tiers", tiers);
+    return source_tiers_find(server, view.record.remote, view.bucket.name, tiers, e);
 }
 
 /* ---- all migrations ---- */

@@ -75,9 +75,7 @@ static void ids_of_other_servers_are_well_formed(void **state)
     (void)state;
     struct block_cipher *cipher = block_cipher_create(key);
     const char *known[] = { "7f1c9b1e-52f0-4d0f-9a37-1f0f5dbb7c55", "3HL4kqtJlcpXroDTDmJ.rmSpXd3dIbrH", "01ARZ3NDEKTSV4RRFFQ69G5FAV" };
-    const char *others[] = { "", "none", "7f1c9b1e-52f0-4d0f-9a37_1f0f5dbb7c55", "3HL4kqtJlcpXroDTDmJ-rmSpXd3dIbrH",
-                             "01ARZ3NDEKTSV4RRFFQ69G5FA.",
-                             "01ARZ3NDEKTSV4RRFFQ69G5FA" };
+    const char *others[] = { "", "no ne", "a>b", "a\\b" };
     struct meta_version_ref version;
     for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
         assert_int_equal(version_id_decode(cipher, slice_str(known[i]), &version), ERRC_INVALID);
@@ -95,6 +93,8 @@ static void imported_ids_are_printed_as_they_came(void **state)
     (void)state;
     struct block_cipher *cipher = block_cipher_create(key);
     const char *ids[] = { "null",
+                          "1767225650000001",
+                          "4_z0123456789abcdef01234567_f10123456789abcde_d20260101_m000050_c000_v0001410_t0052",
                           "7f1c9b1e-52f0-4d0f-9a37-1f0f5dbb7c55",
                           "7f1c9b1e-52f0-4d0f-9a37-1f0f5dbb7c56",
                           "69c4e0d86a7b0430d8cdb78070b4c55a",

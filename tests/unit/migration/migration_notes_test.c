@@ -5,6 +5,8 @@
 #include "gateway/s3/documents/s3_documents.h"
 #include "migration/buckets/held_rules.h"
 #include "migration/buckets/migration_notes.h"
+#include "migration/copy/migration_proof.h"
+#include "migration/source/source_count.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -89,10 +91,41 @@ static void held_rules_come_back_unchanged(void **state)
     }
 }
 
+static void a_proof_claims_only_what_the_tally_shows(void **state)
+{
+    (void)state;
+    unsigned counted_rounds = 0;
+    for (unsigned round = 0; round < 20000; round++) {
+        uint64_t tally[TALLY_END], facts;
+        for (unsigned place = 0; place < TALLY_END; place++) {
+            tally[place] = draw(3);
+        }
+        tally[TALLY_FACTS] = PROOF_CROSS_CHECKED;
+        if (migration_proof_judge(tally, 2, &facts, NULL) != ERRC_OK) {
+            continue;
+        }
+        assert_int_equal(tally[TALLY_AWAITS_KEY], 0);
+        assert_int_equal(tally[TALLY_TAGS_READ] * tally[TALLY_TAGS_NOT_IMPLEMENTED], 0);
+        if (tally[TALLY_ROWS] != 2) { /* an older program has compared the rest */
+            assert_int_equal(facts, 0);
+            continue;
+        }
+        const bool has_count = tally[TALLY_COUNT_UNIT] != SOURCE_COUNTS_NOTHING;
+        const uint64_t listed = tally[tally[TALLY_COUNT_UNIT] == SOURCE_COUNTS_KEYS ? TALLY_KEYS : TALLY_VERSIONS];
+        assert_false(has_count && tally[TALLY_COUNT_NUMBER] > listed);
+        assert_int_equal((facts & PROOF_OWN_COUNT) != 0, has_count && tally[TALLY_COUNT_NUMBER] == listed);
+        assert_int_equal((facts & PROOF_TAGS) != 0, tally[TALLY_TAGS_NOT_IMPLEMENTED] == 0);
+        assert_int_equal((facts & PROOF_SUMS) != 0, tally[TALLY_WITHOUT_SUM] == 0);
+        counted_rounds += (facts & PROOF_OWN_COUNT) != 0;
+    }
+    assert_true(counted_rounds > 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_current_comparison_counts),
+        cmocka_unit_test(a_proof_claims_only_what_the_tally_shows),
         cmocka_unit_test(held_rules_come_back_unchanged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

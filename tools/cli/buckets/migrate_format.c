@@ -68,8 +68,13 @@ static bool problems_print(const json_t *row)
     for (size_t i = 0; i < json_array_size(problems); i++) {
         const json_t *problem = json_array_get(problems, i);
         blocks = blocks || format_flag(problem, "blocks");
-        (void)printf("%-7s  %s: %s: %s\n", format_flag(problem, "blocks") ? "problem" : "note", bucket, format_text(problem, "setting"),
+        const bool is_problem = format_flag(problem, "blocks") || strcmp(format_text(problem, "setting"), "sample") == 0;
+        (void)printf("%-7s  %s: %s: %s\n", is_problem ? "problem" : "note", bucket, format_text(problem, "setting"),
                      format_text(problem, "reason"));
+    }
+    if (format_number(row, "unusable_ids") > 0) {
+        (void)printf("problem  %s: %lld versions cannot be copied, because Cairn cannot keep their ids\n", bucket,
+                     format_number(row, "unusable_ids"));
     }
     if (format_number(row, "archived") > 0) {
         (void)printf("note     %s: %lld archived versions may have to be restored at the source first, such as ", bucket,
@@ -188,6 +193,67 @@ static void next_step_print(const json_t *rows)
     }
 }
 
+/* ---- what a comparison has proved ---- */
+
+/* Prints each statement once, and names its buckets unless it holds for all. */
+static void statements_print(const json_t *rows, const char *member, const char *heading)
+{
+    json_t *by_statement = json_object(), *buckets;
+    const char *statement;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i), *list = json_object_get(json_object_get(row, "proof"), member);
+        for (size_t k = 0; k < json_array_size(list); k++) {
+            statement = json_string_value(json_array_get(list, k));
+            if (json_object_get(by_statement, statement) == NULL) {
+                (void)json_object_set_new(by_statement, statement, json_array());
+            }
+            (void)json_array_append(json_object_get(by_statement, statement), json_object_get(row, "bucket"));
+        }
+    }
+    if (json_object_size(by_statement) > 0) {
+        (void)puts(heading);
+    }
+    json_object_foreach(by_statement, statement, buckets)
+    {
+        (void)printf("  - %s\n", statement);
+        if (json_array_size(buckets) < json_array_size(rows)) {
+            (void)printf("    in ");
+            words_print(buckets);
+        }
+    }
+    json_decref(by_statement);
+}
+
+static void tiers_print(const json_t *rows)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *tiers = json_object_get(json_array_get(rows, i), "tiers");
+        for (size_t k = 0; k < json_array_size(tiers); k++) {
+            const json_t *tier = json_array_get(tiers, k);
+            if (i == 0 || !format_flag(tier, "is_certain")) { /* every row has the certain ones */
+                (void)printf("Do not delete the source's bucket %s: it %s the only copy of this store's class %s.\n",
+                             format_text(tier, "bucket"), format_flag(tier, "is_certain") ? "holds" : "may hold",
+                             format_text(tier, "class"));
+            }
+        }
+    }
+}
+
+static void proof_print(const json_t *rows, const json_t *unmigrated)
+{
+    statements_print(rows, "proved", "Proved:");
+    statements_print(rows, "unproved", "Not proved:");
+    if (json_is_null(unmigrated)) {
+        (void)puts("The source did not list its buckets, so it may have others.");
+    } else if (json_array_size(unmigrated) > 0) {
+        (void)printf("Buckets of the source that are not migrated: ");
+        words_print(unmigrated);
+    } else {
+        (void)puts("The source lists no bucket without a migration.");
+    }
+    tiers_print(rows);
+}
+
 void migrate_format_list(const json_t *answer)
 {
     const json_t *rows = json_object_get(answer, "migrations");
@@ -203,6 +269,9 @@ void migrate_format_list(const json_t *answer)
     }
     for (size_t i = 0; i < json_array_size(rows); i++) {
         details_print(json_array_get(rows, i));
+    }
+    if (json_object_get(answer, "unmigrated") != NULL) {
+        proof_print(rows, json_object_get(answer, "unmigrated"));
     }
     next_step_print(rows);
 }

@@ -46,15 +46,21 @@ enum errc migrate_named_buckets(const struct command_call *call, json_t *names, 
     return ERRC_OK;
 }
 
+enum errc migrate_listed_buckets(const struct command_call *call, json_t *names, struct error *e)
+{
+    json_t *answer = NULL;
+    const enum errc rc = ask(call, "source", NULL, NULL, &answer, e);
+    (void)json_array_extend(names, json_object_get(answer, "buckets"));
+    json_decref(answer);
+    return rc;
+}
+
 enum errc migrate_source_buckets(const struct command_call *call, json_t *names, struct error *e)
 {
     if (call->argument_count > 1) {
         return migrate_named_buckets(call, names, e);
     }
-    json_t *answer = NULL;
-    const enum errc rc = ask(call, "source", NULL, NULL, &answer, e);
-    (void)json_array_extend(names, json_object_get(answer, "buckets"));
-    json_decref(answer);
+    const enum errc rc = migrate_listed_buckets(call, names, e);
     if (rc == ERRC_OK && json_array_size(names) == 0) {
         return error_set(e, ERRC_NOT_FOUND, "the source lists no buckets for the remote's keys");
     }
@@ -76,7 +82,7 @@ static void number_add(json_t *sum, const char *name, long long more)
 
 static void counts_add(json_t *sum, const json_t *part)
 {
-    static const char *const names[] = { "objects", "versions", "delete_markers", "bytes", "archived" };
+    static const char *const names[] = { "objects", "versions", "delete_markers", "bytes", "archived", "unusable_ids" };
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         number_add(sum, names[i], format_number(part, names[i]));
     }

@@ -21,6 +21,7 @@ struct migrate {
     json_t *names; /* of the buckets */
     json_t *body;  /* of the requests, which differ only in "bucket" */
     json_t *rows;  /* the latest answer for each bucket */
+    json_t *unmigrated; /* names of the source's other buckets, or JSON's null if it did not list them; NULL: it was not asked */
 };
 
 static bool fail(const struct error *e)
@@ -60,18 +61,24 @@ static enum errc rows_choose(struct migrate *m, json_t *all, struct error *e)
     return ERRC_OK;
 }
 
-static enum errc rows_read(struct migrate *m, struct error *e)
+static enum errc migrations_fetch(const struct migrate *m, json_t **ret_answer, struct error *e)
 {
     char *remote = admin_escape(m->call->argument_count > 0 ? m->call->arguments[0] : "");
     char *target = mem_format(ROUTES "?remote=%s", remote);
+    const enum errc rc = admin_pages_join(&m->call->connection, target, ret_answer, e);
+    mem_free(target);
+    mem_free(remote);
+    return rc;
+}
+
+static enum errc rows_read(struct migrate *m, struct error *e)
+{
     json_t *answer = NULL;
-    enum errc rc = admin_pages_join(&m->call->connection, target, &answer, e);
+    enum errc rc = migrations_fetch(m, &answer, e);
     if (rc == ERRC_OK) {
         rc = rows_choose(m, json_object_get(answer, "migrations"), e);
         json_decref(answer);
     }
-    mem_free(target);
-    mem_free(remote);
     return rc;
 }
 
@@ -164,7 +171,8 @@ static size_t rows_count(const struct migrate *m, bool (*matches)(const json_t *
 
 static bool rows_print(const struct migrate *m)
 {
-    return admin_answer_print(m->call, json_pack("{s:O}", "migrations", m->rows), migrate_format_list) == 0;
+    return admin_answer_print(m->call, json_pack("{s:O,s:O*}", "migrations", m->rows, "unmigrated", m->unmigrated), migrate_format_list) ==
+           0;
 }
 
 /* ---- waiting ---- */
@@ -289,6 +297,44 @@ static bool is_unverified(const json_t *row)
     return !migrate_state_is(row, "verified") && !is_finished(row);
 }
 
+static enum errc unmigrated_find(struct migrate *m, struct error *e)
+{
+    json_t *names = json_array(), *answer = NULL;
+    enum errc rc = migrate_listed_buckets(m->call, names, e);
+    if (rc == ERRC_OK) {
+        rc = migrations_fetch(m, &answer, e);
+    }
+    m->unmigrated = rc == ERRC_OK ? json_array() : json_null();
+    for (size_t i = 0; rc == ERRC_OK && i < json_array_size(names); i++) {
+        const json_t *row = row_find(json_object_get(answer, "migrations"), json_array_get(names, i));
+        if (row == NULL || migrate_state_is(row, "abandoned")) {
+            (void)json_array_append(m->unmigrated, json_array_get(names, i));
+        }
+    }
+    json_decref(answer);
+    json_decref(names);
+    return rc;
+}
+
+/* A command that names no buckets vouches for the whole source, which may have gained some since the start. */
+static bool source_is_covered(struct migrate *m, bool needs_source, bool needs_all)
+{
+    struct error e = ERROR_INIT;
+    const enum errc rc = unmigrated_find(m, &e);
+    if (m->call->argument_count > 1 || !needs_all) {
+        return true;
+    }
+    if (rc != ERRC_OK && needs_source) {
+        dialog_say("the source's buckets cannot be listed, so name those that you mean: %s", e.text);
+        return false;
+    }
+    for (size_t i = 0; i < json_array_size(m->unmigrated); i++) {
+        dialog_say("%s: this bucket of the source is not migrated: start its migration, or leave it behind by naming the other buckets",
+                   json_string_value(json_array_get(m->unmigrated, i)));
+    }
+    return json_array_size(m->unmigrated) == 0;
+}
+
 static bool verify_run(struct migrate *m)
 {
     flag_set(m, "bytes", command_has(m->call, "--bytes"));
@@ -298,7 +344,11 @@ static bool verify_run(struct migrate *m)
     if (command_has(m->call, "--no-wait")) {
         return rows_print(m);
     }
-    return rows_wait(m) && rows_print(m) && rows_count(m, is_unverified) == 0;
+    if (!rows_wait(m)) {
+        return false;
+    }
+    const bool is_covered = source_is_covered(m, true, true);
+    return rows_print(m) && is_covered && rows_count(m, is_unverified) == 0;
 }
 
 /* Finds what was written to the source since the operator's comparison. */
@@ -328,7 +378,8 @@ static bool finish_run(struct migrate *m)
     if (!migrations_choose(m) || !dry_run_all(m, ROUTES "/finish") || (compares && !last_comparison_run(m))) {
         return false;
     }
-    return post_all(m, ROUTES "/finish") && rows_print(m);
+    const bool needs_source = compares && rows_count(m, is_open) > 0;
+    return source_is_covered(m, needs_source, !is_forced) && post_all(m, ROUTES "/finish") && rows_print(m);
 }
 
 static bool abandon_run(struct migrate *m)
@@ -389,7 +440,7 @@ int migrate_command(const struct command_call *call)
     if (body == NULL) {
         return admin_syntax_fail(call, "the arguments must be UTF-8, and --report must have the form s3://BUCKET/PREFIX");
     }
-    struct migrate m = { call, json_array(), body, json_array() };
+    struct migrate m = { call, json_array(), body, json_array(), NULL };
     bool has_succeeded = false;
     for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++) {
         if (command_is(call, actions[i].action)) {
@@ -399,5 +450,6 @@ int migrate_command(const struct command_call *call)
     json_decref(m.names);
     json_decref(m.body);
     json_decref(m.rows);
+    json_decref(m.unmigrated);
     return has_succeeded ? 0 : EXIT_FAILED;
 }

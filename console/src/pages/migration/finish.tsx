@@ -4,6 +4,7 @@ import { delay, formatRelative, plural, sentence, visibleText } from "../../lib"
 import { Checkbox, FormDialog, Notice } from "../../ui";
 import { change } from "../cluster/load";
 import type { Migration } from "./model";
+import { Proof, SourceRemains } from "./proof";
 
 const POLL_MS = 1000;
 
@@ -51,6 +52,8 @@ export function FinishDialog({ migration, onClose }: { migration: Migration; onC
       onSubmit={submit}
       onClose={onClose}
     >
+      <Proof migration={migration} />
+      <SourceRemains migration={migration} />
       <Checkbox
         label="Compare both sides once more"
         hint={`The last comparison began ${formatRelative(verify?.began)}. Skip this only if nobody can have written to the source since.`}

@@ -21,6 +21,7 @@ import { ConditionBadge } from "../cluster/parts";
 import { migrationActions, VerifyDialog } from "./actions";
 import { FinishDialog } from "./finish";
 import { isWorking, type Migration, type MigrationJob, STATES } from "./model";
+import { Proof } from "./proof";
 
 const TROUBLES_SHOWN = 3;
 
@@ -76,6 +77,7 @@ function MigrationDrawer({ migration }: { migration: Migration }) {
           ["Ended", formatTime(migration.ended)],
         ]}
       />
+      <Proof migration={migration} />
       {verify && <JobDetails job={verify} isCopy={false} />}
       {copy && <JobDetails job={copy} isCopy />}
     </Drawer>

@@ -23,6 +23,9 @@ export interface Migration {
   without: string | null;
   copy: MigrationJob | null;
   verify: MigrationJob | null;
+  proof: { proved: string[]; unproved: string[] } | null;
+  /** Only in the answer to a POST. */
+  tiers?: { class: string; bucket: string; is_certain: boolean }[];
 }
 
 export const STATES = {

@@ -23,6 +23,7 @@ export interface Count {
   versions: number;
   bytes: number;
   archived: number;
+  unusable_ids: number;
   next: string | null;
 }
 
@@ -51,10 +52,10 @@ export async function loadPlan({ remote, account, buckets: named }: Source, sign
 
 /** Reports the sum so far after each part. */
 export async function countBucket(remote: string, bucket: string, signal: AbortSignal, onCount: (sum: Count) => void): Promise<void> {
-  const sum: Count = { objects: 0, versions: 0, bytes: 0, archived: 0, next: null };
+  const sum: Count = { objects: 0, versions: 0, bytes: 0, archived: 0, unusable_ids: 0, next: null };
   do {
     const part = await admin.get<Count>("migrations/count", { remote, bucket, after: sum.next ?? undefined }, signal);
-    for (const name of ["objects", "versions", "bytes", "archived"] as const) sum[name] += part[name];
+    for (const name of ["objects", "versions", "bytes", "archived", "unusable_ids"] as const) sum[name] += part[name];
     sum.next = part.next;
     onCount({ ...sum });
   } while (sum.next !== null);

@@ -18,11 +18,11 @@ import {
 } from "./plan";
 
 function Findings({ plan, count }: { plan: BucketPlan; count?: Count }) {
-  if (plan.problems.length === 0 && !count?.archived) return null;
+  if (plan.problems.length === 0 && !count?.archived && !count?.unusable_ids) return null;
   const blocks = blockingSettings(plan).length > 0;
   return (
     <Notice
-      tone={blocks ? "warning" : "info"}
+      tone={blocks || plan.problems.some(({ setting }) => setting === "sample") ? "warning" : "info"}
       title={blocks ? `Some settings of ${plan.bucket} cannot be carried over` : `Notes on ${plan.bucket}`}
     >
       {plan.problems.map(({ setting, reason }) => (
@@ -30,6 +30,7 @@ function Findings({ plan, count }: { plan: BucketPlan; count?: Count }) {
           <code>{setting}</code>: {visibleText(sentence(reason))}
         </div>
       ))}
+      {Boolean(count?.unusable_ids) && <div>Cairn cannot keep the ids of {plural(count?.unusable_ids ?? 0, "version")}.</div>}
       {Boolean(count?.archived) && (
         <div>{plural(count?.archived ?? 0, "archived version")} may have to be restored at the source first.</div>
       )}

@@ -1,0 +1,229 @@
+#!/usr/bin/python3
+"""A migration never certifies a loss: whatever a MOCK source does wrong, the result equals the model or `finish` refuses.
+
+MIGRATION_SEED=N repeats a run. The default is a random seed.
+"""
+import concurrent.futures
+import dataclasses
+import itertools
+import os
+import random
+
+import botocore.exceptions
+from migration_world import MIB, CairnSource, ClusterTarget, Target, code_of, equal, has, run_cases, true, until
+
+# isort: split
+from bucket_comparison import assert_equals_model
+from cluster import BINARY
+from faulty_sources import ANNOUNCEMENTS, Encoding, Healthy, Hiding, Ignoring, Omitting, Paging, Refusing, Truncating
+from mock_source import Answer, MockSource, Version, refusal
+from past_program import program_of
+
+SEED = int(os.environ.get("MIGRATION_SEED") or random.randrange(1 << 32))
+
+
+def finishes(target, source):
+    """Acts like an operator who repeats the copy once, and forces nothing."""
+    name = source.bucket
+    for _ in range(2):
+        target.run("migrate", "start", name, "--wait")
+        source.use(target.s3)
+        target.run("migrate", "verify", name)
+        if target.run("migrate", "finish", name, "--no-recheck").returncode == 0:
+            print(f"{name} has finished: {type(source).__name__} {source.variant}")
+            assert_equals_model(target.s3, source.versions, name)
+            return True
+    return False
+
+
+def judge(world, fault, variants, harmless=()):
+    """A healthy source and the harmless variants must finish, so that refusing everything does not pass."""
+    print(f"MIGRATION_SEED={SEED}")
+    target, sources = Target(world), []
+    for number, variant in enumerate([None, *harmless, *variants]):
+        source = (fault if variant else Healthy)(world, random.Random(f"{SEED} {variant}"), variant)
+        source.bucket = f"source-{number}"
+        target.connect(source, name=source.bucket)
+        sources.append(source)
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        results = list(pool.map(lambda source: finishes(target, source), sources))
+    for source, has_finished in zip(sources[:len(harmless) + 1], results, strict=False):
+        true(has_finished, f"{source.variant}: {target.run('migrate', 'status', source.bucket).stdout}")
+    target.stop()
+
+
+def wrong_pages(world):
+    ways = ("skips the next", "repeats rows", "repeats itself", "claims to be the last", "lacks its end", "lacks its start", "is empty")
+    judge(world, Paging, itertools.product(ways, (False, True)))
+
+
+def omitted_versions(world):
+    judge(world, Omitting, ["key", "version"])
+
+
+def hidden_keys(world):
+    judge(world, Hiding, ["counted", "read"])
+
+
+def wrong_encodings(world):
+    judge(world, Encoding, ["raw keys", "twice", "raw plus"], harmless=["raw markers"])
+
+
+def truncated_answers(world):
+    judge(world, Truncating, ["listing", "tagging", "object"])
+
+
+def ignored_parameters(world):
+    judge(world, Ignoring, ["versions", "key-marker", "version-id-marker", "continuation-token", "versionId", "Range", *ANNOUNCEMENTS],
+          harmless=["max-keys", "encoding-type", "list-type", "partNumber", "prefix"])
+
+
+def refused_calls(world):
+    refusals = ((403, "AccessDenied"), (404, "NoSuchKey"), (500, "InternalError"), (501, "NotImplemented"))
+    judge(world, Refusing, [(call, *how) for call in (*ANNOUNCEMENTS, "GET") for how in refusals],
+          harmless=[(call, None, None) for call in ANNOUNCEMENTS])
+
+
+def started(world, source, *words, target_type=Target):
+    target = target_type(world)
+    target.connect(source)
+    target.verb("migrate", "start", "old", *words)
+    return target
+
+
+def read_after_the_comparison(world, target_type):
+    source = Hiding(world, random.Random(1), "read")
+    target = started(world, source, "--wait", target_type=target_type)
+    target.verb("migrate", "verify", "old")
+    source.use(target.s3)
+    return source, target
+
+
+def a_served_key_outlives_a_crash(world):
+    source, target = read_after_the_comparison(world, Target)
+    target.up.kill_group()
+    target.start()
+    has(target.text("migrate", "finish", "old", "--no-recheck", status=1), ["has not arrived"])
+    target.text("fsck")
+    source.rows = lambda query: MockSource.rows(source, query)
+    for words in (["start", "old", "--wait"], ["verify", "old"], ["finish", "old"]):
+        target.verb("migrate", *words)
+    assert_equals_model(target.s3, source.versions)
+
+
+def a_served_key_counts_in_a_cluster(world):
+    _, target = read_after_the_comparison(world, ClusterTarget)
+    has(target.text("migrate", "finish", "old", "--no-recheck", status=1), ["has not arrived"])
+    has(target.text("migrate", "verify", "old", status=1), ["does not list"])
+
+
+def a_rolling_upgrade_claims_no_more_than_it_checks(world):
+    target = ClusterTarget(world, binary=program_of("5b02ddc"), voters=1, nodes=3, gateways=1)
+    source = MockSource(world, [Version("key", [b"text"])])
+    voter, *nodes, gateway = (process["name"] for process in target.cluster.state()["processes"])
+
+    def upgrade(*names):
+        for name in names:
+            target.cluster.tool("restart", name, "--binary", BINARY)
+        target.cluster.cli("status", "--wait", "60s")
+
+    upgrade(voter)
+    target.connect(source)
+    target.verb("migrate", "start", "old", "--wait")
+    has(target.text("migrate", "verify", "old"), ["an older release took part"])
+    upgrade(gateway)
+    has(target.text("migrate", "verify", "old"), ["recorded from format level 12 on"])
+    source.versions.append(Version("late", [b"text"], "1"))
+    target.s3.head_object(Bucket="bucket", Key="late")
+    has(target.text("migrate", "start", "old", "--wait", status=1), ["needs format level 12"])
+    upgrade(*nodes)
+    until("the level has risen", lambda: target.run("migrate", "start", "old", "--wait").returncode == 0)
+    has(target.text("migrate", "verify", "old"), ["every key that clients had read"])
+
+
+def a_new_bucket_is_noticed(world):
+    source = CairnSource(world)
+    source.s3.create_bucket(Bucket="first")
+    target = started(world, source, "--wait")
+    source.s3.create_bucket(Bucket="invoices")
+    equal(target.verb("migrate", "verify", "old", status=1)["unmigrated"], ["invoices"])
+    for words in ([], ["--no-recheck"]):
+        has(target.text("migrate", "finish", "old", *words, status=1), ["invoices"])
+    has(target.text("migrate", "finish", "old", "first"), ["not migrated: invoices"])
+
+
+def refusals_are_not_absence(world):
+    source, target = MockSource(world, [Version("key", [b"new"], "2"), Version("key", [b"old"], "1")]), Target(world)
+    target.connect(source)
+    source.intercept = lambda _, query: "policy" in query and Answer(404, b"a proxy's page")
+    has(target.text("migrate", "start", "old", status=1), ["404"])
+    source.intercept = lambda _, query: "versions" in query and refusal(501, "NotImplemented")
+    has(target.text("migrate", "start", "old", status=1), ["--without old-versions"])
+    target.verb("migrate", "start", "old", "--wait", "--without", "old-versions")
+    has(target.text("migrate", "verify", "old").partition("Not proved:")[2], ["old versions"])
+    source.intercept = lambda key, query: not key and query.keys() <= {"max-buckets"} and refusal(403, "AccessDenied")
+    has(target.text("migrate", "finish", "old", "--no-recheck"), ["did not list its buckets"])
+
+
+def a_late_fallback_loses_no_version(world):
+    source = MockSource(world, [Version("key", [b"new"]), Version("key", [b"old"], "1")])
+    target = started(world, source, "--paused")
+    source.intercept = lambda _, query: "versions" in query and refusal(501, "NotImplemented")
+    for words in (["resume", "old", "--wait"], ["verify", "old"]):
+        has(target.text("migrate", *words, status=1), ["does not list its versions"])
+
+
+def a_tier_at_the_source_is_named(world):
+    source, target = CairnSource(world), Target(world)
+    for bucket in ("archive", "data"):
+        source.s3.create_bucket(Bucket=bucket)
+    for name in ("old", "far"):
+        target.connect(source, name=name)
+    target.verb("class", "set", "COLD", "--remote", "far", "--bucket", "archive", "--prefix", "cairn")
+    has(target.text("migrate", "start", "old", status=1), ["archive: tier:", "COLD"])
+    target.verb("migrate", "start", "old", "data", "--wait")
+    target.verb("migrate", "verify", "old", "data")
+    has(target.text("migrate", "finish", "old", "data"), ["Do not delete the source's bucket archive", "COLD"])
+
+
+def damage_shows_in_plans_and_reads(world):
+    def spoil(answer):
+        return dataclasses.replace(answer, body=b"!" + answer.body[1:])
+
+    def is_served(key):
+        try:
+            return code_of(lambda: target.s3.get_object(Bucket="bucket", Key=key)["Body"].read()) is None
+        except botocore.exceptions.BotoCoreError:
+            return False
+
+    crc = {"x-amz-checksum-crc32": "y/Q5Jg==", "x-amz-checksum-type": "FULL_OBJECT"}
+    versions = [Version("small", [b"text"], spoil=spoil), Version("large", [bytes(MIB)], spoil=spoil),
+                Version("parts", [b"1234", b"56789"], headers=crc, spoil=spoil)]
+    target = Target(world)
+    target.connect(MockSource(world, [*versions, Version("long id", [b"text"], "v" * 200)]))
+    has(target.text("migrate", "plan", "old"), [*(f"problem  bucket: sample: '{one.key}'" for one in versions), "cannot keep their ids"])
+    target.verb("migrate", "start", "old", "--paused")
+    for version in versions:
+        true(not is_served(version.key), f"the damaged {version.key} is refused")
+        version.spoil = None
+        true(is_served(version.key), f"the intact {version.key} is served")
+
+
+def unchecked_contents_are_named(world):
+    source = MockSource(world, [Version("key", [b"one", b"two"])])
+    source.knows_parts = False
+    target = started(world, source, "--wait")
+    for words, is_proved in (([], False), (["--bytes"], True), ([], True), (None, False)):
+        if words is None:
+            target.verb("migrate", "start", "old", "--wait")
+        proof = target.verb("migrate", "verify", "old", *(words or []))["migrations"][0]["proof"]
+        has(" ".join(proof["proved" if is_proved else "unproved"]), ["the contents"])
+
+
+CASES = (wrong_pages, refused_calls, ignored_parameters, omitted_versions, hidden_keys, wrong_encodings, truncated_answers,
+         a_served_key_outlives_a_crash, a_served_key_counts_in_a_cluster, a_new_bucket_is_noticed, refusals_are_not_absence,
+         a_late_fallback_loses_no_version, a_tier_at_the_source_is_named, damage_shows_in_plans_and_reads, unchecked_contents_are_named,
+         a_rolling_upgrade_claims_no_more_than_it_checks)
+
+if __name__ == "__main__":
+    run_cases("migration_verification", {case.__name__: case for case in CASES})
