@@ -41,6 +41,7 @@ struct remote_page {
     bool is_truncated;
     bool has_generations;                /* also set after an error */
     bool has_folder_order;               /* the service is SeaweedFS; set by remote_list() */
+    bool may_be_minio;                   /* likewise */
     bool lacks_versions;                 /* objects stand in for versions; set by source_list() */
     struct slice next_key, next_version; /* after_key and after_version for the next page. Opaque: MinIO appends to the key */
     struct slice next_token;             /* may be empty */

@@ -111,6 +111,30 @@ static enum errc page_fetch_wider(struct remote *source, const struct remote_lis
     return ERRC_OK;
 }
 
+/*
+ * After a plain marker such as "d/5", MinIO counts keys such as "d-1" against the page's size, and then claims that the listing has
+ * ended. With the suffix of its own markers, it lists the rest. At any other service, that suffix could only give fewer entries.
+ */
+static enum errc end_confirm(struct remote *source, struct remote_listing listing, struct arena *arena, struct remote_page *page,
+                             struct error *e)
+{
+    static const char tag[] = "[minio_cache:";
+    const struct slice marker = listing.after_key, rest = slice_skip(marker, listing.prefix.len);
+    if (rest.len == 0 || memchr(rest.data, '/', rest.len) == NULL || memmem(marker.data, marker.len, tag, strlen(tag)) != NULL) {
+        return ERRC_OK;
+    }
+    struct enc own_marker = ENC_INIT;
+    struct remote_page again;
+    enc_format(&own_marker, "%.*s%sv2,return:]", (int)marker.len, (const char *)marker.data, tag);
+    listing.after_key = enc_slice(&own_marker);
+    const enum errc rc = remote_list(source, &listing, arena, &again, e);
+    enc_free(&own_marker);
+    if (rc == ERRC_OK && (again.count > page->count || (again.count == page->count && again.is_truncated))) {
+        *page = again;
+    }
+    return rc == ERRC_UNAVAILABLE || rc == ERRC_CANCELED ? rc : ERRC_OK;
+}
+
 static void page_limit(struct remote_page *page, uint32_t limit)
 {
     if (page->count > limit) {
@@ -138,6 +162,8 @@ enum errc source_list(struct remote *source, const struct remote_listing *listin
         rc = page_fetch_unversioned(source, asked, arena, ret, &cause);
     } else if (rc == ERRC_OK && ret->has_folder_order) {
         rc = folder_order_repair(source, &asked, arena, ret, &cause);
+    } else if (rc == ERRC_OK && ret->may_be_minio && !ret->is_truncated) {
+        rc = end_confirm(source, asked, arena, ret, &cause);
     } else if (rc == ERRC_NOT_FOUND) {
         error_clear(&cause);
         rc = page_fetch_wider(source, &asked, arena, ret, &cause);

@@ -448,6 +448,7 @@ static enum errc page_fetch(struct remote *remote, const struct remote_listing *
         rc = remote_listing_read(listing, enc_slice(&call.answer), arena, ret, e);
     }
     ret->has_folder_order = s3_name_starts(s3_call_answer_header(&call, "Server"), "SeaweedFS");
+    ret->may_be_minio = s3_call_answer_header(&call, "X-Xss-Protection").len > 0; /* unlike Server, it passes proxies */
     return rc;
 }
 

@@ -234,7 +234,7 @@ def a_huge_source_with_refusals(world):
     plan = target.verb("migrate", "plan", "old")
     equal([plan[name] for name in ("bytes", "archived", "fits")], [900 << 42, 900, False], "the totals")
     equal({problem["setting"]: problem["blocks"] for problem in plan["buckets"][0]["problems"]},
-          {"policy": True, "cors": True, "replication": False}, "the problems")
+          {"policy": True, "cors": True, "replication": False, "sample": False}, "the problems")
     answers["versioning"] = refusal(403, "AccessDenied")
     has(target.text("migrate", "start", "old", "--without", "versioning,policy,cors", status=1), "its versioning cannot be read", "start")
     equal(bucket_names(target), [], "buckets here")

@@ -565,7 +565,7 @@ def mock_nothing_is_lost_silently(world):
     equal(target.s3.get_object_tagging(Bucket="bucket", Key="parts")["TagSet"], [{"Key": "color", "Value": "red"}], "the tags")
     equal(target.up.s3().request("DELETE", "/bucket/key/hidden", "tagging=").status, 503, "a change of the key that is not listed")
     equal(target.s3.head_object(Bucket="bucket", Key=hidden.key)["ContentLength"], 6, "its size afterwards")
-    verify(target)
+    assert_report(target, verify(target, status=1), [(hidden.key, "missing", "does not list")])
     failures = iter([refusal(503, "SlowDown")])
     source.intercept = lambda _, query: "tagging" in query and next(failures, refusal(403, "AccessDenied"))
     has(verify(target, status=1)["why"], ["s3:GetObjectTagging"])

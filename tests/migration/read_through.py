@@ -336,6 +336,7 @@ def changes_fetch_their_object(world):
     source.s3.put_object(**BUCKET, Key="sealed", Body=b"sealed", ServerSideEncryption="AES256")
     put_parts(source.s3, "bucket", "parts", [bytes(5 * MIB), b"end"], ChecksumAlgorithm="CRC32")
     target = paused(world, source)
+    target.verb("compat", "set", "bucket", "--acls", "obey")
     s3, raw, tags = target.s3, target.up.s3(), [{"Key": "from", "Value": "here"}]
     s3.put_object_tagging(**BUCKET, Key="tag", Tagging={"TagSet": tags})
     s3.delete_object_tagging(**BUCKET, Key="untag")
@@ -468,10 +469,11 @@ def odd_keys_name_no_other_object(world):
     source.s3.create_bucket(Bucket="other")
     source.s3.put_object(Bucket="other", Key="x", Body=b"private")
     s3 = paused(world, source).s3
-    for key in ("../other/x", "a/../../other/x", "..\\other\\x", "%2e%2e/other/x", "/x", "./x", "a//x", "a/../x", "x?acl", "..", "k" * 300):
+    for key in ("../other/x", "a/../../other/x", "..\\other\\x", "%2e%2e/other/x", "./x", "a//x", "a/../x", "x?acl", "..", "k" * 300):
         equal(code_of(s3.get_object, **BUCKET, Key=key), "NoSuchKey", f"reading {key}")
         equal(code_of(s3.delete_object_tagging, **BUCKET, Key=key), "NoSuchKey", f"fetching {key}")
         equal(listed(s3, Prefix=key), [[]], f"listing {key}")
+    equal(read(s3, "/x"), b"x", "a leading slash, which a bucket from MinIO ignores")
     equal([path for _, path in source.link.requests if "other/" in path.partition("?")[0] and "%25" not in path], [], "paths at the source")
 
 

@@ -185,12 +185,26 @@ def minio_counts_hidden_keys(world):
     target.text("migrate", "finish", "old", status=1)
 
 
+def minio_ends_listings_early(world):
+    source, target = Minio(world), Target(world)
+    source.s3.create_bucket(Bucket="bucket")
+    for key in [f"d-{number}" for number in range(30)] + ["d/1", "d/2", "d/3"]:
+        source.s3.put_object(Bucket="bucket", Key=key, Body=b"text")
+    target.connect(source)
+    target.verb("migrate", "start", "old", "--paused")
+    for side in (source, target):
+        keys = [row["Key"] for row in side.s3.list_objects(Bucket="bucket", Marker="d/1", MaxKeys=5).get("Contents", [])]
+        print(f"{type(side).__name__} lists {keys}")
+    equal(keys, ["d/2", "d/3"], "the keys after the marker")
+    finish(target)
+
+
 def cases_of(case, *services):
     return {f"{case.__name__}_{service.__name__.lower()}": functools.partial(case, service) for service in services}
 
 
 if __name__ == "__main__":
     REAL, MOCKS = (Ceph, Garage, Minio, SeaweedFs), (Aws, Google, B2, R2)
-    run_cases("services", {case.__name__: case for case in (minio_counts_hidden_keys, minio_serves_hidden_keys)}
+    run_cases("services", {case.__name__: case for case in (minio_counts_hidden_keys, minio_serves_hidden_keys, minio_ends_listings_early)}
               | cases_of(real_source, *REAL) | cases_of(real_tier, *REAL)
               | cases_of(mock_source, *MOCKS, GoogleUnversioned) | cases_of(mock_tier, *MOCKS))
