@@ -10,7 +10,7 @@
 #include "remote/pool/remote_pool.h"
 #include "service/service_context.h"
 
-#define LIVE_DOWNLOADS_MAX 512 /* each holds about 1 MiB */
+#define LIVE_DOWNLOADS_MAX 512 /* each holds about 1 MiB, or 1.5 MiB over HTTPS */
 
 struct live_lane {
     struct service_context *process;
