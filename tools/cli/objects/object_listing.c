@@ -54,7 +54,7 @@ enum errc object_listing_run(struct s3_session *session, const struct object_lis
             rc = remote_listing_read(&asked, enc_slice(&request.answer), &request.arena, &page, e);
         }
         for (uint32_t i = 0; rc == ERRC_OK && i < 2 * page.count; i++) { /* first the objects, then the folders */
-            const struct remote_entry *found = &page.entries[i % page.count];
+            const struct remote_entry *found = &page.entries[i < page.count ? i : i - page.count];
             rc = found->is_prefix == (i >= page.count) ? entry_visit(listing, found, &request.arena, e) : ERRC_OK;
         }
         /* A key sorts before all longer keys that begin with it. */
