@@ -9,17 +9,14 @@ import type { Keys } from "./sigv4";
 const ATTEMPTS_MAX = 4;
 
 async function shouldRepeat(call: Call, keys: Keys, error: ApiError): Promise<boolean> {
-    // A remote is throttling. Nothing was changed, and the server waits before it asks there again.
-    if (call.api === "admin" && error.status === 429)
-        return true;
-    if (error.status !== 0)
-        return areKeysObsolete(keys, error);
-    reconnect();
-    // A change that got no response may have taken effect, so only the user can decide to send it again.
-    if (!(call.isRepeatable ?? [ "GET", "HEAD" ].includes(call.method)))
-        return false;
-    await reconnect(call.signal);
-    return true;
+  // A remote is throttling. Nothing was changed, and the server waits before it asks there again.
+  if (call.api === "admin" && error.status === 429) return true;
+  if (error.status !== 0) return areKeysObsolete(keys, error);
+  reconnect();
+  // A change that got no response may have taken effect, so only the user can decide to send it again.
+  if (!(call.isRepeatable ?? ["GET", "HEAD"].includes(call.method))) return false;
+  await reconnect(call.signal);
+  return true;
 }
 
 export async function request(call: Call): Promise<Response> {

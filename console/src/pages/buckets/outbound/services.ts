@@ -9,7 +9,7 @@ export interface Service {
   arn: string;
   accounts: string[] | null;
   /** Of a remote. A secret is null. */
-  settings?: Record<string, string|null>;
+  settings?: Record<string, string | null>;
   buckets: string[];
   waiting: number;
   dropped: number;
