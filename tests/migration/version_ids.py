@@ -91,7 +91,7 @@ def requests_use_them(world):
     equal(after(marker), [ids[1], ids[0]], "the page after a deleted version")
     deleted = s3.delete_objects(**BUCKET, Delete={"Objects": [{"Key": "key", "VersionId": ids[3]}]})["Deleted"]
     equal((deleted[0]["DeleteMarkerVersionId"], s3.head_object(**KEY)["VersionId"]), (ids[3], ids[1]), "without the marker")
-    equal([code_of(lambda text=text: s3.get_object(**KEY, VersionId=text)) for text in (UNKNOWN, "nonsense")],
+    equal([code_of(lambda text=text: s3.get_object(**KEY, VersionId=text)) for text in (UNKNOWN, "non sense")],
           ["NoSuchVersion", "InvalidArgument"], "other ids")
     versioned(s3, "ordinary")
     equal(code_of(lambda: s3.list_object_versions(Bucket="ordinary", KeyMarker="key", VersionIdMarker=UNKNOWN)), "InvalidArgument",
