@@ -129,7 +129,7 @@ static enum errc absence_confirm(struct copy_lane *lane, struct slice key)
     arena_init(&arena, HEAD_ARENA_BYTES);
     const enum errc rc = source_head(lane->source, &request, &arena, &object, &lane->error);
     arena_done(&arena);
-    if (rc == ERRC_OK) {
+    if (rc == ERRC_OK || (rc == ERRC_NOT_FOUND && object.is_marker)) { /* older versions may lie below a marker */
         return lane_error(lane, ERRC_CONFLICT, "the source has this key but does not list it");
     }
     return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;

@@ -51,7 +51,7 @@ static const struct {
 } statements[] = {
     { PROOF_CROSS_CHECKED, "the listing has no gaps between its pages, and a second kind of listing shows no other key", NULL },
     { PROOF_OWN_COUNT, "the source's own count agrees", "the total: the source offers no current count of its own" },
-    { PROOF_SERVED_KEYS, "every key that clients had read from the source has arrived",
+    { PROOF_SERVED_KEYS, "every key that clients had read from the source has arrived, or is gone there",
       "keys that clients have read: they are recorded from format level 12 on" },
     { PROOF_LISTS_VERSIONS, NULL, "old versions: the source lists only current objects" },
     { PROOF_TAGS, "the tags are equal", "tags: the source does not implement the request for them" },

@@ -10,7 +10,7 @@ import os
 import random
 
 import botocore.exceptions
-from migration_world import MIB, CairnSource, ClusterTarget, Target, code_of, equal, has, run_cases, true, until
+from migration_world import MIB, CairnSource, ClusterTarget, Minio, Target, code_of, equal, has, run_cases, true, until, versioned
 
 # isort: split
 from bucket_comparison import assert_equals_model
@@ -220,10 +220,23 @@ def unchecked_contents_are_named(world):
         has(" ".join(proof["proved" if is_proved else "unproved"]), ["the contents"])
 
 
+def a_hidden_marker_is_not_absence(world):
+    source = Minio(world)
+    versioned(source.s3, "bucket")
+    ids = {key: source.s3.put_object(Bucket="bucket", Key=key, Body=b"text")["VersionId"] for key in ("a", "a/b")}
+    source.s3.delete_object(Bucket="bucket", Key="a/b")
+    target = started(world, source, "--paused")
+    hidden = {"Bucket": "bucket", "Key": "a/b", "VersionId": ids["a/b"]}
+    target.s3.head_object(**hidden)
+    has(target.text("migrate", "resume", "old", "--wait", status=1), ["does not list it"])
+    has(target.text("migrate", "verify", "old", status=1), ["has not arrived"])
+    equal(target.s3.get_object(**hidden)["Body"].read(), b"text")
+
+
 CASES = (wrong_pages, refused_calls, ignored_parameters, omitted_versions, hidden_keys, wrong_encodings, truncated_answers,
          a_served_key_outlives_a_crash, a_served_key_counts_in_a_cluster, a_new_bucket_is_noticed, refusals_are_not_absence,
          a_late_fallback_loses_no_version, a_tier_at_the_source_is_named, damage_shows_in_plans_and_reads, unchecked_contents_are_named,
-         a_rolling_upgrade_claims_no_more_than_it_checks)
+         a_rolling_upgrade_claims_no_more_than_it_checks, a_hidden_marker_is_not_absence)
 
 if __name__ == "__main__":
     run_cases("migration_verification", {case.__name__: case for case in CASES})
