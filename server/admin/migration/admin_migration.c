@@ -3,6 +3,7 @@
 #include "identity/store/users_change.h"
 #include "migration/buckets/held_rules.h"
 #include "migration/copy/expected_keys.h"
+#include "migration/copy/migration_job.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/admin/migration/migration_jobs.h"
 #include "server/admin/migration/report_place.h"
@@ -151,6 +152,15 @@ static unsigned arrivals_check(const struct migration_view *view, struct error *
                          S3_SHOWN(key));
 }
 
+/* After a forced finish, a comparison that such a read has refuted must not be shown as proof. */
+static void refuted_proof_forget(struct migration_view *view)
+{
+    struct error ignored = ERROR_INIT;
+    if (view->verify != NULL && migration_job_is_clean(&view->verify->job.head) && arrivals_check(view, &ignored) != 200) {
+        view->notes.verify_job = 0;
+    }
+}
+
 static unsigned finish(const struct admin_query *query, struct migration_view *view, struct error *e)
 {
     if (view->state == MIGRATION_FINISHED) {
@@ -158,6 +168,9 @@ static unsigned finish(const struct admin_query *query, struct migration_view *v
     }
     if (view->record.phase != META_MIGRATION_LIVE || (view->state != MIGRATION_VERIFIED && !flag_of(query, "force"))) {
         return state_refuse(view, e);
+    }
+    if (flag_of(query, "force") && !flag_of(query, "dry_run")) {
+        refuted_proof_forget(view);
     }
     const unsigned status = flag_of(query, "force") ? 200 : arrivals_check(view, e);
     return status != 200 || flag_of(query, "dry_run") ? status : migration_end(view, false, e);
