@@ -150,6 +150,9 @@ def a_new_bucket_is_noticed(world):
     for words in ([], ["--no-recheck"]):
         has(target.text("migrate", "finish", "old", *words, status=1), ["invoices"])
     has(target.text("migrate", "finish", "old", "first"), ["not migrated: invoices"])
+    for words in (["start", "old", "invoices", "--paused"], ["finish", "old", "invoices", "--force"]):
+        target.verb("migrate", *words)
+        has(target.text("migrate", "finish", "old", "first"), ["or not proved: invoices"])
 
 
 def refusals_are_not_absence(world):

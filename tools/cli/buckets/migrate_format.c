@@ -239,7 +239,7 @@ static void tiers_print(const json_t *rows)
     }
 }
 
-static void proof_print(const json_t *rows, const json_t *unmigrated)
+static void proof_print(const json_t *rows, const json_t *unmigrated, const json_t *unproved)
 {
     statements_print(rows, "proved", "Proved:");
     statements_print(rows, "unproved", "Not proved:");
@@ -248,8 +248,12 @@ static void proof_print(const json_t *rows, const json_t *unmigrated)
     } else if (json_array_size(unmigrated) > 0) {
         (void)printf("Buckets of the source that are not migrated: ");
         words_print(unmigrated);
-    } else {
+    } else if (json_array_size(unproved) == 0) {
         (void)puts("The source lists no bucket without a migration.");
+    }
+    if (json_array_size(unproved) > 0) {
+        (void)printf("Other buckets of the source whose migration is not finished, or not proved: ");
+        words_print(unproved);
     }
     tiers_print(rows);
 }
@@ -271,7 +275,7 @@ void migrate_format_list(const json_t *answer)
         details_print(json_array_get(rows, i));
     }
     if (json_object_get(answer, "unmigrated") != NULL) {
-        proof_print(rows, json_object_get(answer, "unmigrated"));
+        proof_print(rows, json_object_get(answer, "unmigrated"), json_object_get(answer, "unproved"));
     }
     next_step_print(rows);
 }

@@ -22,6 +22,7 @@ struct migrate {
     json_t *body;  /* of the requests, which differ only in "bucket" */
     json_t *rows;  /* the latest answer for each bucket */
     json_t *unmigrated; /* names of the source's other buckets, or JSON's null if it did not list them; NULL: it was not asked */
+    json_t *unproved;   /* names of the source's other buckets that have a migration, but no finished and proved one */
 };
 
 static bool fail(const struct error *e)
@@ -171,8 +172,8 @@ static size_t rows_count(const struct migrate *m, bool (*matches)(const json_t *
 
 static bool rows_print(const struct migrate *m)
 {
-    return admin_answer_print(m->call, json_pack("{s:O,s:O*}", "migrations", m->rows, "unmigrated", m->unmigrated), migrate_format_list) ==
-           0;
+    json_t *answer = json_pack("{s:O,s:O*,s:O*}", "migrations", m->rows, "unmigrated", m->unmigrated, "unproved", m->unproved);
+    return admin_answer_print(m->call, answer, migrate_format_list) == 0;
 }
 
 /* ---- waiting ---- */
@@ -297,6 +298,11 @@ static bool is_unverified(const json_t *row)
     return !migrate_state_is(row, "verified") && !is_finished(row);
 }
 
+static bool is_proved(const json_t *row)
+{
+    return is_finished(row) && json_array_size(json_object_get(json_object_get(row, "proof"), "proved")) > 0;
+}
+
 static enum errc unmigrated_find(struct migrate *m, struct error *e)
 {
     json_t *names = json_array(), *answer = NULL;
@@ -305,10 +311,13 @@ static enum errc unmigrated_find(struct migrate *m, struct error *e)
         rc = migrations_fetch(m, &answer, e);
     }
     m->unmigrated = rc == ERRC_OK ? json_array() : json_null();
+    m->unproved = json_array();
     for (size_t i = 0; rc == ERRC_OK && i < json_array_size(names); i++) {
         const json_t *row = row_find(json_object_get(answer, "migrations"), json_array_get(names, i));
         if (row == NULL || migrate_state_is(row, "abandoned")) {
             (void)json_array_append(m->unmigrated, json_array_get(names, i));
+        } else if (!is_proved(row) && row_find(m->rows, json_array_get(names, i)) == NULL) {
+            (void)json_array_append(m->unproved, json_array_get(names, i));
         }
     }
     json_decref(answer);
@@ -440,7 +449,7 @@ int migrate_command(const struct command_call *call)
     if (body == NULL) {
         return admin_syntax_fail(call, "the arguments must be UTF-8, and --report must have the form s3://BUCKET/PREFIX");
     }
-    struct migrate m = { call, json_array(), body, json_array(), NULL };
+    struct migrate m = { call, json_array(), body, json_array(), NULL, NULL };
     bool has_succeeded = false;
     for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++) {
         if (command_is(call, actions[i].action)) {
@@ -451,5 +460,6 @@ int migrate_command(const struct command_call *call)
     json_decref(m.body);
     json_decref(m.rows);
     json_decref(m.unmigrated);
+    json_decref(m.unproved);
     return has_succeeded ? 0 : EXIT_FAILED;
 }
