@@ -241,10 +241,18 @@ def force_shows_no_refuted_proof(world):
     equal(target.verb("migrate", "finish", "old", "--force")["migrations"][0]["proof"]["proved"], [])
 
 
+def unread_locks_are_named(world):
+    source = MockSource(world, [Version("key", [b"text"])])
+    source.intercept = lambda _, query: "object-lock" in query and refusal(403, "AccessDenied")
+    target = started(world, source, "--wait", "--without", "lock")
+    has(target.text("migrate", "verify", "old").partition("Not proved:")[2], ["retention and legal holds"])
+
+
 CASES = (wrong_pages, refused_calls, ignored_parameters, omitted_versions, hidden_keys, wrong_encodings, truncated_answers,
          a_served_key_outlives_a_crash, a_served_key_counts_in_a_cluster, a_new_bucket_is_noticed, refusals_are_not_absence,
          a_late_fallback_loses_no_version, a_tier_at_the_source_is_named, damage_shows_in_plans_and_reads, unchecked_contents_are_named,
-         a_rolling_upgrade_claims_no_more_than_it_checks, a_hidden_marker_is_not_absence, force_shows_no_refuted_proof)
+         a_rolling_upgrade_claims_no_more_than_it_checks, a_hidden_marker_is_not_absence, force_shows_no_refuted_proof,
+         unread_locks_are_named)
 
 if __name__ == "__main__":
     run_cases("migration_verification", {case.__name__: case for case in CASES})

@@ -161,6 +161,15 @@ static void statement_add(void *data, bool is_proved, const char *statement)
     (void)json_array_append_new(json_object_get(data, is_proved ? "proved" : "unproved"), json_string(statement));
 }
 
+static bool has_left_out_locks(const struct migration_notes *notes)
+{
+    __attribute__((cleanup(enc_free))) struct enc names = ENC_INIT;
+    enc_u8(&names, ',');
+    enc_raw(&names, notes->left_out.data, notes->left_out.len);
+    enc_u8(&names, ',');
+    return memmem(names.data, names.len, ",lock,", strlen(",lock,")) != NULL;
+}
+
 static json_t *proof_json(const struct migration_view *view, bool is_verify_newer)
 {
     if (view->state != MIGRATION_VERIFIED && view->state != MIGRATION_FINISHED) {
@@ -171,6 +180,9 @@ static json_t *proof_json(const struct migration_view *view, bool is_verify_newe
         migration_proof_describe(view->verify->job.head.number, view->notes.has_compared_bytes, statement_add, proof);
     } else {
         statement_add(proof, false, "that the copy is complete: no comparison without differences is on record");
+    }
+    if (has_left_out_locks(&view->notes) && !view->bucket.lock.enabled) {
+        statement_add(proof, false, "retention and legal holds: after --without lock, locked versions may have arrived without them");
     }
     return proof;
 }
