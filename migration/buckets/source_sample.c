@@ -73,7 +73,7 @@ static enum errc version_try(const struct sample *sample, const struct remote_en
 }
 
 /* Takes versions at even distances, and the first one with each trait. */
-static void page_sample(const struct sample *sample, const struct remote_page *page, json_t *answer)
+static enum errc page_sample(const struct sample *sample, const struct remote_page *page, json_t *answer, struct error *e)
 {
     const uint64_t until_ns = env_now_ns(sample->survey->env) + SAMPLE_NS;
     json_t *complaints = json_array();
@@ -87,7 +87,12 @@ static void page_sample(const struct sample *sample, const struct remote_page *p
         seen_traits |= traits_of(entry);
         next = i + page->count / SPREAD_VERSIONS;
         count++;
-        if (version_try(sample, entry, &flaw) != ERRC_OK) {
+        const enum errc rc = version_try(sample, entry, &flaw);
+        if ((rc == ERRC_UNAVAILABLE || rc == ERRC_CANCELED) && remote_was_throttled(sample->survey->source)) {
+            json_decref(complaints);
+            return error_set(e, rc, "%s", flaw.text); /* the client asks again */
+        }
+        if (rc != ERRC_OK) {
             struct enc text = ENC_INIT;
             enc_format(&text, "'%.*s' cannot be copied: %s", (int)entry->key.len, (const char *)entry->key.data, flaw.text);
             (void)json_array_append_new(complaints, json_safe_text(enc_slice(&text)));
@@ -96,6 +101,7 @@ static void page_sample(const struct sample *sample, const struct remote_page *p
     }
     json_number_set(answer, "sampled", count);
     (void)json_object_set_new(answer, "unreadable", complaints);
+    return ERRC_OK;
 }
 
 static bool setting_has(const json_t *answer, const char *name, const char *element)
@@ -115,13 +121,13 @@ enum errc source_sample_with_settings(const struct source_survey *survey, json_t
     }
     const struct remote_listing listing = { .bucket = survey->bucket, .versions = true };
     if (source_list(survey->source, &listing, &scratch, &page, NULL) != ERRC_OK) {
+        if (remote_was_throttled(survey->source)) {
+            return error_set(e, ERRC_UNAVAILABLE, "the bucket could not be listed for a sample");
+        }
         return ERRC_OK; /* the plan's count fails in the same way, unless the bucket is refused before that */
     }
     const bool is_versioned = setting_has(answer, "versioning", "Status") && !page.lacks_versions;
     const struct sample sample = { survey, is_versioned, is_versioned && setting_has(answer, "lock", "ObjectLockEnabled") };
     rc = source_versions_adopt(&page, is_versioned, e);
-    if (rc == ERRC_OK) {
-        page_sample(&sample, &page, answer);
-    }
-    return rc;
+    return rc == ERRC_OK ? page_sample(&sample, &page, answer, e) : rc;
 }

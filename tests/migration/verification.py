@@ -248,11 +248,20 @@ def unread_locks_are_named(world):
     has(target.text("migrate", "verify", "old").partition("Not proved:")[2], ["retention and legal holds"])
 
 
+def a_throttled_sample_is_no_problem(world):
+    source, target = MockSource(world, [Version("key", [b"text"])]), Target(world)
+    refusals = iter([dataclasses.replace(refusal(503, "SlowDown"), headers={"Retry-After": 4})])
+    source.intercept = lambda key, _: key == "key" and next(refusals, None)
+    target.connect(source)
+    plan = target.text("migrate", "plan", "old")
+    true("throttled" in plan and "cannot be copied" not in plan, plan)
+
+
 CASES = (wrong_pages, refused_calls, ignored_parameters, omitted_versions, hidden_keys, wrong_encodings, truncated_answers,
          a_served_key_outlives_a_crash, a_served_key_counts_in_a_cluster, a_new_bucket_is_noticed, refusals_are_not_absence,
          a_late_fallback_loses_no_version, a_tier_at_the_source_is_named, damage_shows_in_plans_and_reads, unchecked_contents_are_named,
          a_rolling_upgrade_claims_no_more_than_it_checks, a_hidden_marker_is_not_absence, force_shows_no_refuted_proof,
-         unread_locks_are_named)
+         unread_locks_are_named, a_throttled_sample_is_no_problem)
 
 if __name__ == "__main__":
     run_cases("migration_verification", {case.__name__: case for case in CASES})
