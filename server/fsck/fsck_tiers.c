@@ -58,8 +58,8 @@ static enum errc on_bundle(struct tier_walk *walk, const struct walked_bundle *b
         return ERRC_OK;
     }
     const enum bundle_health health = tier_findings_check(&check->findings, walk, bundle, is_to_be_read(check, bundle->id));
-    if (!bundle->is_present) {
-        bad_add(check, bundle, "is not at the remote");
+    if (!bundle->is_present || health == BUNDLE_MISSING) {
+        bad_add(check, &(const struct walked_bundle){ .id = bundle->id, .is_present = false }, "is not at the remote");
     } else if (bundle->size != bundle->row->bytes) {
         bad_add(check, bundle, bundle->size < bundle->row->bytes ? "is too short" : "is too long");
     } else if (health != BUNDLE_SOUND) {

@@ -53,6 +53,8 @@ static enum bundle_health contents_check(struct tier_walk *walk, const struct wa
     if (rc == ERRC_CORRUPT || rc == ERRC_FORMAT) {
         enc_reset(&fetch.window); /* the damage may have happened on the way */
         health = are_extents_sound(&fetch, bundle->row->live_extents) ? BUNDLE_FLAWED : BUNDLE_BAD;
+    } else if (rc == ERRC_NOT_FOUND) { /* the collector may have deleted it since the listing */
+        health = are_extents_sound(&fetch, bundle->row->live_extents) ? BUNDLE_SOUND : BUNDLE_MISSING;
     }
     bundle_fetch_done(&fetch);
     return health;
@@ -63,7 +65,7 @@ static enum bundle_health health_of(const struct tier_damage *damage, struct tie
 {
     const struct damaged_bundle *known = tier_damage_find(damage, bundle->id);
     if (!bundle->is_present) {
-        return BUNDLE_BAD;
+        return BUNDLE_MISSING;
     }
     if (reads) {
         return contents_check(walk, bundle);
@@ -85,9 +87,9 @@ enum bundle_health tier_findings_check(struct tier_findings *findings, struct ti
     if (walk->outage.code != ERRC_OK) {
         return BUNDLE_SOUND;
     }
-    if (health != BUNDLE_BAD) {
+    if (health == BUNDLE_SOUND || health == BUNDLE_FLAWED) {
         tier_damage_remove(&findings->damage, bundle->id);
-    } else if (!tier_damage_add(&findings->damage, (struct damaged_bundle){ bundle->id, !bundle->is_present })) {
+    } else if (!tier_damage_add(&findings->damage, (struct damaged_bundle){ bundle->id, health == BUNDLE_MISSING })) {
         findings->unlisted_count++;
     }
     return health;

@@ -13,6 +13,7 @@ enum bundle_health {
     BUNDLE_SOUND,  /* as far as it was checked */
     BUNDLE_FLAWED, /* only in bytes that no object needs */
     BUNDLE_BAD,
+    BUNDLE_MISSING, /* even if the remote still lists it */
 };
 
 /* The findings during one walk. */

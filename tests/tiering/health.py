@@ -63,6 +63,20 @@ def a_failed_read_at_a_gateway_reaches_the_status(world):
     assert_bodies(store, bodies)
 
 
+def a_bundle_that_is_only_listed_is_missing(world):
+    store, remote = tiered(world)
+    store.put("key", MIB)
+    store.move()
+    (bundle,) = remote.bundles()
+    remote.link.refuse(lambda _, path: path == f"/tier/{bundle}", 404, "NoSuchKey")
+    for flags in (["--read-tiers"], []):
+        equal(store.verb("fsck", *flags, status=1)["findings_by_kind"], {"bundle_missing": 1, "tiered_object_unreadable": 1}, "findings")
+        await_bad(store, 1)
+    remote.link.heal()
+    store.verb("fsck")
+    await_bad(store, 0)
+
+
 def more_losses_than_are_listed_are_counted(world):
     store, remote = tiered(world)
     keys = put_many(store, 103, MIB)
@@ -185,7 +199,8 @@ def a_repack_changes_nothing_but_bundles(world):
 
 
 CASES = (the_background_check_finds_lost_and_changed_bundles, a_failed_read_at_a_gateway_reaches_the_status,
-         more_losses_than_are_listed_are_counted, a_check_that_fails_is_a_notice, a_lost_object_is_recovered_from_the_standby,
+         a_bundle_that_is_only_listed_is_missing, more_losses_than_are_listed_are_counted,
+         a_check_that_fails_is_a_notice, a_lost_object_is_recovered_from_the_standby,
          only_rules_that_are_understood_are_accepted, doubts_about_rules_stay_in_the_status, a_repack_changes_nothing_but_bundles)
 
 if __name__ == "__main__":
