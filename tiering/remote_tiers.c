@@ -226,7 +226,7 @@ static void on_read_failed(struct tier_io *io, const struct tier_call *call)
     char bundle[ID_HEX_BYTES];
     struct remote_tiers *tiers = tiers_of(io);
     (void)pthread_mutex_lock(&tiers->lock);
-    if ((call->status == ERRC_CORRUPT || call->status == ERRC_NOT_FOUND) && !atomic_load(&tiers->stops)) {
+    if ((call->status == ERRC_CORRUPT || call->status == ERRC_NOT_FOUND || call->is_refused) && !atomic_load(&tiers->stops)) {
         report_queue(tiers, call);
     }
     (void)pthread_mutex_unlock(&tiers->lock);

@@ -36,6 +36,7 @@ static enum errc bytes_get(struct bundle_fetch *fetch, uint64_t offset, uint64_t
         call.target = enc_reserve(&fetch->window, call.length);
         fetch->window_offset = offset;
         const enum errc rc = tier_call_wait(fetch->server, &call, fetch->outage);
+        fetch->is_refused = call.is_refused;
         if (rc != ERRC_OK) {
             enc_reset(&fetch->window);
             return rc;

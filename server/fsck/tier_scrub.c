@@ -4,7 +4,9 @@
 #include "common/base/bytes.h"
 #include "common/io/log.h"
 #include "server/fsck/bundle_fetch.h"
+#include "server/fsck/fsck_parts.h"
 #include "server/server.h"
+#include "tiering/tier_probe.h"
 
 #define SAMPLE_BUNDLES_MAX 16
 #define SAMPLE_BYTES       (64u << 20) /* no further bundle is begun after this much */
@@ -43,16 +45,49 @@ static bool are_extents_sound(struct bundle_fetch *fetch, uint64_t live_extents)
     return pages.status == ERRC_OK;
 }
 
+static bool marker_is_readable(const struct tier_walk *walk)
+{
+    const struct storage_tier *tier = &walk->class->tier;
+    struct tier_probe probe = { .bucket = slice_str(tier->bucket), .prefix = slice_str(tier->prefix) };
+    struct error e = ERROR_INIT;
+    if (remote_open(walk->server->context.sources, slice_str(tier->remote), &walk->server->proof.fsck->cancel, &probe.source, &e) !=
+        ERRC_OK) {
+        return false;
+    }
+    const enum errc rc = tier_probe_marker_read(&probe, &e);
+    remote_close(probe.source);
+    return rc == ERRC_OK;
+}
+
+/* A refusal before and after the marker was read is no outage: the bundle is archived, forbidden or lost there. */
+static enum errc bundle_verify(struct tier_walk *walk, struct bundle_fetch *fetch)
+{
+    const enum errc first = bundle_fetch_verify(fetch);
+    if (!fetch->is_refused || !marker_is_readable(walk)) {
+        return first;
+    }
+    error_clear(&walk->outage);
+    enc_reset(&fetch->index);
+    const enum errc second = bundle_fetch_verify(fetch);
+    if (!fetch->is_refused) {
+        return second;
+    }
+    error_clear(&walk->outage);
+    return ERRC_DENIED;
+}
+
 static enum bundle_health contents_check(struct tier_walk *walk, const struct walked_bundle *bundle)
 {
     struct bundle_fetch fetch = {
         .server = walk->server, .tier = walk->class->tier.id, .id = bundle->id, .size = bundle->size, .outage = &walk->outage
     };
     enum bundle_health health = BUNDLE_SOUND;
-    const enum errc rc = bundle->size == bundle->row->bytes ? bundle_fetch_verify(&fetch) : ERRC_CORRUPT;
+    const enum errc rc = bundle->size == bundle->row->bytes ? bundle_verify(walk, &fetch) : ERRC_CORRUPT;
     if (rc == ERRC_CORRUPT || rc == ERRC_FORMAT) {
         enc_reset(&fetch.window); /* the damage may have happened on the way */
         health = are_extents_sound(&fetch, bundle->row->live_extents) ? BUNDLE_FLAWED : BUNDLE_BAD;
+    } else if (rc == ERRC_DENIED) {
+        health = BUNDLE_MISSING;
     } else if (rc == ERRC_NOT_FOUND) { /* the collector may have deleted it since the listing */
         health = are_extents_sound(&fetch, bundle->row->live_extents) ? BUNDLE_SOUND : BUNDLE_MISSING;
     }

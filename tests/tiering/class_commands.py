@@ -238,7 +238,8 @@ def the_status_names_the_fix(world):
 
     stranger = CairnRemote(world, name="stranger")
     has(remote_replace(store, stranger, status=1), "--moved", "a new URL")
-    remote_replace(store, stranger, "--moved")
+    has(remote_replace(store, stranger, "--moved", status=1), "old settings were kept", "a bucket without the data")
+    remote_replace(store, stranger, "--moved", "--force")
     equal(advised(store, "tier_unmarked")["command"], "cairn fsck", "another store")
     has(store.text(*fix.split()[1:]), "data may be missing", "a test that writes the marker again")
     remote.link.heal()

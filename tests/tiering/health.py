@@ -77,6 +77,19 @@ def a_bundle_that_is_only_listed_is_missing(world):
     await_bad(store, 0)
 
 
+def a_bundle_that_is_refused_is_no_outage(world):
+    store, remote = tiered(world)
+    put_many(store, 3, MIB)
+    store.move()
+    refused = [f"/tier/{bundle}" for bundle in sorted(remote.bundles())[::2]]
+    remote.link.refuse(lambda _, path: path in refused, 403, "InvalidObjectState")
+    has(store.text("fsck", "--read-tiers", status=1), "archived or forbidden", "the findings")
+    await_bad(store, 2)
+    remote.link.heal()
+    store.verb("fsck")
+    await_bad(store, 0)
+
+
 def more_losses_than_are_listed_are_counted(world):
     store, remote = tiered(world)
     keys = put_many(store, 103, MIB)
@@ -199,7 +212,7 @@ def a_repack_changes_nothing_but_bundles(world):
 
 
 CASES = (the_background_check_finds_lost_and_changed_bundles, a_failed_read_at_a_gateway_reaches_the_status,
-         a_bundle_that_is_only_listed_is_missing, more_losses_than_are_listed_are_counted,
+         a_bundle_that_is_only_listed_is_missing, a_bundle_that_is_refused_is_no_outage, more_losses_than_are_listed_are_counted,
          a_check_that_fails_is_a_notice, a_lost_object_is_recovered_from_the_standby,
          only_rules_that_are_understood_are_accepted, doubts_about_rules_stay_in_the_status, a_repack_changes_nothing_but_bundles)
 

@@ -85,7 +85,8 @@ static enum errc classes_probe(const struct source_survey *survey, json_t *answe
     for (unsigned i = 0; i < list.count; i++) {
         const struct storage_tier *tier = &list.classes[i].tier;
         const struct tier_probe probe = { .source = survey->source, .bucket = slice_str(tier->bucket), .prefix = slice_str(tier->prefix) };
-        if (strcmp(tier->remote, remote_name_of(survey->source)) == 0 && tier_probe_access(&probe, survey->process, e) != ERRC_OK) {
+        if (strcmp(tier->remote, remote_name_of(survey->source)) == 0 &&
+            (tier_probe_access(&probe, survey->process, e) != ERRC_OK || tier_probe_marker_read(&probe, e) != ERRC_OK)) {
             return error_wrap(e, "class %s", list.classes[i].name);
         }
     }
