@@ -4,6 +4,7 @@
 #include "migration/copy/expected_keys.h"
 
 #define OBJECT_PAGE_ROWS 853 /* a prime that differs from the page sizes of the versions */
+#define REPEATED_PAGES_MAX 100
 
 void key_stream_init(struct key_stream *stream, enum key_stream_kind kind, struct slice after)
 {
@@ -82,7 +83,7 @@ enum errc key_stream_peek(struct key_stream *stream, struct copy_lane *lane, str
 {
     const bool is_remote = stream->kind == KEY_STREAM_OBJECTS;
     ASSERT(stream->at <= stream->count);
-    for (;;) {
+    for (unsigned passed_pages = 0;;) {
         for (; stream->at < stream->count; stream->at++) {
             *ret =
                 is_remote ? stream->page.entries[stream->at] : (struct remote_entry){ .key = stream->call.op.list.entries[stream->at].key };
@@ -93,6 +94,9 @@ enum errc key_stream_peek(struct key_stream *stream, struct copy_lane *lane, str
         ret->key = SLICE_EMPTY;
         if (!stream->has_more) {
             return ERRC_OK;
+        }
+        if (is_remote && stream->count > 0 && ++passed_pages > REPEATED_PAGES_MAX) {
+            return lane_error(lane, ERRC_CORRUPT, "the source's listing of objects does not advance");
         }
         stream->at = stream->count = 0;
         stream->after = after;

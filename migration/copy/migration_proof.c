@@ -17,10 +17,8 @@ static enum errc count_judge(const uint64_t tally[TALLY_END], uint64_t *facts, s
         return ERRC_OK;
     }
     if (counts_keys) {
-        return error_set(e, ERRC_CONFLICT,
-                         "MinIO counts %llu keys, but lists only %llu. Either it hides some, or it has not scanned the bucket since they "
-                         "were deleted: see docs/start/minio-unlisted-keys.md",
-                         counted, listed);
+        *facts |= PROOF_COUNT_IS_HIGHER;
+        return ERRC_OK;
     }
     return error_set(e, ERRC_CONFLICT, "the source counts %llu versions, but lists only %llu: check the bucket's index there", counted,
                      listed);
@@ -75,6 +73,9 @@ void migration_proof_describe(uint64_t facts, bool has_compared_bytes, proof_vis
     for (size_t i = 0; i < sizeof(statements) / sizeof(statements[0]); i++) {
         const bool is_proved = (facts & statements[i].fact) != 0;
         const char *statement = is_proved ? statements[i].proved : statements[i].unproved;
+        if (statements[i].fact == PROOF_OWN_COUNT && (facts & PROOF_COUNT_IS_HIGHER) != 0) {
+            statement = "the total: MinIO counts more keys than it lists";
+        }
         if (statement != NULL) {
             visit(data, is_proved, statement);
         }

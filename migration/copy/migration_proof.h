@@ -31,6 +31,7 @@ enum proof_fact {
     PROOF_LOCKS = 1 << 13,
     PROOF_SUMS = 1 << 14,
     PROOF_IS_MINIO = 1 << 15,
+    PROOF_COUNT_IS_HIGHER = 1 << 16, /* MinIO's, which lags behind deletions, so the operator decides */
 };
 
 /* For a comparison that has seen this many rows, and no difference. CONFLICT: something may be missing nevertheless. */

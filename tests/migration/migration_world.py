@@ -126,7 +126,8 @@ class ForeignSource:
 class Minio(ForeignSource):
     """A real MinIO from conda-forge, with versioning, Object Lock and the KMS key KMS_KEY."""
 
-    def __init__(self, world, name="minio"):
+    def __init__(self, world, name="minio", scans=False):
+        self.scans = scans  # its count of keys then depends on the moment of the scan
         self.kms_secret = base64.b64encode(os.urandom(32)).decode()
         super().__init__(world, name)
 
@@ -135,7 +136,7 @@ class Minio(ForeignSource):
 
     def variables(self):
         return {"MINIO_ROOT_USER": self.keys[0], "MINIO_ROOT_PASSWORD": self.keys[1], "MINIO_BROWSER": "off", "MINIO_UPDATE": "off",
-                "MINIO_KMS_SECRET_KEY": f"{KMS_KEY}:{self.kms_secret}"}
+                "MINIO_KMS_SECRET_KEY": f"{KMS_KEY}:{self.kms_secret}", "_MINIO_SCANNER": "on" if self.scans else "off"}
 
     def mc(self, *words):
         """Runs mc in the world's folder, with this server as the alias "old"."""

@@ -155,8 +155,8 @@ def mock_tier(service, world):
     tier_round_trip(world, remote, lambda: [version.key for version in remote.versions])
 
 
-def minio_with_hidden_keys(world):
-    source, target = Minio(world), Target(world)
+def minio_with_hidden_keys(world, scans=False):
+    source, target = Minio(world, scans=scans), Target(world)
     source.s3.create_bucket(Bucket="bucket")
     for key in ("logs/2024/x", "logs/y", "logs"):
         source.s3.put_object(Bucket="bucket", Key=key, Body=b"text")
@@ -178,11 +178,12 @@ def minio_serves_hidden_keys(world):
 
 def minio_counts_hidden_keys(world):
     """MinIO's scanner first runs after about a minute."""
-    source, target = minio_with_hidden_keys(world)
+    source, target = minio_with_hidden_keys(world, scans=True)
     root = S3("127.0.0.1", source.port, *source.keys)
     until("MinIO's scan", lambda: b'"objectsCount":3' in root.request("GET", "/minio/admin/v3/datausageinfo").body, 400)
-    has(target.text("migrate", "verify", "old", status=1), ["MinIO counts 3 keys, but lists only 1"])
-    target.text("migrate", "finish", "old", status=1)
+    target.verb("migrate", "verify", "old")
+    has(target.text("migrate", "finish", "old", status=1), ["counts more keys", "--accept-count"])
+    has(target.text("migrate", "finish", "old", "--accept-count").partition("Not proved:")[2], ["counts more keys"])
 
 
 def minio_ends_listings_early(world):

@@ -4,6 +4,7 @@
 #include "migration/buckets/held_rules.h"
 #include "migration/copy/expected_keys.h"
 #include "migration/copy/migration_job.h"
+#include "migration/copy/migration_proof.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/admin/migration/migration_jobs.h"
 #include "server/admin/migration/report_place.h"
@@ -168,6 +169,12 @@ static unsigned finish(const struct admin_query *query, struct migration_view *v
     }
     if (view->record.phase != META_MIGRATION_LIVE || (view->state != MIGRATION_VERIFIED && !flag_of(query, "force"))) {
         return state_refuse(view, e);
+    }
+    const bool count_is_higher = view->verify != NULL && (view->verify->job.head.number & PROOF_COUNT_IS_HIGHER) != 0;
+    if (count_is_higher && !flag_of(query, "force") && !flag_of(query, "accept_count")) {
+        return server_fail(e, 409,
+                           "MinIO counts more keys than it lists: it hides some, or has not noticed deletions yet. "
+                           "Follow docs/start/minio-unlisted-keys.md, then use 'cairn migrate finish --accept-count'");
     }
     if (flag_of(query, "force") && !flag_of(query, "dry_run")) {
         refuted_proof_forget(view);

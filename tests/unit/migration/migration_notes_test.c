@@ -112,7 +112,7 @@ static void a_proof_claims_only_what_the_tally_shows(void **state)
         }
         const bool has_count = tally[TALLY_COUNT_UNIT] != SOURCE_COUNTS_NOTHING;
         const uint64_t listed = tally[tally[TALLY_COUNT_UNIT] == SOURCE_COUNTS_KEYS ? TALLY_KEYS : TALLY_VERSIONS];
-        assert_false(has_count && tally[TALLY_COUNT_NUMBER] > listed);
+        assert_int_equal((facts & PROOF_COUNT_IS_HIGHER) != 0, has_count && tally[TALLY_COUNT_NUMBER] > listed);
         assert_int_equal((facts & PROOF_OWN_COUNT) != 0, has_count && tally[TALLY_COUNT_NUMBER] == listed);
         assert_int_equal((facts & PROOF_TAGS) != 0, tally[TALLY_TAGS_NOT_IMPLEMENTED] == 0);
         assert_int_equal((facts & PROOF_SUMS) != 0, tally[TALLY_WITHOUT_SUM] == 0);

@@ -384,6 +384,7 @@ static bool finish_run(struct migrate *m)
     const bool is_forced = command_has(m->call, "--force");
     const bool compares = !is_forced && !command_has(m->call, "--no-recheck");
     flag_set(m, "force", is_forced);
+    flag_set(m, "accept_count", command_has(m->call, "--accept-count"));
     if (!migrations_choose(m) || !dry_run_all(m, ROUTES "/finish") || (compares && !last_comparison_run(m))) {
         return false;
     }

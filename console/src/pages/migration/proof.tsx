@@ -30,6 +30,9 @@ async function loadRemains({ remote, bucket }: Migration, signal: AbortSignal): 
   if (!names) return [...texts, "it did not list its buckets, so it may have others"];
   const migrations = await admin.list<Migration>("migrations", "migrations", { remote }, signal);
   const others = names.filter((name) => !migrations.some((row) => row.bucket === name && row.state !== "abandoned"));
+  const isProved = (row: Migration) => row.state === "finished" && Boolean(row.proof?.proved?.length);
+  const open = migrations.filter((row) => row.bucket !== bucket && row.state !== "abandoned" && !isProved(row));
+  if (open.length > 0) texts.push(`these buckets are not finished, or not proved: ${open.map((row) => row.bucket).join(", ")}`);
   return others.length > 0 ? [...texts, `these buckets are not migrated: ${others.join(", ")}`] : texts;
 }
 
