@@ -60,7 +60,7 @@ static enum errc on_bundle(struct tier_walk *walk, const struct walked_bundle *b
     const enum bundle_health health = tier_findings_check(&check->findings, walk, bundle, is_to_be_read(check, bundle->id));
     if (!bundle->is_present || health == BUNDLE_MISSING) {
         bad_add(check, &(const struct walked_bundle){ .id = bundle->id, .is_present = false },
-                bundle->is_present ? "is listed but not returned: check whether it is archived or forbidden there"
+                bundle->is_present ? "is listed but not returned: check whether it is archived there"
                                    : "is not at the remote");
     } else if (bundle->size != bundle->row->bytes) {
         bad_add(check, bundle, bundle->size < bundle->row->bytes ? "is too short" : "is too long");

@@ -59,7 +59,7 @@ static bool marker_is_readable(const struct tier_walk *walk)
     return rc == ERRC_OK;
 }
 
-/* A refusal before and after the marker was read is no outage: the bundle is archived, forbidden or lost there. */
+/* A refusal before and after the marker was read is no outage: the bundle is archived or lost there. */
 static enum errc bundle_verify(struct tier_walk *walk, struct bundle_fetch *fetch)
 {
     const enum errc first = bundle_fetch_verify(fetch);

@@ -83,7 +83,7 @@ def a_bundle_that_is_refused_is_no_outage(world):
     store.move()
     refused = [f"/tier/{bundle}" for bundle in sorted(remote.bundles())[::2]]
     remote.link.refuse(lambda _, path: path in refused, 403, "InvalidObjectState")
-    has(store.text("fsck", "--read-tiers", status=1), "archived or forbidden", "the findings")
+    has(store.text("fsck", "--read-tiers", status=1), "archived", "the findings")
     await_bad(store, 2)
     remote.link.heal()
     store.verb("fsck")
