@@ -17,7 +17,7 @@
 #define HELD_BYTES_MAX    (256U << 20) /* enough for the largest archive, both compressed and unpacked */
 #define BODY_MS_MAX       600000
 
-static atomic_size_t held_bytes[2]; /* by signed and by anonymous requests, so that strangers cannot keep users out */
+static atomic_size_t held_bytes[2]; /* by signed and by anonymous requests, so that the latter cannot keep users out */
 
 struct snowball {
     struct enc body, unpacked;

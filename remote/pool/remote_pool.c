@@ -280,7 +280,7 @@ void remote_throttle(struct remote *remote, unsigned process_count)
     remote->sharing_count = process_count;
 }
 
-/* Each gateway has one share, and so has the leading voter, for fsck. While the metadata is away, the last count holds. */
+/* Each gateway has one share, and so has the leader, for fsck. While the metadata is unavailable, the last count holds. */
 static unsigned shares_count(struct remote_pool *pool)
 {
     const uint64_t now_ns = env_now_ns(pool->process->env);
@@ -311,7 +311,7 @@ size_t remote_total_wait(struct service_context *process, const char *name, cons
     struct error e = ERROR_INIT;
     struct remote *shared = NULL;
     const uint64_t rate = total / shares_count(process->sources) + 1;
-    _Atomic uint64_t *paid_until_ns = &process->sources->paid_until_ns; /* for all remotes, while the metadata is away */
+    _Atomic uint64_t *paid_until_ns = &process->sources->paid_until_ns; /* for all remotes, while the metadata is unavailable */
     if (remote_open(process->sources, slice_str(name), stops, &shared, &e) == ERRC_OK && shared != NULL) {
         paid_until_ns = &shared->edition->total_paid_until_ns;
     }

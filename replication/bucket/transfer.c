@@ -274,7 +274,10 @@ static enum reason part_send(struct run *run, const struct meta_part *part)
     for (unsigned tries = 1; tries < PART_TRIES && (reason == REASON_AWAY || reason == REASON_BUSY) && !run->transfer->is_gone; tries++) {
         const struct partner *partner = run->lane->partner;
         const uint32_t pause_ms = backoff_pause_ms(env_real(), PART_BACKOFF, tries, atomic_load(&partner->retry_after_ms));
-        reason = backoff_sleep(env_real(), http_deadline_ns(pause_ms), &partner->stops, &partner->stops) ? part_try(run, part) : reason;
+        if (!backoff_sleep(env_real(), http_deadline_ns(pause_ms), &partner->stops, &partner->stops)) {
+            break;
+        }
+        reason = part_try(run, part);
     }
     run->offset += part->size;
     return reason;

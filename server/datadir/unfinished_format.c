@@ -221,7 +221,9 @@ enum errc unfinished_format_remove(struct env *env, const char *dir, struct erro
         if (rc == ERRC_OK && found.foreign[0] != '\0') {
             rc = error_set(&why, ERRC_INVALID, "it is not empty (it has '%s')", found.foreign);
         }
-        rc = rc == ERRC_OK ? all_remove(env, folder, dir, &why) : rc;
+        if (rc == ERRC_OK) {
+            rc = all_remove(env, folder, dir, &why);
+        }
         (void)closedir(folder);
     }
     return rc == ERRC_OK ? rc : error_set(e, rc, "'%s': %s", dir, why.text);

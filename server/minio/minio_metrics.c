@@ -95,7 +95,7 @@ static void usage_write(struct server *server, struct enc *text)
 
 /* ---- requests ---- */
 
-/* Operations have the names of S3 but for these. Before version 3 they are in small letters. */
+/* Operations have their S3 names, except these. Before version 3 they are in lowercase. */
 static void api_name(enum s3_operation operation, bool is_v3, char ret_name[API_BYTES])
 {
     static const struct {

@@ -1,4 +1,4 @@
-/* Goal: the copy waits for metadata that is away, but not for a record that it cannot decode. */
+/* Goal: the copy waits for metadata that is unavailable, but not for a record that it cannot decode. */
 #include "migration/copy/copy_lane.h"
 #include "tests/lib/feature_world.h"
 
