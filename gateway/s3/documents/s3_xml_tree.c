@@ -319,7 +319,8 @@ static enum s3_error xml_parse(struct xml_run *run, struct slice body)
     }
     /* Converters of encodings know no parser: without this they write to standard error what a client sent. Per thread. */
     xmlSetStructuredErrorFunc(NULL, on_error);
-    (void)xmlCtxtUseOptions(run->parser, XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+    /* xml_check_body() has read UTF-8, so the parser must too, whatever the document declares. */
+    (void)xmlCtxtUseOptions(run->parser, XML_PARSE_IGNORE_ENC | XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
     (void)xmlSwitchEncoding(run->parser, XML_CHAR_ENCODING_UTF8);
     int rc = xmlParseChunk(run->parser, (const char *)body.data, (int)body.len, 1);
     xmlSetStructuredErrorFunc(NULL, NULL);

@@ -53,8 +53,11 @@ static void delete_bodies(void **state)
         enum s3_error code;
     } rows[] = {
         { "<Delete>" OBJECT("a") OBJECT("b") "</Delete>", 2, S3_ERROR_NONE },
-        { "<?xml version='1.0' encoding='UTF-8'?>\n<Delete xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">\n <Quiet> true </Quiet>\n " OBJECT("a") "\n</Delete>\n", 1, S3_ERROR_NONE },
-        { "<s:Delete xmlns:s=\"https://s3.amazonaws.com/doc/2006-03-01/\"><s:Object><s:Key>a</s:Key></s:Object></s:Delete>", 1, S3_ERROR_NONE },
+        { "<?xml version='1.0' encoding='UTF-8'?>\n<Delete xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">\n <Quiet> true "
+          "</Quiet>\n " OBJECT("a") "\n</Delete>\n",
+          1, S3_ERROR_NONE },
+        { "<s:Delete xmlns:s=\"https://s3.amazonaws.com/doc/2006-03-01/\"><s:Object><s:Key>a</s:Key></s:Object></s:Delete>", 1,
+          S3_ERROR_NONE },
         { "<Delete xmlns=\"http://s3.amazonaws.com/doc/2006-03-01\">" OBJECT("a") "</Delete>", 1, S3_ERROR_NONE },
         { "<Delete xmlns=\"http://doc.s3.amazonaws.com/2006-03-01\">" OBJECT("a") "</Delete>", 1, S3_ERROR_NONE },
         { "<Delete xmlns=\"http://doc.s3.amazonaws.com/2006-03-01/\">" OBJECT("a") "</Delete>", 1, S3_ERROR_NONE },
@@ -72,6 +75,10 @@ static void delete_bodies(void **state)
         { "<Delete>" OBJECT("a"), 0, S3_ERROR_MALFORMED_XML },
         { "<Delete>" OBJECT("a") "</Delete><x/>", 0, S3_ERROR_MALFORMED_XML },
         { "<Delete>" OBJECT("&x;") "</Delete>", 0, S3_ERROR_MALFORMED_XML },
+        /* in UTF-7 this would be an Object with a Key */
+        { "<?xml version='1.0' encoding='UTF-7'?><Delete>+ADw-Object>+ADw-Key>a+ADw-/Key>+ADw-/Object></Delete>", 0,
+          S3_ERROR_MALFORMED_XML },
+        { "<?xml version='1.0' encoding='UTF-16'?><Delete>" OBJECT("a") "</Delete>", 1, S3_ERROR_NONE },
         { "<!DOCTYPE Delete><Delete>" OBJECT("a") "</Delete>", 0, S3_ERROR_MALFORMED_XML },
         { "<!DOCTYPE d [<!ENTITY x \"y\">]><Delete>" OBJECT("&x;") "</Delete>", 0, S3_ERROR_MALFORMED_XML },
         { "<!DOCTYPE d SYSTEM \"file:///etc/passwd\"><Delete>" OBJECT("a") "</Delete>", 0, S3_ERROR_MALFORMED_XML },
