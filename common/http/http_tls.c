@@ -22,6 +22,7 @@
 struct http_tls {
     char *cert_path;
     char *key_path;
+    struct tls_policy policy;
     bool asks_clients;
     pthread_mutex_t lock; /* guards ctx */
     SSL_CTX *ctx;
@@ -159,7 +160,6 @@ static enum errc tls_load(const struct http_tls *tls, SSL_CTX **ret_ctx, struct 
     if (ctx == NULL) {
         return tls_error(e, "cannot create a TLS context for", tls->cert_path);
     }
-    (void)SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION);
     (void)SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
     SSL_CTX_set_client_hello_cb(ctx, on_client_hello, NULL);
     SSL_CTX_set_alpn_select_cb(ctx, select_alpn, NULL);
@@ -173,6 +173,8 @@ static enum errc tls_load(const struct http_tls *tls, SSL_CTX **ret_ctx, struct 
                           : key_refuse(tls, e);
     } else if (SSL_CTX_check_private_key(ctx) != 1) {
         rc = mismatch_refuse(tls, e);
+    } else {
+        rc = tls_policy_apply(tls->policy, ctx, e);
     }
     if (rc != ERRC_OK) {
         ERR_clear_error();
@@ -187,11 +189,12 @@ static enum errc tls_load(const struct http_tls *tls, SSL_CTX **ret_ctx, struct 
     return ERRC_OK;
 }
 
-enum errc http_tls_open(const char *cert_path, const char *key_path, struct http_tls **ret_tls, struct error *e)
+enum errc http_tls_open(const char *cert_path, const char *key_path, struct tls_policy policy, struct http_tls **ret_tls, struct error *e)
 {
     struct http_tls *tls = mem_zalloc(sizeof(*tls));
     tls->cert_path = mem_strdup(cert_path);
     tls->key_path = mem_strdup(key_path);
+    tls->policy = policy;
     (void)pthread_mutex_init(&tls->lock, NULL);
     enum errc rc = tls_load(tls, &tls->ctx, e);
     if (rc != ERRC_OK) {

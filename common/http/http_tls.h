@@ -9,6 +9,7 @@
 #define COMMON_HTTP_TLS_H
 
 #include "common/base/error.h"
+#include "common/http/tls_policy.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,7 +17,7 @@
 struct http_tls;
 struct ssl_ctx_st; /* OpenSSL's SSL_CTX */
 
-MUST_CHECK enum errc http_tls_open(const char *cert_path, const char *key_path, struct http_tls **ret_tls,
+MUST_CHECK enum errc http_tls_open(const char *cert_path, const char *key_path, struct tls_policy policy, struct http_tls **ret_tls,
                                    struct error *e);
 MUST_CHECK enum errc http_tls_reload(struct http_tls *tls, struct error *e);
 /* The context in force, with a reference that the caller gives back (SSL_CTX_free). */

@@ -216,6 +216,13 @@ static enum errc options_check(const struct server_options *options, struct erro
     if (options->tls_self_signed && (options->tls_cert != NULL || options->tls_key != NULL)) {
         return error_set(e, ERRC_INVALID, "--tls-self-signed cannot be combined with --tls-cert or --tls-key");
     }
+    const bool has_tls_policy = options->tls_policy.min_version != NULL || options->tls_policy.ciphers != NULL;
+    if (has_tls_policy && options->tls_cert == NULL && !options->tls_self_signed) {
+        return error_set(e, ERRC_INVALID, "--tls-min-version and --tls-ciphers need --tls-cert and --tls-key");
+    }
+    if (has_tls_policy && tls_policy_check(options->tls_policy, e) != ERRC_OK) {
+        return ERRC_INVALID;
+    }
     if (options->tls_asks_clients && options->tls_cert == NULL && !options->tls_self_signed) {
         return error_set(e, ERRC_INVALID, "--tls-client-certificates needs --tls-cert and --tls-key");
     }

@@ -7,6 +7,7 @@
 
 #include "common/base/cluster_size.h"
 #include "common/base/error.h"
+#include "common/http/tls_policy.h"
 #include "common/io/option_file.h"
 #include "server/config/server_address.h"
 
@@ -112,6 +113,8 @@ struct server_options {
     const char *website_domains[SERVER_DOMAINS_MAX];
     unsigned website_domain_count;
     const char *tls_cert, *tls_key;  /* NULL: plain http */
+    struct tls_policy tls_policy;
+    uint64_t memory_bytes;           /* 0: that of the machine or cgroup */
     bool tls_self_signed;            /* instead of these two */
     bool tls_asks_clients;           /* for their certificates */
     const char *start_without[SERVER_DIRS_MAX];

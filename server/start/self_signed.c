@@ -95,11 +95,14 @@ static enum errc files_create(struct env *env, const char *folder, const char *n
     return rc;
 }
 
-static enum errc files_open(struct server *server, const char *folder, struct error *e)
+/* Works with any key: a mistake in --tls-ciphers must not replace the certificate that clients trust. */
+#define TRIAL_POLICY ((struct tls_policy){ .min_version = "1.3" })
+
+static enum errc files_open(struct server *server, const char *folder, struct tls_policy policy, struct error *e)
 {
     char *certificate = mem_format("%s/" CERTIFICATE_FILE, folder);
     char *key = mem_format("%s/" KEY_FILE, folder);
-    const enum errc rc = http_tls_open(certificate, key, &server->tls, e);
+    const enum errc rc = http_tls_open(certificate, key, policy, &server->tls, e);
     mem_free(key);
     mem_free(certificate);
     return rc;
@@ -111,19 +114,20 @@ static enum errc files_open_or_create(struct server *server, const char *folder,
     const int64_t now_s = (int64_t)(env_wall_ms(server->env) / 1000);
     char *names = names_make(&server->options);
     const bool is_reused = stored != NULL && certificate_server_covers(stored, names, now_s, now_s + RENEW_BEFORE_S) &&
-                           files_open(server, folder, NULL) == ERRC_OK;
+                           files_open(server, folder, TRIAL_POLICY, NULL) == ERRC_OK;
     const enum errc rc = is_reused ? ERRC_OK : files_create(server->env, folder, names, e);
     mem_free(names);
     if (is_reused || rc != ERRC_OK) {
         return rc;
     }
     LOG_INFO(log_event("tls_certificate_created"), log_text("path", folder));
-    return files_open(server, folder, e);
+    return files_open(server, folder, TRIAL_POLICY, e);
 }
 
 enum errc self_signed_start(struct server *server, struct error *e)
 {
     const unsigned dir_count = server->dirs.count;
+    const char *folder = NULL;
     struct error last = ERROR_INIT;
     if (!server->options.tls_self_signed) {
         return ERRC_OK;
@@ -136,12 +140,19 @@ enum errc self_signed_start(struct server *server, struct error *e)
         if (dir->kind == DATA_DIR_KNOWN &&
             (i >= dir_count || certificate_file_read(server->env, dir->path, CERTIFICATE_FILE, &stored, NULL) == ERRC_OK)) {
             error_clear(&last);
+            folder = dir->path;
             (void)files_open_or_create(server, dir->path, stored, &last); /* server->tls shows the outcome */
         }
         mem_free(stored);
     }
     if (server->tls == NULL) {
         return error_set(e, ERRC_IO, "--tls-self-signed: cannot store the certificate in any directory: %s", last.text);
+    }
+    http_tls_close(server->tls);
+    server->tls = NULL;
+    const enum errc rc = files_open(server, folder, server->options.tls_policy, e);
+    if (rc != ERRC_OK) {
+        return rc;
     }
     if (server->options.tls_asks_clients) {
         http_tls_ask_clients(server->tls);

@@ -102,7 +102,8 @@ enum errc server_step_identities(struct server *server, struct error *e)
 enum errc server_step_tls(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
-    const enum errc rc = options->tls_cert == NULL ? ERRC_OK : http_tls_open(options->tls_cert, options->tls_key, &server->tls, e);
+    const enum errc rc =
+        options->tls_cert == NULL ? ERRC_OK : http_tls_open(options->tls_cert, options->tls_key, options->tls_policy, &server->tls, e);
     if (server->tls != NULL && options->tls_asks_clients) {
         http_tls_ask_clients(server->tls);
     }

@@ -172,7 +172,7 @@ enum errc machine_self_probe(const struct supervisor *supervisor, struct error *
     const struct server_options *options = supervisor->options;
     if (options->tls_cert != NULL) {
         struct http_tls *tls = NULL;
-        if (http_tls_open(options->tls_cert, options->tls_key, &tls, e) != ERRC_OK) {
+        if (http_tls_open(options->tls_cert, options->tls_key, options->tls_policy, &tls, e) != ERRC_OK) {
             return e->code;
         }
         http_tls_close(tls);

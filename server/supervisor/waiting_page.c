@@ -74,7 +74,7 @@ static bool page_opens(struct supervisor *supervisor)
     const struct server_options *options = supervisor->options;
     struct waiting_page *page = supervisor->waiting_page = mem_zalloc(sizeof(*page));
     struct error e = ERROR_INIT;
-    if (options->tls_cert != NULL && http_tls_open(options->tls_cert, options->tls_key, &page->tls, &e) != ERRC_OK) {
+    if (options->tls_cert != NULL && http_tls_open(options->tls_cert, options->tls_key, options->tls_policy, &page->tls, &e) != ERRC_OK) {
         return false;
     }
     const struct http_front_options front = { .env = env_real(),

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import socket
 import ssl
 import subprocess
@@ -54,6 +55,49 @@ def wrong_files_are_named(world):
                          ((key, key), "holds no certificate"), ((cert, "absent"), "No such file")):
         world.refused(world.dirs(1), words, "--tls-cert", files[0], "--tls-key", files[1])
     world.refused(world.dirs(1), "cannot be combined", "--tls-self-signed", "--tls-cert", cert, "--tls-key", key, code=2)
+
+
+def agreed_cipher(port, tls12_ciphers=None):
+    """None if the server refuses. Without a list, the client speaks TLS 1.3."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    if tls12_ciphers:
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+        context.set_ciphers(tls12_ciphers)
+    try:
+        with socket.create_connection(("127.0.0.1", port)) as plain, context.wrap_socket(plain) as tls:
+            return tls.cipher()[0]
+    except ssl.SSLError as error:
+        has(error.reason, "ALERT")
+        return None
+
+
+def versions_and_ciphers(world):
+    shell(world, "openssl req -x509 -newkey rsa:2048 -nodes -keyout rsa.key -out rsa.cert -subj /CN=localhost")
+    files = ("--tls-cert", "rsa.cert", "--tls-key", "rsa.key")
+    weak, strong, cbc = "AES128-SHA", "ECDHE-RSA-AES128-GCM-SHA256", "ECDHE-RSA-AES128-SHA"
+    aes128, aes256 = "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384"
+    for options, wanted in (((), [None, strong, cbc, aes128]),
+                            (("--tls-min-version", "1.3"), [None, None, None, aes128]),
+                            (("--tls-ciphers", aes256), [None, strong, cbc, aes256]),
+                            (("--tls-ciphers", f"{strong}, TLS_RSA_WITH_AES_128_CBC_SHA"), [weak, strong, None, aes256])):
+        up = world.up(world.dirs(1), *files, *options)
+        for port in (up.port, up.admin_port):
+            equal([agreed_cipher(port, offer) for offer in (weak, f"{weak}:{strong}", cbc, None)], wanted, f"ciphers with {options}")
+            up.process.send_signal(signal.SIGHUP)
+            until("the certificate is reloaded", lambda up=up: "tls_reloaded" in up.log)
+        equal(up.stop(), 0, "exit status")
+    for words, *options in (("1.2 or 1.3", "--tls-min-version", "1.1"), ("'AES-TYPO'", "--tls-ciphers", f"{strong},AES-TYPO"),
+                            ("'NULL-SHA'", "--tls-ciphers", "NULL-SHA"), ("turns off", "--tls-ciphers", strong, "--tls-min-version", "1.3")):
+        world.refused(world.dirs(1), words, *files, *options, code=2)
+    world.refused(world.dirs(1), "need --tls-cert", "--tls-min-version", "1.3", code=2)
+    world.refused(world.dirs(1), "RSA key", *files, "--tls-ciphers", "ECDHE-ECDSA-AES128-GCM-SHA256")
+
+    up = world.up(world.dirs(1), "--tls-self-signed")
+    trusted = Path(certificate_path(up)).read_text()
+    equal(up.stop(), 0, "exit status")
+    equal(world.spawn(world.dirs(1), "--tls-self-signed", "--tls-ciphers", strong).process.wait(), 1, "a cipher for another kind of key")
+    equal(Path(certificate_path(up)).read_text(), trusted, "the self-signed certificate")
 
 
 def wrong_addresses_are_named(world):
@@ -121,4 +165,5 @@ def acme_renewal(world):
 
 
 if __name__ == "__main__":
-    run_cases("tls_setup", {case.__name__: case for case in (self_signed, wrong_files_are_named, wrong_addresses_are_named, acme_renewal)})
+    run_cases("tls_setup", {case.__name__: case for case in (self_signed, wrong_files_are_named, wrong_addresses_are_named, acme_renewal,
+                                                             versions_and_ciphers)})

@@ -239,7 +239,7 @@ static int start(void **state)
     (void)snprintf(t->cert, sizeof(t->cert), "%s/cert.pem", t->path);
     (void)snprintf(t->key, sizeof(t->key), "%s/key.pem", t->path);
     write_pair(t->cert, t->key, 1);
-    assert_int_equal(http_tls_open(t->cert, t->key, &t->tls, &e), ERRC_OK);
+    assert_int_equal(http_tls_open(t->cert, t->key, (struct tls_policy){ 0 }, &t->tls, &e), ERRC_OK);
     payload = buffer_new(BODY_BYTES);
     for (uint32_t at = 0; at < BODY_BYTES; at += sizeof(at)) {
         memcpy(payload->data + at, &at, sizeof(at));
