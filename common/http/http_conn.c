@@ -389,7 +389,7 @@ static void conn_begin(struct http_conn *conn, uint64_t open)
     }
 }
 
-static void conn_take(struct front_loop *owner, int fd)
+void conn_take(struct front_loop *owner, int fd)
 {
     static const struct http_socket_callbacks callbacks = { on_readable, on_written, on_sock_closed };
     struct http_tls *tls = owner->front->options.tls;

@@ -158,6 +158,8 @@ static inline const struct http_front_options *conn_options(const struct http_co
 /* http_conn.c */
 /* The kernel spreads connections over the listeners by chance; they then go to the loop with the fewest. */
 void conn_accept(struct front_loop *listening, uv_stream_t *listener);
+/* Takes a connected socket and serves it. */
+void conn_take(struct front_loop *owner, int fd);
 /* How much to read of heads, or of a body that nobody has asked for yet; 0 if the input is full. */
 size_t conn_read_ahead_bytes(const struct http_conn *conn);
 void conn_set_deadline(struct http_conn *conn, uint32_t delay_ms); /* 0: none */

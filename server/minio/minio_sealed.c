@@ -68,17 +68,33 @@ static bool piece_open(const struct stream *stream, struct slice piece, uint8_t 
     int ok = text_len == 0 || EVP_CipherUpdate(context, out, &len, piece.data, (int)text_len) == 1;
     memcpy(tag, piece.data + text_len, sizeof(tag)); /* the call wants bytes that it might write */
     ok = ok && EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_AEAD_SET_TAG, sizeof(tag), tag) == 1 &&
-         EVP_CipherFinal_ex(context, out + len, &len) == 1;
+         EVP_CipherFinal_ex(context, tag, &len) == 1; /* writes nothing; `out` is NULL for an empty text */
     EVP_CIPHER_CTX_free(context);
     return ok;
+}
+
+/* The lanes take turns on this thread, because the library's own threads might not start. */
+static bool key_derive(struct stream *stream, struct slice secret, const uint8_t *salt)
+{
+    argon2_context context = { .out = stream->key,
+                               .outlen = KEY_BYTES,
+                               .pwd = (uint8_t *)(uintptr_t)secret.data,
+                               .pwdlen = (uint32_t)secret.len,
+                               .salt = (uint8_t *)(uintptr_t)salt,
+                               .saltlen = SALT_BYTES,
+                               .t_cost = KEY_PASSES,
+                               .m_cost = KEY_KIBIBYTES,
+                               .lanes = KEY_LANES,
+                               .threads = 1,
+                               .version = ARGON2_VERSION_13 };
+    return argon2id_ctx(&context) == ARGON2_OK;
 }
 
 /* head: HEAD_BYTES of a body. False: a cipher that we do not have, or no memory for the key. */
 static bool stream_begin(struct stream *stream, struct slice secret, const uint8_t *head)
 {
     uint8_t kind = head[SALT_BYTES];
-    if (kind > CIPHER_CHACHA20_POLY1305 || argon2id_hash_raw(KEY_PASSES, KEY_KIBIBYTES, KEY_LANES, secret.data, secret.len, head,
-                                                             SALT_BYTES, stream->key, KEY_BYTES) != ARGON2_OK) {
+    if (kind > CIPHER_CHACHA20_POLY1305 || !key_derive(stream, secret, head)) {
         return false;
     }
     stream->cipher = kind == CIPHER_AES_GCM ? EVP_aes_256_gcm() : EVP_chacha20_poly1305();
@@ -110,7 +126,7 @@ enum errc minio_sealed_open(struct slice secret, struct slice body, struct enc *
         left = slice_skip(left, len);
     }
     mem_wipe(&stream, sizeof(stream));
-    if (!ok) {
+    if (!ok && ret_text->len > before) {
         mem_wipe(ret_text->data + before, ret_text->len - before);
         ret_text->len = before;
     }
