@@ -45,6 +45,8 @@ static void workers_await(struct progress *progress)
         const struct timespec until = { .tv_sec = time(NULL) + BACKUP_TICK_S };
         if (sem_timedwait(&progress->finished, &until) == 0) {
             left--;
+        } else if (atomic_load(&progress->next_file) == 0) {
+            return; /* no thread has started, so executor_destroy() will do the work */
         } else if (progress->transfer->tick != NULL) {
             progress->transfer->tick(progress->transfer->data);
         }

@@ -3,37 +3,30 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
-#include "common/io/timer_heap.h"
+#include "common/io/executor_threads_parts.h"
 
 #include <errno.h>
 #include <pthread.h>
 #include <sched.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <time.h>
-
-struct executor_threads {
-    struct executor executor;
-    pthread_mutex_t lock; /* guards the queue and the counts */
-    pthread_cond_t wake;
-    struct task *head;
-    struct task **tail;
-    unsigned idle;        /* threads inside pthread_cond_wait */
-    unsigned waking;      /* of these: signalled, or about to be, and not yet awake */
-    atomic_uint signalling; /* posts that have left the lock and still touch us */
-    bool stopping;
-    unsigned thread_count;
-    char name[16];
-    struct timer_heap timers; /* serial only; the thread's own */
-    pthread_t threads[];
-};
 
 static __thread const struct executor_threads *current; /* the executor that this thread belongs to */
 
 static struct executor_threads *threads_of(struct executor *executor)
 {
     return container_of(executor, struct executor_threads, executor);
+}
+
+/* Counts a new task, and returns whether the supply has to hear of it. The lock is held. */
+static bool threads_demand(struct executor_threads *self)
+{
+    if (self->threads_max > 1 && ++self->task_count > self->peak_count && self->peak_count < self->threads_max) {
+        self->peak_count++;
+        return self->peak_count > self->kept_count || self->peak_count > self->thread_count;
+    }
+    return self->thread_count == 0;
 }
 
 static void threads_post(struct executor *executor, struct task *task)
@@ -43,6 +36,7 @@ static void threads_post(struct executor *executor, struct task *task)
     (void)pthread_mutex_lock(&self->lock);
     *self->tail = task;
     self->tail = &task->next;
+    const bool needs_thread = threads_demand(self);
     bool wakes = self->idle > self->waking;
     if (wakes) {
         self->waking++;
@@ -52,6 +46,9 @@ static void threads_post(struct executor *executor, struct task *task)
     if (wakes) { /* without the lock, which the woken thread would only run into */
         (void)pthread_cond_signal(&self->wake);
         (void)atomic_fetch_sub(&self->signalling, 1);
+    }
+    if (needs_thread) {
+        thread_supply_wake();
     }
 }
 
@@ -90,7 +87,7 @@ static struct task *threads_take(struct executor_threads *self)
     if (batch == NULL) {
         return NULL;
     }
-    if (self->thread_count == 1) {
+    if (self->threads_max == 1) {
         self->head = NULL;
     } else {
         self->head = batch->next;
@@ -111,30 +108,74 @@ static void run_batch(struct task *batch)
     }
 }
 
-static void *threads_main(void *data)
+/* Runs tasks, if there are any, and the timers that are due. The lock is held, and released meanwhile. */
+static void threads_turn(struct executor_threads *self)
+{
+    struct task *batch = threads_take(self);
+    const bool is_counted = batch != NULL && self->threads_max > 1;
+    (void)pthread_mutex_unlock(&self->lock);
+    run_batch(batch);
+    if (timer_heap_first(&self->timers) != NULL) {
+        timer_heap_run_due(&self->timers, env_now_ns(self->executor.env));
+    }
+    (void)pthread_mutex_lock(&self->lock);
+    if (is_counted) {
+        self->task_count--;
+    }
+}
+
+static bool threads_are_too_many(const struct executor_threads *self)
+{
+    return self->stopping || (self->thread_count > self->kept_count && self->thread_count > self->peak_count);
+}
+
+/* Releases the lock, after which the executor may be gone. */
+static void threads_leave(struct executor_threads *self)
+{
+    self->thread_count--;
+    (void)pthread_cond_signal(&self->thread_left);
+    (void)pthread_mutex_unlock(&self->lock);
+}
+
+void *executor_threads_main(void *data)
 {
     struct executor_threads *self = data;
     (void)pthread_setname_np(pthread_self(), self->name);
     current = self;
     (void)pthread_mutex_lock(&self->lock);
-    for (;;) {
-        struct task *batch = threads_take(self);
-        if (batch == NULL && self->stopping) {
-            break;
-        }
-        if (batch == NULL) {
+    while (self->head != NULL || !threads_are_too_many(self)) {
+        if (self->head == NULL) {
             threads_wait(self);
-            batch = threads_take(self);
         }
-        (void)pthread_mutex_unlock(&self->lock);
-        run_batch(batch);
-        if (timer_heap_first(&self->timers) != NULL) {
-            timer_heap_run_due(&self->timers, env_now_ns(self->executor.env));
-        }
-        (void)pthread_mutex_lock(&self->lock);
+        threads_turn(self);
     }
-    (void)pthread_mutex_unlock(&self->lock);
+    const bool has_predecessor = self->has_ended_thread;
+    const pthread_t predecessor = self->ended_thread;
+    self->has_ended_thread = true;
+    self->ended_thread = pthread_self();
+    threads_leave(self);
+    if (has_predecessor) {
+        (void)pthread_join(predecessor, NULL);
+    }
     return NULL;
+}
+
+/* On a thread that is not its own. The lock is held. */
+static void threads_drain(struct executor_threads *self)
+{
+    const struct executor_threads *own = current;
+    current = self;
+    do {
+        threads_turn(self);
+    } while (self->head != NULL);
+    current = own;
+}
+
+void executor_threads_visit(struct executor_threads *self)
+{
+    (void)pthread_mutex_lock(&self->lock);
+    threads_drain(self);
+    threads_leave(self);
 }
 
 static void threads_timer_stop(struct executor *executor, struct timer *timer)
@@ -147,7 +188,7 @@ static void threads_timer_stop(struct executor *executor, struct timer *timer)
 static void threads_timer_start(struct executor *executor, struct timer *timer, uint64_t delay_ms)
 {
     struct executor_threads *self = threads_of(executor);
-    ASSERT(self->thread_count == 1);
+    ASSERT(self->threads_max == 1);
     threads_timer_stop(executor, timer);
     timer->executor = executor;
     timer->deadline_ns = env_now_ns(executor->env) + delay_ms * 1000000u;
@@ -161,13 +202,24 @@ static void threads_destroy(struct executor *executor)
     (void)pthread_mutex_lock(&self->lock);
     self->stopping = true;
     (void)pthread_cond_broadcast(&self->wake);
+    while (self->thread_count > 0 || self->head != NULL) {
+        if (self->thread_count > 0) {
+            (void)pthread_cond_wait(&self->thread_left, &self->lock);
+            continue;
+        }
+        self->thread_count++; /* the caller would only wait for a thread, so it does the work */
+        threads_drain(self);
+        self->thread_count--;
+    }
     (void)pthread_mutex_unlock(&self->lock);
-    for (unsigned i = 0; i < self->thread_count; i++) {
-        (void)pthread_join(self->threads[i], NULL);
+    thread_supply_remove(self);
+    if (self->has_ended_thread) {
+        (void)pthread_join(self->ended_thread, NULL);
     }
     while (atomic_load(&self->signalling) > 0) {
         (void)sched_yield();
     }
+    (void)pthread_cond_destroy(&self->thread_left);
     (void)pthread_cond_destroy(&self->wake);
     (void)pthread_mutex_destroy(&self->lock);
     timer_heap_done(&self->timers);
@@ -184,11 +236,11 @@ static const struct executor_vt threads_vt = {
 struct executor *executor_threads_create(struct env *env, const char *name, unsigned threads)
 {
     ASSERT(threads > 0);
-    ASSERT(threads <= EXECUTOR_THREADS_MAX);
-    struct executor_threads *self = mem_zalloc(sizeof(*self) + threads * sizeof(self->threads[0]));
+    struct executor_threads *self = mem_zalloc(sizeof(*self));
     self->executor = (struct executor){ &threads_vt, env };
     self->tail = &self->head;
-    self->thread_count = threads;
+    self->threads_max = threads;
+    self->kept_count = 1;
     (void)snprintf(self->name, sizeof(self->name), "%s", name);
     (void)pthread_mutex_init(&self->lock, NULL);
     pthread_condattr_t attributes;
@@ -196,14 +248,7 @@ struct executor *executor_threads_create(struct env *env, const char *name, unsi
     (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
     (void)pthread_cond_init(&self->wake, &attributes);
     (void)pthread_condattr_destroy(&attributes);
-    sigset_t all;
-    sigset_t before;
-    (void)sigfillset(&all); /* signals belong to the main thread */
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    for (unsigned i = 0; i < threads; i++) {
-        int failed = pthread_create(&self->threads[i], NULL, threads_main, self);
-        ASSERT(failed == 0); /* like memory: a machine without threads can't run a server */
-    }
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    (void)pthread_cond_init(&self->thread_left, NULL);
+    thread_supply_add(self);
     return &self->executor;
 }

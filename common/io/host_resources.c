@@ -11,6 +11,7 @@
 
 #define LINE_BYTES         1024
 #define OPEN_FILES_ASSUMED 1024
+#define TASKS_PER_CORE     16 /* a machine's roles run four event loops for each core, and these may take a quarter of the tasks */
 
 /* The first or second number in a file. 0 if it is missing or means "no limit" ("max", -1). */
 static uint64_t limit_read(const char *folder, const char *name, bool wants_second)
@@ -35,6 +36,13 @@ static void memory_limit(struct host_resources *resources, uint64_t bytes)
     }
 }
 
+static void tasks_limit(struct host_resources *resources, uint64_t count)
+{
+    if (count > 0 && (resources->tasks == 0 || count < resources->tasks)) {
+        resources->tasks = count;
+    }
+}
+
 static void cores_limit(struct host_resources *resources, uint64_t quota_us, uint64_t period_us)
 {
     if (quota_us > 0 && (double)quota_us < resources->cores * (double)period_us) {
@@ -55,6 +63,7 @@ static void group_limit(struct host_resources *resources, const char *mount, con
         memory_limit(resources, limit_read(folder, "memory.max", false));
         memory_limit(resources, limit_read(folder, "memory.high", false));
         memory_limit(resources, limit_read(folder, "memory.limit_in_bytes", false));
+        tasks_limit(resources, limit_read(folder, "pids.max", false));
         cores_limit(resources, limit_read(folder, "cpu.max", false), limit_read(folder, "cpu.max", true));
         cores_limit(resources, limit_read(folder, "cpu.cfs_quota_us", false), limit_read(folder, "cpu.cfs_period_us", false));
     }
@@ -82,12 +91,15 @@ void host_resources_limit(struct host_resources *resources, const char *groups_p
 struct host_resources host_resources(void)
 {
     cpu_set_t set;
-    struct rlimit files;
+    struct rlimit files, tasks;
     struct host_resources resources = {
         .memory_bytes = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE),
         .cores = sched_getaffinity(0, sizeof(set), &set) == 0 ? CPU_COUNT(&set) : (double)sysconf(_SC_NPROCESSORS_ONLN),
         .open_files = getrlimit(RLIMIT_NOFILE, &files) == 0 ? files.rlim_cur : OPEN_FILES_ASSUMED,
     };
+    if (getrlimit(RLIMIT_NPROC, &tasks) == 0 && tasks.rlim_cur != RLIM_INFINITY) {
+        tasks_limit(&resources, tasks.rlim_cur);
+    }
     host_resources_limit(&resources, "/proc/self/cgroup", "/sys/fs/cgroup");
     return resources;
 }
@@ -95,5 +107,7 @@ struct host_resources host_resources(void)
 unsigned host_core_count(const struct host_resources *resources)
 {
     const unsigned whole = resources->cores > 1 ? (unsigned)resources->cores : 1;
-    return whole < resources->cores ? whole + 1 : whole;
+    const unsigned count = whole < resources->cores ? whole + 1 : whole;
+    const uint64_t affordable = (resources->tasks + TASKS_PER_CORE - 1) / TASKS_PER_CORE;
+    return affordable > 0 && affordable < count ? (unsigned)affordable : count;
 }

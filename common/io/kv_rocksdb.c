@@ -11,11 +11,13 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/io/thread_supply.h"
 
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define BLOOM_BITS_PER_KEY 10
 #define MEMTABLE_BLOOM_RATIO   0.01
@@ -38,6 +40,7 @@
 #define OPEN_FILES             512        /* table files held open by one map */
 #define CACHE_BYTES_MIN (1u << 20)
 #define MEMTABLE_BYTES_MIN (64u << 10)
+#define THREADS_MARGIN         4 /* for the timer thread, and for those that others start at the same moment */
 #define BACKGROUND_THREADS_MIN 2
 #define FLUSH_THREADS_PART 4        /* RocksDB lets one in so many of a map's background jobs be flushes, but always one */
 
@@ -90,17 +93,34 @@ enum errc rocks_check(char *text, struct error *e, const char *what)
     return code;
 }
 
-/* Never fewer than there are. Apart from the lock that is held, for the sake of tests/tsan.supp. */
-static void rocks_pools_grow(int flush_threads, int compaction_threads)
+struct rocks_pools {
+    int flush_threads, compaction_threads;
+};
+
+/* Apart from the locks that are held, for the sake of tests/tsan.supp. */
+static void rocks_pools_grow(void *data)
 {
+    const struct rocks_pools *pools = data;
     rocksdb_env_t *shared = rocksdb_create_default_env(); /* a handle of the one that there is */
-    if (flush_threads > rocksdb_env_get_high_priority_background_threads(shared)) {
-        rocksdb_env_set_high_priority_background_threads(shared, flush_threads);
-    }
-    if (compaction_threads > rocksdb_env_get_low_priority_background_threads(shared)) {
-        rocksdb_env_set_low_priority_background_threads(shared, compaction_threads);
-    }
+    rocksdb_env_set_high_priority_background_threads(shared, pools->flush_threads);
+    rocksdb_env_set_low_priority_background_threads(shared, pools->compaction_threads);
     rocksdb_env_destroy(shared);
+}
+
+/* RocksDB aborts if a thread does not start. The first open map also starts one for its timers. */
+static enum errc rocks_pools_ensure(struct rocks_pools *started, struct rocks_pools wanted, bool is_first, struct error *e)
+{
+    struct rocks_pools grown = { MAX(started->flush_threads, wanted.flush_threads),
+                                 MAX(started->compaction_threads, wanted.compaction_threads) };
+    const int added = grown.flush_threads - started->flush_threads + grown.compaction_threads - started->compaction_threads;
+    if (added == 0 && !is_first) {
+        return ERRC_OK;
+    }
+    const enum errc rc = thread_supply_admit((unsigned)added + THREADS_MARGIN, rocks_pools_grow, &grown, e);
+    if (rc == ERRC_OK) {
+        *started = grown;
+    }
+    return rc;
 }
 
 /*
@@ -108,17 +128,21 @@ static void rocks_pools_grow(int flush_threads, int compaction_threads)
  * one disk that hangs holds the only flushing thread of the process. So the pools have as many threads as all open maps
  * may use at once. They never shrink: what a map leaves serves the next one.
  */
-static void rocks_threads_count(int background_threads, bool opens)
+static enum errc rocks_threads_count(int background_threads, bool opens, struct error *e)
 {
     static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-    static int flush_threads, compaction_threads; /* of all open maps; under the mutex */
+    static struct rocks_pools used, started; /* under the mutex */
     int flushes = background_threads / FLUSH_THREADS_PART > 1 ? background_threads / FLUSH_THREADS_PART : 1;
     int compactions = background_threads - flushes;
     (void)pthread_mutex_lock(&mutex);
-    flush_threads += opens ? flushes : -flushes;
-    compaction_threads += opens ? compactions : -compactions;
-    rocks_pools_grow(flush_threads, compaction_threads);
+    const int sign = opens ? 1 : -1;
+    const struct rocks_pools wanted = { used.flush_threads + sign * flushes, used.compaction_threads + sign * compactions };
+    const enum errc rc = rocks_pools_ensure(&started, wanted, used.flush_threads == 0, e);
+    if (rc == ERRC_OK) {
+        used = wanted;
+    }
     (void)pthread_mutex_unlock(&mutex);
+    return rc;
 }
 
 static void rocks_close(struct kv *kv)
@@ -127,7 +151,7 @@ static void rocks_close(struct kv *kv)
     if (rocks->db != NULL) {
         rocksdb_close(rocks->db); /* waits for its background work */
     }
-    rocks_threads_count(rocks->background_threads, false);
+    (void)rocks_threads_count(rocks->background_threads, false, NULL); /* starts nothing */
     rocksdb_flushoptions_destroy(rocks->flush_later);
     rocksdb_flushoptions_destroy(rocks->flush);
     rocksdb_readoptions_destroy(rocks->read_cached);
@@ -473,6 +497,7 @@ static rocksdb_options_t *rocks_options(const struct kv_options *given)
         options, given->memtable_bytes > MEMTABLE_BYTES_MIN ? given->memtable_bytes : MEMTABLE_BYTES_MIN);
     rocksdb_options_set_max_write_buffer_number(options, 3);
     rocksdb_options_set_max_background_jobs(options, rocks_background_threads(given));
+    rocksdb_options_set_max_file_opening_threads(options, 1); /* the caller's; it opens only a few tables */
     rocksdb_options_set_max_open_files(options, given->open_files > 0 ? (int)given->open_files : OPEN_FILES);
     rocksdb_options_set_target_file_size_base(options, given->table_bytes > 0 ? given->table_bytes : TABLE_BYTES);
     rocksdb_options_set_max_bytes_for_level_base(options, given->table_bytes > 0 ? given->table_bytes : TABLE_BYTES);
@@ -500,12 +525,14 @@ static enum errc rocks_open(struct kv_factory *factory, const char *path, const 
                             struct kv **ret_kv, struct error *e)
 {
     (void)factory; /* RocksDB needs nothing besides the path */
+    if (rocks_threads_count(rocks_background_threads(given), true, e) != ERRC_OK) {
+        return ERRC_LIMIT;
+    }
     struct rocks *rocks = mem_zalloc(sizeof(*rocks));
     rocks->kv.vt = &rocks_vt;
     rocks->table_bytes = given->table_bytes > 0 ? 0 : TABLE_BYTES;
     rocks->has_blobs = given->blob_min_bytes > 0;
     rocks->background_threads = rocks_background_threads(given);
-    rocks_threads_count(rocks->background_threads, true);
     rocks->options = rocks_options(given);
     rocks->write = rocks_write_options();
     rocks->read = rocksdb_readoptions_create();

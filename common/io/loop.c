@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/io/thread_supply.h"
 #include "common/io/timer_heap.h"
 
 #include <errno.h>
@@ -238,7 +239,7 @@ enum errc loop_start(struct loop *self, struct error *e)
     int failed = pthread_create(&self->thread, NULL, loop_main, self);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (failed != 0) {
-        return error_set_sys(e, failed, "cannot start thread '%s'", self->name);
+        return error_set(e, ERRC_LIMIT, "cannot start thread '%s': " THREAD_SUPPLY_ADVICE, self->name);
     }
     self->has_thread = true;
     return ERRC_OK;

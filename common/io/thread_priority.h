@@ -4,5 +4,7 @@
 
 /* For the rest of the calling thread's life. Further calls cost nothing. On a saturated processor the thread still gets a share. */
 void thread_priority_lower(void);
+/* For a thread that serves several executors: thread_priority_lower() will do nothing on it. */
+void thread_priority_keep(void);
 
 #endif

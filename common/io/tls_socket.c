@@ -243,14 +243,13 @@ static void connect_to(struct tls_stream *self, const struct sockaddr *address)
     }
 }
 
-static void on_lookup(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
+static void on_lookup(void *data, int status, const struct addrinfo *found)
 {
-    struct tls_stream *self = lookup->data;
-    self->looking_up = false;
-    if (self->state != STREAM_CONNECTING) {
-        stream_release(self);
-    } else if (status != 0 || found == NULL) {
-        stream_fail(self, ERRC_UNAVAILABLE, status != 0 ? status : UV_EAI_NODATA, "cannot look the address up");
+    struct tls_stream *self = data;
+    self->lookup = NULL;
+    if (status != 0 || found == NULL) {
+        stream_fail(self, ERRC_UNAVAILABLE, status == EAI_NONAME || status == EAI_NODATA ? UV_EAI_NONAME : UV_EAI_AGAIN,
+                    "cannot look the address up");
     } else {
         const struct addrinfo *wanted = found; /* the first of IPv4, otherwise the first */
         while (wanted != NULL && wanted->ai_family != AF_INET) {
@@ -258,7 +257,6 @@ static void on_lookup(uv_getaddrinfo_t *lookup, int status, struct addrinfo *fou
         }
         connect_to(self, wanted != NULL ? wanted->ai_addr : found->ai_addr);
     }
-    uv_freeaddrinfo(found);
 }
 
 static void connect_begin(struct tls_stream *self, const char *address)
@@ -277,14 +275,7 @@ static void connect_begin(struct tls_stream *self, const char *address)
         connect_to(self, (struct sockaddr *)&numeric);
         return;
     }
-    struct addrinfo hints = { .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM };
-    self->lookup.data = self;
-    int failed = uv_getaddrinfo(loop_uv(self->loop), &self->lookup, on_lookup, host, port, &hints);
-    if (failed != 0) {
-        stream_fail(self, ERRC_UNAVAILABLE, failed, "cannot look the address up");
-    } else {
-        self->looking_up = true;
-    }
+    self->lookup = name_lookup_start(loop_executor(self->loop), host, port, on_lookup, self);
 }
 
 struct tls_stream *tls_stream_connect(struct loop *loop, struct tls_context *context, const char *address,

@@ -147,9 +147,10 @@ struct tls_stream *stream_create(struct loop *loop, struct tls_context *context,
     return self;
 }
 
-void stream_release(struct tls_stream *self)
+/* Frees the stream when its socket and turn are done with. */
+static void stream_release(struct tls_stream *self)
 {
-    if (!self->tcp_closed || self->looking_up || self->turn_posted) {
+    if (!self->tcp_closed || self->turn_posted) {
         return;
     }
     SSL_free(self->ssl);
@@ -187,8 +188,8 @@ void stream_fail(struct tls_stream *self, enum errc code, int uv_code, const cha
     }
     self->state = STREAM_CLOSING;
     timer_stop(loop_executor(self->loop), &self->linger);
-    if (self->looking_up) {
-        (void)uv_cancel((uv_req_t *)&self->lookup); /* where it is too late, the answer is ignored */
+    if (self->lookup != NULL) {
+        name_lookup_cancel(self->lookup);
     }
     uv_close((uv_handle_t *)&self->tcp, on_closed);
 }

@@ -5,6 +5,7 @@
 #define COMMON_IO_TLS_STREAM_PARTS_H
 
 #include "common/base/buffer.h"
+#include "common/io/name_lookup.h"
 #include "common/io/tls_record.h"
 #include "common/io/tls_stream.h"
 
@@ -50,9 +51,8 @@ struct tls_stream {
     bool turn_posted;
 
     /* connecting */
-    uv_getaddrinfo_t lookup;
+    struct name_lookup *lookup; /* NULL: none is running */
     uv_connect_t connect_request;
-    bool looking_up; /* the stream is not freed before the lookup has called back */
     bool tcp_closed;
 };
 
@@ -61,7 +61,5 @@ struct tls_stream *stream_create(struct loop *loop, struct tls_context *context,
 void stream_connected(struct tls_stream *self);
 /* Ends the stream; the first reason counts. */
 void stream_fail(struct tls_stream *self, enum errc code, int uv_code, const char *what);
-/* Frees the stream when its socket, lookup and turn are done with. */
-void stream_release(struct tls_stream *self);
 
 #endif

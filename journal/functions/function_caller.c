@@ -12,6 +12,7 @@
 #define THREADS_SPARE 16
 /* While other accounts hold all of a function's calls, an account still gets this fraction of them, on the spare threads. */
 #define SHARES 8
+#define THREADS_MAX 65536 /* has_place() is the real limit */
 
 struct function_caller {
     struct transform_caller door;
@@ -19,19 +20,13 @@ struct function_caller {
     struct function_post_shop shop;
     pthread_mutex_t lock;  /* of what follows */
     struct list calls;     /* that are open, or have a thread */
-    struct list workers;
-};
-
-struct function_worker {
-    struct list node;
-    struct executor *executor;
-    bool is_busy;
+    struct executor *threads; /* made for the first call */
 };
 
 struct transform_call {
     struct list node;
     struct function_caller *caller;
-    struct function_worker *worker; /* under the caller's lock, like the next; NULL: the thread is through */
+    bool is_running; /* under the caller's lock, like the next */
     bool is_open;
     uint32_t account; /* a checksum of it */
     struct task task;
@@ -42,7 +37,7 @@ struct transform_call {
 /* Gives the caller's lock back. */
 static void call_leave(struct transform_call *call)
 {
-    bool is_last = !call->is_open && call->worker == NULL;
+    bool is_last = !call->is_open && !call->is_running;
     if (is_last) {
         list_remove(&call->node);
     }
@@ -59,12 +54,11 @@ static void call_run(struct task *task)
     struct transform_call *call = container_of(task, struct transform_call, task);
     function_post_run(&call->caller->shop, &call->order, call->pipe);
     (void)pthread_mutex_lock(&call->caller->lock);
-    call->worker->is_busy = false;
-    call->worker = NULL;
+    call->is_running = false;
     call_leave(call);
 }
 
-/* Functions share no limit, so that none can use up another's. Under the lock, like the next. */
+/* Functions share no limit, so that none can use up another's. Under the lock. */
 static bool has_place(const struct function_caller *caller, const struct transform *transform, uint32_t account)
 {
     unsigned own = 0, open = 0, all = 0;
@@ -78,20 +72,6 @@ static bool has_place(const struct function_caller *caller, const struct transfo
     return (open < transform->parallel || own * SHARES < transform->parallel) && all < transform->parallel + THREADS_SPARE;
 }
 
-static struct function_worker *worker_idle(struct function_caller *caller)
-{
-    list_for_each(node, &caller->workers) {
-        struct function_worker *worker = container_of(node, struct function_worker, node);
-        if (!worker->is_busy) {
-            return worker;
-        }
-    }
-    struct function_worker *worker = mem_zalloc(sizeof(*worker));
-    worker->executor = caller->env->vt->executor_create(caller->env, "function", 1);
-    list_append(&caller->workers, &worker->node);
-    return worker;
-}
-
 static struct transform_call *call_begin(struct transform_caller *door, const struct transform_order *order)
 {
     struct function_caller *caller = container_of(door, struct function_caller, door);
@@ -100,13 +80,18 @@ static struct transform_call *call_begin(struct transform_caller *door, const st
     (void)pthread_mutex_lock(&caller->lock);
     if (has_place(caller, order->transform, account)) {
         call = mem_alloc(sizeof(*call));
-        *call = (struct transform_call){ .caller = caller, .worker = worker_idle(caller), .is_open = true, .task.run = call_run,
+        *call = (struct transform_call){ .caller = caller,
+                                         .is_running = true,
+                                         .is_open = true,
+                                         .task.run = call_run,
                                          .pipe = function_pipe_create(order->executor, order->on_news, order->data) };
         call->account = account;
         function_order_init(&call->order, order);
         list_append(&caller->calls, &call->node);
-        call->worker->is_busy = true;
-        executor_post(call->worker->executor, &call->task);
+        if (caller->threads == NULL) {
+            caller->threads = caller->env->vt->executor_create(caller->env, "function", THREADS_MAX);
+        }
+        executor_post(caller->threads, &call->task);
     }
     (void)pthread_mutex_unlock(&caller->lock);
     return call;
@@ -144,7 +129,6 @@ struct transform_caller *function_caller_create(struct env *env, const uint8_t k
     memcpy(caller->shop.key, key, SEALED_BOX_KEY_BYTES);
     (void)pthread_mutex_init(&caller->lock, NULL);
     list_init(&caller->calls);
-    list_init(&caller->workers);
     return &caller->door;
 }
 
@@ -154,10 +138,8 @@ void function_caller_destroy(struct transform_caller *door)
         return;
     }
     struct function_caller *caller = container_of(door, struct function_caller, door);
-    for (struct list *node; (node = list_pop(&caller->workers)) != NULL;) {
-        struct function_worker *worker = container_of(node, struct function_worker, node);
-        executor_destroy(worker->executor);
-        mem_free(worker);
+    if (caller->threads != NULL) {
+        executor_destroy(caller->threads);
     }
     ASSERT(list_empty(&caller->calls));
     (void)pthread_mutex_destroy(&caller->lock);

@@ -56,7 +56,7 @@ enum errc voter_recover(const struct voter_config *config, bool commit, struct v
         uint64_t term = log->entries[log->count - 1].term;
         *ret = (struct voter_recovery){ term, start_log_last(log) };
         uint64_t newest = voter->dirs.state.term > term ? voter->dirs.state.term : term;
-        rc = voter_store_ahead(voter, start_log_last(log)) ? error_set(e, ERRC_CONFLICT, VOTER_AHEAD_TEXT) : ERRC_OK;
+        rc = voter_store_check_not_ahead(voter, start_log_last(log), e);
         rc = rc != ERRC_OK ? rc : commit ? recover_commit(start, newest + TERM_STEP_RECOVERED, e) : ERRC_OK;
     }
     start_free(start);

@@ -232,7 +232,7 @@ MUST_CHECK enum errc voter_store_open(struct voter *voter, const struct log_cont
 bool voter_store_drop(struct voter *voter);
 void voter_stores_done(struct voter *voter);
 /* Before a start: has a live mirror a state that goes beyond the log, whose last index this is? */
-bool voter_store_ahead(struct voter *voter, uint64_t last);
+MUST_CHECK enum errc voter_store_check_not_ahead(struct voter *voter, uint64_t last, struct error *e);
 /* The active DIR is gone: the same elsewhere, reading the log from a live mirror. */
 MUST_CHECK enum errc voter_store_move(struct voter *voter, uint64_t until, struct error *e);
 bool voter_store_must_move(const struct voter *voter); /* it is unreadable, or its DIR is no longer a mirror */

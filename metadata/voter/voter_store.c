@@ -235,7 +235,7 @@ enum errc voter_store_open(struct voter *voter, const struct log_contents *log, 
                 store_switch(voter, store);
                 return ERRC_OK;
             }
-            if (rc == ERRC_FORMAT) { /* a newer program's, as are all of them: nothing of it is changed */
+            if (rc == ERRC_FORMAT || rc == ERRC_LIMIT) { /* a newer program's, or we lack threads: no reason to replace it */
                 return error_set(e, rc, "%s", why.text);
             }
             if (rc != ERRC_NOT_FOUND) {
@@ -251,18 +251,25 @@ enum errc voter_store_open(struct voter *voter, const struct log_contents *log, 
                      last.code != ERRC_OK ? last.text : "no mirror");
 }
 
-bool voter_store_ahead(struct voter *voter, uint64_t last)
+enum errc voter_store_check_not_ahead(struct voter *voter, uint64_t last, struct error *e)
 {
-    bool ahead = false;
-    for (unsigned i = 0; i < voter->dirs.count && !ahead; i++) {
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
         struct voter_store *store = NULL;
-        struct error why = ERROR_INIT; /* one that can't be opened is made anew at the start */
-        if (voter->dirs.mirrors[i].state == MIRROR_LIVE && store_try(voter, i, false, &store, &why) == ERRC_OK) {
-            ahead = voter_store_position(store) > last;
-            voter_store_release(store);
+        struct error why = ERROR_INIT;
+        const enum errc rc = voter->dirs.mirrors[i].state == MIRROR_LIVE ? store_try(voter, i, false, &store, &why) : ERRC_NOT_FOUND;
+        if (rc == ERRC_LIMIT) {
+            return error_set(e, rc, "%s", why.text);
+        }
+        if (rc != ERRC_OK) {
+            continue; /* it is made anew at the start */
+        }
+        const bool is_ahead = voter_store_position(store) > last;
+        voter_store_release(store);
+        if (is_ahead) {
+            return error_set(e, ERRC_CONFLICT, VOTER_AHEAD_TEXT);
         }
     }
-    return ahead;
+    return ERRC_OK;
 }
 
 static enum errc store_move_once(struct voter *voter, uint64_t until, struct error *e)

@@ -1,6 +1,7 @@
 #include "server/metrics/process_metrics.h"
 
 #include "common/io/host_resources.h"
+#include "common/io/thread_supply.h"
 #include "gateway/s3/metric_text.h"
 
 #include <dirent.h>
@@ -90,5 +91,8 @@ void process_metrics_write(struct enc *out)
     single(out, "process_start_time_seconds", "gauge", "Unix time at which this process started.", (double)started_s);
     memory_write(out);
     files_write(out);
+    single(out, "cairn_process_threads", "gauge", "Threads of this process.", thread_supply_process_threads());
+    single(out, "cairn_thread_pools_limited", "gauge", "Thread pools that the limit on tasks keeps from growing.",
+           thread_supply_short_count());
     single(out, "cairn_process_cores", "gauge", "Cores that this process may use.", host_resources().cores);
 }

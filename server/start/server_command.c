@@ -1,6 +1,8 @@
 #include "server/start/server_command.h"
 
+#include "common/io/host_resources.h"
 #include "common/io/log.h"
+#include "common/io/thread_supply.h"
 #include "server/config/environment.h"
 #include "server/config/server_options.h"
 #include "server/config/supervision.h"
@@ -73,7 +75,10 @@ static int serve(const struct server_options *options)
     struct certificate_watch certificate;
     certificate_watch_init(&certificate, options);
     start_watch_begin(&watch, server_command_name(options->command));
-    enum errc rc = server_start(options, &server, &e);
+    enum errc rc = thread_supply_start(host_resources().tasks, THREAD_SUPPLY_PERIOD_MS, &e);
+    if (rc == ERRC_OK) {
+        rc = server_start(options, &server, &e);
+    }
     start_watch_end(&watch);
     if (rc != ERRC_OK) {
         (void)fprintf(stderr, "cairn %s: %s", server_command_name(options->command), e.text);

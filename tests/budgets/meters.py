@@ -17,7 +17,7 @@ from collections import Counter
 from counter import NeedsPrivilege
 from waiting import until
 
-BACKGROUND = ("admin", "cairn", "callgrind", "disk-care", "fsck", "meta-copy", "meta-read", "rocksdb", "server")
+BACKGROUND = ("admin", "cairn", "callgrind", "disk-care", "fsck", "meta-copy", "meta-read", "rocksdb", "server", "thread-supply")
 
 
 def each_thread(pid, what):

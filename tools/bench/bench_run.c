@@ -127,7 +127,10 @@ static double phase_run(struct bench *bench, const struct phase *phase, struct b
         all[i].worker.connections = phase->concurrency / threads + (i < phase->concurrency % threads);
         all[i].running = &running;
         int rc = pthread_create(&all[i].thread, NULL, worker_thread_run, &all[i]);
-        ASSERT(rc == 0);
+        if (rc != 0) {
+            (void)fprintf(stderr, "cairn bench: cannot start %u threads: %s\n", threads, strerror(rc));
+            _Exit(1);
+        }
     }
     workers_watch(bench, phase, &job, &running, start_ns);
     for (unsigned i = 0; i < threads; i++) {

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
@@ -313,7 +314,10 @@ void *bench_worker_run(void *data)
     struct worker_state state = { .worker = worker, .job = worker->job, .active = worker->connections };
     state.random = 0x2545f4914f6cdd1dull * (worker->index + 1u);
     state.epoll = epoll_create1(EPOLL_CLOEXEC);
-    ASSERT(state.epoll >= 0);
+    if (state.epoll < 0) {
+        perror("cairn bench: cannot watch connections");
+        _Exit(1);
+    }
     state.scratch = mem_alloc(SCRATCH_BYTES);
     state.connections = mem_zalloc(worker->connections * sizeof(state.connections[0]));
     for (unsigned i = 0; i < worker->connections; i++) {

@@ -61,6 +61,8 @@ static void the_lowest_limit_of_the_cgroups_applies(void **state)
     limits_are("nonsense\n\n1:\n0::/\n", 64 * GIB, 24);
     file_write("memory.max", "4294967296\n");
     limits_are("0::/\n", 4 * GIB, 24);
+    file_write("pids.max", "128\n");
+    limits_are("0::/\n", 4 * GIB, 8);
     assert_int_equal(chdir("/"), 0);
     assert_int_equal(nftw(folder, entry_remove, 4, FTW_DEPTH | FTW_PHYS), 0);
 }
@@ -81,7 +83,7 @@ static void sizes_follow_the_host_unless_they_are_given(void **state)
     static const struct server_options given = { .metadata_cache_bytes = GIB, .metadata_open_files = 100, .metadata_threads = 40 };
     sizes_are(&voter, machine, 16 * GIB, 16384, 12);
     sizes_are(&server, machine, 8 * GIB, 16384, 12);
-    sizes_are(&server, (struct host_resources){ GIB / 8, 0.5, UINT64_MAX }, GIB / 32, 65536, 2);
+    sizes_are(&server, (struct host_resources){ GIB / 8, 0.5, UINT64_MAX, 0 }, GIB / 32, 65536, 2);
     sizes_are(&given, machine, GIB, 100, 40);
 }
 
