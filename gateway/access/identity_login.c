@@ -238,7 +238,7 @@ static bool has_signed_out(struct identity_set *set, const struct session_token 
         return false;
     }
     const struct identity *list = identity_set_find(set, IDENTITY_REVOCATIONS, session_sign_outs_name(session->account, name));
-    return list != NULL && session_is_revoked(session, list->text);
+    return list != NULL && session_has_signed_out(session, list->text);
 }
 
 static struct built_principal *session_build(struct identity_set *set, struct identity_entry *entry, const struct session_token *session)

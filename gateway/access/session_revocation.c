@@ -1,5 +1,6 @@
 #include "gateway/access/session_revocation.h"
 
+#include "common/base/digest.h"
 #include "gateway/access/principal.h"
 
 #include <stdio.h>
@@ -115,4 +116,103 @@ void session_sign_out_add(struct slice text, const struct session_revocation *ad
         out->len = start;
         line_add(&(struct session_revocation){ .of = REVOCATION_OF_ALL, .revision = added->revision, .made_ms = added->made_ms }, out);
     }
+}
+
+/* ---- sign-outs with owners ---- */
+
+/*
+ * A session's path is its owner and its sign-in, and an entry covers the paths that begin with its name. The owner is OWNER_ROOT or
+ * OWNER_OTHER and a hash. No sign-in begins with those bytes, so the entries from before the upgrade stay apart.
+ */
+enum { OWNER_ROOT = 1, OWNER_OTHER = 2 };
+#define OWNER_HASH_BYTES 10
+#define OWNER_BYTES      (1 + OWNER_HASH_BYTES)
+#define EXACT_BYTES_MAX  (48u << 10) /* of entries with owners; beyond this, new ones omit the sign-in */
+#define OWNED_BYTES_MAX  (120u << 10)
+_Static_assert(OWNED_BYTES_MAX + SESSION_REVOCATIONS_BYTES_MAX < IDENTITY_RECORD_BYTES_MAX - 1024, "a full older list must fit too");
+
+static void path_write(const struct session_token *session, struct enc *path)
+{
+    uint8_t hash[SHA256_BYTES];
+    enc_bytes(path, session->source_id);
+    enc_bytes(path, session->provider_id);
+    enc_bytes(path, session->subject);
+    sha256_once(path->data, path->len, hash);
+    enc_reset(path);
+    enc_u8(path, session->kind == SESSION_USER && session->source.len == 0 ? OWNER_ROOT : OWNER_OTHER);
+    enc_raw(path, hash, OWNER_HASH_BYTES);
+    enc_raw(path, session->sign_in.data, session->sign_in.len);
+}
+
+static bool has_owner(const struct session_revocation *line)
+{
+    return line->name.len > 0 && (line->name.data[0] == OWNER_ROOT || line->name.data[0] == OWNER_OTHER);
+}
+
+bool session_has_signed_out(const struct session_token *session, struct slice text)
+{
+    struct enc path = ENC_INIT;
+    bool is_covered = false;
+    path_write(session, &path);
+    for (struct session_revocation line; !is_covered && session_revocation_next(&text, &line);) {
+        is_covered = is_older(session, &line) && (has_owner(&line) ? slice_starts(enc_slice(&path), line.name) : is_meant(session, &line));
+    }
+    enc_free(&path);
+    return is_covered;
+}
+
+static void line_absorb(struct session_revocation *wider, const struct session_revocation *line)
+{
+    if (line->revision > wider->revision) {
+        wider->revision = line->revision;
+    }
+    if (line->made_ms > wider->made_ms) {
+        wider->made_ms = line->made_ms;
+    }
+}
+
+/* Copies `text`, but lets `wider` absorb the first entries that it covers, until at most kept_bytes are left. */
+static void covered_absorb(struct slice text, size_t kept_bytes, struct session_revocation *wider, struct enc *out)
+{
+    const size_t start = out->len;
+    for (struct session_revocation line; out->len - start + text.len > kept_bytes && session_revocation_next(&text, &line);) {
+        if (slice_starts(line.name, wider->name)) {
+            line_absorb(wider, &line);
+        } else {
+            line_add(&line, out);
+        }
+    }
+    enc_raw(out, text.data, text.len);
+}
+
+static void owned_fit(struct slice owned, struct enc *out)
+{
+    static const uint8_t others = OWNER_OTHER;
+    struct session_revocation merged = { .of = REVOCATION_OF_KEY, .name = slice_of(&others, 1) };
+    struct enc kept = ENC_INIT;
+    covered_absorb(owned, OWNED_BYTES_MAX, &merged, &kept);
+    if (merged.revision != 0) {
+        line_add(&merged, out);
+    }
+    enc_raw(out, kept.data, kept.len);
+    enc_free(&kept);
+}
+
+void session_sign_out_add_owned(struct slice text, const struct session_token *session, uint64_t revision, uint64_t now_ms, struct enc *out)
+{
+    struct enc path = ENC_INIT, before = ENC_INIT, after = ENC_INIT;
+    for (struct session_revocation line; session_revocation_next(&text, &line);) {
+        if (line.made_ms + SIGN_OUT_KEPT_MS > now_ms) {
+            line_add(&line, has_owner(&line) ? &before : out);
+        }
+    }
+    path_write(session, &path);
+    const struct slice name = slice_of(path.data, before.len < EXACT_BYTES_MAX ? path.len : OWNER_BYTES);
+    struct session_revocation added = { REVOCATION_OF_KEY, name, revision, now_ms };
+    covered_absorb(enc_slice(&before), 0, &added, &after);
+    line_add(&added, &after);
+    owned_fit(enc_slice(&after), out);
+    enc_free(&path);
+    enc_free(&before);
+    enc_free(&after);
 }

@@ -40,10 +40,18 @@ bool session_is_revoked(const struct session_token *session, struct slice text);
  * Sign-outs from the console have a record of the same form for each account. Its entries are dropped once their sessions have ended, so
  * that users can neither fill the operator's list nor affect another account.
  */
+#define SESSION_SIGN_OUT_OWNERS_LEVEL 12u /* entries name their owners, so that one user cannot end another's sessions */
 #define SESSION_CONSOLE_SECONDS_MAX  43200u
 #define SESSION_SIGN_OUTS_NAME_BYTES (sizeof("sign-outs-") + ACCOUNT_NUMBER_BYTES)
 struct slice session_sign_outs_name(struct slice account, char ret_name[SESSION_SIGN_OUTS_NAME_BYTES]);
-/* Appends `text` with one more entry. If that is too long, the result signs out the whole account. */
+/* Below that level. Appends `text` with one more entry. If that is too long, the result signs out the whole account. */
 void session_sign_out_add(struct slice text, const struct session_revocation *added, struct enc *out);
+/*
+ * Appends `text` with the sign-out of `session`. In a long list, that ends all console sessions of its owner, which takes one entry. If
+ * thousands of owners fill the list even so, the oldest entries become one for everybody except root.
+ */
+void session_sign_out_add_owned(struct slice text, const struct session_token *session, uint64_t revision, uint64_t now_ms,
+                                struct enc *out);
+bool session_has_signed_out(const struct session_token *session, struct slice text);
 
 #endif

@@ -4,6 +4,7 @@
 #include "gateway/access/session_revocation.h"
 #include "identity/iam/sts_actions.h"
 #include "identity/store/users_change.h"
+#include "identity/store/users_view.h"
 #include "server/console/console_actions.h"
 #include "service/service_context.h"
 
@@ -136,7 +137,12 @@ static enum errc sign_out_decide(struct users_change *change)
     const struct slice name = session_sign_outs_name(session->account, change->name);
     const struct identity *list = identity_set_find(change->set, IDENTITY_REVOCATIONS, name);
     const struct session_revocation entry = { REVOCATION_OF_KEY, session->sign_in, identity_set_revision(change->set) + 1, change->now_ms };
-    session_sign_out_add(list != NULL ? list->text : SLICE_EMPTY, &entry, &change->list);
+    const struct slice text = list != NULL ? list->text : SLICE_EMPTY;
+    if (users_view_level(change->set) >= SESSION_SIGN_OUT_OWNERS_LEVEL) {
+        session_sign_out_add_owned(text, session, entry.revision, entry.made_ms, &change->list);
+    } else {
+        session_sign_out_add(text, &entry, &change->list);
+    }
     credentials_id_make(change->process->env, "AREV", change->id);
     change->target = (struct identity){ .kind = IDENTITY_REVOCATIONS,
                                         .name = name,

@@ -39,6 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     token_make(config.token_key, slice_of(data, size), &token);
     if (identity_login_session(set, slice_str(ACCESS_KEY), enc_slice(&token), 0, &login) == LOGIN_OK) {
         (void)session_is_revoked(login.principal->session, slice_of(data, size));
+        (void)session_has_signed_out(login.principal->session, slice_of(data, size));
         if ((login.principal->kind == PRINCIPAL_ROOT && !session_acts_as_key(login.principal->session)) || login.principal->arn.len == 0) {
             abort();
         }
