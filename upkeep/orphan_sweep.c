@@ -41,6 +41,7 @@ struct orphan_sweep {
     struct swept_sessions running;  /* those of `runs` */
     struct run *runs;               /* unfinished ones stay for the next pass */
     uint64_t own_session;           /* when they were found */
+    uint64_t unseen_session;        /* the first that the listing of sessions has not reached */
     size_t run_count, run_at;
     struct enc all_disks; /* ids, of this pass */
     struct enc missed;    /* by the run under way */
@@ -464,8 +465,10 @@ static void sessions_done(struct meta_op *op)
         const struct meta_session *s = &op->sessions.sessions[i];
         bool leftover = s->open && s->id < own && node_id_equal(s->node, sweep->config.node);
         if (sweep->config.only_leftovers && !leftover && s->id != own) {
-            swept_sessions_add(&sweep->swept, (struct session_range){ s->id, s->id + 1 }); /* in memory, so that it is not read again */
+            /* In memory, so that it is not read again. The closed ones before it are included, or each would leave a gap. */
+            swept_sessions_add(&sweep->swept, (struct session_range){ sweep->unseen_session, s->id + 1 });
         }
+        sweep->unseen_session = s->id + 1;
         if ((!s->open || leftover) && session_is_new(sweep, s->id)) {
             session_add(sweep, s);
         }
@@ -480,6 +483,8 @@ static void sessions_done(struct meta_op *op)
 static void sessions_ask(struct orphan_sweep *sweep, uint64_t from)
 {
     struct meta_query query = { .type = META_QRY_SESSIONS, .from = swept_sessions_skip(&sweep->swept, from), .limit = SESSIONS_PAGE_ROWS };
+    query.part_number = sweep->config.only_leftovers ? META_SESSIONS_ONLY_OPEN : 0;
+    sweep->unseen_session = query.from;
     op_begin(sweep, sessions_done);
     meta_query(sweep->config.store->meta, &sweep->op, &query);
 }

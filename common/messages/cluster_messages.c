@@ -11,6 +11,25 @@ static bool has_node(const void *message)
     return !node_id_is_zero(((const struct cluster_join *)message)->node);
 }
 
+/* False has no byte, as in older programs. */
+static void last_flag_encode(struct enc *enc, const void *in)
+{
+    if (*(const bool *)in) {
+        enc_u8(enc, 1);
+    }
+}
+
+static void last_flag_decode(struct dec *dec, void *ret)
+{
+    const bool is_set = dec_left(dec) > 0;
+    if (is_set && dec_u8(dec) != 1) {
+        dec->failed = true;
+    }
+    *(bool *)ret = is_set;
+}
+
+static const struct fields last_flag_fields = { .encode = last_flag_encode, .decode = last_flag_decode };
+
 static FIELDS(cluster_join,
     U8(cluster_join, role, 0, UINT8_MAX),
     BYTES_IN(cluster_join, token_id, TOKEN_ID_BYTES, TOKEN_ID_BYTES),
@@ -22,6 +41,7 @@ static FIELDS(cluster_join,
     BYTES(cluster_join, zone, CLUSTER_NAME_BYTES_MAX),
     BYTES(cluster_join, rack, CLUSTER_NAME_BYTES_MAX),
     BYTES(cluster_join, version, CLUSTER_NAME_BYTES_MAX),
+    { .kind = FIELD_PART, .at = FIELD_AT(cluster_join, has_derived_key, bool), .part = &last_flag_fields },
     CHECK(has_node));
 
 static FIELDS(cluster_voter,

@@ -34,6 +34,7 @@ struct cluster_join {
     struct slice address;      /* where others reach it; empty for a gateway */
     struct slice name, zone, rack;
     struct slice version;      /* of the program */
+    bool has_derived_key;      /* a machine's gateway: it would take a removed id again if the map lacked it. Only from level 12 */
 };
 
 struct cluster_voter {

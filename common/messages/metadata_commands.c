@@ -453,6 +453,7 @@ static FIELDS(extent_missing,
 
 /* ---- the cluster ---- */
 
+static FIELDS(certificate_put, RAW(meta_certificate_put, node.bytes), UINT(meta_certificate_put, expires_ms));
 static FIELDS(disk_put, PART(meta_disk_put, disk, meta_disk));
 static FIELDS(group_put, PART(meta_group_put, group, meta_group));
 static FIELDS(groups_put, ARRAY(meta_groups_put, count, groups, META_GROUPS_PUT_MAX, meta_group));

@@ -387,6 +387,7 @@ struct meta_body {
     X(BACKUP_PUT,        55,    11,    meta_backup_put,        backup_put)        \
     X(VERSION_RESTORE,   56,    11,    meta_version_restore,   version_restore)   \
     X(GROUPS_PUT,        57,    11,    meta_groups_put,        groups_put)        \
+    X(CERTIFICATE_PUT,   62,    12,    meta_certificate_put,   certificate_put)   \
     X(INDEX_FILL,        63,    11,    meta_index_fill,        index_fill)
 /* clang-format on */
 
@@ -712,6 +713,15 @@ struct meta_node {                  /* a process of the cluster */
 };
 struct meta_node_put { struct meta_node node; };     /* insert, or replace where the key is the same. NODE_TAKEN, NODE_REMOVED */
 
+#define META_PRUNE_LEVEL 12u /* expired gateways leave the map, and closed sessions share rows */
+
+/* Precedes each certificate of a gateway. NODE_REMOVED, also if the map has no such gateway. */
+struct meta_certificate_put {
+    struct node_id node;
+    uint64_t expires_ms;
+};
+#define META_CERTIFICATE_PERMANENT UINT64_MAX /* as expires_ms: the gateway never leaves the map */
+
 struct meta_token {
     uint8_t id[8];
     uint8_t role;
@@ -895,6 +905,8 @@ struct meta_query {
 /* As the `part_number` of META_QRY_BUCKET: the caller does not use `objects` and `bytes`, which saves the only read that is not cached.
  * Voters of level 10 ignore it. */
 #define META_BUCKET_WITHOUT_COUNTERS 1
+/* As the `part_number` of META_QRY_SESSIONS: closed ones may be left out. Voters below level 12 ignore it. */
+#define META_SESSIONS_ONLY_OPEN 1
 
 /* What a reader has before it, behind its cursor and behind `after`; answer: meta_changes_reply. */
 static inline struct meta_query meta_changes_query(uint64_t bucket_id, enum meta_reader_kind kind, struct slice name, uint64_t after,

@@ -81,6 +81,7 @@
     X(KEY_COPY_LIST,        0x030f, ROLES_VOTER,    SAFE, SMALL) /* a page of the KMS records of one disk */            \
     X(ADMIN_RELAY,          0x0310, ROLES_GATEWAY,  ONCE, SMALL) /* a user's signed admin request, for the leader to check */ \
     X(ADMIN_FORWARD,        0x031b, ROLES_GATEWAY,  ONCE, SMALL) /* an admin request that a machine's gateway has checked */ \
+    X(GATEWAYS_LIST,        0x031f, ROLES_NODE,     SAFE, SMALL) /* reply: the ids of all gateways in the cluster map */ \
     X(ADMIN_REQUEST,        0x0304, ROLES_VOTER,    ONCE, SMALL) /* a verb for the leader, or from it for a node */
 
 enum rpc_method {

@@ -97,6 +97,7 @@ static void on_bar(struct task *task)
 {
     struct bar *bar = container_of(task, struct bar, task);
     struct rpc_loop *self = bar->loop;
+    id_table_free(&self->barred);
     for (unsigned i = 0; i < bar->count; i++) {
         (void)id_table_put(&self->barred, bar->nodes[i].bytes, sizeof(struct node_id));
     }
@@ -118,7 +119,7 @@ void rpc_server_expect(struct rpc_server *server, unsigned connection_count)
 
 void rpc_server_bar(struct rpc_server *self, const struct node_id *nodes, unsigned count)
 {
-    for (unsigned i = 0; i < self->loop_count && count > 0; i++) {
+    for (unsigned i = 0; i < self->loop_count; i++) {
         struct bar *bar = mem_alloc(sizeof(*bar) + count * sizeof(*nodes));
         *bar = (struct bar){ .task = { .run = on_bar }, .loop = &self->loops[i], .count = count };
         memcpy(bar->nodes, nodes, count * sizeof(*nodes));

@@ -75,7 +75,7 @@ void rpc_server_route(struct rpc_server *server, uint16_t method_first, uint16_t
 /* The same for a thread-safe channel, which is called on each connection's own loop. */
 void rpc_server_route_parallel(struct rpc_server *server, uint16_t method_first, uint16_t method_last, struct rpc_channel *channel);
 
-/* Nodes that were removed from the cluster, beside those named before, for ever: their connections are refused DENIED. One that
+/* Nodes that were removed from the cluster, in place of those named before: their connections are refused DENIED. One that
  * stands takes no more calls and ends when those under way are answered. Any thread, not after rpc_server_stop. */
 void rpc_server_bar(struct rpc_server *server, const struct node_id *nodes, unsigned count);
 /* Adds room for this many handshakes to limits.strangers, so that peers which all connect at once do not displace one another. Any thread.

@@ -67,6 +67,7 @@
  *   49 TALLY            u8 needs repair, u32 group, code, u64 present, u64 missing   sums over the extents at these positions
  *   4a CLASS_BUCKET     u8 k, u8 m, u8 medium, name      nothing: the bucket has this class
  *   4b USER_BUCKET      esc(user), u64 bucket            nothing: the inverse of BUCKET_USER
+ *   50 CERTIFICATE      node id                          when the last of a gateway's certificates expires
  */
 #ifndef METADATA_MACHINE_KEY_H
 #define METADATA_MACHINE_KEY_H
@@ -138,6 +139,7 @@ enum key_table {
     TABLE_TALLY,
     TABLE_CLASS_BUCKET,
     TABLE_USER_BUCKET,
+    TABLE_CERTIFICATE = 0x50,
 };
 
 #define KEY_BYTES_ENCODED_MAX (1 + 8 + 2 * KEY_BYTES_MAX + 2 + 16 + 8)

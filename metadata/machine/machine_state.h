@@ -532,6 +532,15 @@ MUST_CHECK enum errc machine_clients_load(struct machine *m, struct error *e);
 MUST_CHECK enum errc apply_node_put(struct apply *a, const struct meta_node_put *cmd);
 MUST_CHECK enum errc apply_token_put(struct apply *a, const struct meta_token_put *cmd);
 MUST_CHECK enum errc apply_token_use(struct apply *a, const struct meta_token_use *cmd);
+/* apply_certificate.c */
+MUST_CHECK enum errc apply_certificate_put(struct apply *a, const struct meta_certificate_put *cmd);
+void apply_certificates_begin(struct apply *a, const struct meta_node *new_node, uint64_t now_ms);
+/* Examines the nodes that follow the token's random id. The token was not created before earliest_ms. */
+MUST_CHECK enum errc apply_gateways_prune(struct apply *a, const struct meta_token *token, uint64_t earliest_ms);
+MUST_CHECK enum errc apply_certificates_rebuilt(struct apply *a);
+/* apply_session_range.c */
+MUST_CHECK enum errc apply_sessions_merge(struct apply *a);
+MUST_CHECK enum errc apply_session_is_recorded(struct apply *a, uint64_t id, bool *ret_is_recorded);
 /* apply_cluster.c */
 MUST_CHECK enum errc apply_disk_put(struct apply *a, const struct meta_disk_put *cmd);
 MUST_CHECK enum errc apply_groups_put(struct apply *a, const struct meta_groups_put *cmd);

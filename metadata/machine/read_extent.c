@@ -224,6 +224,15 @@ enum errc read_sparse_query(struct reader *r)
     return ids_walk(r, TABLE_SPARSE);
 }
 
+static void row_sessions_add(struct reader *r, uint64_t last, const struct session_record *row, struct meta_sessions_reply *reply)
+{
+    const uint32_t limit = read_limit(r, SESSIONS_PAGE_ROWS);
+    const uint64_t first = row->earlier_count < last - r->query->from ? last - row->earlier_count : r->query->from;
+    for (uint64_t id = first; id <= last && reply->count < limit; id++) {
+        reply->sessions[reply->count++] = (struct meta_session){ id, row->node, row->open, row->next_counter };
+    }
+}
+
 enum errc read_sessions_query(struct reader *r)
 {
     struct key first, end;
@@ -247,9 +256,9 @@ enum errc read_sessions_query(struct reader *r)
             rc = record_error(r->e, rc, "a session");
             break;
         }
-        reply.sessions[reply.count++] = (struct meta_session){
-            load_be64(r->kv->vt->iterator_key(it).data + 1), session.node, session.open, session.next_counter
-        };
+        if (session.open || r->query->part_number != META_SESSIONS_ONLY_OPEN) {
+            row_sessions_add(r, load_be64(r->kv->vt->iterator_key(it).data + 1), &session, &reply);
+        }
         r->kv->vt->iterator_next(it);
     }
     rc = read_walk_end(r, it, rc);

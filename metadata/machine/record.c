@@ -584,8 +584,17 @@ void record_u64_encode(struct enc *enc, uint64_t in)
     enc_u64(enc, in);
 }
 
+#define RECORD_SESSION_RANGE 2
+
 void record_session_encode(struct enc *enc, const struct session_record *in)
 {
+    if (in->earlier_count > 0) {
+        ASSERT(!in->open);
+        enc_reset(enc);
+        enc_u8(enc, RECORD_SESSION_RANGE);
+        enc_uint(enc, in->earlier_count);
+        return;
+    }
     begin(enc);
     enc_raw(enc, in->node.bytes, ID_BYTES);
     enc_u8(enc, in->open ? 1 : 0);
@@ -595,7 +604,12 @@ void record_session_encode(struct enc *enc, const struct session_record *in)
 
 enum errc record_session_decode(struct slice value, struct session_record *ret)
 {
-    struct dec dec;
+    struct dec dec = dec_of(value);
+    *ret = (struct session_record){ .open = false };
+    if (dec_u8(&dec) == RECORD_SESSION_RANGE) {
+        ret->earlier_count = dec_uint(&dec);
+        return ret->earlier_count > 0 ? end(&dec) : ERRC_CORRUPT;
+    }
     enum errc rc = record_walk(value, &dec);
     if (rc != ERRC_OK) {
         return rc;

@@ -112,6 +112,7 @@ struct session_record {
     bool open;
     uint64_t next_counter;
     uint64_t opened_ms;
+    uint64_t earlier_count; /* the row also stands for this many sessions before it. Then all are closed, and the rest is zero */
 };
 
 struct group_record {

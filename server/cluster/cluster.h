@@ -45,6 +45,7 @@ struct cluster {
     struct process_identity identity;
     struct tls_context *tls;
     char *key_pem, *certificate_pem, *ca_pem, *ca_key_pem; /* the last: voters only */
+    bool replaces_key;                                     /* it joins as a new process, although --data has an identity */
     struct loop *out_loop, *in_loop; /* out: to voters, and to where one joins; in: the port */
     struct loop *node_loops[SERVER_LOOPS_MAX]; /* to storage nodes, each on one of them */
     unsigned node_loop_count;

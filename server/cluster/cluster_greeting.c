@@ -171,6 +171,23 @@ static struct greeting_call *greet(struct cluster_greeter *greeter, struct rpc_c
     return call_start(greeter, channel, probe, RPC_CLUSTER_GREET, head, on_greeted);
 }
 
+static void on_gateways_listed(struct rpc_call *call)
+{
+    if (call->status == ERRC_OK) {
+        removed_gateways_age(container_of(call, struct greeting_call, call)->greeter->server, enc_slice(&call->reply));
+    }
+    on_call_end(call);
+}
+
+static void gateways_ask(struct cluster_greeter *greeter, const struct metadata_voter *voter)
+{
+    struct server *server = greeter->server;
+    struct node_id leader;
+    if (removed_gateways_age_is_due(server) && cluster_greeting_leader(server, &leader) && node_id_equal(leader, voter->node)) {
+        call_start(greeter, voter->channel, NULL, RPC_GATEWAYS_LIST, (struct enc)ENC_INIT, on_gateways_listed);
+    }
+}
+
 static void voter_greet(struct cluster_greeter *greeter, const struct metadata_voter *voter)
 {
     struct link_watch *watch = greeter->server->cluster->link_watch;
@@ -184,6 +201,7 @@ static void voter_greet(struct cluster_greeter *greeter, const struct metadata_v
     struct enc reports = ENC_INIT;
     if (level >= LEVEL_MACHINES) {
         link_watch_reports_write(watch, voter->node, &reports);
+        gateways_ask(greeter, voter);
     }
     greet(greeter, voter->channel, NULL, enc_slice(&reports))->voter = voter->node;
     enc_free(&reports);

@@ -90,6 +90,10 @@ static enum errc key_settle(struct server *server, struct error *e)
         const enum errc derived = certificate_key_derive(server->options.supervision->key_seed, &cluster->key_pem, e);
         return derived == ERRC_OK ? cluster_node_id_of(cluster->key_pem, &cluster->identity.node, e) : derived;
     }
+    if (cluster->replaces_key) {
+        const enum errc created = certificate_key_create(&cluster->key_pem, e);
+        return created == ERRC_OK ? cluster_node_id_of(cluster->key_pem, &cluster->identity.node, e) : created;
+    }
     enum errc rc = process_file_read(server, "node.key", &cluster->key_pem, NULL);
     if (rc == ERRC_NOT_FOUND) {
         rc = certificate_key_create(&cluster->key_pem, e);
@@ -145,6 +149,19 @@ static enum errc text_write(struct server *server, const char *name, struct slic
     return rc;
 }
 
+/*
+ * Only after the join, so that a wrong clock or token costs no identity. The expired certificate is overwritten last: after a crash
+ * before that, the next start needs another token and replaces the key again.
+ */
+static enum errc key_replace(struct server *server, struct error *e)
+{
+    const enum errc rc = process_file_write(server, "node.key", server->cluster->key_pem, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    return process_identity_write(server->env, server->options.data, &server->cluster->identity, e);
+}
+
 /* Steps 3 and 4. */
 static enum errc join_write(struct server *server, const struct cluster_join_reply *reply, struct error *e)
 {
@@ -161,6 +178,9 @@ static enum errc join_write(struct server *server, const struct cluster_join_rep
         server->cluster->certificate_pem = mem_strndup((const char *)reply->certificate.data, reply->certificate.len);
         server->cluster->ca_pem = mem_strndup((const char *)reply->ca.data, reply->ca.len);
         return ERRC_OK;
+    }
+    if (server->cluster->replaces_key && key_replace(server, e) != ERRC_OK) {
+        return e->code;
     }
     enum errc rc = text_write(server, "node.pem", reply->certificate, e);
     rc = rc == ERRC_OK ? text_write(server, "ca.pem", reply->ca, e) : rc;
@@ -231,10 +251,17 @@ static enum errc join(struct server *server, struct error *e)
     if (rc == ERRC_OK) {
         cluster_identity_fill(server);
         const struct cluster_join message = {
-            .role = identity->role, .token_id = slice_of(token.id, TOKEN_ID_BYTES),
-            .token_secret = slice_of(token.secret, TOKEN_SECRET_BYTES), .node = identity->node, .csr = slice_str(request),
-            .address = slice_str(identity->address), .name = slice_str(identity->name),
-            .zone = slice_str(identity->zone), .rack = slice_str(identity->rack), .version = slice_str(CAIRN_VERSION),
+            .role = identity->role,
+            .token_id = slice_of(token.id, TOKEN_ID_BYTES),
+            .token_secret = slice_of(token.secret, TOKEN_SECRET_BYTES),
+            .node = identity->node,
+            .csr = slice_str(request),
+            .address = slice_str(identity->address),
+            .name = slice_str(identity->name),
+            .zone = slice_str(identity->zone),
+            .rack = slice_str(identity->rack),
+            .version = slice_str(CAIRN_VERSION),
+            .has_derived_key = server->options.data == NULL && identity->role == ROLE_GATEWAY,
         };
         cluster_join_encode(&head, &message);
         rc = join_any(server, tls, enc_slice(&head), e);
@@ -309,11 +336,14 @@ static enum errc certificate_settle(struct server *server, struct error *e)
     if (!ended) {
         return ERRC_OK;
     }
+    /* The map may no longer say whether this gateway was removed, while storage nodes still refuse its id. */
+    server->cluster->replaces_key = server->options.command == SERVER_GATEWAY && now_s - held.not_after_s > DAY_S;
     if (server->options.token == NULL) {
         return error_set(e, ERRC_DENIED,
                          "the certificate in '%s' expired %lld hours ago: start once with --join and a new --token from 'cairn token "
-                         "create'; the node keeps its id, key and disks",
-                         server->options.data, (long long)((now_s - held.not_after_s) / 3600));
+                         "create'; %s",
+                         server->options.data, (long long)((now_s - held.not_after_s) / 3600),
+                         server->cluster->replaces_key ? "the gateway gets a new id" : "the node keeps its id, key and disks");
     }
     enum errc rc = join(server, e);
     LOG_INFO(log_event(rc == ERRC_OK ? "cluster_joined_again" : "cluster_not_joined"),

@@ -92,7 +92,9 @@ enum errc cluster_limits_join(struct server *server, const struct cluster_join *
     (void)pthread_mutex_unlock(&server->cluster->guard);
     /* Gateways are what comes and goes. The others may use the slack, so that a lost node or voter can still be replaced. */
     if (join->role == ROLE_GATEWAY && joined >= CLUSTER_JOINED_MAX) {
-        return error_set(e, ERRC_LIMIT, "at most %d processes can join a cluster, removed ones included", CLUSTER_JOINED_MAX);
+        return error_set(e, ERRC_LIMIT,
+                         "the cluster map has its limit of %d processes: stopped gateways leave it after their certificates have expired",
+                         CLUSTER_JOINED_MAX);
     }
     if (join->role != ROLE_METADATA) {
         return is_repeated ? ERRC_OK : cluster_limits_room(server, join->role, e);

@@ -15,7 +15,7 @@ unsigned cluster_limits_processes_max(struct server *server);
 /* Of the processes that this voter hears now. */
 unsigned cluster_running_count(struct server *server, uint8_t role);
 
-/* Processes that have ever joined: removed ones stay in the map, which every gateway holds. */
+/* Processes in the map, which every gateway holds. Stopped and removed gateways count until their certificates have expired. */
 #define CLUSTER_JOINED_MAX 20000
 /* LIMIT: there is no room for this process. */
 MUST_CHECK enum errc cluster_limits_join(struct server *server, const struct cluster_join *join, struct error *e);

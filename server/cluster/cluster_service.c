@@ -31,6 +31,7 @@ struct join {
     struct server *server;
     struct rpc_call *call;
     struct cluster_join message; /* borrows call->head */
+    struct certificate_identity identity;
     struct meta_op op;
 };
 
@@ -104,23 +105,38 @@ static void join_end(struct join *join, enum errc status)
     rpc_call_finish(call, status);
 }
 
-static void join_decided(struct meta_op *op)
+/* A gateway's certificate is recorded before it is issued, so that the map keeps the gateway for as long as it is valid. */
+static void certificate_record(struct server *server, struct meta_op *op, const struct certificate_identity *identity, bool is_permanent,
+                               void (*done)(struct meta_op *op))
 {
-    struct join *join = op->data;
+    const uint64_t expires_ms = is_permanent ? META_CERTIFICATE_PERMANENT : (uint64_t)identity->not_after_s * 1000;
+    const struct meta_command command = { .type = META_CMD_CERTIFICATE_PUT, .certificate_put = { identity->node, expires_ms } };
+    void *data = op->data;
+    meta_op_release(op);
+    meta_op_init(op, server->completions, NULL, done, data);
+    meta_propose(&server->meta, op, &command);
+}
+
+static enum errc decision_check(const struct meta_op *op, struct error *e)
+{
+    if (op->status != ERRC_OK) {
+        return error_set(e, op->status, "%s", op->error.code != ERRC_OK ? op->error.text : errc_text(op->status));
+    }
+    return op->result.outcome == META_OK ? ERRC_OK : error_set(e, ERRC_DENIED, "%s", refusal_text(op->result.outcome));
+}
+
+/* Below level 12 the leader refuses the record, and none is needed. This voter's own level may be out of date. */
+static enum errc record_check(const struct meta_op *op, struct error *e)
+{
+    return op->status == ERRC_UNSUPPORTED || op->status == ERRC_FORMAT ? ERRC_OK : decision_check(op, e);
+}
+
+static void join_grant(struct join *join)
+{
     struct rpc_call *call = join->call;
     struct server *server = join->server;
-    const struct certificate_identity identity = cluster_certificate_identity(server, join->message.node, join->message.role);
     char *certificate = NULL;
-    if (op->status != ERRC_OK) {
-        join_end(join, error_set(&call->error, op->status, "%s",
-                                 op->error.code != ERRC_OK ? op->error.text : errc_text(op->status)));
-        return;
-    }
-    if (op->result.outcome != META_OK) {
-        join_end(join, error_set(&call->error, ERRC_DENIED, "%s", refusal_text(op->result.outcome)));
-        return;
-    }
-    enum errc rc = certificate_make(server, &identity, join->message.csr, &certificate, &call->error);
+    enum errc rc = certificate_make(server, &join->identity, join->message.csr, &certificate, &call->error);
     if (rc == ERRC_OK) {
         LOG_INFO(log_event("node_joined"), log_slice("name", join->message.name),
                  log_text("role", cluster_role_name(join->message.role)), log_slice("address", join->message.address));
@@ -128,6 +144,33 @@ static void join_decided(struct meta_op *op)
     }
     mem_free(certificate);
     join_end(join, rc);
+}
+
+static void join_recorded(struct meta_op *op)
+{
+    struct join *join = op->data;
+    const enum errc rc = record_check(op, &join->call->error);
+    if (rc != ERRC_OK) {
+        join_end(join, rc);
+        return;
+    }
+    join_grant(join);
+}
+
+static void join_decided(struct meta_op *op)
+{
+    struct join *join = op->data;
+    const enum errc rc = decision_check(op, &join->call->error);
+    if (rc != ERRC_OK) {
+        join_end(join, rc);
+        return;
+    }
+    join->identity = cluster_certificate_identity(join->server, join->message.node, join->message.role);
+    if (join->message.role == ROLE_GATEWAY) {
+        certificate_record(join->server, op, &join->identity, join->message.has_derived_key, join_recorded);
+    } else {
+        join_grant(join);
+    }
 }
 
 /* The id is made from the key (cluster_identity.c): nobody takes another's. */
@@ -190,6 +233,7 @@ struct renewal {
     struct rpc_call *call;
     char *request;
     uint8_t key_hash[SHA256_BYTES];
+    struct certificate_identity identity;
     struct meta_op op;
 };
 
@@ -206,25 +250,47 @@ static void renewal_end(struct renewal *renewal, enum errc status)
     rpc_call_finish(call, status);
 }
 
+static void renewal_grant(struct renewal *renewal)
+{
+    struct rpc_call *call = renewal->call;
+    char *certificate = NULL;
+    const enum errc rc = certificate_make(renewal->server, &renewal->identity, slice_str(renewal->request), &certificate, &call->error);
+    if (rc == ERRC_OK) {
+        reply_fill(renewal->server, certificate, renewal->identity.role, false, &call->reply);
+    }
+    mem_free(certificate);
+    renewal_end(renewal, rc);
+}
+
+static void renewal_recorded(struct meta_op *op)
+{
+    struct renewal *renewal = op->data;
+    const enum errc rc = record_check(op, &renewal->call->error);
+    if (rc != ERRC_OK) {
+        renewal_end(renewal, rc);
+        return;
+    }
+    renewal_grant(renewal);
+}
+
 /* For the same key (the node id is made from it), and to nodes that the map has and that were not removed. */
 static void renewal_mapped(struct meta_op *op)
 {
     struct renewal *renewal = op->data;
-    struct server *server = renewal->server;
     struct rpc_call *call = renewal->call;
-    const struct certificate_identity identity = cluster_certificate_identity(server, call->peer->node, call->peer->role);
-    char *certificate = NULL;
-    enum errc rc = op->status;
+    if (op->status != ERRC_OK) {
+        renewal_end(renewal, decision_check(op, &call->error));
+        return;
+    }
+    renewal->identity = cluster_certificate_identity(renewal->server, call->peer->node, call->peer->role);
+    const enum errc rc = cluster_renew_allowed(&op->cluster, call->peer->node, call->peer->role, renewal->key_hash, &call->error);
     if (rc != ERRC_OK) {
-        (void)error_set(&call->error, rc, "%s", op->error.code != ERRC_OK ? op->error.text : errc_text(rc));
+        renewal_end(renewal, rc);
+    } else if (call->peer->role == ROLE_GATEWAY) {
+        certificate_record(renewal->server, op, &renewal->identity, false, renewal_recorded);
+    } else {
+        renewal_grant(renewal);
     }
-    rc = rc == ERRC_OK ? cluster_renew_allowed(&op->cluster, identity.node, identity.role, renewal->key_hash, &call->error) : rc;
-    rc = rc == ERRC_OK ? certificate_make(server, &identity, slice_str(renewal->request), &certificate, &call->error) : rc;
-    if (rc == ERRC_OK) {
-        reply_fill(server, certificate, identity.role, false, &call->reply);
-    }
-    mem_free(certificate);
-    renewal_end(renewal, rc);
 }
 
 static void on_renew(struct server *server, struct rpc_call *call)
@@ -334,6 +400,10 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
         return;
     case RPC_DISK_CHANGES:
         rpc_call_finish(call, cluster_disk_changes_answer(server, call));
+        return;
+    case RPC_GATEWAYS_LIST:
+        removed_gateways_tell_mapped(server, &call->reply);
+        rpc_call_finish(call, ERRC_OK);
         return;
     case RPC_NODE_DAMAGE:
         rpc_call_finish(call, damage_take(server, call));

@@ -18,6 +18,26 @@ static int64_t near_expiry_s(const struct server *server)
     return seconds_left(server, expiry_s) < NOTICE_S ? expiry_s : 0;
 }
 
+/* A process that is killed leaves its entry behind. */
+static void departed_drop(struct server *server, json_t *entries)
+{
+    META_CALL(call);
+    if (meta_call_map(&server->context, &call, NULL) != ERRC_OK) {
+        return;
+    }
+    const char *id;
+    json_t *expiry;
+    void *next;
+    json_object_foreach_safe(entries, next, id, expiry)
+    {
+        struct node_id node_id;
+        const struct meta_node *node = id_from_hex(id, strlen(id), node_id.bytes) ? meta_cluster_node(&call.op.cluster, node_id) : NULL;
+        if (node == NULL || node->state == META_NODE_REMOVED_FOR_EVER) {
+            (void)json_object_del(entries, id);
+        }
+    }
+}
+
 bool https_expiry_publish(struct server *server)
 {
     struct error e = ERROR_INIT;
@@ -31,6 +51,7 @@ bool https_expiry_publish(struct server *server)
     if (json_integer_value(json_object_get(entries, id)) == expiry_s) {
         return true;
     }
+    departed_drop(server, entries);
     if (expiry_s == 0) {
         (void)json_object_del(entries, id);
     } else {

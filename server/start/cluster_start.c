@@ -519,7 +519,7 @@ void cluster_free(struct server *server)
     cluster_service_free(cluster);
     cluster_authority_free(&cluster->authority);
     voter_links_free(cluster);
-    enc_free(&cluster->removed.ids);
+    removed_gateways_free(&cluster->removed);
     cluster_hand_free(cluster->hand);
     link_watch_free(cluster->link_watch);
     loop_end(cluster->in_loop);

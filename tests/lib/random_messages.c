@@ -709,6 +709,12 @@ static void limits_put_draw(struct meta_limits_put *to)
     }
 }
 
+static void certificate_put_draw(struct meta_certificate_put *to)
+{
+    to->node.bytes[0] = (uint8_t)number();
+    to->expires_ms = number();
+}
+
 static void history_resume_draw(struct meta_history_resume *to)
 {
     to->wall_ms = number();

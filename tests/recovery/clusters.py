@@ -23,7 +23,7 @@ from stores import DAY_S, MIB, TESTS, Cluster, new_address, ok, run_cases, take_
 # isort: split
 import past_program
 from counter import equal, true
-from server import read_metric
+from server import binary, read_metric
 from process import freeze
 from waiting import until
 
@@ -786,6 +786,75 @@ def storage_nodes_refuse_a_removed_gateway(world):
     equal(answer_to_hello(node, cluster.gateways[0]), "", "the refusal of the other gateway")
 
 
+def gateways_leave_the_map_after_their_certificates_have_expired(world):
+    cluster = Cluster(world)
+    voter = cluster.voters[0]
+    revoked = cluster.join("gateway").ready().kill()
+    voter.kill().start("--certificate-life", "1h").ready()
+    killed, removed = [cluster.join("gateway").ready().kill() for _ in range(2)]
+    renewed = cluster.join("gateway").ready().kill()
+    voter.kill().start().ready()
+    renewed.start(env=world.shifted_clock(50 * 60))
+    until("the certificate is renewed", lambda: "certificate_renewed" in renewed.log())
+    renewed.kill()
+    cluster.run("node", "remove", revoked.name)
+    cluster.run("node", "remove", removed.name)
+    until("a node refuses it", lambda: "removed" in answer_to_hello(cluster.nodes[0], removed))
+
+    def ids():
+        return {node["name"]: node["id"] for node in cluster.ask("node", "list")["nodes"]}
+    before = ids()
+    world.env.update(world.shifted_clock(10 * DAY_S))
+    for member in cluster.members():
+        member.kill().start()
+    voter.ready()
+    cluster.run("lifecycle", "confirm-day", status=None)
+    token = cluster.ask("token", "create", "--role", "gateway")["token"]
+    equal(before.keys() - ids().keys(), {killed.name, removed.name}, "what has left the map")
+    revoked.start()
+    until("a removed gateway with a valid certificate is refused", lambda: "was removed" in revoked.log())
+
+    key = (removed.data / "node.key").read_text()
+    used_token = removed.child.args[removed.child.args.index("--token") + 1]
+    removed.start(*cluster.join_option(), "--token", used_token)
+    until("its old token is refused", lambda: not removed.is_running() and "the token was used" in removed.log())
+    equal((removed.data / "node.key").read_text(), key, "its key after a refused join")
+    removed.start(*cluster.join_option(), "--token", token).ready()
+    removed.kill().start().ready()
+    true(ids()[removed.name] != before[removed.name], "it has joined as a new process")
+
+
+def gateways_join_at_every_step_of_an_upgrade(world):
+    cluster = Cluster(world, nodes=0, program=past_program.program_of("5b02ddc"))
+    old_gateway, leader = cluster.gateways[0].ready(), cluster.voters[0]
+    cluster.program = binary()
+    standby = cluster.join("metadata").ready()
+    for upgraded in (None, leader, old_gateway):
+        if upgraded is not None:
+            upgraded.kill().program = cluster.program
+            upgraded.start().ready()
+        if upgraded is old_gateway:
+            until("the level is raised", lambda: "level=12" in leader.log())
+        token = cluster.ask("token", "create", "--role", "gateway")["token"]
+        cluster.machine("gateway").start("--join", standby.listen, "--token", token).ready()
+    equal(sum(node["role"] == "gateway" for node in cluster.ask("node", "list")["nodes"]), 4, "the gateways in the map")
+
+
+def a_storage_node_drops_only_revocations_that_the_map_has_lacked_for_a_year(world):
+    cluster = Cluster(world)
+    node, gateway = cluster.nodes[0].kill(), cluster.gateways[0]
+    restored = bytes.fromhex(next(row["id"] for row in cluster.ask("node", "list")["nodes"] if row["name"] == gateway.name))
+
+    def entry(node_id, days):
+        start = struct.pack("<16s8xI", node_id, days * 24)
+        return start + struct.pack("<I", crc32c(start))
+    file = node.data / "removed-gateways"
+    file.write_bytes(entry(restored, 367) + entry(b"r" * 16, 366) + entry(b"o" * 16, 367))
+    node.start().ready()
+    until("the list has shrunk", lambda: file.read_bytes() == restored + entry(b"r" * 16, 366))
+    true("removed" in answer_to_hello(node, gateway), "a removal that the voters have lost is still in force")
+
+
 # ---- limits ----
 
 def a_tenth_voter_is_refused_before_it_joins(world):
@@ -830,4 +899,6 @@ if __name__ == "__main__":
         a_node_that_counts_as_online_takes_commands, concurrent_versions_of_one_key_are_all_salvaged,
         an_export_says_that_it_lacks_a_damaged_authority, storage_nodes_refuse_a_removed_gateway,
         concurrent_objects_of_several_extents_are_salvaged, the_copies_of_a_destroyed_key_are_destroyed,
+        gateways_leave_the_map_after_their_certificates_have_expired, gateways_join_at_every_step_of_an_upgrade,
+        a_storage_node_drops_only_revocations_that_the_map_has_lacked_for_a_year,
     ])

@@ -151,19 +151,18 @@ enum errc apply_session_close(struct apply *a, const struct meta_session_close *
     session_put(a, cmd->session, &session);
     open_session_remove(a->m, cmd->session);
     a->m->counters.status.sessions_open--;
-    return ERRC_OK;
+    return apply_sessions_merge(a);
 }
 
 /* Its number was given once, and there is no row of it any more: only a rebuild leaves such. */
 enum errc apply_session_forgotten(struct apply *a, uint64_t id)
 {
-    struct key key;
-    key_table_u64(&key, TABLE_SESSION, id);
-    enum errc rc = apply_get(a, &key, machine_scratch(a->m));
-    if (rc == ERRC_OK || (rc == ERRC_NOT_FOUND && (id == 0 || id >= a->m->counters.next_session))) {
+    bool is_recorded = false;
+    const enum errc rc = apply_session_is_recorded(a, id, &is_recorded);
+    if (rc == ERRC_OK && (is_recorded || id == 0 || id >= a->m->counters.next_session)) {
         apply_outcome(a, META_STALE);
     }
-    return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+    return rc;
 }
 
 enum errc apply_session_settle(struct apply *a, const struct meta_session_close *cmd)
@@ -203,6 +202,9 @@ enum errc apply_history_resume(struct apply *a, const struct meta_history_resume
     }
     if (rc == ERRC_OK) {
         rc = apply_restores_rebuilt(a);
+    }
+    if (rc == ERRC_OK) {
+        rc = apply_certificates_rebuilt(a);
     }
     return rc == ERRC_OK ? apply_retired_rebuilt(a) : rc;
 }

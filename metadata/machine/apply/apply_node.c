@@ -128,6 +128,10 @@ enum errc apply_token_put(struct apply *a, const struct meta_token_put *cmd)
     const struct token_record token = { .token = cmd->token };
     token_record_put(a, &token);
     /* The command has no time of its own: it was not made earlier than a token's whole life before the end of this one. */
+    rc = apply_gateways_prune(a, &cmd->token, ms_before(cmd->token.expires_ms, TOKEN_LIFE_MAX_MS));
+    if (rc != ERRC_OK) {
+        return rc;
+    }
     return tokens_sweep(a, cmd->token.id, ms_before(cmd->token.expires_ms, TOKEN_LIFE_MAX_MS + TOKEN_KEEP_MS));
 }
 
@@ -143,6 +147,24 @@ static enum meta_outcome token_check(const struct token_record *token, const str
         return hash_equal(token->used_by, cmd->node.key_hash) ? META_OK : META_TOKEN_USED;
     }
     return cmd->now_ms < token->token.expires_ms ? META_OK : META_TOKEN_EXPIRED;
+}
+
+/* A used token only repeats a join. It must not bring back a gateway that has left the map, perhaps after it was removed. */
+static enum errc node_join(struct apply *a, const struct meta_token_use *cmd, bool is_repeated)
+{
+    struct key key;
+    key_table_raw(&key, TABLE_NODE, cmd->node.id.bytes, ID_BYTES);
+    const enum errc rc = apply_get(a, &key, machine_record(a->m));
+    if (rc != ERRC_OK && rc != ERRC_NOT_FOUND) {
+        return rc;
+    }
+    if (rc == ERRC_NOT_FOUND && is_repeated && machine_level(a->m) >= META_PRUNE_LEVEL) {
+        return apply_refuse(a, META_TOKEN_EXPIRED);
+    }
+    if (rc == ERRC_NOT_FOUND) {
+        apply_certificates_begin(a, &cmd->node, cmd->now_ms);
+    }
+    return node_insert(a, &cmd->node, true);
 }
 
 enum errc apply_token_use(struct apply *a, const struct meta_token_use *cmd)
@@ -165,7 +187,7 @@ enum errc apply_token_use(struct apply *a, const struct meta_token_use *cmd)
         apply_outcome(a, outcome);
         return ERRC_OK;
     }
-    rc = node_insert(a, &cmd->node, true);
+    rc = node_join(a, cmd, token.used);
     if (rc == ERRC_OK && apply_ok(a)) {
         token.used = true;
         memcpy(token.used_by, cmd->node.key_hash, META_HASH_BYTES);

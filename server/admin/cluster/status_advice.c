@@ -233,7 +233,8 @@ static void limits_advise(const struct advice *advice)
     }
     if (number_of(status, "processes_joined") >= CLUSTER_JOINED_MAX / 2) {
         advise(advice->notices, "join_limit", "cairn node list",
-               "%lld processes have joined; from %d on, new gateways are refused. Let gateways keep their --data when they restart.",
+               "The cluster map has %lld processes; from %d on, new gateways are refused. Stopped gateways leave it after their "
+               "certificates have expired: shorten --certificate-life, or let gateways keep their --data.",
                number_of(status, "processes_joined"), CLUSTER_JOINED_MAX);
     }
     if (number_of(status, "scrubs_overdue") > 0) {

@@ -1,5 +1,6 @@
 #include "server/cluster/keys/cluster_authority.h"
 
+#include "common/base/cluster_size.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "common/io/tls_context.h"
@@ -14,6 +15,7 @@
 
 #define ISSUER_KEY_NAME "issuer.key"
 #define MAP_ARENA_BYTES (4u << 20)
+#define REPORTS_MAX     ((size_t)4 * CLUSTER_PROCESSES_MAX)
 
 static const char *const phase_names[AUTHORITY_PHASE_COUNT] = { "settled", "trusting", "reissuing" };
 
@@ -168,6 +170,9 @@ void cluster_authority_report(struct server *server, struct node_id node, uint32
 {
     char id[ID_HEX_BYTES];
     id_hex(node.bytes, id);
+    if (json_object_size(server->cluster->authority.reports) >= REPORTS_MAX) {
+        (void)json_object_clear(server->cluster->authority.reports); /* those that still run report again with their next greeting */
+    }
     (void)json_object_set_new(server->cluster->authority.reports, id, json_integer(progress));
 }
 

@@ -86,6 +86,7 @@ static const struct {
     { "meta_tallies_reply", 0x57d52a54 },
     { "INDEX_FILL", 0x9176779d },
     { "GROUPS_PUT", 0x53da754a },
+    { "CERTIFICATE_PUT", 0x1aa4375e },
     { "VERSION_RESTORE", 0xeb51e61f },
     { "meta_bundles_reply", 0xfc60f87b },
     { "BACKUP_PUT", 0x43a901a7 },

@@ -73,6 +73,7 @@ static const struct row {
     { "KEY_COPY_LIST", METADATA },
     { "ADMIN_RELAY", GATEWAY },
     { "ADMIN_FORWARD", GATEWAY },
+    { "GATEWAYS_LIST", NODE },
     { "ADMIN_REQUEST", METADATA },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
