@@ -280,19 +280,31 @@ void remote_throttle(struct remote *remote, unsigned process_count)
     remote->sharing_count = process_count;
 }
 
-/* Each gateway has one share, and so has the leader, for fsck. While the metadata is unavailable, the last count holds. */
+/* The map also lists stopped gateways, of which an autoscaler leaves thousands. Those have no open session. */
+static enum errc running_gateways_count(struct service_context *process, unsigned *ret_count)
+{
+    META_CALL(map);
+    META_PAGES(pages, .type = META_QRY_SESSIONS, .part_number = META_SESSIONS_ONLY_OPEN);
+    const struct meta_sessions_reply *page = &pages.call.op.sessions;
+    pages.status = meta_call_map(process, &map, NULL);
+    while (meta_pages_next(process, &pages, NULL)) {
+        for (uint32_t i = 0; i < page->count; i++) {
+            const struct meta_node *node = meta_cluster_node(&map.op.cluster, page->sessions[i].node);
+            *ret_count += page->sessions[i].open && node != NULL && node->role == ROLE_GATEWAY;
+        }
+    }
+    return pages.status;
+}
+
+/* Each running gateway has one share, and so has the leader, for fsck. While the metadata is unavailable, the last count holds. */
 static unsigned shares_count(struct remote_pool *pool)
 {
     const uint64_t now_ns = env_now_ns(pool->process->env);
     if (pool->process->is_cluster && leased_cache_state(&pool->shares_lease, now_ns) == LEASED_EXPIRED &&
         leased_cache_read_begin(&pool->shares_lease)) {
-        META_CALL(call);
-        if (meta_call_query(pool->process, &call, &(const struct meta_query){ .type = META_QRY_NODES }, NULL) == ERRC_OK) {
-            unsigned count = 1;
-            for (uint32_t i = 0; i < call.op.cluster.node_count; i++) {
-                count += call.op.cluster.nodes[i].role == ROLE_GATEWAY && call.op.cluster.nodes[i].state != META_NODE_REMOVED_FOR_EVER;
-            }
-            atomic_store(&pool->share_count, count);
+        unsigned count = 0;
+        if (running_gateways_count(pool->process, &count) == ERRC_OK) {
+            atomic_store(&pool->share_count, count + 1);
         }
         leased_cache_renew(&pool->shares_lease, now_ns);
         leased_cache_read_end(&pool->shares_lease);
