@@ -102,7 +102,7 @@ static bool word_take(struct server *server, struct cluster_heard *heard, const 
         word->count = 0;
     }
     bool news = disk_roster_report(roster_of(server), node, word) || known == NULL || strcmp(known, address) != 0 ||
-                cluster->topology.changed_ns != 0;
+                (cluster->topology.changed_ns != 0 && voter_leads(server->voter)); /* a follower always has planning pending */
     mem_free(word);
     return news && kick_admit(server);
 }
