@@ -124,6 +124,7 @@ struct server {
     struct cluster *cluster;           /* NULL in `cairn server`, which is alone (cluster.h) */
     struct voter *voter;               /* NULL where this process has no such role, like node and gateway */
     struct space_watch *space;         /* beside a voter */
+    _Atomic uint64_t metadata_bytes;   /* of the voter's database, as `space` last measured it */
     struct node *node;
     struct metadata_client meta;
     struct cluster_map *map;

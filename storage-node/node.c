@@ -26,6 +26,7 @@ struct node {
     struct node_config config;
     _Atomic(struct node_disk *) disks[NODE_DISKS_MAX];
     _Atomic uint64_t served;       /* node_served() */
+    _Atomic uint64_t metadata_bytes;
     atomic_bool refuses_new_shards;
     atomic_uint events;            /* callbacks on their way to home */
     struct task start;             /* home: starts the ticking */
@@ -110,6 +111,9 @@ void node_op_finish(struct node_op *op, enum errc rc)
     struct node_disk *disk = op->disk;
     struct rpc_call *call = op->call;
     atomic_fetch_sub(op->reading ? &disk->read_queue_bytes : &disk->write_queue_bytes, op->queue_bytes);
+    if (op->admitted_bytes > 0) {
+        atomic_fetch_sub(&disk->admission.promised_bytes, op->admitted_bytes);
+    }
     if (call != NULL && rc != ERRC_OK && op->error.code != ERRC_OK) {
         call->error = op->error;
         call->error.code = rc;
@@ -322,10 +326,11 @@ static bool op_enqueue(struct node_op *op)
     op->queue_bytes = bytes;
     uint64_t before =
         atomic_fetch_add(op->reading ? &disk->read_queue_bytes : &disk->write_queue_bytes, bytes);
-    return before == 0 || before + bytes <= disk->options.queue_bytes_max;
+    /* The queue may be full of shards that wait for the space which a free returns. */
+    return before == 0 || op->call->method == RPC_NODE_SHARD_FREE || before + bytes <= disk->options.queue_bytes_max;
 }
 
-static void op_dispatch(struct node_op *op)
+void node_op_dispatch(struct node_op *op)
 {
     switch (op->call->method) {
     case RPC_NODE_SHARD_PUT:
@@ -377,7 +382,7 @@ static void op_start(struct node_op *op)
         node_op_finish(op, rc);
         return;
     }
-    op_dispatch(op);
+    admit_call(op);
 }
 
 /* ---- status ---- */
@@ -769,7 +774,9 @@ enum errc node_log_view(struct node *node, struct disk_id id, struct node_log_vi
                                         .found = disk->log_found,
                                         .written = atomic_load(&disk->log_written),
                                         .segments = atomic_load(&disk->segments->count),
-                                        .segment_visits = atomic_load(&disk->segments->visits) };
+                                        .segment_visits = atomic_load(&disk->segments->visits),
+                                        .compacted_bytes = atomic_load(&disk->compacted_bytes),
+                                        .held_shards = atomic_load(&disk->admission.held_total) };
     return ERRC_OK;
 }
 
@@ -812,6 +819,16 @@ struct rpc_channel *node_channel(struct node *node)
 uint64_t node_served(struct node *node)
 {
     return atomic_load_explicit(&node->served, memory_order_relaxed);
+}
+
+void node_set_metadata_bytes(struct node *node, uint64_t bytes)
+{
+    atomic_store(&node->metadata_bytes, bytes);
+}
+
+uint64_t node_metadata_bytes(struct node *node)
+{
+    return atomic_load(&node->metadata_bytes);
 }
 
 void node_refuse_new_shards(struct node *node)

@@ -24,7 +24,7 @@ struct node;
 
 struct node_disk_options {       /* a zero means the default */
     unsigned reserve_percent;    /* 5: kept free, so that deletes and compaction always work */
-    uint64_t segment_bytes;      /* 64 MiB: length of a segment file, once some are there */
+    uint64_t segment_bytes;      /* length of a segment file, once some are there: 1 to 64 MiB by the disk's size */
     uint64_t data_segment_bytes; /* the same for large shards: segment_bytes if that is given, else up to 1 GiB by the disk's size */
     unsigned reader_threads;     /* 2 */
     uint64_t queue_bytes_max;    /* 64 MiB waiting writes, and as much of waiting reads; above: LIMIT */
@@ -33,6 +33,7 @@ struct node_disk_options {       /* a zero means the default */
     size_t index_table_bytes;    /* see kv.h */
     uint64_t hang_ms;            /* 30,000: a call of the disk or its index that takes longer fences it */
     uint64_t stall_ms;           /* 10,000: after so long in one call, what waits for the disk is answered UNAVAILABLE */
+    uint64_t space_wait_ms;      /* 8,000: a disk is full once it has had no room, and nothing to compact, for so long */
     unsigned segment_files_max;  /* 2,048: open files of segments that are only read; more for a second */
     uint64_t scrub_period_ms;    /* none: the scrub speeds up to complete each pass within this time of the previous one */
     bool buffered_only;          /* never O_DIRECT, even where the probe says that it works */
@@ -113,9 +114,14 @@ struct node_log_view {
     uint64_t written;              /* the last one that is durable now */
     uint64_t segments;             /* files, with those of large shards */
     uint64_t segment_visits;       /* how often maintenance has looked at one in memory, since the disk was opened */
+    uint64_t compacted_bytes;      /* that compaction has copied since then */
+    uint64_t held_shards;          /* that have had to wait for space since then */
 };
 /* UNAVAILABLE: the disk is not here, or not in service. */
 MUST_CHECK enum errc node_log_view(struct node *node, struct disk_id disk, struct node_log_view *ret_view);
+
+/* The size of the metadata's database, which may be on any of the disks. Small disks keep more space free for its compaction. */
+void node_set_metadata_bytes(struct node *node, uint64_t bytes);
 
 /* The first step of a stop: SHARD_PUT, SHARD_OPEN and SHARD_LEND get UNAVAILABLE from now on. All other calls are still served. */
 void node_refuse_new_shards(struct node *node);

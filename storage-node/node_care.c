@@ -9,8 +9,10 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 
-#define DROPS_PER_TICK_MAX     128
+#define DROPS_MAX                128
 #define UNFLUSHED_SEGMENTS_MAX 128
+#define UNHURRIED_BYTES_PER_TICK (32u << 20) /* of segments, while the disk has more room than dead bytes */
+#define RETRY_MS                 20
 
 struct punch {
     uint64_t segment, offset, bytes;
@@ -18,6 +20,9 @@ struct punch {
 
 enum errc care_punch_file(struct node_disk *disk, struct env_file *file, uint64_t offset, uint64_t bytes, struct error *e)
 {
+    if (!disk->segments->can_punch) {
+        return ERRC_OK;
+    }
     enum errc rc = disk->env->vt->punch_hole(disk->env, file, offset, bytes, e);
     if (rc == ERRC_UNSUPPORTED) { /* then space comes back with the whole segment */
         error_clear(e);
@@ -58,7 +63,7 @@ static void punch_run(struct node_disk *disk, void *data)
 void care_punch(struct node_disk *disk, uint64_t segment, uint64_t offset, uint64_t bytes)
 {
     struct segment *punched = segments_find(disk->segments, segment);
-    if (punched == NULL) {
+    if (punched == NULL || !disk->segments->can_punch) {
         return;
     }
     atomic_fetch_add(&punched->punches, 1);
@@ -84,8 +89,9 @@ static void retire_run(struct node_disk *disk, void *data)
 {
     struct segment *segment = data;
     segment_sets_leave(disk->segments, segment->number);
-    compact_segment_dropped(disk, segment);
+    victim_segment_dropped(disk, segment);
     care_retire(disk, segment);
+    care_reclaim(disk);
 }
 
 /* Log executor: with this batch the segment is no longer known. */
@@ -143,8 +149,7 @@ static bool file_may_go(struct node_disk *disk, struct segment *segment)
  * shows no range in it, either. */
 static void care_drop_dead(struct node_disk *disk)
 {
-    bool flushed = false;
-    for (unsigned i = 0; i < DROPS_PER_TICK_MAX; i++) {
+    for (unsigned i = disk->care.drops; i < DROPS_MAX; i++) {
         struct segment *segment = segment_set_next(disk->segments, SEGMENTS_DEAD, 1);
         if (segment == NULL || !file_may_go(disk, segment)) {
             return;
@@ -154,11 +159,9 @@ static void care_drop_dead(struct node_disk *disk)
             continue;
         }
         struct error e = ERROR_INIT;
-        if (segment->kind == SEGMENT_LOG && !flushed) {
-            if (disk_flush_index(disk, &e) != ERRC_OK) {
-                return;
-            }
-            flushed = true;
+        const bool needs_flush = segment->kind == SEGMENT_LOG && segment->number >= atomic_load(&disk->flushed_segment);
+        if (needs_flush && disk_flush_index(disk, &e) != ERRC_OK) {
+            return;
         }
         segment->dropping = true;
         segment_set_put(disk->segments, SEGMENTS_DEAD, segment->number, false);
@@ -173,28 +176,28 @@ static void care_drop_dead(struct node_disk *disk)
     }
 }
 
-static void care_reap(struct node_disk *disk)
+/* Returns whether it has deleted a file. */
+static bool care_reap(struct node_disk *disk)
 {
     struct care_state *care = &disk->care;
-    if (care->grace_waiting && grace_over(disk->segments, care->grace_slot)) {
-        care->grace_waiting = false;
-        while (care->retiring != NULL) {
-            struct segment *segment = care->retiring;
-            struct error e = ERROR_INIT;
-            care->retiring = segment->next_retired;
-            if (segment->number != 0) {
-                (void)disk_fault(disk, segment_unlink(disk, segment->number, &e), &e, "delete segment");
-                care->drops--;
-            }
-            segment_free(disk->env, segment);
-        }
-    }
-    if (!care->grace_waiting && care->retired != NULL) {
+    const unsigned drops_before = care->drops;
+    if (care->retiring == NULL && care->retired != NULL) {
         care->retiring = care->retired;
         care->retired = NULL;
         care->grace_slot = grace_flip(disk->segments);
-        care->grace_waiting = true;
     }
+    while (care->retiring != NULL && grace_over(disk->segments, care->grace_slot)) {
+        struct segment *segment = care->retiring;
+        struct error e = ERROR_INIT;
+        const uint64_t number = segment->number;
+        care->retiring = segment->next_retired;
+        segment_free(disk->env, segment); /* first, because an open file keeps its space */
+        if (number != 0) {
+            (void)disk_fault(disk, segment_unlink(disk, number, &e), &e, "delete segment");
+            care->drops--;
+        }
+    }
+    return care->drops < drops_before;
 }
 
 /* ---- open files ---- */
@@ -228,9 +231,8 @@ static void segment_sort(struct node_disk *disk, struct segment *segment)
     }
     segment_set_put(disk->segments, SEGMENTS_OPEN, segment->number, atomic_load(&segment->file) != NULL);
     segment_set_put(disk->segments, SEGMENTS_DEAD, segment->number, segment_dead(segment));
-    if (segment->kind == SEGMENT_LOG) {
-        compact_sort(disk, segment);
-    } else {
+    victim_sort(disk, segment);
+    if (segment->kind == SEGMENT_DATA) {
         gaps_mark_clean(disk, segment);
     }
 }
@@ -255,15 +257,80 @@ static void care_flush_index(struct node_disk *disk)
     }
 }
 
-static void care_space(struct node_disk *disk)
+static void compaction_begin(struct node_disk *disk)
 {
-    uint64_t free_bytes = disk_free_bytes(disk, false);
-    uint64_t wanted = 2 * disk->options.segment_bytes;
-    uint64_t part = atomic_load(&disk->total_bytes) / 100;
-    if (free_bytes == 0) {
-        disk_set_full(disk, true); /* also where others have filled it: writes go elsewhere before one meets that */
-    } else if (free_bytes > (wanted < part ? wanted : part)) {
-        disk_set_full(disk, false);
+    struct care_state *care = &disk->care;
+    const bool is_urgent = admit_pressure_percent(disk) > 0 || atomic_load(&disk->segments->dead_bytes) > disk_free_bytes(disk, false);
+    if (care->compaction_failed || (!is_urgent && care->paced_bytes >= UNHURRIED_BYTES_PER_TICK)) {
+        return;
+    }
+    struct segment *segment = victim_pick(disk);
+    if (segment == NULL) {
+        return;
+    }
+    care->paced_bytes += is_urgent ? 0 : atomic_load(&segment->sealed_end);
+    care->is_compacting = true;
+    atomic_fetch_add(&disk->pending, 1);
+    if (segment->kind == SEGMENT_LOG) {
+        compact_start(disk, segment);
+    } else {
+        relocate_start(disk, segment);
+    }
+}
+
+void care_compaction_ended(struct node_disk *disk, bool failed)
+{
+    ASSERT(disk->care.is_compacting);
+    disk->care.is_compacting = false;
+    disk->care.compaction_failed = failed;
+    care_reclaim(disk);
+    atomic_fetch_sub(&disk->pending, 1);
+}
+
+static void reclaim_step(struct node_disk *disk)
+{
+    struct care_state *care = &disk->care;
+    struct error e = ERROR_INIT;
+    care_sort_changed(disk);
+    care_files(disk);
+    const bool has_deleted = care_reap(disk);
+    if (has_deleted && care->drops == 0 && disk->pins_extents && admit_pressure_percent(disk) > 0) {
+        disk->env->vt->commit_frees(disk->env, disk->path);
+    }
+    if ((has_deleted || disk->admission.head != NULL) && disk_check_space(disk, &e) != ERRC_OK) {
+        return; /* the tick judges the disk */
+    }
+    admit_release(disk); /* before the next choice, which is less selective while writers wait */
+    if (!care->is_compacting) {
+        care_drop_dead(disk);
+    }
+    if (!care->is_compacting && care->drops == 0 && disk_readable(disk)) {
+        compaction_begin(disk);
+    }
+}
+
+static void retry_run(struct task *task)
+{
+    struct node_disk *disk = container_of(task, struct node_disk, care.retry.task);
+    disk->care.retry_is_set = false;
+    care_reclaim(disk);
+    atomic_fetch_sub(&disk->pending, 1);
+}
+
+void care_reclaim(struct node_disk *disk)
+{
+    struct care_state *care = &disk->care;
+    const bool is_in_service = disk_readable(disk) && !atomic_load(&disk->closing);
+    if (is_in_service) {
+        reclaim_step(disk);
+    }
+    admit_review(disk);
+    const bool awaits_readers = is_in_service && (care->retiring != NULL || care->retired != NULL);
+    if (!care->retry_is_set && (awaits_readers || disk->admission.head != NULL)) {
+        care->retry_is_set = true;
+        care->retry.task.run = retry_run;
+        atomic_fetch_add(&disk->pending, 1);
+        timer_start(disk->care_executor, &care->retry, RETRY_MS);
     }
 }
 
@@ -293,19 +360,12 @@ void care_tick(struct task *task)
         (void)disk_fault(disk, rc, &e, "check");
     }
     if (disk_readable(disk)) {
-        care_space(disk);
         data_expire(disk); /* a full disk is sent no SHARD_OPEN that would do it */
         care_flush_index(disk);
         gaps_tick(disk);
-        care_sort_changed(disk);
-        care_files(disk);
-        care_reap(disk);
-        if (disk->care.compaction == NULL) {
-            care_drop_dead(disk);
-        }
-        if (disk->care.compaction == NULL && disk->care.drops == 0) {
-            compact_tick(disk);
-        }
+        disk->care.compaction_failed = false;
+        disk->care.paced_bytes = bytes_above(disk->care.paced_bytes, UNHURRIED_BYTES_PER_TICK);
+        care_reclaim(disk);
     }
     atomic_store(&disk->care_posted, false);
     atomic_fetch_sub(&disk->pending, 1);

@@ -8,9 +8,7 @@
 #include "common/base/bytes.h"
 #include "common/base/mem.h"
 
-#define COMPACT_LIVE_PERCENT_MAX 50       /* a segment that is fuller stays */
-#define COMPACT_LIVE_PERCENT_MAX_FULL 90  /* unless the disk is full */
-#define COMPACT_CANDIDATES_MAX        256
+#define WINDOW_BYTES (2u << 20) /* of frames that are read and copied at once */
 
 struct move {
     struct log_op log;
@@ -23,22 +21,25 @@ struct compaction {
     struct segment *segment;
     bool keeps_tombstones;                /* all of them: compact_halfway() */
     uint64_t offset;                      /* next frame */
-    struct buffer *frame;                 /* borrowed by the moves under way */
-    struct move *moves;                   /* of this frame */
-    unsigned move_count;
+    size_t window_bytes;                  /* to read next: more than WINDOW_BYTES for a longer frame */
+    struct buffer *window;                /* borrowed by the moves under way */
+    struct move *moves;                   /* of this window */
+    unsigned move_count, move_capacity;
+    struct log_op finish;
     atomic_uint under_way;
     atomic_bool failed;
 };
 
-static void compact_frame(struct node_disk *disk, void *data);
+static void compact_window(struct node_disk *disk, void *data);
 
-static void compact_end(struct compaction *c)
+static void compact_end(struct node_disk *disk, void *data)
 {
-    buffer_unref(c->frame);
+    struct compaction *c = data;
+    const bool failed = atomic_load(&c->failed);
+    buffer_unref(c->window);
     mem_free(c->moves);
-    c->disk->care.compaction = NULL;
-    atomic_fetch_sub(&c->disk->pending, 1);
     mem_free(c);
+    care_compaction_ended(disk, failed);
 }
 
 /* Something in the segment does not match: it stays as it is, for the readers to see. */
@@ -63,7 +64,7 @@ static void on_moved(struct log_op *log, enum errc rc, struct error *e)
     mem_free(move->tombstones);
     move->tombstones = NULL;
     if (atomic_fetch_sub(&c->under_way, 1) == 1) {
-        disk_post(c->disk, c->disk->care_executor, compact_frame, c);
+        disk_post(c->disk, c->disk->care_executor, compact_window, c);
     }
 }
 
@@ -128,6 +129,10 @@ static bool record_lives(struct compaction *c, const struct record *record)
 
 static void compact_record(struct compaction *c, const struct record *record)
 {
+    if (c->move_count == c->move_capacity) {
+        c->move_capacity = 2 * c->move_capacity + 16;
+        c->moves = mem_realloc(c->moves, c->move_capacity * sizeof(*c->moves));
+    }
     struct move *move = &c->moves[c->move_count];
     *move = (struct move){ .compaction = c };
     move->log.kind = LOG_MOVE;
@@ -147,53 +152,28 @@ static void compact_record(struct compaction *c, const struct record *record)
         return;
     }
     c->move_count++;
+    atomic_fetch_add(&c->disk->compacted_bytes, record_bytes(&record->header));
 }
 
-/* Reads the next frame; false at the end, or after a failure. */
-static bool compact_read(struct compaction *c, struct frame_header *ret)
+static enum errc window_read(struct compaction *c, struct error *e)
 {
-    uint8_t head[FRAME_HEADER_BYTES];
-    size_t len = 0;
-    struct error e = ERROR_INIT;
     struct env *env = c->disk->env;
     struct env_file *file = NULL;
-    uint64_t end = atomic_load(&c->segment->sealed_end);
-    if (c->offset + FRAME_HEADER_BYTES > end) {
-        return false;
-    }
-    enum errc rc = segment_open(c->disk, c->segment, &file, &e);
-    if (rc == ERRC_CORRUPT) {
-        compact_damaged(c, NULL);
-        return false;
-    }
-    rc = rc == ERRC_OK ? env->vt->pread(env, file, head, sizeof(head), c->offset, &len, &e) : rc;
-    if (rc == ERRC_OK && (len < sizeof(head) || frame_header_decode(head, ret) != ERRC_OK ||
-                          ret->salt != c->segment->salt || c->offset + ret->frame_bytes > end)) {
-        compact_damaged(c, NULL);
-        return false;
-    }
-    if (rc == ERRC_OK) {
-        buffer_unref(c->frame);
-        c->frame = buffer_new(ret->frame_bytes);
-        rc = env->vt->pread(env, file, c->frame->data, ret->frame_bytes, c->offset, &len, &e);
-    }
+    const uint64_t left_bytes = atomic_load(&c->segment->sealed_end) - c->offset;
+    const size_t bytes = left_bytes < c->window_bytes ? (size_t)left_bytes : c->window_bytes;
+    const enum errc rc = segment_open(c->disk, c->segment, &file, e);
     if (rc != ERRC_OK) {
-        (void)disk_fault(c->disk, rc, &e, "compaction");
-        atomic_store(&c->failed, true);
-        return false;
+        return rc;
     }
-    c->frame->len = len;
-    return true;
+    buffer_unref(c->window);
+    c->window = buffer_new(bytes);
+    return env->vt->pread(env, file, c->window->data, bytes, c->offset, &c->window->len, e);
 }
 
-static void compact_collect(struct compaction *c, const struct frame_header *header)
+static void frame_collect(struct compaction *c, struct slice used, uint32_t record_count)
 {
     size_t at = FRAME_HEADER_BYTES;
-    struct slice used = slice_of(c->frame->data, header->used_bytes);
-    mem_free(c->moves);
-    c->moves = mem_zalloc((header->record_count + 1) * sizeof(*c->moves));
-    c->move_count = 0;
-    for (uint32_t i = 0; i < header->record_count && !atomic_load(&c->failed); i++) {
+    for (uint32_t i = 0; i < record_count && !atomic_load(&c->failed); i++) {
         struct record record;
         if (record_read(used, c->offset, c->segment->salt, &at, &record) != ERRC_OK) {
             compact_damaged(c, NULL);
@@ -203,188 +183,105 @@ static void compact_collect(struct compaction *c, const struct frame_header *hea
     }
 }
 
-struct compact_finish {
-    struct log_op log;
-    struct segment *segment;
-};
+/* Takes the whole frames of the window. CORRUPT: what follows them is no frame, or the file ends too early. */
+static enum errc window_collect(struct compaction *c)
+{
+    const uint64_t start = c->offset;
+    const uint64_t end = atomic_load(&c->segment->sealed_end);
+    while (c->offset < end && c->offset < start + c->window_bytes && !atomic_load(&c->failed)) {
+        const struct slice rest = slice_skip(buffer_slice(c->window), (size_t)(c->offset - start));
+        struct frame_header header;
+        if (rest.len < FRAME_HEADER_BYTES || frame_header_decode(rest.data, &header) != ERRC_OK || header.salt != c->segment->salt ||
+            c->offset + header.frame_bytes > end) {
+            return ERRC_CORRUPT;
+        }
+        if (c->offset + header.frame_bytes > start + c->window_bytes) {
+            c->window_bytes = header.frame_bytes > WINDOW_BYTES ? header.frame_bytes : WINDOW_BYTES;
+            return ERRC_OK;
+        }
+        if (rest.len < header.used_bytes) {
+            return ERRC_CORRUPT;
+        }
+        frame_collect(c, slice_of(rest.data, header.used_bytes), header.record_count);
+        if ((header.flags & FRAME_SEAL) != 0) {
+            c->offset = end;
+        } else if (rest.len < header.frame_bytes) {
+            return ERRC_CORRUPT;
+        } else {
+            c->offset += header.frame_bytes;
+        }
+    }
+    return ERRC_OK;
+}
+
+static void moves_collect(struct compaction *c)
+{
+    struct error e = ERROR_INIT;
+    c->move_count = 0;
+    enum errc rc = window_read(c, &e);
+    if (rc == ERRC_OK) {
+        rc = window_collect(c);
+    }
+    if (rc == ERRC_CORRUPT) {
+        compact_damaged(c, NULL);
+    } else if (disk_fault(c->disk, rc, &e, "compaction") != ERRC_OK) {
+        atomic_store(&c->failed, true);
+    }
+}
 
 /* Log executor: nothing in the segment is needed any more; node_care deletes it. */
 static void finish_note(struct log_op *log, struct kv_batch *batch)
 {
     (void)batch; /* the counter is written with the segment's others */
-    struct compact_finish *finish = container_of(log, struct compact_finish, log);
-    atomic_store(&finish->segment->tombstones, 0);
-    atomic_store(&finish->segment->counted, true);
-    segment_touch(log->disk->segments, finish->segment);
+    struct segment *segment = container_of(log, struct compaction, finish)->segment;
+    atomic_store(&segment->tombstones, 0);
+    atomic_store(&segment->counted, true);
+    /* It counts records that it does not have. Another compaction would end the same way. */
+    atomic_store(&segment->damaged, atomic_load(&segment->live_count) > 0);
+    segment_touch(log->disk->segments, segment);
 }
 
 static void finish_done(struct log_op *log, enum errc rc, struct error *e)
 {
-    (void)rc; /* the segment is compacted again then */
     (void)e;
-    struct node_disk *disk = log->disk;
-    mem_free(container_of(log, struct compact_finish, log));
-    atomic_fetch_sub(&disk->pending, 1);
+    struct compaction *c = container_of(log, struct compaction, finish);
+    atomic_store(&c->failed, rc != ERRC_OK); /* the segment is compacted again then */
+    disk_post(c->disk, c->disk->care_executor, compact_end, c);
 }
 
-static void compact_finish(struct compaction *c)
-{
-    struct compact_finish *finish = mem_zalloc(sizeof(*finish));
-    finish->segment = c->segment;
-    finish->log.kind = LOG_NOTE;
-    finish->log.note = finish_note;
-    finish->log.done = finish_done;
-    atomic_fetch_add(&c->disk->pending, 1);
-    log_submit(c->disk, &finish->log);
-}
-
-/* Copies of one frame at a time; called again when all of them are durable. */
-static void compact_frame(struct node_disk *disk, void *data)
+/* Copies one window, also what precedes damage in it. It is called again when all copies are durable. */
+static void compact_window(struct node_disk *disk, void *data)
 {
     struct compaction *c = data;
-    struct frame_header header;
-    c->move_count = 0;
-    while (!atomic_load(&c->failed) && disk_readable(disk) && !atomic_load(&disk->closing) &&
-           c->move_count == 0) {
-        if (!compact_read(c, &header)) {
-            break;
-        }
-        compact_collect(c, &header);
-        c->offset += header.frame_bytes;
-        if ((header.flags & FRAME_SEAL) != 0) {
-            c->offset = atomic_load(&c->segment->sealed_end);
-            break;
-        }
-    }
-    if (c->move_count > 0 && !atomic_load(&c->failed)) {
-        atomic_store(&c->under_way, c->move_count);
-        for (unsigned i = 0, count = c->move_count; i < count; i++) {
-            log_submit(disk, &c->moves[i].log);
-        }
+    if (atomic_load(&c->failed) || !disk_readable(disk) || atomic_load(&disk->closing)) {
+        compact_end(disk, c);
         return;
     }
-    for (unsigned i = 0; i < c->move_count; i++) {
-        mem_free(c->moves[i].tombstones);
-    }
-    bool whole = !atomic_load(&c->failed) && c->offset >= atomic_load(&c->segment->sealed_end);
-    if (whole && disk_readable(disk)) {
-        compact_finish(c);
-    }
-    compact_end(c);
-}
-
-/*
- * What a compaction would copy. A tombstone may be needed for as long as what it killed lies in a segment that stays: where
- * tombstones fill segments, to copy them would never end. So they count as long as no more segments were made since than there are.
- */
-static uint64_t compact_bytes(const struct node_disk *disk, const struct segment *segment)
-{
-    bool is_old = segment->number < disk->care.old_below;
-    return atomic_load(&segment->live_bytes) + (is_old ? 0 : atomic_load(&segment->tombstones) * TOMBSTONE_BYTES);
-}
-
-static bool compact_wanted(const struct node_disk *disk, const struct segment *segment, bool is_full)
-{
-    uint64_t end = atomic_load(&segment->sealed_end);
-    if (segment->kind != SEGMENT_LOG || !atomic_load(&segment->sealed) || end == 0 || segment->dropping ||
-        atomic_load(&segment->damaged) || segment_dead(segment)) {
-        return false;
-    }
-    if (atomic_load(&segment->compacting)) {
-        return true;
-    }
-    /* If the overhead counted as garbage, the copy of a segment of small records would be compacted again, without end. */
-    uint64_t content_bytes = end - atomic_load(&segment->overhead_bytes);
-    uint64_t percent = is_full ? COMPACT_LIVE_PERCENT_MAX_FULL : COMPACT_LIVE_PERCENT_MAX;
-    return compact_bytes(disk, segment) * 100 <= content_bytes * percent;
-}
-
-void compact_sort(struct node_disk *disk, const struct segment *segment)
-{
-    segment_set_put(disk->segments, SEGMENTS_SPARSE, segment->number, compact_wanted(disk, segment, false));
-    segment_set_put(disk->segments, SEGMENTS_SPARSE_IF_FULL, segment->number, compact_wanted(disk, segment, true));
-}
-
-/* With each deleted segment, another one becomes old. */
-static void compact_sort_aged(struct node_disk *disk)
-{
-    const uint64_t count = atomic_load(&disk->segments->count); /* first, so that it never exceeds the next number */
-    const uint64_t end = atomic_load(&disk->segments->next) - count;
-    uint64_t number = disk->care.old_below;
-    for (disk->care.old_below = end; number < end; number++) {
-        const struct segment *segment = segments_find(disk->segments, number);
-        if (segment != NULL) {
-            compact_sort(disk, segment);
-        }
-    }
-}
-
-/* The emptiest of the next few candidates. */
-static struct segment *compact_pick_sparse(struct node_disk *disk, bool is_full)
-{
-    const enum segment_set set = is_full ? SEGMENTS_SPARSE_IF_FULL : SEGMENTS_SPARSE;
-    struct segment *best = NULL;
-    for (unsigned i = 0; i < COMPACT_CANDIDATES_MAX; i++) {
-        struct segment *segment = segment_set_next(disk->segments, set, disk->care.sparse_from + 1);
-        disk->care.sparse_from = segment != NULL ? segment->number : 0;
-        if (segment == NULL) {
-            break;
-        }
-        if (!compact_wanted(disk, segment, is_full)) {
-            compact_sort(disk, segment);
-        } else if (best == NULL || atomic_load(&segment->live_bytes) < atomic_load(&best->live_bytes)) {
-            best = segment;
-        }
-    }
-    return best;
-}
-
-/* One that was begun before comes first: no tombstone may be dropped while stale copies of it exist. */
-static struct segment *compact_pick(struct node_disk *disk)
-{
-    const bool is_full = disk_state(disk) == DISK_FULL;
-    for (struct segment *segment = segment_set_next(disk->segments, SEGMENTS_COMPACTING, 1); segment != NULL;
-         segment = segment_set_next(disk->segments, SEGMENTS_COMPACTING, segment->number + 1)) {
-        if (compact_wanted(disk, segment, is_full)) {
-            return segment;
-        }
-    }
-    compact_sort_aged(disk);
-    return compact_pick_sparse(disk, is_full);
-}
-
-/*
- * Tombstones that name the dropped segment are obsolete now, so their frames are garbage again. This cannot repeat without end:
- * a copy is newer than every segment that its tombstones name.
- */
-void compact_segment_dropped(struct node_disk *disk, const struct segment *dropped)
-{
-    if (dropped->kind != SEGMENT_LOG) {
+    if (c->offset >= atomic_load(&c->segment->sealed_end)) {
+        c->finish = (struct log_op){ .kind = LOG_NOTE, .note = finish_note, .done = finish_done };
+        log_submit(disk, &c->finish);
         return;
     }
-    for (struct segment *segment = segment_set_next(disk->segments, SEGMENTS_WITH_TARGETS, dropped->number + 1); segment != NULL;
-         segment = segment_set_next(disk->segments, SEGMENTS_WITH_TARGETS, segment->number + 1)) {
-        if (atomic_load(&segment->newest_target) >= dropped->number) {
-            segment_set_put(disk->segments, SEGMENTS_WITH_TARGETS, segment->number, !atomic_load(&segment->sealed));
-            atomic_store(&segment->overhead_bytes, 0);
-            segment_changed(disk->segments, segment->number);
-        }
-    }
-}
-
-void compact_tick(struct node_disk *disk)
-{
-    ASSERT(disk->care.compaction == NULL);
-    struct segment *segment = compact_pick(disk);
-    if (segment == NULL) {
+    moves_collect(c);
+    atomic_store(&c->under_way, c->move_count);
+    if (c->move_count == 0) {
+        disk_post(disk, disk->care_executor, compact_window, c);
         return;
     }
+    for (unsigned i = 0; i + 1 < c->move_count; i++) {
+        c->moves[i].log.next = &c->moves[i + 1].log;
+    }
+    log_submit(disk, &c->moves[0].log);
+}
+
+void compact_start(struct node_disk *disk, struct segment *log_segment)
+{
+    ASSERT(log_segment->kind == SEGMENT_LOG);
     struct compaction *c = mem_zalloc(sizeof(*c));
     c->disk = disk;
-    c->segment = segment;
-    c->keeps_tombstones = compact_halfway(disk, segment);
+    c->segment = log_segment;
+    c->keeps_tombstones = compact_halfway(disk, log_segment);
     c->offset = SEGMENT_HEADER_BYTES;
-    disk->care.compaction = c;
-    atomic_fetch_add(&disk->pending, 1); /* until compact_end() */
-    disk_post(disk, disk->care_executor, compact_frame, c);
+    c->window_bytes = WINDOW_BYTES;
+    disk_post(disk, disk->care_executor, compact_window, c);
 }

@@ -35,6 +35,7 @@ struct open_shard {
     uint64_t offset;           /* of the range */
     struct repair_lease lease; /* zero: it is not lent */
     struct node_id holder;
+    uint64_t promised_bytes;   /* without preallocation: admitted, and not written yet */
     uint64_t used_ns;          /* opened, or written to */
 };
 
@@ -50,8 +51,16 @@ static struct open_shard *open_find(struct node_disk *disk, struct extent_id ext
     return NULL;
 }
 
+static void open_promise_reduce(struct open_shard *open, uint64_t bytes)
+{
+    const uint64_t left_bytes = bytes_above(open->promised_bytes, bytes);
+    atomic_fetch_sub(&open->disk->admission.promised_bytes, open->promised_bytes - left_bytes);
+    open->promised_bytes = left_bytes;
+}
+
 static void open_free(struct open_shard *open)
 {
+    open_promise_reduce(open, UINT64_MAX);
     list_remove(&open->link);
     mem_free(open->head);
     mem_free(open->crcs);
@@ -109,10 +118,9 @@ void data_expire(struct node_disk *disk)
 
 /* ---- open ---- */
 
-/* The active segment with room for the range. */
-static enum errc data_room(struct node_disk *disk, uint64_t bytes, struct error *e)
+enum errc data_room(struct node_disk *disk, struct segment **place, uint64_t bytes, bool use_reserve, struct error *e)
 {
-    struct segment *active = disk->data.active;
+    struct segment *active = *place;
     if (active != NULL && active->end + bytes <= active->size) {
         return ERRC_OK;
     }
@@ -124,11 +132,11 @@ static enum errc data_room(struct node_disk *disk, uint64_t bytes, struct error 
         const uint64_t number = active->number; /* once it is sealed, it may be deleted */
         atomic_store(&active->sealed, true);
         segment_changed(disk->segments, number);
-        disk->data.active = NULL;
+        *place = NULL;
     }
     uint64_t bytes_min = SEGMENT_HEADER_BYTES + bytes;
     uint64_t wanted = segment_bytes_next(disk, SEGMENT_DATA, last_bytes, bytes_min);
-    enum errc rc = segment_make(disk, SEGMENT_DATA, wanted, bytes_min, false, &disk->data.active, e);
+    enum errc rc = segment_make(disk, SEGMENT_DATA, wanted, bytes_min, use_reserve, place, e);
     return disk_fault(disk, rc, e, "new segment");
 }
 
@@ -156,7 +164,7 @@ static enum errc data_open(struct node_disk *disk, struct node_op *op, struct er
         return error_set(e, ERRC_LIMIT, "%u shards are being written to %s", count, disk->path);
     }
     uint64_t bytes = align_up(header->shard_bytes, DATA_ALIGN);
-    enum errc rc = data_room(disk, bytes, e);
+    enum errc rc = data_room(disk, &disk->data.active, bytes, false, e);
     if (rc != ERRC_OK) {
         if (rc == ERRC_NO_SPACE) {
             disk_set_full(disk, true);
@@ -179,6 +187,10 @@ static enum errc data_open(struct node_disk *disk, struct node_op *op, struct er
     open->offset = open->segment->end;
     open->used_ns = env_now_ns(disk->env);
     open->segment->end += bytes;
+    if (!disk->preallocates) {
+        open->promised_bytes = op->admitted_bytes;
+        op->admitted_bytes = 0;
+    }
     atomic_fetch_add(&open->segment->opens, 1);
     list_append(&disk->data.opens, &open->link);
     return ERRC_OK;
@@ -305,6 +317,10 @@ static enum errc data_write(struct node_disk *disk, struct node_op *op, struct e
         return disk_fault(disk, rc, e, "data write");
     }
     memcpy(open->crcs + 4 * (size_t)open->next_cell, message->cell_crcs.data, message->cell_crcs.len);
+    if (!disk->preallocates) {
+        disk_space_taken(disk, payload_bytes(op->call));
+        open_promise_reduce(open, payload_bytes(op->call));
+    }
     open->next_cell += (uint32_t)(message->cell_crcs.len / 4);
     open->used_ns = env_now_ns(disk->env);
     return ERRC_OK;

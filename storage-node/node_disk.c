@@ -5,13 +5,13 @@
 
 #include <stdio.h>
 
-#define SEGMENT_BYTES_DEFAULT (64ull << 20)
 #define DATA_SEGMENT_BYTES_DEFAULT (1ull << 30)
 #define QUEUE_BYTES_DEFAULT (64ull << 20)
 #define CACHE_BYTES_DEFAULT (16u << 20)
 #define MEMTABLE_BYTES_DEFAULT (4u << 20)
 #define HANG_MS_DEFAULT 30000
 #define STALL_MS_DEFAULT 10000 /* half of what gateways give a call: those to other disks, held up by it, still have the rest */
+#define SPACE_WAIT_MS_DEFAULT      8000  /* garbage collection frees an overwritten multipart object within about six seconds */
 #define SEGMENT_FILES_DEFAULT      2048  /* of NODE_DIRS_MAX disks: half of what deploy/systemd allows a process */
 #define PROBE_NAME "probe.tmp"
 
@@ -49,7 +49,9 @@ static struct node_disk_options options_with_defaults(struct node_disk_options o
     if (options.data_segment_bytes == 0) {
         options.data_segment_bytes = options.segment_bytes > 0 ? options.segment_bytes : DATA_SEGMENT_BYTES_DEFAULT;
     }
-    options.segment_bytes = options.segment_bytes > 0 ? options.segment_bytes : SEGMENT_BYTES_DEFAULT;
+    if (options.space_wait_ms == 0) {
+        options.space_wait_ms = SPACE_WAIT_MS_DEFAULT;
+    }
     options.reader_threads = options.reader_threads > 0 ? options.reader_threads : 2;
     options.queue_bytes_max = options.queue_bytes_max > 0 ? options.queue_bytes_max : QUEUE_BYTES_DEFAULT;
     options.index_cache_bytes = options.index_cache_bytes > 0 ? options.index_cache_bytes : CACHE_BYTES_DEFAULT;
@@ -170,13 +172,17 @@ enum errc disk_fault(struct node_disk *disk, enum errc rc, const struct error *c
 
 enum errc disk_flush_index(struct node_disk *disk, struct error *e)
 {
+    const uint64_t indexed_segment = atomic_load(&disk->indexed_segment);
     unsigned call = watch_begin(&disk->watch);
     enum errc rc = disk->kv->vt->flush(disk->kv, e);
     watch_end(&disk->watch, call);
+    if (rc == ERRC_OK) {
+        atomic_store(&disk->flushed_segment, indexed_segment);
+    }
     return disk_fault(disk, rc, e, FAULT_INDEX);
 }
 
-static uint64_t reserve_bytes(const struct node_disk *disk)
+uint64_t disk_reserve_bytes(const struct node_disk *disk)
 {
     return atomic_load(&disk->total_bytes) / 100 * disk->options.reserve_percent;
 }
@@ -185,7 +191,7 @@ static uint64_t reserve_bytes(const struct node_disk *disk)
 bool disk_flush_index_if_room(struct node_disk *disk)
 {
     struct error e = ERROR_INIT;
-    return disk_free_bytes(disk, true) > reserve_bytes(disk) / 2 && disk_flush_index(disk, &e) == ERRC_OK;
+    return disk_free_bytes(disk, true) > disk_reserve_bytes(disk) / 2 && disk_flush_index(disk, &e) == ERRC_OK;
 }
 
 void disk_set_full(struct node_disk *disk, bool full)
@@ -200,7 +206,7 @@ void disk_set_full(struct node_disk *disk, bool full)
 uint64_t disk_free_bytes(const struct node_disk *disk, bool use_reserve)
 {
     uint64_t free_bytes = atomic_load(&disk->free_bytes);
-    uint64_t reserve = reserve_bytes(disk);
+    uint64_t reserve = disk_reserve_bytes(disk);
     if (use_reserve) {
         return free_bytes;
     }
@@ -216,6 +222,12 @@ enum errc disk_check_space(struct node_disk *disk, struct error *e)
         atomic_store(&disk->free_bytes, space.free_bytes);
     }
     return rc;
+}
+
+/* Only an estimate until the next measurement, so a race with one does no harm. */
+void disk_space_taken(struct node_disk *disk, uint64_t bytes)
+{
+    atomic_store(&disk->free_bytes, bytes_above(atomic_load(&disk->free_bytes), bytes));
 }
 
 /* Missing, not to be entered, or of another cluster: not what one gets from a disk that fails. */
@@ -305,6 +317,25 @@ static bool disk_probe_direct(struct node_disk *disk)
     return rc == ERRC_OK;
 }
 
+/* If the file cannot be made, as on a full disk, the file system counts as an ordinary one. */
+static void disk_probe_allocation(struct node_disk *disk)
+{
+    struct env *env = disk->env;
+    struct env_space space;
+    struct env_file *file = NULL;
+    disk->pins_extents = env->vt->space(env, disk->path, &space, NULL) == ERRC_OK && space.pins_extents;
+    disk->preallocates = !disk->pins_extents;
+    disk->segments->can_punch = !disk->pins_extents;
+    char *path = mem_format("%s/%s", disk->path, PROBE_NAME);
+    if (!disk->pins_extents && env->vt->open(env, path, ENV_OPEN_CREATE | ENV_OPEN_TRUNCATE, &file, NULL) == ERRC_OK) {
+        disk->preallocates = env->vt->fallocate(env, file, 0, DATA_ALIGN, NULL) != ERRC_UNSUPPORTED;
+        disk->segments->can_punch = env->vt->punch_hole(env, file, 0, DATA_ALIGN, NULL) != ERRC_UNSUPPORTED;
+        env->vt->close(env, file);
+        (void)env->vt->unlink(env, path, NULL);
+    }
+    mem_free(path);
+}
+
 static enum errc disk_open(struct node_disk *disk, struct error *e)
 {
     enum errc rc = disk_adopt_identity(disk, e);
@@ -318,6 +349,7 @@ static enum errc disk_open(struct node_disk *disk, struct error *e)
         return rc;
     }
     disk->direct = !disk->options.buffered_only && disk_probe_direct(disk);
+    disk_probe_allocation(disk);
     return replay_disk(disk, e);
 }
 
@@ -331,7 +363,7 @@ static void disk_open_run(struct node_disk *disk, void *data)
     } else {
         disk->opened_ms = env_wall_ms(disk->env);
         disk->log_found = disk->log.position.seq;
-        bool full = disk_free_bytes(disk, false) == 0;
+        bool full = admit_is_overfilled(disk);
         int expected = DISK_ABSENT;
         if (atomic_compare_exchange_strong(&disk->state, &expected, full ? DISK_FULL : DISK_ONLINE)) {
             scrub_opened(disk);

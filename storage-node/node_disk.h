@@ -4,7 +4,7 @@
  *   log       serial: appends to the log, writes the index, owns counters   (node_log, node_replay)
  *   data      serial: streams large shards                                  (node_data)
  *   readers   pool: reads that must wait for the disk                       (node_read)
- *   care      serial: identity, space, punching, compaction, scrub          (node_care, _compact, _scrub)
+ *   care      serial: identity, space, punching, compaction, scrub          (node_care, _admit, _compact, _scrub)
  *   home      the node's: ticks, callbacks; never blocks                    (node)
  *
  * Each field names the executor that may touch it; atomics are for all. Memory lives until the node closes.
@@ -40,6 +40,8 @@ enum log_kind {
     LOG_COMMIT, /* a large shard whose cells are durable: meta */
     LOG_FREE,   /* names */
     LOG_MOVE,   /* a record that compaction copies: meta and body as they were */
+    LOG_VACATE, /* the tombstone for a large shard that compaction has copied, if it still is at data_segment and data_offset */
+    LOG_SETTLE, /* the COMMIT record of that copy. It is the tombstone's partner: one frame holds both, or neither is written */
     LOG_NOTE,   /* an edit of the index alone */
 };
 
@@ -56,8 +58,9 @@ struct log_op {
     struct buffer *const *payloads;    /* PUT: the cells, borrowed */
     unsigned payload_count;
     struct slice names;                /* FREE: n x 17 bytes; MOVE of tombstones: n x TOMBSTONE_BYTES */
-    struct record moved;               /* MOVE: the record as it lies in its segment */
-    uint64_t data_segment, data_offset;/* COMMIT */
+    struct record moved;               /* MOVE: the record as it lies in its segment; SETTLE: the new one */
+    uint64_t data_segment, data_offset; /* COMMIT, VACATE */
+    struct log_op *partner;             /* VACATE and SETTLE: each other */
     /* set while a frame is built */
     enum errc rc;
     struct error error;
@@ -75,6 +78,9 @@ struct node_op {
     struct rpc_call *call;             /* NULL: answered while it waited */
     struct turn *turn;                 /* while it waits */
     uint64_t queue_bytes;
+    uint64_t shard_bytes;              /* of the shard that it adds; 0: none */
+    uint64_t admitted_bytes;           /* its part of admission.promised_bytes */
+    uint64_t held_ns;                  /* since when it waits for space */
     bool reading;                      /* counts in the read queue */
     union {
         struct node_shard_put put;
@@ -101,6 +107,8 @@ struct node_op {
 bool node_op_await(struct node_op *op);
 /* False: the call was answered meanwhile, and the op is to be finished with whatever code. May be called again. */
 bool node_op_begin(struct node_op *op);
+/* Hands a call that has been checked and admitted to the executor that serves it. */
+void node_op_dispatch(struct node_op *op);
 /* Ends a call: queue accounting, error text, reply. Frees the op. Any thread. */
 void node_op_finish(struct node_op *op, enum errc rc);
 
@@ -118,6 +126,7 @@ struct log_state {                     /* log executor */
     bool flush_posted;
     struct segment *active;
     bool leftover;                     /* behind the last frame may lie one that was refused for want of space */
+    unsigned frames_until_zeros;       /* short frames to go, since the last long one, before zeros are written ahead again */
     struct index_position position;
     struct enc staging;
     struct log_part *parts;
@@ -139,21 +148,31 @@ struct data_state {                    /* data executor */
 
 #define VERIFY_ROUND_MAX 64
 
+struct admission {                   /* care executor */
+    struct node_op *head, *tail;     /* new shards that wait for space */
+    atomic_uint held_count;          /* those, and the ones on their way here */
+    _Atomic uint64_t held_total;     /* node_log_view */
+    _Atomic uint64_t promised_bytes; /* admitted, and not yet taken from the file system */
+    uint64_t stuck_ns;               /* since when there has been no room and nothing to compact; 0: that is not so */
+};
+
 struct punch;
-struct compaction;
 struct care_state {                    /* care executor */
     struct task tick;
     struct segment *retiring;          /* waits for its grace period */
     struct segment *retired;           /* will get one */
     uint64_t files_from;               /* number of the segment whose file was closed last, because too many were open */
-    uint64_t sparse_from;              /* number of the last candidate for compaction that was looked at */
     uint64_t old_below;                /* the tombstones of lower numbers count as garbage */
     uint64_t flushed_next;             /* segments->next at the start, or when care_flush_index() last flushed */
     uint64_t unflushed_at_start;       /* segments that the start had to open; 0 after that flush */
-    bool grace_waiting;
     unsigned grace_slot;
     unsigned drops;                    /* dead segments on their way to deletion: no compaction meanwhile */
-    struct compaction *compaction;     /* at most one under way */
+    bool is_compacting;                /* at most one compaction is under way */
+    bool compaction_failed;            /* the next one waits for a tick */
+    uint64_t paced_bytes;              /* of segments compacted ahead of the unhurried pace */
+    struct segment *copy_target;       /* the data segment that compaction appends to */
+    struct timer retry;                /* of care_reclaim(), between ticks */
+    bool retry_is_set;
     struct timer scrub_timer;
     uint64_t scrub_bytes_per_second;   /* 0: off */
     bool scrub_running;
@@ -203,16 +222,22 @@ struct node_disk {
     atomic_uint_fast64_t scrub_rate, scrub_due_wall_ms; /* node_scrub_view */
     atomic_uint_fast64_t scrub_freed_cost;              /* of the shards that were freed since the scrub's last step */
     atomic_uint_fast64_t damage_count;
+    _Atomic uint64_t compacted_bytes; /* node_log_view */
 
     atomic_uint_fast64_t log_written;  /* sequence of the last frame that is durable */
+    _Atomic uint64_t indexed_segment;  /* the log segment of the index's position */
+    _Atomic uint64_t flushed_segment;  /* the same at its last flush: no start replays a lower number */
     uint64_t log_found, opened_ms;     /* node_log_view; constant once in service */
     uint64_t device, inode;            /* of the superblock at the start; constant */
     bool direct;                       /* O_DIRECT works here; constant */
+    bool preallocates;                 /* a new segment takes all its space at once; constant */
+    bool pins_extents;                 /* see env_space; constant */
     struct kv *kv;                     /* reads: any thread while in service; writes: log executor */
     struct segments *segments;
     struct log_state log;
     struct data_state data;
     struct care_state care;
+    struct admission admission;
 };
 
 /* node_disk.c */
@@ -237,11 +262,13 @@ enum errc disk_condemn_index(struct node_disk *disk, struct error *e);
  * the disk). Returns rc. */
 enum errc disk_fault(struct node_disk *disk, enum errc rc, const struct error *cause, const char *what);
 void disk_set_full(struct node_disk *disk, bool full);
+uint64_t disk_reserve_bytes(const struct node_disk *disk);
 uint64_t disk_free_bytes(const struct node_disk *disk, bool use_reserve);
 MUST_CHECK enum errc disk_check_identity(struct node_disk *disk, struct error *e); /* sets `gone` */
 /* Is its folder there (again)? Sets `gone` and `displaced`. */
 bool disk_folder_is_there(struct node_disk *disk);
 MUST_CHECK enum errc disk_check_space(struct node_disk *disk, struct error *e);
+void disk_space_taken(struct node_disk *disk, uint64_t bytes);
 /* Runs `run(disk, data)` on an executor; counts as pending. */
 void disk_post(struct node_disk *disk, struct executor *executor,
                void (*run)(struct node_disk *disk, void *data), void *data);
@@ -249,6 +276,15 @@ void disk_report_corrupt(struct node_disk *disk, struct extent_id extent, uint8_
 
 /* node.c: UNAVAILABLE once the node is stopping. */
 MUST_CHECK enum errc node_new_shard_check(struct node *node, struct error *e);
+
+uint64_t node_metadata_bytes(struct node *node);
+
+/* node_admit.c */
+void admit_call(struct node_op *op);                    /* any thread; dispatches it, now or when there is room */
+void admit_release(struct node_disk *disk);             /* care executor: dispatches the held calls for which there is room */
+void admit_review(struct node_disk *disk);              /* care executor: sets FULL or ONLINE, and refuses the calls that cannot wait */
+bool admit_is_overfilled(const struct node_disk *disk); /* so far into the reserve that waiting is pointless */
+unsigned admit_pressure_percent(const struct node_disk *disk); /* 0: ample room; 100: none */
 
 /* node.c: callbacks, on home */
 void node_tell_state(struct node_disk *disk, enum disk_state state, const char *reason);
@@ -259,7 +295,7 @@ void disk_check_log(const struct node_disk *disk);           /* log executor */
 void disk_check_data(const struct node_disk *disk);          /* data executor */
 
 /* node_log.c */
-void log_submit(struct node_disk *disk, struct log_op *op);  /* any thread */
+void log_submit(struct node_disk *disk, struct log_op *op);  /* with all that follow by `next`; any thread */
 void log_put(struct node_op *op);                            /* any thread */
 void log_free(struct node_op *op);                           /* any thread */
 /* Applies a record to the batch and the counters: what the live path and replay have in common. */
@@ -286,6 +322,8 @@ MUST_CHECK enum errc tail_rewrite(struct node_disk *disk, struct segment *segmen
 
 /* node_data.c: any thread; they move to the data executor */
 void data_submit(struct node_op *op);
+/* Makes *place a data segment with room for the range, and seals one that has none. On the executor that owns *place. */
+MUST_CHECK enum errc data_room(struct node_disk *disk, struct segment **place, uint64_t bytes, bool use_reserve, struct error *e);
 void data_init(struct node_disk *disk);
 void data_expire(struct node_disk *disk);                    /* gives up open shards that nobody has used for long */
 void data_abort_all(struct node_disk *disk);                 /* data executor */
@@ -308,6 +346,8 @@ MUST_CHECK enum errc shard_verify(struct node_disk *disk, const struct shard_nam
 
 /* node_care.c: care executor */
 void care_tick(struct task *task);
+void care_reclaim(struct node_disk *disk); /* does what can be done now to return space, and reviews the calls that wait for it */
+void care_compaction_ended(struct node_disk *disk, bool failed);
 /* From the log executor, or from whoever has a shard open in the segment. */
 void care_punch(struct node_disk *disk, uint64_t segment, uint64_t offset, uint64_t bytes);
 MUST_CHECK enum errc care_punch_file(struct node_disk *disk, struct env_file *file, uint64_t offset, uint64_t bytes, struct error *e);
@@ -315,10 +355,14 @@ void care_punch_failed(struct node_disk *disk, struct segment *segment, enum err
 void care_retire(struct node_disk *disk, struct segment *segment); /* after it has left the table */
 void care_close(struct node_disk *disk);
 
-/* node_compact.c: care executor */
-void compact_tick(struct node_disk *disk);
-void compact_sort(struct node_disk *disk, const struct segment *segment); /* into the sets of the sparse, or out of them */
-void compact_segment_dropped(struct node_disk *disk, const struct segment *dropped);
+/* node_victim.c: care executor */
+struct segment *victim_pick(struct node_disk *disk);                     /* NULL: nothing is worth a compaction now */
+void victim_sort(struct node_disk *disk, const struct segment *segment); /* into the sets of the sparse, or out of them */
+void victim_segment_dropped(struct node_disk *disk, const struct segment *dropped);
+
+/* node_compact.c and node_relocate.c: care executor. They call care_compaction_ended() later. */
+void compact_start(struct node_disk *disk, struct segment *log_segment);
+void relocate_start(struct node_disk *disk, struct segment *data_segment);
 
 /* node_scrub.c: care executor */
 void scrub_set(struct node_disk *disk, uint64_t bytes_per_second);

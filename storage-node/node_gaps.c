@@ -229,6 +229,7 @@ static enum errc all_punch(struct node_disk *disk, struct segment *segment, stru
         return rc;
     }
     const uint64_t size = atomic_load(&segment->size);
+    atomic_store(&segment->sealed_end, size > gaps->end ? size : gaps->end);
     gap_add(gaps, gaps->end, size);
     for (size_t i = 0; i < gaps->count && rc == ERRC_OK; i++) {
         rc = care_punch_file(disk, file, gaps->list[i].offset, gaps->list[i].bytes, e);
@@ -281,9 +282,10 @@ static void sweep_newest(struct node_disk *disk, void *data)
 void gaps_enlist(struct node_disk *disk, struct segment *segment)
 {
     if (atomic_load(&segment->sealed_end) == 0) {
-        atomic_store(&segment->sealed_end, SEGMENT_HEADER_BYTES); /* of a data segment it only matters that it has ended */
+        atomic_store(&segment->sealed_end, SEGMENT_HEADER_BYTES); /* the sweep finds the real end */
     }
-    if (atomic_load(&segment->clean)) {
+    const bool needs_end = !disk->segments->can_punch && atomic_load(&segment->sealed_end) == SEGMENT_HEADER_BYTES;
+    if (atomic_load(&segment->clean) && !needs_end) {
         atomic_store(&segment->swept, true);
     } else {
         segment_set_put(disk->segments, SEGMENTS_UNSWEPT, segment->number, true);

@@ -18,6 +18,7 @@
 #define COPY_BYTES_MAX (16u << 10)    /* shorter payloads are copied rather than made a part of their own */
 #define ZERO_AHEAD_BYTES (1u << 20)   /* blocks turned from preallocated to written at once, */
 #define ZERO_AHEAD_FRAME_MAX (64u << 10) /* while frames are this short: README.md "Measured" */
+#define ZERO_AHEAD_AFTER_FRAMES 32          /* of those in a row: a long frame would overwrite the zeros without gaining from them */
 #define LARGE_FRAME_MIN (128u << 10)  /* past the page cache from here on: docs/internals/decisions.md, "Large frames" */
 #define DIRECT_BYTES (1u << 20)       /* of a large frame, written at once */
 STATIC_ASSERT(ZERO_AHEAD_FRAME_MAX < LARGE_FRAME_MIN, "no zeros are written behind a large frame");
@@ -70,7 +71,7 @@ static struct shard_name name_at(struct slice names, size_t stride, size_t i)
 
 static unsigned op_name_count(const struct log_op *op)
 {
-    if (op->kind == LOG_NOTE) {
+    if (op->kind == LOG_NOTE || op->kind == LOG_SETTLE) { /* its partner has claimed the name */
         return 0;
     }
     if (op->kind == LOG_FREE) {
@@ -84,6 +85,9 @@ static struct shard_name op_name(const struct log_op *op, unsigned i)
 {
     if (op->kind == LOG_FREE) {
         return name_at(op->names, SHARD_NAME_BYTES, i);
+    }
+    if (op->kind == LOG_VACATE) {
+        return (struct shard_name){ .extent = op->partner->moved.header.extent, .index = op->partner->moved.header.index };
     }
     struct shard_name name;
     if (op->kind == LOG_MOVE) {
@@ -182,6 +186,7 @@ enum errc log_index_commit(struct node_disk *disk, struct error *e)
     rc = rc == ERRC_NO_SPACE ? ERRC_IO : rc;
     if (rc == ERRC_OK) {
         atomic_store(&disk->log_written, log->position.seq);
+        atomic_store(&disk->indexed_segment, log->position.segment);
     }
     return disk_fault(disk, rc, e, FAULT_INDEX);
 }
@@ -190,7 +195,10 @@ enum errc log_index_commit(struct node_disk *disk, struct error *e)
 static void apply_forget(struct node_disk *disk, const struct index_entry *entry, bool free_range)
 {
     segment_account(disk->segments, entry->log_segment, -(int64_t)index_entry_log_bytes(entry), -1);
-    atomic_fetch_sub(&disk->shard_count, 1);
+    /* In a replay, the entry may name a segment that was compacted and deleted. The start has not counted its shards. */
+    if (segments_find(disk->segments, entry->log_segment) != NULL) {
+        atomic_fetch_sub(&disk->shard_count, 1);
+    }
     if (!entry->large) {
         return;
     }
@@ -287,7 +295,7 @@ enum errc log_apply(struct node_disk *disk, const struct record_header *header, 
 {
     if (header->source_segment != 0) {
         struct segment *source = segments_find(disk->segments, header->source_segment);
-        if (source != NULL && !atomic_load(&source->compacting)) {
+        if (source != NULL && source->kind == SEGMENT_LOG && !atomic_load(&source->compacting)) {
             segment_mark_compacting(disk->segments, source);
             segment_touch(disk->segments, source);
         }
@@ -465,9 +473,40 @@ static enum errc prepare_move(struct node_disk *disk, struct log_op *op, struct 
     return disk_fault(disk, rc, e, FAULT_INDEX);
 }
 
+/* Without the tombstone, a rebuild of the index could bring the old record back after the shard has been freed. */
+static enum errc prepare_vacate(struct node_disk *disk, struct log_op *op, struct enc *meta, struct error *e)
+{
+    const struct shard_name name = op_name(op, 0);
+    struct index_entry entry;
+    const enum errc rc = index_get(disk, &name, false, &disk->log.value, &entry, e);
+    if (rc == ERRC_NOT_FOUND) {
+        error_clear(e);
+        return ERRC_OK;
+    }
+    if (rc != ERRC_OK) {
+        return disk_fault(disk, rc, e, FAULT_INDEX);
+    }
+    enc_raw(meta, name.extent.bytes, ID_BYTES);
+    enc_u8(meta, name.index);
+    enc_u64(meta, entry.log_segment);
+    /* With a source, a replay applies it before it looks at the next record. */
+    op->header = (struct record_header){ .type = RECORD_FREE, .source_segment = op->data_segment };
+    op->in_frame = entry.large && entry.data_segment == op->data_segment && entry.data_offset == op->data_offset;
+    return ERRC_OK;
+}
+
+/* It decides nothing itself, because the tombstone alone would delete the shard. */
+static enum errc prepare_settle(struct log_op *op, struct enc *meta)
+{
+    op->header = op->moved.header;
+    op->in_frame = op->partner->in_frame;
+    enc_raw(meta, op->moved.meta.data, op->moved.meta.len);
+    return op->partner->rc;
+}
+
 static enum errc op_prepare(struct node_disk *disk, struct log_op *op, struct enc *meta, struct error *e)
 {
-    if (!disk_readable(disk)) {
+    if (op->kind != LOG_SETTLE && !disk_readable(disk)) {
         return disk_refusal(disk, e);
     }
     switch (op->kind) {
@@ -478,6 +517,10 @@ static enum errc op_prepare(struct node_disk *disk, struct log_op *op, struct en
         return prepare_free(disk, op, meta, e);
     case LOG_MOVE:
         return prepare_move(disk, op, meta, e);
+    case LOG_VACATE:
+        return prepare_vacate(disk, op, meta, e);
+    case LOG_SETTLE:
+        return prepare_settle(op, meta);
     case LOG_NOTE:
         return ERRC_OK;
     }
@@ -518,10 +561,15 @@ struct frame {
     bool has_put;
 };
 
-/* Of a frame that begins at `start`. Behind a large one the next begins at a whole block, as O_DIRECT wants it. */
-static uint64_t frame_length(uint64_t start, uint64_t used_bytes)
+/*
+ * Of a frame that begins at `start`. Behind a large one the next begins at a whole block, as O_DIRECT wants it. On btrfs all do,
+ * because a block that is written twice takes its space twice.
+ */
+static uint64_t frame_length(const struct node_disk *disk, uint64_t start, uint64_t used_bytes)
 {
-    return align_up(start + used_bytes, used_bytes >= LARGE_FRAME_MIN ? DATA_ALIGN : FRAME_ALIGN) - start;
+    const bool has_records = used_bytes > FRAME_HEADER_BYTES;
+    const bool fills_blocks = used_bytes >= LARGE_FRAME_MIN || (disk->pins_extents && has_records);
+    return align_up(start + used_bytes, fills_blocks ? DATA_ALIGN : FRAME_ALIGN) - start;
 }
 
 static void frame_put_header(struct node_disk *disk, uint16_t flags, uint64_t used_bytes, uint32_t record_count, uint8_t *target)
@@ -531,7 +579,7 @@ static void frame_put_header(struct node_disk *disk, uint16_t flags, uint64_t us
         .salt = disk->log.active->salt,
         .segment = disk->log.active->number,
         .seq = disk->log.position.seq + 1,
-        .frame_bytes = (uint32_t)frame_length(disk->log.active->end, used_bytes),
+        .frame_bytes = (uint32_t)frame_length(disk, disk->log.active->end, used_bytes),
         .used_bytes = (uint32_t)used_bytes,
         .record_count = record_count,
     };
@@ -610,7 +658,7 @@ enum errc log_seal(struct node_disk *disk, struct segment *segment, struct error
 static enum errc log_room(struct node_disk *disk, uint64_t used_bytes, bool use_reserve, struct error *e)
 {
     struct segment *active = disk->log.active;
-    if (active != NULL && active->end + frame_length(active->end, used_bytes) + FRAME_ALIGN <= active->size) {
+    if (active != NULL && active->end + frame_length(disk, active->end, used_bytes) + FRAME_ALIGN <= active->size) {
         return ERRC_OK;
     }
     uint64_t last_bytes = active != NULL ? active->size : 0;
@@ -620,7 +668,7 @@ static enum errc log_room(struct node_disk *disk, uint64_t used_bytes, bool use_
             return rc;
         }
     }
-    uint64_t bytes_min = SEGMENT_HEADER_BYTES + frame_length(SEGMENT_HEADER_BYTES, used_bytes) + FRAME_ALIGN;
+    uint64_t bytes_min = SEGMENT_HEADER_BYTES + frame_length(disk, SEGMENT_HEADER_BYTES, used_bytes) + FRAME_ALIGN;
     uint64_t wanted = segment_bytes_next(disk, SEGMENT_LOG, last_bytes, bytes_min);
     enum errc rc = segment_make(disk, SEGMENT_LOG, wanted, bytes_min, use_reserve, &disk->log.active, e);
     return disk_fault(disk, rc, e, "new segment");
@@ -656,7 +704,14 @@ static void frame_zero_ahead(struct log_state *log, uint64_t bytes)
     static const uint8_t zeros[ZERO_AHEAD_BYTES];
     struct segment *active = log->active;
     uint64_t end = active->end + bytes;
-    if (bytes > ZERO_AHEAD_FRAME_MAX || end <= active->zeroed_end || end >= active->size) {
+    if (bytes > ZERO_AHEAD_FRAME_MAX) {
+        log->frames_until_zeros = ZERO_AHEAD_AFTER_FRAMES;
+    }
+    if (log->frames_until_zeros > 0) {
+        log->frames_until_zeros--;
+        return;
+    }
+    if (end <= active->zeroed_end || end >= active->size) {
         return;
     }
     uint64_t ahead = active->size - end < ZERO_AHEAD_BYTES ? active->size - end : ZERO_AHEAD_BYTES;
@@ -665,8 +720,8 @@ static void frame_zero_ahead(struct log_state *log, uint64_t bytes)
 }
 
 /*
- * Compaction copies frame by frame, so it cannot save the headers and padding of live records. A frame with new tombstones is not
- * counted: most are obsolete soon, so they are worth one compaction.
+ * The headers and padding of a frame of copies, which another compaction would not save. Those of other frames are worth one
+ * compaction: it joins short frames, and most new tombstones are obsolete soon.
  */
 static uint64_t frame_overhead_bytes(const struct frame *frame, uint64_t frame_bytes)
 {
@@ -675,7 +730,7 @@ static uint64_t frame_overhead_bytes(const struct frame *frame, uint64_t frame_b
         if (!op->in_frame) {
             continue;
         }
-        if (op->kind == LOG_FREE) {
+        if (op->kind != LOG_MOVE) {
             return 0;
         }
         content_bytes += op->header.type == RECORD_FREE ? op->header.meta_bytes : record_bytes(&op->header);
@@ -691,9 +746,11 @@ static enum errc frame_append(struct node_disk *disk, struct frame *frame, struc
     if (rc != ERRC_OK) {
         return rc;
     }
-    uint64_t bytes = frame_length(log->active->end, frame->used_bytes);
+    uint64_t bytes = frame_length(disk, log->active->end, frame->used_bytes);
     stage_zeros(log, (size_t)(bytes - frame->used_bytes));
-    frame_zero_ahead(log, bytes);
+    if (!disk->pins_extents) {
+        frame_zero_ahead(log, bytes);
+    }
     frame_fix(disk, frame);
     rc = log_sync(disk, log->active, log->iov, log->part_count, bytes, e);
     log->position.seq++; /* also of a frame that failed: its remains must not pass for the next one */
@@ -743,6 +800,14 @@ static void waiting_return(struct log_state *log, struct log_op *ops)
     log->tail = last->next == NULL ? last : log->tail;
 }
 
+static bool frame_takes_next(const struct log_state *log, const struct frame *frame, unsigned op_count)
+{
+    if (log->head == NULL) {
+        return false;
+    }
+    return log->head->kind == LOG_SETTLE || (op_count < FRAME_OPS_MAX && frame->used_bytes < FRAME_GATHER_BYTES);
+}
+
 /* Takes operations from the front of the queue into one frame. */
 static void frame_gather(struct node_disk *disk, struct frame *frame)
 {
@@ -754,7 +819,7 @@ static void frame_gather(struct node_disk *disk, struct frame *frame)
     log->part_count = 0;
     (void)stage(log, FRAME_HEADER_BYTES);
     frame->used_bytes = FRAME_HEADER_BYTES;
-    for (unsigned i = 0; i < FRAME_OPS_MAX && log->head != NULL && frame->used_bytes < FRAME_GATHER_BYTES; i++) {
+    for (unsigned i = 0; frame_takes_next(log, frame, i); i++) {
         bool wanted = log->head->begin == NULL || log->head->begin(log->head);
         if (wanted && !names_claim(names, log->head)) {
             break;
@@ -778,6 +843,7 @@ static void frame_gather(struct node_disk *disk, struct frame *frame)
         *tail = op;
         tail = &op->next;
     }
+    ASSERT(log->head == NULL || log->head->kind != LOG_SETTLE);
     enc_free(&meta);
     mem_free(names);
 }
@@ -788,7 +854,7 @@ static enum errc frame_index(struct node_disk *disk, struct frame *frame, struct
     for (struct log_op *op = frame->ops; op != NULL; op = op->next) {
         if (op->in_frame) {
             ASSERT(op->header.frame_seq == disk->log.position.seq); /* of the frame that was just synced */
-            bool absent = op->kind == LOG_PUT || op->kind == LOG_COMMIT;
+            bool absent = op->kind == LOG_PUT || op->kind == LOG_COMMIT || op->kind == LOG_SETTLE;
             enum errc rc =
                 log_apply(disk, &op->header, op->meta_bytes, disk->log.active, op->offset, absent, e);
             if (rc != ERRC_OK) {
@@ -864,7 +930,12 @@ static void log_arrive(struct task *task)
 {
     struct log_op *op = container_of(task, struct log_op, task);
     struct node_disk *disk = op->disk;
-    waiting_push(&disk->log, op);
+    while (op != NULL) {
+        struct log_op *next = op->next;
+        op->disk = disk;
+        waiting_push(&disk->log, op);
+        op = next;
+    }
     if (!disk->log.flush_posted) {
         disk->log.flush_posted = true;
         disk->log.flush.run = log_flush;

@@ -88,6 +88,11 @@ static inline uint64_t align_up(uint64_t bytes, uint64_t alignment)
     return (bytes + alignment - 1) / alignment * alignment;
 }
 
+static inline uint64_t bytes_above(uint64_t bytes, uint64_t floor_bytes)
+{
+    return bytes > floor_bytes ? bytes - floor_bytes : 0;
+}
+
 static inline uint64_t record_meta_offset(const struct record_header *header)
 {
     return RECORD_HEADER_BYTES + align_up(header->body_bytes, RECORD_ALIGN);

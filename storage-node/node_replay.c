@@ -32,7 +32,7 @@ static bool segment_number(const char *name, uint64_t *ret)
         bytes[i] = (uint8_t)(high * 16 + low);
     }
     *ret = load_be64(bytes);
-    return *ret != 0 && *ret / SEGMENT_TABLE_CHUNK < SEGMENT_TABLE_CHUNKS;
+    return *ret != 0 && *ret < SEGMENT_NUMBER_END;
 }
 
 static void on_name(void *data, const char *name)

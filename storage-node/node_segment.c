@@ -8,6 +8,12 @@
 #define SEGMENT_WRITES_MIN 4 /* like the one that a new segment is made for: a file costs two syncs */
 #define SEGMENT_FALLBACK_BYTES (1u << 20) /* a smaller preallocation is tried down to this */
 #define DATA_SEGMENTS_OF_FULL_DISK 16384
+#define LOG_SEGMENTS_OF_SMALL_DISK 1024 /* so that the few being written or compacted take little of the last free space */
+#define LOG_SEGMENT_BYTES_MAX      (UINT64_C(64) << 20)
+
+struct segment_directory {
+    _Atomic(void *) chunks[SEGMENT_TABLE_CHUNK]; /* struct segment_chunk */
+};
 
 struct segments *segments_create(void)
 {
@@ -16,24 +22,39 @@ struct segments *segments_create(void)
     return segments;
 }
 
+static void chunk_destroy(struct env *env, struct segment_chunk *chunk)
+{
+    for (size_t i = 0; chunk != NULL && i < SEGMENT_TABLE_CHUNK; i++) {
+        segment_free(env, atomic_load(&chunk->entries[i]));
+    }
+    mem_free(chunk);
+}
+
 void segments_destroy(struct env *env, struct segments *segments)
 {
-    for (size_t c = 0; c < SEGMENT_TABLE_CHUNKS; c++) {
-        struct segment_chunk *chunk = atomic_load(&segments->chunks[c]);
-        for (size_t i = 0; chunk != NULL && i < SEGMENT_TABLE_CHUNK; i++) {
-            segment_free(env, atomic_load(&chunk->entries[i]));
+    for (size_t d = 0; d < SEGMENT_TABLE_CHUNK; d++) {
+        struct segment_directory *directory = atomic_load(&segments->directories[d]);
+        for (size_t c = 0; directory != NULL && c < SEGMENT_TABLE_CHUNK; c++) {
+            chunk_destroy(env, atomic_load(&directory->chunks[c]));
         }
-        mem_free(chunk);
+        mem_free(directory);
     }
     mem_free(segments);
 }
 
-struct segment *segments_find(struct segments *segments, uint64_t number)
+struct segment_chunk *segments_chunk_find(struct segments *segments, uint64_t number)
 {
-    if (number / SEGMENT_TABLE_CHUNK >= SEGMENT_TABLE_CHUNKS) {
+    if (number >= SEGMENT_NUMBER_END) {
         return NULL;
     }
-    struct segment_chunk *chunk = atomic_load(&segments->chunks[number / SEGMENT_TABLE_CHUNK]);
+    const uint64_t chunk_number = number / SEGMENT_TABLE_CHUNK;
+    struct segment_directory *directory = atomic_load(&segments->directories[chunk_number / SEGMENT_TABLE_CHUNK]);
+    return directory == NULL ? NULL : atomic_load(&directory->chunks[chunk_number % SEGMENT_TABLE_CHUNK]);
+}
+
+struct segment *segments_find(struct segments *segments, uint64_t number)
+{
+    struct segment_chunk *chunk = segments_chunk_find(segments, number);
     return chunk == NULL ? NULL : atomic_load(&chunk->entries[number % SEGMENT_TABLE_CHUNK]);
 }
 
@@ -41,7 +62,7 @@ struct segment *segments_next(struct segments *segments, uint64_t number)
 {
     uint64_t end = atomic_load(&segments->next);
     while (number < end) {
-        if (atomic_load(&segments->chunks[number / SEGMENT_TABLE_CHUNK]) == NULL) {
+        if (segments_chunk_find(segments, number) == NULL) {
             number = (number / SEGMENT_TABLE_CHUNK + 1) * SEGMENT_TABLE_CHUNK;
             continue;
         }
@@ -55,25 +76,26 @@ struct segment *segments_next(struct segments *segments, uint64_t number)
     return NULL;
 }
 
-/* The log and the data executor may both be the first in a chunk. */
-static struct segment_chunk *segments_chunk(struct segments *segments, uint64_t number)
+/* Several executors may be the first to need it. */
+static void *table_part_ensure(_Atomic(void *) *place, size_t bytes)
 {
-    _Atomic(struct segment_chunk *) *place = &segments->chunks[number / SEGMENT_TABLE_CHUNK];
-    struct segment_chunk *chunk = atomic_load(place);
-    if (chunk == NULL) {
-        struct segment_chunk *fresh = mem_zalloc(sizeof(*fresh));
-        if (atomic_compare_exchange_strong(place, &chunk, fresh)) {
+    void *part = atomic_load(place);
+    if (part == NULL) {
+        void *fresh = mem_zalloc(bytes);
+        if (atomic_compare_exchange_strong(place, &part, fresh)) {
             return fresh;
         }
         mem_free(fresh);
     }
-    return chunk;
+    return part;
 }
 
 void segments_insert(struct segments *segments, struct segment *segment)
 {
-    ASSERT(segment->number / SEGMENT_TABLE_CHUNK < SEGMENT_TABLE_CHUNKS);
-    struct segment_chunk *chunk = segments_chunk(segments, segment->number);
+    ASSERT(segment->number < SEGMENT_NUMBER_END);
+    const uint64_t chunk_number = segment->number / SEGMENT_TABLE_CHUNK;
+    struct segment_directory *directory = table_part_ensure(&segments->directories[chunk_number / SEGMENT_TABLE_CHUNK], sizeof(*directory));
+    struct segment_chunk *chunk = table_part_ensure(&directory->chunks[chunk_number % SEGMENT_TABLE_CHUNK], sizeof(*chunk));
     ASSERT(atomic_load(&chunk->entries[segment->number % SEGMENT_TABLE_CHUNK]) == NULL);
     atomic_store(&chunk->entries[segment->number % SEGMENT_TABLE_CHUNK], segment);
     atomic_fetch_add(&segments->count, 1);
@@ -96,7 +118,7 @@ void segments_remove(struct segments *segments, struct segment *segment)
 {
     ASSERT(segments_find(segments, segment->number) == segment);
     segment_untouch(segments, segment);
-    struct segment_chunk *chunk = atomic_load(&segments->chunks[segment->number / SEGMENT_TABLE_CHUNK]);
+    struct segment_chunk *chunk = segments_chunk_find(segments, segment->number);
     atomic_store(&chunk->entries[segment->number % SEGMENT_TABLE_CHUNK], NULL);
     atomic_fetch_sub(&segments->count, 1);
     atomic_fetch_sub(&segments->live_bytes, segment->tallied_live_bytes);
@@ -284,10 +306,11 @@ static enum errc segment_format(struct node_disk *disk, struct segment *segment,
     return rc == ERRC_OK ? disk->env->vt->fsync_dir(disk->env, disk->segments_path, e) : rc;
 }
 
-/* The largest length that leaves the reserve alone, `bytes` at most; 0 when even bytes_min does not fit. */
+/* The largest length that takes little of the reserve, `bytes` at most; 0 when even bytes_min does not fit. */
 static uint64_t segment_fit(const struct node_disk *disk, uint64_t bytes, uint64_t bytes_min, bool use_reserve)
 {
-    uint64_t free_bytes = disk_free_bytes(disk, use_reserve);
+    /* New shards were admitted outside the reserve. The rest of their segment, and a compaction, may reach into it. */
+    uint64_t free_bytes = bytes_above(disk_free_bytes(disk, true), use_reserve ? 0 : disk_reserve_bytes(disk) / 2);
     uint64_t share = disk_free_bytes(disk, false);
     share += free_bytes > share ? (free_bytes - share) / 4 : 0; /* the metadata needs the reserve too */
     while (bytes > share && bytes / 2 >= bytes_min && bytes / 2 >= SEGMENT_FALLBACK_BYTES) {
@@ -316,7 +339,7 @@ static enum errc segment_make_file(struct node_disk *disk, struct segment *segme
     segment->device = stat.device;
     segment->inode = stat.inode;
     struct error ignored = ERROR_INIT;
-    rc = disk->env->vt->fallocate(disk->env, file, 0, segment->size, &ignored);
+    rc = disk->preallocates ? disk->env->vt->fallocate(disk->env, file, 0, segment->size, &ignored) : ERRC_OK;
     if (rc != ERRC_OK && rc != ERRC_UNSUPPORTED) {
         return error_set(e, rc, "%s", ignored.text);
     }
@@ -328,12 +351,22 @@ static enum errc segment_make_file(struct node_disk *disk, struct segment *segme
 }
 
 /* Log segments stay small: compaction copies them whole, and a start after a crash rewrites the last one. */
+static uint64_t log_segment_bytes_max(const struct node_disk *disk)
+{
+    if (disk->options.segment_bytes > 0) {
+        return disk->options.segment_bytes;
+    }
+    const uint64_t share = align_up(atomic_load(&disk->total_bytes) / LOG_SEGMENTS_OF_SMALL_DISK + 1, SEGMENT_FALLBACK_BYTES);
+    return share < LOG_SEGMENT_BYTES_MAX ? share : LOG_SEGMENT_BYTES_MAX;
+}
+
 static uint64_t segment_bytes_max(const struct node_disk *disk, enum segment_kind kind)
 {
     const struct node_disk_options *options = &disk->options;
+    const uint64_t log_bytes = log_segment_bytes_max(disk);
     const uint64_t share = align_up(atomic_load(&disk->total_bytes) / DATA_SEGMENTS_OF_FULL_DISK, SEGMENT_BYTES_MIN);
-    if (kind == SEGMENT_LOG || share < options->segment_bytes) {
-        return options->segment_bytes;
+    if (kind == SEGMENT_LOG || share < log_bytes) {
+        return log_bytes;
     }
     return share < options->data_segment_bytes ? share : options->data_segment_bytes;
 }
@@ -375,6 +408,7 @@ enum errc segment_make(struct node_disk *disk, enum segment_kind kind, uint64_t 
         segment_free(disk->env, segment);
     } else {
         segments_insert(disk->segments, segment);
+        disk_space_taken(disk, disk->preallocates ? bytes : 0);
         *ret = segment;
     }
     mem_free(path);
@@ -409,12 +443,16 @@ enum errc segment_unlink(struct node_disk *disk, uint64_t number, struct error *
     return rc == ERRC_OK ? disk->env->vt->fsync_dir(disk->env, disk->segments_path, e) : rc;
 }
 
+bool segment_keeps_dead_bytes(const struct segments *segments, const struct segment *segment)
+{
+    return segment->kind == SEGMENT_LOG || (!segments->can_punch && segment_written(segment));
+}
+
 void segment_tally(struct segments *segments, struct segment *segment)
 {
     const uint64_t live = atomic_load(&segment->live_bytes);
     const uint64_t end = atomic_load(&segment->sealed_end);
-    /* Freed ranges of data segments are punched at once; a log segment keeps its dead bytes. */
-    const uint64_t dead = segment->kind == SEGMENT_LOG && end > live ? end - live : 0;
+    const uint64_t dead = segment_keeps_dead_bytes(segments, segment) ? bytes_above(end, live) : 0;
     atomic_fetch_add(&segments->live_bytes, live - segment->tallied_live_bytes); /* a decrease wraps around */
     atomic_fetch_add(&segments->dead_bytes, dead - segment->tallied_dead_bytes);
     segment->tallied_live_bytes = live;

@@ -2,7 +2,7 @@
  * node_segment - the segment files of one disk, and the table that finds them by number.
  *
  * Numbers grow and are never used again. Readers on any thread find a segment without a lock: the table is
- * two levels of atomic pointers, and a segment that has left the table is closed only after a grace period
+ * three levels of atomic pointers, and a segment that has left the table is closed only after a grace period
  * in which every reader that may still hold it has left (grace_enter, grace_leave).
  * Thread: each function says. Counters are written by the disk's log executor alone.
  */
@@ -16,8 +16,9 @@
 #include <stdatomic.h>
 
 #define SEGMENT_BYTES_MIN (64u << 10)
-#define SEGMENT_TABLE_CHUNKS 16384
-#define SEGMENT_TABLE_CHUNK 4096  /* 67 million segments in the life of a disk */
+#define SEGMENT_TABLE_CHUNK 4096                /* entries at each of the table's three levels */
+#define SEGMENT_NUMBER_END  (UINT64_C(1) << 36) /* 4 EiB of writes in segments of 64 MiB */
+#define SPARSE_GRADE_COUNT  15                  /* node_victim.c */
 
 struct segment {
     uint64_t number;
@@ -38,7 +39,7 @@ struct segment {
     atomic_uint_fast64_t newest_target;  /* LOG: the highest segment that its copied tombstones name; not stored */
     atomic_bool counted;           /* LOG: the index or the log itself gave the counters; zeros from nowhere are no proof */
     atomic_bool compacting;
-    atomic_bool damaged;           /* LOG: compaction met bytes that do not match; it stays as it is */
+    atomic_bool damaged;           /* compaction met bytes that do not match; it stays as it is */
     atomic_bool clean;             /* DATA: the index says that it has no gaps; written by the log executor */
     atomic_bool swept;             /* DATA: it has no gaps but those that `punches` counts; false after a punch has failed */
     atomic_uint punches;           /* DATA: queued on the care executor */
@@ -50,15 +51,14 @@ struct segment {
 };
 
 enum segment_set {
-    SEGMENTS_CHANGED, /* the next tick decides which of the next four sets they belong to */
+    SEGMENTS_CHANGED, /* the next tick decides whether they are open, dead or sparse */
     SEGMENTS_OPEN,    /* their file is open, only for reads */
     SEGMENTS_DEAD,
-    SEGMENTS_SPARSE,         /* worth a compaction */
-    SEGMENTS_SPARSE_IF_FULL, /* worth one on a full disk */
-    SEGMENTS_COMPACTING,     /* segment_mark_compacting() */
-    SEGMENTS_WITH_TARGETS,   /* they have a newest_target, and overhead that may become garbage */
-    SEGMENTS_UNSWEPT,        /* the start found them without the mark `clean` */
-    SEGMENT_SET_COUNT,
+    SEGMENTS_COMPACTING,   /* segment_mark_compacting() */
+    SEGMENTS_WITH_TARGETS, /* they have a newest_target, and overhead that may become garbage */
+    SEGMENTS_UNSWEPT,      /* the start found them without the mark `clean` */
+    SEGMENTS_SPARSE,       /* one set for each grade, the emptiest first */
+    SEGMENT_SET_COUNT = SEGMENTS_SPARSE + SPARSE_GRADE_COUNT,
 };
 
 struct segment_chunk {
@@ -68,7 +68,8 @@ struct segment_chunk {
 };
 
 struct segments {
-    _Atomic(struct segment_chunk *) chunks[SEGMENT_TABLE_CHUNKS];
+    _Atomic(void *) directories[SEGMENT_TABLE_CHUNK]; /* struct segment_directory */
+    bool can_punch;                /* a hole returns its space; otherwise data segments are compacted. Constant once in service */
     atomic_uint_fast64_t next;     /* number of the next new segment */
     atomic_uint_fast64_t count;
     atomic_uint_fast64_t live_bytes, dead_bytes; /* of all; written by the log executor */
@@ -87,6 +88,8 @@ void segments_destroy(struct env *env, struct segments *segments);
 
 /* Any thread, between grace_enter() and grace_leave() or on the executor that retires. NULL: none. */
 struct segment *segments_find(struct segments *segments, uint64_t number);
+/* NULL: no number near this one has been used since the start. Any thread. */
+struct segment_chunk *segments_chunk_find(struct segments *segments, uint64_t number);
 /* The first with a number of at least `number`. For the start and for assertions: a disk in service uses the sets. */
 struct segment *segments_next(struct segments *segments, uint64_t number);
 void segments_insert(struct segments *segments, struct segment *segment);
@@ -111,8 +114,8 @@ bool grace_over(struct segments *segments, unsigned slot);
 uint64_t segment_bytes_next(const struct node_disk *disk, enum segment_kind kind, uint64_t last_bytes, uint64_t bytes_min);
 /*
  * Makes a segment file of `bytes` (less, but at least `bytes_min`, where the disk has no room), durable with
- * its name, and puts it into the table. use_reserve: even below the disk's reserve.
- * Thread: log or data executor. Errors: NO_SPACE; IO and others: the disk is at fault.
+ * its name, and puts it into the table. use_reserve: even from the last half of the disk's reserve.
+ * Thread: log, data or care executor. Errors: NO_SPACE; IO and others: the disk is at fault.
  */
 MUST_CHECK enum errc segment_make(struct node_disk *disk, enum segment_kind kind, uint64_t bytes,
                                   uint64_t bytes_min, bool use_reserve, struct segment **ret,
@@ -137,6 +140,8 @@ MUST_CHECK enum errc segment_unlink(struct node_disk *disk, uint64_t number, str
 
 /* Nothing will be written to it any more. */
 bool segment_written(const struct segment *segment);
+/* Whether only a compaction can return the space of its freed shards. */
+bool segment_keeps_dead_bytes(const struct segments *segments, const struct segment *segment);
 /* Sealed, and nothing in it is needed. */
 bool segment_dead(const struct segment *segment);
 

@@ -7,14 +7,9 @@
  */
 #include "storage-node/node_segment.h"
 
-static struct segment_chunk *chunk_of(struct segments *segments, uint64_t number)
-{
-    return atomic_load(&segments->chunks[number / SEGMENT_TABLE_CHUNK]);
-}
-
 void segment_set_put(struct segments *segments, enum segment_set set, uint64_t number, bool is_member)
 {
-    struct segment_chunk *chunk = chunk_of(segments, number);
+    struct segment_chunk *chunk = segments_chunk_find(segments, number);
     if (chunk == NULL) {
         return;
     }
@@ -37,7 +32,7 @@ static uint64_t number_next(struct segments *segments, enum segment_set set, uin
 {
     const uint64_t end = atomic_load(&segments->set_counts[set]) > 0 ? atomic_load(&segments->next) : 0;
     while (number < end) {
-        struct segment_chunk *chunk = chunk_of(segments, number);
+        struct segment_chunk *chunk = segments_chunk_find(segments, number);
         if (chunk == NULL || atomic_load(&chunk->set_counts[set]) == 0) {
             number = align_up(number + 1, SEGMENT_TABLE_CHUNK);
             continue;

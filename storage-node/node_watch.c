@@ -183,6 +183,13 @@ static enum errc watch_space(struct env *env, const char *path, struct env_space
     return rc;
 }
 
+/* Not timed: a commit includes the work of other programs, and a disk that hangs shows in its other calls. */
+static void watch_commit_frees(struct env *env, const char *path)
+{
+    struct watch *watch = watch_of(env);
+    watch->inner->vt->commit_frees(watch->inner, path);
+}
+
 static enum errc watch_rename(struct env *env, const char *source, const char *target, struct error *e)
 {
     struct watch *watch = watch_of(env);
@@ -265,6 +272,7 @@ static const struct env_vt watch_vt = {
     .stat_file = watch_stat_file,
     .stat_path = watch_stat_path,
     .space = watch_space,
+    .commit_frees = watch_commit_frees,
     .rename = watch_rename,
     .link = watch_link,
     .unlink = watch_unlink,

@@ -19,6 +19,8 @@ if [ "$preset" = quick ]; then
     preset=release
     longest+='|kv_dying_disk|repair_clients_sim|repair_scale_sim|node_index|node_scale|rpc_matrix'
     export CLUSTER_SEEDS=10 MACHINE_SEEDS=3 CAIRN_SIM_RUNS=20 JOURNAL_SEEDS=25 NODE_SIM_RUNS=10 VOTER_SIM_RUNS=10 TIER_SEEDS=4
+elif [ "$preset" = release ]; then
+    export NODE_SIM_STRIDE=${NODE_SIM_STRIDE:-1}
 fi
 if [ "$preset" = tsan ]; then
     mapfile -t targets < <(sed 's/#.*//' tests/threaded.txt | awk 'NF { print $1 }')

@@ -97,6 +97,8 @@ struct env_stat {
 struct env_space {
     uint64_t total_bytes;
     uint64_t free_bytes; /* for an unprivileged writer */
+    /* btrfs: an allocation stays whole until no part of it is used, and counts as free only after commit_frees(). */
+    bool pins_extents;
 };
 
 struct env_vt {
@@ -130,6 +132,8 @@ struct env_vt {
     enum errc (*stat_file)(struct env *env, struct env_file *file, struct env_stat *ret, struct error *e);
     enum errc (*stat_path)(struct env *env, const char *path, struct env_stat *ret, struct error *e);
     enum errc (*space)(struct env *env, const char *path, struct env_space *ret, struct error *e);
+    /* Only where pins_extents is set: waits until space() shows what has been deleted. */
+    void (*commit_frees)(struct env *env, const char *path);
     enum errc (*rename)(struct env *env, const char *source, const char *target, struct error *e);
     enum errc (*link)(struct env *env, const char *source, const char *target, struct error *e);
     enum errc (*unlink)(struct env *env, const char *path, struct error *e);

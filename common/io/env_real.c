@@ -10,11 +10,14 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/btrfs.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/random.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
+#include <sys/statfs.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
@@ -297,12 +300,31 @@ static enum errc real_stat_path(struct env *env, const char *path, struct env_st
 static enum errc real_space(struct env *env, const char *path, struct env_space *ret, struct error *e)
 {
     (void)env;
-    struct statvfs st;
-    if (statvfs(path, &st) != 0) {
+    struct statfs st;
+    if (statfs(path, &st) != 0) {
         return error_set_sys(e, errno, "cannot read the free space of '%s'", path);
     }
-    *ret = (struct env_space){ (uint64_t)st.f_blocks * st.f_frsize, (uint64_t)st.f_bavail * st.f_frsize };
+    *ret = (struct env_space){
+        .total_bytes = (uint64_t)st.f_blocks * (uint64_t)st.f_frsize,
+        .free_bytes = (uint64_t)st.f_bavail * (uint64_t)st.f_frsize,
+        .pins_extents = (uint32_t)st.f_type == BTRFS_SUPER_MAGIC,
+    };
     return ERRC_OK;
+}
+
+/* Unlike syncfs(), this does not write out the files of other programs. If it fails, btrfs commits by itself within 30 seconds. */
+static void real_commit_frees(struct env *env, const char *path)
+{
+    (void)env;
+    uint64_t transaction = 0;
+    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) {
+        return;
+    }
+    if (ioctl(fd, BTRFS_IOC_START_SYNC, &transaction) == 0) {
+        (void)ioctl(fd, BTRFS_IOC_WAIT_SYNC, &transaction);
+    }
+    (void)close(fd);
 }
 
 static enum errc real_rename(struct env *env, const char *source, const char *target, struct error *e)
@@ -390,6 +412,7 @@ struct env *env_real(void)
         .stat_file = real_stat_file,
         .stat_path = real_stat_path,
         .space = real_space,
+        .commit_frees = real_commit_frees,
         .rename = real_rename,
         .link = real_link,
         .unlink = real_unlink,

@@ -76,8 +76,11 @@ static FIELDS(node_heartbeat_reply,
     FLAG(node_heartbeat_reply, has_questions),
     FLAG(node_heartbeat_reply, offers_changes),
     FLAG(node_heartbeat_reply, counts_only_disks),
+    FLAG(node_heartbeat_reply, has_metadata_bytes),
     LIST(node_heartbeat_reply, voter_count, voters, CLUSTER_VOTERS_MAX, cluster_voter),
-    LIST(node_heartbeat_reply, away_count, away, CLUSTER_AWAY_MAX, disk_id));
+    LIST(node_heartbeat_reply, away_count, away, CLUSTER_AWAY_MAX, disk_id),
+    WHEN(node_heartbeat_reply, has_metadata_bytes, 1, 1),
+    UINT(node_heartbeat_reply, metadata_bytes));
 
 static FIELDS(admin_request,
     BYTES(admin_request, method, ADMIN_FORWARD_PATH_BYTES_MAX),

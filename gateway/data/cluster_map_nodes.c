@@ -102,7 +102,7 @@ static void space_note(struct cluster_map *map, struct node_id node, struct slic
         const struct node_disk_status_entry *entry = &word->entries[i];
         const struct map_view_disk *disk = map_view_disk(view, entry->disk);
         if (disk != NULL && node_id_equal(disk->node, node)) {
-            disk_health_space(disk->health, entry->state == DISK_FULL, entry->total_bytes, entry->free_bytes, now_ns);
+            disk_health_space(disk->health, entry->state == DISK_FULL, entry->total_bytes, disk_available_bytes(entry), now_ns);
         }
     }
     map_view_unref(view);

@@ -117,7 +117,7 @@ struct voter_dir_space {
 };
 
 /* The free space of the DIRs as just measured. A DIR that is not named counts as having room. */
-void voter_space_report(struct voter *voter, const struct voter_dir_space *dirs, unsigned count);
+uint64_t voter_space_report(struct voter *voter, const struct voter_dir_space *dirs, unsigned count); /* returns the database's size */
 /* Is the file system so full that a start may fail there? Blocks. */
 bool voter_dir_is_exhausted(struct env *env, const char *path);
 

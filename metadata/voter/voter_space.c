@@ -12,7 +12,8 @@
 
 #define COMPACTION_BYTES_MAX (UINT64_C(2) << 30) /* rewritten files exist twice until the next checkpoint */
 #define KEPT_BYTES_MAX       (UINT64_C(4) << 30) /* of the reserve, only for what frees space */
-#define TIGHT_LOG_SHARE      8                   /* on a full disk, a log of this fraction of the reserve gets a checkpoint */
+#define ORDINARY_PERCENT     60 /* of the reserve stays free of ordinary commands. Shards and their compaction reach into the rest */
+#define TIGHT_LOG_SHARE      8  /* on a nearly full disk, a log of this fraction of the reserve gets a checkpoint */
 #define RETENTION_BYTES      (UINT64_C(4) << 30) /* by default, plus twice the state: a larger one takes longer to copy */
 
 /* NULL: it has not been measured. */
@@ -34,10 +35,15 @@ static uint64_t promised_bytes(const struct voter *voter)
            (state_bytes < COMPACTION_BYTES_MAX ? state_bytes : COMPACTION_BYTES_MAX);
 }
 
+static uint64_t floor_bytes(const struct voter_dir_space *space)
+{
+    return space->reserve_bytes / 100 * ORDINARY_PERCENT;
+}
+
 static enum voter_room mirror_room(const struct voter *voter, unsigned index)
 {
     const struct voter_dir_space *space = voter->dirs.mirrors[index].state == MIRROR_LIVE ? space_of(voter, index) : NULL;
-    if (space == NULL || space->free_bytes >= space->reserve_bytes + promised_bytes(voter)) {
+    if (space == NULL || space->free_bytes >= floor_bytes(space) + promised_bytes(voter)) {
         return VOTER_ROOM_ENOUGH;
     }
     const uint64_t kept_bytes = space->reserve_bytes / 2 < KEPT_BYTES_MAX ? space->reserve_bytes / 2 : KEPT_BYTES_MAX;
@@ -117,7 +123,7 @@ uint64_t voter_space_retention_bytes(const struct voter *voter)
         const struct voter_dir_space *space = voter->dirs.mirrors[i].state == MIRROR_LIVE ? space_of(voter, i) : NULL;
         if (space != NULL) {
             const uint64_t free_bytes = space->free_bytes + voter->space.retained_bytes;
-            const uint64_t taken_bytes = space->reserve_bytes + promised_bytes(voter);
+            const uint64_t taken_bytes = floor_bytes(space) + promised_bytes(voter);
             const uint64_t share_bytes = free_bytes > taken_bytes ? (free_bytes - taken_bytes) / 2 : 0;
             limit_bytes = share_bytes < limit_bytes ? share_bytes : limit_bytes;
         }
@@ -136,7 +142,7 @@ bool voter_space_fits_mirror(const struct voter *voter, unsigned index, bool may
     const uint64_t needed_bytes = voter->space.state_bytes + voter->checkpoints.log_bytes + promised_bytes(voter);
     /* With a margin, so that a mirror does not move on and on between disks that fill at the same rate. */
     const uint64_t margin_bytes = space->reserve_bytes / 4;
-    return space->free_bytes >= needed_bytes + margin_bytes + (may_use_reserve ? 0 : space->reserve_bytes);
+    return space->free_bytes >= needed_bytes + margin_bytes + (may_use_reserve ? 0 : floor_bytes(space));
 }
 
 void voter_space_relieve(struct voter *voter)
@@ -162,10 +168,10 @@ static bool log_is_too_long(const struct voter *voter)
     const uint64_t log_bytes = voter->checkpoints.log_bytes;
     bool is_too_long = false;
     for (unsigned i = 0; i < voter->dirs.count; i++) {
-        if (mirror_room(voter, i) == VOTER_ROOM_ENOUGH) {
+        const struct voter_dir_space *space = voter->dirs.mirrors[i].state == MIRROR_LIVE ? space_of(voter, i) : NULL;
+        if (space == NULL || space->free_bytes >= 2 * space->reserve_bytes + promised_bytes(voter)) {
             continue;
         }
-        const struct voter_dir_space *space = space_of(voter, i);
         if (space->free_bytes < log_bytes) {
             return false; /* the checkpoint would not fit */
         }
@@ -207,7 +213,7 @@ static void on_report(struct task *task)
     voter_advance(voter);
 }
 
-void voter_space_report(struct voter *voter, const struct voter_dir_space *dirs, unsigned count)
+uint64_t voter_space_report(struct voter *voter, const struct voter_dir_space *dirs, unsigned count)
 {
     ASSERT(count <= VOTER_DIRS_MAX);
     struct space_report *report = mem_alloc(sizeof(*report));
@@ -216,4 +222,5 @@ void voter_space_report(struct voter *voter, const struct voter_dir_space *dirs,
     *report = (struct space_report){ .task.run = on_report, .voter = voter, .space = { .count = count, .state_bytes = sizes.disk_bytes } };
     memcpy(report->space.dirs, dirs, count * sizeof(*dirs));
     executor_post(voter->executor, &report->task);
+    return sizes.disk_bytes;
 }

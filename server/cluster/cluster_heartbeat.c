@@ -99,6 +99,9 @@ static void answer_take(const struct tale *tale, const struct node_heartbeat_rep
 {
     struct server *server = tale->beat->server;
     voter_links_learn(server, reply->voters, reply->voter_count, reply->leads ? VOTER_SOURCE_LEADER : VOTER_SOURCE_FOLLOWER);
+    if (reply->has_metadata_bytes && server->node != NULL) {
+        node_set_metadata_bytes(server->node, reply->metadata_bytes);
+    }
     if (reply->leads && server->map != NULL) {
         map_follow(tale->beat, tale->channel, reply);
     }

@@ -334,6 +334,10 @@ static enum errc beat(struct server *server, struct rpc_call *call)
     struct node_heartbeat_reply *reply = mem_zalloc(sizeof(*reply));
     reply->map_revision = cluster_map_revision(server->map);
     reply->leads = voter_leads(server->voter);
+    if (call->peer->role == ROLE_STORAGE_NODE && reply->leads && call->peer->level >= LEVEL_MACHINES) {
+        reply->has_metadata_bytes = true;
+        reply->metadata_bytes = atomic_load(&server->metadata_bytes);
+    }
     if (call->peer->role == ROLE_GATEWAY && reply->leads) {
         cluster_away_fill(server, call->peer->level, reply);
         reply->counts_only_disks = call->peer->level >= LEVEL_MACHINES && !cluster_map_counts_machines(server->map);

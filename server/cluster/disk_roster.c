@@ -223,7 +223,7 @@ static bool entry_note(struct disk_roster *roster, struct node_id node, const st
     }
     if (disk->report_number != roster->report_count) {
         disk->report_number = roster->report_count;
-        disk_note(roster, disk, (struct disk_change){ entry->disk, entry->state, entry->total_bytes, entry->free_bytes });
+        disk_note(roster, disk, (struct disk_change){ entry->disk, entry->state, entry->total_bytes, disk_available_bytes(entry) });
     }
     return disk->map_state != META_DISK_OUT;
 }

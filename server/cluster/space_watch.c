@@ -65,7 +65,11 @@ static void on_due(struct cluster_duty *duty)
     for (unsigned i = 0; i < count; i++) {
         is_nearly_full = is_nearly_full || dirs[i].free_bytes < dirs[i].reserve_bytes + NEARLY_FULL_BYTES;
     }
-    voter_space_report(server->voter, dirs, count);
+    const uint64_t metadata_bytes = voter_space_report(server->voter, dirs, count);
+    atomic_store(&server->metadata_bytes, metadata_bytes); /* a cluster's storage nodes learn it from their heartbeats */
+    if (server->cluster == NULL) {
+        node_set_metadata_bytes(server->node, metadata_bytes);
+    }
     cluster_duty_repeat(duty, is_nearly_full ? NEARLY_FULL_MS : USUAL_MS);
 }
 

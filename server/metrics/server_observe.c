@@ -105,7 +105,7 @@ static void media_write(struct server *server, const struct cluster_map_disk *di
     }
     by_medium(text, "cairn_medium_disks_writable", "gauge", "Disks of the medium that are online and not full.", writable);
     by_medium(text, "cairn_medium_total_bytes", "gauge", "Size of the medium's online disks.", total);
-    by_medium(text, "cairn_medium_free_bytes", "gauge", "Free space on the medium's online disks.", unused);
+    by_medium(text, "cairn_medium_free_bytes", "gauge", "Free and reclaimable space on the medium's online disks.", unused);
 }
 
 static enum errc placement_try(struct server *server, uint8_t k, uint8_t m, uint8_t medium)
@@ -157,6 +157,23 @@ static void disks_write(struct server *server, const struct server_poll_view *vi
     media_write(server, disks, count, text);
     mem_free(disks);
     disk_gauges_write(view, text);
+}
+
+static void compaction_write(struct server *server, struct enc *text)
+{
+    uint64_t copied_bytes = 0, held_shards = 0;
+    (void)pthread_mutex_lock(&server->dirs_lock);
+    for (unsigned i = 0; i < server->dirs.count; i++) {
+        struct node_log_view view;
+        if (node_log_view(server->node, server->dirs.dirs[i].disk, &view) == ERRC_OK) {
+            copied_bytes += view.compacted_bytes;
+            held_shards += view.held_shards;
+        }
+    }
+    (void)pthread_mutex_unlock(&server->dirs_lock);
+    single(text, "cairn_compaction_copied_bytes_total", "counter", "Bytes that this process's disks have copied to reclaim space.",
+           copied_bytes);
+    single(text, "cairn_compaction_delayed_shards_total", "counter", "New shards that have had to wait for space.", held_shards);
 }
 
 static void metadata_write(struct server *server, struct enc *text)
@@ -348,6 +365,9 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
         gateway_metrics_write_named(server->s3.gateway, text);
     }
     front_write(server, text);
+    if (server->node != NULL) {
+        compaction_write(server, text);
+    }
     if (server->voter != NULL) {
         disks_write(server, view, text);
         metadata_write(server, text);

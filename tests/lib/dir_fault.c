@@ -165,6 +165,12 @@ static enum errc fault_space(struct env *env, const char *path, struct env_space
     return inner->vt->space(inner, path, ret, e);
 }
 
+static void fault_commit_frees(struct env *env, const char *path)
+{
+    struct env *inner = fault_of(env)->inner;
+    inner->vt->commit_frees(inner, path);
+}
+
 static enum errc fault_rename(struct env *env, const char *source, const char *target, struct error *e)
 {
     struct env *inner = fault_of(env)->inner;
@@ -232,6 +238,7 @@ static const struct env_vt fault_vt = {
     .stat_file = fault_stat_file,
     .stat_path = fault_stat_path,
     .space = fault_space,
+    .commit_frees = fault_commit_frees,
     .rename = fault_rename,
     .link = fault_link,
     .unlink = fault_unlink,

@@ -6,7 +6,10 @@
  * Method: by seed, random puts (also of freed names), streams, frees and reads against one node on a simulated machine; at a random
  * change of the disk a crash clone is taken; the run ends there for the model. The clone is started, checked
  * against the model, and the run goes on in it. A failure prints its seed; NODE_SIM_SEED=n runs that one,
- * NODE_SIM_RUNS=n so many.
+ * NODE_SIM_RUNS=n so many. Every third seed has a file system that cannot punch holes.
+ *
+ * The other cases overwrite shards on a disk that is nearly full, and cut the power at its changes in turn: at each one with
+ * NODE_SIM_STRIDE=1.
  */
 #include "common/base/mem.h"
 #include "storage-node/superblock.h"
@@ -31,6 +34,7 @@
 #define LIVES 4             /* power cuts of one run */
 #define OPS_PER_LIFE_MAX 120
 #define RUNS_DEFAULT 60
+#define STRIDE_DEFAULT   23
 
 enum fate {
     FATE_NONE,              /* never put, or refused */
@@ -49,6 +53,8 @@ struct world {
     struct test_shard shards[SHARDS_MAX];
     uint32_t count;
     bool syncs_fail;
+    bool lacks_holes;
+    uint64_t segment_bytes;
     /* the crash */
     uint64_t changes_left;
     struct env_sim *clone;
@@ -72,9 +78,31 @@ static void on_change(void *data)
     }
 }
 
+static enum errc punch_unsupported(struct env *env, struct env_file *file, uint64_t offset, uint64_t len, struct error *e)
+{
+    (void)env;
+    (void)file;
+    (void)offset;
+    (void)len;
+    return error_set(e, ERRC_UNSUPPORTED, "no holes");
+}
+
+static void holes_forbid(struct env *env)
+{
+    static struct env_vt vt;
+    if (env->vt != &vt) {
+        vt = *env->vt;
+        vt.punch_hole = punch_unsupported;
+        env->vt = &vt;
+    }
+}
+
 static enum disk_state world_open(struct world *world, bool damaged)
 {
     struct env *env = env_sim_env(world->sim);
+    if (world->lacks_holes) {
+        holes_forbid(env);
+    }
     kv_sim_factory_init(&world->factory, env, 1 + (unsigned)(env_sim_random(world->sim) % 30));
     world->factory.damaged = damaged;
     world->home = env->vt->executor_create(env, "home", 1);
@@ -84,7 +112,7 @@ static enum disk_state world_open(struct world *world, bool damaged)
     struct node_disk_config disk = {
         .id = world->client.disk,
         .path = DIR_PATH,
-        .options = { .segment_bytes = world->seed % 4 == 0 ? 4u << 20 : 256u << 10, .segment_files_max = 2 },
+        .options = { .segment_bytes = world->segment_bytes, .segment_files_max = 2 },
     };
     struct node_config config = {
         .env = env,
@@ -208,6 +236,7 @@ static void world_check(struct world *world)
     if (atomic_load(&world->client.corrupt_count) != 0) {
         fail_msg("seed %llu: damage was reported", (unsigned long long)world->seed);
     }
+    assert_int_equal(node_client_status(&world->client).shard_count, node_client_list(&world->client));
 }
 
 /* After a crash the operation under way may have happened or not; the disk decides, once. */
@@ -242,6 +271,15 @@ static void node_restarts(struct world *world)
     env_sim_on_change(world->sim, on_change, world);
 }
 
+static void world_become_clone(struct world *world)
+{
+    world_stop(world);
+    env_sim_destroy(world->sim);
+    world->sim = world->clone;
+    memcpy(world->fates, world->fates_at_crash, sizeof(world->fates));
+    world->count = world->count_at_crash;
+}
+
 static void world_life(struct world *world)
 {
     world->clone = NULL;
@@ -257,11 +295,7 @@ static void world_life(struct world *world)
         world->changes_left = 0;
         on_change(world);
     }
-    world_stop(world);
-    env_sim_destroy(world->sim);
-    world->sim = world->clone;
-    memcpy(world->fates, world->fates_at_crash, sizeof(world->fates));
-    world->count = world->count_at_crash;
+    world_become_clone(world);
 }
 
 /* The index is lost with the power: all of it must follow from the log. */
@@ -284,11 +318,13 @@ static void world_damage_index(struct world *world)
     world_stop(world);
 }
 
-static void run_seed(uint64_t seed)
+static struct world *world_create(uint64_t seed, uint64_t disk_bytes, uint64_t segment_bytes, bool lacks_holes)
 {
     struct world *world = mem_zalloc(sizeof(*world));
     world->seed = seed;
-    world->sim = env_sim_create(seed, DISK_BYTES);
+    world->segment_bytes = segment_bytes;
+    world->lacks_holes = lacks_holes;
+    world->sim = env_sim_create(seed, disk_bytes);
     struct env *env = env_sim_env(world->sim);
     memset(world->client.cluster.bytes, 0xc1, ID_BYTES);
     memset(world->client.disk.bytes, 0xd1, ID_BYTES);
@@ -297,6 +333,19 @@ static void run_seed(uint64_t seed)
     struct superblock superblock = { .cluster = world->client.cluster, .disk = world->client.disk };
     assert_int_equal(superblock_write(env, DIR_PATH, &superblock, NULL), ERRC_OK);
     world_start(world);
+    return world;
+}
+
+static void world_destroy(struct world *world)
+{
+    world_stop(world);
+    env_sim_destroy(world->sim);
+    mem_free(world);
+}
+
+static void run_seed(uint64_t seed)
+{
+    struct world *world = world_create(seed, DISK_BYTES, seed % 4 == 0 ? 4u << 20 : 256u << 10, seed % 3 == 0);
     for (unsigned life = 0; life < LIVES; life++) {
         world_life(world);
         if (env_sim_random(world->sim) % 4 == 0) {
@@ -310,9 +359,7 @@ static void run_seed(uint64_t seed)
     }
     env_sim_run_ms(world->sim, 20000);
     world_check(world);
-    world_stop(world);
-    env_sim_destroy(world->sim);
-    mem_free(world);
+    world_destroy(world);
 }
 
 static uint64_t number_of(const char *name, uint64_t standard)
@@ -334,10 +381,159 @@ static void nothing_acknowledged_is_lost_and_nothing_freed_returns(void **state)
     }
 }
 
+/* ---- a nearly full disk ---- */
+
+#define TIGHT_DISK_BYTES    (6u << 20)
+#define TIGHT_SEGMENT_BYTES (64u << 10)
+
+static bool is_streamed(uint32_t i)
+{
+    return i % 2 == 0;
+}
+
+static enum errc shard_add(struct world *world)
+{
+    const uint32_t i = world->count++;
+    world->shards[i] = (struct test_shard){ .id = i + 1, .bytes = 12000, .cell_bytes = 4096 };
+    return shard_store(world, i, is_streamed(i));
+}
+
+static void shard_free(struct world *world, uint32_t i)
+{
+    world->fates[i] = FATE_UNKNOWN;
+    assert_int_equal(node_client_free(&world->client, &world->shards[i].id, 1), ERRC_OK);
+    world->fates[i] = FATE_FREED;
+}
+
+static void overwrite(struct world *world)
+{
+    uint32_t i;
+    do {
+        i = (uint32_t)(env_sim_random(world->sim) % world->count);
+    } while (world->fates[i] != FATE_STORED);
+    shard_free(world, i);
+    assert_int_equal(shard_add(world), ERRC_OK);
+}
+
+static struct node_log_view view_of(struct world *world)
+{
+    struct node_log_view view;
+    assert_int_equal(node_log_view(world->client.node, world->client.disk, &view), ERRC_OK);
+    return view;
+}
+
+/* The headers of such short segments take another 6% to 10%. */
+static struct world *tight_world_create(bool lacks_holes)
+{
+    struct world *world = world_create(1, TIGHT_DISK_BYTES, TIGHT_SEGMENT_BYTES, lacks_holes);
+    while (node_client_status(&world->client).used_bytes < TIGHT_DISK_BYTES / 100 * 77) {
+        assert_int_equal(shard_add(world), ERRC_OK);
+    }
+    for (unsigned n = 0; n < 500; n++) {
+        overwrite(world);
+    }
+    assert_true(node_client_status(&world->client).free_bytes < TIGHT_DISK_BYTES / 10);
+    return world;
+}
+
+/* Returns how much compaction had copied when the power failed, or soon after. */
+static uint64_t crash_at_step(const struct world *base, uint64_t step)
+{
+    struct world *world = mem_alloc(sizeof(*world));
+    memcpy(world, base, sizeof(*world));
+    world->sim = env_sim_crash_clone(base->sim, 1);
+    world->seed = step;
+    world_start(world);
+    world->changes_left = step;
+    env_sim_on_change(world->sim, on_change, world);
+    while (world->clone == NULL) {
+        overwrite(world);
+    }
+    const uint64_t compacted_bytes = view_of(world).compacted_bytes;
+    world_become_clone(world);
+    if (step % 4 == 0) {
+        world_lose_index(world);
+    }
+    world_start(world);
+    for (unsigned n = 0; n < 10; n++) {
+        overwrite(world);
+    }
+    world_check(world);
+    world_destroy(world);
+    return compacted_bytes;
+}
+
+static void compaction_on_a_nearly_full_disk_survives_a_power_cut_at_each_step(void **state)
+{
+    (void)state;
+    for (unsigned lacks_holes = 0; lacks_holes < 2; lacks_holes++) {
+        struct world *base = tight_world_create(lacks_holes);
+        uint64_t step = 0;
+        while (crash_at_step(base, step) < 5 * TIGHT_SEGMENT_BYTES) {
+            step += number_of("NODE_SIM_STRIDE", STRIDE_DEFAULT);
+            assert_true(step < 2000);
+        }
+        print_message("%llu steps\n", (unsigned long long)step);
+        world_destroy(base);
+    }
+}
+
+static void compaction_comes_to_rest_on_a_full_disk_which_accepts_shards_again_after_frees(void **state)
+{
+    (void)state;
+    for (unsigned lacks_holes = 0; lacks_holes < 2; lacks_holes++) {
+        struct world *world = tight_world_create(lacks_holes);
+        while (shard_add(world) == ERRC_OK) {
+            assert_int_equal(atomic_load(&world->client.state), DISK_ONLINE);
+        }
+        assert_true(view_of(world).held_shards > 0);
+        env_sim_run_ms(world->sim, 10000);
+        const uint64_t frames = view_of(world).written;
+        env_sim_run_ms(world->sim, 60000);
+        assert_int_equal(view_of(world).written, frames);
+        assert_int_equal(atomic_load(&world->client.state), DISK_FULL);
+        for (uint32_t i = 0; i < world->count; i += 9) {
+            shard_free(world, i);
+        }
+        env_sim_run_ms(world->sim, 3000);
+        assert_int_equal(shard_add(world), ERRC_OK);
+        world_stop(world);
+        world_lose_index(world);
+        world_start(world);
+        world_check(world);
+        world_destroy(world);
+    }
+}
+
+/* The table of segments once ended at 2^26, which a disk reaches after 4 PiB of writes. */
+static void segment_numbers_do_not_run_out(void **state)
+{
+    (void)state;
+    struct world *world = world_create(1, DISK_BYTES, TIGHT_SEGMENT_BYTES, false);
+    struct env *env = env_sim_env(world->sim);
+    struct env_file *file = NULL;
+    struct env_stat stat;
+    world_stop(world);
+    assert_int_equal(env->vt->open(env, DIR_PATH "/segments/0000000003fffffe.seg", ENV_OPEN_CREATE, &file, NULL), ERRC_OK);
+    env->vt->close(env, file);
+    world_start(world);
+    for (unsigned n = 0; n < 30; n++) {
+        assert_int_equal(shard_add(world), ERRC_OK);
+    }
+    assert_int_equal(env->vt->stat_path(env, DIR_PATH "/segments/0000000004000001.seg", &stat, NULL), ERRC_OK);
+    world_stop(world);
+    world_start(world);
+    world_check(world);
+    world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nothing_acknowledged_is_lost_and_nothing_freed_returns),
+        cmocka_unit_test(compaction_on_a_nearly_full_disk_survives_a_power_cut_at_each_step),
+        cmocka_unit_test(compaction_comes_to_rest_on_a_full_disk_which_accepts_shards_again_after_frees),
+        cmocka_unit_test(segment_numbers_do_not_run_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -50,6 +50,14 @@ bench-supervised: build ## how soon machines of `cairn server --cluster` serve, 
 	@tools/install.sh machines
 	@tests/machines/bench_supervised.py $(ARGS)
 
+bench-compaction: build ## bytes written for each shard byte on a disk that is 60% and 85% full (root, 16 GB, 10 minutes; ARGS=--help)
+	@tools/install.sh machines filesystems
+	@tests/machines/bench_full_disks.py writes $(ARGS)
+
+bench-ageing: build ## what grows while 20 times a store's capacity is written (root, 20 minutes; ARGS=--help)
+	@tools/install.sh machines
+	@tests/machines/bench_full_disks.py ageing $(ARGS)
+
 bench-migration: build ## cairn migrate beside mc mirror and rclone, and its memory at two bucket sizes (ARGS=--help)
 	@tools/bench/migration_bench.py $(ARGS)
 

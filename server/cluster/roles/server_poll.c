@@ -167,8 +167,8 @@ static void disks_take(struct server_poll *poll, const struct disk_reports *repo
     struct server *server = poll->server;
     for (uint32_t i = 0; i < reports->table.count; i++) {
         const struct node_disk_status_entry *entry = id_table_at(&reports->table, i);
-        cluster_map_disk_state(server->map, entry->disk, (uint8_t)node_disk_state(server->node, entry->disk),
-                               entry->total_bytes, entry->free_bytes);
+        cluster_map_disk_state(server->map, entry->disk, (uint8_t)node_disk_state(server->node, entry->disk), entry->total_bytes,
+                               disk_available_bytes(entry));
     }
     disks_publish(poll, reports);
 }

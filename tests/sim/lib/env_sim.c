@@ -524,6 +524,7 @@ static enum errc sim_space(struct env *env, const char *path, struct env_space *
 {
     (void)path;
     (void)e;
+    ret->pins_extents = false;
     disk_sim_space(machine_of(env)->disk, &ret->total_bytes, &ret->free_bytes);
     return ERRC_OK;
 }

@@ -666,7 +666,7 @@ static void disk_becomes_idle(uint64_t shard_count, uint32_t names_per_free)
     assert_int_equal(node_fixture_start(&f), DISK_ONLINE);
     uint64_t unlinks = atomic_load(&fault.counts[FAULT_UNLINK]);
     for (uint64_t id = 1; id <= shard_count; id++) {
-        struct test_shard shard = { .id = id, .bytes = 64, .cell_bytes = 64 };
+        struct test_shard shard = { .id = id, .bytes = 192, .cell_bytes = 192 }; /* with little padding, so their segments stay */
         assert_int_equal(node_client_put(&f.client, &shard), ERRC_OK);
     }
     uint64_t ids[1000];
