@@ -39,6 +39,16 @@ void care_punch_failed(struct node_disk *disk, struct segment *segment, enum err
     }
 }
 
+/* Releases up to 0.9 left the rest of the preallocation in a segment that was sealed during an upload. */
+static void tail_release(struct node_disk *disk, struct segment *segment, struct env_file *file)
+{
+    struct env_stat stat;
+    if (segment->may_have_tail && disk->env->vt->stat_file(disk->env, file, &stat, NULL) == ERRC_OK) {
+        (void)disk->env->vt->truncate(disk->env, file, stat.size, NULL);
+        segment->may_have_tail = false;
+    }
+}
+
 static void punch_run(struct node_disk *disk, void *data)
 {
     struct punch *punch = data;
@@ -49,6 +59,7 @@ static void punch_run(struct node_disk *disk, void *data)
         enum errc rc = segment_open_own(disk, segment, 0, &file, &e);
         if (rc == ERRC_OK) {
             rc = care_punch_file(disk, file, punch->offset, punch->bytes, &e);
+            tail_release(disk, segment, file);
             disk->env->vt->close(disk->env, file);
         }
         if (rc != ERRC_OK) {

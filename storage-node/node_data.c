@@ -126,7 +126,11 @@ enum errc data_room(struct node_disk *disk, struct segment **place, uint64_t byt
     }
     uint64_t last_bytes = active != NULL ? active->size : 0;
     if (active != NULL) {
-        /* Gives the rest of the preallocation back: a quarter of the file with shards of 16 MiB. Needs no sync. */
+        /* Gives the rest of the preallocation back: a quarter of the file with shards of 16 MiB. Needs no sync.
+         * Only a truncation that shortens the file does so, and the open shards have not been written yet. */
+        if (disk->preallocates) {
+            (void)disk->env->vt->truncate(disk->env, active->file, active->size, NULL);
+        }
         (void)disk->env->vt->truncate(disk->env, active->file, active->end, NULL);
         atomic_store(&active->sealed_end, active->end);
         const uint64_t number = active->number; /* once it is sealed, it may be deleted */

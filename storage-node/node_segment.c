@@ -418,6 +418,7 @@ enum errc segment_make(struct node_disk *disk, enum segment_kind kind, uint64_t 
 struct segment *segment_listed(uint64_t number)
 {
     struct segment *segment = segment_new(number, 0);
+    segment->may_have_tail = true;
     atomic_store(&segment->sealed, true);
     return segment;
 }

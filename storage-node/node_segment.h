@@ -47,6 +47,7 @@ struct segment {
     bool touched;                  /* log executor: counters to be stored with the next batch */
     struct segment *next_touched;
     struct segment *next_retired;  /* care executor */
+    bool may_have_tail;            /* care executor: it is from before the start, and may have space allocated behind its end */
     bool dropping;                 /* care executor: on its way out of the table */
 };
 

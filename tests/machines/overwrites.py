@@ -10,7 +10,7 @@ from counter import equal
 
 CLIENT_COUNT = 8
 # Sizes are spread evenly over the orders of magnitude between the two bounds.
-MIXES = {"small": (12 * KIB, 48 * KIB), "medium": (100 * KIB, 250 * KIB), "large": (MIB, 2 * MIB), "mixed": (KIB, 2 * MIB)}
+MIXES = {"small": (12 * KIB, 48 * KIB), "medium": (100 * KIB, 250 * KIB), "large": (300 * KIB, 2 * MIB), "mixed": (KIB, 2 * MIB)}
 
 
 class Overwrites:

@@ -25,6 +25,8 @@ def overwrites_are_accepted(file_system, mix, mib=1024, machine_count=1, disk_co
         load.fill(0.85)
         load.overwrite(0.5)
         load.assert_all_accepted()
+        if file_system == "ext4" and mix == "large":
+            until("no space is unaccounted for", lambda: store.share("used_bytes") + store.free_share() > 0.96)
         if store.is_single:
             assert store.metric("cairn_compaction_copied_bytes_total") > 0 or mix == "large"
         store.kill_all()
