@@ -157,5 +157,7 @@ void leader_view_refresh(struct supervisor *supervisor)
             return;
         }
     }
+    /* An old view would not show that a stolen disk has been replaced, and would go on accepting its key. */
+    supervisor_publish(supervisor, "view", json_object());
     absence_report(supervisor, &survey);
 }
