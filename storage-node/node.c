@@ -326,8 +326,7 @@ static bool op_enqueue(struct node_op *op)
     op->queue_bytes = bytes;
     uint64_t before =
         atomic_fetch_add(op->reading ? &disk->read_queue_bytes : &disk->write_queue_bytes, bytes);
-    /* The queue may be full of shards that wait for the space which a free returns. */
-    return before == 0 || op->call->method == RPC_NODE_SHARD_FREE || before + bytes <= disk->options.queue_bytes_max;
+    return before == 0 || before + bytes <= disk->options.queue_bytes_max;
 }
 
 void node_op_dispatch(struct node_op *op)

@@ -49,7 +49,7 @@ unsigned admit_pressure_percent(const struct node_disk *disk)
     if (disk_state(disk) == DISK_FULL || atomic_load(&disk->admission.held_count) > 0) {
         return 100;
     }
-    const uint64_t spare_bytes = bytes_above(disk_free_bytes(disk, true), kept_bytes(disk));
+    const uint64_t spare_bytes = bytes_above(disk_free_bytes(disk, true), kept_bytes(disk) + atomic_load(&disk->admission.promised_bytes));
     const uint64_t ample_bytes = one_percent_bytes(disk);
     return (unsigned)(bytes_above(ample_bytes, spare_bytes) * 100 / ample_bytes);
 }
@@ -112,8 +112,16 @@ void admit_call(struct node_op *op)
         node_op_dispatch(op);
         return;
     }
+    /* What other processes have sent occupies the node's port, which its other disks need too. */
+    if (op->call->peer != NULL && atomic_load(&disk->admission.held_bytes) > disk->options.queue_bytes_max) {
+        node_op_finish(op, error_set(&op->error, ERRC_LIMIT, "too many shards are waiting for space on %s", disk->path));
+        return;
+    }
     op->held_ns = env_now_ns(disk->env);
     if (node_op_await(op)) {
+        /* It no longer counts in the write queue, where it would crowd out frees and admitted uploads. */
+        atomic_fetch_sub(&disk->write_queue_bytes, op->queue_bytes);
+        atomic_fetch_add(&disk->admission.held_bytes, op->queue_bytes);
         atomic_fetch_add(&disk->admission.held_count, 1);
         atomic_fetch_add(&disk->admission.held_total, 1);
         disk_post(disk, disk->care_executor, hold_begin, op);
@@ -134,6 +142,8 @@ static void hold_end(struct admission *admission, enum errc verdict)
     admission->head = op->next;
     const unsigned held_before = atomic_fetch_sub(&admission->held_count, 1);
     ASSERT(held_before > 0);
+    atomic_fetch_sub(&admission->held_bytes, op->queue_bytes);
+    op->queue_bytes = 0;
     if (node_op_begin(op) && verdict == ERRC_OK) {
         node_op_dispatch(op);
     } else {
@@ -159,7 +169,7 @@ static enum errc hold_check(struct node_op *op, uint64_t now_ns)
     }
     const bool is_overdue = now_ns - op->held_ns >= HOLD_MS_MAX * MS_NS;
     if (is_overdue && space_is_coming(disk)) {
-        return error_set(&op->error, ERRC_LIMIT, "disk %s is reclaiming space", disk->path);
+        return error_set(&op->error, ERRC_UNAVAILABLE, "disk %s is reclaiming space", disk->path); /* the writer tries other disks */
     }
     if (is_overdue) {
         disk_set_full(disk, true);
@@ -177,7 +187,8 @@ static void state_review(struct node_disk *disk, uint64_t now_ns)
     const uint64_t room = room_bytes(disk);
     if (disk_state(disk) == DISK_FULL) {
         admission->stuck_ns = 0;
-        if (room > RESUME_BYTES_MAX || room > one_percent_bytes(disk)) {
+        const uint64_t unpromised_bytes = bytes_above(room, atomic_load(&admission->promised_bytes));
+        if (unpromised_bytes > RESUME_BYTES_MAX || unpromised_bytes > one_percent_bytes(disk)) {
             disk_set_full(disk, false);
         }
         return;

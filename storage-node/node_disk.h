@@ -151,6 +151,7 @@ struct data_state {                    /* data executor */
 struct admission {                   /* care executor */
     struct node_op *head, *tail;     /* new shards that wait for space */
     atomic_uint held_count;          /* those, and the ones on their way here */
+    _Atomic uint64_t held_bytes;     /* of their messages */
     _Atomic uint64_t held_total;     /* node_log_view */
     _Atomic uint64_t promised_bytes; /* admitted, and not yet taken from the file system */
     uint64_t stuck_ns;               /* since when there has been no room and nothing to compact; 0: that is not so */

@@ -10,6 +10,7 @@
 #define GRADE_STEP_PERCENT       4 /* the last grade ends at 96% */
 #define CANDIDATES_MAX           256
 #define UNTOUCHED_RESERVE_SHARE  8 /* a compaction leaves this fraction of the reserve to the index and to tombstones */
+#define UNTOUCHED_BYTES_MAX      (UINT64_C(256) << 20)
 
 /*
  * What a compaction would copy. A tombstone is needed while the segment of its record exists, so copying segments that are full of
@@ -69,8 +70,9 @@ static void aged_sort(struct node_disk *disk)
 /* A compaction that runs out of space has taken the reserve and returned nothing. */
 static bool copy_fits(const struct node_disk *disk, const struct segment *segment)
 {
-    return atomic_load(&segment->live_bytes) <=
-           bytes_above(disk_free_bytes(disk, true), disk_reserve_bytes(disk) / UNTOUCHED_RESERVE_SHARE);
+    const uint64_t share_bytes = disk_reserve_bytes(disk) / UNTOUCHED_RESERVE_SHARE;
+    const uint64_t untouched_bytes = share_bytes < UNTOUCHED_BYTES_MAX ? share_bytes : UNTOUCHED_BYTES_MAX;
+    return atomic_load(&segment->live_bytes) <= bytes_above(disk_free_bytes(disk, true), untouched_bytes);
 }
 
 /* The emptiest of the grade's oldest segments. */

@@ -7,6 +7,9 @@
 #define RENEW_NS_PER_GROUP UINT64_C(200000) /* so that weighing takes well under 1% of a core */
 #define DRAWS_PER_GROUP    4                /* after so many, news of the disks is worth weighing early */
 #define INLINE_COUNT_MAX   1024             /* with more groups or disks, no request waits for it */
+#define AMPLE_FREE         0.12f            /* of a disk, with its dead bytes */
+#define TIGHT_FREE         0.08f
+#define TIGHT_WEIGHT       0.01f
 
 struct weighing {
     struct task task;
@@ -14,6 +17,17 @@ struct weighing {
     struct map_view *view;
     struct map_view_class *class;
 };
+
+/* A nearly full disk makes writers wait for its compaction, so it gets almost nothing while others have room. */
+static float weighed_free_bytes(const struct disk_health *health)
+{
+    const float free_bytes = (float)atomic_load(&health->free_bytes) + 1;
+    const float share = (free_bytes / (float)atomic_load(&health->total_bytes) - TIGHT_FREE) / (AMPLE_FREE - TIGHT_FREE);
+    if (share >= 1) {
+        return free_bytes;
+    }
+    return free_bytes * (share > TIGHT_WEIGHT ? share : TIGHT_WEIGHT);
+}
 
 /* A disk of unknown size counts as an average one for each of its groups. Give back by mem_free(). */
 static float *free_bytes_read(const struct map_view *view)
@@ -23,7 +37,7 @@ static float *free_bytes_read(const struct map_view *view)
     for (unsigned i = 0; i < view->disk_count; i++) {
         const struct map_view_disk *disk = &view->disks[i];
         if (disk->group_count > 0 && atomic_load(&disk->health->total_bytes) > 0) {
-            bytes[i] = (float)atomic_load(&disk->health->free_bytes) + 1;
+            bytes[i] = weighed_free_bytes(disk->health);
             known_bytes += (double)bytes[i];
             known_groups += disk->group_count;
         }
