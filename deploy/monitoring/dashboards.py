@@ -66,7 +66,7 @@ DISKS = Dashboard("disks", "Disks", [
      number("Disks full", "none", disks_sum("cairn_disk_up - cairn_disk_writable"), shade=BAD_FROM_ONE), DAYS, TO_REPAIR,
      number("Extents unreadable", "short", once("cairn_extents_unreadable"), shade=BAD_FROM_ONE)],
     [graph("In service", "none", {DISK: named(of_disks("cairn_disk_up"))}),
-     graph("Free", "percentunit", {DISK: named(q.DISK_FREE_RATIO)}, "Share of the file system. Writes stop at 5%."),
+     graph("Free", "percentunit", {DISK: named(q.DISK_FREE_RATIO)}, "Free or reclaimable share. Writes stop at 5%."),
      graph("Live bytes", "bytes", {DISK: named(of_disks("cairn_disk_used_bytes"))})],
     [graph("Write queue", "bytes", {DISK: named(of_disks("cairn_disk_write_queue_bytes"))}),
      graph("Syncs", "ops", {DISK: named(of_disks("rate(cairn_disk_fsyncs_total[$__rate_interval])"))}),

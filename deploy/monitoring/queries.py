@@ -25,7 +25,9 @@ def of_gateways(series: str) -> str:
     return f'({series} and on ({PROCESS}) cairn_process_info{{role=~"gateway|server"}})'
 
 
-DISK_FREE_RATIO = of_disks("cairn_disk_free_bytes / (cairn_disk_total_bytes > 0)")
+# Compaction returns dead bytes when they are needed.
+DISK_AVAILABLE_BYTES = "(cairn_disk_free_bytes + cairn_disk_dead_bytes)"
+DISK_FREE_RATIO = of_disks(f"{DISK_AVAILABLE_BYTES} / (cairn_disk_total_bytes > 0)")
 OPEN_FILES_RATIO = f"(process_open_fds / process_max_fds and on ({PROCESS}) cairn_process_info)"
 OLDER_PROCESSES = f"cairn_build_info unless on ({PROCESS}) cairn_process_info"
 STORES_MIXED = "count by (cairn) (count by (cairn, cluster_id) (cairn_process_info)) > 1"
@@ -42,6 +44,6 @@ GATEWAY_QUEUE = f"avg by (cairn) {of_gateways('avg_over_time(cairn_s3_requests_a
 DISK_QUEUE_BYTES = f"avg by (cairn) ({of_disks('avg_over_time(cairn_disk_write_queue_bytes[2m])')})"
 
 # A disk takes no writes in its last 5%. Growth is that of Cairn's own bytes, disk by disk: one that comes or goes is no jump.
-ROOM_BYTES = disks_sum("clamp_min(cairn_disk_free_bytes - 0.05 * cairn_disk_total_bytes, 0)")
+ROOM_BYTES = disks_sum(f"clamp_min({DISK_AVAILABLE_BYTES} - 0.05 * cairn_disk_total_bytes, 0)")
 GROWTH_BYTES_PER_SECOND = disks_sum("deriv(cairn_disk_used_bytes[6h])")
 DAYS_UNTIL_FULL = f"clamp_max({ROOM_BYTES} / clamp_min({GROWTH_BYTES_PER_SECOND}, 0.001) / 86400, 3650)"

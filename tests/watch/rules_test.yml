@@ -134,8 +134,10 @@ tests:
       - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="v2"}', values: '0x10'}
       - {series: 'cairn_disk_total_bytes{cairn="a",job="j",instance="v1",disk="x"}', values: '2e9x10'}
       - {series: 'cairn_disk_total_bytes{cairn="a",job="j",instance="v2",disk="x"}', values: '2e9x10'}
-      - {series: 'cairn_disk_free_bytes{cairn="a",job="j",instance="v1",disk="x"}', values: '964e6x10'}
-      - {series: 'cairn_disk_free_bytes{cairn="a",job="j",instance="v2",disk="x"}', values: '2e9x10'}
+      - {series: 'cairn_disk_free_bytes{cairn="a",job="j",instance="v1",disk="x"}', values: '482e6x10'}
+      - {series: 'cairn_disk_dead_bytes{cairn="a",job="j",instance="v1",disk="x"}', values: '482e6x10'}
+      - {series: 'cairn_disk_free_bytes{cairn="a",job="j",instance="v2",disk="x"}', values: '1e9x10'}
+      - {series: 'cairn_disk_dead_bytes{cairn="a",job="j",instance="v2",disk="x"}', values: '1e9x10'}
       - {series: 'cairn_disk_used_bytes{cairn="a",job="j",instance="v1",disk="x"}', values: '0+60000x10'}
       - {series: 'cairn_disk_used_bytes{cairn="a",job="j",instance="v2",disk="x"}', values: '0+90000x10'}
     promql_expr_test:

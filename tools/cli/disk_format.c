@@ -15,6 +15,11 @@ const char *format_disk_medium(const json_t *disk)
 }
 
 /* An older server reports only the state. */
+long long format_available_bytes(const json_t *disk)
+{
+    return format_number(disk, "free_bytes") + format_number(disk, "dead_bytes");
+}
+
 bool format_disk_is_troubled(const json_t *disk)
 {
     return format_flag(disk, "needs_attention") || strcmp(format_text(disk, "state"), "online") != 0;
@@ -58,7 +63,7 @@ static void disk_print(const json_t *disk, bool shows_medium)
     const char *node = json_string_value(json_object_get(disk, "node")), *reason = json_string_value(json_object_get(disk, "reason"));
     const bool is_draining = strcmp(format_text(disk, "placement"), "draining") == 0;
     (void)printf("%-32s  %-8s  %10s  %10s  %9lld  ", format_text(disk, "id"), is_draining ? "draining" : format_text(disk, "state"),
-                 format_bytes(format_number(disk, "used_bytes"), used), format_bytes(format_number(disk, "free_bytes"), unused),
+                 format_bytes(format_number(disk, "used_bytes"), used), format_bytes(format_available_bytes(disk), unused),
                  format_number(disk, "shards"));
     if (shows_medium) {
         (void)printf("%-7s  ", format_disk_medium(disk));
@@ -93,7 +98,7 @@ static void media_print(const json_t *media)
         }
         (void)printf("%lld of %lld disks online, %lld full; %s used, %s free of %s\n", format_number(row, "disks_online"),
                      format_number(row, "disks"), format_number(row, "disks_full"), format_bytes(format_number(row, "used_bytes"), used),
-                     format_bytes(format_number(row, "free_bytes"), unused), format_bytes(format_number(row, "total_bytes"), total));
+                     format_bytes(format_available_bytes(row), unused), format_bytes(format_number(row, "total_bytes"), total));
     }
 }
 

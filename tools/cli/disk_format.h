@@ -7,6 +7,8 @@
 
 const char *format_disk_medium(const json_t *disk); /* "unknown" if it has none */
 bool format_disk_is_troubled(const json_t *disk);
+/* Of a disk or a medium: what is free, and what compaction returns when it is needed. */
+long long format_available_bytes(const json_t *disk);
 /* All disks, by node and path. */
 void format_disks(const json_t *json);
 /* For `cairn status`: the totals by medium, and the disks. Of many disks it lists only the worst that need attention. */

@@ -70,7 +70,8 @@ static bool needs_attention(struct server *server, const struct meta_cluster_rep
 {
     const struct meta_node *node = meta_cluster_node(map, disk->node);
     return entry == NULL || entry->state != DISK_ONLINE || disk->state != META_DISK_IN ||
-           (node != NULL && node->state == META_NODE_DRAINING) || entry->free_bytes < entry->total_bytes / 100 * LOW_FREE_PERCENT ||
+           (node != NULL && node->state == META_NODE_DRAINING) ||
+           disk_available_bytes(entry) < entry->total_bytes / 100 * LOW_FREE_PERCENT ||
            disk_logs_doubts(server->proof.disk_logs, &disk->id) > 0;
 }
 

@@ -77,6 +77,7 @@ static void disk_add(const struct view_sources *sources, const struct meta_disk 
     json_id_set(json, "node", disk->node.bytes);
     json_number_set(json, "total_bytes", disk->bytes);
     json_number_set(json, "free_bytes", is_online ? entry->free_bytes : 0);
+    json_number_set(json, "dead_bytes", is_online ? entry->dead_bytes : 0);
     (void)json_array_append_new(json_object_get(machine, "disks"), json);
 }
 

@@ -14,6 +14,7 @@ void media_totals_add(struct media_totals *totals, uint8_t medium, const struct 
     total->online++;
     total->full += entry->state == DISK_FULL;
     total->used_bytes += entry->used_bytes;
+    total->dead_bytes += entry->dead_bytes;
     if (filesystem == NULL || json_object_get(total->filesystems, filesystem) == NULL) {
         total->total_bytes += entry->total_bytes;
         total->free_bytes += entry->free_bytes;
@@ -38,6 +39,7 @@ json_t *media_totals_finish(struct media_totals *totals)
         json_number_set(row, "disks_full", total->full);
         json_number_set(row, "total_bytes", total->total_bytes);
         json_number_set(row, "free_bytes", total->free_bytes);
+        json_number_set(row, "dead_bytes", total->dead_bytes);
         json_number_set(row, "used_bytes", total->used_bytes);
         (void)json_array_append_new(rows, row);
         json_decref(total->filesystems);

@@ -8,7 +8,7 @@
 
 struct medium_total {
     uint64_t disks, online, full;
-    uint64_t total_bytes, free_bytes, used_bytes; /* of the online disks */
+    uint64_t total_bytes, free_bytes, used_bytes, dead_bytes; /* of the online disks */
     json_t *filesystems;                          /* whose space is counted */
 };
 

@@ -24,7 +24,8 @@ static bool is_writable(const json_t *disk)
 static uint64_t disk_room(const json_t *disks, const json_t *disk)
 {
     const json_t *filesystem = json_object_get(disk, "filesystem");
-    const json_int_t room = json_integer_value(json_object_get(disk, "free_bytes")) -
+    const json_int_t room = json_integer_value(json_object_get(disk, "free_bytes")) +
+                            json_integer_value(json_object_get(disk, "dead_bytes")) -
                             json_integer_value(json_object_get(disk, "total_bytes")) / RESERVE_DIVISOR;
     uint64_t sharers = 1;
     for (size_t i = 0; json_is_string(filesystem) && i < json_array_size(disks); i++) {

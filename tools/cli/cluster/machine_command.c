@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
+#include "tools/cli/disk_format.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -33,7 +34,7 @@ static void machine_print(const json_t *machine, int name_width)
     for (size_t i = 0; i < json_array_size(disks); i++) {
         online += format_flag(json_array_get(disks, i), "online");
         total_bytes += format_number(json_array_get(disks, i), "total_bytes");
-        free_bytes += format_number(json_array_get(disks, i), "free_bytes");
+        free_bytes += format_available_bytes(json_array_get(disks, i));
     }
     char counts[FORMAT_AMOUNT_BYTES], size[FORMAT_AMOUNT_BYTES], room[FORMAT_AMOUNT_BYTES];
     (void)snprintf(counts, sizeof(counts), "%u/%u", online, (unsigned)json_array_size(disks));

@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "tools/cli/admin_format.h"
+#include "tools/cli/disk_format.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -98,7 +99,7 @@ static void health_add(struct top_lines *out, const json_t *status, const char *
     long long free_bytes = 0;
     json_array_foreach(json_object_get(status, "disks"), index, disk) {
         up += disk_is_up(disk);
-        free_bytes += format_number(disk, "free_bytes");
+        free_bytes += format_available_bytes(disk);
     }
     line_add(out, TOP_HEADING, "cairn %-10.10s cluster %-8.8s  code %-6.6s%34.34s", format_text(status, "version"),
              format_text(status, "cluster_id"), format_text(status, "erasure"), time);
@@ -158,7 +159,7 @@ static void requests_add(struct table *table, const json_t *requests)
 static long long percent_full(const json_t *disk)
 {
     double total = real(disk, "total_bytes");
-    return total > 0 ? (long long)(100 * (total - real(disk, "free_bytes")) / total) : 0;
+    return total > 0 ? (long long)(100 * (total - (double)format_available_bytes(disk)) / total) : 0;
 }
 
 static int disk_rank(const json_t *disk)
@@ -195,7 +196,7 @@ static void disk_add(struct top_lines *out, const json_t *disk)
         return;
     }
     line_add(out, disk_rank(disk) == 0 ? TOP_TROUBLE : TOP_PLAIN, "%-35s%-8s%3lld%%%11s%11s%11s", place, state, percent_full(disk),
-             format_bytes(format_number(disk, "used_bytes"), used), format_bytes(format_number(disk, "free_bytes"), free_amount),
+             format_bytes(format_number(disk, "used_bytes"), used), format_bytes(format_available_bytes(disk), free_amount),
              format_bytes(format_number(disk, "write_queue_bytes"), queue));
 }
 

@@ -6,7 +6,7 @@ import { removeMachine, replaceMachine, scrub, setDiskState, setNodeState } from
 import { diskFinding } from "./diagnosis";
 import { Steps } from "./health";
 import { MediumButton } from "./media";
-import {
+import { availableBytes,
   type Cluster,
   type ClusterNode,
   type Disk,
@@ -63,7 +63,7 @@ export function DiskTable({ cluster, disks, isBrief }: { cluster: Cluster; disks
         { header: "State", cell: (disk) => <ConditionBadge {...condition(disk)} />, sort: (disk) => condition(disk).label },
         { header: "Fill", cell: (disk) => <Fill disk={disk} />, sort: diskFill },
         bytes("Data", (disk) => disk.used_bytes),
-        bytes("Free", (disk) => disk.free_bytes),
+        bytes("Free", availableBytes),
       ]}
     />
   );
@@ -108,7 +108,7 @@ export function DiskDrawer({ cluster, disk, onClose }: DrawerProps & { disk: Dis
           ],
           ["Medium", mediumLabel(disk)],
           online && ["Fill", <Fill key="fill" disk={disk} />],
-          online && ["Free", `${formatBytes(disk.free_bytes)} of ${formatBytes(disk.total_bytes)}`],
+          online && ["Free", `${formatBytes(availableBytes(disk))} of ${formatBytes(disk.total_bytes)}`],
           online && ["Cairn's data", formatBytes(disk.used_bytes)],
           online && ["Shards", formatCount(disk.shards)],
           online && ["Last scrub", disk.scrub_age_seconds === null ? "None yet" : `${formatDuration(disk.scrub_age_seconds)} ago`],

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { formatBytes, formatCount } from "../../lib";
 import { Button, FormDialog, Meter, Select, Table, toast } from "../../ui";
 import { change } from "./load";
-import { type Cluster, type Disk, MEDIUM_OPTIONS, mediumLabel } from "./model";
+import { availableBytes, type Cluster, type Disk, MEDIUM_OPTIONS, mediumLabel } from "./model";
 
 export function MediaTable({ cluster: { media = [] } }: { cluster: Cluster }) {
   if (media.length < 2) return null;
@@ -17,10 +17,10 @@ export function MediaTable({ cluster: { media = [] } }: { cluster: Cluster }) {
         { header: "Disks online", cell: (row) => `${formatCount(row.disks_online)} of ${formatCount(row.disks)}` },
         {
           header: "Fill",
-          cell: (row) => (row.total_bytes > 0 ? <Meter label="Fill" value={1 - row.free_bytes / row.total_bytes} /> : "–"),
+          cell: (row) => (row.total_bytes > 0 ? <Meter label="Fill" value={1 - availableBytes(row) / row.total_bytes} /> : "–"),
         },
         { header: "Data", align: "right", cell: (row) => formatBytes(row.used_bytes) },
-        { header: "Free", align: "right", cell: (row) => formatBytes(row.free_bytes) },
+        { header: "Free", align: "right", cell: (row) => formatBytes(availableBytes(row)) },
       ]}
     />
   );

@@ -11,6 +11,7 @@ export interface MediumTotal {
   disks_online: number;
   total_bytes: number;
   free_bytes: number;
+  dead_bytes?: number;
   used_bytes: number;
 }
 
@@ -26,6 +27,7 @@ export interface Disk {
   filesystem?: string | null;
   total_bytes: number;
   free_bytes: number;
+  dead_bytes?: number;
   used_bytes: number;
   shards: number;
   scrub_age_seconds: number | null;
@@ -218,7 +220,7 @@ export function diskName(disk: Disk): string {
 
 /** Of the whole file system, because other files take space too. */
 export function diskFill(disk: Disk): number {
-  return isOnline(disk) && disk.total_bytes > 0 ? 1 - disk.free_bytes / disk.total_bytes : 0;
+  return isOnline(disk) && disk.total_bytes > 0 ? 1 - availableBytes(disk) / disk.total_bytes : 0;
 }
 
 export function diskCondition(disk: Disk, node?: ClusterNode): Condition {
@@ -240,4 +242,9 @@ export function nodeCondition(node: ClusterNode, disks: Disk[] = []): Condition 
   if (offline > 0) return { label: `${offline} offline`, tone: "danger" };
   if (node.state === "draining") return { label: disks.some((disk) => disk.shards > 0) ? "Draining" : "Drained", tone: "info" };
   return { label: "Online", tone: "ok" };
+}
+
+/** Compaction returns dead bytes when they are needed, so they count as free. */
+export function availableBytes(space: Pick<Disk, "free_bytes" | "dead_bytes">): number {
+  return space.free_bytes + (space.dead_bytes ?? 0);
 }

@@ -2,7 +2,7 @@
 import { formatBytes, href } from "../../lib";
 import { Meter, Name, Table } from "../../ui";
 import type { Machine } from "./drawing";
-import { type ClusterNode, type Condition, type Disk, diskCondition, diskFill, isOnline, nodeCondition, sum } from "./model";
+import { availableBytes, type ClusterNode, type Condition, type Disk, diskCondition, diskFill, isOnline, nodeCondition, sum } from "./model";
 import { ConditionBadge } from "./parts";
 
 const WORST_FIRST = ["danger", "warning", "neutral", "info", "ok"];
@@ -24,7 +24,7 @@ function rowOf(node: ClusterNode, disks: Disk[]) {
     disks: disks.length,
     offline: disks.length - online.length,
     fill: sum(online, diskFill) / Math.max(1, online.length),
-    free: sum(online, (disk) => disk.free_bytes),
+    free: sum(online, availableBytes),
   };
 }
 

@@ -1,6 +1,6 @@
 // How much more the store can take, and when that runs out.
 import { formatBytes, formatDate, formatDuration } from "../../lib/format";
-import { type Cluster, type Disk, isOnline, parseScheme, sum, writableDisks } from "../cluster/model";
+import { availableBytes, type Cluster, type Disk, isOnline, parseScheme, sum, writableDisks } from "../cluster/model";
 
 export interface Space {
   /** Bytes on the online disks. */
@@ -33,7 +33,7 @@ function roomOf(cluster: Cluster): number {
   const { data, parity } = parseScheme(cluster.erasure);
   const disks = writableDisks(cluster).filter((disk) => !cluster.medium || disk.medium === cluster.medium);
   const sharers = (disk: Disk) => (disk.filesystem ? disks.filter((other) => other.filesystem === disk.filesystem).length : 1);
-  const free = disks.map((disk) => Math.max(0, disk.free_bytes - RESERVE * disk.total_bytes) / sharers(disk));
+  const free = disks.map((disk) => Math.max(0, availableBytes(disk) - RESERVE * disk.total_bytes) / sharers(disk));
   // With too few disks, Cairn writes narrower stripes, or refuses.
   if (disks.length === 0 || cluster.problems.some(({ id }) => id === "writes_refused")) return 0;
   return (stripedBytes(free, Math.min(disks.length, data + parity)) * data) / (data + parity);
@@ -43,7 +43,7 @@ export function spaceOf(cluster: Cluster): Space {
   const online = cluster.disks.filter(isOnline);
   const filesystems = onePerFilesystem(online);
   const cairn = sum(online, (disk) => disk.used_bytes);
-  const free = sum(filesystems, (disk) => disk.free_bytes);
+  const free = sum(filesystems, (disk) => disk.free_bytes) + sum(online, (disk) => disk.dead_bytes ?? 0);
   const other = Math.max(0, sum(filesystems, (disk) => disk.total_bytes) - free - cairn);
   return { cairn, other, free, room: roomOf(cluster), isShared: filesystems.length < online.length };
 }
