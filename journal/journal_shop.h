@@ -16,12 +16,11 @@ struct journal_metrics {
 
 struct data_store;
 struct principal;
-struct remote_config;
-struct s3_link;
+struct remote;
 struct trade;
 
 /* May a mirror send over this link now? Else it says why not. Blocks. */
-typedef bool mirror_check(void *data, struct s3_link *link, const struct remote_config *config, struct error *e);
+typedef bool mirror_check(void *data, struct remote *remote, struct error *e);
 
 /* Whose is this access key now? Empty: root's. Gives a reference. NOT_FOUND: nobody's. Blocks. */
 typedef enum errc author_find(void *data, struct slice access_key, struct principal **ret_principal);

@@ -7,11 +7,16 @@
 #define NUMBER_DIGITS_MAX 18
 #define REGION_BYTES_MAX  64
 
-const struct s3_xml_node *remote_answer_tree(struct slice xml, struct arena *scratch)
+struct s3_xml_node *remote_answer_tree(struct slice xml, struct arena *scratch)
 {
     struct s3_error_info refusal = S3_ERROR_INFO_INIT;
     struct s3_xml_node *root;
     return s3_xml_tree_read(scratch, xml, xml.len, &root, &refusal) == S3_ERROR_NONE ? root : NULL;
+}
+
+bool remote_answer_is_named(const struct s3_xml_node *node, const char *name)
+{
+    return node != NULL && strcmp(node->name, name) == 0;
 }
 
 bool remote_answer_number(struct slice text, uint64_t *ret)
@@ -68,32 +73,30 @@ struct slice remote_answer_code(struct slice headers, struct slice body)
     return code.len > 0 ? code : answer_header(headers, "x-minio-error-code");
 }
 
+bool remote_answer_is_among(struct slice text, const char *const *words)
+{
+    while (*words != NULL && !slice_equal_str(text, *words)) {
+        words++;
+    }
+    return *words != NULL;
+}
+
+bool remote_answer_rejects_keys(struct slice code)
+{
+    return remote_answer_is_among(code, WORDS("InvalidAccessKeyId", "SignatureDoesNotMatch", "AuthorizationHeaderMalformed", "ExpiredToken",
+                                              "InvalidToken", "InvalidTokenId", "RequestTimeTooSkewed"));
+}
+
 static enum errc errc_of_code(struct slice code)
 {
-    static const struct {
-        const char *code;
-        enum errc rc;
-    } rows[] = {
-        { "NoSuchBucket", ERRC_UNAVAILABLE },
-        { "InvalidAccessKeyId", ERRC_UNAVAILABLE },
-        { "SignatureDoesNotMatch", ERRC_UNAVAILABLE },
-        { "AuthorizationHeaderMalformed", ERRC_UNAVAILABLE },
-        { "ExpiredToken", ERRC_UNAVAILABLE },
-        { "InvalidToken", ERRC_UNAVAILABLE },
-        { "RequestTimeTooSkewed", ERRC_UNAVAILABLE },
-        { "RequestTimeout", ERRC_UNAVAILABLE },
-        { "InvalidObjectState", ERRC_UNSUPPORTED },
-        { "NotImplemented", ERRC_UNSUPPORTED },
-        /* MinIO cannot hold a key with such a name. */
-        { "XMinioInvalidObjectName", ERRC_NOT_FOUND },
-        { "XMinioInvalidResourceName", ERRC_NOT_FOUND },
-    };
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        if (slice_equal_str(code, rows[i].code)) {
-            return rows[i].rc;
-        }
+    if (remote_answer_rejects_keys(code) || remote_answer_is_among(code, WORDS("NoSuchBucket", "RequestTimeout"))) {
+        return ERRC_UNAVAILABLE;
     }
-    return ERRC_OK;
+    if (remote_answer_is_among(code, WORDS("InvalidObjectState", "NotImplemented"))) {
+        return ERRC_UNSUPPORTED;
+    }
+    /* MinIO cannot hold a key with such a name. */
+    return remote_answer_is_among(code, WORDS("XMinioInvalidObjectName", "XMinioInvalidResourceName")) ? ERRC_NOT_FOUND : ERRC_OK;
 }
 
 /* A proxy whose backend is gone may answer 404 to everything, so absence counts only if S3 itself has stated it. */

@@ -47,11 +47,6 @@ void remote_listing_ask(const struct remote_listing *listing, struct s3_call *ca
 
 /* ---- entries ---- */
 
-static bool is_named(const struct s3_xml_node *node, const char *name)
-{
-    return node != NULL && strcmp(node->name, name) == 0;
-}
-
 static bool has(const struct s3_xml_node *node, const char *name)
 {
     return s3_xml_child(node, name) != NULL;
@@ -70,7 +65,8 @@ static bool flag_parse(const struct s3_xml_node *node, const char *name, bool *r
 
 static bool is_entry(const struct s3_xml_node *node)
 {
-    return is_named(node, "Version") || is_named(node, "Contents") || is_named(node, "DeleteMarker") || is_named(node, "CommonPrefixes");
+    return remote_answer_is_named(node, "Version") || remote_answer_is_named(node, "Contents") ||
+           remote_answer_is_named(node, "DeleteMarker") || remote_answer_is_named(node, "CommonPrefixes");
 }
 
 static bool version_parse(const struct s3_xml_node *node, struct remote_entry *entry)
@@ -81,7 +77,8 @@ static bool version_parse(const struct s3_xml_node *node, struct remote_entry *e
 
 static bool entry_parse(const struct s3_xml_node *node, bool is_encoded, struct arena *scratch, struct remote_entry *ret)
 {
-    *ret = (struct remote_entry){ .is_prefix = is_named(node, "CommonPrefixes"), .is_marker = is_named(node, "DeleteMarker") };
+    *ret = (struct remote_entry){ .is_prefix = remote_answer_is_named(node, "CommonPrefixes"),
+                                  .is_marker = remote_answer_is_named(node, "DeleteMarker") };
     ret->key = s3_xml_child_text(node, ret->is_prefix ? "Prefix" : "Key");
     if (ret->key.len == 0 || (is_encoded && s3_uri_decode_arena(scratch, ret->key, true, &ret->key) != ERRC_OK)) {
         return false;
@@ -91,7 +88,7 @@ static bool entry_parse(const struct s3_xml_node *node, bool is_encoded, struct 
     }
     ret->is_latest = true;
     if (!s3_time_parse_iso(s3_xml_child_text(node, "LastModified"), &ret->mtime_ms) ||
-        (!is_named(node, "Contents") && !version_parse(node, ret))) {
+        (!remote_answer_is_named(node, "Contents") && !version_parse(node, ret))) {
         return false;
     }
     if (ret->is_marker) {
@@ -225,10 +222,11 @@ enum errc remote_listing_read(const struct remote_listing *listing, struct slice
     const struct s3_xml_node *root = remote_answer_tree(xml, &scratch);
     /* Google lists versions in a ListBucketResult. */
     const bool is_google = has(root, "GenerationMarker") || has(s3_xml_child(root, "Version"), "Generation");
-    const bool has_versions = is_google || !is_named(root, "ListBucketResult") || has(root, "Version");
-    *ret = (struct remote_page){ .has_generations = is_google && is_named(root, "ListBucketResult") && !has(root, "KeyMarker") };
+    const bool has_versions = is_google || !remote_answer_is_named(root, "ListBucketResult") || has(root, "Version");
+    *ret =
+        (struct remote_page){ .has_generations = is_google && remote_answer_is_named(root, "ListBucketResult") && !has(root, "KeyMarker") };
     if (root == NULL || !slice_starts(slice_str(root->name), slice_str("List")) ||
-        (!listing->versions && is_named(root, "ListVersionsResult"))) {
+        (!listing->versions && remote_answer_is_named(root, "ListVersionsResult"))) {
         return error_set(e, ERRC_CORRUPT, "the answer is not a listing");
     }
     if (listing->versions && (has(root, "Contents") || !(has_versions || listing->has_generations))) {

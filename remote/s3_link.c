@@ -117,6 +117,11 @@ struct slice s3_call_answer_text(const struct s3_call *call, const char *element
     return answer_element(enc_slice(&call->answer), element);
 }
 
+bool s3_call_has_code(const struct s3_call *call, const char *code)
+{
+    return slice_equal_str(s3_call_answer_text(call, "Code"), code);
+}
+
 bool s3_call_succeeded(const struct s3_call *call)
 {
     return call->status / 100 == 2 && s3_call_answer_text(call, "Code").len == 0;
@@ -145,10 +150,9 @@ static bool body_take(void *data, struct slice bytes)
 static bool link_should_stop(void *data)
 {
     const struct s3_link *link = data;
-    if (link->config->cancels != NULL && atomic_load(link->config->cancels)) {
-        return true;
-    }
-    return link->config->stops != NULL && atomic_load(link->config->stops) && env_now_ns(env_real()) >= link->stoppable_ns;
+    const atomic_bool *stops = link->config->stops, *cancels = link->config->cancels;
+    const bool is_asked = (stops != NULL && atomic_load(stops)) || (cancels != NULL && atomic_load(cancels));
+    return is_asked && env_now_ns(env_real()) >= link->stoppable_ns;
 }
 
 static char *url_make(const struct s3_link_config *config, const struct s3_call *call)

@@ -86,6 +86,7 @@ bool s3_call_succeeded(const struct s3_call *call);                             
 struct slice s3_call_answer_header(const struct s3_call *call, const char *name); /* empty: none */
 /* The text of the first element of that name, as it stands there: enough for codes, ids and messages. */
 struct slice s3_call_answer_text(const struct s3_call *call, const char *element);
+bool s3_call_has_code(const struct s3_call *call, const char *code);
 /* A URL with which anyone can make the call, without its headers. NULL if it cannot be signed. The caller frees it. */
 char *s3_call_presign(const struct s3_link *link, struct s3_call *call, uint32_t seconds, uint64_t wall_ms);
 void s3_call_end(struct s3_call *call);

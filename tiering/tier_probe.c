@@ -38,16 +38,13 @@ static enum errc probe_get(const struct tier_probe *probe, struct slice key, str
     return rc;
 }
 
-static enum errc probe_list(const struct tier_probe *probe, struct slice key, struct error *e)
+static enum errc probe_list(const struct tier_probe *probe, struct slice key, bool *ret_is_listed, struct error *e)
 {
-    S3_CALL(call, "GET", probe->bucket, SLICE_EMPTY);
-    s3_call_param(&call, "list-type", slice_str("2"));
-    s3_call_param(&call, "prefix", key);
-    const enum errc rc = call_run(probe, &call, "s3:ListBucket", e);
-    if (rc == ERRC_OK && !slice_equal(s3_call_answer_text(&call, "Key"), key)) {
-        return error_set(e, ERRC_CORRUPT, "the remote does not list a test object that it has just stored");
-    }
-    return rc;
+    REMOTE_SCRATCH(arena);
+    struct remote_page page;
+    const enum errc rc = remote_list(probe->source, &(struct remote_listing){ .bucket = probe->bucket, .prefix = key }, &arena, &page, e);
+    *ret_is_listed = rc == ERRC_OK && (page.count > 0 ? slice_equal(page.entries[0].key, key) : page.is_truncated);
+    return rc == ERRC_OK ? rc : error_wrap(e, "s3:ListBucket failed in the bucket %.*s", S3_SHOWN(probe->bucket));
 }
 
 static enum errc probe_delete(const struct tier_probe *probe, struct slice key, struct error *e)
@@ -72,7 +69,9 @@ static enum errc written_check(const struct tier_probe *probe, const struct serv
     if (rc != ERRC_OK) {
         return rc;
     }
-    return probe_list(probe, key, e);
+    bool is_listed;
+    rc = probe_list(probe, key, &is_listed, e);
+    return rc != ERRC_OK || is_listed ? rc : error_set(e, ERRC_CORRUPT, "the remote does not list a test object that it has just stored");
 }
 
 enum errc tier_probe_access(const struct tier_probe *probe, const struct service_context *process, struct error *e)
@@ -121,21 +120,15 @@ static char *owner_key(const struct tier_probe *probe, struct cluster_id cluster
     return mem_format("%.*s" MARKER_NAME "-owner-%s", (int)probe->prefix.len, (const char *)probe->prefix.data, id);
 }
 
-/* Keys that may list only a prefix can get 403 for an object that does not exist. */
-static bool is_unlisted(const struct tier_probe *probe, struct slice key)
-{
-    REMOTE_SCRATCH(arena);
-    struct remote_page page;
-    const struct remote_listing listing = { .bucket = probe->bucket, .prefix = key };
-    return remote_list(probe->source, &listing, &arena, &page, NULL) == ERRC_OK && page.count == 0 && !page.is_truncated;
-}
-
 enum errc tier_probe_owner_read(const struct tier_probe *probe, struct cluster_id cluster, struct owner_record *ret, struct error *e)
 {
     char *key = owner_key(probe, cluster);
     S3_CALL(call, "GET", probe->bucket, slice_str(key));
     enum errc rc = call_run(probe, &call, "s3:GetObject", e);
-    if (rc == ERRC_DENIED && is_unlisted(probe, slice_str(key))) {
+    struct error ignored = ERROR_INIT;
+    bool is_listed;
+    /* Keys that may list only a prefix can get 403 for an object that does not exist. */
+    if (rc == ERRC_DENIED && probe_list(probe, slice_str(key), &is_listed, &ignored) == ERRC_OK && !is_listed) {
         rc = ERRC_NOT_FOUND;
     }
     mem_free(key);
@@ -178,7 +171,7 @@ static struct setting setting_read(const struct tier_probe *probe, const char *n
     }
     setting.root = remote_answer_tree(enc_slice(&call.answer), arena);
     /* A service that ignores the parameter lists the bucket. */
-    if (call.answer.len == 0 || (setting.root != NULL && strcmp(setting.root->name, "ListBucketResult") == 0)) {
+    if (call.answer.len == 0 || remote_answer_is_named(setting.root, "ListBucketResult")) {
         setting.status = ERRC_UNSUPPORTED;
     }
     return setting;

@@ -179,15 +179,17 @@ static void page_take(const struct tier_call *call, struct slice folder, const s
     }
 }
 
-static enum errc pages_read(const struct tier_request *request, struct slice key, struct arena *arena)
+static enum errc request_list(const struct tier_request *request, struct slice key)
 {
+    REMOTE_SCRATCH(arena);
     struct tier_call *call = request->call;
     struct remote_listing listing = { .bucket = slice_str(request->place.bucket),
                                       .prefix = slice_of(key.data, key.len - ID_DIGITS),
                                       .after_key = extent_id_is_zero(call->bundle) ? SLICE_EMPTY : key };
+    call->page->count = 0;
     for (unsigned i = 0; i < FOREIGN_PAGES_MAX; i++) {
         struct remote_page listed;
-        const enum errc rc = remote_list(request->source, &listing, arena, &listed, &call->error);
+        const enum errc rc = remote_list(request->source, &listing, &arena, &listed, &call->error);
         if (rc != ERRC_OK) {
             return status_of(rc);
         }
@@ -198,16 +200,6 @@ static enum errc pages_read(const struct tier_request *request, struct slice key
         listing.after_key = listed.next_key;
     }
     return error_set(&call->error, ERRC_UNAVAILABLE, "remote '%s' lists too many objects that are not bundles", request->place.remote);
-}
-
-static enum errc request_list(const struct tier_request *request, struct slice key)
-{
-    struct arena arena;
-    arena_init(&arena, REMOTE_PAGE_ARENA_BYTES);
-    request->call->page->count = 0;
-    const enum errc rc = pages_read(request, key, &arena);
-    arena_done(&arena);
-    return rc;
 }
 
 enum errc tier_request_run(const struct tier_request *request)

@@ -1,24 +1,11 @@
 #include "tiering/tier_rules.h"
 
-#define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
-
-static bool is_among(struct slice text, const char *const *words)
-{
-    while (*words != NULL && !slice_equal_str(text, *words)) {
-        words++;
-    }
-    return *words != NULL;
-}
-
-static bool is_named(const struct s3_xml_node *node, const char *name)
-{
-    return strcmp(node->name, name) == 0;
-}
+#include "remote/remote_answer.h"
 
 static bool has_only(const struct s3_xml_node *node, const char *const *names)
 {
     const struct s3_xml_node *child = node != NULL ? node->child : NULL;
-    while (child != NULL && is_among(slice_str(child->name), names)) {
+    while (child != NULL && remote_answer_is_among(slice_str(child->name), names)) {
         child = child->next;
     }
     return child == NULL;
@@ -45,13 +32,14 @@ static bool may_match(const struct s3_xml_node *rule, struct slice prefix)
 
 static enum tier_rules_risk transition_risk(struct slice class)
 {
-    if (is_among(class, WORDS("GLACIER", "DEEP_ARCHIVE"))) {
+    if (remote_answer_is_among(class, WORDS("GLACIER", "DEEP_ARCHIVE"))) {
         return TIER_RULES_HARMFUL;
     }
     if (slice_equal_str(class, "INTELLIGENT_TIERING")) {
         return TIER_RULES_INTELLIGENT;
     }
-    return is_among(class, WORDS("STANDARD", "STANDARD_IA", "ONEZONE_IA", "GLACIER_IR")) ? TIER_RULES_HARMLESS : TIER_RULES_UNKNOWN;
+    return remote_answer_is_among(class, WORDS("STANDARD", "STANDARD_IA", "ONEZONE_IA", "GLACIER_IR")) ? TIER_RULES_HARMLESS
+                                                                                                       : TIER_RULES_UNKNOWN;
 }
 
 static enum tier_rules_risk expiration_risk(const struct s3_xml_node *expiration)
@@ -78,18 +66,18 @@ static enum tier_rules_risk google_risk(const struct s3_xml_node *action, const 
 
 static enum tier_rules_risk part_risk(const struct s3_xml_node *rule, const struct s3_xml_node *part)
 {
-    if (is_named(part, "Transition")) {
+    if (remote_answer_is_named(part, "Transition")) {
         return transition_risk(s3_xml_child_text(part, "StorageClass"));
     }
-    if (is_named(part, "Expiration")) {
+    if (remote_answer_is_named(part, "Expiration")) {
         return expiration_risk(part);
     }
-    if (is_named(part, "Action")) {
+    if (remote_answer_is_named(part, "Action")) {
         return google_risk(part, s3_xml_child(rule, "Condition"));
     }
-    const bool is_known =
-        is_among(slice_str(part->name), WORDS("ID", "Status", "Prefix", "Filter", "Condition", "NoncurrentVersionExpiration",
-                                              "NoncurrentVersionTransition", "AbortIncompleteMultipartUpload", "DelMarkerExpiration"));
+    const bool is_known = remote_answer_is_among(slice_str(part->name), WORDS("ID", "Status", "Prefix", "Filter", "Condition",
+                                                                              "NoncurrentVersionExpiration", "NoncurrentVersionTransition",
+                                                                              "AbortIncompleteMultipartUpload", "DelMarkerExpiration"));
     return is_known ? TIER_RULES_HARMLESS : TIER_RULES_UNKNOWN;
 }
 

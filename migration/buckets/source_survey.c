@@ -15,17 +15,16 @@
 
 enum errc source_survey_buckets(const struct source_survey *survey, json_t *answer, struct error *e)
 {
-    struct arena arena;
-    struct source_bucket *buckets;
-    size_t count = 0;
+    REMOTE_SCRATCH(arena);
+    struct enc list = ENC_INIT;
     json_t *names = json_array();
-    arena_init(&arena, REMOTE_PAGE_ARENA_BYTES);
-    const enum errc rc = source_buckets(survey->source, &arena, &buckets, &count, e);
-    for (size_t i = 0; rc == ERRC_OK && i < count; i++) {
-        (void)json_array_append_new(names, json_safe_text(buckets[i].name));
+    const enum errc rc = source_buckets(survey->source, &arena, &list, e);
+    const struct slice *buckets = (const void *)list.data;
+    for (size_t i = 0; rc == ERRC_OK && i < list.len / sizeof(*buckets); i++) {
+        (void)json_array_append_new(names, json_safe_text(buckets[i]));
     }
     (void)json_object_set_new(answer, "buckets", names);
-    arena_done(&arena);
+    enc_free(&list);
     return rc;
 }
 
@@ -91,10 +90,8 @@ static enum errc pages_count(const struct source_survey *survey, struct tally *t
         return error_set(e, ERRC_INVALID, "'after' must be the 'next' of an earlier answer");
     }
     for (unsigned pages = 1;; pages++) {
-        struct arena arena;
-        arena_init(&arena, REMOTE_PAGE_ARENA_BYTES);
+        REMOTE_SCRATCH(arena);
         const enum errc rc = page_count(survey, tally, &arena, e);
-        arena_done(&arena);
         if (rc != ERRC_OK || tally->cursor.len == 0 || pages == COUNT_PAGES_MAX || env_now_ns(survey->env) >= until_ns) {
             return rc;
         }
@@ -148,7 +145,7 @@ static enum errc setting_fetch(struct remote *source, struct s3_call *call, cons
 {
     struct error cause = ERROR_INIT;
     const enum errc rc = remote_call(source, call, &cause);
-    if (call->bucket_len > 0 && call->status == 404 && slice_equal_str(s3_call_answer_text(call, "Code"), "NoSuchBucket")) {
+    if (call->bucket_len > 0 && call->status == 404 && s3_call_has_code(call, "NoSuchBucket")) {
         return error_set(e, ERRC_NOT_FOUND, "the source has no such bucket");
     }
     /* A proxy's error page says nothing about the setting. Garage answers 404 without any body if there is none. */

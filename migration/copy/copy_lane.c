@@ -2,6 +2,7 @@
 
 #include "jobs/own_object.h"
 #include "remote/http/backoff.h"
+#include "remote/remote_answer.h"
 
 #define NS_PER_MS       UINT64_C(1000000)
 #define BUCKET_LEASE_MS 1000
@@ -199,10 +200,8 @@ static enum errc source_probe(struct copy_lane *lane, void *data)
 static bool source_is_healthy(struct copy_lane *lane)
 {
     const struct error failure = lane->error;
-    struct arena arena;
-    arena_init(&arena, REMOTE_PAGE_ARENA_BYTES);
+    REMOTE_SCRATCH(arena);
     const enum errc rc = copy_lane_attempt(lane, source_probe, &arena);
-    arena_done(&arena);
     lane->error = failure;
     return rc == ERRC_OK;
 }

@@ -5,8 +5,7 @@
 #include "migration/copy/version_check.h"
 #include "migration/copy/version_compare.h"
 #include "migration/copy/version_copy.h"
-
-#define HEAD_ARENA_BYTES (1u << 20)
+#include "remote/remote_answer.h"
 
 struct pruning {
     struct slice key;
@@ -67,13 +66,11 @@ static enum errc original_find(struct copy_lane *lane, const struct pruning *pru
 {
     char id[VERSION_ID_TEXT_BYTES];
     struct source_object object;
-    struct arena arena;
+    REMOTE_SCRATCH(arena);
     version_id_of_row(lane->copier->config.cipher, pruning->row, id);
     const struct source_request request =
         copy_lane_request(lane, &(const struct remote_entry){ .key = pruning->key, .version_id = slice_str(id) });
-    arena_init(&arena, HEAD_ARENA_BYTES);
     const enum errc rc = source_get(lane->source, &request, &arena, &object, &lane->error);
-    arena_done(&arena);
     *ret_exists = rc != ERRC_NOT_FOUND || object.is_marker;
     return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
 }
@@ -125,10 +122,8 @@ static enum errc absence_confirm(struct copy_lane *lane, struct slice key)
 {
     const struct source_request request = { .bucket = lane->bucket.migration.source_bucket, .key = key };
     struct source_object object;
-    struct arena arena;
-    arena_init(&arena, HEAD_ARENA_BYTES);
+    REMOTE_SCRATCH(arena);
     const enum errc rc = source_head(lane->source, &request, &arena, &object, &lane->error);
-    arena_done(&arena);
     if (rc == ERRC_OK || (rc == ERRC_NOT_FOUND && object.is_marker)) { /* older versions may lie below a marker */
         return lane_error(lane, ERRC_CONFLICT, "the source has this key but does not list it");
     }

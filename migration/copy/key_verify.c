@@ -5,8 +5,7 @@
 #include "migration/copy/migration_proof.h"
 #include "migration/copy/version_check.h"
 #include "migration/copy/version_compare.h"
-
-#define HEAD_ARENA_BYTES (1U << 20)
+#include "remote/remote_answer.h"
 
 struct current_check {
     const struct key_match *match;
@@ -81,12 +80,10 @@ static enum errc current_ask(struct copy_lane *lane, void *data)
     struct current_check *check = data;
     const struct source_request request = { .bucket = lane->bucket.migration.source_bucket, .key = check->match->key };
     struct source_object object;
-    struct arena arena;
-    arena_init(&arena, HEAD_ARENA_BYTES);
+    REMOTE_SCRATCH(arena);
     const enum errc rc = source_head(lane->source, &request, &arena, &object, &lane->error);
     check->exists = rc == ERRC_OK;
     check->is_as_listed = current_is_listed(&check->match->history, check->exists, object.etag);
-    arena_done(&arena);
     return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
 }
 

@@ -6,11 +6,6 @@
 
 #include <stdlib.h>
 
-static bool is_named(const struct s3_xml_node *node, const char *name)
-{
-    return node != NULL && strcmp(node->name, name) == 0;
-}
-
 static enum errc too_large(struct error *e)
 {
     return error_set(e, ERRC_LIMIT, "the source's answer is too large");
@@ -20,18 +15,18 @@ enum errc source_answer_buckets(struct slice xml, struct arena *arena, struct en
 {
     REMOTE_SCRATCH(scratch);
     const struct s3_xml_node *root = remote_answer_tree(xml, &scratch), *list = s3_xml_child(root, "Buckets");
-    if (!is_named(root, "ListAllMyBucketsResult")) {
+    if (!remote_answer_is_named(root, "ListAllMyBucketsResult")) {
         return error_set(e, ERRC_CORRUPT, "the source's answer is not a list of buckets");
     }
     for (const struct s3_xml_node *node = s3_xml_child(list, "Bucket"); node != NULL; node = s3_xml_again(node)) {
-        struct source_bucket bucket = { .name = s3_xml_child_text(node, "Name") };
-        if (bucket.name.len == 0) {
+        struct slice name = s3_xml_child_text(node, "Name");
+        if (name.len == 0) {
             return error_set(e, ERRC_CORRUPT, "the source lists a bucket without a name");
         }
-        if (!remote_answer_keep(arena, &bucket.name)) {
+        if (!remote_answer_keep(arena, &name)) {
             return too_large(e);
         }
-        enc_raw(buckets, &bucket, sizeof(bucket));
+        enc_raw(buckets, &name, sizeof(name));
     }
     /* AWS names only the next token. R2 pages as in ListObjectsV2. */
     const struct slice truncated = s3_xml_child_text(root, "IsTruncated");
@@ -54,7 +49,7 @@ enum errc source_answer_tags(struct slice xml, struct arena *arena, struct slice
     struct s3_tag tags[S3_OBJECT_TAGS_MAX];
     size_t count = 0;
     const struct s3_xml_node *root = remote_answer_tree(xml, &scratch);
-    if (!is_named(root, "Tagging") || s3_xml_child(root, "TagSet") == NULL) {
+    if (!remote_answer_is_named(root, "Tagging") || s3_xml_child(root, "TagSet") == NULL) {
         return error_set(e, ERRC_CORRUPT, "the source's answer is not a set of tags");
     }
     for (const struct s3_xml_node *node = s3_xml_child(s3_xml_child(root, "TagSet"), "Tag"); node != NULL; node = s3_xml_again(node)) {

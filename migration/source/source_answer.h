@@ -15,7 +15,7 @@ MUST_CHECK enum errc source_answer_object(struct slice headers, bool keeps_encod
                                           struct error *e);
 
 /* ---- answer_documents.c ---- */
-/* Appends a struct source_bucket for each. *ret_token is empty after the last page. */
+/* Appends a struct slice with the name of each. *ret_token is empty after the last page. */
 MUST_CHECK enum errc source_answer_buckets(struct slice xml, struct arena *arena, struct enc *buckets, struct slice *ret_token,
                                            struct error *e);
 MUST_CHECK enum errc source_answer_tags(struct slice xml, struct arena *arena, struct slice *ret, struct error *e);

@@ -9,7 +9,7 @@
 #define HISTORY_FIRST_ROWS 16 /* the rest of that page is usually other keys with the same prefix */
 
 /* AWS demands max-buckets where the quota exceeds 10,000. Others may refuse a parameter that they do not know, so it comes second. */
-static enum errc buckets_collect(struct remote *source, struct arena *arena, struct enc *buckets, struct error *e)
+enum errc source_buckets(struct remote *source, struct arena *arena, struct enc *buckets, struct error *e)
 {
     struct slice token = SLICE_EMPTY;
     bool names_limit = false;
@@ -36,23 +36,6 @@ static enum errc buckets_collect(struct remote *source, struct arena *arena, str
         }
     }
     return error_set(e, ERRC_CORRUPT, "the source's list of buckets does not end");
-}
-
-enum errc source_buckets(struct remote *source, struct arena *arena, struct source_bucket **ret, size_t *ret_count, struct error *e)
-{
-    __attribute__((cleanup(enc_free))) struct enc buckets = ENC_INIT;
-    const enum errc rc = buckets_collect(source, arena, &buckets, e);
-    *ret_count = 0;
-    if (rc != ERRC_OK || buckets.len == 0) {
-        return rc;
-    }
-    *ret = arena_alloc(arena, buckets.len);
-    if (*ret == NULL) {
-        return error_set(e, ERRC_LIMIT, "the source has too many buckets");
-    }
-    memcpy(*ret, buckets.data, buckets.len);
-    *ret_count = buckets.len / sizeof(**ret);
-    return ERRC_OK;
 }
 
 /* ---- listings ---- */

@@ -8,12 +8,8 @@
 
 #include "remote/pool/remote_pool.h"
 
-struct source_bucket {
-    struct slice name;
-};
-
-MUST_CHECK enum errc source_buckets(struct remote *source, struct arena *arena, struct source_bucket **ret, size_t *ret_count,
-                                    struct error *e);
+/* Appends a struct slice with the name of each. */
+MUST_CHECK enum errc source_buckets(struct remote *source, struct arena *arena, struct enc *buckets, struct error *e);
 /* remote_list() with corrections. A source that cannot list versions is asked for its objects, which appear as null versions. */
 MUST_CHECK enum errc source_list(struct remote *source, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret,
                                  struct error *e);

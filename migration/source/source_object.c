@@ -5,8 +5,6 @@
 #include "migration/source/source_cursor.h"
 #include "remote/s3_link.h"
 
-#define HEAD_ARENA_BYTES (1u << 20)
-
 static struct slice number_text(struct s3_call *call, uint64_t number)
 {
     return slice_str(arena_format(&call->arena, "%llu", (unsigned long long)number));
@@ -155,11 +153,6 @@ enum errc source_get(struct remote *source, const struct source_request *request
 
 /* ---- tags and locks ---- */
 
-static bool code_is(const struct s3_call *call, const char *code)
-{
-    return slice_equal_str(s3_call_answer_text(call, "Code"), code);
-}
-
 enum errc source_tags(struct remote *source, const struct source_request *request, struct arena *arena, struct source_object *object,
                       struct error *e)
 {
@@ -170,9 +163,9 @@ enum errc source_tags(struct remote *source, const struct source_request *reques
     version_param(&call, request);
     enum errc rc = remote_call(source, &call, &cause);
     if (rc != ERRC_OK) {
-        object->lacks_tagging =
-            object->tag_count == 0 && (call.status == 501 || code_is(&call, "NotImplemented") || code_is(&call, "InvalidArgument"));
-        const bool has_none = object->lacks_tagging || (object->tag_count == 0 && code_is(&call, "NoSuchTagSet"));
+        object->lacks_tagging = object->tag_count == 0 && (call.status == 501 || s3_call_has_code(&call, "NotImplemented") ||
+                                                           s3_call_has_code(&call, "InvalidArgument"));
+        const bool has_none = object->lacks_tagging || (object->tag_count == 0 && s3_call_has_code(&call, "NoSuchTagSet"));
         return has_none ? ERRC_OK : error_set(e, rc, "its tags cannot be read: %s", cause.text);
     }
     rc = source_answer_tags(enc_slice(&call.answer), arena, &object->attributes.tags, e);
@@ -193,8 +186,8 @@ static enum errc lock_part_fetch(struct remote *source, const struct source_requ
     if (rc == ERRC_OK) {
         return source_answer_lock(enc_slice(&call.answer), part, attributes, e);
     }
-    const bool has_none = code_is(&call, "NoSuchObjectLockConfiguration") || code_is(&call, "ObjectLockConfigurationNotFoundError") ||
-                          code_is(&call, "NoSuchObjectLegalHold");
+    const char *const *absent = WORDS("NoSuchObjectLockConfiguration", "ObjectLockConfigurationNotFoundError", "NoSuchObjectLegalHold");
+    const bool has_none = remote_answer_is_among(s3_call_answer_text(&call, "Code"), absent);
     return has_none ? ERRC_OK : error_set(e, rc, "its retention or legal hold cannot be read: %s", cause.text);
 }
 
@@ -268,16 +261,14 @@ static enum errc part_measure(struct remote *source, struct source_request reque
 {
     struct error cause = ERROR_INIT;
     struct source_object part;
-    struct arena arena;
+    REMOTE_SCRATCH(arena);
     request.part_number = number;
     request.etag = SLICE_EMPTY; /* some services answer with the part's */
-    arena_init(&arena, HEAD_ARENA_BYTES);
     enum errc rc = source_head(source, &request, &arena, &part, &cause);
     if (rc == ERRC_OK && part.length == part.size) { /* SeaweedFS heeds the number only in a GET */
         rc = source_get(source, &request, &arena, &part, &cause);
         remote_download_end(source);
     }
-    arena_done(&arena);
     *ret_size = part.length;
     return rc == ERRC_OK ? ERRC_OK : error_set(e, rc == ERRC_CONFLICT ? ERRC_UNSUPPORTED : rc, "%s", cause.text);
 }

@@ -6,7 +6,6 @@
 
 #include <stdlib.h>
 
-#define HOUR_MS   3600000
 #define PARALLEL  8
 #define TIMEOUT_S 30
 #define RATE_MIN  10000 /* below it the other side would give up on a request */
@@ -128,11 +127,6 @@ enum errc remote_config_unseal(const uint8_t key[SEALED_BOX_KEY_BYTES], struct s
     *ret = (struct remote_config){ .endpoint = NULL };
     enum errc rc = target_config_unseal(&remote_kind, key, name, box, &ret->target, e);
     return rc == ERRC_OK ? rest_read(ret, e) : rc;
-}
-
-uint64_t remote_rate(const uint64_t rates[REMOTE_HOURS], uint64_t wall_ms)
-{
-    return rates[wall_ms / HOUR_MS % REMOTE_HOURS];
 }
 
 void remote_config_end(struct remote_config *config)

@@ -33,7 +33,6 @@ MUST_CHECK enum errc remote_config_read(json_t *settings, struct remote_config *
 MUST_CHECK enum errc remote_config_unseal(const uint8_t key[SEALED_BOX_KEY_BYTES], struct slice name, struct slice box,
                                           struct remote_config *ret, struct error *e);
 void remote_config_end(struct remote_config *config);
-uint64_t remote_rate(const uint64_t rates[REMOTE_HOURS], uint64_t wall_ms);
 
 /* "50MiB", "8-18=10MiB,100MiB": from one hour to before another, and at all other times. False: it is no such text. */
 bool remote_rates_read(const char *text, uint64_t ret_rates[REMOTE_HOURS]);

@@ -6,7 +6,6 @@
 #include "common/base/role.h"
 #include "common/messages/metadata_targets.h"
 #include "gateway/s3/metric_text.h"
-#include "remote/bandwidth.h"
 #include "remote/http/backoff.h"
 #include "remote/pool/remote_config.h"
 #include "remote/remote_answer.h"
@@ -15,26 +14,31 @@
 #include <semaphore.h>
 
 #define TURN_CHECK_S      1
+#define HOUR_MS           3600000
 #define LEASE_MS          1000
 #define NS_PER_MS         UINT64_C(1000000)
+#define NS_PER_S          UINT64_C(1000000000)
+#define BURST_NS          (NS_PER_S / 10)
+#define PIECES_EACH_S     128 /* so that no thread waits long for its turn */
 #define ATTEMPTS_MAX      3
 #define PERSIST_MS        3000
 #define BACKOFF           ((struct backoff){ .first_ms = 100, .most_ms = 1000 })
 #define CONNECT_MS        5000
 #define IDLE_MAX          (2 * REMOTE_PARALLEL_MAX) /* connections to one remote */
 
-/* One edition of a remote's settings. It leaves the pool's list when they change, and is freed with its last connection. */
+/* One edition of a remote's settings. Unless it is the current one, it is freed with its last connection. */
 struct edition {
     struct list node;
     char *name;
     struct enc box;
     struct remote_config config;
+    bool is_current;
     struct leased_cache lease;
     struct list idle;
     unsigned idle_count, open_count;
     sem_t turns;                 /* for throttled calls */
     atomic_bool has_generations; /* as in struct remote_listing */
-    _Atomic uint64_t paid_until_ns, total_paid_until_ns;
+    _Atomic uint64_t paid_until_ns, replicas_paid_until_ns, total_paid_until_ns;
     _Atomic uint64_t held_until_ns; /* the remote has asked for a pause */
 };
 
@@ -71,35 +75,42 @@ static void remote_free(struct remote *remote)
 
 static void edition_retire(struct edition *edition)
 {
+    edition->is_current = false;
+    if (edition->open_count > 0) {
+        return;
+    }
     list_remove(&edition->node);
     for (struct list *node; (node = list_pop(&edition->idle)) != NULL;) {
         remote_free(container_of(node, struct remote, node));
     }
-    if (edition->open_count == 0) {
-        remote_config_end(&edition->config);
-        (void)sem_destroy(&edition->turns);
-        enc_free(&edition->box);
-        mem_free(edition->name);
-        mem_free(edition);
-    }
+    remote_config_end(&edition->config);
+    (void)sem_destroy(&edition->turns);
+    enc_free(&edition->box);
+    mem_free(edition->name);
+    mem_free(edition);
 }
 
-static struct edition *edition_find(struct remote_pool *pool, struct slice name)
+/* The one with these sealed settings, or the current one if `box` is NULL. */
+static struct edition *edition_find(struct remote_pool *pool, struct slice name, const struct slice *box)
 {
     list_for_each(node, &pool->editions)
     {
         struct edition *edition = container_of(node, struct edition, node);
-        if (slice_equal_str(name, edition->name)) {
+        if (slice_equal_str(name, edition->name) && (box != NULL ? slice_equal(*box, enc_slice(&edition->box)) : edition->is_current)) {
             return edition;
         }
     }
     return NULL;
 }
 
-static struct edition *edition_add(struct remote_pool *pool, const struct target *target, struct error *e)
+static struct edition *edition_find_or_add(struct remote_pool *pool, const struct target *target, struct error *e)
 {
     uint8_t key[SEALED_BOX_KEY_BYTES];
-    struct edition *edition = mem_zalloc(sizeof(*edition));
+    struct edition *edition = edition_find(pool, target->name, &target->box);
+    if (edition != NULL) {
+        return edition;
+    }
+    edition = mem_zalloc(sizeof(*edition));
     edition->name = mem_strndup((const char *)target->name.data, target->name.len);
     enc_raw(&edition->box, target->box.data, target->box.len);
     edition->lease.lease_ms = LEASE_MS;
@@ -121,7 +132,7 @@ static struct edition *edition_add(struct remote_pool *pool, const struct target
 static struct edition *edition_confirm(struct remote_pool *pool, struct slice name, const struct target *target, uint64_t asked_ns,
                                        struct error *e)
 {
-    struct edition *edition = edition_find(pool, name);
+    struct edition *edition = edition_find(pool, name, NULL);
     if (edition != NULL) {
         if (!leased_cache_is_newer(&edition->lease, asked_ns) || (target != NULL && slice_equal(enc_slice(&edition->box), target->box))) {
             return edition;
@@ -132,30 +143,23 @@ static struct edition *edition_confirm(struct remote_pool *pool, struct slice na
         (void)error_set(e, ERRC_INVALID, "there is no remote named '%.*s': see 'cairn remote list'", S3_SHOWN(name));
         return NULL;
     }
-    return edition_add(pool, target, e);
-}
-
-static struct remote *remote_create(struct remote_pool *pool, struct edition *edition)
-{
-    struct remote *remote = mem_alloc(sizeof(*remote));
-    *remote = (struct remote){ .pool = pool, .edition = edition, .config = edition->config.link };
-    remote->config.stops = &pool->stops;
-    remote->config.connect_ms = CONNECT_MS;
-    remote->config.route.filter.forbidden = pool->process->forbid_targets;
-    remote->link = s3_link_create(&remote->config);
-    return remote;
+    return edition_find_or_add(pool, target, e);
 }
 
 static struct remote *remote_take(struct remote_pool *pool, struct edition *edition, const atomic_bool *stops)
 {
     struct list *node = list_pop(&edition->idle);
-    struct remote *remote = node != NULL ? container_of(node, struct remote, node) : remote_create(pool, edition);
+    struct remote *remote = node != NULL ? container_of(node, struct remote, node) : mem_zalloc(sizeof(*remote));
+    struct s3_link *kept = remote->link;
     edition->idle_count -= node != NULL;
     edition->open_count++;
+    *remote =
+        (struct remote){ .pool = pool, .edition = edition, .config = edition->config.link, .opened_ns = env_now_ns(pool->process->env) };
+    remote->config.stops = &pool->stops;
     remote->config.cancels = stops != NULL ? stops : &pool->stops;
-    remote->sharing_count = 0;
-    remote->persists = false;
-    remote->opened_ns = env_now_ns(pool->process->env);
+    remote->config.connect_ms = CONNECT_MS;
+    remote->config.route.filter.forbidden = pool->process->forbid_targets;
+    remote->link = kept != NULL ? kept : s3_link_create(&remote->config);
     return remote;
 }
 
@@ -208,6 +212,7 @@ enum errc remote_open_fresh(struct remote_pool *pool, struct slice name, const a
     (void)pthread_mutex_lock(&pool->lock);
     struct edition *edition = edition_confirm(pool, name, target_list_find(&list, name), asked_ns, e);
     if (edition != NULL) {
+        edition->is_current = true;
         leased_cache_renew(&edition->lease, asked_ns);
         *ret = remote_take(pool, edition, stops);
     }
@@ -218,21 +223,20 @@ enum errc remote_open_fresh(struct remote_pool *pool, struct slice name, const a
 enum errc remote_open(struct remote_pool *pool, struct slice name, const atomic_bool *stops, struct remote **ret, struct error *e)
 {
     (void)pthread_mutex_lock(&pool->lock);
-    struct edition *known = edition_find(pool, name);
+    struct edition *known = edition_find(pool, name, NULL);
     const bool is_fresh = known != NULL && leased_cache_state(&known->lease, env_now_ns(pool->process->env)) != LEASED_EXPIRED;
     *ret = is_fresh ? remote_take(pool, known, stops) : NULL;
     (void)pthread_mutex_unlock(&pool->lock);
     return is_fresh ? ERRC_OK : remote_open_fresh(pool, name, stops, ret, e);
 }
 
-enum errc remote_open_trial(struct remote_pool *pool, const struct target *target, const atomic_bool *stops, struct remote **ret,
-                            struct error *e)
+enum errc remote_open_with(struct remote_pool *pool, const struct target *target, const atomic_bool *stops, struct remote **ret,
+                           struct error *e)
 {
     (void)pthread_mutex_lock(&pool->lock);
-    struct edition *edition = edition_add(pool, target, e);
+    struct edition *edition = edition_find_or_add(pool, target, e);
     if (edition != NULL) {
         *ret = remote_take(pool, edition, stops);
-        list_remove(&edition->node);
     }
     (void)pthread_mutex_unlock(&pool->lock);
     return edition != NULL ? ERRC_OK : ERRC_FORMAT;
@@ -254,7 +258,7 @@ void remote_close(struct remote *remote)
     } else {
         remote_free(remote);
     }
-    if (list_empty(&edition->node)) {
+    if (!edition->is_current) {
         edition_retire(edition);
     }
     (void)pthread_mutex_unlock(&pool->lock);
@@ -268,6 +272,11 @@ bool remote_keeps_encoded_words(const struct remote *remote)
 const char *remote_name_of(const struct remote *remote)
 {
     return remote->edition->name;
+}
+
+struct s3_link_config *remote_link_config(struct remote *remote)
+{
+    return &remote->config;
 }
 
 unsigned remote_parallel(const struct remote *remote)
@@ -312,40 +321,71 @@ static unsigned shares_count(struct remote_pool *pool)
     return atomic_load(&pool->share_count);
 }
 
-/* Every kind of work pays into the same one of the process's pools. */
-size_t remote_total_wait(struct service_context *process, const char *name, const struct remote_config *config, const atomic_bool *stops,
-                         size_t wanted)
+/* How many of the wanted bytes pass at once. `rate` is per second; 0: no limit. */
+static size_t piece_size(uint64_t rate, size_t wanted)
 {
-    const uint64_t total = remote_rate(config->total_rates, env_wall_ms(process->env));
-    if (total == 0) {
-        return wanted;
-    }
+    const size_t piece = rate > PIECES_EACH_S ? (size_t)(rate / PIECES_EACH_S) : 1;
+    return rate == 0 || wanted < piece ? wanted : piece;
+}
+
+static void piece_pay(struct remote *remote, _Atomic uint64_t *paid_until_ns, uint64_t rate, size_t len)
+{
+    struct env *env = remote->pool->process->env;
+    uint64_t paid_ns = atomic_load(paid_until_ns), now_ns = env_now_ns(env), turn_ns;
+    do {
+        turn_ns = paid_ns + BURST_NS > now_ns ? paid_ns : now_ns - BURST_NS;
+    } while (!atomic_compare_exchange_weak(paid_until_ns, &paid_ns, turn_ns + len * NS_PER_S / rate));
+    (void)backoff_sleep(env, turn_ns, &remote->pool->stops, remote->config.cancels); /* the transfer notices a stop itself */
+}
+
+/* Every kind of work pays for the total into the same one of the process's pools. */
+static size_t total_wait(struct remote *remote, uint64_t total, size_t wanted)
+{
+    struct remote_pool *pool = remote->pool->process->sources;
     struct error e = ERROR_INIT;
     struct remote *shared = NULL;
-    const uint64_t rate = total / shares_count(process->sources) + 1;
-    _Atomic uint64_t *paid_until_ns = &process->sources->paid_until_ns; /* for all remotes, while the metadata is unavailable */
-    if (remote_open(process->sources, slice_str(name), stops, &shared, &e) == ERRC_OK && shared != NULL) {
+    const uint64_t rate = total / shares_count(pool) + 1;
+    _Atomic uint64_t *paid_until_ns = &pool->paid_until_ns; /* for all remotes, while the metadata is unavailable */
+    if (remote_open(pool, slice_str(remote->edition->name), NULL, &shared, &e) == ERRC_OK && shared != NULL) {
         paid_until_ns = &shared->edition->total_paid_until_ns;
     }
-    const size_t len = bandwidth_wait(process->env, paid_until_ns, rate, stops, wanted);
+    piece_pay(remote, paid_until_ns, rate, piece_size(rate, wanted));
     remote_close(shared);
+    return piece_size(rate, wanted);
+}
+
+static size_t rates_wait(struct remote *remote, _Atomic uint64_t *paid_until_ns, unsigned sharing_count, size_t wanted)
+{
+    if (sharing_count == 0 || wanted == 0 || atomic_load(&remote->pool->stops)) {
+        return wanted;
+    }
+    const struct remote_config *config = &remote->edition->config;
+    const uint64_t hour = env_wall_ms(remote->pool->process->env) / HOUR_MS % REMOTE_HOURS;
+    const uint64_t rate = config->rates[hour] / sharing_count, total = config->total_rates[hour];
+    const size_t len = total > 0 ? total_wait(remote, total, piece_size(rate, wanted)) : piece_size(rate, wanted);
+    if (rate > 0) {
+        piece_pay(remote, paid_until_ns, rate, len);
+    }
     return len;
 }
 
 size_t remote_bandwidth_wait(struct remote *remote, size_t wanted)
 {
-    struct env *env = remote->pool->process->env;
-    if (remote->sharing_count == 0 || wanted == 0 || atomic_load(&remote->pool->stops)) {
-        return wanted;
-    }
-    struct edition *edition = remote->edition;
-    const uint64_t rate = remote_rate(edition->config.rates, env_wall_ms(env)) / remote->sharing_count;
-    const size_t len =
-        remote_total_wait(remote->pool->process, edition->name, &edition->config, remote->config.cancels, bandwidth_piece(rate, wanted));
-    return bandwidth_wait(env, &edition->paid_until_ns, rate, remote->config.cancels, len);
+    return rates_wait(remote, &remote->edition->paid_until_ns, remote->sharing_count, wanted);
+}
+
+size_t remote_replica_wait(struct remote *remote, size_t wanted)
+{
+    return rates_wait(remote, &remote->edition->replicas_paid_until_ns, 1, wanted);
 }
 
 /* ---- calls ---- */
+
+enum errc remote_send(struct remote *remote, struct s3_call *call, struct error *e)
+{
+    remote->config.connect_ms = 0; /* no client is waiting */
+    return s3_call_run(remote->link, call, e);
+}
 
 void remote_persist(struct remote *remote)
 {

@@ -1,5 +1,5 @@
 /*
- * remote_pool - connections to the remotes that the operator has added. Migrations send only GET and HEAD; tiers also write.
+ * remote_pool - connections to the remotes that the operator has added. Migrations send only GET and HEAD; others also write.
  *
  * Calls make one attempt, unless remote_persist() was called. They share these results:
  *   NOT_FOUND    the remote has said that the key, version or document does not exist
@@ -23,9 +23,9 @@
 #include <stdatomic.h>
 
 struct s3_call;
+struct s3_link_config;
 struct service_context;
 struct remote;
-struct remote_config;
 struct remote_pool;
 struct target;
 
@@ -43,22 +43,22 @@ MUST_CHECK enum errc remote_open(struct remote_pool *pool, struct slice name, co
 /* The same without that cache, for a command that may follow a change of the remote. */
 MUST_CHECK enum errc remote_open_fresh(struct remote_pool *pool, struct slice name, const atomic_bool *stops, struct remote **ret,
                                        struct error *e);
-/* With settings that are not stored yet. Nobody else gets them. */
-MUST_CHECK enum errc remote_open_trial(struct remote_pool *pool, const struct target *target, const atomic_bool *stops, struct remote **ret,
-                                       struct error *e);
+/* With exactly these settings, whether or not they are the stored ones. Does not block. */
+MUST_CHECK enum errc remote_open_with(struct remote_pool *pool, const struct target *target, const atomic_bool *stops, struct remote **ret,
+                                      struct error *e);
 /* Also ends a download. Does not block. NULL is fine. */
 void remote_close(struct remote *remote);
 /* Whether this store keeps the values of user metadata exactly as the source sends them. */
 bool remote_keeps_encoded_words(const struct remote *remote);
 const char *remote_name_of(const struct remote *remote);
+struct s3_link_config *remote_link_config(struct remote *remote); /* a change of its timeout lasts until it is closed */
 unsigned remote_parallel(const struct remote *remote);
 /* From now on, its calls keep to the remote's `parallel`, and to its `bandwidth`, which `process_count` processes share. */
 void remote_throttle(struct remote *remote, unsigned process_count);
 /* For the body of an upload: sleeps, and returns how many of the wanted bytes may pass now. */
 size_t remote_bandwidth_wait(struct remote *remote, size_t wanted);
-/* The same for this process's share of the remote's `total-bandwidth`. Throttled connections call it by themselves. */
-size_t remote_total_wait(struct service_context *process, const char *name, const struct remote_config *config, const atomic_bool *stops,
-                         size_t wanted);
+/* The same for replication, which has the `bandwidth` to itself. Both also keep to the `total-bandwidth`. */
+size_t remote_replica_wait(struct remote *remote, size_t wanted);
 
 /*
  * The retry rule: pauses, and returns whether to make another attempt. A failure gets three attempts, and throttling gets any number,
@@ -72,6 +72,8 @@ bool remote_was_throttled(const struct remote *remote);
 
 /* Runs any request (remote/s3_link.h). The call keeps the answer, also that of a refusal. */
 MUST_CHECK enum errc remote_call(struct remote *remote, struct s3_call *call, struct error *e);
+/* s3_call_run(), for replication, which judges and counts the answers itself. */
+MUST_CHECK enum errc remote_send(struct remote *remote, struct s3_call *call, struct error *e);
 /* One page, as the remote has listed it. */
 MUST_CHECK enum errc remote_list(struct remote *remote, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret,
                                  struct error *e);

@@ -101,7 +101,7 @@ static enum reason offer(struct lane *lane, struct sending *sending)
         reason = lane_fail(lane, reason, "it is encrypted, which needs level 10 at the standby. The standby answered %s", lane->problem);
     }
     sending->is_there = reason == REASON_NONE;
-    reason = slice_equal_str(s3_call_answer_text(&call, "Code"), "NoSuchVersion") ? REASON_NONE : reason;
+    reason = s3_call_has_code(&call, "NoSuchVersion") ? REASON_NONE : reason;
     s3_call_end(&call);
     enc_free(&bytes);
     return reason;
@@ -114,7 +114,7 @@ static enum reason marker_send(struct lane *lane, struct sending *sending)
     commit_write(lane, &call);
     enum reason reason = lane_call(lane, &call);
     lane->has_made = reason == REASON_NONE;
-    reason = slice_equal_str(s3_call_answer_text(&call, "Code"), "ConditionalRequestConflict") ? REASON_NONE : reason;
+    reason = s3_call_has_code(&call, "ConditionalRequestConflict") ? REASON_NONE : reason;
     sending->is_there = reason == REASON_NONE;
     s3_call_end(&call);
     return reason;

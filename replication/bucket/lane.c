@@ -84,32 +84,20 @@ void lane_call_init(const struct lane *lane, struct s3_call *call, const char *m
 
 static enum reason answer_judge(long status, struct slice code)
 {
-    static const struct {
-        const char *code;
-        enum reason reason;
-    } known[] = {
-        { "InvalidAccessKeyId", REASON_KEYS },
-        { "SignatureDoesNotMatch", REASON_KEYS },
-        { "RequestTimeTooSkewed", REASON_KEYS },
-        { "ExpiredToken", REASON_KEYS },
-        { "AuthorizationHeaderMalformed", REASON_KEYS },
-        { "InvalidToken", REASON_KEYS },
-        { "InvalidTokenId", REASON_KEYS },
-        { "NoSuchBucket", REASON_BUCKET },
-        { "QuotaExceeded", REASON_FULL },
-        { "XMinioAdminBucketQuotaExceeded", REASON_FULL },
-        { "BadDigest", REASON_DAMAGED },
-        { "XAmzContentChecksumMismatch", REASON_DAMAGED },
-        { "RequestTimeout", REASON_BUSY },
-        { "IncompleteBody", REASON_BUSY },
-        { "InternalError", REASON_BUSY },
-        { "NoSuchUpload", REASON_BUSY },
-        { "OperationAborted", REASON_BUSY },
-    };
-    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
-        if (slice_equal_str(code, known[i].code)) {
-            return known[i].reason;
-        }
+    if (remote_answer_rejects_keys(code)) {
+        return REASON_KEYS;
+    }
+    if (slice_equal_str(code, "NoSuchBucket")) {
+        return REASON_BUCKET;
+    }
+    if (remote_answer_is_among(code, WORDS("QuotaExceeded", "XMinioAdminBucketQuotaExceeded"))) {
+        return REASON_FULL;
+    }
+    if (remote_answer_is_among(code, WORDS("BadDigest", "XAmzContentChecksumMismatch"))) {
+        return REASON_DAMAGED;
+    }
+    if (remote_answer_is_among(code, WORDS("RequestTimeout", "IncompleteBody", "InternalError", "NoSuchUpload", "OperationAborted"))) {
+        return REASON_BUSY;
     }
     if (status < 400) { /* a redirect, or an error in the body of a 200 */
         return status >= 300 ? REASON_BUCKET : REASON_BUSY;
@@ -124,7 +112,7 @@ static enum reason answer_judge(long status, struct slice code)
 enum reason lane_call(struct lane *lane, struct s3_call *call)
 {
     struct error e = ERROR_INIT;
-    enum errc rc = s3_call_run(lane->link, call, &e);
+    enum errc rc = remote_send(lane->remote, call, &e);
     if (call->retry_after_ms > 0) {
         atomic_store(&lane->partner->retry_after_ms, call->retry_after_ms);
     }

@@ -11,6 +11,7 @@
 #include "gateway/events/replication_rules.h"
 #include "journal/journal_shop.h"
 #include "remote/pool/remote_config.h"
+#include "remote/pool/remote_pool.h"
 #include "remote/remote_answer.h"
 #include "remote/remote_listing.h"
 #include "replication/bucket/progress.h"
@@ -21,9 +22,8 @@ struct partner {
     char *name;
     char *service;       /* remote_service() */
     struct enc accounts; /* that may use the remote */
-    struct remote_config config;
+    unsigned lane_count;
     atomic_bool stops;
-    _Atomic uint64_t paid_ns;       /* until when the bytes that were sent use up the bandwidth */
     _Atomic uint32_t retry_after_ms;   /* the last that the remote has asked for in this turn */
     atomic_bool keeps_leading_slashes; /* it was seen to */
     uint64_t checked_ns;            /* the driver's: until then it counts as the stand-by */
@@ -74,7 +74,7 @@ struct far_versions;
 struct lane {
     struct partner *partner;
     const struct errand *errand;
-    struct s3_link *link;
+    struct remote *remote;
     struct slice key;
     struct meta_call version;       /* of lane_look() */
     bool had_sealed_tags;           /* that version; they are open now */

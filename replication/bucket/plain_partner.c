@@ -136,7 +136,7 @@ static bool retention_text(const struct lane *lane, char ret_until[S3_TIME_ISO_B
     const struct meta_attributes *attributes = &lane_version(lane)->attributes;
     uint64_t wall_ms = env_wall_ms(lane->partner->shop->caller.env), until_ms = meta_retained_until(attributes, wall_ms);
     s3_time_iso(until_ms, ret_until);
-    return attributes->lock_mode != META_LOCK_NONE && until_ms > wall_ms + lane->partner->config.link.timeout_ms;
+    return attributes->lock_mode != META_LOCK_NONE && until_ms > wall_ms + remote_link_config(lane->remote)->timeout_ms;
 }
 
 /* Also a null version is named by an id. */

@@ -7,6 +7,7 @@
 #include "gateway/events/replication_rules.h"
 #include "remote/http/backoff.h"
 #include "replication/bucket/turn.h"
+#include "service/service_context.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,9 +87,8 @@ static void end(struct task *task)
     executor_destroy(replicator->driver);
     executor_destroy(replicator->threads);
     for (unsigned i = 0; i < REMOTE_PARALLEL_MAX; i++) {
-        s3_link_destroy(replicator->lanes[i].link);
+        remote_close(replicator->lanes[i].remote);
     }
-    remote_config_end(&replicator->partner.config);
     mem_free(replicator->partner.name);
     mem_free(replicator->partner.service);
     enc_free(&replicator->partner.accounts);
@@ -178,17 +178,15 @@ static void over(struct task *task)
 /* Keys that may not list buckets are known all the same. */
 static void test_run(struct replicator *replicator)
 {
-    struct s3_call call;
-    s3_call_init(&call, "GET", SLICE_EMPTY, SLICE_EMPTY);
-    enum reason reason = lane_call(&replicator->lanes[0], &call);
-    bool is_s3 = reason == REASON_NONE
-        ? memmem(call.answer.data != NULL ? call.answer.data : (const uint8_t *)"", call.answer.len, "<ListAllMyBucketsResult", 23) != NULL
-                                       : slice_equal_str(s3_call_answer_text(&call, "Code"), "AccessDenied");
-    (void)snprintf(replicator->turn.problem, sizeof(replicator->turn.problem), "%s",
-                   is_s3                   ? ""
-                   : reason == REASON_NONE ? "its response is not a valid S3 response"
-                                           : replicator->lanes[0].problem);
-    s3_call_end(&call);
+    struct lane *lane = replicator->lanes;
+    S3_CALL(call, "GET", SLICE_EMPTY, SLICE_EMPTY);
+    if (lane_call(lane, &call) == REASON_NONE) {
+        if (!remote_answer_is_named(remote_answer_tree(enc_slice(&call.answer), &call.arena), "ListAllMyBucketsResult")) {
+            (void)snprintf(replicator->turn.problem, sizeof(replicator->turn.problem), "its response is not a valid S3 response");
+        }
+    } else if (!s3_call_has_code(&call, "AccessDenied")) {
+        (void)snprintf(replicator->turn.problem, sizeof(replicator->turn.problem), "%s", lane->problem);
+    }
 }
 
 static void driver_run(struct task *task)
@@ -274,15 +272,16 @@ static void *start(struct journal_shop *shop, const struct target *target, const
     const struct slice service = remote_service(target, room);
     partner->service = mem_strndup((const char *)service.data, service.len);
     enc_raw(&partner->accounts, target->accounts.data, target->accounts.len);
-    bool is_usable = remote_config_unseal(shop->key, target->name, target->box, &partner->config, &replicator->broken) == ERRC_OK;
-    partner->config.link.stops = &partner->stops;
-    partner->config.link.route.filter.forbidden = shop->forbidden;
-    for (unsigned i = 0; is_usable && i < partner->config.parallel; i++) {
-        replicator->lanes[i] = (struct lane){ .partner = partner, .link = s3_link_create(&partner->config.link) };
+    partner->lane_count = 1;
+    for (struct lane *lane = replicator->lanes; lane < replicator->lanes + partner->lane_count; lane++) {
+        lane->partner = partner;
+        if (remote_open_with(shop->process->sources, target, &partner->stops, &lane->remote, &replicator->broken) == ERRC_OK) {
+            partner->lane_count = remote_parallel(lane->remote);
+        }
     }
     replicator->post = *post;
     replicator->driver = env->vt->executor_create(env, "replicator", 1);
-    replicator->threads = env->vt->executor_create(env, "replica-lane", is_usable ? partner->config.parallel : 1);
+    replicator->threads = env->vt->executor_create(env, "replica-lane", partner->lane_count);
     replicator->timer.task.run = looked;
     next(replicator);
     return replicator;

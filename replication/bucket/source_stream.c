@@ -2,8 +2,6 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
-#include "remote/bandwidth.h"
-#include "remote/pool/remote_pool.h"
 
 static struct meta_query range_query(const struct source_stream *stream, enum meta_query_type type)
 {
@@ -187,12 +185,7 @@ size_t source_stream_read(void *data, uint8_t *bytes, size_t most)
     if (stream->held.len == 0) {
         return 0;
     }
-    struct partner *partner = stream->lane->partner;
-    struct env *env = partner->shop->caller.env;
-    const uint64_t rate = remote_rate(partner->config.rates, env_wall_ms(env));
-    size_t len = bandwidth_piece(rate, most < stream->held.len ? most : stream->held.len);
-    len = remote_total_wait(partner->shop->process, partner->name, &partner->config, &partner->stops, len);
-    len = bandwidth_wait(env, &partner->paid_ns, rate, &partner->stops, len);
+    const size_t len = remote_replica_wait(stream->lane->remote, most < stream->held.len ? most : stream->held.len);
     memcpy(bytes, stream->held.data, len);
     stream->held = slice_skip(stream->held, len);
     stream->at += len;

@@ -157,7 +157,7 @@ static void copy_take_back(struct lane *lane, struct slice id)
     lane_call_init(lane, &call, "DELETE");
     s3_call_param(&call, "versionId", id);
     call.outlasts_stop = true;
-    if (id.len == 0 || s3_call_run(lane->link, &call, NULL) != ERRC_OK || call.status >= 300) {
+    if (id.len == 0 || remote_send(lane->remote, &call, NULL) != ERRC_OK || call.status >= 300) {
         (void)lane_fail(lane, REASON_REFUSED, "%s, and delete that copy", lane->problem); /* the caller has the reason */
     }
     s3_call_end(&call);
@@ -301,7 +301,7 @@ static enum reason upload_end(struct run *run, enum reason reason)
     if (reason != REASON_NONE && run->upload_id.len > 0) {
         upload_call_init(run, &call, "DELETE");
         call.outlasts_stop = true;
-        if (s3_call_run(run->lane->link, &call, NULL) != ERRC_OK) {
+        if (remote_send(run->lane->remote, &call, NULL) != ERRC_OK) {
             LOG_WARN(log_event("upload_left"), log_text("remote", run->lane->partner->name), log_slice("key", run->lane->key));
         }
         s3_call_end(&call);

@@ -150,7 +150,7 @@ static enum reason stand_by_check(struct lane *lane)
     if (now_ns < partner->checked_ns) {
         return REASON_NONE;
     }
-    if (!shop->mirror_check(shop->process, lane->link, &partner->config, &e)) {
+    if (!shop->mirror_check(shop->process, lane->remote, &e)) {
         return lane_fail(lane, REASON_AWAY, "%s", e.text);
     }
     partner->checked_ns = now_ns + CHECK_NS;
@@ -181,7 +181,7 @@ static size_t work_do(struct run *run)
     struct turn *turn = run->turn;
     struct work *work = &run->work;
     struct shift shifts[REMOTE_PARALLEL_MAX];
-    size_t done = 0, count = work->count < turn->partner->config.parallel ? work->count : turn->partner->config.parallel;
+    size_t done = 0, count = work->count < turn->partner->lane_count ? work->count : turn->partner->lane_count;
     if (count == 0 || !probe(run)) {
         return 0;
     }
@@ -544,7 +544,7 @@ void turn_run(struct turn *turn)
     run->turn = turn;
     run->reader = meta_replica_reader_name(slice_str(turn->partner->name), turn->slot, run->name);
     run->page = &run->call.op.changes;
-    for (unsigned i = 0; i < turn->partner->config.parallel; i++) {
+    for (unsigned i = 0; i < turn->partner->lane_count; i++) {
         turn->lanes[i].errand = &run->errand;
     }
     const struct meta_query query = meta_changes_query(turn->bucket_id, META_READER_REPLICA, run->reader, 0, PAGE_CHANGES);

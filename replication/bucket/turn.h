@@ -25,7 +25,7 @@ enum turn_end {
 struct turn {
     struct partner *partner;
     struct executor *threads;
-    struct lane *lanes;       /* partner->config.parallel of them */
+    struct lane *lanes; /* partner->lane_count of them */
     uint64_t bucket_id;
     unsigned slot;
     struct habit habit;

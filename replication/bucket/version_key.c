@@ -67,7 +67,7 @@ static void box_close(const struct lane *lane, struct version_key *key)
     const size_t kms_bytes = key->task.secret_len - WRAPPING_KEY_BYTES;
     memcpy(text, &key->task.seal.key, sizeof(struct object_key));
     memcpy(text + sizeof(struct object_key), key->task.secret + WRAPPING_KEY_BYTES, kms_bytes);
-    parcel_keys_key(slice_str(lane->partner->config.link.keys.secret_key), site_key);
+    parcel_keys_key(slice_str(remote_link_config(lane->remote)->keys.secret_key), site_key);
     env_random(key->task.env, nonce, sizeof(nonce));
     sealed_box_close(site_key, nonce, key->wrap.bytes, slice_of(text, sizeof(struct object_key) + kms_bytes), &key->box);
     mem_wipe(text, sizeof(text));

@@ -7,52 +7,35 @@
 #include "journal/duty_record.h"
 #include "service/service_context.h"
 
+#include <sys/param.h>
+
 #define TIMEOUT_MS_MAX 10000 /* `cairn site add` has its answer before its own client gives up */
 
 void site_link_close(struct site_link *link)
 {
-    s3_link_destroy(link->link);
-    if (link->box.len > 0) {
-        remote_config_end(&link->config);
-    }
-    enc_free(&link->box);
+    remote_close(link->remote);
     enc_free(&link->text);
     memset(link, 0, sizeof(*link));
-}
-
-static unsigned link_make(struct site_link *link, struct service_context *process, const struct target *remote, const atomic_bool *stops,
-                          struct error *e)
-{
-    struct s3_link_config *config = &link->config.link;
-    uint8_t key[SEALED_BOX_KEY_BYTES];
-    site_link_close(link);
-    enc_raw(&link->box, remote->box.data, remote->box.len);
-    server_targets_key(process, key);
-    enum errc rc = remote_config_unseal(key, remote->name, remote->box, &link->config, e);
-    mem_wipe(key, sizeof(key));
-    config->stops = stops;
-    config->route.filter.forbidden = process->forbid_targets;
-    config->timeout_ms = config->timeout_ms < TIMEOUT_MS_MAX ? config->timeout_ms : TIMEOUT_MS_MAX;
-    link->link = rc == ERRC_OK ? s3_link_create(config) : NULL;
-    return rc == ERRC_OK ? 200 : 500;
 }
 
 unsigned site_link_open(struct site_link *link, struct service_context *process, const struct site_state *state, const atomic_bool *stops,
                         struct error *e)
 {
-    META_CALL(call);
-    struct target_list list = { .count = 0 };
-    unsigned status = http_status_of(remotes_read(process, &call, &list, e));
-    const struct target *remote = status == 200 ? target_list_find(&list, slice_str(state->remote)) : NULL;
-    if (status == 200 && remote == NULL) {
-        status = identity_fail(e, 404, "there is no remote '%s': add it with 'cairn remote add', using the root keys of that site",
-                               state->remote);
-    } else if (status == 200 && (link->link == NULL || !slice_equal(enc_slice(&link->box), remote->box))) {
-        status = link_make(link, process, remote, stops, e);
+    site_link_close(link);
+    const enum errc rc = remote_open_fresh(process->sources, slice_str(state->remote), stops, &link->remote, e);
+    if (rc == ERRC_INVALID) {
+        error_clear(e);
+        return identity_fail(e, 404, "there is no remote '%s': add it with 'cairn remote add', using the root keys of that site",
+                             state->remote);
     }
+    if (rc != ERRC_OK) {
+        return rc == ERRC_FORMAT ? 500 : 503;
+    }
+    struct s3_link_config *config = remote_link_config(link->remote);
+    config->timeout_ms = MIN(config->timeout_ms, TIMEOUT_MS_MAX);
     link->process = process;
     link->partner = state->partner;
-    return status == 200 ? http_status_of(site_beat_get(process, &link->beat, e)) : status;
+    return http_status_of(site_beat_get(process, &link->beat, e));
 }
 
 /* ---- a message ---- */
@@ -72,10 +55,9 @@ static unsigned refusal_read(const struct s3_call *call, struct error *e)
 
 unsigned site_link_ask(struct site_link *link, struct site_message message, struct error *e)
 {
-    const char *secret = link->config.link.keys.secret_key;
+    const char *secret = remote_link_config(link->remote)->keys.secret_key;
     struct error why = ERROR_INIT;
     struct enc box = ENC_INIT;
-    struct s3_call call;
     char from[ID_HEX_BYTES];
     unsigned status = 200;
     message.from = link->process->credentials->cluster;
@@ -83,24 +65,23 @@ unsigned site_link_ask(struct site_link *link, struct site_message message, stru
     message.beat = link->beat.count;
     site_message_seal(link->process->env, secret, &message, &box);
     id_hex(message.from.bytes, from);
-    s3_call_init(&call, "POST", slice_str(SITE_PATH), SLICE_EMPTY);
+    S3_CALL(call, "POST", slice_str(SITE_PATH), SLICE_EMPTY);
     call.bucket_len = 0;
     s3_call_param(&call, SITE_FROM, slice_str(from));
     call.body = enc_slice(&box);
     enc_reset(&link->text);
-    if (s3_call_run(link->link, &call, &why) != ERRC_OK) {
+    if (remote_send(link->remote, &call, &why) != ERRC_OK) {
         status = identity_fail(e, 502, "the other site does not answer: %s", why.text);
     } else if (call.status != 200 || !site_answer_open(secret, call.body, enc_slice(&call.answer), &link->text, &link->answer)) {
         status = refusal_read(&call, e);
     }
-    s3_call_end(&call);
     enc_free(&box);
     return status;
 }
 
-bool site_mirror_check(void *data, struct s3_link *link, const struct remote_config *config, struct error *e)
+bool site_mirror_check(void *data, struct remote *remote, struct error *e)
 {
-    struct site_link borrowed = { .process = data, .config = *config, .link = link };
+    struct site_link borrowed = { .process = data, .remote = remote };
     struct site_state state;
     unsigned status = http_status_of(site_state_get(data, &state, e));
     borrowed.partner = state.partner;

@@ -1,21 +1,20 @@
 /*
  * site_link - the first site's way to its stand-by: a remote's address and keys, and one message after another.
  *
- * Thread: one at a time; it blocks. Memory: zeroed it is closed; it must not move while it is open.
+ * Thread: one at a time; it blocks. Memory: zeroed it is closed.
  */
 #ifndef REPLICATION_SITE_SITE_LINK_H
 #define REPLICATION_SITE_SITE_LINK_H
 
 #include "remote/pool/remote_config.h"
+#include "remote/pool/remote_pool.h"
 #include "replication/site/site_message.h"
 
 struct site_link {
     struct service_context *process;
     struct cluster_id partner;
     struct site_beat beat;      /* as it was opened */
-    struct enc box;             /* of the remote, as it was opened */
-    struct remote_config config;
-    struct s3_link *link;
+    struct remote *remote;
     struct enc text;
     struct slice answer;        /* to the last message */
 };
@@ -25,7 +24,7 @@ unsigned site_link_open(struct site_link *link, struct service_context *process,
                         struct error *e);
 void site_link_close(struct site_link *link);
 /* Is this the stand-by, and has neither site gone back in time? As journal_shop.mirror_check; data: the server. */
-bool site_mirror_check(void *data, struct s3_link *link, const struct remote_config *config, struct error *e);
+bool site_mirror_check(void *data, struct remote *remote, struct error *e);
 /* Fills in `from`, `to` and `beat`. The stand-by's status with its reason, or 502. */
 unsigned site_link_ask(struct site_link *link, struct site_message message, struct error *e);
 

@@ -72,7 +72,7 @@ struct round {
 static void watch_check(const struct site_watch *watch)
 {
     if (watch->state != WATCH_MIRRORING) {
-        ASSERT(watch->link.link == NULL && watch->mark.all == NULL);
+        ASSERT(watch->link.remote == NULL && watch->mark.all == NULL);
         ASSERT(watch->memory.buckets.count == 0 && watch->memory.told_ns == 0);
     }
 }

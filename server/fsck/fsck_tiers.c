@@ -1,5 +1,6 @@
 /* Checks that each tier has the bundles that the metadata needs, and names the objects of those that are missing or damaged. */
 #include "common/base/mem.h"
+#include "server/cluster/class_codes.h"
 #include "server/fsck/bundle_fetch.h"
 #include "server/fsck/fsck_parts.h"
 #include "server/fsck/tier_scrub.h"
@@ -134,7 +135,7 @@ static enum errc class_check(struct fsck_walk *run, const struct storage_class *
 enum errc fsck_tiers(struct fsck_walk *walk)
 {
     struct storage_classes list;
-    enum errc rc = tier_walk_classes(walk->server, &list, walk->e);
+    enum errc rc = class_list_get(walk->server, &list, walk->e);
     for (unsigned i = 0; rc == ERRC_OK && i < list.count; i++) {
         if (storage_class_is_remote(&list.classes[i])) {
             rc = class_check(walk, &list.classes[i]);

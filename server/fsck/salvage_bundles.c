@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "server/cluster/class_codes.h"
 #include "server/fsck/bundle_fetch.h"
 #include "server/fsck/tier_walk.h"
 #include "server/server.h"
@@ -189,7 +190,7 @@ enum errc salvage_bundles_find(struct salvage_walk *walk)
 {
     walk->bundles = mem_zalloc(sizeof(*walk->bundles));
     struct storage_classes *list = &walk->bundles->classes;
-    enum errc rc = tier_walk_classes(walk->server, list, walk->e);
+    enum errc rc = class_list_get(walk->server, list, walk->e);
     for (unsigned i = 0; rc == ERRC_OK && i < list->count; i++) {
         if (storage_class_is_remote(&list->classes[i])) {
             rc = class_search(walk, &list->classes[i]);

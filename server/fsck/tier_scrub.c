@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
 #include "common/io/log.h"
+#include "server/cluster/class_codes.h"
 #include "server/fsck/bundle_fetch.h"
 #include "server/fsck/fsck_parts.h"
 #include "server/server.h"
@@ -273,7 +274,7 @@ static enum errc class_scrub(struct server *server, const struct storage_class *
 void tier_scrub_run(struct server *server)
 {
     struct storage_classes list;
-    if (tier_walk_classes(server, &list, NULL) != ERRC_OK) {
+    if (class_list_get(server, &list, NULL) != ERRC_OK) {
         return;
     }
     for (unsigned i = 0; i < list.count && voter_leads(server->voter); i++) {

@@ -11,17 +11,6 @@ struct listing {
     bool has_ended;
 };
 
-enum errc tier_walk_classes(struct server *server, struct storage_classes *ret, struct error *e)
-{
-    META_CALL(call);
-    const enum errc rc = meta_call_setting(&server->context, &call, STORAGE_CLASSES_SETTING, e);
-    ret->count = 0;
-    if (call.op.setting.value.len > 0 && storage_classes_decode(call.op.setting.value, ret) != ERRC_OK) {
-        return error_set(e, ERRC_CORRUPT, "the list of storage classes cannot be read");
-    }
-    return rc;
-}
-
 static bool is_reachable(const struct tier_walk *walk)
 {
     return walk->outage.code == ERRC_OK;

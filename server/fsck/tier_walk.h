@@ -29,7 +29,6 @@ struct tier_walk {
     struct error outage; /* of the remote, which ends the walk without an error. `visit` may set it too */
 };
 
-MUST_CHECK enum errc tier_walk_classes(struct server *server, struct storage_classes *ret, struct error *e);
 MUST_CHECK enum errc tier_walk_run(struct tier_walk *walk);
 /* Visits only this bundle, if the metadata needs it. */
 MUST_CHECK enum errc tier_walk_one(struct tier_walk *walk, struct extent_id id);

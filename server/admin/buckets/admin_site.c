@@ -75,7 +75,7 @@ unsigned admin_site_writes_check(struct server *server, struct error *e)
 static unsigned partner_join(struct server *server, struct site_state *state, struct error *e)
 {
     static const atomic_bool never = false;
-    struct site_link link = { .link = NULL };
+    struct site_link link = { .remote = NULL };
     unsigned status = site_link_open(&link, &server->context, state, &never, e);
     if (status == 200 && site_link_ask(&link, (struct site_message){ .ask = SITE_JOIN }, e) != 200) {
         status = 409; /* its own status would read as this site's */

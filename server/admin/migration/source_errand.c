@@ -71,7 +71,7 @@ static void errand_run(struct task *task)
     struct error e = ERROR_INIT;
     json_t *answer = json_object();
     const struct target trial = { .name = slice_str(errand->remote), .box = enc_slice(&errand->box) };
-    e.code = trial.box.len > 0 ? remote_open_trial(server->context.sources, &trial, &errand->stops, &survey.source, &e)
+    e.code = trial.box.len > 0 ? remote_open_with(server->context.sources, &trial, &errand->stops, &survey.source, &e)
                                : remote_open_fresh(server->context.sources, trial.name, &errand->stops, &survey.source, &e);
     if (e.code == ERRC_OK) {
         remote_persist(survey.source);

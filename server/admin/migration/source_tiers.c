@@ -1,6 +1,6 @@
 #include "server/admin/migration/source_tiers.h"
 
-#include "common/messages/metadata_targets.h"
+#include "remote/pool/remote_config.h"
 #include "server/cluster/class_codes.h"
 #include "server/server.h"
 
@@ -15,11 +15,8 @@ unsigned source_tiers_find(struct server *server, struct slice remote, struct sl
     META_CALL(call);
     struct storage_classes classes;
     struct target_list remotes;
-    if (class_list_get(server, &classes, e) != ERRC_OK || meta_call_setting(&server->context, &call, REMOTES_SETTING, e) != ERRC_OK) {
+    if (class_list_get(server, &classes, e) != ERRC_OK || remotes_read(&server->context, &call, &remotes, e) != ERRC_OK) {
         return 503;
-    }
-    if (target_list_decode(call.op.setting.value, &call.arena, &remotes) != ERRC_OK) {
-        return server_fail(e, 500, "the list of remotes cannot be read");
     }
     for (unsigned i = 0; i < classes.count; i++) {
         const struct storage_class *class = &classes.classes[i];

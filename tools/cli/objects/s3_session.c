@@ -1,6 +1,7 @@
 #include "tools/cli/objects/s3_session.h"
 
 #include "remote/http/backoff.h"
+#include "remote/remote_answer.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/connection_probe.h"
 #include "tools/cli/objects/interrupt.h"
@@ -86,20 +87,11 @@ void s3_call_for_setting(struct s3_call *request, const char *method, const char
     s3_call_param(request, setting, SLICE_EMPTY);
 }
 
-bool s3_call_has_code(const struct s3_call *request, const char *code)
-{
-    return slice_equal_str(s3_call_answer_text(request, "Code"), code);
-}
-
 /* NULL if the answer is not such a document. */
 static struct s3_xml_node *answer_tree(struct s3_call *request, const char *root_name)
 {
-    struct s3_error_info ignored = { .code = S3_ERROR_NONE };
-    struct s3_xml_node *root;
-    if (s3_xml_tree_read(&request->arena, enc_slice(&request->answer), request->answer.len, &root, &ignored) != S3_ERROR_NONE) {
-        return NULL;
-    }
-    return strcmp(root->name, root_name) == 0 ? root : NULL;
+    struct s3_xml_node *root = remote_answer_tree(enc_slice(&request->answer), &request->arena);
+    return remote_answer_is_named(root, root_name) ? root : NULL;
 }
 
 static enum errc endpoint_fail(const struct s3_session *session, const char *problem, struct error *e)
@@ -113,12 +105,10 @@ static enum errc endpoint_fail(const struct s3_session *session, const char *pro
 
 static enum errc refusal_kind(const struct s3_call *request)
 {
-    static const char *const lasting[] = { "NoSuchBucket",         "InvalidAccessKeyId",  "SignatureDoesNotMatch", "ExpiredToken",
-                                           "RequestTimeTooSkewed", "InvalidStorageClass", "ServiceUnavailable" };
-    for (size_t i = 0; i < sizeof(lasting) / sizeof(lasting[0]); i++) {
-        if (s3_call_has_code(request, lasting[i])) {
-            return ERRC_UNAVAILABLE;
-        }
+    const struct slice code = s3_call_answer_text(request, "Code");
+    if (remote_answer_rejects_keys(code) ||
+        remote_answer_is_among(code, WORDS("NoSuchBucket", "InvalidStorageClass", "ServiceUnavailable"))) {
+        return ERRC_UNAVAILABLE;
     }
     if (request->status == 404) {
         return ERRC_NOT_FOUND;

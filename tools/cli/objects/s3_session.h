@@ -32,6 +32,5 @@ MUST_CHECK enum errc s3_session_run_to_end(struct s3_session *session, struct s3
 /* The same for an answer in XML. The tree lives as long as the request. */
 MUST_CHECK enum errc s3_session_run_xml(struct s3_session *session, struct s3_call *request, const char *root_name,
                                         struct s3_xml_node **ret_root, struct error *e);
-bool s3_call_has_code(const struct s3_call *request, const char *code);
 
 #endif
