@@ -391,7 +391,7 @@ static FIELDS(replication_ack,
 static FIELDS(object_key, { .kind = FIELD_BYTES, .least = 1, .most = KEY_BYTES_MAX });
 static FIELDS(migration_put,
     UINT(meta_migration_put, bucket_id),
-    U8(meta_migration_put, step, 0, META_MIGRATION_EXPECT),
+    U8(meta_migration_put, step, 0, META_MIGRATION_FINISH_CHECKED),
     BYTES(meta_migration_put, detail, META_MIGRATION_DETAIL_BYTES_MAX),
     BYTES(meta_migration_put, if_revision, REVISION_BYTES_MAX),
     ARRAY_AS(meta_migration_put, key_count, keys, META_ARRIVALS_MAX, struct slice, object_key));
@@ -770,7 +770,7 @@ static unsigned level_of_rows(const struct meta_command *in)
     if (level < META_MIGRATION_LEVEL && uses_migration(in)) {
         level = META_MIGRATION_LEVEL;
     }
-    if (in->type == META_CMD_MIGRATION_PUT && in->migration_put.step == META_MIGRATION_EXPECT) {
+    if (in->type == META_CMD_MIGRATION_PUT && in->migration_put.step >= META_MIGRATION_EXPECT) {
         level = META_MIGRATION_PROOF_LEVEL;
     }
     if (level < META_TIER_LEVEL && uses_tiers(in)) {

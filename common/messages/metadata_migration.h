@@ -39,11 +39,12 @@ MUST_CHECK enum errc meta_migration_decode(struct slice bytes, struct meta_migra
 
 /* MIGRATION_PUT. NO_BUCKET; BUCKET_STATE: the bucket is not migrating. */
 enum meta_migration_step {
-    META_MIGRATION_OPEN,    /* the phase becomes LIVE */
-    META_MIGRATION_NOTE,    /* replaces `detail` */
-    META_MIGRATION_ARRIVED, /* every version that the source has of these keys is here or was superseded */
-    META_MIGRATION_FINISH,  /* enables the lifecycle rules and hands the traces to garbage collection */
-    META_MIGRATION_EXPECT,  /* records those of these keys that have not arrived as expected, and forgets the others */
+    META_MIGRATION_OPEN,           /* the phase becomes LIVE */
+    META_MIGRATION_NOTE,           /* replaces `detail` */
+    META_MIGRATION_ARRIVED,        /* every version that the source has of these keys is here or was superseded */
+    META_MIGRATION_FINISH,         /* enables the lifecycle rules and hands the traces to garbage collection */
+    META_MIGRATION_EXPECT,         /* records those of these keys that have not arrived as expected, and forgets the others */
+    META_MIGRATION_FINISH_CHECKED, /* like FINISH, but PRECONDITION while any key is expected */
 };
 #define META_LIST_EXPECTED 1 /* in `from` of a LIST of a migrating bucket: the entries are its expected keys, as common prefixes */
 struct meta_migration_put {

@@ -100,6 +100,10 @@ static enum errc source_entry_merge(struct merge *merge, struct meta_list_entry 
     } else if (entry.is_prefix && state != 0) {
         return prefix_emit_unless_empty(merge, &entry, e);
     } else if ((state & hiding) == 0) {
+        struct enc *first = merge->sides->source_key;
+        if (first != NULL && first->len == 0 && !entry.is_prefix && entry.key.len <= KEY_BYTES_MAX) {
+            enc_raw(first, entry.key.data, entry.key.len);
+        }
         entry_emit(merge, &entry);
     }
     return ERRC_OK;

@@ -21,6 +21,7 @@ struct listing_sides {
     void *data;
     const struct block_cipher *cipher;
     const struct meta_bucket *bucket;
+    struct enc *source_key; /* unless NULL, receives the first key that only the source has provided */
 };
 
 /*

@@ -4,6 +4,7 @@
 #include "migration/live/live_order.h"
 
 #include "migration/live/listing_merge.h"
+#include "migration/live/served_key.h"
 
 #define LISTING_NS_MAX UINT64_C(300000000000) /* a source could send pages for ever */
 
@@ -36,10 +37,25 @@ static enum errc local_side(void *data, const struct meta_query *query, struct m
     return meta_call_query(live->step.lane->process, call, query, e);
 }
 
+/* A listing of a folder can show keys that the listing of the bucket hides. One of them is enough to make the comparison fail. */
 enum errc live_listing_answer(struct live_order *live, struct error *e)
 {
-    const struct listing_sides sides = {
-        .source = source_side, .local = local_side, .data = live, .cipher = live->order->cipher, .bucket = &live->step.bucket
-    };
-    return listing_merge(&sides, &live->query, &live->order->reply, e);
+    __attribute__((cleanup(enc_free))) struct enc key = ENC_INIT;
+    const struct listing_sides sides = { .source = source_side,
+                                         .local = local_side,
+                                         .data = live,
+                                         .cipher = live->order->cipher,
+                                         .bucket = &live->step.bucket,
+                                         .source_key = &key };
+    const struct slice prefix = live->query.prefix;
+    enum errc rc = listing_merge(&sides, &live->query, &live->order->reply, e);
+    if (rc != ERRC_OK || key.len == 0 || prefix.len == 0 || memchr(prefix.data, '/', prefix.len) == NULL) {
+        return rc;
+    }
+    rc = served_key_record(&live->step, enc_slice(&key), e);
+    if (rc != ERRC_CONFLICT) {
+        return rc;
+    }
+    enc_reset(&live->order->reply);
+    return listing_merge(&sides, &live->query, &live->order->reply, e); /* now it takes only the local rows */
 }

@@ -3,10 +3,9 @@
  */
 #include "migration/live/live_order.h"
 
-#include "common/io/log.h"
 #include "gateway/request/handler_request.h"
-#include "migration/copy/expected_keys.h"
 #include "migration/copy/lane_key.h"
+#include "migration/live/served_key.h"
 #include "migration/live/source_rows.h"
 #include "migration/source/source_object.h"
 
@@ -179,18 +178,6 @@ static enum errc version_describe(struct live_order *live, const struct source_o
     return description_send(&(struct description){ live, object, reply }, e);
 }
 
-/* Full disks must not stop the reads, since those are what a migration that does not fit still offers. */
-static enum errc key_expect(const struct live_order *live, struct error *e)
-{
-    struct error cause = ERROR_INIT;
-    const enum errc rc = expected_keys_add(live->step.lane->process, live->step.bucket_id, live->query.key, &cause);
-    if (rc == ERRC_NO_SPACE) {
-        LOG_WARN(log_event("migration_key_failed"), log_slice("bucket", live->step.bucket.name), log_slice("key", live->query.key),
-                 log_text("error", "there is no space to record that it was read from the source; continuing"));
-    }
-    return rc == ERRC_OK || rc == ERRC_NO_SPACE || rc == ERRC_CANCELED ? ERRC_OK : error_set(e, ERRC_UNAVAILABLE, "%s", cause.text);
-}
-
 enum errc live_object_answer(struct live_order *live, struct error *e)
 {
     struct source_object object = { .is_marker = false };
@@ -207,7 +194,10 @@ enum errc live_object_answer(struct live_order *live, struct error *e)
         meta_object_reply_encode(&live->order->reply, &reply);
         return ERRC_OK;
     }
-    rc = key_expect(live, e);
+    rc = served_key_record(&live->step, live->query.key, e);
+    if (rc == ERRC_CONFLICT) { /* the local answer is final now */
+        return version_pull(live, e);
+    }
     if (rc != ERRC_OK) {
         return rc;
     }

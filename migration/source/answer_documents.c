@@ -15,7 +15,7 @@ enum errc source_answer_buckets(struct slice xml, struct arena *arena, struct en
 {
     REMOTE_SCRATCH(scratch);
     const struct s3_xml_node *root = remote_answer_tree(xml, &scratch), *list = s3_xml_child(root, "Buckets");
-    if (!remote_answer_is_named(root, "ListAllMyBucketsResult")) {
+    if (!remote_answer_is_named(root, "ListAllMyBucketsResult") || list == NULL) {
         return error_set(e, ERRC_CORRUPT, "the source's answer is not a list of buckets");
     }
     for (const struct s3_xml_node *node = s3_xml_child(list, "Bucket"); node != NULL; node = s3_xml_again(node)) {
@@ -54,6 +54,9 @@ enum errc source_answer_tags(struct slice xml, struct arena *arena, struct slice
     }
     for (const struct s3_xml_node *node = s3_xml_child(s3_xml_child(root, "TagSet"), "Tag"); node != NULL; node = s3_xml_again(node)) {
         const struct s3_tag tag = { s3_xml_child_text(node, "Key"), s3_xml_child_text(node, "Value") };
+        if (s3_xml_child(node, "Value") == NULL) {
+            return error_set(e, ERRC_CORRUPT, "the source sends a tag without its value");
+        }
         /* Older MinIO releases accepted any character, so only the lengths are checked. A character has up to four bytes. */
         if (count == S3_OBJECT_TAGS_MAX || tag.key.len == 0 || tag.key.len > 4 * S3_TAG_KEY_MAX || tag.value.len > 4 * S3_TAG_VALUE_MAX) {
             return error_set(e, ERRC_UNSUPPORTED, "the object has more or longer tags than S3 allows");

@@ -115,7 +115,7 @@ static enum errc end_confirm(struct remote *source, struct remote_listing listin
     if (rc == ERRC_OK && (again.count > page->count || (again.count == page->count && again.is_truncated))) {
         *page = again;
     }
-    return rc == ERRC_UNAVAILABLE || rc == ERRC_CANCELED ? rc : ERRC_OK;
+    return rc;
 }
 
 static void page_limit(struct remote_page *page, uint32_t limit)

@@ -169,8 +169,13 @@ enum errc source_tags(struct remote *source, const struct source_request *reques
         return has_none ? ERRC_OK : error_set(e, rc, "its tags cannot be read: %s", cause.text);
     }
     rc = source_answer_tags(enc_slice(&call.answer), arena, &object->attributes.tags, e);
-    if (rc == ERRC_OK && object->tag_count > 0 && object->attributes.tags.len == 0) {
-        return error_set(e, ERRC_CONFLICT, "the source announces tags but sends none");
+    struct meta_pair tag;
+    uint32_t count = 0;
+    for (size_t at = 0; rc == ERRC_OK && meta_pairs_next(object->attributes.tags, &at, &tag);) {
+        count++;
+    }
+    if (rc == ERRC_OK && count < object->tag_count) {
+        return error_set(e, ERRC_CONFLICT, "the source announces more tags than it sends");
     }
     return rc;
 }

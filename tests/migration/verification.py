@@ -8,6 +8,7 @@ import dataclasses
 import itertools
 import os
 import random
+import subprocess
 
 import botocore.exceptions
 from migration_world import MIB, CairnSource, ClusterTarget, Minio, Target, code_of, equal, has, run_cases, true, until, versioned
@@ -16,8 +17,9 @@ from migration_world import MIB, CairnSource, ClusterTarget, Minio, Target, code
 from bucket_comparison import assert_equals_model
 from cluster import BINARY
 from faulty_sources import ANNOUNCEMENTS, Encoding, Healthy, Hiding, Ignoring, Omitting, Paging, Refusing, Truncating
-from mock_source import Answer, MockSource, Version, refusal
+from mock_source import Answer, MockSource, Version, document, refusal
 from past_program import program_of
+from server_world import NeedsPrivilege
 
 SEED = int(os.environ.get("MIGRATION_SEED") or random.randrange(1 << 32))
 
@@ -257,11 +259,67 @@ def a_throttled_sample_is_no_problem(world):
     true("throttled" in plan and "cannot be copied" not in plan, plan)
 
 
+def a_listed_folder_must_arrive(world):
+    source = Minio(world)
+    source.s3.create_bucket(Bucket="bucket")
+    for key in ("logs/2024/x", "logs/2024/y", "logs"):
+        source.s3.put_object(Bucket="bucket", Key=key, Body=b"text")
+    target = started(world, source, "--wait")
+    target.verb("migrate", "verify", "old")
+    equal(target.s3.list_objects_v2(Bucket="bucket", Prefix="logs/2024/")["KeyCount"], 2)
+    has(target.text("migrate", "finish", "old", "--no-recheck", status=1), ["logs/2024/x"])
+    target.verb("migrate", "start", "old", "--wait")
+    has(target.text("migrate", "verify", "old", status=1), ["may omit others"])
+
+
+def full_metadata_serves_only_listed_keys(world):
+    for number in range(3):
+        folder = world.dir(f"target{number}")
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=600m", "tmpfs", folder], capture_output=True, check=False).returncode != 0:
+            raise NeedsPrivilege("a tmpfs cannot be mounted")
+        world.cleanup.callback(subprocess.run, ["umount", "--lazy", folder], check=False)
+    source = Hiding(world, random.Random(1), "read")
+    target = started(world, source, "--paused")
+    versioned(target.s3, "other")
+    for folder in target.dirs:
+        space = os.statvfs(folder)
+        subprocess.run(["fallocate", "-l", str(space.f_bavail * space.f_bsize - 2 * MIB), os.path.join(folder, "others")], check=True)
+    until("even a delete marker is refused", lambda: code_of(target.s3.delete_object, Bucket="other", Key="key"))
+    for version in source.rows({}):
+        target.s3.head_object(Bucket="bucket", Key=version.key)
+    equal(code_of(source.use, s3=target.s3), "503", "a key that would be forgotten")
+
+
+def a_refused_confirmation_confirms_nothing(world):
+    class EndingEarly(MockSource):
+        def listing(self, query):
+            if "[minio_cache" in query.get("marker", ""):
+                return refusal(403, "AccessDenied")
+            return dataclasses.replace(super().listing(query), headers={"X-Xss-Protection": "1"})
+
+        def rows(self, query):
+            return [] if "marker" in query else super().rows(query)
+    target = started(world, EndingEarly(world, [Version(key, [b"text"]) for key in ("d/1", "d/2")]), "--paused")
+    true(code_of(target.s3.list_objects, Bucket="bucket", Marker="d/1"), "the listing fails")
+
+
+def incomplete_documents_are_errors(world):
+    source = MockSource(world, [Version("key", [b"text"], tags={"a": "1", "b": "2"})])
+    target = started(world, source, "--paused")
+    for second, complaint in (("", "more tags than it sends"), ("<Tag><Key>b</Key></Tag>", "without its value")):
+        tags = document("Tagging", f"<TagSet><Tag><Key>a</Key><Value>1</Value></Tag>{second}</TagSet>")
+        source.intercept = lambda key, query, tags=tags: key and "tagging" in query and tags
+        has(target.text("migrate", "start", "old", "--wait", status=1), [complaint])
+    source.intercept = lambda key, query: not key and not query and document("ListAllMyBucketsResult")
+    has(target.text("migrate", "plan", "old", status=1), ["not a list of buckets"])
+
+
 CASES = (wrong_pages, refused_calls, ignored_parameters, omitted_versions, hidden_keys, wrong_encodings, truncated_answers,
          a_served_key_outlives_a_crash, a_served_key_counts_in_a_cluster, a_new_bucket_is_noticed, refusals_are_not_absence,
          a_late_fallback_loses_no_version, a_tier_at_the_source_is_named, damage_shows_in_plans_and_reads, unchecked_contents_are_named,
          a_rolling_upgrade_claims_no_more_than_it_checks, a_hidden_marker_is_not_absence, force_shows_no_refuted_proof,
-         unread_locks_are_named, a_throttled_sample_is_no_problem)
+         unread_locks_are_named, a_throttled_sample_is_no_problem, a_listed_folder_must_arrive, full_metadata_serves_only_listed_keys,
+         a_refused_confirmation_confirms_nothing, incomplete_documents_are_errors)
 
 if __name__ == "__main__":
     run_cases("migration_verification", {case.__name__: case for case in CASES})

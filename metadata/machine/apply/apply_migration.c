@@ -209,12 +209,29 @@ static enum errc expectations_put(struct apply *a, const struct meta_migration_p
     return ERRC_OK;
 }
 
+static enum errc expectations_refuse(struct apply *a)
+{
+    struct kv *kv = a->m->kv;
+    struct key first;
+    migration_expected_key(&first, a->bucket->bucket.id, SLICE_EMPTY);
+    struct key end = first;
+    key_successor(&end);
+    struct kv_iterator *it = kv->vt->iterate(kv, key_slice(&first), key_slice(&end));
+    kv->vt->iterator_seek(it, key_slice(&first));
+    if (kv->vt->iterator_valid(it)) {
+        apply_outcome(a, META_PRECONDITION);
+    }
+    const enum errc rc = kv->vt->iterator_error(it, a->e);
+    kv->vt->iterator_destroy(it);
+    return rc;
+}
+
 static void record_change(struct apply *a, struct meta_migration *migration, const struct meta_migration_put *cmd)
 {
     if (cmd->step == META_MIGRATION_NOTE || cmd->detail.len > 0) {
         migration->detail = cmd->detail;
     }
-    if (cmd->step == META_MIGRATION_FINISH) {
+    if (cmd->step == META_MIGRATION_FINISH || cmd->step == META_MIGRATION_FINISH_CHECKED) {
         migration_finish(a, migration);
         return;
     }
@@ -237,6 +254,10 @@ enum errc apply_migration_put(struct apply *a, const struct meta_migration_put *
     }
     if (cmd->step == META_MIGRATION_EXPECT) {
         return expectations_put(a, cmd);
+    }
+    rc = cmd->step == META_MIGRATION_FINISH_CHECKED ? expectations_refuse(a) : ERRC_OK;
+    if (rc != ERRC_OK || !apply_ok(a)) {
+        return rc;
     }
     rc = record_get(a, &migration);
     if (rc != ERRC_OK) {

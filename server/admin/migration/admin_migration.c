@@ -128,14 +128,14 @@ static enum errc rules_enable(const struct migration_view *view, struct error *e
 }
 
 /* Only the last step ends the migration. No lifecycle rule acts before it, and the others can be repeated. */
-static unsigned migration_end(struct migration_view *view, bool abandons, struct error *e)
+static unsigned migration_end(struct migration_view *view, enum meta_migration_step step, bool abandons, struct error *e)
 {
     view->notes.is_abandoned = abandons;
     unsigned status = migration_jobs_cancel(view, e);
     if (status == 200 && !abandons) {
         status = http_status_of(rules_enable(view, e));
     }
-    return status == 200 ? migration_view_step(view, META_MIGRATION_FINISH, e) : status;
+    return status == 200 ? migration_view_step(view, step, e) : status;
 }
 
 /* A client may have read an unlisted key since the comparison. */
@@ -149,7 +149,7 @@ static unsigned arrivals_check(const struct migration_view *view, struct error *
     if (key.len == 0) {
         return 200;
     }
-    return identity_fail(e, 409, "a key was read from the source and has not arrived, so repeat 'cairn migrate start': %.*s",
+    return identity_fail(e, 409, "a key was served from the source and has not arrived, so repeat 'cairn migrate start': %.*s",
                          S3_SHOWN(key));
 }
 
@@ -160,6 +160,17 @@ static void refuted_proof_forget(struct migration_view *view)
     if (view->verify != NULL && migration_job_is_clean(&view->verify->job.head) && arrivals_check(view, &ignored) != 200) {
         view->notes.verify_job = 0;
     }
+}
+
+/* The commit repeats the check, because clients go on reading. */
+static unsigned finish_checked(struct migration_view *view, struct error *e)
+{
+    const unsigned status = arrivals_check(view, e);
+    if (status != 200) {
+        return status;
+    }
+    const bool records_reads = voter_level(view->server->voter) >= META_MIGRATION_PROOF_LEVEL;
+    return migration_end(view, records_reads ? META_MIGRATION_FINISH_CHECKED : META_MIGRATION_FINISH, false, e);
 }
 
 static unsigned finish(const struct admin_query *query, struct migration_view *view, struct error *e)
@@ -176,11 +187,14 @@ static unsigned finish(const struct admin_query *query, struct migration_view *v
                            "MinIO counts more keys than it lists: it hides some, or has not noticed deletions yet. "
                            "Follow docs/start/minio-unlisted-keys.md, then use 'cairn migrate finish --accept-count'");
     }
-    if (flag_of(query, "force") && !flag_of(query, "dry_run")) {
-        refuted_proof_forget(view);
+    if (flag_of(query, "dry_run")) {
+        return flag_of(query, "force") ? 200 : arrivals_check(view, e);
     }
-    const unsigned status = flag_of(query, "force") ? 200 : arrivals_check(view, e);
-    return status != 200 || flag_of(query, "dry_run") ? status : migration_end(view, false, e);
+    if (!flag_of(query, "force")) {
+        return finish_checked(view, e);
+    }
+    refuted_proof_forget(view);
+    return migration_end(view, META_MIGRATION_FINISH, false, e);
 }
 
 unsigned admin_migration_finish(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -201,7 +215,7 @@ static unsigned abandon(const struct admin_query *query, struct migration_view *
                            "clients of Cairn would no longer see what has not arrived, and the migration could not be continued. "
                            "Nothing would be deleted on either side. Confirm with --force");
     }
-    return migration_end(view, true, e);
+    return migration_end(view, META_MIGRATION_FINISH, true, e);
 }
 
 unsigned admin_migration_abandon(const struct admin_query *query, json_t **ret_json, struct error *e)

@@ -122,6 +122,10 @@ unsigned migration_view_step(const struct migration_view *view, enum meta_migrat
                                               .bucket_id = view->bucket.id, .step = (uint8_t)step, .detail = enc_slice(&notes) } };
     const enum errc rc = meta_call_require(&view->server->context, &command, "the change of the migration", e);
     enc_free(&notes);
+    if (rc == ERRC_CONFLICT && step == META_MIGRATION_FINISH_CHECKED) {
+        error_clear(e);
+        return server_fail(e, 409, "a key has just been served from the source: repeat 'cairn migrate finish' to see which");
+    }
     return http_status_of(rc);
 }
 

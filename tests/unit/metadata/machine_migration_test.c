@@ -510,6 +510,24 @@ static void the_finish_enables_rules_and_collects_many_traces(void **state)
     fixture_close(&w.f);
 }
 
+static void an_expected_key_stops_a_checked_finish(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w, META_VERSIONING_UNSET, META_MIGRATION_LIVE);
+    const struct slice key = slice_str("served");
+    const struct meta_command expect = { .type = META_CMD_MIGRATION_PUT,
+                                         .migration_put = {
+                                             .bucket_id = w.bucket, .step = META_MIGRATION_EXPECT, .key_count = 1, .keys = &key } };
+    assert_int_equal(outcome_of(&w, expect), META_OK);
+    assert_int_equal(migration_step(&w, META_MIGRATION_FINISH_CHECKED), META_PRECONDITION);
+    assert_int_equal(fixture_delete(&w.f, w.bucket, "served").outcome, META_OK);
+    assert_int_equal(outcome_of(&w, expect), META_OK);
+    assert_int_equal(migration_step(&w, META_MIGRATION_FINISH_CHECKED), META_OK);
+    assert_int_equal(outcome_of(&w, expect), META_BUCKET_STATE);
+    fixture_close(&w.f);
+}
+
 static void a_repeated_run_follows_the_source_until_a_client_writes(void **state)
 {
     (void)state;
@@ -560,6 +578,7 @@ int main(void)
         cmocka_unit_test(a_standby_keeps_the_order_of_imports),
         cmocka_unit_test(each_phase_refuses_what_it_cannot_do),
         cmocka_unit_test(the_finish_enables_rules_and_collects_many_traces),
+        cmocka_unit_test(an_expected_key_stops_a_checked_finish),
         cmocka_unit_test(a_repeated_run_follows_the_source_until_a_client_writes),
         cmocka_unit_test(imports_get_no_default_retention_and_weaken_none),
     };

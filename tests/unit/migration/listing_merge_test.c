@@ -245,7 +245,7 @@ static void query_advance(struct trial *trial, struct meta_query *query, const s
 
 static struct meta_list_reply page_read(struct trial *trial, const struct meta_query *query, struct arena *arena)
 {
-    const struct listing_sides sides = { mock_source, local_side, trial, trial->cipher, &trial->bucket };
+    const struct listing_sides sides = { mock_source, local_side, trial, trial->cipher, &trial->bucket, NULL };
     struct meta_list_reply reply;
     struct enc bytes = ENC_INIT;
     struct error e = ERROR_INIT;
