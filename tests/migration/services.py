@@ -181,7 +181,7 @@ def minio_counts_hidden_keys(world):
     source, target = minio_with_hidden_keys(world, scans=True)
     root = S3("127.0.0.1", source.port, *source.keys)
     until("MinIO's scan", lambda: b'"objectsCount":3' in root.request("GET", "/minio/admin/v3/datausageinfo").body, 400)
-    target.verb("migrate", "verify", "old")
+    equal(target.verb("migrate", "verify", "old")["migrations"][0]["proof"]["count_is_higher"], True)
     has(target.text("migrate", "finish", "old", status=1), ["counts more keys", "--accept-count"])
     has(target.text("migrate", "finish", "old", "--accept-count").partition("Not proved:")[2], ["counts more keys"])
 

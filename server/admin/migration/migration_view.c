@@ -182,6 +182,7 @@ static json_t *proof_json(const struct migration_view *view, bool is_verify_newe
     json_t *proof = json_pack("{s:[],s:[]}", "proved", "unproved");
     if (is_verify_newer && migration_job_is_clean(head_of(view->verify))) {
         migration_proof_describe(view->verify->job.head.number, view->notes.has_compared_bytes, statement_add, proof);
+        (void)json_object_set_new(proof, "count_is_higher", json_boolean((view->verify->job.head.number & PROOF_COUNT_IS_HIGHER) != 0));
     } else {
         statement_add(proof, false, "that the copy is complete: no comparison without differences is on record");
     }

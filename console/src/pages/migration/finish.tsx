@@ -29,6 +29,7 @@ function Progress({ migration: { trouble, verify } }: { migration: Migration }) 
 export function FinishDialog({ migration, onClose }: { migration: Migration; onClose: () => void }) {
   const { remote, bucket, verify } = migration;
   const [rechecks, setRechecks] = useState(true);
+  const [acceptsCount, setAcceptsCount] = useState(false);
   const [progress, setProgress] = useState<Migration>();
   const [closing] = useState(() => new AbortController());
   useLayoutEffect(() => () => closing.abort(), []);
@@ -41,7 +42,7 @@ export function FinishDialog({ migration, onClose }: { migration: Migration; onC
       setProgress(undefined);
     }
     if (closing.signal.aborted) return;
-    await change("migrations/finish", { remote, bucket });
+    await change("migrations/finish", { remote, bucket, accept_count: acceptsCount });
     onClose();
   };
   return (
@@ -61,6 +62,15 @@ export function FinishDialog({ migration, onClose }: { migration: Migration; onC
         disabled={progress !== undefined}
         onChange={setRechecks}
       />
+      {migration.proof?.count_is_higher && (
+        <Checkbox
+          label="Finish although MinIO counts more keys than it lists"
+          hint="Check its disks for hidden keys first, as docs/start/minio-unlisted-keys.md describes."
+          checked={acceptsCount}
+          disabled={progress !== undefined}
+          onChange={setAcceptsCount}
+        />
+      )}
       {progress && <Progress migration={progress} />}
     </FormDialog>
   );

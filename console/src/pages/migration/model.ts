@@ -23,7 +23,7 @@ export interface Migration {
   without: string | null;
   copy: MigrationJob | null;
   verify: MigrationJob | null;
-  proof: { proved: string[]; unproved: string[] } | null;
+  proof: { proved: string[]; unproved: string[]; count_is_higher?: boolean } | null;
   /** Only in the answer to a POST. */
   tiers?: { class: string; bucket: string; is_certain: boolean }[];
 }
