@@ -38,13 +38,33 @@ bool tier_damage_add(struct tier_damage *damage, struct damaged_bundle bundle)
     return true;
 }
 
+void damage_overflow_extend(struct damage_overflow *overflow, struct extent_id id)
+{
+    if (extent_id_is_zero(overflow->first) || memcmp(id.bytes, overflow->first.bytes, ID_BYTES) < 0) {
+        overflow->first = id;
+    }
+    if (memcmp(id.bytes, overflow->last.bytes, ID_BYTES) > 0) {
+        overflow->last = id;
+    }
+    if (overflow->count == 0) {
+        overflow->count = 1;
+    }
+}
+
+bool damage_overflow_covers(const struct damage_overflow *overflow, struct extent_id id)
+{
+    return memcmp(id.bytes, overflow->first.bytes, ID_BYTES) >= 0 && memcmp(id.bytes, overflow->last.bytes, ID_BYTES) <= 0;
+}
+
 void tier_damage_encode(struct enc *out, const struct tier_damage *damage)
 {
     enc_u8(out, VERSION);
     enc_u64(out, damage->scrubbed_wall_ms);
     enc_u8(out, damage->has_scrub_failed);
     enc_raw(out, damage->sampled.bytes, ID_BYTES);
-    enc_u64(out, damage->unlisted_count);
+    enc_u64(out, damage->overflow.count);
+    enc_raw(out, damage->overflow.first.bytes, ID_BYTES);
+    enc_raw(out, damage->overflow.last.bytes, ID_BYTES);
     for (unsigned i = 0; i < damage->count; i++) {
         enc_raw(out, damage->bundles[i].id.bytes, ID_BYTES);
         enc_u8(out, damage->bundles[i].is_missing);
@@ -61,7 +81,9 @@ bool tier_damage_decode(struct slice bytes, struct tier_damage *ret)
     ret->scrubbed_wall_ms = dec_u64(&in);
     ret->has_scrub_failed = dec_u8(&in) != 0;
     dec_copy(&in, ret->sampled.bytes, ID_BYTES);
-    ret->unlisted_count = dec_u64(&in);
+    ret->overflow.count = dec_u64(&in);
+    dec_copy(&in, ret->overflow.first.bytes, ID_BYTES);
+    dec_copy(&in, ret->overflow.last.bytes, ID_BYTES);
     for (; dec_left(&in) > 0 && ret->count < TIER_DAMAGE_LISTED_MAX; ret->count++) {
         dec_copy(&in, ret->bundles[ret->count].id.bytes, ID_BYTES);
         ret->bundles[ret->count].is_missing = dec_u8(&in) != 0;

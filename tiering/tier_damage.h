@@ -19,23 +19,31 @@ struct damaged_bundle {
     bool is_missing;
 };
 
+/* Bad bundles for which the list had no room. */
+struct damage_overflow {
+    uint64_t count;               /* at least */
+    struct extent_id first, last; /* of those that only a read reveals; zero: there are none */
+};
+
 struct tier_damage {
     uint64_t scrubbed_wall_ms; /* the end of the latest background check; 0: none is planned yet */
     bool has_scrub_failed;
     struct extent_id sampled; /* the next one reads the bundles after this */
-    uint64_t unlisted_count;  /* of bad bundles for which the list had no room */
+    struct damage_overflow overflow;
     unsigned count;
     struct damaged_bundle bundles[TIER_DAMAGE_LISTED_MAX];
 };
 
 static inline uint64_t tier_damage_total(const struct tier_damage *damage)
 {
-    return damage->count + damage->unlisted_count;
+    return damage->count + damage->overflow.count;
 }
 
 const struct damaged_bundle *tier_damage_find(const struct tier_damage *damage, struct extent_id id);
 void tier_damage_remove(struct tier_damage *damage, struct extent_id id);
 bool tier_damage_add(struct tier_damage *damage, struct damaged_bundle bundle); /* false: there is no room */
+void damage_overflow_extend(struct damage_overflow *overflow, struct extent_id id);
+bool damage_overflow_covers(const struct damage_overflow *overflow, struct extent_id id);
 
 void tier_damage_encode(struct enc *out, const struct tier_damage *damage);
 MUST_CHECK bool tier_damage_decode(struct slice bytes, struct tier_damage *ret); /* no bytes are no findings */

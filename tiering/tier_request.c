@@ -80,7 +80,8 @@ static enum errc download_begin(const struct tier_request *request, struct s3_ca
     const enum errc rc = remote_download(request->source, s3, &request->call->error);
     const bool is_lost_in_minio =
         slice_equal_str(remote_answer_code(enc_slice(&s3->answer_headers), enc_slice(&s3->answer)), "SlowDownRead");
-    request->call->is_refused = rc == ERRC_UNSUPPORTED || rc == ERRC_IO || is_lost_in_minio;
+    request->call->is_forbidden = rc == ERRC_DENIED;
+    request->call->is_refused = rc == ERRC_DENIED || rc == ERRC_UNSUPPORTED || rc == ERRC_IO || is_lost_in_minio;
     return rc == ERRC_NOT_FOUND ? rc : status_of(rc);
 }
 

@@ -58,6 +58,7 @@ struct tier_call {
     enum errc status;
     struct error error; /* for operators; it may name the remote */
     bool is_refused;    /* with UNAVAILABLE: the remote answered a read with an error that may concern only this bundle */
+    bool is_forbidden;  /* and that error is about permissions */
     uint64_t size;
 
     atomic_bool is_canceled;

@@ -37,6 +37,7 @@ static enum errc bytes_get(struct bundle_fetch *fetch, uint64_t offset, uint64_t
         fetch->window_offset = offset;
         const enum errc rc = tier_call_wait(fetch->server, &call, fetch->outage);
         fetch->is_refused = call.is_refused;
+        fetch->is_forbidden = call.is_forbidden;
         if (rc != ERRC_OK) {
             enc_reset(&fetch->window);
             return rc;

@@ -23,7 +23,7 @@ struct bundle_fetch {
     struct enc index;
     struct enc window; /* the bytes that were read last */
     uint64_t window_offset;
-    bool is_refused; /* as in the last tier_call */
+    bool is_refused, is_forbidden; /* as in the last tier_call */
 };
 
 MUST_CHECK enum errc tier_call_wait(struct server *server, struct tier_call *call, struct error *outage);

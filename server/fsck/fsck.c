@@ -40,6 +40,7 @@ static const struct {
       "the object is read from its remote instead: the copy goes when its restore expires, or with 'cairn batch change-class'" },
     { "tier_unreachable", "this does not mean that data is lost: bring the remote back, or correct its keys, then run fsck again" },
     { "bundle_missing", "put it back from a copy of the remote's bucket, and check that no rule there expires objects" },
+    { "bundle_forbidden", "its data may be intact: allow the remote's keys s3:GetObject and s3:ListBucket, then run fsck again" },
     { "bundle_damaged", "put it back from a copy of the remote's bucket: 'cairn fsck --read-tiers' names all affected objects" },
     { "bundle_unknown", "it may be the only copy of newer objects, so keep it: after a cluster's restore, run 'cairn metadata salvage'; "
                         "see docs/operate/verify.md" },
@@ -62,7 +63,9 @@ void fsck_found(struct fsck *fsck, const char *kind, const char *text)
     json_int_t before = json_integer_value(json_object_get(fsck->by_kind, kind));
     (void)json_object_set_new(fsck->by_kind, kind, json_integer(before + 1));
     bool names_disk = strcmp(kind, "disk_unreachable") == 0; /* once for each: who waits for a disk looks for it */
-    if (fsck->finding_count++ < FSCK_FINDINGS_MAX || names_disk) {
+    /* Objects come after the shards or bundles that they have lost, which must not crowd them out. */
+    const bool names_object = strstr(kind, FSCK_OBJECT_UNREADABLE) != NULL && before < FSCK_FINDINGS_MAX;
+    if (fsck->finding_count++ < FSCK_FINDINGS_MAX || names_disk || names_object) {
         (void)json_array_append_new(fsck->findings,
                                     json_pack("{s:s,s:s,s:s}", "kind", kind, "text", text, "todo", todo_of(kind)));
     }

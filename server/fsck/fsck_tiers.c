@@ -59,10 +59,11 @@ static enum errc on_bundle(struct tier_walk *walk, const struct walked_bundle *b
         return ERRC_OK;
     }
     const enum bundle_health health = tier_findings_check(&check->findings, walk, bundle, is_to_be_read(check, bundle->id));
-    if (!bundle->is_present || health == BUNDLE_MISSING) {
+    if (health == BUNDLE_FORBIDDEN) { /* its objects are not named, or they might be deleted as lost */
+        bundle_report(check, bundle, "bundle_forbidden", "may not be read with the remote's keys");
+    } else if (!bundle->is_present || health == BUNDLE_MISSING) {
         bad_add(check, &(const struct walked_bundle){ .id = bundle->id, .is_present = false },
-                bundle->is_present ? "is listed but not returned: check whether it is archived there"
-                                   : "is not at the remote");
+                bundle->is_present ? "is not returned: check whether it is archived there" : "is not at the remote");
     } else if (bundle->size != bundle->row->bytes) {
         bad_add(check, bundle, bundle->size < bundle->row->bytes ? "is too short" : "is too long");
     } else if (health != BUNDLE_SOUND) {
@@ -110,14 +111,15 @@ static enum errc class_check(struct fsck_walk *run, const struct storage_class *
 {
     struct tier_check *check = mem_zalloc(sizeof(*check));
     check->run = run;
-    check->walk = (struct tier_walk){ .server = run->server, .class = class, .visit = on_bundle, .data = check, .e = run->e };
+    check->walk =
+        (struct tier_walk){ .server = run->server, .class = class, .visit = on_bundle, .data = check, .visits_refused = true, .e = run->e };
     fsck_phase(run->fsck, "tiers");
     enum errc rc = tier_damage_load(&run->server->context, class->tier.id, &check->findings.damage, run->e);
     const bool had_findings = tier_damage_total(&check->findings.damage) > 0 || check->findings.damage.has_scrub_failed;
     if (rc == ERRC_OK) {
         rc = tier_walk_run(&check->walk);
     }
-    if (rc == ERRC_OK && (had_findings || check->bad_count > 0)) {
+    if (rc == ERRC_OK && (had_findings || tier_damage_total(&check->findings.damage) > 0)) {
         rc = tier_findings_store(&check->findings, &check->walk);
     }
     if (rc == ERRC_OK && check->bad_count > 0) {

@@ -60,7 +60,7 @@ static bool marker_is_readable(const struct tier_walk *walk)
     return rc == ERRC_OK;
 }
 
-/* A refusal before and after the marker was read is no outage: the bundle is archived or lost there. */
+/* A refusal before and after the marker was read is no outage: the bundle is archived, forbidden or lost there. */
 static enum errc bundle_verify(struct tier_walk *walk, struct bundle_fetch *fetch)
 {
     const enum errc first = bundle_fetch_verify(fetch);
@@ -88,7 +88,7 @@ static enum bundle_health contents_check(struct tier_walk *walk, const struct wa
         enc_reset(&fetch.window); /* the damage may have happened on the way */
         health = are_extents_sound(&fetch, bundle->row->live_extents) ? BUNDLE_FLAWED : BUNDLE_BAD;
     } else if (rc == ERRC_DENIED) {
-        health = BUNDLE_MISSING;
+        health = fetch.is_forbidden ? BUNDLE_FORBIDDEN : BUNDLE_MISSING;
     } else if (rc == ERRC_NOT_FOUND) { /* the collector may have deleted it since the listing */
         health = are_extents_sound(&fetch, bundle->row->live_extents) ? BUNDLE_SOUND : BUNDLE_MISSING;
     }
@@ -115,18 +115,37 @@ static enum bundle_health health_of(const struct tier_damage *damage, struct tie
     return damage->count < TIER_DAMAGE_LISTED_MAX ? contents_check(walk, bundle) : BUNDLE_BAD;
 }
 
+/* The stored overflow learns of it at once, because the walk may not reach its end. */
+static void overflow_add(struct tier_findings *findings, const struct walked_bundle *bundle)
+{
+    struct damage_overflow *stored = &findings->damage.overflow;
+    if (++findings->overflow.count > stored->count) {
+        stored->count = findings->overflow.count;
+    }
+    if (bundle->is_present && bundle->size == bundle->row->bytes) {
+        damage_overflow_extend(&findings->overflow, bundle->id);
+        damage_overflow_extend(stored, bundle->id);
+    }
+}
+
 enum bundle_health tier_findings_check(struct tier_findings *findings, struct tier_walk *walk, const struct walked_bundle *bundle,
                                        bool reads)
 {
     ASSERT(bundle->row != NULL && bundle->row->live_extents > 0);
-    const enum bundle_health health = health_of(&findings->damage, walk, bundle, reads);
+    struct tier_damage *damage = &findings->damage;
+    /* A bundle in the overflow's range stays in doubt until the list has room for the result of reading it. */
+    const bool is_in_doubt = damage_overflow_covers(&damage->overflow, bundle->id) && tier_damage_find(damage, bundle->id) == NULL;
+    const bool is_read = reads || bundle->is_refused || (is_in_doubt && damage->count < TIER_DAMAGE_LISTED_MAX);
+    const enum bundle_health health = health_of(damage, walk, bundle, is_read);
     if (walk->outage.code != ERRC_OK) {
         return BUNDLE_SOUND;
     }
-    if (health == BUNDLE_SOUND || health == BUNDLE_FLAWED) {
-        tier_damage_remove(&findings->damage, bundle->id);
-    } else if (!tier_damage_add(&findings->damage, (struct damaged_bundle){ bundle->id, health == BUNDLE_MISSING })) {
-        findings->unlisted_count++;
+    if (health == BUNDLE_SOUND && is_in_doubt && !is_read) {
+        damage_overflow_extend(&findings->overflow, bundle->id);
+    } else if (health == BUNDLE_SOUND || health == BUNDLE_FLAWED) {
+        tier_damage_remove(damage, bundle->id);
+    } else if (!tier_damage_add(damage, (struct damaged_bundle){ bundle->id, health != BUNDLE_BAD })) {
+        overflow_add(findings, bundle);
     }
     return health;
 }
@@ -159,7 +178,7 @@ static enum errc damage_store(const struct tier_damage *damage, struct tier_walk
 enum errc tier_findings_store(struct tier_findings *findings, struct tier_walk *walk)
 {
     if (walk->outage.code == ERRC_OK) {
-        findings->damage.unlisted_count = findings->unlisted_count;
+        findings->damage.overflow = findings->overflow;
         findings->damage.has_scrub_failed = false;
     }
     (void)unused_drop(walk->server, &findings->damage);
@@ -205,7 +224,7 @@ static enum errc on_suspect(struct tier_walk *walk, const struct walked_bundle *
 static enum errc suspect_check(struct scrub *scrub, struct tier_walk *walk, struct extent_id id)
 {
     const struct tier_damage *damage = &scrub->findings.damage;
-    if (tier_damage_find(damage, id) == NULL && damage->count < TIER_DAMAGE_LISTED_MAX) {
+    if (tier_damage_find(damage, id) == NULL && !damage_overflow_covers(&damage->overflow, id)) {
         walk->visit = on_suspect;
         const enum errc rc = tier_walk_one(walk, id);
         if (rc != ERRC_OK) {
@@ -223,7 +242,7 @@ static bool is_pass_due(const struct server *server, const struct tier_damage *d
     if (distance_ms >= server->options.fsck_every_s * UINT64_C(1000)) {
         return true;
     }
-    return damage->has_scrub_failed ? distance_ms >= RETRY_MS : damage->count == 0 && damage->unlisted_count > 0;
+    return damage->has_scrub_failed ? distance_ms >= RETRY_MS : damage->count == 0 && damage->overflow.count > 0;
 }
 
 /* It begins with a write, because a pass whose end cannot be recorded would be repeated at once. */
@@ -231,6 +250,7 @@ static enum errc pass_run(struct scrub *scrub, struct tier_walk *walk)
 {
     struct tier_damage *damage = &scrub->findings.damage;
     walk->visit = on_listed;
+    scrub->findings.overflow = (struct damage_overflow){ .count = 0 };
     enum errc rc = damage_store(damage, walk);
     if (rc == ERRC_OK) {
         rc = tier_walk_run(walk);
@@ -252,7 +272,7 @@ static enum errc class_scrub(struct server *server, const struct storage_class *
 {
     struct scrub scrub = { .sample_count = 0 };
     struct tier_damage *damage = &scrub.findings.damage;
-    struct tier_walk walk = { .server = server, .class = class, .data = &scrub, .skips_unknown = true };
+    struct tier_walk walk = { .server = server, .class = class, .data = &scrub, .skips_unknown = true, .visits_refused = true };
     enum errc rc = tier_damage_load(&server->context, class->tier.id, damage, NULL);
     if (rc != ERRC_OK) {
         return rc;

@@ -13,13 +13,14 @@ enum bundle_health {
     BUNDLE_SOUND,  /* as far as it was checked */
     BUNDLE_FLAWED, /* only in bytes that no object needs */
     BUNDLE_BAD,
-    BUNDLE_MISSING, /* even if the remote still lists it */
+    BUNDLE_MISSING,   /* even if the remote still lists it */
+    BUNDLE_FORBIDDEN, /* unreadable, though it may be intact */
 };
 
 /* The findings during one walk. */
 struct tier_findings {
     struct tier_damage damage;
-    uint64_t unlisted_count; /* so far */
+    struct damage_overflow overflow; /* so far */
 };
 
 /* Checks a bundle that has extents, and updates the findings. `reads`: download it even if its size is right. */

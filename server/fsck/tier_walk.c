@@ -38,6 +38,11 @@ static bool presence_ask(struct tier_walk *walk, struct walked_bundle *bundle)
     struct tier_call call = { .verb = TIER_STAT, .tier = walk->class->tier.id, .bundle = bundle->id };
     bundle->is_present = tier_call_wait(walk->server, &call, &walk->outage) == ERRC_OK;
     bundle->size = call.size;
+    bundle->is_refused = walk->visits_refused && call.is_refused && call.status == ERRC_UNAVAILABLE;
+    if (bundle->is_refused) {
+        error_clear(&walk->outage);
+        bundle->is_present = true;
+    }
     return is_reachable(walk);
 }
 
@@ -87,6 +92,9 @@ static enum errc doubtful_visit(struct tier_walk *walk, struct walked_bundle *bu
         return ERRC_OK;
     }
     const enum errc rc = row_ask(walk, &call, bundle);
+    if (bundle->is_refused && bundle->row != NULL) {
+        bundle->size = bundle->row->bytes;
+    }
     return is_needed(bundle->row) ? walk->visit(walk, bundle) : rc;
 }
 

@@ -16,6 +16,7 @@ struct walked_bundle {
     const struct meta_bundle *row; /* NULL: the metadata does not know it */
     bool is_present;               /* at the remote, with this size */
     uint64_t size;
+    bool is_refused; /* the remote would not tell these two, so they are as the row expects */
 };
 
 struct tier_walk {
@@ -25,6 +26,7 @@ struct tier_walk {
     enum errc (*visit)(struct tier_walk *walk, const struct walked_bundle *bundle);
     void *data;
     bool skips_unknown; /* bundles without a row, each of which costs a request */
+    bool visits_refused; /* otherwise such a bundle counts as an outage */
     struct error *e;
     struct error outage; /* of the remote, which ends the walk without an error. `visit` may set it too */
 };

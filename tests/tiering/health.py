@@ -101,6 +101,39 @@ def more_losses_than_are_listed_are_counted(world):
     await_bad(store, 0)
 
 
+def a_forbidden_bundle_is_unreadable_but_not_lost(world):
+    store, remote = tiered(world)
+    store.put("key", MIB)
+    store.move()
+    (bundle,) = remote.bundles()
+    for code in ("InvalidObjectState", "AccessDenied"):
+        remote.link.refuse(lambda _, path: path == f"/tier/{bundle}", 403, code)
+        until("a read reports it", lambda: code_of(store.get, key="key") and store.tier()["bad_bundles"])
+        await_bad(store, 1)
+        remote.link.heal()
+        store.verb("fsck")
+        await_bad(store, 0)
+    remote.s3.delete_object(Bucket="tier", Key=bundle)
+    remote.link.refuse(lambda _, path: path == f"/tier/{bundle}", 403, "AccessDenied")  # for keys that may list only a prefix
+    equal(store.verb("fsck", status=1)["findings_by_kind"], {"bundle_forbidden": 1}, "findings")
+    await_bad(store, 1)
+
+
+def more_damage_than_is_listed_is_remembered(world):
+    store, remote = tiered(world)
+    put_many(store, 103, MIB)
+    store.move()
+    intact = [(bundle, damage(remote, bundle)) for bundle in remote.bundles()]
+    store.verb("fsck", "--read-tiers", status=1)
+    await_bad(store, 103)
+    store.verb("fsck", status=1)
+    for repaired, left in ((intact[:101], 2), (intact[101:], 0)):
+        for bundle, body in repaired:
+            remote.s3.put_object(Bucket="tier", Key=bundle, Body=body)
+        store.verb("fsck", status=1 if left else 0)
+        await_bad(store, left)
+
+
 def a_check_that_fails_is_a_notice(world):
     store, remote = tiered(world, options=OFTEN)
     store.put("key", MIB)
@@ -213,6 +246,7 @@ def a_repack_changes_nothing_but_bundles(world):
 
 CASES = (the_background_check_finds_lost_and_changed_bundles, a_failed_read_at_a_gateway_reaches_the_status,
          a_bundle_that_is_only_listed_is_missing, a_bundle_that_is_refused_is_no_outage, more_losses_than_are_listed_are_counted,
+         a_forbidden_bundle_is_unreadable_but_not_lost, more_damage_than_is_listed_is_remembered,
          a_check_that_fails_is_a_notice, a_lost_object_is_recovered_from_the_standby,
          only_rules_that_are_understood_are_accepted, doubts_about_rules_stay_in_the_status, a_repack_changes_nothing_but_bundles)
 

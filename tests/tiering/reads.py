@@ -165,7 +165,7 @@ def fsck_calls_nothing_lost_that_it_cannot_see(world):
     store.move()
     link = remote.link
     for fault in (link.cut, lambda: link.refuse(lambda *_: True, 404, "NoSuchBucket"),
-                  lambda: link.refuse(is_download, 403, "AccessDenied")):
+                  lambda: link.refuse(lambda _, path: "?" not in path, 403, "AccessDenied")):
         fault()
         equal(store.verb("fsck", "--read-tiers", status=1)["findings_by_kind"], {"tier_unreachable": 1}, "the findings")
         link.heal()

@@ -41,7 +41,8 @@ static void tier_advise(const struct advice *advice, const json_t *tier)
     state_advise(advice, tier, test);
     if (number_of(tier, "bad_bundles") > 0) {
         advise(advice->problems, "tier_damaged", "cairn fsck",
-               "Some objects in the class %s cannot be read. Its remote has lost or damaged at least %lld of its bundles, and a check "
+               "Some objects in the class %s cannot be read. Its remote has lost, damaged or refused at least %lld of its bundles, and a "
+               "check "
                "lists them and their objects. Put the bundles back and check again, or " RECOVER_FIRST,
                name, number_of(tier, "bad_bundles"));
     }

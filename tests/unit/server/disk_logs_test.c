@@ -184,6 +184,16 @@ static void a_doubt_stands_until_its_disk_was_looked_through(void **state)
     assert_int_equal(look(3), 0);
 }
 
+static void many_findings_leave_room_for_objects(void **state)
+{
+    (void)state;
+    an_older_disk();
+    for (unsigned i = 0; i < 4 * FSCK_FINDINGS_MAX; i++) {
+        fsck_found(&world.fsck, i < 2 * FSCK_FINDINGS_MAX ? "bundle_missing" : "tiered_object_unreadable", "text");
+    }
+    assert_int_equal(json_array_size(world.fsck.findings), 2 * FSCK_FINDINGS_MAX);
+}
+
 /* Each run has some more of it rebuilt: to wait longer each time would leave it under-protected for hours. */
 static void only_runs_that_get_nowhere_are_put_off(void **state)
 {
@@ -220,6 +230,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_doubt_stands_until_its_disk_was_looked_through, setup, teardown),
+        cmocka_unit_test_setup_teardown(many_findings_leave_room_for_objects, setup, teardown),
         cmocka_unit_test_setup_teardown(only_runs_that_get_nowhere_are_put_off, setup, teardown),
         cmocka_unit_test_setup_teardown(disks_that_are_not_in_the_map_are_not_noted, setup, teardown),
     };
