@@ -79,7 +79,7 @@ struct owner_plan owner_plan_make(struct owner_history *history, struct owner_se
         ownership_plan(session, view, history->count == 0, &plan);
     }
     if (plan.writes) {
-        plan.record = (struct owner_record){ { session->run, serial_of(history, session->run) + 1 }, history->generation, plan.holds };
+        plan.record = (struct owner_record){ { session->run, serial_of(history, session->run) + 1 }, history->generation, plan.holds, 0 };
         stamp_note(history, plan.record.stamp);
         session->renew_ms = view->now_ms + OWNER_RENEW_MS;
     }
@@ -123,6 +123,7 @@ void owner_record_encode(struct enc *out, const struct owner_record *record)
     ASSERT(out->len == 0);
     head_encode(out, record->is_contested, record->generation);
     stamp_encode(out, record->stamp);
+    enc_u32(out, record->place);
     enc_u32(out, crc32c(out->data, out->len));
 }
 
@@ -132,6 +133,7 @@ bool owner_record_decode(struct slice bytes, struct owner_record *ret)
     if (!head_decode(&in, &ret->is_contested, &ret->generation) || !stamp_decode(&in, &ret->stamp)) {
         return false;
     }
+    ret->place = dec_u32(&in);
     const uint32_t crc = dec_u32(&in);
     return dec_done(&in) && crc == crc32c(bytes.data, bytes.len - sizeof(crc));
 }

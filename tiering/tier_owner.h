@@ -24,6 +24,7 @@ struct owner_record {
     struct owner_stamp stamp;
     uint64_t generation; /* rises when an operator chooses a store */
     bool is_contested;
+    uint32_t place; /* names the history that has noted it; the caller sets it */
 };
 
 /* In the metadata. */

@@ -60,38 +60,46 @@ static json_t *identities_load(struct server *server)
                                                                                        : NULL;
 }
 
-bool copy_guard_check_files(struct server *server, const json_t *own)
+enum errc copy_guard_check_files(struct server *server, const json_t *own, struct error *e)
 {
     json_auto_t *present = json_deep_copy(own);
     const bool has_majority = file_identities_survey(server, present);
     json_auto_t *stored = identities_load(server);
     if (stored == NULL) {
-        return false;
+        return error_set(e, ERRC_UNAVAILABLE, "the setting " IDENTITIES_SETTING " cannot be read");
     }
-    if (file_identities_differ(stored, present, server->cluster != NULL) &&
-        (!has_majority || deletions_hold(server, "this store's files were copied", NULL) != ERRC_OK)) {
-        return false;
+    if (file_identities_differ(stored, present, server->cluster != NULL)) {
+        if (!has_majority) {
+            return error_set(e, ERRC_UNAVAILABLE, "the leader's files were copied, and most voters are offline or not upgraded");
+        }
+        if (deletions_hold(server, "this store's files were copied", e) != ERRC_OK) {
+            return e->code;
+        }
     }
     if (json_object_size(stored) < IDENTITIES_MAX) {
         (void)json_object_update_missing(present, stored);
     }
     if (json_equal(stored, present)) {
-        return true;
+        return ERRC_OK;
     }
     char *text = json_dumps(present, JSON_COMPACT);
-    const enum errc rc = setting_write(server, IDENTITIES_SETTING, slice_str(text), NULL);
+    const enum errc rc = setting_write(server, IDENTITIES_SETTING, slice_str(text), e);
     free(text);
-    return rc == ERRC_OK;
+    return rc;
 }
 
 /* ---- the record at the remote ---- */
 
-/* By place and not by id, so that a class which is removed and defined again knows its old record. */
-static void history_name(const struct storage_tier *tier, char ret_name[NAME_BYTES])
+/* A class that is removed and defined again finds its old history through the record, even under another name of the remote. */
+static uint32_t place_of(const struct storage_tier *tier, const struct owner_record *record)
 {
-    char *place = mem_format("%s/%s/%s", tier->remote, tier->bucket, tier->prefix);
-    (void)snprintf(ret_name, NAME_BYTES, "tier-owner/%08x", crc32c(place, strlen(place)));
-    mem_free(place);
+    if (record != NULL) {
+        return record->place;
+    }
+    char *text = mem_format("%s/%s/%s", tier->remote, tier->bucket, tier->prefix);
+    const uint32_t place = crc32c(text, strlen(text));
+    mem_free(text);
+    return place;
 }
 
 static enum errc history_store(struct server *server, const char *name, const struct owner_history *history, struct slice stored,
@@ -112,7 +120,8 @@ static enum errc plan_commit(struct copy_guard *guard, struct server *server, co
     META_CALL(setting);
     char name[NAME_BYTES];
     struct owner_history history;
-    history_name(tier, name);
+    const uint32_t place = place_of(tier, view->record);
+    (void)snprintf(name, sizeof(name), "tier-owner/%08x", place);
     if (meta_call_query(&server->context, &tiers, &(const struct meta_query){ .type = META_QRY_TIERS, .want_body = true }, e) != ERRC_OK ||
         meta_call_setting(&server->context, &setting, name, e) != ERRC_OK) {
         return ERRC_UNAVAILABLE;
@@ -125,6 +134,7 @@ static enum errc plan_commit(struct copy_guard *guard, struct server *server, co
     }
     view->is_held = copy_guard_is_held(&tiers.op.tiers);
     *ret = owner_plan_make(&history, &guard->session, view);
+    ret->record.place = place;
     if (!ret->may_delete) {
         tier_io_permit_deletions(server->store.tiers, tier->id, 0);
     }

@@ -25,8 +25,8 @@ struct copy_guard {
     bool is_claimed; /* by the operator, so a record that is damaged or cannot be written does not stop deletions */
 };
 
-/* Holds deletions if the store's files are copies. `own`: file_identities_read(). False: it could not find out. */
-bool copy_guard_check_files(struct server *server, const json_t *own);
+/* Holds deletions if the store's files are copies. `own`: file_identities_read(). It fails if it could not find out. */
+MUST_CHECK enum errc copy_guard_check_files(struct server *server, const json_t *own, struct error *e);
 /* After that: reads and renews the record at the remote, and permits the tier's deletions for a minute if nothing speaks against it. */
 MUST_CHECK enum errc copy_guard_check_tier(struct copy_guard *guard, struct server *server, const struct storage_tier *tier,
                                            const struct tier_probe *probe, struct error *e);

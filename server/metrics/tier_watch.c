@@ -36,7 +36,7 @@ struct tier_watch {
     struct server *server;
     struct cluster_duty duty;
     json_t *file_identities;
-    bool are_files_checked; /* in this round */
+    struct error files_error; /* of this round's check */
     struct task hurry_task;
     atomic_bool stops, hurries, is_claimed;
     pthread_mutex_t lock;
@@ -87,12 +87,13 @@ static enum tier_condition place_test(struct tier_watch *watch, struct watched_t
     if (tier_probe_marker_read(probe, NULL) != ERRC_OK && tier_probe_marker_read(probe, e) != ERRC_OK) {
         return e->code == ERRC_NOT_FOUND ? TIER_UNMARKED : TIER_UNREADABLE;
     }
-    if (watch->are_files_checked &&
+    health->owner_error = watch->files_error;
+    if (watch->files_error.code == ERRC_OK &&
         copy_guard_check_tier(&watched->guard, watch->server, &watched->class.tier, probe, &health->owner_error) == ERRC_CANCELED) {
         *e = health->owner_error;
         return TIER_UNREADABLE;
     }
-    if (!is_full) {
+    if (!is_full && health->rules_doubt.code != ERRC_UNAVAILABLE) {
         return TIER_WORKING;
     }
     const enum errc rc = tier_probe_settings(probe, &traits, e);
@@ -100,7 +101,7 @@ static enum tier_condition place_test(struct tier_watch *watch, struct watched_t
     if (rc != ERRC_OK) {
         return TIER_ENDANGERED;
     }
-    return tier_probe_marker_write(probe, e) != ERRC_OK ? TIER_UNWRITABLE : TIER_WORKING;
+    return is_full && tier_probe_marker_write(probe, e) != ERRC_OK ? TIER_UNWRITABLE : TIER_WORKING;
 }
 
 static struct tier_health health_test(struct tier_watch *watch, struct watched_tier *watched, bool is_full)
@@ -126,7 +127,7 @@ static void watched_test(struct tier_watch *watch, struct watched_tier *watched)
 {
     const uint64_t now_ns = env_now_ns(watch->server->env);
     const enum tier_condition before = watched->health.condition;
-    const bool is_full = before != TIER_WORKING || now_ns >= watched->full_test_ns || watched->health.rules_doubt.code == ERRC_UNAVAILABLE;
+    const bool is_full = before != TIER_WORKING || now_ns >= watched->full_test_ns;
     const struct tier_health health = health_test(watch, watched, is_full);
     if (health.error.code == ERRC_CANCELED) {
         return;
@@ -201,7 +202,8 @@ static void round_run(struct cluster_duty *duty)
         tiers_show(watch, &tiers);
     }
     if (tiers.count > 0) {
-        watch->are_files_checked = copy_guard_check_files(server, watch->file_identities);
+        error_clear(&watch->files_error);
+        watch->files_error.code = copy_guard_check_files(server, watch->file_identities, &watch->files_error);
         fsck_scrub_tiers(server->proof.fsck);
     }
     for (unsigned i = 0; i < tiers.count && !atomic_load(&watch->stops); i++) {

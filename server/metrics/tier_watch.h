@@ -25,7 +25,7 @@ struct tier_health {
     enum tier_condition condition;
     struct error error;
     struct error rules_doubt; /* see struct tier_bucket_traits */
-    struct error owner_error; /* the record of ownership cannot be read or written, which stops deletions */
+    struct error owner_error; /* the ownership cannot be checked, which stops deletions */
 };
 
 struct tier_figures {

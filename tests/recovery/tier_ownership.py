@@ -14,6 +14,7 @@ from past_program import program_of
 
 RELEASED = "5b02ddc"
 CP, RSYNC = ["cp", "-a", "--sparse=always"], ["rsync", "-aSHAX"]
+REFLINK = ["cp", "-a", "--reflink=always"]
 HELD = "tier_deletions_held"
 
 
@@ -80,7 +81,7 @@ def move_by_copying(folder):
     shutil.rmtree(old)
 
 
-def on_ext4(world, name, image_of=None):
+def on_image(world, name, image_of=None, kind="ext4"):
     """A stopped server on a new file system, or on an image of another server's."""
     server = Single(world, name, 1)
     image, (disk,) = server.home / "image", server.disks
@@ -88,10 +89,11 @@ def on_ext4(world, name, image_of=None):
         subprocess.run(["sync", "--file-system", image_of.disks[0]], check=True)
         subprocess.run([*CP, image_of.home / "image", image], check=True)
     else:
-        subprocess.run(["mkfs.ext4", "-q", image, "500M"], check=True, capture_output=True)
+        subprocess.run(["truncate", "--size", "1G", image], check=True)
+        subprocess.run([f"mkfs.{kind}", "-q", image], check=True, capture_output=True)
     disk.mkdir()
     if subprocess.run(["mount", "-o", "loop", image, disk], check=False, capture_output=True).returncode != 0:
-        raise NeedsPrivilege("there is no loop device")
+        raise NeedsPrivilege(f"there is no loop device, or no {kind}")
     world.mounts.append(disk)
     return server
 
@@ -101,7 +103,7 @@ def copies_with_the_same_inodes_are_recognized(world):
     first = Single(world, "first", 1).up().kill()
 
     def copied(source, name, command):
-        server = on_ext4(world, name)
+        server = on_image(world, name)
         shutil.copy(source.disks[0] / "disk", server.disks[0])
         copy_files(source.disks[0], server.disks[0], command)
         return server
@@ -115,10 +117,43 @@ def copies_with_the_same_inodes_are_recognized(world):
         true("files were copied" in copy.kill().log(), "the files give it away")
 
 
+def only_copies_are_held(world, kind, copiers):
+    """The original comes back on another device, as after a reboot. It is switched off while its copies run."""
+    original = on_image(world, "original", kind=kind)
+    (mounted,) = original.disks
+    original.disks = [mounted / "store"]
+    if kind == "btrfs":
+        subprocess.run(["btrfs", "-q", "subvolume", "create", *original.disks], check=True)
+    tier = Tier(original.up())
+    original.kill()
+    subprocess.run(["umount", mounted], check=True)
+    elsewhere = on_image(world, "elsewhere", kind=kind)  # takes the free loop device
+    subprocess.run(["mount", "-o", "loop", original.home / "image", mounted], check=True)
+    await_owned(original.up())
+    true(HELD not in original.kill().log(), "no alarm")
+    copy_files(original.disks[0], elsewhere.disks[0], RSYNC)
+    copies = [elsewhere]
+    for command in copiers:
+        copies.append(Single(world, command[0], 1))
+        copies[-1].disks = [mounted / command[0]]
+        subprocess.run([*command, *original.disks, *copies[-1].disks], check=True)
+    for copy in copies:
+        tier.assert_spared(copy.up(), "a")
+        true("files were copied" in copy.kill().log(), f"the files give {copy.disks} away")
+
+
+def copies_on_xfs_are_recognized(world):
+    only_copies_are_held(world, "xfs", [REFLINK])
+
+
+def copies_and_snapshots_on_btrfs_are_recognized(world):
+    only_copies_are_held(world, "btrfs", [REFLINK, ["btrfs", "-q", "subvolume", "snapshot"]])
+
+
 def an_image_and_its_original_stop_until_one_is_chosen(world):
-    original = on_ext4(world, "original").up()
+    original = on_image(world, "original").up()
     tier = Tier(original)
-    image = on_ext4(world, "image", image_of=original.kill())
+    image = on_image(world, "image", image_of=original.kill())
     original.up()
     tier.assert_spared(image.up(), "a")
     tier.assert_spared(original, "b")
@@ -150,7 +185,8 @@ def crashes_and_a_new_disk_raise_no_alarm(world):
         ok(server.s3().delete("bucket", key))
     tier.await_bundles(0)
     server.insist("class", "remove", "COLD")
-    server.run("class", "set", "COLD", "--remote", "far", "--bucket", "tier")
+    server.run("remote", "add", "renamed", tier.link.url, f"access-key={ACCESS}", f"secret-key={SECRET}")
+    server.run("class", "set", "COLD", "--remote", "renamed", "--bucket", "tier")
     await_owned(server.up())
     true(HELD not in server.log(), "no alarm")
 
@@ -219,6 +255,7 @@ def only_a_majority_of_copied_voters_is_a_copy(world):
 if __name__ == "__main__":
     run_cases("tier_ownership", [
         copies_with_the_same_inodes_are_recognized, an_image_and_its_original_stop_until_one_is_chosen,
+        copies_on_xfs_are_recognized, copies_and_snapshots_on_btrfs_are_recognized,
         crashes_and_a_new_disk_raise_no_alarm, a_claim_overrides_a_full_remote_and_a_damaged_record,
         an_upgrade_raises_no_alarm_and_an_older_copy_does, only_a_majority_of_copied_voters_is_a_copy,
     ])

@@ -199,6 +199,17 @@ tests:
           - {labels: '{alertname="CairnTierFails",class="COLD"}', value: 1}
           - {labels: '{alertname="CairnTierDamaged"}', value: 1}
 
+  - name: deletions that stay stopped, and those that pause after a restart
+    interval: 1m
+    input_series:
+      - {series: 'cairn_tier_owned{cairn="a",job="j",instance="v1",class="COLD"}', values: '0x70'}
+      - {series: 'cairn_tier_owned{cairn="a",job="j",instance="v1",class="GLACIER"}', values: '1x60 0x10'}
+    promql_expr_test:
+      - eval_time: 65m
+        expr: count by (class) (ALERTS{alertname="CairnTierDeletionsStopped",alertstate="firing"})
+        exp_samples:
+          - {labels: '{class="COLD"}', value: 1}
+
   - name: a certificate authority that expires in 100 days, and one that has years left
     interval: 1m
     input_series:

@@ -57,7 +57,7 @@ static void tier_advise(const struct advice *advice, const json_t *tier)
     }
     if (text_of(tier, "owner_error")[0] != '\0') {
         advise(advice->notices, "tier_owner_unknown", "cairn class claim --help",
-               "Deletions in the class %s are waiting for its record of ownership (%s). If the remote is full or the record is damaged, "
+               "Deletions in the class %s are waiting for a check of ownership (%s). If the remote is full or its record is damaged, "
                "and no copy of this store is needed, claim the data.",
                name, text_of(tier, "owner_error"));
     }
