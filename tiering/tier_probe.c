@@ -1,12 +1,12 @@
 #include "tiering/tier_probe.h"
 
 #include "common/base/mem.h"
+#include "gateway/data/bundle.h"
 #include "remote/remote_answer.h"
 #include "remote/s3_link.h"
 #include "service/service_context.h"
 #include "tiering/tier_rules.h"
 
-#define MARKER_NAME       "cairn-probe"
 #define CONTENT           "A Cairn store keeps object data beside this file. Do not change, archive or delete anything here.\n"
 #define RANGE             "bytes=2-"
 #define RANGE_FIRST       2
@@ -78,7 +78,7 @@ enum errc tier_probe_access(const struct tier_probe *probe, const struct service
 {
     unsigned long long nonce;
     env_random(process->env, &nonce, sizeof(nonce));
-    char *key = mem_format("%.*s" MARKER_NAME "-%016llx", (int)probe->prefix.len, (const char *)probe->prefix.data, nonce);
+    char *key = mem_format("%.*s" TIER_MARKER_NAME "-%016llx", (int)probe->prefix.len, (const char *)probe->prefix.data, nonce);
     enum errc rc = probe_put(probe, slice_str(key), e);
     if (rc == ERRC_OK) {
         struct error deletion = ERROR_INIT;
@@ -94,7 +94,7 @@ enum errc tier_probe_access(const struct tier_probe *probe, const struct service
 
 static enum errc marker_run(const struct tier_probe *probe, probe_step *step, struct error *e)
 {
-    char *key = mem_format("%.*s" MARKER_NAME, (int)probe->prefix.len, (const char *)probe->prefix.data);
+    char *key = mem_format("%.*s" TIER_MARKER_NAME, (int)probe->prefix.len, (const char *)probe->prefix.data);
     const enum errc rc = step(probe, slice_str(key), e);
     mem_free(key);
     return rc;
@@ -117,7 +117,7 @@ static char *owner_key(const struct tier_probe *probe, struct cluster_id cluster
 {
     char id[ID_HEX_BYTES];
     id_hex(cluster.bytes, id);
-    return mem_format("%.*s" MARKER_NAME "-owner-%s", (int)probe->prefix.len, (const char *)probe->prefix.data, id);
+    return mem_format("%.*s" TIER_MARKER_NAME "-owner-%s", (int)probe->prefix.len, (const char *)probe->prefix.data, id);
 }
 
 enum errc tier_probe_owner_read(const struct tier_probe *probe, struct cluster_id cluster, struct owner_record *ret, struct error *e)

@@ -15,6 +15,7 @@
 #define BUNDLE_CRC_BYTES       4u
 #define BUNDLE_TRAILER_BYTES   40u
 #define BUNDLE_INDEX_BYTES_MAX (8u << 20)
+#define TIER_MARKER_NAME       "cairn-probe" /* an object beside the bundles that is never removed */
 #define BUNDLE_NAME_BYTES      (2 * ID_HEX_BYTES)
 
 /* The key below the tier's prefix: CLUSTER/BUNDLE, both in hex. */

@@ -180,7 +180,12 @@ static void test_run(struct replicator *replicator)
 {
     struct lane *lane = replicator->lanes;
     S3_CALL(call, "GET", SLICE_EMPTY, SLICE_EMPTY);
-    if (lane_call(lane, &call) == REASON_NONE) {
+    enum reason reason = lane_call(lane, &call);
+    if (reason == REASON_REFUSED && call.status == 400) { /* AWS demands pages where the quota exceeds 10,000 buckets */
+        s3_call_param(&call, "max-buckets", slice_str("1"));
+        reason = lane_call(lane, &call);
+    }
+    if (reason == REASON_NONE) {
         if (!remote_answer_is_named(remote_answer_tree(enc_slice(&call.answer), &call.arena), "ListAllMyBucketsResult")) {
             (void)snprintf(replicator->turn.problem, sizeof(replicator->turn.problem), "its response is not a valid S3 response");
         }

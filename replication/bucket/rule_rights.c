@@ -1,10 +1,13 @@
 #include "replication/bucket/rule_rights.h"
 
+#include "common/base/mem.h"
 #include "common/base/storage_class.h"
 #include "gateway/access/access_actions.h"
+#include "gateway/data/bundle.h"
 #include "gateway/events/account_use.h"
 #include "gateway/request/access/access_check.h"
 #include "identity/store/users_view.h"
+#include "replication/bucket/bucket_twin.h"
 #include "replication/bucket/site_state.h"
 
 #define TAG_KEY "s3:ExistingObjectTag/"
@@ -115,8 +118,8 @@ static enum reason destination_check(struct lane *lane, struct slice owner)
     return reason;
 }
 
-/* Denies the rule if its remote leads to the same service as the remote `name`. Any remote might, so only root's are trusted not to. */
-static enum reason same_service_refuse(struct lane *lane, struct slice owner, struct slice name, const char *why)
+/* Denies the rule if its remote leads to the same service as the remote `name`. Other accounts than root's need proof that it does not. */
+static enum reason same_service_refuse(struct lane *lane, struct slice owner, struct slice name, struct slice known_key, const char *why)
 {
     META_CALL(call);
     struct target_list remotes;
@@ -125,8 +128,11 @@ static enum reason same_service_refuse(struct lane *lane, struct slice owner, st
         return lane_fail(lane, REASON_SOURCE, "the list of remotes cannot be read");
     }
     const struct target *remote = target_list_find(&remotes, name);
-    if (!account_is_root(owner) || (remote != NULL && slice_equal_str(remote_service(remote, service), lane->partner->service))) {
+    if (remote != NULL && slice_equal_str(remote_service(remote, service), lane->partner->service)) {
         return lane_fail(lane, REASON_DENIED, "%s", why);
+    }
+    if (!account_is_root(owner) && !bucket_twin_differs(lane, name, known_key)) {
+        return lane_fail(lane, REASON_DENIED, "%s. If it only has the same name, it must answer s3:ListBucketVersions", why);
     }
     return REASON_NONE;
 }
@@ -146,7 +152,8 @@ static enum reason migration_source_refuse(struct lane *lane, struct slice owner
     if (meta_migration_decode(job_document_found(&bucket.op.documents, META_DOC_MIGRATION), &migration) != ERRC_OK) {
         return lane_fail(lane, REASON_SOURCE, "a migration's record cannot be read");
     }
-    return same_service_refuse(lane, owner, migration.remote, "the destination is the source of a migration: see 'cairn migrate status'");
+    return same_service_refuse(lane, owner, migration.remote, SLICE_EMPTY,
+                               "the destination is the source of a migration: see 'cairn migrate status'");
 }
 
 /* A replica or a delete marker with a bundle's name would replace the only copy of somebody else's data. */
@@ -165,8 +172,10 @@ static enum reason tier_refuse(struct lane *lane, struct slice owner)
     for (unsigned i = 0; reason == REASON_NONE && i < list.count; i++) {
         const struct storage_tier *tier = &list.classes[i].tier;
         if (storage_class_is_remote(&list.classes[i]) && slice_equal_str(lane->errand->far_bucket, tier->bucket)) {
-            reason =
-                same_service_refuse(lane, owner, slice_str(tier->remote), "the destination holds a storage class: choose another bucket");
+            char *marker = mem_format("%s" TIER_MARKER_NAME, tier->prefix);
+            reason = same_service_refuse(lane, owner, slice_str(tier->remote), slice_str(marker),
+                                         "the destination holds a storage class: choose another bucket");
+            mem_free(marker);
         }
     }
     return reason;

@@ -21,7 +21,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 
 from migration_world import MIB, CairnSource, Target, client, equal, has, run_cases, true, until, version_rows, versioned
 from mock_source import Handler, MockSource, Version, document, refusal
-from tier_world import ClusterStore, ServerStore, tiered
+from tier_world import CairnRemote, ClusterStore, FaultLink, ServerStore, tiered
 
 # isort: split
 from replica_world import replicate, rule, rules_put
@@ -99,6 +99,7 @@ def mock_aws_regions_charges_and_pages_of_buckets(world):
     target = connected(world, source)
     has(target.text("migrate", "plan", "old", status=1), "AccessDenied")
     target.connect(source, "requester-pays=on", "--replace")
+    target.verb("remote", "test", "old")
     equal([row["bucket"] for row in target.verb("migrate", "plan", "old")["buckets"]], ["first", "second"], "the buckets")
     source.intercept = lambda _key, _query: with_headers(refusal(301, "PermanentRedirect"), {"x-amz-bucket-region": "eu-west-1"})
     has(target.text("migrate", "plan", "old", "first", status=1), "region=eu-west-1")
@@ -189,13 +190,21 @@ def a_second_address_does_not_bypass_an_owner(world):
     replicate(beta, rule("alias", "copy"), bucket="beta")
 
 
-def a_second_address_does_not_open_a_source_or_tier(world):
+def forbid_versions(link):
+    link.refuse(lambda _, path: "?versions" in path, 403, "AccessDenied")
+
+
+def a_second_address_does_not_open_a_source_or_tier(world, may_list=True):
     store, remote = tiered(world)
     remote.s3.put_bucket_versioning(Bucket="tier", VersioningConfiguration={"Status": "Enabled"})
     versioned(remote.s3, "ledger")
+    remote.s3.put_object(Bucket="ledger", Key="first", Body=b"text")
     true("other account" not in store.text("migrate", "plan", "far", "ledger"), "a plan without tenants")
     store.connect(remote, name="twin")
-    add(store, "alias", f"http://localhost:{remote.port}", remote.keys)
+    alias = FaultLink(remote.port)
+    if not may_list:
+        forbid_versions(alias)
+    add(store, "alias", alias.url, remote.keys)
     s3, raw = tenant_of(store, "acme")
     replicate(raw, rule("alias", "ledger"), bucket="acme")
     s3.delete_bucket_replication(Bucket="acme")
@@ -208,10 +217,33 @@ def a_second_address_does_not_open_a_source_or_tier(world):
         true("key" not in remote.bundles(bucket), f"a replica in {bucket}")
 
 
+def a_second_address_that_cannot_list_opens_nothing(world):
+    a_second_address_does_not_open_a_source_or_tier(world, may_list=False)
+
+
+def the_same_name_at_another_store_is_no_obstacle(world):
+    store, remote = tiered(world)
+    other = CairnRemote(world, name="other")
+    other.s3.put_bucket_versioning(Bucket="tier", VersioningConfiguration={"Status": "Enabled"})
+    for side in (remote, other):
+        versioned(side.s3, "ledger")
+    remote.s3.put_object(Bucket="ledger", Key="first", Body=b"text")
+    store.verb("migrate", "start", "far", "ledger")
+    store.connect(other, name="other")
+    s3, raw = tenant_of(store, "acme")
+    for key in ("by a listing", "by its identity"):
+        for bucket in ("ledger", "tier"):
+            replicate(raw, rule("other", bucket), bucket="acme")
+            s3.put_object(Bucket="acme", Key=key, Body=b"the tenant's")
+            until(f"{bucket} is told apart {key}", lambda key=key, bucket=bucket: key in other.bundles(bucket))
+        forbid_versions(other.link)
+
+
 CASES = (mock_googles_own_markers_are_followed, mock_throttling_fails_nothing, mock_a_plan_waits_for_retry_after,
          mock_aws_regions_charges_and_pages_of_buckets, mock_trust_follows_the_system_bundle, total_bandwidth_caps_the_sum,
          total_bandwidth_holds_in_a_cluster, new_keys_of_a_tier_are_tried, a_second_address_does_not_bypass_an_owner,
-         a_second_address_does_not_open_a_source_or_tier)
+         a_second_address_does_not_open_a_source_or_tier, a_second_address_that_cannot_list_opens_nothing,
+         the_same_name_at_another_store_is_no_obstacle)
 
 if __name__ == "__main__":
     run_cases("remotes", {case.__name__: case for case in CASES})
