@@ -87,7 +87,7 @@ def the_place_is_probed(world):
     store, remote = connected(world)
     refused(store, ["COLD", "--remote", "far", "--bucket", "absent"], "NoSuchBucket")
     for action, condition in (("s3:PutObject", lambda method, _: method == "PUT"), ("s3:GetObject", lambda method, _: method == "GET"),
-                              ("s3:ListBucket", lambda _, path: "list-type" in path),
+                              ("s3:ListBucket", lambda _, path: "prefix=" in path),
                               ("s3:DeleteObject", lambda method, _: method == "DELETE")):
         equal(remote.s3.list_objects_v2(Bucket="tier")["KeyCount"], 0, "test objects that were left behind")
         remote.link.refuse(condition, 403, "AccessDenied")
