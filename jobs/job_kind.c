@@ -7,6 +7,7 @@
 #include "jobs/inventory/usage_job.h"
 #include "jobs/lifecycle/lifecycle_job.h"
 #include "jobs/reencrypt_job.h"
+#include "jobs/upgrade_job.h"
 #include "jobs/verify_job.h"
 
 static const struct job_kind *own_kind(enum job_kind_number number)
@@ -19,6 +20,7 @@ static const struct job_kind *own_kind(enum job_kind_number number)
         [JOB_CLONE] = &clone_job,         [JOB_RENAME] = &rename_job,
         [JOB_INVENTORY] = &inventory_job, [JOB_USAGE] = &usage_job,
         [JOB_REENCRYPT] = &reencrypt_job, [JOB_REPACK] = &repack_job,
+        [JOB_UPGRADE] = &upgrade_job,
     };
     ASSERT(number < JOB_KIND_END && kinds[number] != NULL);
     return kinds[number];

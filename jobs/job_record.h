@@ -33,9 +33,11 @@ enum job_kind_number {
     JOB_MIGRATE,   /* this and the next one from level 11 on */
     JOB_MIGRATE_VERIFY,
     JOB_REPACK,
+    JOB_UPGRADE,
     JOB_KIND_END,
 };
 #define JOB_REPACK_LEVEL 12u
+#define JOB_UPGRADE_LEVEL 12u
 
 /* Likewise. From JOB_DONE on nothing more is worked on; the job has ended when its head has ended_ms. */
 enum job_state { JOB_PREPARING, JOB_RUNNING, JOB_PAUSED, JOB_DONE, JOB_FAILED, JOB_CANCELED };
@@ -154,7 +156,7 @@ struct job_range {
 /* Whether the range moves data between classes, and so may wait for a remote. */
 static inline bool job_range_moves_data(const struct job_head *head, const struct job_range *range)
 {
-    return head->kind == JOB_CHANGE_CLASS || head->kind == JOB_REPACK || range->is_second_walk;
+    return head->kind == JOB_CHANGE_CLASS || head->kind == JOB_REPACK || head->kind == JOB_UPGRADE || range->is_second_walk;
 }
 
 /* Ids of rows. Index 0 is the head. */

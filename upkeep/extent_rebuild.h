@@ -17,7 +17,7 @@
  * code than its class is written anew in the class's code as a second set of shards under the same id, each on another disk
  * than the shard of the same index in the first set, so that (disk, id, index) names one immutable thing at every time; the
  * first set is freed later, when no read can know it any more (META_QRY_RETIRED). Nothing is ever freed that the current record
- * names.
+ * names. An upgrade is such a second set in a group of another class.
  *
  * There must be one repairer for an extent at a time, since two would write and free under the same names: in `cairn server` the
  * one repair_worker, in a cluster that of the voter that leads, which ends its work with its lead (`may`).

@@ -1,5 +1,6 @@
 #include "upkeep/rebuild_plan.h"
 
+#include "common/base/assert.h"
 #include "common/cluster/placement.h"
 #include "erasure/geometry.h"
 #include "gateway/data/cluster_map_durability.h"
@@ -195,6 +196,48 @@ static bool plan_narrow(struct asked *a)
     return m_after > m_before || (m_after == m_before && (a->is_crowded || a->move_was_unsafe));
 }
 
+/* No index may stay on its disk, where the old shard has the same name. A swap cannot cause that, since the old disks all differ. */
+static void placement_set_apart(struct cluster_map_placement *placed, const struct cluster_map_shard *old, unsigned old_count)
+{
+    const unsigned count = (unsigned)placed->k + placed->m;
+    ASSERT(count >= 2);
+    for (unsigned i = 0; i < count && i < old_count; i++) {
+        const struct cluster_map_shard shard = placed->shards[i];
+        if (disk_id_equal(shard.disk, old[i].disk)) {
+            placed->shards[i] = placed->shards[(i + 1) % count];
+            placed->shards[(i + 1) % count] = shard;
+        }
+    }
+}
+
+/* A second set where a new extent of the wanted class would go. It waits until the whole scheme can be written. */
+static bool plan_upgrade(struct asked *a)
+{
+    const struct extent *old = a->extent;
+    const struct extent_upgrade to = old->upgrade;
+    struct cluster_map_shard sources[CODE_SHARDS_MAX];
+    struct cluster_map_placement placed;
+    if (!extent_awaits_upgrade(old) || cluster_map_locate(a->map, old, sources) != ERRC_OK ||
+        cluster_map_place(a->map, old->id, to.as_copies ? 1 : to.k, to.m, (uint8_t)(to.k + to.m), to.medium, NULL, 0, &placed) != ERRC_OK ||
+        placed.smaller) {
+        return false;
+    }
+    placement_set_apart(&placed, sources, count_of(old));
+    *a->plan = (struct rebuild_plan){ .after = *old, .targets = (1u << (placed.k + placed.m)) - 1, .recode = true };
+    struct extent *after = &a->plan->after;
+    after->code = geometry_code(old->stored_bytes, placed.k, placed.m);
+    after->class_k = placed.k;
+    after->class_m = placed.m;
+    after->group = placed.group;
+    after->missing = 0;
+    after->is_stopgap = false;
+    after->upgrade = (struct extent_upgrade){ 0 };
+    for (unsigned i = 0; i < count_of(after); i++) {
+        after->position[i] = placed.shards[i].position;
+    }
+    return true;
+}
+
 /* Marked shards whose own disk is there: they are looked at in their places. */
 static bool plan_adopt(struct asked *a, const struct cluster_map_shard *group, unsigned group_count)
 {
@@ -225,6 +268,9 @@ static bool plan_make(struct asked *a, const struct cluster_map_shard *group, un
     if (rebuild_lost(a->extent) || sources_lack(a->extent, group, group_count)) {
         return plan_adopt(a, group, group_count);
     }
+    if (a->extent->missing == 0 && a->leaving == 0 && plan_upgrade(a)) { /* a repair or a drain needs less space, and comes first */
+        return true;
+    }
     if (meta_extent_smaller(a->extent) && plan_recode(a)) {
         return true;
     }
@@ -237,7 +283,10 @@ static bool plan_make(struct asked *a, const struct cluster_map_shard *group, un
         return true;
     }
     const bool lacks_parity = a->extent->code.m < a->extent->class_m;
-    return (lacks_parity || (must_change && !class_will_fit(&a->site, a->extent))) && plan_narrow(a);
+    if ((lacks_parity || (must_change && !class_will_fit(&a->site, a->extent))) && plan_narrow(a)) {
+        return true;
+    }
+    return plan_upgrade(a);
 }
 
 bool rebuild_plan_make(struct cluster_map *map, const struct extent *extent, uint32_t leaving, uint32_t misplaced, struct rebuild_plan *ret)

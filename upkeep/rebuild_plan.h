@@ -14,7 +14,7 @@ struct group_site;
 struct rebuild_plan {
     struct extent after;    /* the record as it shall be */
     uint32_t targets;       /* shards of `after` to be made */
-    bool recode;            /* a whole second set, in the class's scheme or a narrower safe one */
+    bool recode;            /* a whole second set, in the class's scheme, a narrower safe one, or that of an upgrade */
     bool adopt_only;        /* too few unmarked shards can be read, or more than m are marked: `targets` are looked at in their places */
 };
 

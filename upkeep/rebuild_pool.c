@@ -84,12 +84,25 @@ static unsigned rank_of(enum rebuild_kind kind, const struct extent *extent)
 
 /* ---- one extent ---- */
 
+static bool is_move(const struct pool_job *job)
+{
+    return job->kind == REBUILD_EMPTY || job->kind == REBUILD_BALANCE;
+}
+
+static bool has_work(const struct pool_job *job)
+{
+    if (is_move(job)) {
+        return (job->stand.leaving | job->stand.misplaced) != 0 || job->stand.is_crowded;
+    }
+    return job->kind == REBUILD_UPGRADE ? extent_awaits_upgrade(&job->extent) : rebuild_wanted(&job->extent);
+}
+
 /* By its record and the map as they are now. */
 static void job_plan(struct pool_job *job)
 {
     struct cluster_map *map = job->pool->config.store->map;
     struct rebuild_plan plan;
-    job->stand = job->kind == REBUILD_REPAIR ? (struct cluster_map_stand){ 0 } : cluster_map_stand(map, &job->extent);
+    job->stand = is_move(job) ? cluster_map_stand(map, &job->extent) : (struct cluster_map_stand){ 0 };
     if (job->kind != REBUILD_BALANCE && !job->stand.is_crowded) {
         job->stand.misplaced = 0;
     }
@@ -187,11 +200,9 @@ static void on_record(struct meta_op *op)
     job->extent = there ? op->extent.extent : job->extent;
     meta_op_release(op);
     job_plan(job);
-    bool moves = job->kind != REBUILD_REPAIR;
-    const bool should_move = (job->stand.leaving | job->stand.misplaced) != 0 || job->stand.is_crowded;
-    if (job->canceled || !known || (there && moves && rebuild_comes_first(job->pool->config.store->map, &job->extent))) {
+    if (job->canceled || !known || (there && is_move(job) && rebuild_comes_first(job->pool->config.store->map, &job->extent))) {
         job_end(job, &canceled);
-    } else if (!there || !(moves ? should_move : rebuild_wanted(&job->extent))) {
+    } else if (!there || !has_work(job)) {
         job_end(job, NULL);
     } else if (job_enter(job)) {
         job_rebuild(job);

@@ -23,6 +23,7 @@ enum rebuild_kind {
     REBUILD_REPAIR,  /* what its record asks for */
     REBUILD_EMPTY,   /* its shards leave disks that leave */
     REBUILD_BALANCE, /* and those that are misplaced move too */
+    REBUILD_UPGRADE, /* it gets the scheme that a job has asked for */
 };
 
 struct rebuild_pool_config {

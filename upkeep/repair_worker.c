@@ -1,6 +1,6 @@
 /*
  *   pass:  RETIRED (retired_sets.h) -> SWEEPS (mark what replaced disks held) -> QUEUE page by page:
- *          each extent goes to the pool, when that has room -> a run of the WALK (repair_walk.h) -> sleep
+ *          each extent goes to the pool, when that has room -> the UPGRADES likewise -> a run of the WALK (repair_walk.h) -> sleep
  *   The pool (rebuild_pool.h) works on beside all of this.
  */
 #include "upkeep/repair_worker.h"
@@ -8,11 +8,14 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/base/spin_lock.h"
+#include "gateway/data/cluster_map_durability.h"
 #include "upkeep/retired_sets.h"
 
 #define IDLE_MS_DEFAULT 2000
 #define IDLE_MS_MAX 60000 /* after passes that could do nothing; a kick looks at once */
 #define IDLE_MS_WALKING 10000 /* at most, while a walk has something left to be tried again */
+#define IDLE_MS_UPGRADING 200   /* a job waits for each page of upgrades before it asks for the next */
+#define UPGRADING_NS      UINT64_C(10000000000)
 #define PAGE_EXTENTS 256
 #define PAGE_ARENA_BYTES (4u << 20)
 #define LOST_TRIED_MAX   64 /* extents with more than m shards marked that one pass looks at: each costs reads of all of them */
@@ -30,6 +33,8 @@ struct repair_worker {
     struct extent page[PAGE_EXTENTS];
     unsigned page_count, page_at;
     bool last_page;
+    enum rebuild_kind queue;     /* that the page is from: REBUILD_REPAIR or REBUILD_UPGRADE */
+    uint64_t upgrading_until_ns; /* more upgrades are expected until then */
     bool waits;  /* for room in the pool */
     bool useful; /* something was done since the last pass ended */
     uint64_t from_rank;
@@ -76,6 +81,9 @@ static void worker_sleep(struct repair_worker *worker)
         return;
     }
     uint64_t delay_ms = worker->kicked ? 0 : worker->idle_ms;
+    if (delay_ms > IDLE_MS_UPGRADING && env_now_ns(worker->config.store->env) < worker->upgrading_until_ns) {
+        delay_ms = IDLE_MS_UPGRADING;
+    }
     worker->kicked = false;
     timer_start(worker->config.executor, &worker->timer, delay_ms);
 }
@@ -122,6 +130,15 @@ static void useful_note(struct repair_worker *worker)
     worker->idle_ms = worker->config.idle_ms;
 }
 
+static void upgrades_expect(struct repair_worker *worker)
+{
+    const uint64_t now_ns = env_now_ns(worker->config.store->env);
+    if (now_ns >= worker->upgrading_until_ns) {
+        repair_worker_kick(worker);
+    }
+    worker->upgrading_until_ns = now_ns + UPGRADING_NS;
+}
+
 static void on_ended(void *data, enum rebuild_kind kind, const struct extent *extent, const struct extent_rebuild_result *result)
 {
     struct repair_worker *worker = data;
@@ -129,13 +146,16 @@ static void on_ended(void *data, enum rebuild_kind kind, const struct extent *ex
     if (failed && worker->config.on_failed != NULL) {
         worker->config.on_failed(worker->config.data, extent, &result->error);
     }
-    if (kind != REBUILD_REPAIR) {
+    if (kind == REBUILD_EMPTY || kind == REBUILD_BALANCE) {
         repair_walk_moved(worker->walk, extent, result);
     } else if (result != NULL) {
         repair_count(worker, result, failed);
     }
     if (result != NULL && result->status == ERRC_OK) {
         useful_note(worker);
+        if (kind == REBUILD_UPGRADE) {
+            upgrades_expect(worker);
+        }
     }
 }
 
@@ -210,8 +230,23 @@ static bool lost_is_due(struct repair_worker *worker, const struct extent *exten
     return true;
 }
 
+/* While a long download keeps old shards from being freed, an upgrade leaves the last of the space to clients. */
+static bool is_upgrade_due(const struct repair_worker *worker, const struct extent *extent)
+{
+    struct cluster_map *map = worker->config.store->map;
+    struct rebuild_plan plan;
+    struct group_site site;
+    if (!rebuild_plan_make(map, extent, 0, 0, &plan) || plan.adopt_only || !cluster_map_site(map, plan.after.group, &site)) {
+        return false;
+    }
+    return !worker->retired_waits || (extent_positions(&plan.after, plan.targets, site.disk_count) & ~site.roomy) == 0;
+}
+
 static bool is_due(struct repair_worker *worker, const struct extent *extent)
 {
+    if (worker->queue == REBUILD_UPGRADE) {
+        return is_upgrade_due(worker, extent);
+    }
     return rebuild_possible(worker->config.store->map, extent, 0, 0) &&
            (!rebuild_lost(extent) || lost_is_due(worker, extent));
 }
@@ -222,7 +257,7 @@ static void extent_take(struct repair_worker *worker, const struct extent *exten
     worker->from_rank = meta_repair_rank(extent);
     worker->from_id = extent->id;
     if (is_due(worker, extent)) {
-        (void)rebuild_pool_add(worker->pool, REBUILD_REPAIR, extent); /* or an earlier pass has */
+        (void)rebuild_pool_add(worker->pool, worker->queue, extent); /* or an earlier pass has */
         return;
     }
     spin_lock_take(&worker->lock);
@@ -242,6 +277,10 @@ static void page_next(struct repair_worker *worker)
     }
     if (worker->page_at < worker->page_count) {
         worker->waits = true;
+    } else if (worker->last_page && worker->queue == REBUILD_REPAIR) {
+        worker->queue = REBUILD_UPGRADE;
+        worker->from_id = (struct extent_id){ { 0 } };
+        page_ask(worker);
     } else if (worker->last_page) {
         walk_begin(worker);
     } else {
@@ -263,7 +302,9 @@ static void page_done(struct meta_op *op)
 
 static void page_ask(struct repair_worker *worker)
 {
-    struct meta_query query = { .type = META_QRY_REPAIR, .from = worker->from_rank, .extent = worker->from_id,
+    struct meta_query query = { .type = worker->queue == REBUILD_REPAIR ? META_QRY_REPAIR : META_QRY_UPGRADES,
+                                .from = worker->from_rank,
+                                .extent = worker->from_id,
                                 .limit = PAGE_EXTENTS };
     op_begin(worker, page_done);
     meta_query(worker->config.store->meta, &worker->op, &query);
@@ -271,6 +312,7 @@ static void page_ask(struct repair_worker *worker)
 
 static void queue_begin(struct repair_worker *worker)
 {
+    worker->queue = REBUILD_REPAIR;
     worker->from_rank = 0;
     worker->from_id = (struct extent_id){ { 0 } };
     worker->lost_tried = 0;

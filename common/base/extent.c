@@ -1,9 +1,11 @@
 #include "common/base/extent.h"
 
 #include "common/base/assert.h"
+#include "common/base/medium.h"
 
 #define CLASS_M_STOPGAP 0x80u
 #define CLASS_M_TWIN    0x40u
+#define CLASS_K_UPGRADE 0x40u
 #define CLASS_K_PACKED 0x80u /* bit of the encoded class_k: `packed` stands at the end (level 2) */
 #define OFFSET_HAS_KEY (UINT64_C(1) << 27) /* bit of the encoded offset of a reference: a wrapped key stands at its end (level 10) */
 
@@ -82,11 +84,28 @@ void extent_encode(struct enc *enc, const struct extent *extent)
     enc_uint(enc, extent->epoch);
     enc_raw(enc, extent->position, (size_t)extent->code.k + extent->code.m);
     enc_uint(enc, extent->missing);
-    enc_u8(enc, (uint8_t)(extent->class_k | (extent->packed > 0 ? CLASS_K_PACKED : 0)));
+    enc_u8(enc,
+           (uint8_t)(extent->class_k | (extent->packed > 0 ? CLASS_K_PACKED : 0) | (extent_awaits_upgrade(extent) ? CLASS_K_UPGRADE : 0)));
     enc_u8(enc, (uint8_t)(extent->class_m | (extent->is_stopgap ? CLASS_M_STOPGAP : 0) | (extent->is_twin ? CLASS_M_TWIN : 0)));
     enc_uint(enc, extent->references);
     if (extent->packed > 0) {
         enc_uint(enc, extent->packed);
+    }
+    if (extent_awaits_upgrade(extent)) {
+        const uint8_t upgrade[] = { extent->upgrade.k, extent->upgrade.m, extent->upgrade.medium, extent->upgrade.as_copies };
+        enc_raw(enc, upgrade, sizeof(upgrade));
+    }
+}
+
+static void upgrade_decode(struct dec *dec, struct extent_upgrade *ret)
+{
+    ret->k = dec_u8(dec);
+    ret->m = dec_u8(dec);
+    ret->medium = dec_u8(dec);
+    const uint8_t as_copies = dec_u8(dec);
+    ret->as_copies = as_copies == 1;
+    if (ret->k == 0 || ret->k > CODE_K_MAX || ret->m == 0 || ret->m > CODE_M_MAX || ret->medium >= MEDIUM_COUNT || as_copies > 1) {
+        dec->failed = true;
     }
 }
 
@@ -123,7 +142,7 @@ void extent_decode(struct dec *dec, struct extent *ret_extent)
     dec_copy(dec, extent.position, (size_t)extent.code.k + extent.code.m);
     extent.missing = dec_uint32(dec);
     uint8_t class_k = dec_u8(dec);
-    extent.class_k = class_k & (uint8_t)~CLASS_K_PACKED;
+    extent.class_k = class_k & (uint8_t) ~(CLASS_K_PACKED | CLASS_K_UPGRADE);
     const uint8_t class_m = dec_u8(dec);
     extent.class_m = class_m & (uint8_t) ~(CLASS_M_STOPGAP | CLASS_M_TWIN);
     extent.is_twin = (class_m & CLASS_M_TWIN) != 0;
@@ -132,6 +151,9 @@ void extent_decode(struct dec *dec, struct extent *ret_extent)
     if ((class_k & CLASS_K_PACKED) != 0) {
         extent.packed = dec_uint32(dec);
         dec->failed = dec->failed || extent.packed == 0;
+    }
+    if ((class_k & CLASS_K_UPGRADE) != 0) {
+        upgrade_decode(dec, &extent.upgrade);
     }
     dec->failed = dec->failed || !extent_sizes_valid(&extent);
     *ret_extent = extent;

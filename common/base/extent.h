@@ -73,6 +73,13 @@ struct extent_remote {
     uint64_t offset; /* of its first block in the bundle */
 };
 
+/* The class into which repair is to encode an extent again, under the same id. From level 12 on. */
+struct extent_upgrade {
+    uint8_t k, m; /* k is 0 if no upgrade is pending */
+    uint8_t medium;
+    bool as_copies; /* the extent is small, and becomes m + 1 copies in a group of that class */
+};
+
 /* The extent as the metadata service knows it (table `extent index`) and as a reader needs it. */
 struct extent {
     struct extent_id id;
@@ -94,11 +101,17 @@ struct extent {
     bool is_twin;                           /* only in an object reply: it stands in for a tiered extent */
     uint32_t references;                    /* versions and parts that use it */
     uint32_t packed;                        /* small objects put together in it (upkeep/pack_layout.h); 0: not so */
+    struct extent_upgrade upgrade;
 };
 
 static inline bool extent_is_tiered(const struct extent *extent)
 {
     return extent->code.matrix == MATRIX_TIERED;
+}
+
+static inline bool extent_awaits_upgrade(const struct extent *extent)
+{
+    return extent->upgrade.k != 0;
 }
 
 /* A part of an object's data: `length` bytes at `offset` (logical) of an extent. */

@@ -450,6 +450,13 @@ static FIELDS(extent_moves, PART(meta_extent_moves, after, extent));
 static FIELDS(extent_missing,
     RAW(meta_extent_missing, id.bytes),
     UINT(meta_extent_missing, shards));
+static FIELDS(extent_upgrade,
+    RAW(meta_extent_upgrade, id.bytes),
+    UINT(meta_extent_upgrade, epoch),
+    U8(meta_extent_upgrade, to.k, 1, CODE_K_MAX),
+    U8(meta_extent_upgrade, to.m, 1, CODE_M_MAX),
+    U8(meta_extent_upgrade, to.medium, 0, MEDIUM_COUNT - 1),
+    BOOL(meta_extent_upgrade, to.as_copies));
 
 /* ---- the cluster ---- */
 

@@ -25,6 +25,7 @@
 #include "common/messages/metadata_migration.h"
 #include "common/messages/metadata_quotas.h"
 #include "common/messages/metadata_replication.h"
+#include "common/messages/metadata_space.h"
 #include "common/messages/metadata_tallies.h"
 #include "common/messages/metadata_tiers.h"
 
@@ -387,6 +388,7 @@ struct meta_body {
     X(BACKUP_PUT,        55,    11,    meta_backup_put,        backup_put)        \
     X(VERSION_RESTORE,   56,    11,    meta_version_restore,   version_restore)   \
     X(GROUPS_PUT,        57,    11,    meta_groups_put,        groups_put)        \
+    X(EXTENT_UPGRADE,    61,    12,    meta_extent_upgrade,    extent_upgrade)    \
     X(CERTIFICATE_PUT,   62,    12,    meta_certificate_put,   certificate_put)   \
     X(INDEX_FILL,        63,    11,    meta_index_fill,        index_fill)
 /* clang-format on */
@@ -646,6 +648,12 @@ struct meta_extent_repaired {      /* compare-and-set on (id, epoch): publishes 
 /* Shards are about to be written where the record does not name them. What then is not named by it, because the repair failed or its
  * process ended, is found by META_QRY_RETIRED, and freed. */
 struct meta_extent_moves { struct extent after; };
+/* Puts the extent into the upgrade queue, or changes its target there. STALE: it is gone or has changed. INVALID: less parity. */
+struct meta_extent_upgrade {
+    struct extent_id id;
+    uint32_t epoch;
+    struct extent_upgrade to;
+};
 struct meta_history_resume {
     uint64_t wall_ms;
 };
@@ -874,6 +882,8 @@ enum meta_query_type {
     META_QRY_MAP,           /* changes of the map since revision `from` with digest `marker_seq`, or `limit` bytes of its rows from the
                                cursor `marker`; answer: map_page. metadata_client asks this for CLUSTER. Voters of level 10: FORMAT */
     META_QRY_NODES,         /* like CLUSTER, with only the nodes */
+    META_QRY_UPGRADES,      /* extents that await an upgrade, after `extent`; answer: meta_repair_reply. Voters of level 11: FORMAT */
+    META_QRY_SPACE,         /* answer: meta_space_reply */
 };
 
 struct meta_query {
@@ -1081,7 +1091,7 @@ uint64_t meta_extent_stripes(const struct extent *extent);
     X(meta_tokens_reply) X(meta_documents_reply) X(meta_inline_reply) X(meta_jobs_reply)        \
     X(meta_quotas_reply) X(meta_usage_reply) X(meta_changes_reply) X(meta_journals_reply)     \
     X(meta_identity_find_reply) X(meta_tiers_reply) X(meta_tier_usage_reply)                  \
-    X(meta_bundles_reply) X(meta_restores_reply) X(meta_tallies_reply)
+    X(meta_bundles_reply) X(meta_restores_reply) X(meta_tallies_reply) X(meta_space_reply)
 #define X(message)                                                    \
     void message##_encode(struct enc *enc, const struct message *in); \
     MUST_CHECK enum errc message##_decode(struct slice bytes, struct arena *arena, struct message *ret);

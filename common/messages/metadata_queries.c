@@ -261,6 +261,22 @@ static FIELDS(meta_tallies_reply,
     UINT(meta_tallies_reply, next_group),
     ARRAY(meta_tallies_reply, count, tallies, META_TALLIES_MAX, meta_tally));
 
+static FIELDS(meta_space_sum,
+    U8(meta_space_sum, kind.class_k, 0, CODE_K_MAX),
+    U8(meta_space_sum, kind.class_m, 0, CODE_M_MAX),
+    BOOL(meta_space_sum, kind.is_small),
+    BOOL(meta_space_sum, kind.has_own_class),
+    UINT(meta_space_sum, data_bytes),
+    UINT(meta_space_sum, parity_bytes),
+    UINT(meta_space_sum, dead_bytes),
+    UINT(meta_space_sum, shared_bytes),
+    UINT(meta_space_sum, foreign_bytes));
+static FIELDS(meta_space_reply,
+    BYTES(meta_space_reply, next, BYTES_ANY),
+    UINT(meta_space_reply, rows),
+    BOOL(meta_space_reply, is_sampled),
+    ARRAY(meta_space_reply, count, sums, META_SPACE_SUMS_MAX, meta_space_sum));
+
 /* ---- about tiers ---- */
 
 static FIELDS(meta_tiers_reply,

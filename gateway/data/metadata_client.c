@@ -105,6 +105,7 @@ static enum errc query_decode(struct meta_op *op, struct slice r)
     case META_QRY_TIERED_ROWS:
     case META_QRY_EXTENT_ROWS:
     case META_QRY_SPARSE:
+    case META_QRY_UPGRADES:
     case META_QRY_REPAIR:        return meta_repair_reply_decode(r, op->arena, &op->repair);
     case META_QRY_SESSIONS:      return meta_sessions_reply_decode(r, op->arena, &op->sessions);
     case META_QRY_CLUSTER:
@@ -131,6 +132,8 @@ static enum errc query_decode(struct meta_op *op, struct slice r)
     case META_QRY_CHANGES:       return meta_changes_reply_decode(r, op->arena, &op->changes);
     case META_QRY_JOURNALS:      return meta_journals_reply_decode(r, op->arena, &op->journals);
     case META_QRY_TALLIES:       return meta_tallies_reply_decode(r, op->arena, &op->tallies);
+    case META_QRY_SPACE:
+        return meta_space_reply_decode(r, op->arena, &op->space);
     case META_QRY_STATUS:        return meta_status_decode(r, op->arena, &op->service_status);
     }
     return ERRC_INVALID;

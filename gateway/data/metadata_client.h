@@ -93,6 +93,7 @@ struct meta_op {
         struct meta_journals_reply journals; /* JOURNALS */
         struct meta_tiers_reply tiers;       /* TIERS */
         struct meta_tallies_reply tallies;
+        struct meta_space_reply space;
         struct meta_tier_usage_reply tier_usage;
         struct meta_bundles_reply bundles;
         struct meta_restores_reply restores;

@@ -18,6 +18,7 @@ struct named {
     uint16_t rank, wanted_rank;  /* of the repair queue + 1; 0: not in it */
     bool in_gc, is_tiered;
     bool sparse, wanted_sparse;  /* in the table of sparse extents */
+    bool in_upgrade_queue, awaits_upgrade;
 };
 
 /* What a row says about an id. The group or rank is added. */
@@ -26,6 +27,7 @@ struct named {
 #define SAYS_RANK   (UINT64_C(2) << 32)
 #define SAYS_SPARSE (UINT64_C(3) << 32)
 #define SAYS_WRONG  (UINT64_C(4) << 32) /* nothing subtracts it */
+#define SAYS_UPGRADE (UINT64_C(5) << 32)
 
 struct pass {
     struct audit_sieve sieve;
@@ -51,6 +53,9 @@ static void record_sum(struct audit_sieve *sieve, const struct named *named, boo
     }
     if (named->wanted_rank != 0) {
         audit_sieve_add(sieve, named->id, SIEVE_INDEXES, SAYS_RANK + named->wanted_rank - 1, 1);
+    }
+    if (named->awaits_upgrade) {
+        audit_sieve_add(sieve, named->id, SIEVE_INDEXES, SAYS_UPGRADE, 1);
     }
     if (named->wanted_sparse) {
         audit_sieve_add(sieve, named->id, SIEVE_INDEXES, SAYS_SPARSE, 1);
@@ -120,6 +125,7 @@ static enum errc on_extent(struct audit *a, struct slice key, struct slice value
         named.group = extent.group;
         named.wanted_rank = extent_in_repair(&extent) ? (uint16_t)(meta_repair_rank(&extent) + 1) : 0;
         named.wanted_sparse = extent_is_sparse(&extent);
+        named.awaits_upgrade = extent_awaits_upgrade(&extent);
     }
     if (!named.is_tiered && pass->is_first) {
         extent_count(&a->counted, &extent, true);
@@ -259,6 +265,19 @@ static enum errc on_sparse_row(struct audit *a, struct slice key, struct slice v
     return ERRC_OK;
 }
 
+static enum errc on_upgrade_row(struct audit *a, struct slice key, struct slice value, void *data)
+{
+    (void)value;
+    if (key.len != 1 + ID_BYTES) {
+        return record_error(a->e, ERRC_CORRUPT, "the upgrade queue: a key");
+    }
+    struct named *named = index_find(a, data, key, SAYS_UPGRADE, "of upgrades");
+    if (named != NULL) {
+        named->in_upgrade_queue = true;
+    }
+    return ERRC_OK;
+}
+
 static enum errc on_gc_extent_row(struct audit *a, struct slice key, struct slice value, void *data)
 {
     (void)value;
@@ -290,6 +309,9 @@ static void extent_check(struct audit *a, const struct named *named)
                     named->rank == 0          ? "needs repair, but is not in the repair queue"
                     : named->wanted_rank == 0 ? "in the repair queue, but needs no repair"
                                               : "in the repair queue with the wrong priority");
+    }
+    if (named->in_upgrade_queue != named->awaits_upgrade) {
+        audit_found(a, "index_wrong", "extent %s: its record and the upgrade queue disagree", id);
     }
     if (named->sparse != named->wanted_sparse) {
         audit_found(a, "index_wrong", "extent %s: %s", id,
@@ -334,10 +356,11 @@ static enum errc extents_pass(struct audit *a, struct pass *pass)
 {
     static const struct audit_table records[] = { { TABLE_TIERED, on_extent }, { TABLE_EXTENT, on_extent } };
     static const struct audit_table walks[] = {
-        { TABLE_SPARSE, on_sparse_row }, { TABLE_TWIN, on_twin },
-        { TABLE_BODY, on_body_refs },    { TABLE_MANIFEST, on_manifest_refs },
-        { TABLE_GC, on_gc_refs },        { TABLE_EXTENT_GROUP, on_group_row },
-        { TABLE_REPAIR, on_repair_row }, { TABLE_GC_EXTENT, on_gc_extent_row },
+        { TABLE_SPARSE, on_sparse_row },   { TABLE_TWIN, on_twin },
+        { TABLE_BODY, on_body_refs },      { TABLE_MANIFEST, on_manifest_refs },
+        { TABLE_GC, on_gc_refs },          { TABLE_EXTENT_GROUP, on_group_row },
+        { TABLE_REPAIR, on_repair_row },   { TABLE_GC_EXTENT, on_gc_extent_row },
+        { TABLE_UPGRADE, on_upgrade_row },
     };
     static const enum key_table disjoint[][2] = { { TABLE_GC_EXTENT, TABLE_EXTENT },
                                                   { TABLE_TIERED, TABLE_GC_EXTENT },

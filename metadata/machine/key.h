@@ -63,6 +63,7 @@
  *   3a TWIN             tiered extent id                 its local copy, and how many restores hold that
  *   3b TWIN_HOLD        u64 restore, tiered extent id    nothing
  *   44 PACK_QUEUE       u64 bucket, esc(key), ~seq       size of an inline version that can be packed
+ *   45 UPGRADE          extent id                        nothing: it is to be encoded in another scheme
  *   48 INDEX_FILL       (one record)                     the first key that the next three tables do not reflect yet
  *   49 TALLY            u8 needs repair, u32 group, code, u64 present, u64 missing   sums over the extents at these positions
  *   4a CLASS_BUCKET     u8 k, u8 m, u8 medium, name      nothing: the bucket has this class
@@ -135,6 +136,7 @@ enum key_table {
     TABLE_TWIN,
     TABLE_TWIN_HOLD,
     TABLE_PACK_QUEUE = 0x44,
+    TABLE_UPGRADE,
     TABLE_INDEX_FILL = 0x48,
     TABLE_TALLY,
     TABLE_CLASS_BUCKET,

@@ -133,6 +133,7 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_EXTENT_REPAIRED:
     case META_CMD_EXTENT_MISSING:
     case META_CMD_EXTENT_MOVES:
+    case META_CMD_EXTENT_UPGRADE:
     case META_CMD_DISK_PUT:
     case META_CMD_GROUP_PUT:
     case META_CMD_GROUPS_PUT:

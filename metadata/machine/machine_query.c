@@ -132,6 +132,8 @@ static read_fn read_of(uint8_t type)
         [META_QRY_OBJECT_PARTS] = read_object_parts_query,
         [META_QRY_INLINE] = read_inline_query,
         [META_QRY_SPARSE] = read_sparse_query,
+        [META_QRY_UPGRADES] = read_upgrades_query,
+        [META_QRY_SPACE] = read_space_query,
         [META_QRY_PART] = read_part_query,
         [META_QRY_JOBS] = read_jobs_query,
         [META_QRY_QUOTAS] = read_quotas_query,

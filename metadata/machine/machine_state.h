@@ -490,6 +490,7 @@ bool extent_is_sparse(const struct extent *extent);
 MUST_CHECK enum errc apply_extent_repaired(struct apply *a, const struct meta_extent_repaired *cmd);
 MUST_CHECK enum errc apply_extent_moves(struct apply *a, const struct meta_extent_moves *cmd);
 MUST_CHECK enum errc apply_extent_missing(struct apply *a, const struct meta_extent_missing *cmd);
+MUST_CHECK enum errc apply_extent_upgrade(struct apply *a, const struct meta_extent_upgrade *cmd);
 MUST_CHECK enum errc apply_group_sweep(struct apply *a, const struct meta_group_sweep *cmd);
 
 /* ---- apply_gc.c ---- */

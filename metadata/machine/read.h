@@ -69,6 +69,10 @@ MUST_CHECK enum errc read_object_parts_query(struct reader *r); /* read_parts.c 
 MUST_CHECK enum errc read_part_query(struct reader *r);         /* read_part.c */
 MUST_CHECK enum errc read_inline_query(struct reader *r);       /* read_inline.c */
 MUST_CHECK enum errc read_sparse_query(struct reader *r);
+MUST_CHECK enum errc read_upgrades_query(struct reader *r);
+MUST_CHECK enum errc read_space_query(struct reader *r);
+/* The bits of a retired set's shards that its extent does not have any more. */
+MUST_CHECK enum errc read_retired_shards(struct reader *r, const struct extent *set, uint32_t *ret_shards);
 MUST_CHECK enum errc read_retired_query(struct reader *r);
 MUST_CHECK enum errc read_extent_query(struct reader *r);
 MUST_CHECK enum errc read_exist_query(struct reader *r);

@@ -233,6 +233,11 @@ static void row_sessions_add(struct reader *r, uint64_t last, const struct sessi
     }
 }
 
+enum errc read_upgrades_query(struct reader *r)
+{
+    return ids_walk(r, TABLE_UPGRADE);
+}
+
 enum errc read_sessions_query(struct reader *r)
 {
     struct key first, end;

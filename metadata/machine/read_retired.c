@@ -64,8 +64,7 @@ static enum errc disks_compare(struct reader *r, const struct extent *set, const
     return rc;
 }
 
-/* The bits of the set's shards that the extent does not have any more. */
-static enum errc unnamed_shards(struct reader *r, const struct extent *set, uint32_t *ret_shards)
+enum errc read_retired_shards(struct reader *r, const struct extent *set, uint32_t *ret_shards)
 {
     struct extent now = { .group = 0 };
     enum errc rc = extent_now(r, set->id, &now);
@@ -91,7 +90,7 @@ static enum errc retired_take(struct reader *r, struct kv_iterator *it, struct m
     }
     *ret_item = (struct meta_gc_item){ .seq = load_be64(key.data + 1), .index = record.index, .kind = 1,
                                        .extent = record.extent };
-    return unnamed_shards(r, &record.extent, &ret_item->extent.missing);
+    return read_retired_shards(r, &record.extent, &ret_item->extent.missing);
 }
 
 enum errc read_retired_query(struct reader *r)

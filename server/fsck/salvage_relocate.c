@@ -115,6 +115,49 @@ static const struct meta_group *group_choose(const struct salvage_walk *walk, co
     return own;
 }
 
+static unsigned shards_in_group(const struct salvage_walk *walk, const struct found *found, const struct meta_group *group)
+{
+    unsigned count = 0;
+    for (uint32_t i = 0; i < found->count; i++) {
+        for (unsigned position = 0; position < group->disk_count; position++) {
+            count += disk_id_equal(group->disks[position], walk->disks[found->shards[i].disk].id);
+        }
+    }
+    return count;
+}
+
+/* The shards have a scheme that the recorded class cannot have, so the extent was upgraded. The backup may lack groups for that scheme. */
+static void upgrade_follow(const struct salvage_walk *walk, const struct found *found, struct extent *extent)
+{
+    const struct extent_code code = extent->code;
+    const uint8_t medium = cluster_map_group_medium(walk->server->map, extent->group);
+    if (code.k <= extent->class_k && code.m <= extent->class_m) {
+        return;
+    }
+    extent->class_k = code.k;
+    extent->class_m = code.m;
+    extent->upgrade = (struct extent_upgrade){ 0 };
+    unsigned best_rank = 0;
+    for (uint32_t i = 0; i < walk->map.group_count; i++) {
+        const struct meta_group *group = &walk->map.groups[i];
+        if (group->class_m != code.m || (group->class_k != code.k && code.k > 1)) {
+            continue;
+        }
+        const unsigned rank = 1 + 2 * shards_in_group(walk, found, group) + (group->medium == medium);
+        if (rank > best_rank) {
+            best_rank = rank;
+            extent->group = group->id;
+        }
+    }
+}
+
+/* After two changes of scheme, other shards may have the very names and places of the recorded ones. */
+static bool is_recoded(struct salvage_walk *walk, const struct extent *extent, struct found found)
+{
+    struct extent_code code;
+    return salvage_code_choose(walk, RPC_NODE_SHARD_STAT, found.shards, &found.count, &code) && !salvage_code_equal(&code, &extent->code);
+}
+
 static int spare_count(const struct extent *extent)
 {
     return extent->code.m - __builtin_popcount(extent->missing);
@@ -196,7 +239,7 @@ static enum errc extent_relocate(struct salvage_walk *walk, struct extent before
         const bool is_readable = found->count >= before.code.k || salvage_extent_verify(walk, &before);
         return is_readable ? ERRC_OK : incomplete_note(walk, &before, present);
     }
-    if (recorded == (uint32_t)before.code.k + before.code.m) {
+    if (recorded == (uint32_t)before.code.k + before.code.m && !is_recoded(walk, &before, *found)) {
         return copies_discard(walk, before, found, recorded);
     }
     struct extent after = before;
@@ -207,11 +250,15 @@ static enum errc extent_relocate(struct salvage_walk *walk, struct extent before
         return copies_discard(walk, before, found, recorded);
     }
     const uint32_t listed = found->count;
-    if (!salvage_code_choose(walk, RPC_NODE_SHARD_VERIFY, found->shards, &found->count, &after.code) ||
-        !salvage_group_enter(walk, found->shards, found->count, &after)) {
+    if (!salvage_code_choose(walk, RPC_NODE_SHARD_VERIFY, found->shards, &found->count, &after.code)) {
         return must_keep ? ERRC_OK : incomplete_note(walk, &before, present);
     }
-    if (spare_count(&after) <= (int)recorded - before.code.k || (must_keep && !only_adds(&before, &after))) {
+    upgrade_follow(walk, found, &after);
+    if (!salvage_group_enter(walk, found->shards, found->count, &after)) {
+        return must_keep ? ERRC_OK : incomplete_note(walk, &before, present);
+    }
+    const bool is_stronger = !salvage_code_equal(&before.code, &after.code) || spare_count(&after) > (int)recorded - before.code.k;
+    if (!is_stronger || (must_keep && !only_adds(&before, &after))) {
         return ERRC_OK;
     }
     after.is_stopgap = before.is_stopgap && salvage_code_equal(&before.code, &after.code);

@@ -494,6 +494,16 @@ static void extent_repaired_draw(struct meta_extent_repaired *to)
     to->map_revision = number();
 }
 
+static void extent_upgrade_draw(struct meta_extent_upgrade *to)
+{
+    raw(to->id.bytes, ID_BYTES);
+    to->epoch = (uint32_t)number();
+    to->to.k = (uint8_t)(1 + below(CODE_K_MAX));
+    to->to.m = (uint8_t)(1 + below(CODE_M_MAX));
+    to->to.medium = (uint8_t)below(MEDIUM_COUNT);
+    to->to.as_copies = flag();
+}
+
 static void extent_missing_draw(struct meta_extent_missing *to)
 {
     raw(to->id.bytes, ID_BYTES);
@@ -1402,6 +1412,26 @@ void random_meta_tallies_reply(struct meta_tallies_reply *to)
         struct extent extent = { .group = 0 };
         extent_draw(&extent);
         to->tallies[i] = meta_tally_of(&extent);
+    }
+}
+
+void random_meta_space_reply(struct meta_space_reply *to)
+{
+    to->next = slice_str(flag() ? "cursor" : "");
+    to->rows = (uint32_t)number();
+    to->is_sampled = flag();
+    to->sums = array(&to->count, sizeof(*to->sums));
+    for (uint32_t i = 0; i < to->count; i++) {
+        struct meta_space_sum *sum = &to->sums[i];
+        sum->kind.class_k = (uint8_t)below(CODE_K_MAX + 1);
+        sum->kind.class_m = (uint8_t)below(CODE_M_MAX + 1);
+        sum->kind.is_small = flag();
+        sum->kind.has_own_class = flag();
+        sum->data_bytes = number();
+        sum->parity_bytes = number();
+        sum->dead_bytes = number();
+        sum->shared_bytes = number();
+        sum->foreign_bytes = number();
     }
 }
 

@@ -148,12 +148,12 @@ bool extent_is_sparse(const struct extent *extent)
     return extent->references <= extent->packed / 2;
 }
 
-static void sparse_flush(struct apply *a, const struct extent_change *change)
+static void queue_flush(struct apply *a, const struct extent_change *change, enum key_table table, bool (*is_member)(const struct extent *))
 {
     struct key key;
-    bool before = change->existed && extent_is_sparse(&change->before);
-    bool after = change->exists && extent_is_sparse(&change->after);
-    extent_key(&key, TABLE_SPARSE, change->id);
+    bool before = change->existed && is_member(&change->before);
+    bool after = change->exists && is_member(&change->after);
+    extent_key(&key, table, change->id);
     if (after && !before) {
         mark_put(a, &key);
     } else if (before && !after) {
@@ -196,7 +196,8 @@ static void change_flush(struct apply *a, const struct extent_change *change)
 {
     struct key key;
     extent_key(&key, TABLE_EXTENT, change->id);
-    sparse_flush(a, change);
+    queue_flush(a, change, TABLE_SPARSE, extent_is_sparse);
+    queue_flush(a, change, TABLE_UPGRADE, extent_awaits_upgrade);
     if (change->existed) {
         apply_tally_count(a, &change->before, false);
     }
@@ -280,6 +281,8 @@ static void index_check(struct machine *m, const struct extent *extent, bool the
     row_check(m, &key, there);
     extent_key(&key, TABLE_SPARSE, extent->id);
     row_check(m, &key, there && extent_is_sparse(extent));
+    extent_key(&key, TABLE_UPGRADE, extent->id);
+    row_check(m, &key, there && extent_awaits_upgrade(extent));
     group_key(&key, extent);
     row_check(m, &key, there);
     extent_rank_key(&key, extent);
@@ -562,6 +565,25 @@ enum errc apply_extent_moves(struct apply *a, const struct meta_extent_moves *cm
     } else {
         apply_outcome(a, META_INVALID);
     }
+    return ERRC_OK;
+}
+
+enum errc apply_extent_upgrade(struct apply *a, const struct meta_extent_upgrade *cmd)
+{
+    struct extent_change *change;
+    const enum errc rc = extent_find(a, cmd->id, &change);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (!change->exists || change->before.epoch != cmd->epoch) {
+        return apply_refuse(a, META_STALE);
+    }
+    struct extent *extent = &change->after;
+    if (cmd->to.m < extent->class_m) {
+        return apply_refuse(a, META_INVALID);
+    }
+    extent->upgrade = cmd->to;
+    extent->epoch++; /* a repair that is under way would erase the request */
     return ERRC_OK;
 }
 

@@ -254,6 +254,7 @@ static bool is_for_jobs(const struct meta_command *cmd)
     case META_CMD_VERSION_REWRAP:
     case META_CMD_VERSION_RESTORE:
     case META_CMD_BUNDLE_PUT:
+    case META_CMD_EXTENT_UPGRADE:
     case META_CMD_USAGE_PUT: return cmd->request.number == 0 && !cmd->replica.given;
     default: return false;
     }
