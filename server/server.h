@@ -72,6 +72,7 @@ struct server_admin {
     struct safety_watch *safety;       /* likewise */
     struct rights_watch *rights;
     struct bucket_report *bucket_report; /* of a voter */
+    struct census_keeper *census_keeper; /* made at its first use */
     struct index_filler *index_filler;   /* likewise */
     atomic_uint verbs;                 /* begun and not yet ended there */
     atomic_uint runs;                  /* of admin_turn.h; the admin thread must outlive their timers */

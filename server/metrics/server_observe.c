@@ -435,7 +435,7 @@ static const char *metadata_refusal(struct server *server)
         return NULL;
     }
     return server->cluster != NULL ? "the disks of the metadata voters are full: delete objects, or add space there"
-                                   : "the disks are full: delete objects, or add disks";
+                                   : "the disks are full: free what 'cairn space' suggests, or add disks";
 }
 
 const char *server_writes_refused(struct server *server, struct layout_class standard)
@@ -444,7 +444,7 @@ const char *server_writes_refused(struct server *server, struct layout_class sta
     case ERRC_OK:
         return metadata_refusal(server);
     case ERRC_NO_SPACE:
-        return "the disks are full: delete objects, or add disks";
+        return "the disks are full: free what 'cairn space' suggests, or add disks";
     default:
         return "too few disks accept writes";
     }

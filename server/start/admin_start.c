@@ -6,6 +6,7 @@
 #include "server/admin/buckets/bucket_report.h"
 #include "server/admin/buckets/rights_watch.h"
 #include "server/admin/cluster/admin_storage.h"
+#include "server/admin/space/census_keeper.h"
 #include "server/cluster/index_filler.h"
 #include "server/console/console_port.h"
 #include "server/fsck/disk_logs.h"
@@ -140,5 +141,6 @@ void server_admin_end(struct server *server)
     tier_watch_free(server->admin.tiers);
     safety_watch_stop(server->admin.safety);
     bucket_report_stop(server->admin.bucket_report);
+    census_keeper_stop(server->admin.census_keeper);
     index_filler_stop(server->admin.index_filler);
 }

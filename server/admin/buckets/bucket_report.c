@@ -8,6 +8,7 @@
 #include "server/admin/buckets/quota_rows.h"
 #include "server/admin/migration/migration_view.h"
 #include "server/admin/security/account_limits.h"
+#include "server/admin/space/weak_schemes.h"
 #include "server/server.h"
 #include "service/cluster_duty.h"
 #include "service/json_set.h"
@@ -36,6 +37,9 @@ static enum errc parts_read(struct server *server, json_t *asleep, json_t *json,
     enum errc rc = quota_rows_warnings(server, json, e);
     if (rc == ERRC_OK) {
         rc = account_limits_warnings(server, json, e);
+    }
+    if (rc == ERRC_OK) {
+        rc = weak_schemes_buckets_add(server, json, e);
     }
     return rc == ERRC_OK ? migrations_status_add(server, json, e) : rc;
 }

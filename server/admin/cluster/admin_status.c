@@ -13,6 +13,7 @@
 #include "server/admin/cluster/tier_view.h"
 #include "server/admin/security/admin_kms.h"
 #include "server/admin/security/admin_master_key.h"
+#include "server/admin/space/space_report.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
@@ -271,6 +272,21 @@ static void status_fill(struct server *server, const struct meta_status *status,
     (void)json_object_set_new(json, "mirrors", server_mirrors_json(server));
 }
 
+/* The largest part that can be freed. It is measured only while a disk is full. */
+static json_t *space_advice_json(struct server *server, const json_t *status)
+{
+    const json_t *media = json_object_get(status, "media");
+    const char *refusal = json_string_value(json_object_get(status, "writes_refused"));
+    bool is_full = refusal != NULL && strstr(refusal, "the disks are full") != NULL;
+    for (size_t i = 0; i < json_array_size(media); i++) {
+        is_full |= json_integer_value(json_object_get(json_array_get(media, i), "disks_full")) > 0;
+    }
+    struct error e = ERROR_INIT;
+    json_auto_t *report = is_full ? space_report_make(server, &e) : NULL;
+    json_t *largest = json_array_get(json_object_get(report, "advice"), 0);
+    return largest != NULL ? json_incref(largest) : json_null();
+}
+
 static unsigned status_report(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
@@ -310,6 +326,7 @@ static unsigned status_report(const struct admin_query *query, json_t **ret_json
         enum compat_mode compat = COMPAT_AWS;
         rc = compat_mode_read(server, &compat, e);
         (void)json_object_set_new(json, "compat", json_string(compat_mode_name(compat)));
+        (void)json_object_set_new(json, "space_advice", space_advice_json(server, json));
     }
     status_advice_add(json);
     return rc == ERRC_OK ? 200 : 503;

@@ -373,6 +373,8 @@ void status_advice_add(json_t *status)
 {
     const struct advice advice = { status, json_array(), json_array(), json_is_object(json_object_get(status, "links")) };
     status_scheme_advise(status, advice.problems);
+    status_advice_space(&advice);
+    status_advice_parity(&advice);
     service_advise(&advice);
     status_advice_links(&advice);
     status_advice_machines(&advice);

@@ -57,6 +57,10 @@ static void scheme_advise(const struct advice *advice, const char *id, const jso
     const char *scheme = text_of(row, "erasure"), *safe = text_of(row, "safe_erasure");
     const char *weakness = strcmp(text_of(row, "reason"), "no_parity") == 0 ? "has no parity, so its data is lost with any disk"
                                                                             : "cannot survive the loss of a machine with these disks";
+    if (strcmp(text_of(row, "reason"), "no_parity") == 0 && !flag_of(row, "is_default")) {
+        advise(advice->notices, id, "cairn bucket upgrade", "The scheme %s %s. Upgrade the buckets that use it.", scheme, weakness);
+        return;
+    }
     if (!advice->is_cluster) {
         advise(advice->notices, id, "cairn class set --help", "The scheme %s %s. A scheme with parity needs at least two disks.", scheme,
                weakness);

@@ -1,7 +1,9 @@
 #include "server/admin/cluster/status_scheme.h"
 
+#include "server/admin/space/weak_schemes.h"
 #include "server/cluster/medium_room.h"
 #include "server/server.h"
+#include "service/json_set.h"
 
 #define BUCKETS_MAX 1000
 
@@ -18,6 +20,20 @@ static json_t *suggestion_json(const struct meta_cluster_reply *map, struct layo
     }
     return json_pack("{s:i,s:i,s:o,s:b}", "disks_needed", standard.k + standard.m, "disks", (int)disks, "suggested",
                      json_sprintf("%u+%u", best.k, best.m), "survives_node", survives_node);
+}
+
+/* For a store that has gained disks, and whose default is still without parity. */
+static json_t *parity_suggestion_json(const struct meta_cluster_reply *map, struct layout_class standard)
+{
+    const unsigned disks = medium_room_disks(map, standard.medium);
+    struct layout_class best;
+    if (standard.m > 0 || disks < 2) {
+        return json_null();
+    }
+    if (!medium_room_best_scheme(map, standard.medium, &best)) {
+        server_erasure_default(disks, &best.k, &best.m);
+    }
+    return json_sprintf("%u+%u", best.k, best.m);
 }
 
 static void page_search(struct server *server, unsigned order, json_t *found)
@@ -52,6 +68,8 @@ void status_scheme_add(struct server *server, const struct meta_cluster_reply *m
     }
     (void)json_object_set_new(status, "scheme_too_wide", suggestion);
     (void)json_object_set_new(status, "buckets_too_wide", buckets);
+    json_number_set(status, "weak_data_bytes", weak_schemes_data_bytes(server, map, standard));
+    (void)json_object_set_new(status, "scheme_with_parity", can_change ? parity_suggestion_json(map, standard) : json_null());
 }
 
 /* Takes the text and the command. */

@@ -100,7 +100,7 @@ enum errc server_class_settle(struct server *server, bool *ret_changed, struct e
     *ret_changed = recorded && (k != server->context.class_k || m != server->context.class_m);
     if (*ret_changed) {
         LOG_INFO(log_event("erasure_changed"), log_u64("k", server->context.class_k), log_u64("m", server->context.class_m),
-                 log_text("note", "applies to new buckets only"));
+                 log_text("note", "applies to new buckets only; 'cairn bucket upgrade' converts the others"));
     }
     return shown || *ret_changed ? ERRC_OK : server_class_record(server, e);
 }

@@ -151,7 +151,7 @@ static void job_print(const json_t *job)
 /* ---- wait ---- */
 
 /* A server that restarts, or a cluster that chooses a leader, is waited for. */
-int job_wait(const struct command_call *call, long long id)
+int job_await(const struct command_call *call, long long id, json_t **ret_job)
 {
     char *target = mem_format("/admin/v1/jobs/show?name=%lld", id);
     bool shows = isatty(STDERR_FILENO) && !call->json, seen = false;
@@ -176,8 +176,18 @@ int job_wait(const struct command_call *call, long long id)
         return status;
     }
     bool is_good = strcmp(format_text(job, "state"), "done") == 0 && format_number(job, "failed") == 0;
-    (void)admin_answer_print(call, job, job_print);
+    *ret_job = job;
     return is_good ? 0 : EXIT_FAILED;
+}
+
+int job_wait(const struct command_call *call, long long id)
+{
+    json_t *job = NULL;
+    const int status = job_await(call, id, &job);
+    if (job != NULL) {
+        (void)admin_answer_print(call, job, job_print);
+    }
+    return status;
 }
 
 static void state_print(const json_t *job)

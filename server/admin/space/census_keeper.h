@@ -1,0 +1,27 @@
+/*
+ * census_keeper - takes the census of a small store at once, and that of a large one in the background.
+ *
+ * Thread: admin_jobs. A large store's census has a thread of its own.
+ */
+#ifndef SERVER_ADMIN_SPACE_CENSUS_KEEPER_H
+#define SERVER_ADMIN_SPACE_CENSUS_KEEPER_H
+
+#include "server/admin/space/census.h"
+
+struct census_keeper;
+
+enum census_need {
+    CENSUS_ANY,    /* the last one; a new one begins if that takes under a twentieth of the time */
+    CENSUS_RECENT, /* one that has just ended */
+};
+
+struct census_view {
+    const struct census *census; /* NULL until there is one. It is valid until the next call */
+    bool is_fresh;               /* it was taken for this call */
+    bool is_counting;
+};
+
+MUST_CHECK enum errc census_keeper_get(struct server *server, enum census_need need, struct census_view *ret, struct error *e);
+void census_keeper_stop(struct census_keeper *keeper); /* after admin_jobs has ended; NULL is fine */
+
+#endif

@@ -1,0 +1,36 @@
+/* disk_survey - asks all storage nodes what their disks and file systems hold. Thread: admin_jobs. */
+#ifndef SERVER_ADMIN_SPACE_DISK_SURVEY_H
+#define SERVER_ADMIN_SPACE_DISK_SURVEY_H
+
+#include "common/base/id_table.h"
+#include "common/messages/metadata_messages.h"
+#include "server/admin/live/survey.h"
+
+struct surveyed_filesystem {
+    uint8_t id[ID_BYTES];
+    unsigned disk_count;
+    uint64_t size_bytes, used_bytes; /* as df shows them */
+    uint64_t free_bytes;             /* for new shards, so without the reserves */
+    uint64_t database_bytes, segment_bytes;
+    uint64_t live_bytes; /* in those segments */
+};
+
+struct surveyed_disk {
+    struct disk_id id;
+    uint8_t filesystem[ID_BYTES];
+    uint64_t shard_count;
+    uint64_t live_bytes, dead_bytes, open_bytes; /* of its segment files; the last are allocated and not counted by the disk yet */
+};
+
+struct disk_survey {
+    struct id_table disks, filesystems;
+    unsigned missing_count; /* disks of the map that are offline or did not answer */
+};
+
+void disk_survey_take(struct server *server, const struct meta_cluster_reply *map, struct disk_survey *ret);
+void disk_survey_free(struct disk_survey *survey);
+
+/* The data directory of a voter, which may be on the file system of a disk. */
+extern const struct survey_topic voter_space_topic;
+
+#endif

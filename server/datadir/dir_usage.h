@@ -1,0 +1,14 @@
+/* dir_usage - how much of its file system a data directory occupies. Thread: any that may block. */
+#ifndef SERVER_DATADIR_DIR_USAGE_H
+#define SERVER_DATADIR_DIR_USAGE_H
+
+#include <jansson.h>
+
+/*
+ * `dirs` is an array of objects with a "path". Returns copies of those that could be measured within a few seconds, with the members
+ * "filesystem" (equal for directories that share their space), "size_bytes", "unused_bytes", "available_bytes" and "database_bytes".
+ * "segment_bytes" is added unless there are too many segment files to examine.
+ */
+json_t *dir_usage_measure(const json_t *dirs);
+
+#endif

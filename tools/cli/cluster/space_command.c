@@ -1,0 +1,60 @@
+/* `cairn space` */
+#include "tools/cli/admin_format.h"
+#include "tools/cli/admin_run.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void line_print(const json_t *report, const char *label, long long bytes)
+{
+    char amount[FORMAT_AMOUNT_BYTES];
+    const long long size_bytes = format_number(report, "size_bytes");
+    (void)printf("%-40s %11s %6.1f%%\n", label, format_bytes(bytes, amount), size_bytes > 0 ? 100 * (double)bytes / (double)size_bytes : 0);
+}
+
+static void parts_print(const json_t *report)
+{
+    const json_t *parts = json_object_get(report, "parts");
+    for (size_t i = 0; i < json_array_size(parts); i++) {
+        const json_t *part = json_array_get(parts, i);
+        const bool is_rare = strcmp(format_text(part, "id"), "restored") == 0 || strcmp(format_text(part, "id"), "uncounted") == 0;
+        if (!is_rare || format_number(part, "bytes") > 0) {
+            line_print(report, format_text(part, "label"), format_number(part, "bytes"));
+        }
+    }
+    const long long unexplained_bytes = format_number(report, "unexplained_bytes");
+    line_print(report, unexplained_bytes >= 0 ? "Not explained" : "Counted in excess", llabs(unexplained_bytes));
+    line_print(report, "Size of the file systems", format_number(report, "size_bytes"));
+}
+
+static void caveats_print(const json_t *report)
+{
+    char age[FORMAT_AMOUNT_BYTES];
+    if (format_number(report, "disks_missing") > 0) {
+        (void)printf("\nDisks that are left out, because they are offline or did not answer: %lld.\n",
+                     format_number(report, "disks_missing"));
+    }
+    if (json_is_integer(json_object_get(report, "count_age_seconds"))) {
+        (void)printf("\nThe proportions of objects, versions and uploads were counted %s ago.\n",
+                     format_duration(format_number(report, "count_age_seconds"), age));
+    }
+    if (format_flag(report, "counting")) {
+        (void)puts("\nThe versions are being counted in the background. Run the command again for the result.");
+    }
+}
+
+static void space_print(const json_t *report)
+{
+    const json_t *advice = json_object_get(report, "advice");
+    parts_print(report);
+    caveats_print(report);
+    for (size_t i = 0; i < json_array_size(advice); i++) {
+        (void)printf("%s  %s\n", i == 0 ? "\nWhat can be freed:\n" : "", format_text(json_array_get(advice, i), "text"));
+    }
+}
+
+int space_command(const struct command_call *call)
+{
+    return admin_request_print(call, "GET", "/admin/v1/space", NULL, space_print);
+}
