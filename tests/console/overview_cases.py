@@ -49,6 +49,28 @@ def an_empty_store_leads_to_its_first_bucket(world):
     expect(page.get_by_role("main").get_by_role("heading")).to_have_text(["Overview", "The store is healthy.", "Capacity"])
 
 
+def a_grown_server_is_upgraded_and_its_space_is_drawn(world):
+    store = world.server(disks=3, args=["--erasure", "1+0"])
+    s3 = store.s3()
+    s3.request("PUT", "/photos", headers={"x-amz-bucket-object-lock-enabled": "true"})
+    for _ in range(3):
+        equal(s3.put("photos", "a", bytes(20 * MIB)).status, 200)
+    store.args = ["--erasure", "2+1"]
+    store.restart()
+    page = world.open(store)
+    expect(page.get_by_role("heading", name="photos (1+0)")).to_be_visible()
+    page.get_by_role("button", name="Upgrade buckets").click()
+    expect(page.get_by_role("dialog").get_by_role("row", name="photos")).to_have_text(re.compile(r"1\+0 to 2\+1\s*90"))
+    world.check(page, "overview-upgrade")
+    page.get_by_role("button", name="Start upgrade").click()
+    until("the job is done", lambda: [job["state"] for job in store.admin("GET", "jobs", query="after=E0")["jobs"]] == ["done"])
+    expect(page.get_by_role("heading", name="The store is healthy.")).to_be_visible()
+    page.get_by_role("link", name="What uses the space?").click()
+    for part, size in (("Current objects", 20), ("Old versions", 40), ("Parity", 30)):
+        expect(page.get_by_role("row", name=part)).to_have_text(re.compile(rf"{part}\s*{size}(\.0)?\sMiB"))
+    world.check(page, "cluster-space")
+
+
 def store_with_history(world, hours_ago):
     """Runs the server with its clock set back by each of these hours, and adds an object to every bucket each time."""
     library = ROOT / "build" / "console_clock_shift.so"
@@ -110,4 +132,5 @@ def growth_is_forecast_priced_and_exported(world):
 
 
 if __name__ == "__main__":
-    run_cases("console_overview", [an_empty_store_leads_to_its_first_bucket, growth_is_forecast_priced_and_exported])
+    run_cases("console_overview", [an_empty_store_leads_to_its_first_bucket, growth_is_forecast_priced_and_exported,
+                                   a_grown_server_is_upgraded_and_its_space_is_drawn])

@@ -23,7 +23,8 @@ import {
   writableDisks,
 } from "./model";
 
-export type Step = { kind: "replace"; disk: Disk } | { kind: "rebuild" | "resume" } | { kind: "link"; label: string; href: string };
+export type Step =
+  { kind: "replace"; disk: Disk } | { kind: "rebuild" | "resume" | "upgrade" } | { kind: "link"; label: string; href: string };
 
 export interface Finding {
   title: string;
@@ -46,6 +47,7 @@ function link(label: string, path: string[], query = {}): Step {
 }
 
 const SHOW_DISKS = link("Show disks", ["cluster"]);
+const SHOW_SPACE = link("Show what uses the space", ["cluster", "space"]);
 const SHOW_NODES = link("Show nodes", ["cluster"]);
 const SHOW_MIGRATIONS = link("Show migrations", ["migration"]);
 const FOLLOW_REPAIR = link("Follow repair", ["cluster", "jobs"]);
@@ -53,6 +55,7 @@ const FOLLOW_REPAIR = link("Follow repair", ["cluster", "jobs"]);
 const STEPS: Record<string, Step> = {
   class_unwritable: SHOW_DISKS,
   data_unreadable: link("Find affected objects", ["cluster", "redundancy"]),
+  disks_full: SHOW_SPACE,
   disks_in_doubt: link("Check the data", ["cluster", "redundancy"]),
   gateway_failing: SHOW_NODES,
   link_failing: SHOW_NODES,
@@ -68,6 +71,8 @@ const STEPS: Record<string, Step> = {
   repair_paused: { kind: "resume" },
   stripes_crowded: SHOW_DISKS,
   stripes_narrow: SHOW_DISKS,
+  weak_buckets: { kind: "upgrade" },
+  weak_data: { kind: "upgrade" },
   writes_refused: SHOW_DISKS,
 };
 const MACHINE_DOWN_IDS = ["machine_offline", "machine_replacing"];
@@ -76,6 +81,7 @@ const OUTAGE_IDS = [
   "salvage_first",
   "scheme_too_wide",
   "bucket_too_wide",
+  "disks_full",
   "writes_refused",
   "gateway_failing",
   "medium_full",
@@ -189,7 +195,7 @@ function note(title: string, detail: string | null, next?: Step | string): Findi
 function featureFindings(cluster: Cluster): Finding[] {
   const filling = cluster.disks.filter((disk) => diskCondition(disk).tone === "warning").length;
   const findings = [
-    filling > 0 && note(`${plural(filling, "disk is", "disks are")} running out of space.`, "Delete objects, or add disks", SHOW_DISKS),
+    filling > 0 && note(`${plural(filling, "disk is", "disks are")} running out of space.`, "Free some space, or add disks", SHOW_SPACE),
     ...cluster.quota_warnings.map(({ scope, name, state }) =>
       note(
         `The ${scope} ${name} has reached its ${state === "soft" ? "soft quota" : "quota"}.`,
@@ -233,6 +239,9 @@ export function diagnose(cluster: Cluster): Diagnosis {
     cluster.repair.queued_extents > 0 || lesser.length === 0 || cluster.problems.some(({ id }) => MACHINE_DOWN_IDS.includes(id));
   const [first, ...problems] = isDiskTheCause ? [...outages, ...offline, ...lesser] : [...outages, ...lesser, ...offline];
   const notices = [...featureFindings(cluster), ...explain(cluster.notices)];
+  const weakness = notices.find(({ steps }) => steps[0]?.kind === "upgrade");
+  if (!first && cluster.state === "ok" && weakness)
+    return { tone: "warning", main: weakness, problems, notices: notices.filter((notice) => notice !== weakness) };
   if (!first && cluster.state === "ok") return { tone: "ok", main: healthyFinding(cluster), problems, notices };
   const main = first ?? note("Some data lacks full redundancy.", null, FOLLOW_REPAIR);
   if (outages.length > 0) return { tone: "danger", main, problems, notices };

@@ -6,6 +6,7 @@ import { Button, type ButtonProps, CodeBlock, Icon, Loading } from "../../ui";
 import { rebuildNow, resumeRepair } from "./actions";
 import { type Diagnosis, diagnose, type Finding, type Step, toleranceText } from "./diagnosis";
 import type { Cluster } from "./model";
+import { upgradeBuckets } from "./upgrade";
 import "./cluster.css";
 
 const PROBLEMS_SHOWN = 3;
@@ -19,6 +20,8 @@ function buttonFor(step: Step, path: string[]): ButtonProps | false {
       return can("cairn:DiskReplace") && { href: href(path, { replace: step.disk.id }), children: "Replace disk" };
     case "rebuild":
       return can("cairn:RepairRun") && { onClick: rebuildNow, children: "Rebuild now" };
+    case "upgrade":
+      return can("cairn:SettingWrite") && { onClick: upgradeBuckets, children: "Upgrade buckets" };
     case "resume":
       return can("cairn:RepairRun") && { onClick: resumeRepair, children: "Resume repair" };
   }

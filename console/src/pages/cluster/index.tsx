@@ -10,10 +10,12 @@ import { useCluster } from "./load";
 import { Redundancy } from "./redundancy";
 import { MovesCard, RepairCard } from "./repair";
 import { ReplaceDisk } from "./replace-disk";
+import { Space } from "./space";
 import { LiveTrace } from "./trace";
 
 const TABS = [
   { id: "disks", label: "Disks", action: "cairn:StatusRead", href: href(["cluster"]) },
+  { id: "space", label: "Space", action: "cairn:StatusRead" },
   { id: "redundancy", label: "Redundancy", action: "cairn:StatusRead" },
   { id: "jobs", label: "Repair and jobs", action: "cairn:StatusRead" },
   { id: "classes", label: "Storage classes", action: "cairn:SettingRead" },
@@ -28,6 +30,7 @@ function StatusViews({ tab, path, query }: Route & { tab: string }) {
     <>
       <Health load={load} onlyTrouble />
       {cluster && tab === "disks" && <Hardware cluster={cluster} query={query} />}
+      {tab === "space" && <Space />}
       {cluster && tab === "redundancy" && <Redundancy cluster={cluster} />}
       {cluster && tab === "jobs" && (
         <>

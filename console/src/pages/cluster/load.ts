@@ -12,6 +12,10 @@ export const compareNames = new Intl.Collator("en", { numeric: true }).compare;
 /** Makes a change, and has every report on the screen read again. */
 export async function change(route: string, body: object = {}): Promise<void> {
   await admin.post(route, body);
+  reloadReports();
+}
+
+export function reloadReports(): void {
   changeCount.set(changeCount.value + 1);
 }
 

@@ -73,6 +73,8 @@ export interface Status {
   notices: Advice[];
   version: string;
   erasure: string;
+  weak_bucket_count?: number;
+  weak_data_bytes?: number;
   /** Of STANDARD. */
   medium?: Medium | null;
   media?: MediumTotal[];

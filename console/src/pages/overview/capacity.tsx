@@ -3,6 +3,7 @@ import { formatBytes, href, usePoll } from "../../lib";
 import { Button, Card, Loaded, type Series, TimeChart } from "../../ui";
 import { MediaTable } from "../cluster/media";
 import type { Cluster } from "../cluster/model";
+import { SpaceBar } from "../cluster/space";
 import { STEP_SECONDS, type Step, timeline, totalsAt } from "../usage/history";
 import { readUsage } from "../usage/report";
 import { forecastSentence, growthRate, type Space } from "./forecast";
@@ -42,27 +43,13 @@ function GrowthChart({ step, times, sizes, rate, room }: Growth & { room: number
   return <TimeChart label="Stored data and its forecast" times={allTimes} series={series} format={formatBytes} height={130} />;
 }
 
-function SpaceBar({ space }: { space: Space }) {
+function CapacityBar({ space }: { space: Space }) {
   const parts = [
     { label: "Data and parity", bytes: space.cairn, background: "var(--chart-1)" },
     { label: "Metadata and other files", bytes: space.other, background: "var(--chart-6)" },
     { label: "Free on disks", bytes: space.free, background: "var(--border)" },
   ];
-  return (
-    <div>
-      <div class="cluster-bar">
-        {parts.map(({ label, bytes, background }) => bytes > 0 && <span key={label} style={{ flexGrow: bytes, background }} />)}
-      </div>
-      <ul class="chart-legend">
-        {parts.map(({ label, bytes, background }) => (
-          <li key={label}>
-            <span class="dot" style={{ background }} />
-            {label} <strong>{formatBytes(bytes)}</strong>
-          </li>
-        ))}
-      </ul>
-    </div>
-  );
+  return <SpaceBar parts={parts} />;
 }
 
 export function Capacity({ cluster, space }: { cluster: Cluster; space: Space }) {
@@ -80,7 +67,10 @@ export function Capacity({ cluster, space }: { cluster: Cluster; space: Space })
         )
       }
     >
-      <SpaceBar space={space} />
+      <CapacityBar space={space} />
+      <a class="small" href={href(["cluster", "space"])}>
+        What uses the space?
+      </a>
       <MediaTable cluster={cluster} />
       <Loaded load={growth}>{(data) => data && <GrowthChart {...data} room={space.room} />}</Loaded>
       {space.isShared && (

@@ -28,6 +28,8 @@ function RedundancyStat({ cluster }: { cluster: Cluster }) {
     );
   if (weakened > 0)
     return <Stat label="Redundancy" value="Reduced" tone="warning" hint={`For ${formatPercent(weakened / cluster.stripes)} of the data`} />;
+  if (cluster.weak_bucket_count || cluster.weak_data_bytes)
+    return <Stat label="Redundancy" value="Mixed" tone="warning" hint={`Not everything has the parity of ${cluster.erasure}`} />;
   if (parity === 0) return <Stat label="Redundancy" value="None" tone="warning" hint={`Scheme ${cluster.erasure} has no parity`} />;
   return <Stat label="Redundancy" value="Full" hint={`${cluster.erasure} survives ${plural(parity, "lost disk")}`} />;
 }
