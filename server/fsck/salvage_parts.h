@@ -101,6 +101,7 @@ struct salvage_walk {
     struct meta_cluster_reply map; /* holds a reference to its copy */
     struct id_table disk_groups;   /* metadata/machine/disk_groups.h, as of `indexed_revision` */
     uint64_t indexed_revision;
+    uint32_t planned_schemes[CODE_M_MAX + 1]; /* bit k of entry m: salvage_groups_make() has tried k+m */
     struct salvage_disk *disks;
     unsigned disk_count;
     unsigned unknown_disks;        /* that nodes report and the map lacks; they count as away */
@@ -169,6 +170,8 @@ void salvage_list_next(struct salvage_walk *walk, struct salvage_list *list);
 bool salvage_group_choose(struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket);
 /* The position of the shard's disk, which is added to the group if needed. GROUP_DISKS_MAX: it has none. */
 unsigned salvage_group_position(struct salvage_walk *walk, uint32_t id, const struct salvage_shard *shard);
+/* For a scheme that came into use after the backup. True: walk->map has groups for it now. */
+bool salvage_groups_make(struct salvage_walk *walk, const struct extent_code *code);
 /* Sets the extent's positions in its group; of two copies of a shard, the first counts. False: fewer than k have one. */
 bool salvage_group_enter(struct salvage_walk *walk, const struct salvage_shard *shards, uint32_t count, struct extent *extent);
 /* The same in the group that salvage_group_choose() finds, preferably one whose class is the extent's code. */

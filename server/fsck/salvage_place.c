@@ -2,6 +2,8 @@
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/object_writer.h"
 #include "metadata/machine/disk_groups.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/cluster_layout.h"
 #include "server/fsck/salvage_parts.h"
 #include "server/server.h"
 
@@ -84,6 +86,22 @@ static bool group_widen(struct salvage_walk *walk, uint32_t id, const struct sal
         }
     }
     return false;
+}
+
+bool salvage_groups_make(struct salvage_walk *walk, const struct extent_code *code)
+{
+    struct server *server = walk->server;
+    struct error e = ERROR_INIT;
+    if (server->cluster == NULL || (walk->planned_schemes[code->m] >> code->k & 1) != 0) {
+        return false;
+    }
+    walk->planned_schemes[code->m] |= UINT32_C(1) << code->k;
+    (void)pthread_mutex_lock(&server->topology_lock);
+    cluster_map_begin(server);
+    const bool is_made = salvage_map_take(walk, &e) == ERRC_OK &&
+                         cluster_layout_class(server, &walk->map, (struct layout_class){ code->k, code->m, MEDIUM_ANY }, &e) == ERRC_OK;
+    (void)pthread_mutex_unlock(&server->topology_lock);
+    return is_made && salvage_map_take(walk, &e) == ERRC_OK && server_map_await(server, &e) == ERRC_OK;
 }
 
 unsigned salvage_group_position(struct salvage_walk *walk, uint32_t id, const struct salvage_shard *shard)
@@ -220,5 +238,7 @@ bool salvage_place(struct salvage_walk *walk, struct salvage_extent *found, cons
         return false;
     }
     found->extent.epoch = 1;
-    return salvage_group_choose(walk, found, bucket) && salvage_group_enter(walk, shards, found->count, &found->extent);
+    const bool has_group = salvage_group_choose(walk, found, bucket) ||
+                           (salvage_groups_make(walk, &found->extent.code) && salvage_group_choose(walk, found, bucket));
+    return has_group && salvage_group_enter(walk, shards, found->count, &found->extent);
 }

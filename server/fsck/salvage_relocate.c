@@ -126,17 +126,11 @@ static unsigned shards_in_group(const struct salvage_walk *walk, const struct fo
     return count;
 }
 
-/* The shards have a scheme that the recorded class cannot have, so the extent was upgraded. The backup may lack groups for that scheme. */
-static void upgrade_follow(const struct salvage_walk *walk, const struct found *found, struct extent *extent)
+/* Moves the extent to the group of its scheme that has most of its shards. False if the scheme has no groups. */
+static bool scheme_group_choose(const struct salvage_walk *walk, const struct found *found, struct extent *extent)
 {
     const struct extent_code code = extent->code;
     const uint8_t medium = cluster_map_group_medium(walk->server->map, extent->group);
-    if (code.k <= extent->class_k && code.m <= extent->class_m) {
-        return;
-    }
-    extent->class_k = code.k;
-    extent->class_m = code.m;
-    extent->upgrade = (struct extent_upgrade){ 0 };
     unsigned best_rank = 0;
     for (uint32_t i = 0; i < walk->map.group_count; i++) {
         const struct meta_group *group = &walk->map.groups[i];
@@ -148,6 +142,21 @@ static void upgrade_follow(const struct salvage_walk *walk, const struct found *
             best_rank = rank;
             extent->group = group->id;
         }
+    }
+    return best_rank > 0;
+}
+
+/* An extent was upgraded if its shards have a scheme that its class cannot have. Without groups for that, it is readable in its own. */
+static void upgrade_follow(struct salvage_walk *walk, const struct found *found, struct extent *extent)
+{
+    if (extent->code.k <= extent->class_k && extent->code.m <= extent->class_m) {
+        return;
+    }
+    extent->class_k = extent->code.k;
+    extent->class_m = extent->code.m;
+    extent->upgrade = (struct extent_upgrade){ 0 };
+    if (!scheme_group_choose(walk, found, extent) && salvage_groups_make(walk, &extent->code)) {
+        (void)scheme_group_choose(walk, found, extent);
     }
 }
 

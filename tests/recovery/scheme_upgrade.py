@@ -254,14 +254,14 @@ def a_backup_from_before_the_upgrade_is_restored(world):
         cluster.run("class", "set", "STANDARD", scheme)
         cluster.run("bucket", "upgrade", "--wait")
         settled_space(cluster)
+    cluster.run("class", "set", "COPIES", "1+3")
+    ok(cluster.s3().put("photos", "newer", body_of("newer", MIB), {"x-amz-storage-class": "COPIES"}))
     equal(cluster.restore()[1]["findings"], [])
     cluster.settle()
     cluster.insist("fsck")
-    cluster.run("class", "set", "STANDARD", "4+2")
-    cluster.run("bucket", "upgrade", "--wait")
     cluster.await_moves()
     cluster.nodes[0].kill()
-    check_all(cluster, "photos", sizes)
+    check_all(cluster, "photos", sizes | {"newer": MIB})
     check_all(cluster, "packed", packed)
 
 
