@@ -294,7 +294,8 @@ static void rest(struct run *run)
 {
     uint64_t took_ms = (now_ns(run) - run->page_ns) / 1000000u;
     uint64_t due_ms = run->job.head.rate > 0 ? run->page.count * UINT64_C(1000) / run->job.head.rate : 0;
-    uint64_t rest_ms = run->page_uses_tier && took_ms / REST_SHARE > TIER_REST_MS_MAX ? TIER_REST_MS_MAX : took_ms / REST_SHARE;
+    const bool has_waited = run->page_uses_tier || run->page_awaits_repair;
+    uint64_t rest_ms = has_waited && took_ms / REST_SHARE > TIER_REST_MS_MAX ? TIER_REST_MS_MAX : took_ms / REST_SHARE;
     run->pending++;
     timer_start(run->job.shop->caller.executor, &run->rest_timer, run->job.head.rate > 0 && due_ms > took_ms ? due_ms - took_ms : rest_ms);
 }
@@ -379,6 +380,7 @@ static enum run_state run_next(struct run *run)
         }
         run->page_ns = now_ns(run);
         run->page_uses_tier = false;
+        run->page_awaits_repair = false;
         run->page_bytes = 0;
         page_read(run);
         rights_read(run);

@@ -83,6 +83,7 @@ struct run {
     uint64_t work_ns;                    /* when the lookups of the page had ended */
     uint64_t page_bytes;                 /* that the page's acts read or write */
     bool page_uses_tier;                 /* its time depends on a remote, and says nothing about the load on this store */
+    bool page_awaits_repair;             /* likewise, since repair gives way to clients by itself */
 
     struct tier_traffic *traffic;   /* job_tier.c's; NULL until it is needed */
     struct job_rights *rights;      /* for the page; NULL: nothing is checked */

@@ -83,6 +83,7 @@ static void line_enter(struct upgrade *upgrade)
     }
     list_append(line, &upgrade->node);
     upgrade->at = 0;
+    run_of(upgrade->act->run)->page_awaits_repair = true;
     job_act_weigh(upgrade->act, 0);
 }
 

@@ -83,6 +83,7 @@ static void worker_sleep(struct repair_worker *worker)
     uint64_t delay_ms = worker->kicked ? 0 : worker->idle_ms;
     if (delay_ms > IDLE_MS_UPGRADING && env_now_ns(worker->config.store->env) < worker->upgrading_until_ns) {
         delay_ms = IDLE_MS_UPGRADING;
+        worker->idle_ms = worker->config.idle_ms; /* these quick passes must not lengthen the sleep that follows them */
     }
     worker->kicked = false;
     timer_start(worker->config.executor, &worker->timer, delay_ms);

@@ -73,7 +73,9 @@ static void write_done(struct shard_call *call)
     if (call->status != ERRC_OK) {
         copy_fail(copy, call->status == ERRC_NO_SPACE ? ERRC_NO_SPACE : ERRC_UNAVAILABLE, "a disk did not store its shard");
     }
-    round_took(copy, call->started_ns);
+    if (copy->work.put_header == NULL) { /* a put includes a sync, which takes long on an idle disk too */
+        round_took(copy, call->started_ns);
+    }
     shard_call_free(call);
     copy_step(copy);
 }
