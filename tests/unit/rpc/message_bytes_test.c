@@ -58,7 +58,7 @@ static const struct {
     { "OBJECTS_PACK", 0xe348f22f },
     { "OBJECTS_UNPACK", 0x52133780 },
     { "EXTENT_MOVES", 0x227112cd },
-    { "EXTENT_UPGRADE", 0x1d5f41a2 },
+    { "EXTENT_UPGRADE", 0x9f57344f },
     { "VERSION_ADOPT", 0x7747b388 },
     { "JOB_PUT", 0xf7f8ae20 },
     { "VERSION_EXPIRE", 0x801bbd71 },
