@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "common/io/log.h"
 #include "gateway/handlers/logging_check.h"
 #include "gateway/s3/documents/s3_documents.h"
@@ -161,7 +162,7 @@ static void pump(void *data)
 static bool is_half_full(struct bucket_logs *logs)
 {
     (void)pthread_mutex_lock(&logs->lock);
-    const bool is = logs->bytes > BUCKET_LOGS_BYTES_MAX / 2;
+    const bool is = logs->bytes > memory_share(BUCKET_LOGS_BYTES_MAX, 16) / 2;
     (void)pthread_mutex_unlock(&logs->lock);
     return is;
 }
@@ -299,7 +300,8 @@ static struct batch *batch_pick(struct bucket_logs *logs, uint64_t now_ns, uint6
     (void)pthread_mutex_lock(&logs->lock);
     struct batch *oldest = list_empty(&logs->waiting) ? NULL : container_of(logs->waiting.next, struct batch, turn);
     *ret_due_ns = oldest != NULL ? oldest->due_ns : 0;
-    if (oldest != NULL && (oldest->due_ns <= now_ns || logs->stopped != NULL || logs->bytes > BUCKET_LOGS_BYTES_MAX / 2)) {
+    if (oldest != NULL &&
+        (oldest->due_ns <= now_ns || logs->stopped != NULL || logs->bytes > memory_share(BUCKET_LOGS_BYTES_MAX, 16) / 2)) {
         list_append(&logs->urgent, list_pop(&logs->waiting));
     }
     struct list *node = list_pop(&logs->urgent);
@@ -396,7 +398,7 @@ static void line_add(struct bucket_logs *logs, const struct request_record *reco
         list_remove(&batch->turn);
         list_append(&logs->urgent, &batch->turn);
     }
-    if (!logs->is_woken && (is_full || batch->count == 1 || logs->bytes > BUCKET_LOGS_BYTES_MAX / 2)) {
+    if (!logs->is_woken && (is_full || batch->count == 1 || logs->bytes > memory_share(BUCKET_LOGS_BYTES_MAX, 16) / 2)) {
         logs->is_woken = true;
         executor_post(logs->config.caller.executor, &logs->wake);
     }
@@ -409,7 +411,7 @@ void bucket_logs_add(struct bucket_logs *logs, const struct request_record *reco
     struct enc line = ENC_INIT;
     access_line_write(&line, record);
     (void)pthread_mutex_lock(&logs->lock);
-    bool has_room = !logs->has_ended && logs->bytes + line.len <= BUCKET_LOGS_BYTES_MAX;
+    bool has_room = !logs->has_ended && logs->bytes + line.len <= memory_share(BUCKET_LOGS_BYTES_MAX, 16);
     if (has_room) {
         line_add(logs, record, enc_slice(&line));
     }

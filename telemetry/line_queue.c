@@ -1,6 +1,7 @@
 #include "telemetry/line_queue.h"
 
 #include "common/base/list.h"
+#include "common/base/memory_limit.h"
 
 #define AGAIN_MS 1000
 #define KEPT_BYTES_MAX (1u << 20) /* of a buffer that is empty */
@@ -105,7 +106,7 @@ void line_queue_refused(struct line_queue *queue, size_t bytes, const struct err
 void line_queue_add(struct line_queue *queue, struct slice line)
 {
     (void)pthread_mutex_lock(&queue->lock);
-    if (queue->has_ended || queue->untold > 0 || queue->gathered.len + line.len > queue->kind->bytes_max) {
+    if (queue->has_ended || queue->untold > 0 || queue->gathered.len + line.len > memory_share(queue->kind->bytes_max, 32)) {
         queue->untold++;
         queue->lost++;
     } else {

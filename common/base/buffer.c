@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 
 #include <pthread.h>
 
@@ -123,7 +124,7 @@ static void region_give(struct buffer *buffer)
     region->free_blocks |= 1ull << (buffer - region->buffers);
     if (region->free_blocks == all_blocks(region->size_class)) {
         list_remove(&region->place);
-        if (free_bytes + REGION_BYTES <= FREE_BYTES_MAX) {
+        if (free_bytes + REGION_BYTES <= memory_share(FREE_BYTES_MAX, 32)) {
             list_prepend(&spare, &region->place);
             free_bytes += REGION_BYTES;
         } else {
@@ -173,7 +174,7 @@ static void block_give(struct buffer *buffer)
     bool kept = false;
     if (buffer->size_class != CLASS_NONE) {
         pool_lock();
-        kept = free_bytes + buffer->capacity <= FREE_BYTES_MAX;
+        kept = free_bytes + buffer->capacity <= memory_share(FREE_BYTES_MAX, 32);
         if (kept) {
             buffer->next_free = free_lists[buffer->size_class];
             free_lists[buffer->size_class] = buffer;

@@ -2,13 +2,21 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "common/http/tcp_progress.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
+#include <sys/resource.h>
 #include <unistd.h>
+
+#define FEW_CONNECTIONS              16
+#define SMALL_MEMORY_BYTES           (UINT64_C(2) << 30)
+#define MEMORY_PER_FREE_SOCKET_BYTES (UINT64_C(16) << 20)
+#define SMALL_SOCKET_BYTES           (64 << 10) /* for receiving, the kernel doubles it to the size that a socket starts with */
 
 STATIC_ASSERT(CONN_PIPELINE_BYTES_MAX >= HTTP_HEAD_BYTES_MAX, "the largest head can be read");
 
@@ -376,13 +384,52 @@ static void conn_name_peer(struct http_conn *conn)
     }
 }
 
-static void conn_begin(struct http_conn *conn, uint64_t open)
+enum admission { ADMISSION_SERVE, ADMISSION_REFUSE /* with a 503 */, ADMISSION_DROP };
+
+/* The kernel hands out the lowest free descriptor. Clients do not get the highest eighth, so that disks and databases can still open files.
+ * A port with few connections may use half of that, which keeps the admin port reachable. */
+static enum admission admission_by_descriptor(int fd, uint64_t open)
+{
+    struct rlimit limit; /* it can be raised while the process runs */
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || (rlim_t)fd < limit.rlim_cur - limit.rlim_cur / 8) {
+        return ADMISSION_SERVE;
+    }
+    const rlim_t left_count = (rlim_t)fd < limit.rlim_cur ? limit.rlim_cur - (rlim_t)fd : 0;
+    if (open <= FEW_CONNECTIONS && left_count > limit.rlim_cur / 16) {
+        return ADMISSION_SERVE;
+    }
+    return left_count > limit.rlim_cur / 10 ? ADMISSION_REFUSE : ADMISSION_DROP;
+}
+
+static enum admission admission_of(const struct front_loop *owner, int fd, uint64_t open)
+{
+    const uint64_t open_max = owner->front->options.connections_max;
+    const enum admission admission = admission_by_descriptor(fd, open * owner->front->loop_count);
+    if (admission == ADMISSION_SERVE && open <= open_max) {
+        return ADMISSION_SERVE;
+    }
+    const bool can_answer = admission != ADMISSION_DROP && open <= open_max + CONN_OVER_LIMIT_MAX && owner->front->options.tls == NULL;
+    return can_answer ? ADMISSION_REFUSE : ADMISSION_DROP;
+}
+
+/* The kernel lets the buffers of a socket grow to megabytes, and charges them to our cgroup. With little memory, only a few may. */
+static void conn_limit_kernel_buffers(const struct http_conn *conn)
+{
+    const uint64_t open_count = atomic_load(&conn->owner->open) * conn->owner->front->loop_count;
+    if (memory_limit_bytes() >= SMALL_MEMORY_BYTES || open_count <= memory_limit_bytes() / MEMORY_PER_FREE_SOCKET_BYTES) {
+        return;
+    }
+    (void)setsockopt(conn->sock.fd, SOL_SOCKET, SO_RCVBUF, &(int){ SMALL_SOCKET_BYTES }, sizeof(int));
+    (void)setsockopt(conn->sock.fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){ SMALL_SOCKET_BYTES }, sizeof(int));
+}
+
+static void conn_begin(struct http_conn *conn, enum admission admission)
 {
     if (conn->sock.session != NULL) {
         conn->state = CONN_HANDSHAKE;
         conn_set_deadline(conn, conn_options(conn)->head_deadline_ms);
         http_socket_read_start(&conn->sock);
-    } else if (open > conn_options(conn)->connections_max) {
+    } else if (admission == ADMISSION_REFUSE) {
         conn_bad(conn, HTTP_BAD_OVERLOADED);
     } else {
         conn_expect_head(conn);
@@ -393,14 +440,12 @@ void conn_take(struct front_loop *owner, int fd)
 {
     static const struct http_socket_callbacks callbacks = { on_readable, on_written, on_sock_closed };
     struct http_tls *tls = owner->front->options.tls;
-    uint64_t open = atomic_fetch_add(&owner->open, 1) + 1;
-    uint64_t max = owner->front->options.connections_max;
-    if (open > max) {
+    const enum admission admission = admission_of(owner, fd, atomic_fetch_add(&owner->open, 1) + 1);
+    if (admission != ADMISSION_SERVE) {
         (void)atomic_fetch_add(&owner->refused, 1);
     }
-    const bool is_dropped = open > max + CONN_OVER_LIMIT_MAX || (open > max && tls != NULL);
     struct http_conn *conn = mem_zalloc(sizeof(*conn));
-    if (is_dropped || !http_socket_open(&conn->sock, loop_uv(owner->loop), fd, tls, &owner->spares, &callbacks)) {
+    if (admission == ADMISSION_DROP || !http_socket_open(&conn->sock, loop_uv(owner->loop), fd, tls, &owner->spares, &callbacks)) {
         (void)atomic_fetch_sub(&owner->open, 1);
         (void)close(fd);
         mem_free(conn);
@@ -411,7 +456,8 @@ void conn_take(struct front_loop *owner, int fd)
     conn->first_request_due_ns = env_now_ns(owner->env) + (uint64_t)conn_options(conn)->drain_deadline_ms * 1000000u;
     list_append(&owner->conns, &conn->node);
     conn_name_peer(conn);
-    conn_begin(conn, open);
+    conn_limit_kernel_buffers(conn);
+    conn_begin(conn, admission);
 }
 
 /* ---- to the loop that has the fewest ---- */

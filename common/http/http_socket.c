@@ -1,6 +1,7 @@
 #include "common/http/http_socket.h"
 
 #include "common/base/assert.h"
+#include "common/base/memory_limit.h"
 
 #include <errno.h>
 #include <string.h>
@@ -16,6 +17,12 @@ static void on_events(uv_poll_t *poll, int status, int events);
 static size_t smaller(size_t a, size_t b)
 {
     return a < b ? a : b;
+}
+
+/* Every transfer that waits holds a batch, so a small machine gets smaller ones: two records with 256 MiB. */
+static size_t batch_bytes(void)
+{
+    return memory_share(HTTP_SOCKET_BATCH_BYTES, 8192) / HTTPS_RECORD_BYTES * HTTPS_RECORD_BYTES;
 }
 
 static bool errno_is_temporary(void)
@@ -97,13 +104,13 @@ static struct slice parts_take(struct http_socket *self, size_t record_count_max
 
 static void socket_encrypt_batch(struct http_socket *self)
 {
-    const size_t bytes_max = smaller(parts_bytes(self), HTTP_SOCKET_BATCH_BYTES + HTTPS_RECORD_BYTES);
+    const size_t bytes_max = smaller(parts_bytes(self), batch_bytes() + HTTPS_RECORD_BYTES);
     const size_t record_count = bytes_max / HTTPS_RECORD_BYTES + self->part_count;
     (void)byte_queue_reserve(&self->output, self->spares, bytes_max + record_count * RECORD_OVERHEAD_BYTES); /* once for all records */
     uint8_t record[HTTPS_RECORD_BYTES];
     size_t bytes = 0;
-    while (bytes < HTTP_SOCKET_BATCH_BYTES && self->part_count > 0 && !self->is_broken) {
-        const struct slice plaintext = parts_take(self, HTTP_SOCKET_BATCH_BYTES / HTTPS_RECORD_BYTES - bytes / HTTPS_RECORD_BYTES, record);
+    while (bytes < batch_bytes() && self->part_count > 0 && !self->is_broken) {
+        const struct slice plaintext = parts_take(self, batch_bytes() / HTTPS_RECORD_BYTES - bytes / HTTPS_RECORD_BYTES, record);
         self->is_broken = https_session_encrypt(self->session, plaintext) != HTTPS_OK;
         bytes += plaintext.len;
     }
@@ -234,6 +241,7 @@ bool http_socket_read(struct http_socket *self, size_t bytes)
 {
     ASSERT(!self->is_eof);
     ASSERT(bytes <= HTTP_SOCKET_BATCH_BYTES);
+    bytes = smaller(bytes, batch_bytes());
     const bool is_open = self->state == HTTP_SOCKET_OPEN;
     const bool has_news =
         is_open && self->session != NULL ? socket_receive_records(self, bytes) : socket_receive(self, &self->input, bytes);

@@ -88,6 +88,13 @@ void host_resources_limit(struct host_resources *resources, const char *groups_p
     (void)fclose(file); /* only read */
 }
 
+static uint64_t given_memory_bytes;
+
+void host_memory_override(uint64_t bytes)
+{
+    given_memory_bytes = bytes;
+}
+
 struct host_resources host_resources(void)
 {
     cpu_set_t set;
@@ -101,6 +108,9 @@ struct host_resources host_resources(void)
         tasks_limit(&resources, tasks.rlim_cur);
     }
     host_resources_limit(&resources, "/proc/self/cgroup", "/sys/fs/cgroup");
+    if (given_memory_bytes > 0) {
+        resources.memory_bytes = given_memory_bytes;
+    }
     return resources;
 }
 

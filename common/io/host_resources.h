@@ -13,6 +13,8 @@ struct host_resources {
 
 /* Those of the machine, or less if a cgroup (version 1 or 2) limits them. */
 struct host_resources host_resources(void);
+/* Unless it is 0, host_resources() reports this much memory from now on. Before other threads start. */
+void host_memory_override(uint64_t bytes);
 unsigned host_core_count(const struct host_resources *resources); /* rounded up; fewer if tasks are scarce */
 /* Applies the limits of the cgroups that are listed in `groups_path` and mounted below `mount`. */
 void host_resources_limit(struct host_resources *resources, const char *groups_path, const char *mount);

@@ -336,7 +336,7 @@ enum errc thread_supply_admit(unsigned count, void (*start)(void *data), void *d
 {
     (void)pthread_mutex_lock(&supply.lock);
     const bool has_room = threads_probe(count);
-    if (has_room) {
+    if (has_room && start != NULL) {
         start(data);
     }
     (void)pthread_mutex_unlock(&supply.lock);

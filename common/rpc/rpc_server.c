@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_server_parts.h"
 
@@ -30,6 +31,8 @@ static void limits_set(struct rpc_server_limits *target, const struct rpc_server
     DEFAULT(bytes);
     DEFAULT(connection_requests);
     DEFAULT(connection_bytes);
+    target->bytes = memory_share(target->bytes, 4);
+    target->connection_bytes = memory_share(target->connection_bytes, 32);
     DEFAULT(hello_ms);
     DEFAULT(idle_ms);
     DEFAULT(stranger_ms);

@@ -9,6 +9,7 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "common/base/spin_lock.h"
 
 #define READ_THREADS 8
@@ -152,7 +153,7 @@ static void batch_free(struct edge_batch *batch)
 
 static bool queue_enter(_Atomic uint64_t *queued_bytes, uint64_t bytes)
 {
-    bool has_room = atomic_fetch_add(queued_bytes, bytes) + bytes <= EDGE_QUEUE_BYTES_MAX;
+    bool has_room = atomic_fetch_add(queued_bytes, bytes) + bytes <= memory_share(EDGE_QUEUE_BYTES_MAX, 32);
     if (!has_room) {
         *queued_bytes -= bytes;
     }

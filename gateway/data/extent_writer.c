@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/crypto/hash_feed.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "common/cluster/placement.h"
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/cluster_map_durability.h"
@@ -12,7 +13,8 @@
 #include "gateway/data/write_batch.h"
 
 #define ATTEMPTS_MAX 3
-#define CLEAR_BYTES_MAX (256u << 10) /* of one buffer of bytes that wait to be hashed */
+#define CLEAR_BYTES_MAX memory_share(256u << 10, 4096) /* of one buffer of bytes that wait to be hashed */
+STATIC_ASSERT(MEMORY_LIMIT_BYTES_MIN / 4096 >= SEALED_TEXT_BYTES, "it holds a whole unit");
 #define AVOID_MAX (ATTEMPTS_MAX * CODE_SHARDS_MAX)
 
 enum shard_state { SHARD_IDLE, SHARD_OPENING, SHARD_OPEN, SHARD_CLOSING, SHARD_DURABLE, SHARD_FAILED };

@@ -22,6 +22,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "gateway/data/bundle.h"
 #include "gateway/data/read_unit.h"
 #include "gateway/data/tier_io.h"
@@ -403,7 +404,7 @@ static uint64_t unit_length(const struct object_reader *reader, const struct ext
     }
     const struct extent_code *code = &extent->code;
     uint64_t stripe_bytes = (uint64_t)code->k * code->cell_bytes;
-    uint64_t stripes = UNIT_BYTES_MAX / stripe_bytes;
+    uint64_t stripes = memory_share(UNIT_BYTES_MAX, 1024) / stripe_bytes;
     uint64_t stripes_max = READ_CALL_BYTES_MAX / code->cell_bytes;
     stripes = stripes > stripes_max ? stripes_max : stripes;
     stripes = stripes == 0 ? 1 : stripes;

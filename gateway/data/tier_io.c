@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 
@@ -15,7 +16,7 @@ struct tier_state {
 
 void tier_io_init(struct tier_io *io, struct env *env, void (*start)(struct tier_io *io, struct tier_call *call))
 {
-    *io = (struct tier_io){ .env = env, .start = start, .read_budget_bytes = TIER_READ_BUDGET_BYTES };
+    *io = (struct tier_io){ .env = env, .start = start, .read_budget_bytes = memory_share(TIER_READ_BUDGET_BYTES, 16) };
     spin_lock_init(&io->lock);
     list_init(&io->states);
 }

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/crc32c.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "erasure/erasure_codec.h"
 
 static unsigned shards_of(const struct geometry *geometry)
@@ -13,7 +14,7 @@ static unsigned shards_of(const struct geometry *geometry)
 uint32_t write_batch_cells(const struct geometry *geometry)
 {
     uint64_t stripe_bytes = (uint64_t)geometry->code.k * geometry->code.cell_bytes;
-    uint64_t cells = BATCH_BYTES / stripe_bytes;
+    uint64_t cells = memory_share(BATCH_BYTES, 1024) / stripe_bytes;
     if (cells > BATCH_CELLS_MAX) {
         cells = BATCH_CELLS_MAX;
     }

@@ -7,6 +7,7 @@
  */
 #include "gateway/request/operations.h"
 
+#include "common/base/memory_limit.h"
 #include "common/base/safe_text.h"
 #include "common/base/zip_name.h"
 #include "common/base/zip_writer.h"
@@ -193,7 +194,7 @@ static bool knows_transforms(const struct request *r)
 
 static void object_next(struct archive *archive)
 {
-    if (archive->counted_bytes > DIRECTORY_EXEMPT_BYTES && atomic_load(&directories_bytes) > DIRECTORIES_BYTES_MAX) {
+    if (archive->counted_bytes > DIRECTORY_EXEMPT_BYTES && atomic_load(&directories_bytes) > memory_share(DIRECTORIES_BYTES_MAX, 8)) {
         archive_cut(archive, "the archives that are being downloaded have too many objects together");
     } else if (access_renewal_is_due(&archive->renewal)) {
         access_renewal_start(&archive->renewal);

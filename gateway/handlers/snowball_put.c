@@ -6,6 +6,7 @@
 #include "gateway/handlers/snowball_put.h"
 
 #include "common/base/gzip.h"
+#include "common/base/memory_limit.h"
 #include "gateway/request/access/acl_request.h"
 #include "gateway/request/operations.h"
 #include "gateway/request/subrequest.h"
@@ -13,8 +14,8 @@
 #include "gateway/s3/s3_etag.h"
 #include "gateway/s3/snowball_archive.h"
 
-#define ARCHIVE_BYTES_MAX (128U << 20)
-#define HELD_BYTES_MAX    (256U << 20) /* enough for the largest archive, both compressed and unpacked */
+#define ARCHIVE_BYTES_MAX memory_share(128U << 20, 8)
+#define HELD_BYTES_MAX    (2 * ARCHIVE_BYTES_MAX) /* enough for the largest archive, both compressed and unpacked */
 #define BODY_MS_MAX       600000
 
 static atomic_size_t held_bytes[2]; /* by signed and by anonymous requests, so that the latter cannot keep users out */
@@ -37,7 +38,8 @@ static atomic_size_t *held_bytes_of(const struct request *r)
 static bool bytes_hold(struct request *r, struct enc *buffer, struct slice bytes)
 {
     if (buffer->len + bytes.len > ARCHIVE_BYTES_MAX) {
-        (void)s3_fail(&r->err, S3_ERROR_ENTITY_TOO_LARGE, "The unpacked archive is larger than 128 MiB.");
+        (void)s3_fail(&r->err, S3_ERROR_ENTITY_TOO_LARGE,
+                      "The unpacked archive is larger than 128 MiB, or than an eighth of the server's memory.");
         return false;
     }
     if (atomic_fetch_add(held_bytes_of(r), bytes.len) + bytes.len > HELD_BYTES_MAX) {

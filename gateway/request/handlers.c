@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/base64.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "gateway/data/range_runs.h"
 #include "gateway/request/dispatch.h"
 #include "gateway/request/gateway_state.h"
@@ -30,8 +31,8 @@ struct gateway *gateway_create(const struct gateway_config *config)
     gateway->listings = listing_turns_create(config->loop_count);
     transform_view_init(&gateway->transforms, config->transform_caller != NULL);
     account_canonical_id(gateway->config.account, gateway->canonical_id);
-    data_budget_init(&gateway->documents[0], DOCUMENTS_BYTES_MAX);
-    data_budget_init(&gateway->documents[1], DOCUMENTS_BYTES_MAX);
+    data_budget_init(&gateway->documents[0], memory_share(DOCUMENTS_BYTES_MAX, 32));
+    data_budget_init(&gateway->documents[1], memory_share(DOCUMENTS_BYTES_MAX, 32));
     for (size_t i = 0; i <= config->loop_count; i++) {
         gateway->auth[i] = (struct auth_config){
             .identities = config->identities,

@@ -6,6 +6,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "common/base/poll_delay.h"
 #include "common/io/log.h"
 #include "gateway/access/identity_login.h"
@@ -93,7 +94,7 @@ static void read_begin(struct users_directory *directory)
     (void)pthread_mutex_lock(&directory->lock);
     list_move_all(&directory->served, &directory->waiting);
     directory->waiting_count = 0;
-    if (identity_set_bytes(directory->set) > IDENTITY_DIRECTORY_BYTES) {
+    if (identity_set_bytes(directory->set) > memory_share_growing(IDENTITY_DIRECTORY_BYTES, 16)) {
         identity_set_shrink(directory->set);
     }
     (void)pthread_mutex_unlock(&directory->lock);

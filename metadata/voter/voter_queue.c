@@ -1,6 +1,7 @@
 /* Commands that wait for an entry of the log: taken in, gathered, refused. */
 #include "common/base/level.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "metadata/voter/voter_state.h"
 
 #define ENTRY_COMMANDS_MAX 4096
@@ -38,7 +39,7 @@ void voter_on_propose(struct rpc_call *call)
         rpc_call_finish(call, rc);
         return;
     }
-    if (queue->bytes + call->head.len > VOTER_PENDING_BYTES_MAX) {
+    if (queue->bytes + call->head.len > memory_share(VOTER_PENDING_BYTES_MAX, 16)) {
         rpc_call_finish(call, error_set(&call->error, ERRC_LIMIT, "too many commands are waiting"));
         return;
     }

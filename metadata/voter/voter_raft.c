@@ -5,6 +5,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter_state.h"
 
@@ -518,8 +519,9 @@ static enum errc message_check(struct voter *voter, struct rpc_call *call, const
     if (vote_is_early(voter, message)) {
         return error_set(&call->error, ERRC_UNAVAILABLE, "this voter started a moment ago");
     }
-    const bool applies_slowly = (voter->applied.posted || voter->pipeline.first != NULL) && voter->window.bytes > UNAPPLIED_BYTES_MAX;
-    if (message->entry_count > 0 && (applies_slowly || unwritten_bytes(voter) > UNWRITTEN_BYTES_MAX)) {
+    const bool applies_slowly =
+        (voter->applied.posted || voter->pipeline.first != NULL) && voter->window.bytes > memory_share(UNAPPLIED_BYTES_MAX, 8);
+    if (message->entry_count > 0 && (applies_slowly || unwritten_bytes(voter) > memory_share(UNWRITTEN_BYTES_MAX, 16))) {
         return error_set(&call->error, ERRC_LIMIT, "too many entries are waiting for this voter's disk");
     }
     return ERRC_OK;

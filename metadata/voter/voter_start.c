@@ -1,8 +1,9 @@
 /* Which log of the DIRs is the newest, the generation of this run, raft over it, and the door that opens a voter. */
+#include "metadata/voter/voter_start.h"
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
-#include "metadata/voter/voter_start.h"
+#include "common/base/memory_limit.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -387,7 +388,7 @@ struct start *start_create(struct voter *voter, struct cluster_id cluster)
 static void options_default(struct kv_options *options)
 {
     options->cache_bytes = options->cache_bytes > 0 ? options->cache_bytes : KV_CACHE_BYTES;
-    options->memtable_bytes = options->memtable_bytes > 0 ? options->memtable_bytes : KV_MEMTABLE_BYTES;
+    options->memtable_bytes = options->memtable_bytes > 0 ? options->memtable_bytes : memory_share(KV_MEMTABLE_BYTES, 64);
     options->blob_min_bytes = options->blob_min_bytes > 0 ? options->blob_min_bytes : KV_BLOB_BYTES_MIN;
     options->background_threads = options->background_threads > 0 ? options->background_threads : 2;
 }

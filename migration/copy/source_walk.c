@@ -2,11 +2,13 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "common/io/log.h"
 #include "migration/copy/key_lister.h"
 
 /* A lane also waits for disks and commits, so it takes several to keep one connection to the source busy. */
 #define LANES_EACH_CONNECTION 3
+#define LANE_BYTES            (UINT64_C(2) << 20) /* about what one holds */
 #define LANES_MAX             96
 #define FAILURE_LOGS_MAX      100 /* of one walk; the report has all failures */
 
@@ -99,7 +101,8 @@ static void lane_run(struct task *task)
 static void lanes_start(struct source_walk *walk, unsigned parallel)
 {
     struct env *env = copy_lane_env(&walk->model);
-    const unsigned count = parallel * LANES_EACH_CONNECTION < LANES_MAX ? parallel * LANES_EACH_CONNECTION : LANES_MAX;
+    const unsigned most = (unsigned)(memory_share(LANES_MAX * LANE_BYTES, 8) / LANE_BYTES);
+    const unsigned count = parallel * LANES_EACH_CONNECTION < most ? parallel * LANES_EACH_CONNECTION : most;
     walk->lanes = env->vt->executor_create(env, "migrate-lane", count);
     for (unsigned i = 0; i < count; i++) {
         walk_post(walk, walk->lanes, &walk->lane_tasks[i], lane_run);

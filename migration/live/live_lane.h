@@ -6,11 +6,13 @@
 #ifndef MIGRATION_LIVE_LIVE_LANE_H
 #define MIGRATION_LIVE_LIVE_LANE_H
 
+#include "common/base/memory_limit.h"
 #include "gateway/request/fair_lane.h"
 #include "remote/pool/remote_pool.h"
 #include "service/service_context.h"
 
-#define LIVE_DOWNLOADS_MAX 512 /* each holds about 1 MiB, or 1.5 MiB over HTTPS */
+#define LIVE_DOWNLOAD_BYTES (UINT64_C(2) << 20) /* about what one holds */
+#define LIVE_DOWNLOADS_MAX  (memory_share(512 * LIVE_DOWNLOAD_BYTES, 4) / LIVE_DOWNLOAD_BYTES)
 
 struct live_lane {
     struct service_context *process;

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "gateway/request/access/gate.h"
 #include "server/admin/admin_verb.h"
 
@@ -48,7 +49,7 @@ static void budget_count(struct admin_call *call)
 
 static void budget_enforce(void)
 {
-    while (atomic_load(&process_bytes) > ADMIN_BODIES_BYTES_MAX && loop_bytes > LOOP_BYTES_MIN) {
+    while (atomic_load(&process_bytes) > memory_share(ADMIN_BODIES_BYTES_MAX, 16) && loop_bytes > LOOP_BYTES_MIN) {
         struct admin_call *oldest = container_of(loop_bodies.next, struct admin_call, arriving);
         budget_leave(oldest);
         enc_free(&oldest->body);

@@ -1,5 +1,6 @@
 #include "server/metrics/process_metrics.h"
 
+#include "common/base/memory_limit.h"
 #include "common/io/host_resources.h"
 #include "common/io/thread_supply.h"
 #include "gateway/s3/metric_text.h"
@@ -91,6 +92,8 @@ void process_metrics_write(struct enc *out)
     single(out, "process_start_time_seconds", "gauge", "Unix time at which this process started.", (double)started_s);
     memory_write(out);
     files_write(out);
+    single(out, "cairn_process_memory_limit_bytes", "gauge", "Memory from which buffers and caches take their sizes.",
+           (double)memory_limit_bytes());
     single(out, "cairn_process_threads", "gauge", "Threads of this process.", thread_supply_process_threads());
     single(out, "cairn_thread_pools_limited", "gauge", "Thread pools that the limit on tasks keeps from growing.",
            thread_supply_short_count());

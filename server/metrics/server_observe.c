@@ -237,6 +237,9 @@ static void data_write(struct server *server, struct enc *text)
         background_progress(background, &progress);
     }
     single(text, "cairn_buffers_bytes", "gauge", "Payload buffers in use.", buffer_live_bytes());
+    single(text, "cairn_upload_budget_bytes", "gauge", "Memory budget for uploads.", server->store.write_budget.limit_bytes);
+    single(text, "cairn_download_budget_bytes", "gauge", "Memory budget for downloads.",
+           server->store.read_budget.limit_bytes + server->store.small_read_budget.limit_bytes);
     single(text, "cairn_upload_budget_used_bytes", "gauge", "Memory budget in use by uploads.",
            data_budget_used(&server->store.write_budget));
     single(text, "cairn_download_budget_used_bytes", "gauge", "Memory budget in use by downloads.",

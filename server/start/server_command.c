@@ -1,5 +1,6 @@
 #include "server/start/server_command.h"
 
+#include "common/base/memory_limit.h"
 #include "common/io/host_resources.h"
 #include "common/io/log.h"
 #include "common/io/thread_supply.h"
@@ -26,6 +27,10 @@
 #define EXIT_FAILED 1
 #define EXIT_USAGE  2
 
+#define BASE_THREADS   28u
+#define DISK_THREADS   7u
+#define OPEN_FILES_MIN 64u /* libuv aborts if it cannot make its first descriptors */
+
 /* Connections, segments and tables are all open files: take what the machine allows. */
 static void file_limit_raise(void)
 {
@@ -34,6 +39,20 @@ static void file_limit_raise(void)
         limit.rlim_cur = limit.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &limit); /* refused: the old limit stays, and accept() copes */
     }
+}
+
+static enum errc limits_prepare(const struct server_options *options, struct error *e)
+{
+    const struct host_resources host = host_resources();
+    if (host.open_files < OPEN_FILES_MIN) {
+        return error_set(e, ERRC_LIMIT, "the limit on open files is %u: raise it to at least %u (LimitNOFILE or ulimit -n)",
+                         (unsigned)host.open_files, OPEN_FILES_MIN);
+    }
+    const unsigned needed_count = BASE_THREADS + DISK_THREADS * options->dir_count; /* otherwise healthy disks would count as failed */
+    if (thread_supply_admit(needed_count, NULL, NULL, NULL) != ERRC_OK) {
+        return error_set(e, ERRC_LIMIT, "cannot start the %u threads that it needs at least: " THREAD_SUPPLY_ADVICE, needed_count);
+    }
+    return thread_supply_start(host.tasks, THREAD_SUPPLY_PERIOD_MS, e);
 }
 
 /* All threads inherit the mask, so that only those who ask see these: start_watch.c, then signals_serve() below. */
@@ -68,6 +87,8 @@ static int serve(const struct server_options *options)
     struct error e = ERROR_INIT;
     (void)umask(077); /* what RocksDB makes has no mode of our choice: names of objects stand in it */
     file_limit_raise();
+    host_memory_override(options->memory_bytes);
+    memory_limit_set(host_resources().memory_bytes);
     signals_block(&set);
     struct server *server = NULL;
     struct start_watch watch;
@@ -75,7 +96,7 @@ static int serve(const struct server_options *options)
     struct certificate_watch certificate;
     certificate_watch_init(&certificate, options);
     start_watch_begin(&watch, server_command_name(options->command));
-    enum errc rc = thread_supply_start(host_resources().tasks, THREAD_SUPPLY_PERIOD_MS, &e);
+    enum errc rc = limits_prepare(options, &e);
     if (rc == ERRC_OK) {
         rc = server_start(options, &server, &e);
     }

@@ -8,6 +8,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "common/http/http_client_chain.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
@@ -48,6 +49,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define RUNS_POLL_NS    5000000
@@ -377,11 +379,22 @@ static void on_shard_failed(void *data, struct disk_id disk, const struct rpc_ca
              log_text("node", node), log_text("path", found.path), log_text("status", errc_text(call->status)), log_error_of(&call->error));
 }
 
+/* A budget grows only with the disks too: all of it may wait in their queues, and must get through before the calls time out. */
+static uint64_t transfer_budget_bytes(const struct server *server, uint64_t usual_bytes, unsigned memory_divisor)
+{
+    const unsigned usual_disk_count = 6;
+    const unsigned disk_count = cluster_map_disks(server->map, NULL, 0);
+    const uint64_t for_disks_bytes = usual_bytes * MAX(disk_count, usual_disk_count) / usual_disk_count;
+    return MIN(memory_share_growing(usual_bytes, memory_divisor), for_disks_bytes);
+}
+
 enum errc server_step_session(struct server *server, struct error *e)
 {
     const struct session_config config = { .env = server->env, .executor = server->completions, .meta = &server->meta,
                                            .node = server->node_id };
     struct data_config data = data_config_default();
+    data.write_budget_bytes = transfer_budget_bytes(server, data.write_budget_bytes, 8);
+    data.read_budget_bytes = transfer_budget_bytes(server, data.read_budget_bytes, 16);
     if (server->options.has_small_classes) {
         data.inline_bytes_max = server->options.inline_bytes_max;
         data.copies_bytes_max = server->options.copies_bytes_max;

@@ -88,7 +88,8 @@ def versions_and_ciphers(world):
             until("the certificate is reloaded", lambda up=up: "tls_reloaded" in up.log)
         equal(up.stop(), 0, "exit status")
     for words, *options in (("1.2 or 1.3", "--tls-min-version", "1.1"), ("'AES-TYPO'", "--tls-ciphers", f"{strong},AES-TYPO"),
-                            ("'NULL-SHA'", "--tls-ciphers", "NULL-SHA"), ("turns off", "--tls-ciphers", strong, "--tls-min-version", "1.3")):
+                            ("'NULL-SHA'", "--tls-ciphers", "NULL-SHA"),
+                            ("turns off", "--tls-ciphers", strong, "--tls-min-version", "1.3")):
         world.refused(world.dirs(1), words, *files, *options, code=2)
     world.refused(world.dirs(1), "need --tls-cert", "--tls-min-version", "1.3", code=2)
     world.refused(world.dirs(1), "RSA key", *files, "--tls-ciphers", "ECDHE-ECDSA-AES128-GCM-SHA256")

@@ -83,6 +83,9 @@ bench-scaling: build ## what each role of a cluster costs, with 1, 2 and 3 of it
 bench-server: build ## one server (the default)
 	@tools/bench/run_bench.py
 
+bench-small: build ## peak memory and tasks of 500 transfers, with limits of 256 MiB and 128 tasks (root; ARGS=--help)
+	@tools/bench/small_machine.py $(ARGS)
+
 bench-state: ## requests, status, a start and the audit at 10 and 100 million objects (13 GB, 20 minutes; ARGS=--help)
 	@tools/build.sh release cairn bench_state
 	@tools/bench/state.py $(ARGS)

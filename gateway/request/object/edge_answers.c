@@ -6,6 +6,7 @@
 
 #include "common/base/crc32c.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "common/base/spin_lock.h"
 #include "gateway/s3/s3_tags.h"
 
@@ -228,7 +229,7 @@ void edge_answers_keep(struct edge_answers *answers, const struct meta_bucket *b
     uint64_t until_s = kept->until_ns / SECOND_NS;
     if (kept_counts(answers, kept, of, env_now_ns(answers->env)) && session_read_alive(answers->session, pin) &&
         until_s - answers->swept_until_s < SECONDS && (before == NULL || before->index <= kept->index) &&
-        answers->bytes + kept_bytes(kept) <= EDGE_ANSWERS_BYTES_MAX) {
+        answers->bytes + kept_bytes(kept) <= memory_share_growing(EDGE_ANSWERS_BYTES_MAX, 32)) {
         spare = place_clear(answers, kept->place);
         answers->places[kept->place].kept = kept;
         answers->bytes += kept_bytes(kept);

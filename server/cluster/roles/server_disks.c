@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/base/memory_limit.h"
 #include "common/io/log.h"
 #include "common/messages/scheme_setting.h"
 #include "server/cluster/cluster_layout.h"
@@ -31,7 +32,7 @@ enum errc server_class_record(struct server *server, struct error *e)
  */
 uint64_t server_uploads_bytes_max(void)
 {
-    return data_config_default().write_budget_bytes + UPLOADS_SPARE_BYTES;
+    return memory_share_growing(data_config_default().write_budget_bytes, 8) + UPLOADS_SPARE_BYTES;
 }
 
 struct node_disk_config server_disk_config(const struct server *server, const struct data_dir *dir)
