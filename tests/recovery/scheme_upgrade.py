@@ -254,8 +254,8 @@ def a_backup_from_before_the_upgrade_is_restored(world):
         cluster.run("class", "set", "STANDARD", scheme)
         cluster.run("bucket", "upgrade", "--wait")
         settled_space(cluster)
-    cluster.run("class", "set", "COPIES", "1+3")
-    ok(cluster.s3().put("photos", "newer", body_of("newer", MIB), {"x-amz-storage-class": "COPIES"}))
+    cluster.run("class", "set", "STRONG", "3+3")
+    ok(cluster.s3().put("photos", "newer", body_of("newer", MIB), {"x-amz-storage-class": "STRONG"}))
     equal(cluster.restore()[1]["findings"], [])
     cluster.settle()
     cluster.run("metadata", "salvage", "--discard")  # some objects may have been packed after the backup
