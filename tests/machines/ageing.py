@@ -114,6 +114,8 @@ def age(machine_count, capacities=20):
                 replace_disk(store)
             if number in (quarter, ROUND_COUNT):
                 start_seconds.append(statistics.median(restart(store, is_killed=True) for _ in range(3)))
+            if number <= quarter:
+                load.await_collection()
             if number % quarter == 0:
                 load.check()
             history_check(Client(store.machines[0]), number)

@@ -40,7 +40,7 @@ def measure_writes(options):
             print(f"{share:.0%} live, {store.share('dead_bytes'):.1%} dead, {store.free_share():.1%} free: "
                   f"{ratio:.2f} bytes for each shard byte (limit {limit})", flush=True)
             yield ratio < limit
-            store.await_status("the garbage is collected", lambda _status: store.metric("cairn_gc_queue_items") == 0)
+            load.await_collection()
     scratch.remove(folder)
 
 

@@ -7,6 +7,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 from client import BUCKET, KIB, MIB, Client, Shape, contents
 from counter import equal
+from tight_store import REPORT_SECONDS
+from waiting import until
 
 CLIENT_COUNT = 8
 # Sizes are spread evenly over the orders of magnitude between the two bounds.
@@ -62,6 +64,12 @@ class Overwrites:
         numbers = self.random.choices(range(len(self.sizes)), k=math.ceil(count))
         self.in_parallel(self.put, numbers)
         return sum(self.sizes[number] for number in numbers) * self.expansion
+
+    def await_collection(self):
+        """The sessions of killed gateways delay it for 30 seconds, in which disks as small as these would fill."""
+        self.overwrite(0.002)
+        time.sleep(REPORT_SECONDS)
+        until("the garbage is collected", lambda: self.store.metric("cairn_gc_queue_items") == 0)
 
     def assert_all_accepted(self):
         store = self.store

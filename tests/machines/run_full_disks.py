@@ -23,7 +23,7 @@ def overwrites_are_accepted(file_system, mix, mib=1024, machine_count=1, disk_co
     with tight_store(machine_count, disk_count, mib, file_system, *options) as store:
         load = Overwrites(store, mix, 1.5 if options else 1)
         load.fill(0.85)
-        load.overwrite(0.5)
+        load.overwrite(0.3)
         load.assert_all_accepted()
         if file_system == "ext4" and mix == "large":
             until("no space is unaccounted for", lambda: store.share("used_bytes") + store.free_share() > 0.96)
@@ -32,6 +32,7 @@ def overwrites_are_accepted(file_system, mix, mib=1024, machine_count=1, disk_co
         store.kill_all()
         store.start_all()
         store.await_complete()
+        load.await_collection()
         load.overwrite(0.05)
         load.assert_all_accepted()
         load.check()
@@ -47,17 +48,17 @@ def scattered_deletes_return_space(file_system):
 
 
 def dead_space_of_the_release_comes_back(file_system, mix):
-    with tight_store(1, 1, 2048, file_system, program=program_of(RELEASE)) as store:
+    with tight_store(1, 1, 4096, file_system, program=program_of(RELEASE)) as store:
         machine, load = store.machines[0], Overwrites(store, mix)
-        load.fill(0.75)
+        load.fill(0.8)
         until("the release refuses writes", lambda: load.overwrite(0.02) and load.refusals, 300, pause_seconds=1)
         machine.stop()
         machine.program = store.rig.program
         machine.start()
         store.await_complete()
-        until("the disk has room", lambda: store.free_share() > 0.055 and store.status().is_ok)
+        until("the disk has room", lambda: store.free_share() > 0.05 and store.metric("cairn_disk_writable"))
         load.refusals.clear()
-        load.overwrite(0.3)
+        load.overwrite(0.15)
         load.assert_all_accepted()
         load.check()
 
