@@ -25,11 +25,11 @@ static const char *list_end(struct enc *list)
     return (const char *)list->data;
 }
 
-static void forward_secret_add(struct enc *list, const SSL_CTX *context)
+static void system_ciphers_add(struct enc *list, const SSL_CTX *context, int key_exchange)
 {
     STACK_OF(SSL_CIPHER) *ciphers = SSL_CTX_get_ciphers(context);
     for (int i = 0; i < sk_SSL_CIPHER_num(ciphers); i++) {
-        if (SSL_CIPHER_get_kx_nid(sk_SSL_CIPHER_value(ciphers, i)) == NID_kx_ecdhe) {
+        if (SSL_CIPHER_get_kx_nid(sk_SSL_CIPHER_value(ciphers, i)) == key_exchange) {
             list_add(list, sk_SSL_CIPHER_value(ciphers, i));
         }
     }
@@ -93,6 +93,16 @@ static enum errc key_check(const SSL_CTX *context, struct error *e)
                      is_rsa ? "RSA" : "ECDSA");
 }
 
+/* OpenSSL calls this after it has chosen the version, and before it chooses a cipher of TLS 1.2. */
+static int tls12_order_impose(SSL *ssl, void *data)
+{
+    (void)data;
+    if (SSL_version(ssl) == TLS1_2_VERSION) {
+        (void)SSL_set_options(ssl, SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
+    }
+    return 1;
+}
+
 static enum errc tls12_ciphers_set(SSL_CTX *context, struct enc *list, struct error *e)
 {
     const bool is_named = list->len > 0;
@@ -101,11 +111,12 @@ static enum errc tls12_ciphers_set(SSL_CTX *context, struct enc *list, struct er
                         : ERRC_OK;
     }
     if (!is_named) {
-        forward_secret_add(list, context);
+        system_ciphers_add(list, context, NID_kx_ecdhe);
+        system_ciphers_add(list, context, NID_kx_rsa); /* for clients that have nothing better */
+        SSL_CTX_set_cert_cb(context, tls12_order_impose, NULL);
     }
     if (SSL_CTX_set_cipher_list(context, list_end(list)) != 1) {
-        return error_set(e, ERRC_INVALID,
-                         "this system allows no TLS 1.2 cipher with forward secrecy: give --tls-ciphers or --tls-min-version 1.3");
+        return error_set(e, ERRC_INVALID, "this system allows no usable TLS 1.2 cipher: give --tls-ciphers or --tls-min-version 1.3");
     }
     return is_named ? key_check(context, e) : ERRC_OK;
 }

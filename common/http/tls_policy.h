@@ -6,7 +6,7 @@
 
 struct ssl_ctx_st; /* OpenSSL's SSL_CTX */
 
-/* Borrows its texts. A TLS version for which no cipher is named uses those of the system that have forward secrecy. */
+/* Borrows its texts. A TLS version for which no cipher is named uses the system's, those with forward secrecy first. */
 struct tls_policy {
     const char *min_version; /* "1.2" or "1.3"; NULL means 1.2 */
     const char *ciphers;     /* IANA or OpenSSL names, the preferred one first, separated by commas or colons; may be NULL */

@@ -178,7 +178,7 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
     { "tls-min-version", "VERSION", OPTION_TEXT, .commands = ADMIN_PORT, .not_from_common = SERVER_METADATA, TO(tls_policy.min_version),
       .help = "lowest TLS version that HTTPS clients may use: 1.2 or 1.3", .otherwise = "1.2", .example = "1.3" },
     { "tls-ciphers", "LIST", OPTION_TEXT, .commands = ADMIN_PORT, .not_from_common = SERVER_METADATA, TO(tls_policy.ciphers),
-      .help = "ciphers for HTTPS in order of preference, separated by commas", .otherwise = "those with forward secrecy",
+      .help = "ciphers for HTTPS in order of preference, separated by commas", .otherwise = "forward secrecy first",
       .more = "Give IANA or OpenSSL names. A TLS version for which none is given keeps its default.", .example = "TLS_AES_256_GCM_SHA384" },
     { "tls-self-signed", NULL, OPTION_SWITCH, .commands = SERVER_ALL, TO(tls_self_signed),
       .help = "serve HTTPS with a self-signed certificate, for a trial",

@@ -77,9 +77,9 @@ def versions_and_ciphers(world):
     files = ("--tls-cert", "rsa.cert", "--tls-key", "rsa.key")
     weak, strong, cbc = "AES128-SHA", "ECDHE-RSA-AES128-GCM-SHA256", "ECDHE-RSA-AES128-SHA"
     aes128, aes256 = "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384"
-    for options, wanted in (((), [None, strong, cbc, aes128]),
+    for options, wanted in (((), [weak, strong, cbc, aes128]),
                             (("--tls-min-version", "1.3"), [None, None, None, aes128]),
-                            (("--tls-ciphers", aes256), [None, strong, cbc, aes256]),
+                            (("--tls-ciphers", aes256), [weak, strong, cbc, aes256]),
                             (("--tls-ciphers", f"{strong}, TLS_RSA_WITH_AES_128_CBC_SHA"), [weak, strong, None, aes256])):
         up = world.up(world.dirs(1), *files, *options)
         for port in (up.port, up.admin_port):
