@@ -16,23 +16,24 @@ static enum key_presence destination_search(struct lane *lane, struct slice key)
 }
 
 /* Its key is empty if there is none, or no answer. */
-static struct remote_entry first_object(struct remote *twin, struct slice bucket, struct arena *arena)
+static struct remote_entry first_object(struct remote *twin, struct slice bucket, struct slice prefix, struct arena *arena)
 {
     struct remote_page page;
-    const enum errc rc = remote_list(twin, &(const struct remote_listing){ .bucket = bucket, .limit = 1 }, arena, &page, NULL);
+    const struct remote_listing listing = { .bucket = bucket, .prefix = prefix, .limit = 1 };
+    const enum errc rc = remote_list(twin, &listing, arena, &page, NULL);
     return rc == ERRC_OK && page.count > 0 ? page.entries[0] : (struct remote_entry){ .size = 0 };
 }
 
 /* The twin is asked twice, because the object could be deleted in between. */
-static enum key_presence first_object_search(struct lane *lane, struct remote *twin)
+static enum key_presence first_object_search(struct lane *lane, struct remote *twin, struct slice prefix)
 {
     REMOTE_SCRATCH(arena);
-    const struct remote_entry before = first_object(twin, lane->errand->far_bucket, &arena);
+    const struct remote_entry before = first_object(twin, lane->errand->far_bucket, prefix, &arena);
     const enum key_presence presence = before.key.len > 0 ? destination_search(lane, before.key) : KEY_UNKNOWN;
     if (presence != KEY_ABSENT) {
         return presence;
     }
-    const struct remote_entry after = first_object(twin, lane->errand->far_bucket, &arena);
+    const struct remote_entry after = first_object(twin, lane->errand->far_bucket, prefix, &arena);
     return slice_equal(before.key, after.key) && before.mtime_ms == after.mtime_ms ? KEY_ABSENT : KEY_UNKNOWN;
 }
 
@@ -57,7 +58,10 @@ bool bucket_twin_differs(struct lane *lane, struct slice remote, struct slice kn
     if (remote_open(lane->partner->shop->process->sources, remote, &lane->partner->stops, &twin, &ignored) != ERRC_OK) {
         return false;
     }
-    const enum key_presence presence = known_key.len > 0 ? destination_search(lane, known_key) : first_object_search(lane, twin);
+    enum key_presence presence = first_object_search(lane, twin, known_key);
+    if (presence == KEY_UNKNOWN && known_key.len > 0) { /* the twin may have lost that key */
+        presence = first_object_search(lane, twin, SLICE_EMPTY);
+    }
     const bool differs = presence == KEY_ABSENT || (presence == KEY_UNKNOWN && identities_differ(lane, twin));
     remote_close(twin);
     return differs;

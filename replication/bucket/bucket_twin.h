@@ -8,7 +8,7 @@
 
 #include "replication/bucket/lane.h"
 
-/* False also if there is no proof. `known_key` is one that the bucket at `remote` always has, or is empty. */
+/* False also if there is no proof. `known_key` is one that the bucket at `remote` should have, or is empty. */
 bool bucket_twin_differs(struct lane *lane, struct slice remote, struct slice known_key);
 
 #endif

@@ -194,8 +194,11 @@ def forbid_versions(link):
     link.refuse(lambda _, path: "?versions" in path, 403, "AccessDenied")
 
 
-def a_second_address_does_not_open_a_source_or_tier(world, may_list=True):
+def a_second_address_does_not_open_a_source_or_tier(world, may_list=True, has_marker=True):
     store, remote = tiered(world)
+    if not has_marker:
+        for row in remote.s3.list_objects_v2(Bucket="tier")["Contents"]:
+            remote.s3.delete_object(Bucket="tier", Key=row["Key"])
     remote.s3.put_bucket_versioning(Bucket="tier", VersioningConfiguration={"Status": "Enabled"})
     versioned(remote.s3, "ledger")
     remote.s3.put_object(Bucket="ledger", Key="first", Body=b"text")
@@ -221,6 +224,10 @@ def a_second_address_that_cannot_list_opens_nothing(world):
     a_second_address_does_not_open_a_source_or_tier(world, may_list=False)
 
 
+def a_lost_marker_does_not_open_a_tier(world):
+    a_second_address_does_not_open_a_source_or_tier(world, has_marker=False)
+
+
 def the_same_name_at_another_store_is_no_obstacle(world):
     store, remote = tiered(world)
     other = CairnRemote(world, name="other")
@@ -243,7 +250,7 @@ CASES = (mock_googles_own_markers_are_followed, mock_throttling_fails_nothing, m
          mock_aws_regions_charges_and_pages_of_buckets, mock_trust_follows_the_system_bundle, total_bandwidth_caps_the_sum,
          total_bandwidth_holds_in_a_cluster, new_keys_of_a_tier_are_tried, a_second_address_does_not_bypass_an_owner,
          a_second_address_does_not_open_a_source_or_tier, a_second_address_that_cannot_list_opens_nothing,
-         the_same_name_at_another_store_is_no_obstacle)
+         a_lost_marker_does_not_open_a_tier, the_same_name_at_another_store_is_no_obstacle)
 
 if __name__ == "__main__":
     run_cases("remotes", {case.__name__: case for case in CASES})
