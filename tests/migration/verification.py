@@ -272,19 +272,41 @@ def a_listed_folder_must_arrive(world):
     has(target.text("migrate", "verify", "old", status=1), ["may omit others"])
 
 
-def full_metadata_serves_only_listed_keys(world):
+def small_disks_mount(world):
     for number in range(3):
         folder = world.dir(f"target{number}")
         if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=600m", "tmpfs", folder], capture_output=True, check=False).returncode != 0:
             raise NeedsPrivilege("a tmpfs cannot be mounted")
         world.cleanup.callback(subprocess.run, ["umount", "--lazy", folder], check=False)
-    source = Hiding(world, random.Random(1), "read")
-    target = started(world, source, "--paused")
+
+
+def disks_fill(target):
     versioned(target.s3, "other")
     for folder in target.dirs:
         space = os.statvfs(folder)
         subprocess.run(["fallocate", "-l", str(space.f_bavail * space.f_bsize - 2 * MIB), os.path.join(folder, "others")], check=True)
     until("even a delete marker is refused", lambda: code_of(target.s3.delete_object, Bucket="other", Key="key"))
+
+
+def full_metadata_serves_no_new_key_after_verification(world):
+    small_disks_mount(world)
+    source = CairnSource(world)
+    versioned(source.s3, "bucket")
+    source.s3.put_object(Bucket="bucket", Key="folder/early", Body=b"text")
+    target = started(world, source, "--wait")
+    target.verb("migrate", "verify", "old")
+    disks_fill(target)
+    source.s3.put_object(Bucket="bucket", Key="late", Body=b"text")
+    equal(code_of(target.s3.head_object, Bucket="bucket", Key="late"), "503", "a key that would be forgotten")
+    target.s3.head_object(Bucket="bucket", Key="folder/early")
+    equal(target.s3.list_objects_v2(Bucket="bucket", Prefix="folder/")["KeyCount"], 1, "keys that have arrived")
+
+
+def full_metadata_serves_only_listed_keys(world):
+    small_disks_mount(world)
+    source = Hiding(world, random.Random(1), "read")
+    target = started(world, source, "--paused")
+    disks_fill(target)
     for version in source.rows({}):
         target.s3.head_object(Bucket="bucket", Key=version.key)
     equal(code_of(source.use, s3=target.s3), "503", "a key that would be forgotten")
@@ -319,7 +341,7 @@ CASES = (wrong_pages, refused_calls, ignored_parameters, omitted_versions, hidde
          a_late_fallback_loses_no_version, a_tier_at_the_source_is_named, damage_shows_in_plans_and_reads, unchecked_contents_are_named,
          a_rolling_upgrade_claims_no_more_than_it_checks, a_hidden_marker_is_not_absence, force_shows_no_refuted_proof,
          unread_locks_are_named, a_throttled_sample_is_no_problem, a_listed_folder_must_arrive, full_metadata_serves_only_listed_keys,
-         a_refused_confirmation_confirms_nothing, incomplete_documents_are_errors)
+         a_refused_confirmation_confirms_nothing, incomplete_documents_are_errors, full_metadata_serves_no_new_key_after_verification)
 
 if __name__ == "__main__":
     run_cases("migration_verification", {case.__name__: case for case in CASES})
