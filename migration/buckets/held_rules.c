@@ -47,7 +47,7 @@ void held_rules_disable(struct s3_xml_node *root, struct enc *stored, struct enc
     s3_xml_tree_write(stored, root);
 }
 
-bool held_rules_enable(struct slice stored, struct slice held, struct enc *out)
+static bool held_status_set(struct slice stored, struct slice held, const char *status, struct enc *out)
 {
     const uint8_t *line_end = stored.len > 0 ? memchr(stored.data, '\n', stored.len) : NULL;
     if (line_end == NULL) {
@@ -61,11 +61,21 @@ bool held_rules_enable(struct slice stored, struct slice held, struct enc *out)
     arena_init(&arena, ARENA_BYTES);
     if (s3_document_read(&arena, slice_skip(stored, line_bytes), S3_XML_BYTES_MAX, &s3_document_lifecycle, &root, &err) == S3_ERROR_NONE) {
         for (struct s3_xml_node *rule = root->child; rule != NULL; rule = rule->next) {
-            changes |= is_held(rule, held) && status_set(rule, "Enabled");
+            changes |= is_held(rule, held) && status_set(rule, status);
         }
         enc_raw(out, stored.data, line_bytes);
         s3_xml_tree_write(out, root);
     }
     arena_done(&arena);
     return changes;
+}
+
+bool held_rules_enable(struct slice stored, struct slice held, struct enc *out)
+{
+    return held_status_set(stored, held, "Enabled", out);
+}
+
+bool held_rules_disable_again(struct slice stored, struct slice held, struct enc *out)
+{
+    return held_status_set(stored, held, "Disabled", out);
 }

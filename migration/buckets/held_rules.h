@@ -12,5 +12,6 @@
 void held_rules_disable(struct s3_xml_node *root, struct enc *stored, struct enc *held);
 /* Appends the stored document with those rules enabled. Returns false if that would change nothing. */
 bool held_rules_enable(struct slice stored, struct slice held, struct enc *out);
+bool held_rules_disable_again(struct slice stored, struct slice held, struct enc *out); /* the reverse */
 
 #endif

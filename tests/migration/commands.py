@@ -305,6 +305,7 @@ def abandoning_deletes_nothing(world):
     version = target.s3.put_object(Bucket="photos", Key="new", Body=b"new")["VersionId"]
     equal(states(target, "finish", "old", "forced", "--force"), {"forced": "finished"}, "a forced finish")
     has(target.text("migrate", "abandon", "old", status=1), "--force", "without consent")
+    target.s3.put_bucket_lifecycle_configuration(Bucket="photos", LifecycleConfiguration={"Rules": RULES})  # as a failed finish leaves them
     equal(states(target, "abandon", "old", "--force"), {"photos": "abandoned"}, "abandon")
     equal([row["Key"] for row in target.s3.list_objects_v2(Bucket="photos")["Contents"]], ["new"], "what is left")
     equal(set(rule_states(target).values()), {"Disabled"}, "the rules")

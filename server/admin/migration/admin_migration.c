@@ -105,7 +105,8 @@ unsigned admin_migration_verify(const struct admin_query *query, json_t **ret_js
 
 /* ---- finish and abandon ---- */
 
-static enum errc rules_enable(const struct migration_view *view, struct error *e)
+/* A finish that was refused or interrupted at its last step has left the rules enabled, so abandoning must disable them. */
+static enum errc rules_settle(const struct migration_view *view, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = view->bucket.id, .from = META_DOC_BIT(META_DOC_LIFECYCLE) };
     META_CALL(call);
@@ -115,15 +116,16 @@ static enum errc rules_enable(const struct migration_view *view, struct error *e
     }
     const struct slice stored = job_document_found(&call.op.documents, META_DOC_LIFECYCLE);
     const struct revision revision = revision_of(stored);
-    struct enc enabled = ENC_INIT;
-    if (held_rules_enable(stored, view->notes.held_rules, &enabled)) {
+    struct enc settled = ENC_INIT;
+    const struct slice held = view->notes.held_rules;
+    if (view->notes.is_abandoned ? held_rules_disable_again(stored, held, &settled) : held_rules_enable(stored, held, &settled)) {
         const struct meta_command command = { .type = META_CMD_DOCUMENT_PUT,
                                               .document_put = { view->bucket.id,
-                                                                { META_DOC_LIFECYCLE, SLICE_EMPTY, enc_slice(&enabled) },
+                                                                { META_DOC_LIFECYCLE, SLICE_EMPTY, enc_slice(&settled) },
                                                                 .if_revision = slice_str(revision.text) } };
         rc = meta_call_require(&view->server->context, &command, "the lifecycle configuration", e);
     }
-    enc_free(&enabled);
+    enc_free(&settled);
     return rc;
 }
 
@@ -132,8 +134,8 @@ static unsigned migration_end(struct migration_view *view, enum meta_migration_s
 {
     view->notes.is_abandoned = abandons;
     unsigned status = migration_jobs_cancel(view, e);
-    if (status == 200 && !abandons) {
-        status = http_status_of(rules_enable(view, e));
+    if (status == 200) {
+        status = http_status_of(rules_settle(view, e));
     }
     return status == 200 ? migration_view_step(view, step, e) : status;
 }
