@@ -139,6 +139,16 @@ static bool is_in_place(const struct job_act *act, const struct extent *extent)
            extent->class_k == object_writer_k(act->run->shop->store, extent->logical_bytes, move->k, move->m);
 }
 
+/* For a change of class, the version is where it should be. A repack has done nothing, so it neither counts nor reports the row. */
+static void version_leave(struct job_act *act)
+{
+    const struct class_move *move = act->state;
+    if (move->only_repacks) {
+        act->row.entry = NULL;
+    }
+    job_act_end(act, ROW_DONE);
+}
+
 static void bundle_answered(struct job_act *act)
 {
     struct class_move *move = act->state;
@@ -149,7 +159,7 @@ static void bundle_answered(struct job_act *act)
     if (move->is_repacking) {
         job_bytes_ask(act, move->offset, asked);
     } else {
-        job_act_end(act, ROW_DONE);
+        version_leave(act);
     }
 }
 
@@ -160,7 +170,7 @@ static void repack_consider(struct job_act *act)
     const struct meta_object_reply *reply = &act->call.op.object;
     const struct meta_data_extent *last = reply->extent_count > 0 ? &reply->extents[reply->extent_count - 1] : NULL;
     if (last == NULL || !job_tier_shares_bundle(act, last) || reply->row.is_restoring || reply->row.restored_until_ms != 0) {
-        job_act_end(act, ROW_DONE);
+        version_leave(act);
         return;
     }
     const struct meta_query query = {

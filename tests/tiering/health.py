@@ -227,7 +227,7 @@ def a_repack_changes_nothing_but_bundles(world):
     store.s3.put_object_legal_hold(Bucket="locked", Key=held["Key"], LegalHold={"Status": "ON"})
     store.put(old["Key"], MIB, "locked")
     first = remote.bundles()
-    store.verb("batch", "repack", "s3://locked", "--wait")
+    equal(store.verb("batch", "repack", "s3://locked", "--wait")["done"], 0, "repacked versions")
     equal(remote.bundles(), first, "a full bundle")
     for row in deleted:
         store.s3.delete_object(Bucket="locked", Key=row["Key"], VersionId=row["VersionId"])
@@ -235,7 +235,7 @@ def a_repack_changes_nothing_but_bundles(world):
     has(store.text("class", "list"), "cairn batch repack")
     store.define("--archive")  # must not make the repacked versions need a restore
     before = classes(store, "locked")
-    store.verb("batch", "repack", "s3://locked", "--wait")
+    equal(store.verb("batch", "repack", "s3://locked", "--wait")["done"], 2, "repacked versions")
     await_bundles(store, remote, 1)
     true(sum(remote.bundles().values()) < 300_000, "the space is free")
     equal(classes(store, "locked"), before, "the classes")
