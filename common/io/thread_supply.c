@@ -4,8 +4,10 @@
 #include "common/io/executor_threads_parts.h"
 #include "common/io/thread_priority.h"
 
+#include <limits.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -28,7 +30,7 @@ static struct {
     struct list executors;
     bool is_started;
     struct standby standbys[STANDBY_THREADS];
-    uint64_t tasks_max;
+    _Atomic uint64_t tasks_max;
     uint64_t period_ms;
     atomic_uint short_count;
 } supply = { .lock = PTHREAD_MUTEX_INITIALIZER,
@@ -93,6 +95,12 @@ static bool thread_start(void *(*run)(void *data), void *data, pthread_t *ret_th
     return is_started;
 }
 
+unsigned thread_supply_pool_max(void)
+{
+    const uint64_t tasks_max = atomic_load(&supply.tasks_max);
+    return tasks_max == 0 ? UINT_MAX : (unsigned)MIN(tasks_max / POOL_DIVISOR, UINT_MAX);
+}
+
 unsigned thread_supply_process_threads(void)
 {
     struct stat folder; /* it has a link for each thread, and this needs no descriptor */
@@ -119,7 +127,7 @@ static bool limit_allows_thread(const struct executor_threads *executor)
     if (executor->thread_count == 0 || supply.tasks_max == 0) {
         return true;
     }
-    return executor->thread_count < supply.tasks_max / POOL_DIVISOR &&
+    return executor->thread_count < thread_supply_pool_max() &&
            thread_supply_process_threads() < supply.tasks_max - supply.tasks_max / HEADROOM_DIVISOR;
 }
 

@@ -24,6 +24,7 @@ MUST_CHECK enum errc thread_supply_start(uint64_t tasks_max, uint64_t period_ms,
 /* For libraries that abort if a thread does not start: calls `start` only if `count` threads could be started just now, and starts no
  * others meanwhile. Otherwise LIMIT. `start` may be NULL. */
 MUST_CHECK enum errc thread_supply_admit(unsigned count, void (*start)(void *data), void *data, struct error *e);
+unsigned thread_supply_pool_max(void);        /* the most threads that one pool gets; UINT_MAX without a limit */
 unsigned thread_supply_process_threads(void); /* including those of libraries; 0 without /proc */
 unsigned thread_supply_short_count(void);     /* executors that want a thread and cannot have it */
 

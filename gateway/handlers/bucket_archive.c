@@ -192,9 +192,16 @@ static bool knows_transforms(const struct request *r)
     return leased_cache_state(&r->gateway->transforms.cache, env_now_ns(request_config(r)->env)) != LEASED_EXPIRED;
 }
 
+/* One archive may exceed the share of a small memory, since no retry would make it fit. */
+static bool directory_has_room(const struct archive *archive)
+{
+    const size_t all_bytes = atomic_load(&directories_bytes);
+    return all_bytes <= DIRECTORIES_BYTES_MAX && all_bytes - archive->counted_bytes <= memory_share(DIRECTORIES_BYTES_MAX, 8);
+}
+
 static void object_next(struct archive *archive)
 {
-    if (archive->counted_bytes > DIRECTORY_EXEMPT_BYTES && atomic_load(&directories_bytes) > memory_share(DIRECTORIES_BYTES_MAX, 8)) {
+    if (archive->counted_bytes > DIRECTORY_EXEMPT_BYTES && !directory_has_room(archive)) {
         archive_cut(archive, "the archives that are being downloaded have too many objects together");
     } else if (access_renewal_is_due(&archive->renewal)) {
         access_renewal_start(&archive->renewal);

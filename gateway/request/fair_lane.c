@@ -1,9 +1,11 @@
 #include "gateway/request/fair_lane.h"
 
 #include "common/base/mem.h"
+#include "common/io/thread_supply.h"
 #include "gateway/access/principal.h"
 
 #include <pthread.h>
+#include <sys/param.h>
 
 /* It exists while the account has calls. */
 struct account_queue {
@@ -143,6 +145,9 @@ struct fair_lane *fair_lane_create(struct env *env, const struct fair_lane_confi
     struct fair_lane *lane = mem_zalloc(sizeof(*lane) + config->threads * sizeof(lane->workers[0]));
     lane->env = env;
     lane->config = *config;
+    /* An account's share shrinks with the pool, or its calls could occupy every thread. */
+    const unsigned threads = MIN(config->threads, thread_supply_pool_max());
+    lane->config.account_threads = MAX(config->account_threads * threads / config->threads, 1);
     list_init(&lane->accounts);
     (void)pthread_mutex_init(&lane->lock, NULL);
     return lane;

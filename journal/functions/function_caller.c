@@ -3,10 +3,12 @@
 #include "common/base/crc32c.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/io/thread_supply.h"
 #include "journal/functions/function_pipe.h"
 #include "journal/functions/function_post.h"
 
 #include <pthread.h>
+#include <sys/param.h>
 
 /* A thread outlasts its call by a moment, or by as long as a name takes to resolve. A function has this many threads beyond its calls. */
 #define THREADS_SPARE 16
@@ -58,7 +60,7 @@ static void call_run(struct task *task)
     call_leave(call);
 }
 
-/* Functions share no limit, so that none can use up another's. Under the lock. */
+/* Functions share only the pool, and none can use up all of it. Under the lock. */
 static bool has_place(const struct function_caller *caller, const struct transform *transform, uint32_t account)
 {
     unsigned own = 0, open = 0, all = 0;
@@ -69,7 +71,9 @@ static bool has_place(const struct function_caller *caller, const struct transfo
         open += is_same && call->is_open;
         own += is_same && call->is_open && call->account == account;
     }
-    return (open < transform->parallel || own * SHARES < transform->parallel) && all < transform->parallel + THREADS_SPARE;
+    const unsigned parallel = MIN(transform->parallel, thread_supply_pool_max() / 2);
+    const unsigned spare = MIN(THREADS_SPARE, thread_supply_pool_max() / 4);
+    return (open < parallel || own * SHARES < parallel) && all < parallel + spare;
 }
 
 static struct transform_call *call_begin(struct transform_caller *door, const struct transform_order *order)

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/base/memory_limit.h"
 #include "common/io/log.h"
+#include "common/io/thread_supply.h"
 #include "migration/copy/key_lister.h"
 
 /* A lane also waits for disks and commits, so it takes several to keep one connection to the source busy. */
@@ -11,6 +12,8 @@
 #define LANE_BYTES            (UINT64_C(2) << 20) /* about what one holds */
 #define LANES_MAX             96
 #define FAILURE_LOGS_MAX      100 /* of one walk; the report has all failures */
+
+static atomic_uint process_lane_count; /* of all walks */
 
 struct walk_task {
     struct task task;
@@ -25,6 +28,7 @@ struct source_walk {
     struct key_lister lister, counter;
     struct executor *listers, *lanes; /* the second is made by the lister */
     struct walk_task list_task, count_task, end_task, lane_tasks[LANES_MAX];
+    unsigned lane_count;
     _Atomic unsigned failure_logs;
 
     pthread_mutex_t lock; /* of the next group */
@@ -98,14 +102,27 @@ static void lane_run(struct task *task)
     copy_lane_end(&lane);
 }
 
-static void lanes_start(struct source_walk *walk, unsigned parallel)
+/* A lane keeps its thread until the walk ends, so all walks together get only half a pool. */
+static bool lane_reserve(const struct source_walk *walk)
+{
+    if (atomic_fetch_add(&process_lane_count, 1) < thread_supply_pool_max() / 2 || walk->lane_count == 0) {
+        return true;
+    }
+    (void)atomic_fetch_sub(&process_lane_count, 1);
+    return false;
+}
+
+/* Runs for each key, so that a walk takes over the lanes of those that have ended. */
+static void lanes_grow(struct source_walk *walk, unsigned parallel)
 {
     struct env *env = copy_lane_env(&walk->model);
     const unsigned most = (unsigned)(memory_share(LANES_MAX * LANE_BYTES, 8) / LANE_BYTES);
     const unsigned count = parallel * LANES_EACH_CONNECTION < most ? parallel * LANES_EACH_CONNECTION : most;
-    walk->lanes = env->vt->executor_create(env, "migrate-lane", count);
-    for (unsigned i = 0; i < count; i++) {
-        walk_post(walk, walk->lanes, &walk->lane_tasks[i], lane_run);
+    if (walk->lanes == NULL) {
+        walk->lanes = env->vt->executor_create(env, "migrate-lane", most);
+    }
+    while (walk->lane_count < count && lane_reserve(walk)) {
+        walk_post(walk, walk->lanes, &walk->lane_tasks[walk->lane_count++], lane_run);
     }
 }
 
@@ -131,9 +148,7 @@ static void list_run(struct task *task)
     struct window_item *item;
     enum errc rc;
     while ((rc = key_lister_next(&walk->lister, &item)) == ERRC_OK && item != NULL) {
-        if (walk->lanes == NULL) {
-            lanes_start(walk, walk->lister.parallel);
-        }
+        lanes_grow(walk, walk->lister.parallel);
         if (!item_offer(walk, item)) {
             return;
         }
@@ -283,6 +298,7 @@ static void end_run(struct task *task)
     if (walk->lanes != NULL) {
         executor_destroy(walk->lanes);
     }
+    (void)atomic_fetch_sub(&process_lane_count, walk->lane_count);
     key_lister_end(&walk->lister);
     key_lister_end(&walk->counter);
     key_window_end(&walk->window);
