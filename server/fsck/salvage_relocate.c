@@ -243,7 +243,7 @@ static enum errc extent_relocate(struct salvage_walk *walk, struct extent before
     for (uint32_t i = 0; i < recorded; i++) {
         present |= UINT32_C(1) << found->shards[i].index;
     }
-    if (recorded == found->count || group == NULL) {
+    if (group == NULL || (recorded == found->count && !is_recoded(walk, &before, *found))) {
         /* The lists may lack shards of an extent that a client wrote while they were read. */
         const bool is_readable = found->count >= before.code.k || salvage_extent_verify(walk, &before);
         return is_readable ? ERRC_OK : incomplete_note(walk, &before, present);
