@@ -154,7 +154,7 @@ static void job_print(const json_t *job)
 int job_await(const struct command_call *call, long long id, json_t **ret_job)
 {
     char *target = mem_format("/admin/v1/jobs/show?name=%lld", id);
-    bool shows = isatty(STDERR_FILENO) && !call->json, seen = false;
+    bool shows = isatty(STDERR_FILENO) && !call->json, seen = false, was_paused = false;
     json_t *job = NULL;
     int status = 0;
     for (unsigned away = 0; status == 0 && !json_is_string(json_object_get(job, "ended"));) {
@@ -165,6 +165,12 @@ int job_await(const struct command_call *call, long long id, json_t **ret_job)
         away = admin_request(&call->connection, "GET", target, NULL, &job, &e) == ERRC_OK ? 0 : away + 1;
         status = away > 0 && (!seen || e.code == ERRC_NOT_FOUND || away == AWAY_POLLS) ? admin_fail(&e) : 0;
         seen = true;
+        const bool is_paused = job != NULL && strcmp(format_text(job, "state"), "paused") == 0;
+        if (is_paused && !was_paused) {
+            (void)fprintf(stderr, "%sWaiting for job %lld, which is paused. Resume it with: cairn job resume %lld\n",
+                          shows ? "\r\033[K" : "", id, id);
+        }
+        was_paused = is_paused;
         if (shows && job != NULL) {
             (void)fprintf(stderr, "\r\033[Kjob %lld %s: examined ", id, format_text(job, "state"));
             progress_print(stderr, job);

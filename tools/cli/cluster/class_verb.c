@@ -83,8 +83,8 @@ static void format_standard_scheme(const json_t *json)
 {
     char scheme[FORMAT_AMOUNT_BYTES];
     (void)printf("New buckets will use the erasure scheme %s. Existing buckets keep their schemes.\n"
-                 "Switch a bucket with: cairn bucket class BUCKET STANDARD\n"
-                 "Then convert its objects with: cairn batch change-class s3://BUCKET --class STANDARD\n",
+                 "Convert them and their objects with: cairn bucket upgrade\n"
+                 "An upgrade never removes parity. For that, see: cairn bucket class --help\n",
                  format_scheme(json, scheme));
 }
 
