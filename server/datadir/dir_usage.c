@@ -8,6 +8,7 @@
 #include <linux/btrfs.h>
 #include <linux/magic.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,6 +21,9 @@
 #define DEPTH_MAX         6
 #define PATIENCE_S        3
 #define STAT_BLOCK_BYTES  512
+#define MEASUREMENTS_MAX  8
+
+static atomic_uint measurement_count; /* of the process, because a hung thread can outlive its server */
 
 /* A disk may hang, so a thread measures while the caller waits for a limited time. The last of the two frees this. */
 struct measurement {
@@ -141,6 +145,7 @@ static void measurement_leave(struct measurement *measurement)
         json_decref(measurement->dirs);
         json_decref(measurement->measured);
         mem_free(measurement);
+        atomic_fetch_sub(&measurement_count, 1);
     }
 }
 
@@ -156,8 +161,13 @@ static void *measurement_run(void *data)
     return NULL;
 }
 
-json_t *dir_usage_measure(const json_t *dirs)
+json_t *dir_usage_measure(const json_t *dirs, struct error *e)
 {
+    if (atomic_fetch_add(&measurement_count, 1) >= MEASUREMENTS_MAX) {
+        atomic_fetch_sub(&measurement_count, 1);
+        (void)error_set(e, ERRC_UNAVAILABLE, "earlier measurements are still waiting for a disk: see 'cairn disk list'");
+        return NULL;
+    }
     struct measurement *measurement = mem_alloc(sizeof(*measurement));
     *measurement = (struct measurement){ PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER, 1, json_deep_copy(dirs), json_array() };
     struct timespec deadline;
@@ -165,10 +175,13 @@ json_t *dir_usage_measure(const json_t *dirs)
     (void)clock_gettime(CLOCK_REALTIME, &deadline);
     deadline.tv_sec += PATIENCE_S;
     (void)pthread_mutex_lock(&measurement->lock);
-    if (pthread_create(&thread, NULL, measurement_run, measurement) == 0) {
-        measurement->users++;
-        (void)pthread_detach(thread);
+    if (pthread_create(&thread, NULL, measurement_run, measurement) != 0) {
+        measurement_leave(measurement);
+        (void)error_set(e, ERRC_UNAVAILABLE, "cannot start a thread to measure the disks");
+        return NULL;
     }
+    measurement->users++;
+    (void)pthread_detach(thread);
     bool is_late = false;
     while (measurement->users > 1 && !is_late) {
         is_late = pthread_cond_timedwait(&measurement->ended, &measurement->lock, &deadline) != 0;

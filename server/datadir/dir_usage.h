@@ -2,13 +2,16 @@
 #ifndef SERVER_DATADIR_DIR_USAGE_H
 #define SERVER_DATADIR_DIR_USAGE_H
 
+#include "common/base/error.h"
+
 #include <jansson.h>
 
 /*
  * `dirs` is an array of objects with a "path". Returns copies of those that could be measured within a few seconds, with the members
  * "filesystem" (equal for directories that share their space), "size_bytes", "unused_bytes", "available_bytes" and "database_bytes".
  * "segment_bytes" is added unless there are too many segment files to examine.
+ * Returns NULL with UNAVAILABLE if too many earlier measurements hang, or if no thread can be started.
  */
-json_t *dir_usage_measure(const json_t *dirs);
+json_t *dir_usage_measure(const json_t *dirs, struct error *e);
 
 #endif

@@ -210,12 +210,43 @@ def classes_are_respected_and_a_canceled_upgrade_is_reported(world):
     server.run("job", "pause", job)
     equal(server.ask("bucket", "upgrade", "photos")["buckets"][0]["job"], job, "the job of a repeated command")
     server.run("job", "cancel", job)
+    equal(server.advice("notices")["no_disk_tolerance"]["command"], "cairn bucket upgrade --wait")
     server.run("repair", "pause")
     refused(server, "paused")
     server.run("repair", "resume")
     server.run(*server.advice("notices")["weak_data"]["command"].split()[1:])
     places = (("photos", "CHEAP"), ("photos", "STANDARD_IA"), ("scratch", "key"), ("strong", "key"))
     equal(([scheme_of(server, *place) for place in places], weaknesses(server)), (["2+1", "4+2", "2+1", "3+3"], []))
+
+
+def stored_data_keeps_surviving_a_machine(world):
+    cluster = Cluster(world, disks=2)
+    make_bucket(cluster, "photos", {"key": MIB})
+    cluster.run("class", "set", "STANDARD", "5+1")
+    cluster.run("bucket", "class", "photos", "STANDARD")
+    cluster.run("bucket", "class", "probe", "STANDARD")
+    refused(cluster, "photos survives the loss of a machine in 2+1, and would not in 5+1")
+
+
+def a_class_of_equal_parity_hides_no_weak_data(world):
+    server = Single(world, "server", 6).up("--erasure", "2+1").up()
+    sizes = {"large": MIB, "copied": COPIED_BYTES}
+    make_bucket(server, "photos", sizes)
+    server.run("class", "set", "CHEAP", "4+1")
+    for key, size in sizes.items():
+        ok(server.s3().put("photos", f"cheap-{key}", bytes(size), {"x-amz-storage-class": "CHEAP"}))
+    server.run("class", "set", "STANDARD", "4+2")
+    server.run("bucket", "class", "photos", "STANDARD")  # the state that a canceled upgrade leaves
+    equal(server.ask("status")["weak_data_bytes"], sum(sizes.values()))
+    server.run("bucket", "upgrade", "--wait")
+    equal(weaknesses(server), [])
+
+
+def the_preview_counts_objects_that_will_be_packed(world):
+    server = Single(world, "server", 3).up("--erasure", "1+0")
+    make_bucket(server, "photos", numbered("small", 20, PACKED_BYTES) | {"large": MIB})
+    plan = server.up("--erasure", "2+1").ask("bucket", "upgrade", "--dry-run")
+    equal(plan["after_bytes"], (20 * PACKED_BYTES + MIB) * 3 // 2)
 
 
 def unreadable_objects_do_not_hold_up_the_others(world):
@@ -266,6 +297,21 @@ def a_backup_from_before_the_upgrade_is_restored(world):
     check_all(cluster, "packed", packed)
 
 
+def a_restore_finds_another_scheme_in_the_old_places(world):
+    """With schemes of equal width, the second upgrade puts some extents' shards exactly where the backup has them."""
+    cluster = Cluster(world, nodes=4, code="3+1")
+    cluster.run("recovery", "export", cluster.recovery_file)
+    sizes = numbered("key", 100, 70_000)
+    make_bucket(cluster, "photos", sizes)
+    cluster.back_up()
+    for scheme in ("2+2", "1+3"):
+        cluster.run("class", "set", "STANDARD", scheme)
+        cluster.run("bucket", "upgrade", "--wait")
+        settled_space(cluster)
+    equal(cluster.restore()[1]["findings"], [])
+    check_all(cluster, "photos", sizes)
+
+
 def a_standby_upgrades_its_own_copy(world):
     primary, standby = Single(world, "primary", 1).up(), Single(world, "standby", 1).up()
     primary.add_remote("far", standby)
@@ -299,5 +345,7 @@ if __name__ == "__main__":
     run_cases("scheme_upgrade", [the_advice_protects_a_grown_server, two_upgrades_end_like_a_fresh_store,
                                  a_server_is_killed_during_the_upgrade, separate_roles_lose_their_leader, three_machines_lose_one,
                                  what_would_not_fit_is_refused, classes_are_respected_and_a_canceled_upgrade_is_reported,
+                                 stored_data_keeps_surviving_a_machine, a_class_of_equal_parity_hides_no_weak_data,
+                                 the_preview_counts_objects_that_will_be_packed, a_restore_finds_another_scheme_in_the_old_places,
                                  unreadable_objects_do_not_hold_up_the_others, a_backup_from_before_the_upgrade_is_restored,
                                  a_download_outlasts_the_upgrade, a_standby_upgrades_its_own_copy, it_waits_for_the_format_level])

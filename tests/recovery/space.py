@@ -120,7 +120,9 @@ def deleted_data_is_followed_until_it_is_free(world):
         report = server.ask("space")
         equal(parts_of(report)["deleted"], 80 * MIB + 60 * 200_000)
         equal(report["advice"][0]["part"], "deleted")
-    parts = parts_of(report_that_matches_df(server, world.mounts))
+    report = report_that_matches_df(server, world.mounts)
+    parts = parts_of(report)
+    true(all(row["part"] != "dead_in_segments" for row in report["advice"]), "dead bytes need no advice")
     equal(parts["current"], 240 * 200_000)
     near(parts["dead_in_segments"], 60 * 200_000, 4 * MIB, "dead bytes outside the open segment")
 

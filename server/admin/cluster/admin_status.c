@@ -281,10 +281,7 @@ static json_t *space_advice_json(struct server *server, const json_t *status)
     for (size_t i = 0; i < json_array_size(media); i++) {
         is_full |= json_integer_value(json_object_get(json_array_get(media, i), "disks_full")) > 0;
     }
-    struct error e = ERROR_INIT;
-    json_auto_t *report = is_full ? space_report_make(server, &e) : NULL;
-    json_t *largest = json_array_get(json_object_get(report, "advice"), 0);
-    return largest != NULL ? json_incref(largest) : json_null();
+    return is_full ? space_report_advice(server) : json_null();
 }
 
 static unsigned status_report(const struct admin_query *query, json_t **ret_json, struct error *e)

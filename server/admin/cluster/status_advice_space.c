@@ -42,7 +42,7 @@ void status_advice_parity(const struct advice *advice)
     } else if (number_of(status, "weak_data_bytes") > 0) {
         advise(advice->notices, "weak_data", "cairn bucket upgrade --wait",
                "%s of older data has less parity than the default scheme %s. Start an upgrade, or wait for the one that is running. "
-               "Objects with a class of their own need 'cairn batch change-class'.",
+               "Objects and buckets with a class of their own need 'cairn batch change-class'.",
                amount_text_size((uint64_t)number_of(status, "weak_data_bytes"), amount), text_of(status, "erasure"));
     }
 }

@@ -62,8 +62,9 @@ static void scheme_advise(const struct advice *advice, const char *id, const jso
         return;
     }
     if (!advice->is_cluster) {
-        advise(advice->notices, id, "cairn class set --help", "The scheme %s %s. A scheme with parity needs at least two disks.", scheme,
-               weakness);
+        const bool has_enough_disks = text_of(advice->status, "scheme_with_parity")[0] != '\0';
+        advise(advice->notices, id, "cairn class set --help", "The scheme %s %s.%s", scheme, weakness,
+               has_enough_disks ? "" : " A scheme with parity needs at least two disks.");
         return;
     }
     if (safe[0] == '\0') {
@@ -165,14 +166,24 @@ static void cluster_advise(const struct advice *advice)
     }
 }
 
+static void disks_advise(const struct advice *advice)
+{
+    if (number_of(advice->status, "weak_data_bytes") > 0 && is_zero(advice, "data", "disks")) {
+        advise(advice->notices, NO_DISK, "cairn bucket upgrade --wait",
+               "No disk can fail without losing data until the older data is upgraded.");
+        return;
+    }
+    advise(advice->notices, NO_DISK, "cairn durability",
+           "No disk can fail without %s. Start the server with more disks, and keep all data in a scheme with parity.",
+           stake_of(advice, "disks"));
+}
+
 static void server_advise(const struct advice *advice)
 {
     const bool tolerates_disk = !is_zero(advice, "service", "disks");
     const bool has_weak_scheme = exemptions_advise(advice, tolerates_disk ? EXEMPT : NO_DISK);
     if (!tolerates_disk && !has_weak_scheme && !outage_advise(advice, NO_DISK, "disks")) {
-        advise(advice->notices, NO_DISK, "cairn durability",
-               "No disk can fail without %s. Start the server with more disks, and keep all data in a scheme with parity.",
-               stake_of(advice, "disks"));
+        disks_advise(advice);
     }
     advise(advice->notices, NO_MACHINE, "cairn server --help",
            "A single server does not survive the loss of its machine. Keep a copy elsewhere, or add machines with --cluster.");

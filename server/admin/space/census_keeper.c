@@ -17,6 +17,7 @@ struct census_keeper {
     atomic_bool stop, has_ended;
     struct census next; /* the executor's until has_ended, like the error */
     struct error error;
+    struct kept_advice advice;
 };
 
 static void on_count(struct task *task)
@@ -73,6 +74,11 @@ static struct census_keeper *keeper_of(struct server *server)
     return server->admin.census_keeper;
 }
 
+struct kept_advice *census_keeper_advice(struct server *server)
+{
+    return &keeper_of(server)->advice;
+}
+
 enum errc census_keeper_get(struct server *server, enum census_need need, struct census_view *ret, struct error *e)
 {
     struct census_keeper *keeper = keeper_of(server);
@@ -102,5 +108,6 @@ void census_keeper_stop(struct census_keeper *keeper)
     }
     census_free(&keeper->next);
     census_free(&keeper->last);
+    json_decref(keeper->advice.largest);
     mem_free(keeper);
 }

@@ -8,6 +8,8 @@
 
 #include "server/admin/space/census.h"
 
+#include <jansson.h>
+
 struct census_keeper;
 
 enum census_need {
@@ -21,6 +23,13 @@ struct census_view {
     bool is_counting;
 };
 
+/* The cache of space_report_advice(). The keeper frees it. */
+struct kept_advice {
+    json_t *largest; /* NULL if there is none */
+    uint64_t expires_ns;
+};
+
+struct kept_advice *census_keeper_advice(struct server *server);
 MUST_CHECK enum errc census_keeper_get(struct server *server, enum census_need need, struct census_view *ret, struct error *e);
 void census_keeper_stop(struct census_keeper *keeper); /* after admin_jobs has ended; NULL is fine */
 

@@ -29,18 +29,18 @@ static void dir_append(json_t *dirs, const struct node_disk_status_entry *entry)
     (void)json_array_append_new(dirs, dir);
 }
 
-/* Takes the directories. Their paths need not be UTF-8, and are not sent. */
-static json_t *answer_make(json_t *dirs)
+/* Takes the directories. Their paths need not be UTF-8, and are not sent. NULL with an error. */
+static json_t *answer_make(json_t *dirs, struct error *e)
 {
-    json_t *measured = dir_usage_measure(dirs);
+    json_t *measured = dir_usage_measure(dirs, e);
     for (size_t i = 0; i < json_array_size(measured); i++) {
         (void)json_object_del(json_array_get(measured, i), "path");
     }
     json_decref(dirs);
-    return json_pack("{s:o}", "dirs", measured);
+    return measured != NULL ? json_pack("{s:o}", "dirs", measured) : NULL;
 }
 
-static json_t *own_disks_measure(struct server *server)
+static json_t *own_disks_measure(struct server *server, struct error *e)
 {
     struct disk_reports reports = { .texts = NULL };
     struct enc head = ENC_INIT;
@@ -58,25 +58,23 @@ static json_t *own_disks_measure(struct server *server)
     rpc_call_release(&call);
     enc_free(&head);
     disk_reports_free(&reports);
-    return answer_make(dirs);
+    return answer_make(dirs, e);
 }
 
 unsigned admin_node_space(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    (void)e;
-    *ret_json = own_disks_measure(query->server);
-    return 200;
+    *ret_json = own_disks_measure(query->server, e);
+    return *ret_json != NULL ? 200 : 503;
 }
 
 static json_t *voter_respond(struct server *server, const struct survey_question *question, struct error *e)
 {
     (void)question;
-    (void)e;
     if (server->cluster == NULL || server->voter == NULL) {
         return json_object();
     }
     const struct voter_dir own = cluster_voter_dir(server);
-    return answer_make(json_pack("[{s:o}]", "path", json_string_nocheck(own.path)));
+    return answer_make(json_pack("[{s:o}]", "path", json_string_nocheck(own.path)), e);
 }
 
 const struct survey_topic voter_space_topic = { .name = VOTER_TOPIC, .asks_voters = true, .answer = voter_respond };
@@ -193,17 +191,22 @@ static void cluster_ask(struct server *server, const struct meta_cluster_reply *
     }
 }
 
-void disk_survey_take(struct server *server, const struct meta_cluster_reply *map, struct disk_survey *ret)
+enum errc disk_survey_take(struct server *server, const struct meta_cluster_reply *map, struct disk_survey *ret, struct error *e)
 {
     *ret = (struct disk_survey){ 0 };
     if (server->cluster != NULL) {
         cluster_ask(server, map, ret);
     } else {
-        node_add(ret, map, own_disks_measure(server));
+        json_t *answer = own_disks_measure(server, e);
+        if (answer == NULL) {
+            return e->code;
+        }
+        node_add(ret, map, answer);
     }
     for (uint32_t i = 0; i < map->disk_count; i++) {
         ret->missing_count += map->disks[i].state != META_DISK_REMOVED && id_table_find(&ret->disks, map->disks[i].id.bytes) == NULL;
     }
+    return ERRC_OK;
 }
 
 void disk_survey_free(struct disk_survey *survey)

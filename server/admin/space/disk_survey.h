@@ -27,7 +27,9 @@ struct disk_survey {
     unsigned missing_count; /* disks of the map that are offline or did not answer */
 };
 
-void disk_survey_take(struct server *server, const struct meta_cluster_reply *map, struct disk_survey *ret);
+/* It fails, with an empty result, if a single server cannot measure. In a cluster, the disks of such a node count as missing. */
+MUST_CHECK enum errc disk_survey_take(struct server *server, const struct meta_cluster_reply *map, struct disk_survey *ret,
+                                      struct error *e);
 void disk_survey_free(struct disk_survey *survey);
 
 /* The data directory of a voter, which may be on the file system of a disk. */

@@ -13,6 +13,7 @@
 #define SHARD_OVERHEAD_BYTES_MAX 5000 /* a header, and the padding of a large or rebuilt shard to a block */
 #define ADVICE_SHARE             100  /* less than this fraction of the used space is not worth advice */
 #define SECOND_NS                UINT64_C(1000000000)
+#define ADVICE_KEPT_NS           (30 * SECOND_NS)
 
 enum part {
     PART_CURRENT,
@@ -23,12 +24,12 @@ enum part {
     PART_PARITY,
     PART_DELETED,
     PART_DEAD_IN_PACKS,
-    PART_DEAD_IN_SEGMENTS,
     PART_DATABASES,
     PART_SHARD_HEADERS,
     PART_OPEN_SEGMENTS,
     PART_OTHER_FILES,
     PART_RESERVE,
+    PART_DEAD_IN_SEGMENTS,
     PART_FREE,
     PART_COUNT,
 };
@@ -50,14 +51,13 @@ static const struct part_text {
                        "They are freed once older downloads have ended, if their disks are online and repair is not paused." },
     [PART_DEAD_IN_PACKS] = { "dead_in_packs", "waiting", "Waiting to be freed: in packed extents", "Deleted small objects",
                              "A packed extent is freed once half of its objects are deleted." },
-    [PART_DEAD_IN_SEGMENTS] = { "dead_in_segments", "waiting", "Waiting to be freed: in segment files", "Deleted shards in segment files",
-                                "Compaction frees them automatically." },
     [PART_DATABASES] = { "databases", "metadata", .label = "Metadata, indexes and inline objects" },
     [PART_SHARD_HEADERS] = { "shard_headers", "metadata", .label = "Shard headers and padding" },
     [PART_OPEN_SEGMENTS] = { "open_segments", "reserve", .label = "Allocated ahead in segment files" },
     [PART_OTHER_FILES] = { "other_files", "other_files", "Other files and file system overhead",
                            "Other files and the file systems' overhead", "Remove what other programs store there." },
     [PART_RESERVE] = { "reserve", "reserve", .label = "Reserve" },
+    [PART_DEAD_IN_SEGMENTS] = { "dead_in_segments", "free", .label = "Free: reclaimed when new data needs it" },
     [PART_FREE] = { "free", "free", .label = "Free" },
 };
 
@@ -92,7 +92,7 @@ static void disks_add(struct report *report)
         report->shard_count += disk->shard_count;
         report->live_bytes += disk->live_bytes;
         report->parts[PART_OPEN_SEGMENTS].bytes += disk->open_bytes;
-        freeable_add(report, PART_DEAD_IN_SEGMENTS, disk->dead_bytes);
+        report->parts[PART_DEAD_IN_SEGMENTS].bytes += disk->dead_bytes;
     }
     for (uint32_t i = 0; i < report->survey.filesystems.count; i++) {
         const struct surveyed_filesystem *filesystem = id_table_at(&report->survey.filesystems, i);
@@ -193,7 +193,9 @@ static enum errc report_measure(struct report *report, struct error *e)
     if (meta_call_map(&server->context, &map, e) != ERRC_OK || census_keeper_get(server, CENSUS_ANY, &report->view, e) != ERRC_OK) {
         return e->code;
     }
-    disk_survey_take(server, &map.op.cluster, &report->survey);
+    if (disk_survey_take(server, &map.op.cluster, &report->survey, e) != ERRC_OK) {
+        return e->code;
+    }
     const struct strength_survey tallies = {
         .map = &map.op.cluster, .see = on_tally, .data = report, .never_walks = !report->view.is_fresh
     };
@@ -269,12 +271,26 @@ static json_t *report_json(const struct report *report)
     return json;
 }
 
-json_t *space_report_make(struct server *server, struct error *e)
+/* NULL with an error. */
+static json_t *space_report_make(struct server *server, struct error *e)
 {
     struct report report = { .server = server };
     json_t *json = report_measure(&report, e) == ERRC_OK ? report_json(&report) : NULL;
     disk_survey_free(&report.survey);
     return json;
+}
+
+json_t *space_report_advice(struct server *server)
+{
+    struct kept_advice *kept = census_keeper_advice(server);
+    if (env_now_ns(server->env) >= kept->expires_ns) {
+        struct error ignored = ERROR_INIT;
+        json_auto_t *report = space_report_make(server, &ignored);
+        json_decref(kept->largest);
+        kept->largest = json_incref(json_array_get(json_object_get(report, "advice"), 0));
+        kept->expires_ns = env_now_ns(server->env) + ADVICE_KEPT_NS;
+    }
+    return kept->largest != NULL ? json_deep_copy(kept->largest) : json_null();
 }
 
 unsigned admin_space(const struct admin_query *query, json_t **ret_json, struct error *e)

@@ -2,13 +2,11 @@
 #ifndef SERVER_ADMIN_SPACE_SPACE_REPORT_H
 #define SERVER_ADMIN_SPACE_SPACE_REPORT_H
 
-#include "common/base/error.h"
-
 #include <jansson.h>
 
 struct server;
 
-/* The answer of GET /admin/v1/space, or NULL with an error. */
-json_t *space_report_make(struct server *server, struct error *e);
+/* The first advice of a report that is at most 30 seconds old, or JSON's null. */
+json_t *space_report_advice(struct server *server);
 
 #endif

@@ -14,7 +14,7 @@
 #include <sys/param.h>
 
 #define PAGE_ROWS      250
-#define USABLE_PERCENT 95 /* of the room; the rest is for headers, and for old shards that are not freed yet */
+#define USABLE_PERCENT 89 /* of the space outside the reserve, which is the 85% of a disk that compaction can sustain */
 
 /* The estimate of the time assumes hard disks that also serve clients. */
 #define DISK_BYTES_PER_S 20000000
@@ -90,6 +90,7 @@ static void bucket_consider(struct planning *planning, const struct meta_bucket 
     memcpy(upgrade.name, bucket->name.data, MIN(bucket->name.len, BUCKET_NAME_BYTES_MAX));
     const bool is_named = json_object_get(planning->names, upgrade.name) != NULL;
     const bool switches = !bucket->has_own_medium && upgrade_changes(scheme_of(upgrade.from), scheme_of(planning->standard));
+    upgrade.version_bytes = bucket->bytes;
     upgrade.is_requested = is_named || json_object_size(planning->names) == 0;
     upgrade.to = switches && upgrade.is_requested ? planning->standard : upgrade.from;
     if (!switches || !upgrade.is_requested) { /* a job does not return to the keys that it has passed */
@@ -153,12 +154,31 @@ static void bucket_measure(const struct census *census, struct bucket_upgrade *u
     }
 }
 
+/* Inline objects are packed once the bucket has several data shards. They are at most the bytes that the census found in no extent. */
+static uint64_t new_pack_bytes(const struct planning *planning, const struct bucket_upgrade *upgrade)
+{
+    if (upgrade->from.k > 1 || upgrade->to.k == 1) {
+        return 0;
+    }
+    const struct census_bucket counted = census_bucket_find(planning->census, upgrade->id);
+    uint64_t bytes = upgrade->version_bytes;
+    for (size_t i = 0; i < counted.row_count; i++) {
+        const struct census_row *row = &planning->census->rows[counted.first_row + i];
+        if (row->holder != META_SPACE_UPLOADS) {
+            bytes -= MIN(bytes, row->sum.data_bytes + row->sum.foreign_bytes - row->sum.dead_bytes);
+        }
+    }
+    bytes = MIN(bytes, counted.rows * planning->server->store.config.inline_bytes_max);
+    return bytes + bytes / upgrade->to.k * upgrade->to.m;
+}
+
 static void sizes_add(struct planning *planning, unsigned disk_count)
 {
     struct upgrade_plan *plan = planning->plan;
     uint64_t outside_bytes = outside_shared_bytes(planning), rows = 0;
     for (unsigned i = 0; i < plan->count; i++) {
         bucket_measure(planning->census, &plan->buckets[i], &outside_bytes);
+        plan->buckets[i].after_bytes += new_pack_bytes(planning, &plan->buckets[i]);
         plan->before_bytes += plan->buckets[i].before_bytes;
         plan->after_bytes += plan->buckets[i].after_bytes;
         rows += plan->buckets[i].rows;
@@ -189,7 +209,8 @@ static uint64_t room_of(const struct planning *planning, const struct meta_clust
         const struct surveyed_disk *disk = id_table_at(&survey->disks, i);
         const struct surveyed_filesystem *filesystem = id_table_find(&survey->filesystems, disk->filesystem);
         const struct meta_disk *known = meta_cluster_disk(map, disk->id);
-        const uint64_t bytes = filesystem->free_bytes + filesystem->segment_bytes - (uint64_t)(kept * (double)filesystem->live_bytes);
+        const uint64_t usable_bytes = (filesystem->free_bytes + filesystem->segment_bytes) / 100 * USABLE_PERCENT;
+        const uint64_t bytes = usable_bytes - MIN(usable_bytes, (uint64_t)(kept * (double)filesystem->live_bytes));
         if (medium_fits(class.medium, known->medium) && cluster_layout_standing(planning->server, map, known) == LAYOUT_TAKES) {
             rooms[count++] = (struct disk_room){ known->node, bytes / filesystem->disk_count };
         }
@@ -197,7 +218,7 @@ static uint64_t room_of(const struct planning *planning, const struct meta_clust
     const unsigned width = (unsigned)class.k + class.m;
     const uint64_t bytes = scheme_room_bytes(rooms, count, width, survives_machine(planning, class) ? class.m : width);
     mem_free(rooms);
-    return bytes / 100 * USABLE_PERCENT;
+    return bytes;
 }
 
 /* The new shards of all buckets that may use the same disks count against the room. */
@@ -243,14 +264,32 @@ static enum errc class_check(struct planning *planning, const struct meta_cluste
     return ERRC_OK;
 }
 
+/* Finds a scheme that the upgrade replaces and that survives a machine. The census does not know the media, so any counts. */
+static bool safe_source_find(const struct planning *planning, const struct bucket_upgrade *upgrade, struct layout_class *ret)
+{
+    const struct census_bucket counted = census_bucket_find(planning->census, upgrade->id);
+    for (size_t i = 0; i < counted.row_count; i++) {
+        const struct meta_space_sum *sum = &planning->census->rows[counted.first_row + i].sum;
+        for (unsigned medium = 0; medium < MEDIUM_COUNT; medium++) {
+            *ret = (struct layout_class){ sum->kind.class_k, sum->kind.class_m, (uint8_t)medium };
+            if (is_converted(sum, upgrade->to) && survives_machine(planning, *ret)) {
+                return true;
+            }
+        }
+    }
+    *ret = upgrade->from;
+    return survives_machine(planning, *ret);
+}
+
 static enum errc plan_check(struct planning *planning, const struct meta_cluster_reply *map, const struct disk_survey *survey)
 {
     struct code_set checked = { .count = 0 };
     for (unsigned i = 0; i < planning->plan->count; i++) {
         const struct bucket_upgrade *upgrade = &planning->plan->buckets[i];
-        if (survives_machine(planning, upgrade->from) && !survives_machine(planning, upgrade->to)) {
+        struct layout_class safe;
+        if (!survives_machine(planning, upgrade->to) && safe_source_find(planning, upgrade, &safe)) {
             return error_set(planning->e, ERRC_CONFLICT, "the bucket %s survives the loss of a machine in %u+%u, and would not in %u+%u",
-                             upgrade->name, upgrade->from.k, upgrade->from.m, upgrade->to.k, upgrade->to.m);
+                             upgrade->name, safe.k, safe.m, upgrade->to.k, upgrade->to.m);
         }
         const enum errc rc = code_set_add(&checked, upgrade->to) ? class_check(planning, map, survey, upgrade->to) : ERRC_OK;
         if (rc != ERRC_OK) {
@@ -274,7 +313,9 @@ enum errc upgrade_plan_make(struct server *server, const struct census *census, 
     if (jobs_find(&planning) != ERRC_OK || buckets_choose(&planning) != ERRC_OK) {
         return e->code;
     }
-    disk_survey_take(server, &map.op.cluster, &survey);
+    if (disk_survey_take(server, &map.op.cluster, &survey, e) != ERRC_OK) {
+        return e->code;
+    }
     sizes_add(&planning, survey.disks.count);
     const enum errc rc = plan_check(&planning, &map.op.cluster, &survey);
     disk_survey_free(&survey);

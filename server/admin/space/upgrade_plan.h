@@ -16,6 +16,7 @@ struct bucket_upgrade {
     bool is_requested; /* otherwise it only counts because its job still needs space */
     uint64_t job;      /* that converts it; 0: none yet */
     uint64_t rows;
+    uint64_t version_bytes;
     uint64_t before_bytes, after_bytes; /* of the shards that change */
 };
 

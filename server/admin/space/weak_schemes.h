@@ -11,7 +11,7 @@ struct server;
 
 /* Sets "weak_buckets" and "weak_bucket_count". A bucket that was given a class has its scheme on purpose. */
 MUST_CHECK enum errc weak_schemes_buckets_add(struct server *server, json_t *status, struct error *e);
-/* Data whose parity is below the default, and is not that of any class or bucket. It reads only tallies, and gives 0 without them. */
+/* Data with less parity than the default, in a scheme that no class or bucket has. It reads only tallies, and gives 0 without them. */
 uint64_t weak_schemes_data_bytes(struct server *server, const struct meta_cluster_reply *map, struct layout_class standard);
 
 #endif
