@@ -869,12 +869,12 @@ def a_tenth_voter_is_refused_before_it_joins(world):
 def a_full_leader_hands_over(world):
     cluster = Cluster(world, voters=3, nodes=0, voter_megabytes=160)
     full = cluster.leader()
-    take_space(full.data.parent, 4)
+    take_space(full.data.parent, 2.9)
     until("another voter leads", lambda: cluster.leader() is not full)
     until("the status names the full voter", lambda: "voter_full" in cluster.advice("notices"))
     until("the new leader has heard all voters", lambda: cluster.ask("status")["metadata_replicas_behind"] == 0)
     ok(cluster.s3().request("PUT", "/afterwards"))
-    take_space(next(voter for voter in cluster.voters if voter not in (full, cluster.leader())).data.parent, 4)
+    take_space(next(voter for voter in cluster.voters if voter not in (full, cluster.leader())).data.parent, 2.9)
     until("a full majority refuses writes", lambda: cluster.s3().put("afterwards", "small", b"x").status == 507)
     ok(cluster.s3().delete("afterwards", "small"))
 

@@ -104,7 +104,7 @@ class Drill:
         if not self.voter_megabytes:
             return
         s3 = self.cluster.s3()
-        ballast = [take_space(voter.data.parent, 7) for voter in self.cluster.voters]
+        ballast = [take_space(voter.data.parent, 5) for voter in self.cluster.voters]
         while (response := s3.put("probe", self.model.name("fill"), self.random.randbytes(900),
                                   {"x-amz-meta-pad": self.random.randbytes(900).hex()})).status == 200:
             pass

@@ -123,7 +123,7 @@ def the_metadata_leaves_a_full_disk(world):
     world.mount(server.disks[0], 200)
     model = with_objects(server.up())
     true(str(server.disks[0]) in mirrors(server), "the small disk has a mirror")
-    ballast = take_space(server.disks[0], 4)
+    ballast = take_space(server.disks[0], 2.9)
     until("the mirror has moved", lambda: str(server.disks[0]) not in mirrors(server))
     equal(len(mirrors(server)), 2, "mirrors")
     model.work(20)
