@@ -245,10 +245,9 @@ static void on_act_ended(struct job_act *act, enum job_result result)
     mem_free(upgrade->extents);
 }
 
-static void act_begin(struct job_run *run, const struct job_row *row, const struct meta_upload *upload)
+static void act_begin(struct job_run *run, const struct meta_row *version, const struct job_row *row, const struct meta_upload *upload)
 {
     const struct upgrade_run *state = run->state;
-    const struct meta_row *version = row != NULL ? &row->entry->row : &upload->row;
     const struct storage_class *class = storage_classes_find(&state->codes.own, version->storage_class);
     if (version->delete_marker || (class != NULL && !storage_class_is_remote(class))) {
         return;
@@ -266,12 +265,12 @@ static void act_begin(struct job_run *run, const struct job_row *row, const stru
 
 static void upgrade_row(struct job_run *run, const struct job_row *row)
 {
-    act_begin(run, row, NULL);
+    act_begin(run, &row->entry->row, row, NULL);
 }
 
 static void upgrade_upload(struct job_run *run, const struct meta_upload *upload)
 {
-    act_begin(run, NULL, upload);
+    act_begin(run, &upload->row, NULL, upload);
 }
 
 static void on_settled(struct task *task)

@@ -148,7 +148,7 @@ static bool is_garbage(const struct census_row *row)
 
 static bool is_census_exact(const struct report *report)
 {
-    return report->view.is_fresh && !report->view.census->is_sampled && report->survey.missing_count == 0;
+    return report->view.census != NULL && report->view.is_fresh && !report->view.census->is_sampled && report->survey.missing_count == 0;
 }
 
 /* What the disks' live shards take beyond the contents that are counted so far. */

@@ -6,7 +6,8 @@ import { removeMachine, replaceMachine, scrub, setDiskState, setNodeState } from
 import { diskFinding } from "./diagnosis";
 import { Steps } from "./health";
 import { MediumButton } from "./media";
-import { availableBytes,
+import {
+  availableBytes,
   type Cluster,
   type ClusterNode,
   type Disk,

@@ -2,7 +2,17 @@
 import { formatBytes, href } from "../../lib";
 import { Meter, Name, Table } from "../../ui";
 import type { Machine } from "./drawing";
-import { availableBytes, type ClusterNode, type Condition, type Disk, diskCondition, diskFill, isOnline, nodeCondition, sum } from "./model";
+import {
+  availableBytes,
+  type ClusterNode,
+  type Condition,
+  type Disk,
+  diskCondition,
+  diskFill,
+  isOnline,
+  nodeCondition,
+  sum,
+} from "./model";
 import { ConditionBadge } from "./parts";
 
 const WORST_FIRST = ["danger", "warning", "neutral", "info", "ok"];
