@@ -26,6 +26,7 @@ struct node_disk_options {       /* a zero means the default */
     unsigned reserve_percent;    /* 5: kept free, so that deletes and compaction always work */
     uint64_t segment_bytes;      /* length of a segment file, once some are there: 1 to 64 MiB by the disk's size */
     uint64_t data_segment_bytes; /* the same for large shards: segment_bytes if that is given, else up to 1 GiB by the disk's size */
+    uint32_t logged_bytes_max;   /* none: a shard of up to this size goes to the log even if it is opened, as repair does */
     unsigned reader_threads;     /* 2 */
     uint64_t queue_bytes_max;    /* 64 MiB waiting writes, and as much of waiting reads; above: LIMIT */
     size_t index_cache_bytes;    /* 16 MiB block cache of the index */

@@ -6,6 +6,9 @@
  * SHARD_LEND and SHARD_FILL are OPEN and WRITE under a lease. It is compared here, where the cells are written: however long a
  * call was on its way, it can't reach a shard that was opened for somebody else since.
  *
+ * Repair opens small shards too. They are collected in memory and committed to the log, because whole blocks would make a rebuilt disk
+ * fuller than the lost one was.
+ *
  * The data executor is serial: calls run in the order of arrival; the commits of one round share a sync.
  */
 #include "storage-node/node_disk.h"
@@ -31,6 +34,7 @@ struct open_shard {
     struct shard_header header;
     uint8_t *crcs;             /* 4 bytes for each cell, as they arrive */
     uint32_t next_cell;
+    struct buffer *cells; /* of a small shard, which has no segment and no range */
     struct segment *segment;
     uint64_t offset;           /* of the range */
     struct repair_lease lease; /* zero: it is not lent */
@@ -62,6 +66,7 @@ static void open_free(struct open_shard *open)
 {
     open_promise_reduce(open, UINT64_MAX);
     list_remove(&open->link);
+    buffer_unref(open->cells);
     mem_free(open->head);
     mem_free(open->crcs);
     mem_free(open);
@@ -75,16 +80,20 @@ static uint64_t open_range_bytes(const struct open_shard *open)
 /* The segment may be deleted once its last open shard has gone. */
 static void open_end(struct open_shard *open)
 {
-    const uint64_t number = open->segment->number;
-    atomic_fetch_sub(&open->segment->opens, 1);
-    segment_changed(open->disk->segments, number);
+    if (open->segment != NULL) {
+        const uint64_t number = open->segment->number;
+        atomic_fetch_sub(&open->segment->opens, 1);
+        segment_changed(open->disk->segments, number);
+    }
     open_free(open);
 }
 
 /* Gives the range up. */
 static void open_drop(struct open_shard *open)
 {
-    care_punch(open->disk, open->segment->number, open->offset, open_range_bytes(open));
+    if (open->segment != NULL) {
+        care_punch(open->disk, open->segment->number, open->offset, open_range_bytes(open));
+    }
     open_end(open);
 }
 
@@ -168,7 +177,8 @@ static enum errc data_open(struct node_disk *disk, struct node_op *op, struct er
         return error_set(e, ERRC_LIMIT, "%u shards are being written to %s", count, disk->path);
     }
     uint64_t bytes = align_up(header->shard_bytes, DATA_ALIGN);
-    enum errc rc = data_room(disk, &disk->data.active, bytes, false, e);
+    const bool is_small = header->shard_bytes <= disk->options.logged_bytes_max;
+    enum errc rc = is_small ? ERRC_OK : data_room(disk, &disk->data.active, bytes, false, e);
     if (rc != ERRC_OK) {
         if (rc == ERRC_NO_SPACE) {
             disk_set_full(disk, true);
@@ -187,15 +197,19 @@ static enum errc data_open(struct node_disk *disk, struct node_op *op, struct er
     ASSERT(rc == ERRC_OK); /* the door has decoded the same bytes */
     open->header = message.header;
     open->crcs = mem_zalloc(4 * (size_t)header->cell_count);
-    open->segment = disk->data.active;
-    open->offset = open->segment->end;
     open->used_ns = env_now_ns(disk->env);
-    open->segment->end += bytes;
-    if (!disk->preallocates) {
+    if (is_small) {
+        open->cells = buffer_new(header->shard_bytes);
+    } else {
+        open->segment = disk->data.active;
+        open->offset = open->segment->end;
+        open->segment->end += bytes;
+        atomic_fetch_add(&open->segment->opens, 1);
+    }
+    if (is_small || !disk->preallocates) {
         open->promised_bytes = op->admitted_bytes;
         op->admitted_bytes = 0;
     }
-    atomic_fetch_add(&open->segment->opens, 1);
     list_append(&disk->data.opens, &open->link);
     return ERRC_OK;
 }
@@ -291,6 +305,17 @@ static enum errc write_cells(struct open_shard *open, const struct rpc_call *cal
     return rc;
 }
 
+/* write_check() has found that they are the shard's next cells. */
+static enum errc cells_collect(struct open_shard *open, const struct rpc_call *call)
+{
+    for (unsigned i = 0; i < call->payload_count; i++) {
+        ASSERT(open->cells->len + call->payloads[i]->len <= open->header.shard_bytes);
+        memcpy(open->cells->data + open->cells->len, call->payloads[i]->data, call->payloads[i]->len);
+        open->cells->len += call->payloads[i]->len;
+    }
+    return ERRC_OK;
+}
+
 /* A plain write has no lease, as a plain open shard has none. A caller without a name is this process. */
 static bool write_is_holders(const struct open_shard *open, const struct node_op *op)
 {
@@ -313,7 +338,7 @@ static enum errc data_write(struct node_disk *disk, struct node_op *op, struct e
         return rc;
     }
     uint64_t offset = open->offset + (uint64_t)open->next_cell * open->header.code.cell_bytes;
-    rc = write_cells(open, op->call, offset, e);
+    rc = open->cells != NULL ? cells_collect(open, op->call) : write_cells(open, op->call, offset, e);
     if (rc == ERRC_NO_SPACE) {
         disk_set_full(disk, true);
     }
@@ -321,7 +346,7 @@ static enum errc data_write(struct node_disk *disk, struct node_op *op, struct e
         return disk_fault(disk, rc, e, "data write");
     }
     memcpy(open->crcs + 4 * (size_t)open->next_cell, message->cell_crcs.data, message->cell_crcs.len);
-    if (!disk->preallocates) {
+    if (open->segment != NULL && !disk->preallocates) {
         disk_space_taken(disk, payload_bytes(op->call));
         open_promise_reduce(open, payload_bytes(op->call));
     }
@@ -404,10 +429,16 @@ static void data_commit_log(struct node_op *op)
         .cell_crcs = slice_of(open->crcs, 4 * (size_t)open->header.cell_count),
         .footer = op->m.commit.footer,
     };
-    op->log.kind = LOG_COMMIT;
     op->log.meta = &op->meta;
-    op->log.data_segment = open->segment->number;
-    op->log.data_offset = open->offset;
+    if (open->cells != NULL) {
+        op->log.kind = LOG_PUT;
+        op->log.payloads = &open->cells;
+        op->log.payload_count = 1;
+    } else {
+        op->log.kind = LOG_COMMIT;
+        op->log.data_segment = open->segment->number;
+        op->log.data_offset = open->offset;
+    }
     op->log.done = on_committed;
     log_submit(open->disk, &op->log);
 }
@@ -497,7 +528,9 @@ static void data_flush(struct task *task)
         data->tail = data->head == NULL ? NULL : data->tail;
         op->next = NULL;
         enum errc rc = data_run(disk, op, &op->error);
-        if (rc == ERRC_OK && op->open != NULL) {
+        if (rc == ERRC_OK && op->open != NULL && op->open->cells != NULL) {
+            data_commit_log(op);
+        } else if (rc == ERRC_OK && op->open != NULL) {
             *tail = op;
             tail = &op->next;
         } else {

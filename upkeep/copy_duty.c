@@ -246,8 +246,6 @@ struct copy_duty *copy_duty_start(struct data_store *store, const struct copy_du
     list_init(&duty->calls);
     if (params->crew != NULL) {
         repair_crew_seek(params->crew, &duty->seat);
-    } else if (params->work.put_header != NULL) {
-        work_begin(duty);
     } else {
         opening_begin(duty);
     }

@@ -13,9 +13,6 @@
 #define BATCH_MS     250
 #define BATCH_AGE_MS 500 /* a rebuild that is quicker would lose too much by waiting */
 
-#define BLOCK_BYTES         4096
-#define PADDING_PERCENT_MAX 2
-
 enum rebuild_state {
     REBUILD_STATING,
     REBUILD_ADOPTING,
@@ -362,17 +359,6 @@ static void targets_call(struct extent_rebuild *r, uint16_t method, uint32_t tar
 
 /* ---- copying ---- */
 
-/*
- * An opened shard takes whole blocks of a data segment. Where that would waste space, an upgrade stores the shards in the disks' logs, as
- * a client's write does. That makes them durable at once, so no worker may do it.
- */
-static bool puts_whole_shards(const struct extent_rebuild *r)
-{
-    const bool is_upgrade = extent_awaits_upgrade(&r->params.extent) && !extent_awaits_upgrade(&r->plan.after);
-    const uint64_t padding_bytes = (0 - r->geometry.shard_bytes) % BLOCK_BYTES;
-    return is_upgrade && r->geometry.stripe_count == 1 && padding_bytes * 100 > r->geometry.shard_bytes * PADDING_PERCENT_MAX;
-}
-
 static void copied(void *data, const struct shard_copy_result *result)
 {
     struct extent_rebuild *r = data;
@@ -382,7 +368,7 @@ static void copied(void *data, const struct shard_copy_result *result)
     if (result->status == ERRC_OK) {
         copy_duty_free(r->duty);
         r->duty = NULL;
-        r->state = puts_whole_shards(r) ? REBUILD_CHECKING : REBUILD_COMMITTING;
+        r->state = REBUILD_COMMITTING;
     } else {
         rebuild_end(r, result->status, result->why);
     }
@@ -412,13 +398,6 @@ static void copy_begin(struct extent_rebuild *r)
     if (cluster_map_locate(r->store->map, &r->params.extent, params.work.sources) != ERRC_OK) { /* with those that were adopted */
         rebuild_end(r, ERRC_UNAVAILABLE, "an extent cannot be located");
         return;
-    }
-    if (puts_whole_shards(r)) {
-        r->committing = true;
-        r->header = params.header;
-        params.crew = NULL;
-        params.work.put_header = &r->header;
-        params.work.put_footer = enc_slice(&r->footer);
     }
     r->duty = copy_duty_start(r->store, &params);
 }

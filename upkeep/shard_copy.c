@@ -73,9 +73,7 @@ static void write_done(struct shard_call *call)
     if (call->status != ERRC_OK) {
         copy_fail(copy, call->status == ERRC_NO_SPACE ? ERRC_NO_SPACE : ERRC_UNAVAILABLE, "a disk did not store its shard");
     }
-    if (copy->work.put_header == NULL) { /* a put includes a sync, which takes long on an idle disk too */
-        round_took(copy, call->started_ns);
-    }
+    round_took(copy, call->started_ns);
     shard_call_free(call);
     copy_step(copy);
 }
@@ -83,13 +81,6 @@ static void write_done(struct shard_call *call)
 static void write_encode(const struct shard_copy *copy, const struct node_shard_write *message, struct enc *head)
 {
     struct enc write = ENC_INIT;
-    if (copy->work.put_header != NULL) {
-        struct node_shard_put put = { message->disk, *copy->work.put_header, message->cell_crcs, copy->work.put_footer };
-        ASSERT(put.header.cell_count == 1);
-        put.header.index = message->index;
-        node_shard_put_encode(head, &put);
-        return;
-    }
     if (copy->work.lease.count == 0) {
         node_shard_write_encode(head, message);
         return;
@@ -104,9 +95,6 @@ static void write_send(struct shard_copy *copy, unsigned shard, uint32_t first, 
 {
     const struct cluster_map_shard *place = &copy->work.places[shard];
     uint16_t method = copy->work.lease.count > 0 ? RPC_NODE_SHARD_FILL : RPC_NODE_SHARD_WRITE;
-    if (copy->work.put_header != NULL) {
-        method = RPC_NODE_SHARD_PUT;
-    }
     struct shard_call *call = shard_call_new(copy->store, copy->executor, method, place, shard, copy, write_done);
     const struct node_shard_write message = { call->disk, copy->work.after.id, (uint8_t)shard, first, crcs };
     write_encode(copy, &message, &call->head);

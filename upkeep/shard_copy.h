@@ -4,7 +4,7 @@
  *   READING some stripes (verified, decoded where need be) -> WRITING the new cells -> RESTING -> again, to the end
  *
  * It asks neither metadata nor map, and opens, commits and frees nothing: any process that reaches the nodes can do it, and one that
- * is stopped anywhere leaves nothing but cells in an open shard. The exception is `put_header`, which only the leader uses.
+ * is stopped anywhere leaves nothing but cells in an open shard.
  * While its reads take long it rests in between, since foreground work waits for the same disks; but not where the next loss would
  * be one too many.
  * Thread: its executor (serial). Memory: a few MiB at a time, outside the streams' budgets.
@@ -26,8 +26,6 @@ struct shard_copy_work {
     struct cluster_map_shard places[CODE_SHARDS_MAX];  /* of `after` */
     struct repair_lease lease;                         /* that the targets are lent under; zero: they are plainly open */
     uint64_t bytes_per_second;                         /* of what is read; 0: as fast as it goes */
-    const struct shard_header *put_header;             /* not NULL: the targets have one cell, are not open, and are stored by SHARD_PUT */
-    struct slice put_footer;                           /* both are borrowed */
 };
 
 struct shard_copy_result {

@@ -55,6 +55,7 @@ struct world {
     bool syncs_fail;
     bool lacks_holes;
     uint64_t segment_bytes;
+    uint32_t logged_bytes_max;
     /* the crash */
     uint64_t changes_left;
     struct env_sim *clone;
@@ -112,7 +113,7 @@ static enum disk_state world_open(struct world *world, bool damaged)
     struct node_disk_config disk = {
         .id = world->client.disk,
         .path = DIR_PATH,
-        .options = { .segment_bytes = world->segment_bytes, .segment_files_max = 2 },
+        .options = { .segment_bytes = world->segment_bytes, .segment_files_max = 2, .logged_bytes_max = world->logged_bytes_max },
     };
     struct node_config config = {
         .env = env,
@@ -346,6 +347,7 @@ static void world_destroy(struct world *world)
 static void run_seed(uint64_t seed)
 {
     struct world *world = world_create(seed, DISK_BYTES, seed % 4 == 0 ? 4u << 20 : 256u << 10, seed % 3 == 0);
+    world->logged_bytes_max = seed % 2 == 0 ? 128u << 10 : 0; /* from the next start on */
     for (unsigned life = 0; life < LIVES; life++) {
         world_life(world);
         if (env_sim_random(world->sim) % 4 == 0) {
