@@ -15,6 +15,9 @@ from tight_store import tight_store
 from waiting import until
 
 DISK_MIB, LIVE_SHARE, ROUND_COUNT = 1024, 0.85, 20
+SAMPLE_COUNT = 4  # in each round, of a database whose size rises and falls with its compactions
+# Caches of the usual size would still be filling at the end, which looks like a leak.
+OPTIONS = ("--erasure", "2+1", "--lifecycle-day", "2s", "--memory", "256MiB", "--metadata-cache", "16MiB")
 HISTORY, HISTORY_SHAPE = "history", Shape("version", 100 * KIB)
 VERSIONING = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 LIFECYCLE = b"""<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>
@@ -89,7 +92,6 @@ def usage(store, load):
     return {
         "memory, MiB": sum(int(re.search(r"RssAnon:\s*(\d+)", status)[1]) for status in statuses) / 1024,
         "descriptors": sum(len(os.listdir(f"/proc/{pid}/fd")) for pid in store.pids()),
-        "metadata, MiB": store.metric("cairn_metadata_store_bytes") / MIB,
         "p99 of PUT, ms": 1000 * statistics.quantiles(seconds, n=100)[98],
     }
 
@@ -97,16 +99,19 @@ def usage(store, load):
 def age(machine_count, capacities=20):
     """Returns the figures of the second and the last quarter. No restart lies between them, because it would hide a leak."""
     quarter = ROUND_COUNT // 4
-    with tight_store(machine_count, 3 // machine_count, DISK_MIB, "tmpfs", "--erasure", "2+1", "--lifecycle-day", "2s") as store:
+    with tight_store(machine_count, 3 // machine_count, DISK_MIB, "tmpfs", *OPTIONS) as store:
         load = Overwrites(store, "mixed", 1.5)
         history_begin(Client(store.machines[0]))
         load.fill(LIVE_SHARE)
         rounds, start_seconds = [], []
         for number in range(1, ROUND_COUNT + 1):
             history_add(Client(store.machines[0]), number)
-            load.overwrite(capacities / ROUND_COUNT)
+            metadata_bytes = []
+            for _ in range(SAMPLE_COUNT):
+                load.overwrite(capacities / ROUND_COUNT / SAMPLE_COUNT)
+                metadata_bytes.append(store.metric("cairn_metadata_store_bytes"))
             load.assert_all_accepted()
-            rounds.append(usage(store, load))
+            rounds.append({**usage(store, load), "metadata, MiB": statistics.mean(metadata_bytes) / MIB})
             print(f"round {number}:", "; ".join(f"{name} {value:.1f}" for name, value in rounds[-1].items()), flush=True)
             if number in (1, 3):
                 restart(store, is_killed=number == 1)
@@ -120,5 +125,5 @@ def age(machine_count, capacities=20):
                 load.check()
             history_check(Client(store.machines[0]), number)
         store.command("fsck")
-    return [{**{name: statistics.median(row[name] for row in rows) for name in rows[0]}, "start, s": seconds}
+    return [{**{name: statistics.mean(row[name] for row in rows) for name in rows[0]}, "start, s": seconds}
             for rows, seconds in zip((rounds[quarter:2 * quarter], rounds[-quarter:]), start_seconds, strict=True)]

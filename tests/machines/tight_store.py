@@ -79,7 +79,8 @@ class TightStore(SupervisedCluster):
         return sum(disk.get(field, 0) for disk in self.query("disk", "list")["disks"]) / self.capacity_bytes()
 
     def metric(self, name):
-        pages = [Client(machine, ADMIN_PORT).request("GET", "/metrics").body.decode() for machine in self.machines]
+        paths = ["/metrics"] if self.is_single else ["/metrics", "/metrics/voter"]
+        pages = [Client(machine, ADMIN_PORT).request("GET", path).body.decode() for machine in self.machines for path in paths]
         values = re.findall(rf"^{name}(?:{{.*}})? (\d+)", "\n".join(pages), re.M)
         assert values, f"there is no metric {name}"
         return sum(map(int, values))
