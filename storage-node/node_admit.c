@@ -15,13 +15,16 @@
 #define RESUME_BYTES_MAX      (UINT64_C(128) << 20) /* of room, for a full disk to accept shards again */
 #define OVERFILLED_PERCENT    75                    /* of the reserve */
 
-/* The free space at which writers wait. A voter that shares the disk must not be the first to refuse them. */
+/*
+ * The free space at which writers wait. A voter that shares the disk must not be the first to refuse them, and it wants room for a
+ * compaction of the metadata even while one is running.
+ */
 static uint64_t kept_bytes(const struct node_disk *disk)
 {
     const uint64_t reserve_bytes = disk_reserve_bytes(disk);
     const uint64_t metadata_bytes = node_metadata_bytes(disk->node);
     const uint64_t voter_bytes =
-        reserve_bytes / 100 * VOTER_RESERVE_PERCENT + (metadata_bytes < METADATA_BYTES_MAX ? metadata_bytes : METADATA_BYTES_MAX);
+        reserve_bytes / 100 * VOTER_RESERVE_PERCENT + 2 * (metadata_bytes < METADATA_BYTES_MAX ? metadata_bytes : METADATA_BYTES_MAX);
     return voter_bytes > reserve_bytes ? voter_bytes : reserve_bytes;
 }
 
