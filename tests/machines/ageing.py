@@ -105,12 +105,13 @@ def age(machine_count, capacities=20):
         load.fill(LIVE_SHARE)
         rounds, start_seconds = [], []
         for number in range(1, ROUND_COUNT + 1):
+            degraded_before = load.degraded_count()  # the packer goes on writing while a disk is missing
             history_add(Client(store.machines[0]), number)
             metadata_bytes = []
             for _ in range(SAMPLE_COUNT):
                 load.overwrite(capacities / ROUND_COUNT / SAMPLE_COUNT)
                 metadata_bytes.append(store.metric("cairn_metadata_store_bytes"))
-            load.assert_all_accepted()
+            load.assert_all_accepted(degraded_before)
             rounds.append({**usage(store, load), "metadata, MiB": statistics.mean(metadata_bytes) / MIB})
             print(f"round {number}:", "; ".join(f"{name} {value:.1f}" for name, value in rounds[-1].items()), flush=True)
             if number in (1, 3):

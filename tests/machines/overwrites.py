@@ -71,11 +71,14 @@ class Overwrites:
         time.sleep(REPORT_SECONDS)
         until("the garbage is collected", lambda: self.store.metric("cairn_gc_queue_items") == 0)
 
-    def assert_all_accepted(self):
+    def degraded_count(self):
+        return self.store.metric("cairn_extents_degraded_written_total")
+
+    def assert_all_accepted(self, degraded_before=0):
         store = self.store
         assert not self.refusals, (f"{dict(self.refusals)} with {store.share('used_bytes'):.1%} live, {store.share('dead_bytes'):.1%} dead "
                                    f"and {store.free_share():.1%} free")
-        equal(store.metric("cairn_extents_degraded_written_total"), 0, "writes with a smaller scheme or a missing shard")
+        equal(self.degraded_count() - degraded_before, 0, "writes with a smaller scheme or a missing shard")
 
     def check(self, numbers=None):
         def compare(client, number):
