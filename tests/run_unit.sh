@@ -41,6 +41,7 @@ export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_leaks=1:abort_on_error=0}
 export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1:second_deadlock_stack=1:suppressions=$PWD/tests/tsan.supp}
 if [ "$preset" = asan ]; then # five times as slow: the many seeds run on the release preset
     export CAIRN_SIM_RUNS=${CAIRN_SIM_RUNS:-50} CLUSTER_SEEDS=${CLUSTER_SEEDS:-30} TIER_SEEDS=${TIER_SEEDS:-8}
+    export NODE_SIM_STRIDE=${NODE_SIM_STRIDE:-59}
 fi
 report=$(mktemp)
 trap 'rm -f "$report"' EXIT
