@@ -250,16 +250,16 @@ def swapped(cluster):
     os.rename(second, first)
     os.rename(first + ".moved", second)
     cluster.tool("start", "node1")
-    until("paths follow the disks", lambda: disks(cluster)[f"node1:{first}"]["id"] == two and
-          disks(cluster)[f"node1:{second}"]["id"] == one)
+    until("paths follow the disks", lambda: disks(cluster).get(f"node1:{first}", {}).get("id") == two and
+          disks(cluster).get(f"node1:{second}", {}).get("id") == one)
     # Swapped back, but one is dead, and a fresh one is mounted in its place.
     cluster.tool("stop", "node1")
     os.rename(first, first + ".dead")
     os.rename(second, first)
     os.mkdir(second)
     cluster.tool("start", "node1")
-    until("the dead disk is where the healthy one was", lambda: disks(cluster)[f"node1:{second}"]["id"] == two)
-    until("the healthy one serves", lambda: disks(cluster)[f"node1:{first}"]["state"] == "online")
+    until("the dead disk is where the healthy one was", lambda: disks(cluster).get(f"node1:{second}", {}).get("id") == two)
+    until("the healthy one serves", lambda: disks(cluster).get(f"node1:{first}", {}).get("state") == "online")
     has(cluster.cli("disk", "replace", "--for", f"node1:{first}", status=1), "in service", "the healthy one")
     for dry_run in (["--dry-run"], []):
         cluster.cli("disk", "replace", "--for", f"node1:{second}", *dry_run)
@@ -279,8 +279,8 @@ def swapped(cluster):
     os.rename(paths[0], paths[0] + ".moved")
     os.rename(paths[1], paths[0])
     os.rename(paths[0] + ".moved", paths[1])
-    until("both serve where they are", lambda: [(disks(cluster)[f"node2:{path}"]["id"], disks(cluster)[f"node2:{path}"]["state"])
-                                                for path in paths] == [(there[1], "online"), (there[0], "online")])
+    wanted = {(f"node2:{paths[0]}", there[1], "online"), (f"node2:{paths[1]}", there[0], "online")}
+    until("both serve where they are", lambda: wanted <= {(name, disk["id"], disk["state"]) for name, disk in disks(cluster).items()})
     check(cluster, "a")
 
 
