@@ -176,7 +176,9 @@ static bool has_exhausted_dir(const struct server *server)
 
 static enum errc dir_format_new(struct server *server, struct data_dir *dir, struct error *e)
 {
+    (void)pthread_mutex_lock(&server->dirs_lock); /* the disks that joined before it are reporting their states */
     env_random(server->env, dir->disk.bytes, ID_BYTES);
+    (void)pthread_mutex_unlock(&server->dirs_lock);
     enum errc rc = data_dir_prepare(server->env, dir, e);
     rc = rc == ERRC_OK ? data_dir_format(server->env, dir, server->dirs.cluster, e) : rc;
     server_dir_formatted(server, dir);
