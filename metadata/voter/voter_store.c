@@ -261,7 +261,7 @@ enum errc voter_store_check_not_ahead(struct voter *voter, uint64_t last, struct
             return error_set(e, rc, "%s", why.text);
         }
         if (rc != ERRC_OK) {
-            continue; /* it is made anew at the start */
+            continue; /* it is rebuilt at startup */
         }
         const bool is_ahead = voter_store_position(store) > last;
         voter_store_release(store);

@@ -101,7 +101,9 @@ static enum reason offer(struct lane *lane, struct sending *sending)
         reason = lane_fail(lane, reason, "it is encrypted, which needs level 10 at the standby. The standby answered %s", lane->problem);
     }
     sending->is_there = reason == REASON_NONE;
-    reason = s3_call_has_code(&call, "NoSuchVersion") ? REASON_NONE : reason;
+    if (s3_call_has_code(&call, "NoSuchVersion")) {
+        reason = REASON_NONE;
+    }
     s3_call_end(&call);
     enc_free(&bytes);
     return reason;
@@ -114,7 +116,9 @@ static enum reason marker_send(struct lane *lane, struct sending *sending)
     commit_write(lane, &call);
     enum reason reason = lane_call(lane, &call);
     lane->has_made = reason == REASON_NONE;
-    reason = s3_call_has_code(&call, "ConditionalRequestConflict") ? REASON_NONE : reason;
+    if (s3_call_has_code(&call, "ConditionalRequestConflict")) {
+        reason = REASON_NONE;
+    }
     sending->is_there = reason == REASON_NONE;
     s3_call_end(&call);
     return reason;
