@@ -97,7 +97,10 @@ def usage(store, load):
 
 
 def age(machine_count, capacities=20):
-    """Returns the figures of the second and the last quarter. No restart lies between them, because it would hide a leak."""
+    """Returns the figures of the second and the last quarter.
+
+    Restarts follow only the first and the last round. A later one would hide a leak, or leave the second quarter with cold caches.
+    """
     quarter = ROUND_COUNT // 4
     with tight_store(machine_count, 3 // machine_count, DISK_MIB, "tmpfs", *OPTIONS) as store:
         load = Overwrites(store, "mixed", 1.5)
@@ -114,13 +117,12 @@ def age(machine_count, capacities=20):
             load.assert_all_accepted(degraded_before)
             rounds.append({**usage(store, load), "metadata, MiB": statistics.mean(metadata_bytes) / MIB})
             print(f"round {number}:", "; ".join(f"{name} {value:.1f}" for name, value in rounds[-1].items()), flush=True)
-            if number in (1, 3):
-                restart(store, is_killed=number == 1)
-            if number == 2:
+            if number == 1:
+                restart(store, is_killed=False)
                 replace_disk(store)
-            if number in (quarter, ROUND_COUNT):
+            if number in (1, ROUND_COUNT):
                 start_seconds.append(statistics.median(restart(store, is_killed=True) for _ in range(3)))
-            if number <= quarter:
+            if number == 1:
                 load.await_collection()
             if number % quarter == 0:
                 load.check()
