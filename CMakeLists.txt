@@ -91,11 +91,12 @@ cairn_module(cairn_remote_pool FOLDERS remote/pool LINK cairn_journal)
 cairn_module(cairn_replication FOLDERS replication/bucket replication/site LINK cairn_identity cairn_remote_pool)
 cairn_module(cairn_migration FOLDERS migration/source migration/copy migration/live migration/buckets LINK cairn_remote_pool)
 cairn_module(cairn_tiering FOLDERS tiering LINK cairn_remote_pool)
+cairn_module(cairn_backup FOLDERS backup LINK cairn_metadata cairn_service)
 cairn_module(cairn_server FOLDERS server server/config server/datadir server/cluster server/cluster/keys server/cluster/roles server/fsck
                                   server/cluster/links server/cluster/safety
                                   server/metrics server/admin server/admin/buckets server/admin/cluster server/admin/live server/admin/security
                                   server/admin/migration server/admin/space server/console server/minio server/s3_port server/start
-             LINK cairn_tiering cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote cairn_user_import
+             LINK cairn_backup cairn_tiering cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote cairn_user_import
                   cairn_migration cairn_replication PkgConfig::ARGON2)
 cairn_module(cairn_supervisor FOLDERS server/supervisor server/supervisor/peers LINK cairn_tools cairn_server)
 cairn_module(cairn_key_tools FOLDERS tools/cli/keys LINK cairn_tools cairn_server)

@@ -391,6 +391,7 @@ static void status_entry(struct node_disk *disk, bool tells_overdue, struct node
     enum disk_state state = disk_state(disk);
     uint64_t pass = atomic_load(&disk->scrub_pass_wall_ms);
     uint64_t now = env_wall_ms(disk->env);
+    const uint64_t shard_count = atomic_load(&disk->shard_count), backup_count = atomic_load(&disk->backup_shard_count);
     *entry = (struct node_disk_status_entry){
         .disk = disk->id,
         .state = (uint8_t)state,
@@ -400,7 +401,7 @@ static void status_entry(struct node_disk *disk, bool tells_overdue, struct node
         .free_bytes = atomic_load(&disk->free_bytes),
         .used_bytes = atomic_load(&disk->segments->live_bytes),
         .dead_bytes = atomic_load(&disk->segments->dead_bytes),
-        .shard_count = atomic_load(&disk->shard_count),
+        .shard_count = shard_count > backup_count ? shard_count - backup_count : 0,
         .write_queue_bytes = atomic_load(&disk->write_queue_bytes),
         .fsync_count = atomic_load(&disk->fsync_count),
         .scrub_overdue_s = tells_overdue ? scrub_overdue_s(disk) : 0,

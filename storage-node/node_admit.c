@@ -5,6 +5,7 @@
  * seconds. Holding the calls slows the writers down to the rate at which space returns.
  */
 #include "common/base/assert.h"
+#include "common/base/backup_extent.h"
 #include "common/rpc/rpc_schema.h"
 #include "storage-node/node_disk.h"
 
@@ -103,6 +104,15 @@ static void hold_begin(struct node_disk *disk, void *data)
     care_reclaim(disk);
 }
 
+/* Deleted objects are freed only once the backup has their deletion, so it must not wait for that space. It may use some of the reserve. */
+static bool backup_may_pass(struct node_op *op)
+{
+    struct node_disk *disk = op->disk;
+    const struct shard_header *header = op->call->method == RPC_NODE_SHARD_PUT ? &op->m.put.header : &op->m.open.header;
+    return extent_id_is_backup(header->extent) &&
+           disk_free_bytes(disk, true) >= disk_reserve_bytes(disk) / 100 * VOTER_RESERVE_PERCENT + op->shard_bytes;
+}
+
 void admit_call(struct node_op *op)
 {
     struct node_disk *disk = op->disk;
@@ -111,7 +121,7 @@ void admit_call(struct node_op *op)
         node_op_finish(op, full_refusal(disk, &op->error));
         return;
     }
-    if (op->shard_bytes == 0 || (atomic_load(&disk->admission.held_count) == 0 && room_promise(op))) {
+    if (op->shard_bytes == 0 || (atomic_load(&disk->admission.held_count) == 0 && room_promise(op)) || backup_may_pass(op)) {
         node_op_dispatch(op);
         return;
     }

@@ -217,6 +217,7 @@ struct node_disk {
     atomic_uint_fast64_t write_queue_bytes, read_queue_bytes;
     atomic_uint_fast64_t total_bytes, free_bytes;
     atomic_uint_fast64_t shard_count;
+    atomic_uint_fast64_t backup_shard_count; /* among those. The status omits them, because its count is compared with records */
     atomic_uint_fast64_t fsync_count;
     atomic_uint_fast64_t scrub_pass_wall_ms;
     atomic_uint_fast64_t scrub_shards, scrub_bytes;     /* looked at in the pass under way */

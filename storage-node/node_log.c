@@ -6,6 +6,7 @@
  * The log executor is serial, so whatever arrives while one frame is being synced waits in its queue and
  * shares the next frame. No frame holds two operations on one name.
  */
+#include "common/base/backup_extent.h"
 #include "storage-node/node_disk.h"
 
 #include "common/base/assert.h"
@@ -234,6 +235,7 @@ static enum errc apply_free(struct node_disk *disk, const struct record_header *
             continue; /* repair has written the name again since, and this is a copy of the tombstone */
         }
         apply_forget(disk, &entry, true);
+        atomic_fetch_sub(&disk->backup_shard_count, extent_id_is_backup(name.extent));
         atomic_fetch_add(&disk->scrub_freed_cost, scrub_cost(&entry));
         struct index_key key = index_key_shard(&name);
         disk->kv->vt->batch_delete(disk->log.batch, index_key_slice(&key));
@@ -268,6 +270,7 @@ static void apply_put(struct node_disk *disk, const struct record_header *header
     disk->kv->vt->batch_put(log->batch, index_key_slice(&key), enc_slice(&log->value));
     segment_account(disk->segments, segment->number, (int64_t)index_entry_log_bytes(&entry), 1);
     atomic_fetch_add(&disk->shard_count, 1);
+    atomic_fetch_add(&disk->backup_shard_count, extent_id_is_backup(name.extent));
     if (!entry.large) {
         return;
     }
@@ -324,6 +327,7 @@ enum errc log_apply(struct node_disk *disk, const struct record_header *header, 
         if (rc == ERRC_OK) {
             apply_forget(disk, &old, old.large && (header->type != RECORD_COMMIT || old.data_segment != header->data_segment ||
                                                    old.data_offset != header->data_offset));
+            atomic_fetch_sub(&disk->backup_shard_count, extent_id_is_backup(name.extent));
         } else if (rc != ERRC_NOT_FOUND) {
             return disk_fault(disk, rc, e, FAULT_INDEX);
         }

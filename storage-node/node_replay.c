@@ -7,6 +7,7 @@
  * and the segment is sealed there. A frame that does not hold anywhere else was: that is damage. What can be
  * read of it is kept, what cannot is reported, and replay goes on behind it.
  */
+#include "common/base/backup_extent.h"
 #include "storage-node/node_disk.h"
 
 #include "common/base/assert.h"
@@ -233,6 +234,21 @@ static void index_load_segment(struct node_disk *disk, struct slice key, const s
     }
 }
 
+static enum errc index_count_backup(struct node_disk *disk, struct error *e)
+{
+    const struct index_key first = index_key_shard(&(struct shard_name){ .extent = BACKUP_EXTENT_FIRST }), end = index_key_end('x');
+    const struct kv_vt *vt = disk->kv->vt;
+    struct kv_iterator *it = vt->iterate(disk->kv, index_key_slice(&first), index_key_slice(&end));
+    uint64_t count = 0;
+    for (vt->iterator_seek(it, index_key_slice(&first)); vt->iterator_valid(it); vt->iterator_next(it)) {
+        count++;
+    }
+    atomic_store(&disk->backup_shard_count, count);
+    const enum errc rc = vt->iterator_error(it, e);
+    vt->iterator_destroy(it);
+    return rc;
+}
+
 static enum errc index_load_segments(struct node_disk *disk, struct error *e)
 {
     struct index_key end = index_key_end('s');
@@ -253,7 +269,7 @@ static enum errc index_load_segments(struct node_disk *disk, struct error *e)
         rc = disk->kv->vt->iterator_error(it, e);
     }
     disk->kv->vt->iterator_destroy(it);
-    return rc;
+    return rc == ERRC_OK ? index_count_backup(disk, e) : rc;
 }
 
 /* ---- frames ---- */

@@ -29,6 +29,7 @@ struct session {
     struct list waiters;            /* L */
     struct list reads;              /* L */
     _Atomic uint64_t horizon;
+    _Atomic uint64_t horizon_limit; /* 0: none */
     bool reserved;                 /* the first ids */
     uint64_t renew_asked_ns, renew_number; /* of the renewal under way */
     _Atomic uint64_t renewed_ns;   /* when the last good one was asked for; 0: none yet */
@@ -522,5 +523,14 @@ uint64_t session_horizon(struct session *session)
 {
     uint64_t own = session_oldest_read(session);
     uint64_t all = atomic_load(&session->horizon);
+    const uint64_t limit = atomic_load(&session->horizon_limit);
+    if (limit != 0 && limit < all) {
+        all = limit;
+    }
     return own < all ? own : all;
+}
+
+void session_horizon_limit(struct session *session, uint64_t index)
+{
+    atomic_store(&session->horizon_limit, index);
 }

@@ -84,5 +84,7 @@ void session_read_end(struct session *session, struct session_read *read);
 uint64_t session_oldest_read(struct session *session);
 /* Oldest index that any live session may still need, by the last renewal and this session's own reads. */
 uint64_t session_horizon(struct session *session);
+/* From now on the horizon is at most this index, which is the first that the metadata backup lacks. Any thread. */
+void session_horizon_limit(struct session *session, uint64_t index);
 
 #endif

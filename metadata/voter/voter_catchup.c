@@ -24,21 +24,19 @@ void voter_catchup_rest(struct voter *voter)
     }
 }
 
-static bool entry_read(struct voter *voter, const struct voter_peer *peer, uint64_t index, struct raft_core_entry *ret_entry,
-                       struct enc *ret_data)
+bool voter_catchup_read(struct voter *voter, struct log_reader *reader, uint64_t index, struct raft_core_entry *ret_entry,
+                        struct enc *ret_data)
 {
-    const size_t slot = (size_t)(peer - voter->raft.others);
-    voter->catchup.was_used[slot] = true;
     for (unsigned i = 0; i < voter->dirs.count; i++) {
         const struct voter_mirror *mirror = &voter->dirs.mirrors[i];
         if (mirror->state != MIRROR_LIVE) {
             continue;
         }
-        if (log_reader_read(&voter->catchup.readers[slot], &mirror->mirror, index, ret_entry, ret_data) &&
+        if (log_reader_read(reader, &mirror->mirror, index, ret_entry, ret_data) &&
             ret_entry->term == raft_core_term(voter->raft.core, index)) {
             return true;
         }
-        log_reader_close(&voter->catchup.readers[slot]);
+        log_reader_close(reader);
     }
     return false;
 }
@@ -66,7 +64,9 @@ bool voter_catchup_entry(struct voter *voter, uint64_t to, uint64_t index, struc
     if (!voter_peer_answers(voter, to)) { /* Raft offers the same entries to an offline follower with every heartbeat */
         return false;
     }
-    if (!entry_read(voter, voter_peer_find(voter, to), index, ret_entry, ret_data)) {
+    const size_t slot = (size_t)(voter_peer_find(voter, to) - voter->raft.others);
+    voter->catchup.was_used[slot] = true;
+    if (!voter_catchup_read(voter, &voter->catchup.readers[slot], index, ret_entry, ret_data)) {
         entry_give_up(voter, index);
         return false;
     }

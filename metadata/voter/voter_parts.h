@@ -245,6 +245,11 @@ struct voter_retention {
     uint64_t bytes; /* of the archive and of the files that only pinned checkpoints have */
 };
 
+/* What the metadata backup needs of the log. It outlasts a restart in place. Written by voter_retention.c. */
+struct voter_backup {
+    _Atomic uint64_t needed_index; /* 0: this process makes no backup */
+};
+
 /* The log entry at a checkpoint's index, which the window does not keep for long enough. */
 struct checkpoint_entry {
     uint8_t type; /* 0: not known */

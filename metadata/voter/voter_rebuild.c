@@ -9,12 +9,12 @@
 #include "metadata/log/mirror.h"
 #include "metadata/machine/machine.h"
 #include "metadata/voter/raft_core.h"
+#include "metadata/voter/voter_tail.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define POSITION_STEP (UINT64_C(1) << 32) /* far above what the lost voters can have come to */
-#define TERM_STEP (UINT64_C(1) << 32)
+#define POSITION_STEP   (UINT64_C(1) << 32) /* far above what the lost voters can have come to */
 #define MAP_ARENA_BYTES (4u << 20)
 
 struct rebuild {
@@ -122,7 +122,8 @@ static enum errc state_renew(struct rebuild *rebuild, struct error *e)
     if (rebuild->config->complete) {
         rebuild->info = (struct checkpoint_info){ position, rebuild->config->term };
     } else {
-        rebuild->info = (struct checkpoint_info){ position + POSITION_STEP, rebuild->config->term + TERM_STEP };
+        rebuild->info =
+            (struct checkpoint_info){ position + POSITION_STEP, voter_new_history_term(rebuild->config->env, rebuild->config->term) };
         rc = machine_rebuilt(rebuild->machine, rebuild->info.index, env_wall_ms(rebuild->config->env), e);
         rc = rc == ERRC_OK ? others_remove(rebuild, e) : rc;
         for (unsigned i = 0; rc == ERRC_OK && i < rebuild->config->setting_count; i++) {

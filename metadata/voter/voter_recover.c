@@ -2,10 +2,9 @@
 #include "metadata/voter/voter_start.h"
 
 #include "common/base/assert.h"
+#include "metadata/voter/voter_tail.h"
 
 #include <stdio.h>
-
-#define TERM_STEP_RECOVERED (UINT64_C(1) << 32)
 
 /* The term is durable before the log has an entry of it. It is far above all that the others may have come to, so that no
  * two entries have the same index and term. A crash between leaves the quorum as it was. */
@@ -57,7 +56,7 @@ enum errc voter_recover(const struct voter_config *config, bool commit, struct v
         *ret = (struct voter_recovery){ term, start_log_last(log) };
         uint64_t newest = voter->dirs.state.term > term ? voter->dirs.state.term : term;
         rc = voter_store_check_not_ahead(voter, start_log_last(log), e);
-        rc = rc != ERRC_OK ? rc : commit ? recover_commit(start, newest + TERM_STEP_RECOVERED, e) : ERRC_OK;
+        rc = rc != ERRC_OK ? rc : commit ? recover_commit(start, voter_new_history_term(voter->env, newest), e) : ERRC_OK;
     }
     start_free(start);
     voter_free(voter);

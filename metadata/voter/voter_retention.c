@@ -6,6 +6,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "metadata/voter/voter_state.h"
+#include "metadata/voter/voter_tail.h"
 
 #include <string.h>
 
@@ -95,6 +96,10 @@ uint64_t voter_retention_needed(const struct voter *voter)
 {
     const struct voter_retention *retention = &voter->retention;
     uint64_t needed = can_follow(voter, retention->member_index) ? retention->member_index : voter->applied.index;
+    const uint64_t backup_index = atomic_load(&voter->backup.needed_index);
+    if (can_follow(voter, backup_index)) {
+        needed = lower(needed, backup_index);
+    }
     for (unsigned i = 0; i < retention->pin_count; i++) {
         if (retention->pins[i].keeps_log) {
             needed = lower(needed, retention->pins[i].index);
@@ -106,6 +111,14 @@ uint64_t voter_retention_needed(const struct voter *voter)
 void voter_retention_hear(struct voter *voter, uint64_t needed_index)
 {
     voter->retention.member_index = needed_index;
+    if (needed_index != 0 && atomic_load(&voter->backup.needed_index) != 0) {
+        voter_tail_keep(voter, needed_index); /* after an election, it holds until this voter has found the backup's end */
+    }
+}
+
+void voter_tail_keep(struct voter *voter, uint64_t index)
+{
+    atomic_store(&voter->backup.needed_index, index);
 }
 
 /* ---- the budget ---- */
@@ -131,7 +144,8 @@ static void oldest_reader_drop(struct voter *voter)
         pin_remove(retention, 0);
     } else if (needed < voter->checkpoints.newest.index && needed > retention->dropped_index) {
         if (needed < voter->window.first) {
-            drop_report(voter, "a voter at log entry", needed, "will need a checkpoint");
+            const bool is_backup = voter->lead.leading && needed == atomic_load(&voter->backup.needed_index);
+            drop_report(voter, is_backup ? "the backup at log entry" : "a voter at log entry", needed, "will need a checkpoint");
         }
         retention->dropped_index = needed;
         retention->wants_sweep = true;

@@ -48,6 +48,7 @@ struct voter {
     struct voter_stores stores;
     struct voter_checkpoints checkpoints;
     struct voter_retention retention;
+    struct voter_backup backup;
     struct voter_catchup catchup;
     struct voter_join join;
     struct voter_fetch fetch;
@@ -119,6 +120,9 @@ void voter_retention_hear(struct voter *voter, uint64_t needed_index); /* the sa
 /* voter_catchup.c */
 /* The entry borrows from the window or from `ret_data`. False: it cannot be sent to that member now. */
 bool voter_catchup_entry(struct voter *voter, uint64_t to, uint64_t index, struct raft_core_entry *ret_entry, struct enc *ret_data);
+/* From the disk, for a reader of the caller's. */
+bool voter_catchup_read(struct voter *voter, struct log_reader *reader, uint64_t index, struct raft_core_entry *ret_entry,
+                        struct enc *ret_data);
 void voter_catchup_rest(struct voter *voter); /* closes the files that were not read since the last call */
 void voter_catchup_close(struct voter *voter);
 

@@ -3,6 +3,7 @@
  * same range of ids. The last page has no upper bound: shards behind the last record are seen too.
  * A page grows with the number of disks, so that the calls for each extent do not.
  */
+#include "common/base/backup_extent.h"
 #include "server/cluster/safety/stripe_judge.h"
 #include "server/fsck/fsck_parts.h"
 
@@ -259,7 +260,8 @@ static struct extent_id id_after(struct extent_id id)
 /* One answer of the disk; *ret_more: another one is to be asked for, from *from on. UNAVAILABLE: the disk does not answer. */
 static enum errc list_once(struct fsck_walk *walk, struct page *page, unsigned disk, struct extent_id *from, bool *ret_more)
 {
-    struct node_shard_list message = { .disk = walk->disks[disk].id, .first = *from, .end = page->end, .limit = LIST_NAMES };
+    const struct extent_id end = extent_id_is_zero(page->end) ? BACKUP_EXTENT_FIRST : page->end;
+    struct node_shard_list message = { .disk = walk->disks[disk].id, .first = *from, .end = end, .limit = LIST_NAMES };
     struct node_shard_list_reply reply;
     struct enc head = ENC_INIT;
     node_shard_list_encode(&head, &message);

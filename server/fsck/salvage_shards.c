@@ -1,4 +1,5 @@
 /* The first half of salvage: which shards nobody knows, and what their headers and footers say. */
+#include "common/base/backup_extent.h"
 #include "server/fsck/salvage_parts.h"
 
 #include "common/base/mem.h"
@@ -146,7 +147,7 @@ static void page_take(struct salvage_list *list, struct slice names, bool has_mo
 void salvage_list_next(struct salvage_walk *walk, struct salvage_list *list)
 {
     const struct salvage_disk *disk = &walk->disks[list->disk];
-    const struct node_shard_list message = { .disk = disk->id, .first = list->from, .limit = LIST_NAMES };
+    const struct node_shard_list message = { .disk = disk->id, .first = list->from, .end = BACKUP_EXTENT_FIRST, .limit = LIST_NAMES };
     struct node_shard_list_reply reply = { .count = 0 };
     struct enc head = ENC_INIT;
     node_shard_list_encode(&head, &message);

@@ -19,6 +19,7 @@
 #include "server/cluster/roles/server_node.h"
 #include "server/fsck/disk_logs.h"
 #include "server/fsck/fsck.h"
+#include "server/metrics/backup_view.h"
 #include "server/metrics/name_watch.h"
 #include "server/metrics/process_metrics.h"
 #include "server/metrics/quota_watch.h"
@@ -385,6 +386,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
         site_watch_write(server->admin.site, text);
         tier_watch_write(server->admin.tiers, text);
         safety_watch_write(server->admin.safety, text);
+        backup_view_write(server, text);
     }
     if (server->tls != NULL) {
         single(text, "cairn_https_certificate_expiry_seconds", "gauge", "Unix time at which this process's HTTPS certificate expires.",

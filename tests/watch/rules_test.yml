@@ -199,6 +199,17 @@ tests:
           - {labels: '{alertname="CairnTierFails",class="COLD"}', value: 1}
           - {labels: '{alertname="CairnTierDamaged"}', value: 1}
 
+  - name: a metadata backup that stays behind, and one that pauses for an election
+    interval: 1m
+    input_series:
+      - {series: 'cairn_metadata_backup_current{cairn="a",job="j",instance="v1"}', values: '0x20'}
+      - {series: 'cairn_metadata_backup_current{cairn="b",job="j",instance="v2"}', values: '1x17 0x2'}
+    promql_expr_test:
+      - eval_time: 19m
+        expr: count by (cairn) (ALERTS{alertname="CairnMetadataBackupBehind",alertstate="firing"})
+        exp_samples:
+          - {labels: '{cairn="a"}', value: 1}
+
   - name: deletions that stay stopped, and those that pause after a restart
     interval: 1m
     input_series:

@@ -12,7 +12,7 @@ import sys
 import tree
 
 ROOMS = ("common/", "erasure/", "gateway/", "jobs/", "journal/", "metadata/", "remote/", "server/", "storage-node/", "tools/",
-         "upkeep/", "identity/", "kms/", "migration/", "replication/", "secrets/", "service/", "telemetry/", "tiering/")
+         "backup/", "upkeep/", "identity/", "kms/", "migration/", "replication/", "secrets/", "service/", "telemetry/", "tiering/")
 BEGIN, END = "<!-- files: tools/check/check_rooms.py --write -->\n", "<!-- end of files -->\n"
 
 

@@ -25,6 +25,7 @@
 #include "server/cluster/stripe_strength.h"
 #include "server/compat_mode.h"
 #include "server/fsck/disk_logs.h"
+#include "server/metrics/backup_view.h"
 #include "server/metrics/server_observe.h"
 #include "server/server.h"
 #include "service/json_set.h"
@@ -266,6 +267,7 @@ static void status_fill(struct server *server, const struct meta_status *status,
     json_number_set(json, "metadata_replicas", voter.replicas_wanted);
     json_number_set(json, "metadata_replicas_behind", voter.replicas_behind);
     json_number_set(json, "metadata_index", voter.applied_index);
+    (void)json_object_set_new(json, "metadata_backup", backup_view_json(server));
     json_number_set(json, "gc_items", status->gc_items);
     json_number_set(json, "placement_groups", cluster_map_group_count(server->map));
     (void)json_object_set_new(json, "repair", repair_json(server, strength));

@@ -383,6 +383,7 @@ void status_advice_add(json_t *status)
     placement_advise(&advice);
     status_advice_tolerance(&advice);
     limits_advise(&advice);
+    status_advice_backup(&advice);
     recovery_advise(&advice);
     restriction_advise(&advice);
     https_advise(&advice);

@@ -1,9 +1,11 @@
 #include "server/admin/space/space_report.h"
 
+#include "backup/backup_keeper.h"
 #include "common/base/amount_text.h"
 #include "server/admin/admin_routes.h"
 #include "server/admin/space/census_keeper.h"
 #include "server/admin/space/disk_survey.h"
+#include "server/cluster/roles/server_background.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
 #include "service/json_set.h"
@@ -24,6 +26,7 @@ enum part {
     PART_PARITY,
     PART_DELETED,
     PART_DEAD_IN_PACKS,
+    PART_BACKUP,
     PART_DATABASES,
     PART_SHARD_HEADERS,
     PART_OPEN_SEGMENTS,
@@ -51,6 +54,7 @@ static const struct part_text {
                        "They are freed once older downloads have ended, if their disks are online and repair is not paused." },
     [PART_DEAD_IN_PACKS] = { "dead_in_packs", "waiting", "Waiting to be freed: in packed extents", "Deleted small objects",
                              "A packed extent is freed once half of its objects are deleted." },
+    [PART_BACKUP] = { "metadata_backup", "metadata", .label = "Backup of the metadata" },
     [PART_DATABASES] = { "databases", "metadata", .label = "Metadata, indexes and inline objects" },
     [PART_SHARD_HEADERS] = { "shard_headers", "metadata", .label = "Shard headers and padding" },
     [PART_OPEN_SEGMENTS] = { "open_segments", "reserve", .label = "Allocated ahead in segment files" },
@@ -155,7 +159,7 @@ static bool is_census_exact(const struct report *report)
 static uint64_t surplus_bytes(const struct report *report)
 {
     uint64_t contents_bytes = 0;
-    for (unsigned part = PART_CURRENT; part <= PART_DEAD_IN_PACKS; part++) {
+    for (unsigned part = PART_CURRENT; part <= PART_BACKUP; part++) {
         contents_bytes += report->parts[part].bytes;
     }
     return report->live_bytes - MIN(report->live_bytes, contents_bytes);
@@ -204,6 +208,7 @@ static enum errc report_measure(struct report *report, struct error *e)
         return rc;
     }
     disks_add(report);
+    report->parts[PART_BACKUP].bytes = backup_keeper_status(background_backup(atomic_load(&server->background))).disk_bytes;
     census_add(report, report->view.census != NULL ? report->view.census : &(struct census){ 0 });
     report->parts[PART_SHARD_HEADERS].bytes = MIN(surplus_bytes(report), report->shard_count * SHARD_OVERHEAD_BYTES_MAX);
     return ERRC_OK;

@@ -1,11 +1,14 @@
 #include "server/cluster/roles/server_background.h"
 
+#include "backup/backup_keeper.h"
+#include "common/base/backup_extent.h"
 #include "common/base/hex.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_hand.h"
+#include "server/cluster/restore_state.h"
 #include "server/server.h"
 #include "tiering/bundle_collector.h"
 #include "upkeep/gc_worker.h"
@@ -33,6 +36,8 @@ struct server_background {
     struct bundle_collector *collector;
     struct suspect_queue *suspects;
     struct server_poll *poll;
+    struct backup_keeper *backup; /* of a cluster's voter, with its own thread */
+    struct executor *backup_executor;
     void (*on_disks_told)(struct server *server);
     uint64_t failed_since_ns;  /* of the window in which failures are logged */
     unsigned failed_lines;
@@ -242,6 +247,36 @@ static void workers_start(struct task *task)
     waiter_wake(&start->waiter, ERRC_OK);
 }
 
+static bool restore_is_unfinished(void *data)
+{
+    struct error e = ERROR_INIT;
+    enum restore_state state = RESTORE_FINISHED;
+    return restore_state_get(data, &state, &e) != ERRC_OK || state == RESTORE_AWAITS_OPERATOR || state == RESTORE_AWAITS_DISKS;
+}
+
+/* It starts before the workers, because it limits what they free. */
+static void backup_start(struct server_background *background)
+{
+    struct server *server = background->server;
+    if (server->cluster == NULL || server->voter == NULL) {
+        return;
+    }
+    background->backup_executor = server->env->vt->executor_create(server->env, "backup", 1);
+    background->backup = backup_keeper_start(&(struct backup_keeper_config){ .store = &server->store,
+                                                                             .voter = server->voter,
+                                                                             .executor = background->backup_executor,
+                                                                             .completions = server->completions,
+                                                                             .credentials = &server->credentials,
+                                                                             .may = leads,
+                                                                             .keeps_older = restore_is_unfinished,
+                                                                             .data = server });
+}
+
+struct backup_keeper *background_backup(struct server_background *background)
+{
+    return background != NULL ? background->backup : NULL;
+}
+
 struct server_background *background_start(struct server *server, void (*on_disks_told)(struct server *server))
 {
     struct server_background *background = mem_zalloc(sizeof(*background));
@@ -250,6 +285,7 @@ struct server_background *background_start(struct server *server, void (*on_disk
     background->executor = server->completions;
     (void)pthread_mutex_init(&background->rate_lock, NULL);
     background->rate_since_ns = env_now_ns(server->env);
+    backup_start(background);
     struct start_workers start = { .task.run = workers_start, .background = background };
     waiter_init(&start.waiter);
     executor_post(background->executor, &start.task);
@@ -326,6 +362,9 @@ void background_upkeep(struct server_background *background, struct upkeep_setti
 bool background_shard_corrupt(struct server_background *background, struct disk_id disk, struct extent_id extent,
                               uint8_t index)
 {
+    if (background->backup != NULL && (extent_id_is_zero(extent) || extent_id_is_backup(extent))) {
+        return backup_keeper_report(background->backup, (struct node_shard_name){ disk, extent, index }) || extent_id_is_zero(extent);
+    }
     return extent_id_is_zero(extent) || suspect_queue_report(background->suspects, extent, index, disk);
 }
 
@@ -479,6 +518,10 @@ void background_stop(struct server_background *background)
     waiter_init(&stop.waiter);
     executor_post(background->executor, &stop.task);
     (void)waiter_wait(&stop.waiter); /* always OK */
+    if (background->backup != NULL) {
+        backup_keeper_stop(background->backup);
+        executor_destroy(background->backup_executor);
+    }
     (void)pthread_mutex_destroy(&background->rate_lock);
     mem_free(background);
 }

@@ -61,5 +61,7 @@ unsigned background_crew(struct server_background *background, struct repair_cre
 void background_dismiss(struct server_background *background);
 /* Stops the workers and waits for calls under way; from the main thread. NULL is fine. */
 void background_stop(struct server_background *background);
+/* NULL except in a cluster's voter. */
+struct backup_keeper *background_backup(struct server_background *background);
 
 #endif

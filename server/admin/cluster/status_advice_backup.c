@@ -1,0 +1,25 @@
+/* Advice about the metadata backup. */
+#include "server/admin/cluster/status_advice_parts.h"
+
+#include <string.h>
+
+void status_advice_backup(const struct advice *advice)
+{
+    const json_t *backup = json_object_get(advice->status, "metadata_backup");
+    const char *state = text_of(backup, "state");
+    const char *cause = text_of(backup, "error")[0] != '\0' ? text_of(backup, "error") : "it is being written, or waits for offline disks";
+    if (strcmp(state, "missing") == 0 && number_of(advice->status, "buckets") > 0) {
+        advise(advice->notices, "metadata_backup_missing", "cairn disk list",
+               "The online disks hold no complete backup of the metadata (%s). If all voters were lost now, only a remote backup "
+               "could restore the cluster.",
+               cause);
+    } else if (strcmp(state, "behind") == 0) {
+        advise(advice->notices, "metadata_backup_behind", "cairn disk list",
+               "The metadata backup is behind (%s). If all voters were lost now, a restore would lose the changes of the last %lld "
+               "seconds, apart from the objects that a salvage finds.%s",
+               cause, number_of(backup, "age_seconds"),
+               flag_of(backup, "lacks_deletions")
+                   ? " Space is still being freed, so objects that were deleted, overwritten or repacked in that time could be unreadable."
+                   : "");
+    }
+}

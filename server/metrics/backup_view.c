@@ -1,0 +1,54 @@
+#include "server/metrics/backup_view.h"
+
+#include "backup/backup_keeper.h"
+#include "gateway/s3/metric_text.h"
+#include "server/cluster/roles/server_background.h"
+#include "server/server.h"
+#include "service/json_set.h"
+
+#include <sys/param.h>
+
+static struct backup_status status_of(struct server *server)
+{
+    return backup_keeper_status(background_backup(atomic_load(&server->background)));
+}
+
+json_t *backup_view_json(struct server *server)
+{
+    static const char *const names[] = {
+        [BACKUP_STARTING] = "starting", [BACKUP_MISSING] = "missing", [BACKUP_BEHIND] = "behind", [BACKUP_CURRENT] = "current"
+    };
+    const struct backup_status status = status_of(server);
+    if (status.state == BACKUP_INACTIVE) {
+        return json_null();
+    }
+    json_t *json =
+        json_pack("{s:s,s:b,s:o,s:{s:i,s:i,s:i}}", "state", names[status.state], "lacks_deletions", status.lacks_frees, "error",
+                  status.obstacle.code != ERRC_OK ? json_safe_text(slice_str(status.obstacle.text)) : json_null(), "tolerates", "disks",
+                  MAX(status.tolerance.disks, 0), "machines", MAX(status.tolerance.nodes, 0), "zones", MAX(status.tolerance.zones, 0));
+    json_number_set(json, "age_seconds", status.age_ms / 1000);
+    json_number_set(json, "moment_ms", status.wall_ms);
+    json_number_set(json, "index", status.index);
+    json_number_set(json, "checkpoint_bytes", status.checkpoint_bytes);
+    json_number_set(json, "log_bytes", status.log_bytes);
+    return json;
+}
+
+void backup_view_write(struct server *server, struct enc *out)
+{
+    const struct backup_status status = status_of(server);
+    if (status.state == BACKUP_INACTIVE) {
+        return;
+    }
+    metric_text_single(out, "cairn_metadata_backup_current", "gauge",
+                       "1 if the metadata backup on the storage nodes lacks at most 10 seconds. Only at a cluster's leader.",
+                       status.state == BACKUP_CURRENT);
+    metric_text_single(out, "cairn_metadata_backup_age_seconds", "gauge",
+                       "Age of the metadata backup, or the time since the election if there is none. Only at a cluster's leader.",
+                       status.age_ms / 1000);
+    metric_text_single(out, "cairn_metadata_backup_bytes", "gauge",
+                       "Size of the metadata backup, before parity. Only at a cluster's leader.",
+                       status.checkpoint_bytes + status.log_bytes);
+    metric_text_single(out, "cairn_metadata_backup_written_bytes_total", "counter",
+                       "Bytes written for the metadata backup, before parity. Only at a cluster's leader.", status.written_bytes);
+}
