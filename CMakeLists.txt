@@ -99,7 +99,7 @@ cairn_module(cairn_server FOLDERS server server/config server/datadir server/clu
              LINK cairn_backup cairn_tiering cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote cairn_user_import
                   cairn_migration cairn_replication PkgConfig::ARGON2)
 cairn_module(cairn_supervisor FOLDERS server/supervisor server/supervisor/peers LINK cairn_tools cairn_server)
-cairn_module(cairn_key_tools FOLDERS tools/cli/keys LINK cairn_tools cairn_server)
+cairn_module(cairn_key_tools FOLDERS tools/cli/keys server/restore LINK cairn_supervisor)
 
 # What `cairn support dashboards` writes.
 file(GLOB monitoring_sources CONFIGURE_DEPENDS deploy/monitoring/*.py deploy/monitoring/*.yml)

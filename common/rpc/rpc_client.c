@@ -4,6 +4,7 @@
 #include "common/base/level.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_client_parts.h"
+#include "common/rpc/rpc_epoch.h"
 
 #include <string.h>
 
@@ -184,7 +185,7 @@ static struct link *lane_pick(struct lane *lane, struct rpc_client *client)
     for (struct list *node = lane->links.next; node != &lane->links;) {
         struct link *link = container_of(node, struct link, node);
         node = node->next;
-        if (link->generation != generation) {
+        if (link->generation != generation || link->own_epoch != rpc_epoch()) {
             if (link->state == LINK_READY) {
                 link_retire(link);
             }

@@ -51,6 +51,8 @@ struct rpc_client_config { /* numbers: 0 is the default in rpc_client.c */
     uint32_t idle_ms;          /* a connection without calls is closed after it */
     /* What the server said of itself, with each connection; on the loop's thread. May be NULL. */
     void (*on_hello)(void *data, const struct rpc_hello *hello);
+    /* The server has refused a connection, and has a higher epoch (rpc_epoch.h). Likewise. */
+    void (*on_later_epoch)(void *data, uint64_t epoch);
     void *data;
 };
 

@@ -73,6 +73,7 @@ struct link {
     struct tls_stream *stream;
     struct rpc_served peer; /* role and node, from its certificate */
     uint16_t peer_level;    /* from its HELLO */
+    uint64_t own_epoch, peer_epoch; /* in the HELLOs */
     uint64_t generation; /* of the TLS context */
     uint64_t received_ns; /* last time that bytes came */
     struct link_flow flow;

@@ -5,6 +5,7 @@
  */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/rpc/rpc_epoch.h"
 #include "common/rpc/rpc_server_parts.h"
 
 #include <stdio.h>
@@ -32,7 +33,9 @@ static void greeting_send(struct rpc_connection *self, const struct error *refus
 {
     struct greeting *greeting = mem_zalloc(sizeof(*greeting));
     struct enc hello = ENC_INIT;
-    rpc_hello_encode(&hello, &self->server->hello);
+    struct rpc_hello ours = self->server->hello;
+    ours.epoch = rpc_epoch();
+    rpc_hello_encode(&hello, &ours);
     struct rpc_frame_header header = {
         .version = RPC_PROTOCOL_MAX,
         .kind = RPC_FRAME_HELLO,
@@ -167,7 +170,8 @@ static enum errc hello_check(struct rpc_connection *self, const struct rpc_frame
     if (!stranger && !node_id_equal(theirs.node, self->peer.node)) {
         return error_set(e, ERRC_DENIED, "the peer's HELLO and certificate name different nodes");
     }
-    return ERRC_OK;
+    self->peer_epoch = theirs.epoch;
+    return rpc_epoch_check(self->peer.role, theirs.level, theirs.epoch, e);
 }
 
 static void hello_received(struct rpc_connection *self)

@@ -153,7 +153,7 @@ enum errc rpc_frame_prefix(struct rpc_frame_header *header, const struct rpc_fra
 
 struct rpc_hello rpc_hello_ours(struct cluster_id cluster, struct node_id node)
 {
-    struct rpc_hello hello = { RPC_PROTOCOL_MIN, RPC_PROTOCOL_MAX, cluster, node, "", (uint16_t)level_ours() };
+    struct rpc_hello hello = { RPC_PROTOCOL_MIN, RPC_PROTOCOL_MAX, cluster, node, "", (uint16_t)level_ours(), 0 };
     (void)snprintf(hello.program, sizeof(hello.program), "%s", build_id());
     return hello;
 }
@@ -166,6 +166,9 @@ void rpc_hello_encode(struct enc *enc, const struct rpc_hello *hello)
     enc_raw(enc, hello->node.bytes, ID_BYTES);
     enc_bytes(enc, slice_str(hello->program));
     enc_u16(enc, hello->level);
+    if (hello->epoch != 0) {
+        enc_u64(enc, hello->epoch);
+    }
 }
 
 /* Bytes behind the known fields are a later version's: they are left alone. */
@@ -179,6 +182,7 @@ enum errc rpc_hello_decode(struct slice bytes, struct rpc_hello *ret, struct err
     dec_copy(&dec, hello.node.bytes, ID_BYTES);
     struct slice program = dec_bytes(&dec);
     hello.level = dec_u16(&dec);
+    hello.epoch = dec_left(&dec) >= sizeof(hello.epoch) ? dec_u64(&dec) : 0;
     if (dec.failed || program.len > RPC_PROGRAM_BYTES_MAX || hello.version_min > hello.version_max) {
         return error_set(e, ERRC_INVALID, "malformed HELLO");
     }

@@ -90,6 +90,7 @@ struct rpc_hello {
     struct node_id node;
     char program[RPC_PROGRAM_BYTES_MAX + 1]; /* common/base/build_id.h */
     uint16_t level;            /* that it speaks: common/base/level.h */
+    uint64_t epoch;            /* common/rpc/rpc_epoch.h */
 };
 
 struct rpc_hello rpc_hello_ours(struct cluster_id cluster, struct node_id node);

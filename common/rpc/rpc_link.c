@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_client_parts.h"
+#include "common/rpc/rpc_epoch.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -57,7 +58,9 @@ static void on_hello_written(struct tls_write *write, enum errc status)
 static void hello_send(struct link *self)
 {
     struct enc hello = ENC_INIT;
-    rpc_hello_encode(&hello, &self->client->hello);
+    struct rpc_hello ours = self->client->hello;
+    ours.epoch = self->own_epoch;
+    rpc_hello_encode(&hello, &ours);
     struct rpc_frame_header header = { .version = RPC_PROTOCOL_MAX, .kind = RPC_FRAME_HELLO };
     struct rpc_frame_parts parts = { .head = enc_slice(&hello) };
     enum errc rc = rpc_frame_prefix(&header, &parts, &self->hello, NULL);
@@ -117,6 +120,25 @@ static void refusal_log(struct rpc_client *client, const struct error *reason)
     }
 }
 
+/* A storage node is worth calling before it has heard of a restore. A former voter is not. */
+static enum errc epoch_check(const struct link *self, unsigned level, uint64_t epoch, struct error *e)
+{
+    return self->peer.role == ROLE_METADATA ? rpc_epoch_check(ROLE_METADATA, level, epoch, e) : ERRC_OK;
+}
+
+static void refusal_take(struct link *self, const struct rpc_frame *frame, const struct error *reason)
+{
+    const struct rpc_client_config *config = &self->client->config;
+    struct rpc_hello theirs;
+    if (config->on_later_epoch != NULL && rpc_hello_decode(slice_of(frame->head, frame->header.head_bytes), &theirs, NULL) == ERRC_OK &&
+        theirs.epoch > self->own_epoch) {
+        config->on_later_epoch(config->data, theirs.epoch);
+    }
+    if (self->own_epoch == rpc_epoch()) {
+        refusal_log(self->client, reason);
+    }
+}
+
 /* The answer to ours, or the reason why the peer closes. */
 static void hello_received(struct link *self, const struct rpc_frame *frame)
 {
@@ -125,11 +147,13 @@ static void hello_received(struct link *self, const struct rpc_frame *frame)
     uint16_t version;
     if (frame->header.status != ERRC_OK) {
         (void)error_set(&e, (enum errc)frame->header.status, "refused by the peer: %s", frame->text);
-        refusal_log(self->client, &e);
+        refusal_take(self, frame, &e);
     } else if (self->state != LINK_GREETING) {
         (void)error_set(&e, ERRC_INVALID, "unexpected HELLO");
     } else if (rpc_hello_decode(slice_of(frame->head, frame->header.head_bytes), &theirs, &e) == ERRC_OK &&
-               rpc_hello_agree(&self->client->hello, &theirs, &version, &e) == ERRC_OK) {
+               rpc_hello_agree(&self->client->hello, &theirs, &version, &e) == ERRC_OK &&
+               epoch_check(self, theirs.level, theirs.epoch, &e) == ERRC_OK) {
+        self->peer_epoch = theirs.epoch;
         self->reader.version = version;
         self->peer_level = theirs.level;
         self->state = LINK_READY;
@@ -160,6 +184,8 @@ static void frame_received(struct link *self)
     rpc_reader_take(&self->reader, &frame);
     if (frame.header.kind == RPC_FRAME_HELLO) {
         hello_received(self, &frame);
+    } else if (epoch_check(self, self->peer_level, self->peer_epoch, NULL) != ERRC_OK) {
+        link_fail(self, &(struct error){ .code = ERRC_UNAVAILABLE, .text = "the voter was replaced by a restore" });
     } else if (!unwanted) {
         struct client_call *call = client_call_find(self->client, frame.header.call_id);
         if (call != NULL && call->link == self) {
@@ -253,6 +279,7 @@ void link_create(struct rpc_client *client, struct lane *lane)
     list_append(&lane->links, &self->node);
     lane->link_count++;
     client->link_total++;
+    self->own_epoch = rpc_epoch();
     self->generation = tls_context_generation(client->config.tls);
     timer_start(client->executor, &self->clock, client->config.connect_ms);
     self->stream = tls_stream_connect(client->config.loop, client->config.tls, client->address, &stream_events, self);

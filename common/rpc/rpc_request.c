@@ -6,6 +6,7 @@
  */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/rpc/rpc_epoch.h"
 #include "common/rpc/rpc_server_parts.h"
 
 #include <stdio.h>
@@ -198,6 +199,10 @@ void request_run(struct rpc_request *request)
     request->run_ns = env_now_ns(server->config.env);
     if (request->route != NULL && request->connection->barred) { /* while its body came */
         (void)server_bar_error(&call->error);
+        request->route = NULL;
+    }
+    const struct rpc_peer *peer = call->peer;
+    if (request->route != NULL && rpc_epoch_check(peer->role, peer->level, request->connection->peer_epoch, &call->error) != ERRC_OK) {
         request->route = NULL;
     }
     if (request->route == NULL) {

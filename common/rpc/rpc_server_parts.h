@@ -70,6 +70,7 @@ struct rpc_connection {
     bool is_stranger;          /* counts as one: no certificate of ours has been seen, and its stream is open */
     struct tls_stream *stream; /* NULL once closed */
     struct rpc_peer peer;
+    uint64_t peer_epoch;
     int64_t not_after_s;       /* of the peer's certificate */
     struct rpc_reader reader;
     bool greeted;              /* HELLO received and answered */

@@ -55,6 +55,12 @@ void voter_compare_note(struct voter *voter)
 void voter_on_chain(struct rpc_call *call)
 {
     struct voter *voter = call->service_data;
+    if (call->head.len == 0 && voter->stores.now != NULL) { /* a rehearsal asks for the latest */
+        enc_u64(&call->reply, voter_store_position(voter->stores.now));
+        machine_chain(voter->stores.now->machine, enc_reserve(&call->reply, MACHINE_CHAIN_BYTES));
+        rpc_call_finish(call, ERRC_OK);
+        return;
+    }
     struct dec dec = dec_of(call->head);
     uint64_t index = dec_u64(&dec);
     const struct voter_sample *sample = sample_place(&voter->compare, index);

@@ -110,7 +110,7 @@ MUST_CHECK enum errc cluster_voter_open(struct server *server, bool bootstrap, s
 struct voter_dir cluster_voter_dir(const struct server *server);
 /* cluster_recover.c. Offline: locks and reads a voter's --data; INVALID: it is another role's. */
 MUST_CHECK enum errc cluster_voter_data_take(struct server *server, struct error *e);
-/* Its `identity` names no other voter from now on. */
+/* Its `identity` names no other voter from now on, and has a new epoch. */
 MUST_CHECK enum errc cluster_voter_alone(struct server *server, struct error *e);
 /* The voter of --data, which is not open, is to go on without the others; as voter_recover(). */
 MUST_CHECK enum errc cluster_voter_recover(struct server *server, bool commit, struct voter_recovery *ret, struct error *e);
@@ -151,7 +151,7 @@ void cluster_heartbeat_stop(struct server *server); /* waits */
 /* cluster_start.c */
 typedef enum errc (*server_step)(struct server *server, struct error *e);
 /* The steps of a role, ended by NULL. */
-const server_step *cluster_steps(enum server_command command);
+const server_step *cluster_steps(const struct server_options *options);
 void cluster_banner_print(const struct server *server);
 void cluster_stop_port(struct server *server); /* takes no calls any more */
 void cluster_clients_end(struct server *server); /* their calls end */

@@ -11,6 +11,7 @@
 #include "common/rpc/rpc_client.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/cluster_epoch.h"
 #include "server/cluster/links/link_watch.h"
 #include "server/server.h"
 #include "service/cluster_duty.h"
@@ -118,8 +119,9 @@ bool cluster_greeting_leader(struct server *server, struct node_id *ret_leader)
 {
     (void)pthread_mutex_lock(&server->cluster->guard);
     *ret_leader = server->cluster->greeted_leader;
+    const bool is_voter_still = voter_book_address(&server->cluster->identity.book, *ret_leader) != NULL;
     (void)pthread_mutex_unlock(&server->cluster->guard);
-    return !node_id_is_zero(*ret_leader);
+    return is_voter_still;
 }
 
 static void on_greeted(struct rpc_call *call)
@@ -207,6 +209,11 @@ static void voter_greet(struct cluster_greeter *greeter, const struct metadata_v
     enc_free(&reports);
 }
 
+static void on_later_epoch(void *server, uint64_t epoch)
+{
+    cluster_epoch_follow(server, epoch);
+}
+
 static void probe_aim(struct cluster_greeter *greeter, struct probe *probe, const char *address)
 {
     const struct cluster *cluster = greeter->server->cluster;
@@ -225,6 +232,8 @@ static void probe_aim(struct cluster_greeter *greeter, struct probe *probe, cons
                                         .calls_max = PROBE_CALLS_MAX };
     probe->offer_client = rpc_client_create(&config);
     config.tls = cluster->tls;
+    config.on_later_epoch = on_later_epoch;
+    config.data = greeter->server;
     config.cluster = cluster->identity.cluster;
     config.self = cluster->identity.node;
     probe->client = rpc_client_create(&config);

@@ -10,6 +10,8 @@
 #include "common/base/mem.h"
 #include "common/io/certificate.h"
 #include "common/io/log.h"
+#include "common/rpc/rpc_epoch.h"
+#include "common/rpc/rpc_frame.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/keys/cluster_renew.h"
@@ -197,13 +199,25 @@ static void client_end(struct rpc_client *client)
     (void)waiter_wait(&waiter); /* always OK */
 }
 
+/* On the loop, while the start waits for the answer. */
+static void on_join_hello(void *epoch, const struct rpc_hello *hello)
+{
+    atomic_store((_Atomic uint64_t *)epoch, hello->epoch);
+}
+
 static enum errc join_ask(struct server *server, struct tls_context *tls, const struct server_address *voter,
                           struct slice head, struct error *e)
 {
     char address[SERVER_ADDRESS_TEXT_BYTES];
+    _Atomic uint64_t epoch = 0;
     server_address_text(voter, address);
-    const struct rpc_client_config config = { .env = server->env, .loop = server->cluster->out_loop, .tls = tls,
-                                              .address = address, .role = ROLE_METADATA };
+    const struct rpc_client_config config = { .env = server->env,
+                                              .loop = server->cluster->out_loop,
+                                              .tls = tls,
+                                              .address = address,
+                                              .role = ROLE_METADATA,
+                                              .on_hello = on_join_hello,
+                                              .data = &epoch };
     struct rpc_client *client = rpc_client_create(&config);
     struct rpc_call call = { .method = RPC_CLUSTER_JOIN, .head = head,
                              .deadline_ns = env_now_ns(server->env) + JOIN_TIMEOUT_NS };
@@ -214,6 +228,8 @@ static enum errc join_ask(struct server *server, struct tls_context *tls, const 
     } else if (cluster_join_reply_decode(enc_slice(&call.reply), &reply) != ERRC_OK) {
         rc = error_set(e, ERRC_CORRUPT, "joining at %s: the answer is malformed", address);
     } else {
+        (void)rpc_epoch_raise(atomic_load(&epoch));
+        server->cluster->identity.epoch = rpc_epoch();
         rc = join_write(server, &reply, e);
     }
     mem_wipe(call.reply.data, call.reply.len);
@@ -411,16 +427,32 @@ static enum errc stored_identity_start(struct server *server, struct error *e)
     } else if (rc != ERRC_OK) {
         return error_set(e, rc, "%s", why.text);
     }
+    (void)rpc_epoch_raise(cluster->identity.epoch);
     rc = rc == ERRC_OK ? identity_check(server, e) : rc;
     rc = rc == ERRC_OK ? certificate_settle(server, e) : rc;
     rc = rc == ERRC_OK ? cluster_files_read(server, e) : rc;
     return rc == ERRC_OK ? address_settle(server, e) : rc;
 }
 
+/* There is no voter to join, so the supervisor has issued the certificate. */
+static enum errc restore_identity_take(struct server *server, struct error *e)
+{
+    struct cluster *cluster = server->cluster;
+    struct certificate_identity issued;
+    cluster->certificate_pem = mem_strdup(server->options.supervision->certificate_pem);
+    cluster->ca_pem = mem_strdup(server->options.supervision->ca_pem);
+    if (certificate_identity_of(cluster->certificate_pem, &issued, e) != ERRC_OK) {
+        return e->code;
+    }
+    cluster->identity.cluster = issued.cluster;
+    return key_settle(server, e);
+}
+
 /* A supervised storage node or gateway joins at every start, so that it depends on none of the disks. */
 static enum errc derived_identity_start(struct server *server, struct error *e)
 {
-    const enum errc rc = join(server, e);
+    (void)rpc_epoch_raise(server->options.supervision->epoch);
+    const enum errc rc = supervision_serves_restore(server->options.supervision) ? restore_identity_take(server, e) : join(server, e);
     return rc == ERRC_OK ? cluster_files_read(server, e) : rc;
 }
 
@@ -441,18 +473,13 @@ enum errc cluster_identity_start(struct server *server, struct error *e)
 enum errc cluster_identity_create(struct server *server, const struct recovery_file *secrets, struct error *e)
 {
     struct cluster *cluster = server->cluster;
-    struct authority_bundle bundle = { .step = 0 };
-    char *issuer_key = NULL;
-    char *request = NULL;
-    enum errc rc = authority_bundle_parse(secrets->ca_pem, &bundle, e);
-    rc = rc == ERRC_OK
-             ? authority_key((struct authority_secret){ secrets->ca_key_pem, &secrets->credentials }, bundle.issuer, &issuer_key, e)
-             : rc;
-    rc = rc == ERRC_OK ? certificate_key_create(&cluster->key_pem, e) : rc;
+    enum errc rc = certificate_key_create(&cluster->key_pem, e);
     rc = rc == ERRC_OK ? cluster_node_id_of(cluster->key_pem, &cluster->identity.node, e) : rc;
     const struct certificate_identity self = cluster_certificate_identity(server, cluster->identity.node, ROLE_METADATA);
-    rc = rc == ERRC_OK ? certificate_request_create(cluster->key_pem, self.node, &request, e) : rc;
-    rc = rc == ERRC_OK ? certificate_issue(secrets->ca_pem, issuer_key, request, &self, &cluster->certificate_pem, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = authority_issue(secrets->ca_pem, (struct authority_secret){ secrets->ca_key_pem, &secrets->credentials }, cluster->key_pem,
+                             &self, &cluster->certificate_pem, e);
+    }
     const char *const files[][2] = { { "ca.key", secrets->ca_key_pem },
                                      { "ca.pem", secrets->ca_pem },
                                      { "node.key", cluster->key_pem },
@@ -461,8 +488,6 @@ enum errc cluster_identity_create(struct server *server, const struct recovery_f
         rc = process_file_write(server, files[i][0], files[i][1], e);
     }
     server->node_id = cluster->identity.node;
-    certificate_key_free(issuer_key);
-    mem_free(request);
     return rc;
 }
 

@@ -6,6 +6,7 @@
 #include "common/io/log.h"
 #include "common/rpc/rpc_frame.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/cluster_epoch.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -42,6 +43,11 @@ static void on_hello(void *data, const struct rpc_hello *hello)
     (void)pthread_mutex_unlock(&link->cluster->guard);
 }
 
+static void on_later_epoch(void *data, uint64_t epoch)
+{
+    cluster_epoch_follow(((struct voter_link *)data)->cluster->server, epoch);
+}
+
 static void link_add(struct cluster *cluster, struct node_id node, const char *address)
 {
     struct server *server = cluster->server;
@@ -50,9 +56,17 @@ static void link_add(struct cluster *cluster, struct node_id node, const char *a
     cluster->links.first = link;
     (void)snprintf(link->address, sizeof(link->address), "%s", address);
     const struct rpc_client_config config = {
-        .env = server->env, .loop = cluster->out_loop, .tls = cluster->tls, .address = link->address,
-        .cluster = cluster->identity.cluster, .self = cluster->identity.node, .role = ROLE_METADATA, .node = node,
-        .on_hello = on_hello, .data = link,
+        .env = server->env,
+        .loop = cluster->out_loop,
+        .tls = cluster->tls,
+        .address = link->address,
+        .cluster = cluster->identity.cluster,
+        .self = cluster->identity.node,
+        .role = ROLE_METADATA,
+        .node = node,
+        .on_hello = on_hello,
+        .on_later_epoch = on_later_epoch,
+        .data = link,
     };
     link->client = rpc_client_create(&config);
 }
@@ -160,6 +174,16 @@ static void identity_save(struct task *task)
     mem_free(copy);
 }
 
+void voter_links_save(struct server *server)
+{
+    struct cluster *cluster = server->cluster;
+    if (!cluster->links.posted && !cluster->jobs_ended) {
+        cluster->links.posted = true;
+        cluster->links.task.run = identity_save;
+        executor_post(server->admin_jobs, &cluster->links.task); /* under the guard: they are there still */
+    }
+}
+
 void voter_links_learn(struct server *server, const struct cluster_voter *voters, unsigned count, enum voter_source source)
 {
     struct cluster *cluster = server->cluster;
@@ -167,11 +191,7 @@ void voter_links_learn(struct server *server, const struct cluster_voter *voters
     bool changed = voter_book_learn(&cluster->identity.book, voters, count, source, env_now_ns(server->env));
     if (changed) {
         links_follow(cluster);
-    }
-    if (changed && !cluster->links.posted && !cluster->jobs_ended) {
-        cluster->links.posted = true;
-        cluster->links.task.run = identity_save;
-        executor_post(server->admin_jobs, &cluster->links.task); /* under the guard: they are there still */
+        voter_links_save(server);
     }
     bool is_followed = cluster->links.is_followed;
     (void)pthread_mutex_unlock(&cluster->guard);

@@ -61,5 +61,7 @@ void voter_links_end(struct server *server);
 void voter_links_free(struct cluster *cluster);
 /* On a voter whose port has just opened: makes room there for the handshakes of all processes that its own state knows. */
 void voter_links_expect_peers(struct server *server);
+/* Under the guard: writes the identity soon. */
+void voter_links_save(struct server *server);
 
 #endif

@@ -17,6 +17,7 @@
 
 #define SUPERVISION_VARIABLE    "CAIRN_SUPERVISION_FD"
 #define SUPERVISION_TEXT_BYTES  1024
+#define SUPERVISION_PEM_BYTES   4096
 #define SUPERVISION_TOKEN_BYTES 256
 
 /* The supervisor writes it while the child reads. It has no lock, because either process may be killed. */
@@ -37,6 +38,8 @@ struct supervision {
     unsigned join_count;
     uint8_t erasure_k, erasure_m; /* of a new cluster */
     bool converts_server;
+    uint64_t epoch;                                                             /* the machine's */
+    char certificate_pem[SUPERVISION_PEM_BYTES], ca_pem[SUPERVISION_PEM_BYTES]; /* of a storage node that only serves a restore */
 
     atomic_bool is_ready;
     atomic_uint rotations_asked, rotations_done; /* of the master key */
@@ -47,6 +50,11 @@ struct supervision {
     unsigned dir_count;
     char dirs[SERVER_ALL_DIRS_MAX][PATH_MAX];
 };
+
+static inline bool supervision_serves_restore(const struct supervision *supervision)
+{
+    return supervision != NULL && supervision->certificate_pem[0] != '\0';
+}
 
 /* Zeroed memory, and the descriptor that the child inherits. */
 MUST_CHECK enum errc supervision_create(struct supervision **ret_supervision, int *ret_fd, struct error *e);

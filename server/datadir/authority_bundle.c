@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define BACKDATE_S 86400 /* clocks differ */
+#define RESTORE_LIFE_S (INT64_C(30) * 86400)
 
 enum errc authority_bundle_parse(const char *pem, struct authority_bundle *ret, struct error *e)
 {
@@ -90,4 +91,24 @@ enum errc authority_bundle_advance(const char *pem, struct authority_secret secr
     bool swaps = bundle.step % AUTHORITY_PHASE_COUNT == AUTHORITY_TRUSTING;
     *ret_pem = mem_format("%s%.*s", swaps ? second : "", (int)(second - pem), pem);
     return ERRC_OK;
+}
+
+enum errc authority_issue(const char *pem, struct authority_secret secret, const char *key_pem, const struct certificate_identity *identity,
+                          char **ret_pem, struct error *e)
+{
+    struct authority_bundle bundle = { .step = 0 };
+    char *issuer_key = NULL, *request = NULL;
+    const bool is_issued = authority_bundle_parse(pem, &bundle, e) == ERRC_OK &&
+                           authority_key(secret, bundle.issuer, &issuer_key, e) == ERRC_OK &&
+                           certificate_request_create(key_pem, identity->node, &request, e) == ERRC_OK &&
+                           certificate_issue(pem, issuer_key, request, identity, ret_pem, e) == ERRC_OK;
+    certificate_key_free(issuer_key);
+    mem_free(request);
+    return is_issued ? ERRC_OK : e->code;
+}
+
+struct certificate_identity authority_restore_identity(struct cluster_id cluster, struct node_id node, enum cluster_role role,
+                                                       int64_t now_s)
+{
+    return (struct certificate_identity){ cluster, node, (uint8_t)role, now_s - BACKDATE_S, now_s + RESTORE_LIFE_S };
 }

@@ -13,6 +13,7 @@
 #ifndef SERVER_DATADIR_AUTHORITY_BUNDLE_H
 #define SERVER_DATADIR_AUTHORITY_BUNDLE_H
 
+#include "common/io/certificate.h"
 #include "secrets/credentials.h"
 
 #define AUTHORITY_LIFE_S (INT64_C(3650) * 86400)
@@ -39,5 +40,11 @@ bool authority_bundle_is_genuine(const char *pem, struct authority_secret secret
 /* Gives the bundle of the next step. */
 MUST_CHECK enum errc authority_bundle_advance(const char *pem, struct authority_secret secret, int64_t now_s, char **ret_pem,
                                               struct error *e);
+/* Gives a certificate for the key, from the bundle's issuer. */
+MUST_CHECK enum errc authority_issue(const char *pem, struct authority_secret secret, const char *key_pem,
+                                     const struct certificate_identity *identity, char **ret_pem, struct error *e);
+/* For a process that lives only during a restore. */
+struct certificate_identity authority_restore_identity(struct cluster_id cluster, struct node_id node, enum cluster_role role,
+                                                       int64_t now_s);
 
 #endif

@@ -36,6 +36,7 @@ static bool identity_parse(const char *text, struct process_identity *ret)
         return false;
     }
     ret->role = (uint8_t)role;
+    (void)text_file_number(text, "epoch", &ret->epoch);
     (void)text_file_copy(text, "name", 0, ret->name, sizeof(ret->name)); /* absent: empty */
     (void)text_file_copy(text, "zone", 0, ret->zone, sizeof(ret->zone));
     (void)text_file_copy(text, "rack", 0, ret->rack, sizeof(ret->rack));
@@ -80,6 +81,9 @@ enum errc process_identity_write(struct env *env, const char *data, const struct
     line_add(text, &len, "# Who this process of a Cairn cluster is.\nformat=%d\ncluster=%s\nnode=%s\nrole=%u\n",
              FILE_FORMAT, cluster, node, in->role);
     line_add(text, &len, "name=%s\nzone=%s\nrack=%s\naddress=%s\n", in->name, in->zone, in->rack, in->address);
+    if (in->epoch != 0) {
+        line_add(text, &len, "epoch=%llu\n", (unsigned long long)in->epoch);
+    }
     for (unsigned i = 0; i < in->book.count; i++) {
         id_hex(in->book.voters[i].node.bytes, node);
         line_add(text, &len, "voter=%s@%s\n", node, in->book.voters[i].address);

@@ -30,6 +30,7 @@ struct process_identity {
     char name[IDENTITY_TEXT_BYTES], zone[IDENTITY_TEXT_BYTES], rack[IDENTITY_TEXT_BYTES];
     char address[CLUSTER_ADDRESS_BYTES_MAX + 1]; /* where others reach it; empty for a gateway */
     struct voter_book book;
+    uint64_t epoch; /* common/rpc/rpc_epoch.h */
 };
 
 /* NOT_FOUND: nobody joined here yet. CORRUPT, FORMAT. */

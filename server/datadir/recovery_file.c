@@ -71,6 +71,20 @@ enum errc recovery_file_authority_set(struct recovery_file *file, const char *ca
     return fits && authority_is_whole(file) ? ERRC_OK : error_set(e, ERRC_INVALID, "this voter's ca.pem does not match ca.key");
 }
 
+void recovery_file_authority_follow(struct recovery_file *file, struct slice ca_pem)
+{
+    char pem[RECOVERY_PEM_BYTES_MAX] = "";
+    struct authority_bundle own, other;
+    if (ca_pem.len == 0 || ca_pem.len >= sizeof(pem)) {
+        return;
+    }
+    memcpy(pem, ca_pem.data, ca_pem.len);
+    if (authority_bundle_parse(file->ca_pem, &own, NULL) == ERRC_OK && authority_bundle_parse(pem, &other, NULL) == ERRC_OK &&
+        other.step > own.step && authority_bundle_is_genuine(pem, (struct authority_secret){ file->ca_key_pem, &file->credentials })) {
+        memcpy(file->ca_pem, pem, sizeof(pem));
+    }
+}
+
 enum errc recovery_file_authority_read(struct env *env, const char *data, struct recovery_file *file, struct error *e)
 {
     enum errc rc = pem_read(env, data, "ca.key", file->ca_key_pem, e);

@@ -34,5 +34,7 @@ char *recovery_file_wrap(struct env *env, const struct recovery_file *in);
 MUST_CHECK enum errc recovery_file_unwrap(const char *hex, const char *secret_key, struct recovery_file *ret, struct error *e);
 /* Like recovery_file_authority_read(), from texts. */
 MUST_CHECK enum errc recovery_file_authority_set(struct recovery_file *file, const char *ca_pem, const char *ca_key_pem, struct error *e);
+/* Takes CA certificates that are genuine, and of a later step of a rotation. */
+void recovery_file_authority_follow(struct recovery_file *file, struct slice ca_pem);
 
 #endif

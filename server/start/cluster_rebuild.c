@@ -9,11 +9,12 @@
  */
 #include "common/base/mem.h"
 #include "metadata/voter/voter_rebuild.h"
-#include "remote/backup_fetch.h"
 #include "secrets/sealed_credentials.h"
 #include "server/cluster/cluster.h"
 #include "server/datadir/recovery_file.h"
 #include "server/start/backup_survey.h"
+#include "server/start/remote_restore.h"
+#include "server/start/restored_voter.h"
 #include "service/json_setting.h"
 
 #include <stdio.h>
@@ -128,20 +129,11 @@ static enum errc saved_take(struct server *server, struct saved *saved, struct e
     return ERRC_OK;
 }
 
-static enum errc backup_choose(struct server *server, const struct s3_client *client, struct backup *ret, struct error *e)
+static enum errc backup_take(struct server *server, const struct saved *saved, const char *folder, uint64_t *ret_term, struct error *e)
 {
-    char cluster[ID_HEX_BYTES];
-    char *newest = NULL;
-    id_hex(server->dirs.cluster.bytes, cluster);
-    const char *name = server->options.backup;
-    enum errc rc = name == NULL ? backup_newest(client, cluster, &newest, e) : ERRC_OK;
-    name = name == NULL ? newest : name;
-    rc = rc == ERRC_OK ? backup_read(client, cluster, name, ret, e) : rc;
-    if (rc == ERRC_OK) {
-        (void)printf("Backup %s\n  made %s, %zu files, %llu bytes\n", name, ret->made, ret->count,
-                     (unsigned long long)backup_bytes(ret));
-    }
-    mem_free(newest);
+    const struct remote_restore source = { server->options.from, server->options.endpoint, server->options.backup, server->dirs.cluster,
+                                           saved->has_credentials ? &saved->secrets.credentials : NULL };
+    const enum errc rc = remote_restore_fetch(&source, folder, ret_term, e);
     bool may_be_foreign = rc == ERRC_NOT_FOUND && server->options.recovery_file != NULL;
     return may_be_foreign ? error_wrap(e, "with the recovery file '%s'", server->options.recovery_file) : rc;
 }
@@ -188,9 +180,11 @@ static enum errc state_create(struct server *server, struct voter_rebuild_config
     const struct meta_setting_put settings[] = { { slice_str(SETTING_RESTORED_KEYS), slice_str(survey->restored_keys) },
                                                  { slice_str(UPKEEP_SETTING), slice_of(survey->upkeep, sizeof(survey->upkeep)) },
                                                  { slice_str(SETTING_RESTORE), slice_str("{\"needs_salvage\":true}") } };
-    (void)printf("These keys, access keys and policies may be out of date. Whatever was disabled, deleted, detached or revoked after\n"
-                 "the backup is valid again, so repeat those changes. KMS keys are brought up to date from the storage nodes.\n%.*s",
-                 (int)survey->report.len, survey->report.len > 0 ? (const char *)survey->report.data : "");
+    if (survey->report.len > 0) {
+        (void)printf("These keys, access keys and policies may be out of date. Whatever was disabled, deleted, detached or revoked after\n"
+                     "the backup is valid again, so repeat those changes. KMS keys are brought up to date from the storage nodes.\n%.*s",
+                     (int)survey->report.len, (const char *)survey->report.data);
+    }
     (void)fflush(stdout);
     config.node = server->node_id;
     config.raft_id = cluster_raft_id(server->node_id);
@@ -200,56 +194,82 @@ static enum errc state_create(struct server *server, struct voter_rebuild_config
     return voter_rebuild(&config, e);
 }
 
-static enum errc rebuild(struct server *server, const struct saved *saved, const struct s3_client *client, const struct backup *backup,
-                         struct error *e)
+/* Steps 2 to 4. */
+static enum errc voter_create(struct server *server, const struct saved *saved, uint64_t term, bool lists_permissions, struct error *e)
 {
-    const char *data = server->options.data;
     struct backup_survey survey = { .credentials = saved->has_credentials ? &saved->secrets.credentials : NULL, .voter = server->node_id };
     const struct voter_rebuild_config config = { .env = server->env,
                                                  .kv_factory = kv_factory_rocksdb(),
                                                  .cluster = server->dirs.cluster,
-                                                 .dir.path = data,
-                                                 .term = backup->term,
+                                                 .dir.path = server->options.data,
+                                                 .term = term,
                                                  .on_removed = on_removed,
                                                  .data = &survey };
-    enum errc rc = saved->has_identity ? ERRC_OK : process_identity_lock(server->env, data, &server->cluster->lock, e);
-    rc = rc == ERRC_OK ? voter_rebuild_begin(server->env, config.cluster, &config.dir, e) : rc;
-    if (rc != ERRC_OK) {
-        return rc;
+    enum errc rc = voter_rebuild_inspect(&config, backup_survey_run, e);
+    if (!lists_permissions) {
+        enc_reset(&survey.report);
     }
-    char *folder = voter_rebuild_folder(data);
-    rc = backup_fetch(client, backup, folder, e);
-    rc = rc == ERRC_OK ? voter_rebuild_inspect(&config, backup_survey_run, e) : rc;
     rc = rc == ERRC_OK ? identity_settle(server, saved, survey.is_voter_removed, e) : rc;
     rc = rc == ERRC_OK ? state_create(server, config, &survey, e) : rc;
+    backup_survey_free(&survey);
+    return rc;
+}
+
+enum errc restored_voter_create(const struct restored_voter *voter, struct process_identity *ret_identity, struct error *e)
+{
+    struct saved saved = { .secrets = *voter->secrets, .has_credentials = true };
+    struct server *server = mem_zalloc(sizeof(*server));
+    struct cluster *cluster = server->cluster = mem_zalloc(sizeof(*cluster));
+    server->env = env_real();
+    server->options = *voter->options;
+    server->dirs.cluster = cluster->identity.cluster = saved.secrets.credentials.cluster;
+    cluster->identity.epoch = voter->epoch;
+    const enum errc rc = voter_create(server, &saved, voter->term, voter->lists_permissions, e);
+    *ret_identity = cluster->identity;
+    mem_wipe(&saved, sizeof(saved));
+    certificate_key_free(cluster->key_pem);
+    mem_free(cluster->certificate_pem);
+    mem_free(cluster);
+    mem_free(server);
+    return rc;
+}
+
+static enum errc rebuild(struct server *server, const struct saved *saved, struct error *e)
+{
+    const char *data = server->options.data;
+    uint64_t term = 0;
+    if (backup_take(server, saved, NULL, &term, e) != ERRC_OK) {
+        return e->code;
+    }
+    if (!server->options.accepts_data_loss) {
+        return error_set(e, ERRC_INVALID,
+                         "nothing was changed: if no voter is left, and this is the backup that you want, add --i-accept-data-loss");
+    }
+    if ((!saved->has_identity && process_identity_lock(server->env, data, &server->cluster->lock, e) != ERRC_OK) ||
+        voter_rebuild_begin(server->env, server->dirs.cluster, &(struct voter_dir){ .path = data }, e) != ERRC_OK) {
+        return e->code;
+    }
+    char *folder = voter_rebuild_folder(data);
+    const enum errc rc = backup_take(server, saved, folder, &term, e) == ERRC_OK ? voter_create(server, saved, term, true, e) : e->code;
     if (rc != ERRC_OK) {
         voter_rebuild_abandon(server->env, data);
     }
-    backup_survey_free(&survey);
     mem_free(folder);
     return rc;
 }
 
 enum errc cluster_step_rebuild(struct server *server, struct error *e)
 {
-    const struct server_options *options = &server->options;
-    struct s3_client client;
-    struct backup backup = { .count = 0 };
     struct saved saved = { .has_identity = false };
-    if (options->from == NULL) {
+    if (server->options.from == NULL) {
         return error_set(e, ERRC_INVALID, "specify the location of the backups with --from s3://BUCKET/PREFIX");
     }
-    enum errc rc = s3_client_init(&client, options->from, options->endpoint, e);
-    rc = rc == ERRC_OK ? saved_take(server, &saved, e) : rc;
+    enum errc rc = saved_take(server, &saved, e);
     rotation_forget(saved.secrets.ca_pem);
-    rc = rc == ERRC_OK ? backup_choose(server, &client, &backup, e) : rc;
-    if (rc == ERRC_OK && !options->accepts_data_loss) {
-        rc = error_set(e, ERRC_INVALID,
-                       "nothing was changed: if no voter is left, and this is the backup that you want, add --i-accept-data-loss");
+    if (rc == ERRC_OK) {
+        rc = rebuild(server, &saved, e);
     }
-    rc = rc == ERRC_OK ? rebuild(server, &saved, &client, &backup, e) : rc;
     mem_wipe(&saved, sizeof(saved));
-    backup_free(&backup);
     return rc;
 }
 

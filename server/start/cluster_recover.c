@@ -8,6 +8,7 @@
  * | 4 | the other voters are removed in the map           | done                                      |                     |
  */
 #include "common/base/mem.h"
+#include "common/rpc/rpc_epoch.h"
 #include "kms/key_copies.h"
 #include "metadata/voter/voter.h"
 #include "server/cluster/cluster.h"
@@ -34,6 +35,7 @@ enum errc cluster_voter_data_take(struct server *server, struct error *e)
 enum errc cluster_voter_alone(struct server *server, struct error *e)
 {
     struct process_identity *identity = &server->cluster->identity;
+    identity->epoch = rpc_epoch_next(identity->epoch, env_wall_ms(server->env));
     identity->book.count = 1;
     identity->book.voters[0].node = identity->node;
     memcpy(identity->book.voters[0].address, identity->address, sizeof(identity->address));

@@ -25,6 +25,7 @@
 #include "server/cluster/voter_links.h"
 #include "server/compat_mode.h"
 #include "server/config/minio_restrictions.h"
+#include "server/config/supervision.h"
 #include "server/start/banner.h"
 #include "server/start/server_steps.h"
 #include "server/start/waiting_port.h"
@@ -133,6 +134,7 @@ static void port_open_there(void *data)
         rpc_server_route_parallel(cluster->port, RPC_SERVICE_NODE, RPC_SERVICE_LAST(RPC_SERVICE_NODE), &cluster->fence.channel);
         rpc_server_route(cluster->port, RPC_ADMIN_REQUEST, RPC_ADMIN_REQUEST, &cluster->service);
         rpc_server_route(cluster->port, RPC_KEY_COPY_PUT, RPC_KEY_COPY_LIST, &cluster->service);
+        rpc_server_route(cluster->port, RPC_RESTORE_SURVEY, RPC_RESTORE_FENCE, &cluster->service);
     }
 }
 
@@ -340,7 +342,7 @@ static enum errc step_disks(struct server *server, struct error *e)
 
 /* ---- the tables ---- */
 
-const server_step *cluster_steps(enum server_command command)
+const server_step *cluster_steps(const struct server_options *options)
 {
     static const server_step init[] = { step_probe, server_step_executors, cluster_from_look, cluster_init, step_init_voter, NULL };
     static const server_step recover[] = { server_step_executors, cluster_step_recover, NULL };
@@ -401,7 +403,10 @@ const server_step *cluster_steps(enum server_command command)
         step_late_heartbeat,
         NULL,
     };
-    switch (command) {
+    static const server_step restore_node[] = {
+        step_probe, server_step_executors, cluster_identity_start, step_disks, server_step_node, step_port, NULL,
+    };
+    switch (options->command) {
     case SERVER_CLUSTER_INIT:
         return init;
     case SERVER_METADATA_RECOVER:
@@ -411,7 +416,7 @@ const server_step *cluster_steps(enum server_command command)
     case SERVER_METADATA:
         return metadata;
     case SERVER_STORAGE_NODE:
-        return storage_node;
+        return supervision_serves_restore(options->supervision) ? restore_node : storage_node;
     case SERVER_GATEWAY:
         return gateway;
     case SERVER_ALL:

@@ -467,7 +467,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
         server->cluster->server = server;
         (void)pthread_mutex_init(&server->cluster->guard, NULL);
         (void)pthread_mutex_init(&server->cluster->yield_guard, NULL);
-        steps = cluster_steps(options->command);
+        steps = cluster_steps(options);
     }
     enum errc rc = ERRC_OK;
     for (size_t i = 0; steps[i] != NULL && rc == ERRC_OK; i++) {

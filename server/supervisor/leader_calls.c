@@ -2,6 +2,8 @@
 
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "server/datadir/authority_bundle.h"
+#include "server/supervisor/machine_restore.h"
 #include "server/supervisor/machine_self.h"
 #include "server/supervisor/peers/peer_survey.h"
 #include "server/supervisor/waiting_page.h"
@@ -14,10 +16,27 @@
 #define CHANGE_RETRY_MS 1000
 #define NO_LEADER       "the metadata has no leader that this machine reaches: "
 
+static enum errc authority_ask(const struct connection *voter, json_t **ret_answer, struct error *e)
+{
+    json_auto_t *exported = NULL;
+    struct recovery_file secrets;
+    struct authority_bundle bundle;
+    if (cluster_post(voter, "/admin/v1/recovery/export", json_object(), &exported, e) == ERRC_OK &&
+        recovery_file_unwrap(member_text(exported, "file"), voter->secret_key, &secrets, e) == ERRC_OK &&
+        authority_bundle_parse(secrets.ca_pem, &bundle, e) == ERRC_OK) {
+        *ret_answer = json_pack("{s:I,s:o}", "step", (json_int_t)bundle.step, "sealed", machine_authority_seal(&secrets));
+    }
+    mem_wipe(&secrets, sizeof(secrets));
+    return e->code;
+}
+
 static enum errc voter_ask(const struct connection *voter, const json_t *request, json_t **ret_answer, struct error *e)
 {
     if (member_is(request, "op", "view")) {
         return cluster_request(voter, "GET", "/admin/v1/machines", NULL, ret_answer, e);
+    }
+    if (member_is(request, "op", "authority")) {
+        return authority_ask(voter, ret_answer, e);
     }
     if (member_is(request, "op", "token")) {
         return cluster_token_create(voter, member_text(request, "role"), ret_answer, e);
@@ -99,7 +118,10 @@ static bool view_fetch(struct supervisor *supervisor, struct server_address cont
     struct error e = ERROR_INIT;
     supervisor->contact = contact;
     supervisor->view = leader_call(supervisor, json_pack("{s:s}", "op", "view"), &e);
-    if (supervisor->view == NULL) {
+    machine_epoch_learn(supervisor, member_number(supervisor->view, "epoch"));
+    if (supervisor->view == NULL || (uint64_t)member_number(supervisor->view, "epoch") < machine_epoch(supervisor)) {
+        json_decref(supervisor->view);
+        supervisor->view = NULL;
         supervisor->contact.port = 0;
         return false;
     }
@@ -132,7 +154,7 @@ static void absence_report(struct supervisor *supervisor, struct peer_survey *su
     if (lacks_voter) {
         waiting_say(supervisor,
                     NO_LEADER "its own copy in '%s' is missing. Mount that disk, and start all machines. If most copies are lost, see "
-                              "docs/operate/lost-majority.md",
+                              "docs/operate/lost-majority.md, and if all are, restore.md",
                     member_text(supervisor->record, "voter"));
     } else if (!peer_survey_report(supervisor, survey, NO_LEADER)) {
         waiting_say(supervisor,
@@ -152,6 +174,9 @@ void leader_view_refresh(struct supervisor *supervisor)
     }
     PEER_SURVEY(survey);
     peer_survey_run(supervisor, &survey, &supervisor->member_key, "hello");
+    for (unsigned i = 0; i < survey.count; i++) {
+        machine_epoch_learn(supervisor, member_number(survey.replies[i].answer, "epoch"));
+    }
     for (unsigned i = 0; i < survey.count; i++) {
         if (member_flag(survey.replies[i].answer, "reaches_leader") && view_fetch(supervisor, survey.replies[i].address)) {
             return;

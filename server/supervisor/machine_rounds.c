@@ -7,6 +7,7 @@
 #include "server/supervisor/machine_banner.h"
 #include "server/supervisor/machine_dirs.h"
 #include "server/supervisor/machine_keys.h"
+#include "server/supervisor/machine_restore.h"
 #include "server/supervisor/machine_voter.h"
 #include "server/supervisor/peers/peer_socket.h"
 #include "server/supervisor/peers/peer_survey.h"
@@ -194,6 +195,7 @@ static void peers_compare(struct supervisor *supervisor)
     json_auto_t *own = supervisor_published(supervisor, "hello");
     peer_survey_run(supervisor, &survey, &supervisor->member_key, "hello");
     for (struct peer_reply *reply = survey.replies; reply < survey.replies + survey.count; reply++) {
+        machine_epoch_learn(supervisor, member_number(reply->answer, "epoch"));
         if (reply->answer != NULL && !member_is(reply->answer, "root_keys", member_text(own, "root_keys"))) {
             peer_reply_reject(reply, "it has different root keys: restart every machine with the same ones");
         }
@@ -224,6 +226,7 @@ static enum errc roles_follow(struct rounds *rounds, struct error *e)
     struct supervisor *supervisor = rounds->supervisor;
     struct role_processes *roles = &supervisor->roles;
     record_follow(supervisor);
+    machine_restore_follow(supervisor);
     machine_voter_follow(supervisor);
     if (has_left(rounds)) {
         role_signal(roles, roles->of[CHILD_GATEWAY].pid != 0 ? CHILD_GATEWAY : CHILD_STORAGE, SIGTERM);
@@ -258,9 +261,9 @@ static void membership_announce(struct supervisor *supervisor)
     char fingerprint[ID_HEX_BYTES];
     hmac_sha256(slice_of(supervisor->member_key.bytes, SHA256_BYTES), slice_of(supervisor->root_key.bytes, SHA256_BYTES), mac);
     hex_encode(mac, ID_BYTES, fingerprint);
-    supervisor_announce(supervisor,
-                        json_pack("{s:s,s:s,s:b,s:s}", "stage", STAGE_MEMBER, "cluster", member_text(supervisor->record, "cluster"),
-                                  "forming", member_flag(supervisor->record, "forming"), "root_keys", fingerprint));
+    supervisor_announce(supervisor, json_pack("{s:I,s:s,s:s,s:b,s:s}", "epoch", (json_int_t)machine_epoch(supervisor), "stage",
+                                              STAGE_MEMBER, "cluster", member_text(supervisor->record, "cluster"), "forming",
+                                              member_flag(supervisor->record, "forming"), "root_keys", fingerprint));
     atomic_store(&supervisor->is_member, true);
 }
 

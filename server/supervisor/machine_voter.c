@@ -7,6 +7,7 @@
 #include "server/datadir/unfinished_format.h"
 #include "server/supervisor/leader_calls.h"
 #include "server/supervisor/machine_dirs.h"
+#include "server/supervisor/machine_restore.h"
 #include "server/supervisor/role_setup.h"
 #include "tools/cli/cluster/cluster_verb.h"
 
@@ -27,17 +28,26 @@ static bool identity_read(const char *data, struct process_identity *ret)
     return process_identity_read(env_real(), data, ret, NULL) == ERRC_OK && ret->role == ROLE_METADATA;
 }
 
+static bool is_better(const struct supervisor *supervisor, const char *data, const struct process_identity *identity)
+{
+    if (supervisor->voter_data == NULL || identity->epoch > supervisor->voter_epoch) {
+        return true;
+    }
+    return identity->epoch == supervisor->voter_epoch && member_is(supervisor->record, "voter", data);
+}
+
 static void candidate_weigh(struct supervisor *supervisor, const char *dir)
 {
     struct process_identity identity;
     char *data = mem_format("%s/" VOTER_NAME, dir);
-    const bool is_better = supervisor->voter_data == NULL || member_is(supervisor->record, "voter", data);
-    if (!is_better || !identity_read(data, &identity) || !cluster_id_equal(identity.cluster, supervisor->cluster)) {
+    if (!identity_read(data, &identity) || !cluster_id_equal(identity.cluster, supervisor->cluster) ||
+        !is_better(supervisor, data, &identity)) {
         mem_free(data);
         return;
     }
     mem_free(supervisor->voter_data);
     supervisor->voter_data = data;
+    supervisor->voter_epoch = identity.epoch;
     id_hex(identity.node.bytes, supervisor->voter_id);
 }
 
@@ -159,7 +169,7 @@ static enum errc data_set_aside(const char *data, struct error *e)
     return rc;
 }
 
-static enum errc metadata_dir_prepare(struct supervisor *supervisor, const char *data, struct error *e)
+static enum errc metadata_dir_judge(struct supervisor *supervisor, const char *data, struct error *e)
 {
     const char *dir = supervisor->metadata_dir;
     struct process_identity identity;
@@ -174,25 +184,66 @@ static enum errc metadata_dir_prepare(struct supervisor *supervisor, const char 
     if (access(data, F_OK) != 0 && machine_place_looks_unmounted(supervisor, dir)) {
         return error_set(e, ERRC_NOT_FOUND, "the disk of --metadata-dir is not mounted: mount it, or an empty one, or create '%s'", data);
     }
-    return access(dir, F_OK) == 0 ? ERRC_OK : folder_make(env_real(), dir, e);
+    return ERRC_OK;
 }
 
-enum errc machine_voter_place(struct supervisor *supervisor, struct error *e)
+const char *machine_voter_dir(struct supervisor *supervisor, struct error *e)
 {
-    const char *dir = supervisor->metadata_dir != NULL ? supervisor->metadata_dir : best_dir(supervisor);
-    if (dir == NULL) {
-        return error_set(e, ERRC_UNAVAILABLE, "it has no working disk");
+    if (supervisor->metadata_dir == NULL) {
+        const char *best = best_dir(supervisor);
+        if (best == NULL) {
+            (void)error_set(e, ERRC_UNAVAILABLE, "it has no working disk");
+        }
+        return best;
     }
-    char *data = mem_format("%s/" VOTER_NAME, dir);
-    if ((supervisor->metadata_dir != NULL && metadata_dir_prepare(supervisor, data, e) != ERRC_OK) || data_set_aside(data, e) != ERRC_OK ||
-        folder_make(env_real(), data, e) != ERRC_OK) {
-        mem_free(data);
-        return e->code;
-    }
+    char *data = mem_format("%s/" VOTER_NAME, supervisor->metadata_dir);
+    const enum errc rc = metadata_dir_judge(supervisor, data, e);
+    mem_free(data);
+    return rc == ERRC_OK ? supervisor->metadata_dir : NULL;
+}
+
+/* Takes the path. */
+static void voter_note(struct supervisor *supervisor, char *data)
+{
     voter_forget(supervisor);
     supervisor->voter_data = data;
     (void)machine_record_set(supervisor, "voter", json_string(data));
     machine_record_flush(supervisor);
+}
+
+enum errc machine_voter_install(struct supervisor *supervisor, const char *dir, struct error *e)
+{
+    struct env *env = env_real();
+    struct process_identity identity;
+    char *restored = mem_format("%s/" RESTORED_VOTER_NAME, dir), *data = mem_format("%s/" VOTER_NAME, dir);
+    if (!identity_read(restored, &identity) || !cluster_id_equal(identity.cluster, supervisor->cluster)) {
+        (void)error_set(e, ERRC_NOT_FOUND, "'%s' is not there: run the restore on that machine", restored);
+    } else {
+        role_signal(&supervisor->roles, CHILD_VOTER, SIGKILL);
+    }
+    if (e->code == ERRC_OK && data_set_aside(data, e) == ERRC_OK && env->vt->rename(env, restored, data, e) == ERRC_OK &&
+        env->vt->fsync_dir(env, dir, e) == ERRC_OK) {
+        voter_note(supervisor, mem_strdup(data));
+        supervisor->roles.of[CHILD_VOTER].failures = 0;
+        supervisor->roles.of[CHILD_VOTER].due_ns = 0;
+    }
+    mem_free(restored);
+    mem_free(data);
+    return e->code;
+}
+
+enum errc machine_voter_place(struct supervisor *supervisor, struct error *e)
+{
+    const char *dir = machine_voter_dir(supervisor, e);
+    if (dir == NULL || (supervisor->metadata_dir != NULL && access(dir, F_OK) != 0 && folder_make(env_real(), dir, e) != ERRC_OK)) {
+        return e->code;
+    }
+    char *data = mem_format("%s/" VOTER_NAME, dir);
+    if (data_set_aside(data, e) != ERRC_OK || folder_make(env_real(), data, e) != ERRC_OK) {
+        mem_free(data);
+        return e->code;
+    }
+    voter_note(supervisor, data);
     return ERRC_OK;
 }
 
@@ -204,6 +255,7 @@ static void identity_follow(struct supervisor *supervisor)
     char id[ID_HEX_BYTES] = "";
     if (identity_read(supervisor->voter_data, &identity)) {
         id_hex(identity.node.bytes, id);
+        supervisor->voter_epoch = identity.epoch;
     }
     if (supervisor->voter_id[0] == '\0') {
         memcpy(supervisor->voter_id, id, sizeof(id));
@@ -216,6 +268,15 @@ static void identity_follow(struct supervisor *supervisor)
     voter_forget(supervisor);
 }
 
+/* A rebuild that was interrupted has an identity without it, and must not retire the other voters. */
+static bool has_metadata(const char *data)
+{
+    char *state = mem_format("%s/metadata/state", data);
+    const bool exists = access(state, F_OK) == 0;
+    mem_free(state);
+    return exists;
+}
+
 void machine_voter_scan(struct supervisor *supervisor)
 {
     const struct role_process *process = &supervisor->roles.of[CHILD_VOTER];
@@ -224,7 +285,11 @@ void machine_voter_scan(struct supervisor *supervisor)
     } else if (process->pid == 0) {
         voter_find(supervisor);
     }
-    if (supervisor->voter_id[0] != '\0' && machine_id_is_removed(supervisor->view, supervisor->voter_id)) {
+    if (supervisor->voter_id[0] != '\0' && supervisor->voter_epoch > machine_epoch(supervisor) && has_metadata(supervisor->voter_data)) {
+        machine_epoch_learn(supervisor, (long long)supervisor->voter_epoch);
+    }
+    if (supervisor->voter_id[0] != '\0' &&
+        (supervisor->voter_epoch < machine_epoch(supervisor) || machine_id_is_removed(supervisor->view, supervisor->voter_id))) {
         role_signal(&supervisor->roles, CHILD_VOTER, SIGKILL);
         if (data_set_aside(supervisor->voter_data, NULL) == ERRC_OK) { /* a failed disk may not allow it */
             supervisor->roles.of[CHILD_VOTER].failures = 0;

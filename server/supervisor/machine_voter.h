@@ -19,5 +19,9 @@ void machine_voter_scan(struct supervisor *supervisor);
 void machine_voter_follow(struct supervisor *supervisor);
 /* The leader's request to run a voter. */
 json_t *machine_voter_invited(struct supervisor *supervisor, const json_t *request, struct error *e);
+/* The directory in which a new voter would be placed, or NULL. */
+const char *machine_voter_dir(struct supervisor *supervisor, struct error *e);
+/* The voter that a restore has written into that directory becomes this machine's. */
+MUST_CHECK enum errc machine_voter_install(struct supervisor *supervisor, const char *dir, struct error *e);
 
 #endif

@@ -4,6 +4,7 @@
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
 #include "server/supervisor/leader_calls.h"
+#include "server/supervisor/machine_restore.h"
 #include "server/supervisor/machine_self.h"
 #include "server/supervisor/peers/peer_survey.h"
 
@@ -66,6 +67,7 @@ static void shared_fill(const struct supervisor *supervisor, enum child_role rol
 {
     static const enum server_command commands[CHILD_COUNT] = { SERVER_GATEWAY, SERVER_STORAGE_NODE, SERVER_METADATA };
     shared->command = commands[role];
+    shared->epoch = machine_epoch(supervisor);
     (void)snprintf(shared->name, sizeof(shared->name), "%s", supervisor->self->name);
     (void)snprintf(shared->zone, sizeof(shared->zone), "%s", member_text(supervisor->record, "zone"));
     shared->s3_listen = supervisor->options->s3_listen;
@@ -107,6 +109,30 @@ void role_launch(struct supervisor *supervisor, enum child_role role, const stru
         memcpy(shared->key_seed, identity->seed, sizeof(shared->key_seed));
     }
     role_start(&supervisor->roles, role, shared, fd);
+}
+
+enum errc role_launch_for_restore(struct supervisor *supervisor, const struct recovery_file *secrets, struct error *e)
+{
+    const struct authority_secret secret = { secrets->ca_key_pem, &secrets->credentials };
+    struct certificate_identity issued = authority_restore_identity(supervisor->cluster, (struct node_id){ { 0 } }, ROLE_STORAGE_NODE,
+                                                                    (int64_t)(env_wall_ms(env_real()) / 1000));
+    struct role_identity identity = { .generation = 0 };
+    struct supervision *shared = NULL;
+    char *key = NULL, *certificate = NULL;
+    int fd = -1;
+    if (role_identity_derive(supervisor, CHILD_STORAGE, &identity, e) == ERRC_OK &&
+        certificate_key_derive(identity.seed, &key, e) == ERRC_OK && cluster_node_id_of(key, &issued.node, e) == ERRC_OK &&
+        authority_issue(secrets->ca_pem, secret, key, &issued, &certificate, e) == ERRC_OK &&
+        supervision_create(&shared, &fd, e) == ERRC_OK) {
+        shared_fill(supervisor, CHILD_STORAGE, shared);
+        memcpy(shared->key_seed, identity.seed, sizeof(shared->key_seed));
+        (void)snprintf(shared->certificate_pem, sizeof(shared->certificate_pem), "%s", certificate);
+        (void)snprintf(shared->ca_pem, sizeof(shared->ca_pem), "%s", secrets->ca_pem);
+        role_start(&supervisor->roles, CHILD_STORAGE, shared, fd);
+    }
+    certificate_key_free(key);
+    mem_free(certificate);
+    return e->code;
 }
 
 enum errc role_run_init(struct supervisor *supervisor, struct scheme scheme, struct error *e)

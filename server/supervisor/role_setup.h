@@ -19,5 +19,8 @@ MUST_CHECK enum errc role_identity_derive(const struct supervisor *supervisor, e
 void role_launch(struct supervisor *supervisor, enum child_role role, const struct role_identity *identity);
 /* Runs `cairn cluster init` for supervisor->voter_data, and waits. A scheme of zeros converts the single server in the directories. */
 MUST_CHECK enum errc role_run_init(struct supervisor *supervisor, struct scheme scheme, struct error *e);
+/* Starts the storage node without a leader. It then only lets its disks be read. */
+struct recovery_file;
+MUST_CHECK enum errc role_launch_for_restore(struct supervisor *supervisor, const struct recovery_file *secrets, struct error *e);
 
 #endif

@@ -92,7 +92,7 @@ json_t *supervisor_hand_over(struct supervisor *supervisor, supervisor_handler *
     }
     (void)pthread_mutex_unlock(&supervisor->lock);
     if (handed.state == HANDED_WAITING) {
-        (void)error_set(e, ERRC_UNAVAILABLE, "it is busy");
+        (void)error_set(e, ERRC_UNAVAILABLE, SUPERVISOR_BUSY_TEXT);
     }
     return handed.answer;
 }

@@ -24,6 +24,8 @@
 #define SUPERVISOR_BUSY_MS 250 /* between rounds while something is starting */
 #define SUPERVISOR_WAIT_MS 500 /* while other machines are missing */
 
+#define SUPERVISOR_BUSY_TEXT "it is busy"
+
 struct machine_dir {
     struct data_dir found; /* KNOWN only for a disk of this cluster */
     bool has_record;       /* the current one */
@@ -73,6 +75,7 @@ struct supervisor {
     struct machine_keys keys;
     char *voter_data;            /* NULL: this machine has no voter */
     char voter_id[ID_HEX_BYTES]; /* empty until it has joined */
+    uint64_t voter_epoch;        /* valid with voter_id */
     json_t *timers;
     struct waiting_page *waiting_page;
     uint64_t quiet_until_ns; /* the current wait is not logged before */

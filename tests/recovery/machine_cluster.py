@@ -128,19 +128,42 @@ class MachineCluster(Cluster):
             self.insist("machine", "remove", name)
         self.settle()
 
-    def restore(self):
+    def lose_voters(self):
         for machine in self.nodes:
             machine.kill()
         for machine in self.voters:
             shutil.rmtree(machine.data)
+
+    def start_without_leader(self, machines):
+        for machine in machines:
+            if not machine.is_running():
+                machine.start()
+        until(lambda: f"the machines wait for a leader: {[machine.page('/readyz') for machine in machines]}",
+              lambda: all("leader" in machine.page("/readyz")[1] for machine in machines))
+
+    def recovery(self, command, *options, **expected):
+        """The key shares take the place of the recovery file, unless that is among the options."""
+        return self.world.run("recovery", command, "--machine", self.nodes[0].listen, *options, **{"env": self.world.root_keys, **expected})
+
+    def restore_from_disks(self, *options):
+        self.start_without_leader(self.nodes)
+        return self.recovery("restore", *options).stdout
+
+    def salvage(self):
+        until("the disks are online", lambda: sum(disk["online"] for row in self.listing() for disk in row["disks"]) == 2 * len(self.nodes))
+        for machine in self.nodes:
+            machine.ready()
+        is_whole = all(disk["online"] for row in self.listing() for disk in row["disks"])
+        return self.ask("metadata", "salvage", *([] if is_whole else ["--partial"]))
+
+    def restore(self):
+        self.lose_voters()
         chosen = self.nodes[-1]
         printed = self.rebuild(chosen, "--recovery-file", self.recovery_file, "--name", chosen.name,
                                "--listen", f"{chosen.host}:{self.ports[0] + VOTER_PORT_DISTANCE}").stdout
         self.start_all()
         for machine in self.nodes:
             until(f"{machine.name} has rejoined", functools.partial(self.has_rejoined, machine))
-        until("the disks are online", lambda: sum(disk["online"] for row in self.listing() for disk in row["disks"]) == 2 * len(self.nodes))
         found = subprocess.run(["grep", "-rlF", "-e", "PRIVATE KEY", "-e", SECRET, chosen.data], capture_output=True, check=False)
         equal(found.stdout, b"", "files of the rebuilt voter with a secret")
-        is_whole = all(disk["online"] for row in self.listing() for disk in row["disks"])
-        return printed, self.ask("metadata", "salvage", *([] if is_whole else ["--partial"]))
+        return printed, self.salvage()

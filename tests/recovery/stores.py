@@ -4,6 +4,7 @@ Unlike in deploy/local-cluster, every process here can change its address, its c
 """
 import json
 import os
+import re
 import secrets
 import shutil
 import subprocess
@@ -11,6 +12,7 @@ import sys
 import time
 import urllib.error
 import urllib.request
+from datetime import datetime
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[1]
@@ -354,6 +356,31 @@ class Cluster(Store):
         voter = self.machine("metadata")
         printed = self.rebuild(voter, "--recovery-file", self.recovery_file, "--listen", voter.listen, "--name", voter.name).stdout
         return printed, self.start_restored(voter)
+
+    def await_backup(self):
+        index = self.ask("status")["metadata_index"]
+        until(lambda: f"the backup on the disks has log entry {index}: {self.ask('status')['metadata_backup']}",
+              lambda: self.ask("status")["metadata_backup"]["index"] >= index)
+
+    def recovery(self, command, *options, **expected):
+        return self.world.run("recovery", command, "--nodes", ",".join(node.listen for node in self.nodes),
+                              "--recovery-file", self.recovery_file, *options, **expected)
+
+    def restore_onto(self, voter, *options, **expected):
+        return self.recovery("restore", "--data", voter.data, "--listen", voter.listen, "--name", voter.name, *options, **expected)
+
+    def restore_from_disks(self, *options):
+        """Returns what the command printed. The storage nodes keep running."""
+        voter = self.machine("metadata")
+        printed = self.restore_onto(voter, *options).stdout
+        self.voters = [voter.start().ready()]
+        for gateway in self.gateways:
+            gateway.kill().start(*self.join_option()).ready()
+        return printed
+
+
+def restored_moment(printed):
+    return datetime.fromisoformat(re.search(r"every change up to (\S+)Z", printed)[1] + "+00:00").timestamp()
 
 
 def run_cases(suite, cases):

@@ -1,5 +1,6 @@
 #include "server/admin/cluster/machine_view.h"
 
+#include "common/rpc/rpc_epoch.h"
 #include "server/admin/cluster/admin_node.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
@@ -185,6 +186,8 @@ json_t *machine_view_make(struct server *server, const struct meta_cluster_reply
         return NULL;
     }
     json_auto_t *layout = machine_layout(view);
+    json_number_set(view, "epoch", rpc_epoch());
+    json_number_set(view, "authority_step", atomic_load(&server->cluster->authority.step));
     json_number_set(view, "usable_bytes", machine_scheme_capacity(layout, scheme));
     (void)json_object_set_new(view, "scheme_survives_machine", json_boolean(machine_scheme_survives(layout, scheme)));
     (void)json_object_set_new(view, "needs_salvage", json_boolean(member_flag(restore, "needs_salvage")));

@@ -11,6 +11,7 @@
 #include "server/admin/admin_forward.h"
 #include "server/admin/cluster/disk_holdings.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/cluster_epoch.h"
 #include "server/cluster/dir_change.h"
 #include "server/cluster/keys/key_copy_service.h"
 #include "server/fsck/disk_logs.h"
@@ -25,6 +26,8 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
     struct cluster *cluster = container_of(channel, struct cluster, service);
     if (call->method == RPC_ADMIN_REQUEST) {
         admin_forwarded(cluster->server, call);
+    } else if (call->method == RPC_RESTORE_SURVEY || call->method == RPC_RESTORE_FENCE) {
+        cluster_epoch_serve(cluster->server, call);
     } else {
         key_copy_service_call(cluster->server, call);
     }

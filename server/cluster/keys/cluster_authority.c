@@ -60,6 +60,7 @@ void cluster_authority_certified(struct server *server)
     struct cluster *cluster = server->cluster;
     cluster->authority.has_issued_certificate = certificate_is_issued_by(cluster->certificate_pem, cluster->ca_pem);
     atomic_store(&cluster->authority.not_after_s, cluster->authority.bundle.not_after_s);
+    atomic_store(&cluster->authority.step, cluster->authority.bundle.step);
 }
 
 enum errc cluster_authority_open(struct server *server, struct error *e)

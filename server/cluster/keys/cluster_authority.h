@@ -27,6 +27,7 @@ struct cluster_authority {
     bool has_issued_certificate; /* this process's certificate is from the issuer */
     struct json_t *reports;      /* voters only: the progress of other processes, by node id */
     _Atomic int64_t not_after_s; /* any thread */
+    _Atomic uint32_t step;       /* likewise */
 };
 
 /* The identity's files have been read. */

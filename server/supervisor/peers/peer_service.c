@@ -5,6 +5,7 @@
 #include "common/io/log.h"
 #include "server/supervisor/leader_calls.h"
 #include "server/supervisor/machine_keys.h"
+#include "server/supervisor/machine_restore.h"
 #include "server/supervisor/machine_voter.h"
 #include "server/supervisor/peers/peer_listener.h"
 #include "server/supervisor/peers/peer_survey.h"
@@ -92,6 +93,9 @@ static supervisor_handler *main_handler(const json_t *request)
 {
     if (member_is(request, "op", "run-voter")) {
         return machine_voter_invited;
+    }
+    if (member_is(request, "op", "describe") || member_is(request, "op", "serve-disks") || member_is(request, "op", "fence")) {
+        return machine_restore_answer;
     }
     if (member_is(request, "op", "get-share")) {
         return share_get;

@@ -1,0 +1,78 @@
+#include "server/cluster/cluster_epoch.h"
+
+#include "common/io/log.h"
+#include "common/messages/recovery_messages.h"
+#include "common/rpc/rpc_epoch.h"
+#include "common/rpc/rpc_schema.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/cluster_greeting.h"
+
+void cluster_epoch_follow(struct server *server, uint64_t epoch)
+{
+    if (server->options.command == SERVER_METADATA || epoch > INT64_MAX || !rpc_epoch_raise(epoch)) {
+        return;
+    }
+    LOG_WARN(log_event("metadata_restored"), log_u64("epoch", epoch));
+    (void)pthread_mutex_lock(&server->cluster->guard);
+    server->cluster->identity.epoch = rpc_epoch();
+    voter_links_save(server);
+    (void)pthread_mutex_unlock(&server->cluster->guard);
+}
+
+/* On `completions`, which owns the CA certificates. */
+static void on_survey(struct task *task)
+{
+    struct rpc_call *call = container_of(task, struct rpc_call, task);
+    struct server *server = call->service_data;
+    struct node_id leader;
+    struct voter_book book;
+    voter_links_book(server, &book);
+    struct cluster_greeting_reply reply = { .leads = cluster_greeting_leader(server, &leader),
+                                            .authority = slice_str(server->cluster->ca_pem),
+                                            .voter_count = book.count };
+    for (unsigned i = 0; i < book.count; i++) {
+        reply.voters[i] = (struct cluster_voter){ book.voters[i].node, slice_str(book.voters[i].address) };
+    }
+    enc_u64(&call->reply, rpc_epoch());
+    cluster_greeting_reply_encode(&call->reply, &reply);
+    rpc_call_finish(call, ERRC_OK);
+}
+
+static enum errc fence(struct server *server, struct slice head, struct error *e)
+{
+    struct dec dec = dec_of(head);
+    struct cluster_voter voter;
+    const uint64_t epoch = dec_u64(&dec);
+    dec_copy(&dec, voter.node.bytes, ID_BYTES);
+    voter.address = dec_bytes(&dec);
+    if (!dec_done(&dec) || epoch > INT64_MAX || voter.address.len == 0 || voter.address.len > CLUSTER_ADDRESS_BYTES_MAX) {
+        return error_set(e, ERRC_CORRUPT, "the request is malformed");
+    }
+    if (epoch < rpc_epoch()) {
+        return error_set(e, ERRC_CONFLICT, "it knows of a later restore");
+    }
+    if (server->options.data == NULL) {
+        return error_set(e, ERRC_UNSUPPORTED, "it belongs to a machine of 'cairn server --cluster', which needs --machine");
+    }
+    cluster_epoch_follow(server, epoch);
+    voter_links_learn(server, &voter, 1, VOTER_SOURCE_LEADER);
+    (void)pthread_mutex_lock(&server->cluster->guard);
+    const struct process_identity identity = server->cluster->identity;
+    (void)pthread_mutex_unlock(&server->cluster->guard);
+    return process_identity_write(server->env, server->options.data, &identity, e);
+}
+
+/* On admin_jobs, like all other writes of the identity. */
+static void on_fence(struct task *task)
+{
+    struct rpc_call *call = container_of(task, struct rpc_call, task);
+    rpc_call_finish(call, fence(call->service_data, call->head, &call->error));
+}
+
+void cluster_epoch_serve(struct server *server, struct rpc_call *call)
+{
+    const bool is_survey = call->method == RPC_RESTORE_SURVEY;
+    call->service_data = server;
+    call->task.run = is_survey ? on_survey : on_fence;
+    executor_post(is_survey ? server->completions : server->admin_jobs, &call->task);
+}

@@ -1,0 +1,167 @@
+#!/usr/bin/env python3
+"""`cairn recovery restore` and `rehearse`, from the backup on the data disks."""
+import random
+import shutil
+import time
+
+from machine_cluster import MachineCluster
+from model import Model
+from stores import Cluster, ok, restored_moment, run_cases
+
+# isort: split
+from counter import equal, true
+from s3http import S3
+from waiting import until
+
+
+def used(cluster):
+    cluster.run("recovery", "export", cluster.recovery_file)
+    model = Model(cluster, random.Random(1))
+    model.work(30)
+    model.upload(cluster.s3())
+    return model
+
+
+def says(done, text):
+    true(text in done.stdout + done.stderr, f"'{text}' is not in: {done.stdout}{done.stderr}")
+
+
+def the_disks_restore_everything(world):
+    cluster = Cluster(world)
+    model = used(cluster)
+    model.clone()
+    keys = [cluster.ask("user", "create", name, "--account", "root", "--policy", "readonly") for name in ("kept", "revoked")]
+    cluster.run("user", "disable", "revoked")
+    says(cluster.recovery("rehearse", "--scratch", world.folder), "The rehearsal succeeded")
+    equal(list(world.folder.glob("cairn-rehearsal-*")), [])
+    before = time.time()
+    model.put_object(cluster.s3())
+    cluster.await_backup()
+    cluster.lose_voters()
+    printed = cluster.restore_from_disks()
+    true(before - 0.001 <= restored_moment(printed) <= time.time(), printed)
+    true(f"Not fenced: the gateway {cluster.gateways[0].name}" in printed and printed.count("Not fenced") == 1, printed)
+    cluster.await_disks()
+    cluster.await_writes()
+    model.check()
+    cluster.salvage()
+    model.check()
+    host, port = cluster.endpoint().split(":")
+    equal([S3(host, int(port), key["access_key"], key["secret_key"]).get("probe", "probe").status for key in keys], [200, 403])
+
+
+def a_second_restore_continues_the_first(world):
+    cluster = Cluster(world)
+    model = used(cluster)
+    for _ in range(2):
+        cluster.run("ca", "rotate", "--wait", "2m")
+        model.work(20)
+        cluster.await_backup()
+        cluster.lose_voters()
+        for node in cluster.nodes:
+            node.kill().start()
+        time.sleep(3)  # they cannot become ready without a voter
+        cluster.restore_from_disks()
+        cluster.salvage()
+        cluster.await_writes()
+        model.check()
+
+
+def bad_input_changes_nothing(world):
+    cluster, other = Cluster(world), Cluster(world, "other", nodes=0)
+    used(cluster)
+    other.run("recovery", "export", other.recovery_file)
+    cluster.await_backup()
+    voter = cluster.machine("metadata")
+    says(cluster.restore_onto(voter, status=1), "a voter of this cluster is running")
+    cluster.voters[0].kill()
+    cluster.recovery_file = other.recovery_file
+    says(cluster.restore_onto(voter, status=1), "does not belong to the cluster of these keys")
+    true(not voter.data.exists(), "nothing is written")
+    cluster.voters[0].start()
+    cluster.settle()
+
+
+def a_former_voter_is_refused(world):
+    cluster = Cluster(world, nodes=4)
+    model = used(cluster)
+    cluster.await_backup()
+    former, absent = cluster.voters[0].kill(), cluster.nodes[-1].kill()
+    true(f"Not fenced: the storage node {absent.name}" in cluster.restore_from_disks("--partial"), "the absent node is named")
+    absent.start(*cluster.join_option())
+    cluster.salvage()
+    cluster.await_writes()
+    model.work(20)
+    cluster.voters[0].kill()
+    former.start().ready()
+    for member in cluster.nodes + cluster.gateways:
+        member.kill().start("--join", former.listen)
+    time.sleep(8)  # several heartbeats
+    true('"nodes_running": 0' in world.run("status", "--json", "--admin", former.admin, status=None).stdout, "no storage node follows it")
+    true(not cluster.gateways[0].is_ready(), "no gateway follows it")
+    cluster.restart_around(cluster.voters[0])
+    cluster.await_writes()
+    model.check()
+
+
+def a_damaged_log_ends_the_restore(world):
+    cluster = Cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+
+    def segments_after(key):
+        ok(cluster.s3().put("probe", key, random.randbytes(8000)))
+        cluster.await_backup()
+        return {path: len(path.read_bytes().rstrip(b"\0")) for node in cluster.nodes for path in node.home.glob("**/segments/*")}
+    starts, ends = segments_after("before"), segments_after("damaged")
+    segments_after("after")
+    cluster.lose_voters()
+    for path, end in ends.items():
+        with path.open("r+b") as file:
+            file.seek(starts.get(path, 0))
+            file.write(b"x" * (end - file.tell()))
+    true("The log is damaged" in cluster.restore_from_disks(), "it says so")
+    equal([cluster.s3().get("probe", key).status for key in ("before", "damaged", "after")], [200, 404, 404])
+
+
+def machines_restore_with_their_key_shares(world):
+    cluster = MachineCluster(world, "c", 0)
+    model = used(cluster)
+    says(cluster.recovery("rehearse", "--scratch", world.folder), "The rehearsal succeeded")
+    says(cluster.recovery("restore", status=1), "a voter of this cluster is running")
+    cluster.lose_voters()
+    alone = cluster.nodes[0]
+    second_disk = alone.disks.pop()
+    alone.start()
+    until("it waits", lambda: alone.page("/readyz")[0] == 503)
+    says(cluster.recovery("restore", status=1), "too few key shares")
+    alone.kill().disks.append(second_disk)
+    cluster.start_without_leader(cluster.nodes)
+    cluster.recovery("restore", env={**world.root_keys, "CAIRN_ROOT_SECRET_KEY": "another secret key"}, status=1)
+    true("Every storage node and gateway now refuses" in cluster.restore_from_disks(), "all are fenced")
+    cluster.salvage()
+    cluster.settle()
+    model.check()
+    until("there are three voters again", lambda: len(cluster.voters) == 3)
+
+
+def a_machine_returns_with_a_former_voter(world):
+    cluster = MachineCluster(world, "c", 0)
+    model = used(cluster)
+    cluster.await_backup()
+    *present, absent = (machine.kill() for machine in cluster.nodes)
+    former = (absent.data / "identity").read_text()
+    for machine in present:
+        shutil.rmtree(machine.data)
+    cluster.start_without_leader(present)
+    says(cluster.recovery("restore", "--recovery-file", cluster.recovery_file, "--partial", env={}), f"Not fenced: the gateway {absent.name}")
+    absent.start()
+    cluster.salvage()
+    cluster.settle()
+    model.check()
+    true((absent.data / "identity").read_text() != former, "it has a new voter")
+
+
+if __name__ == "__main__":
+    run_cases("disk_restore", [the_disks_restore_everything, a_second_restore_continues_the_first, bad_input_changes_nothing,
+                               a_former_voter_is_refused, a_damaged_log_ends_the_restore, machines_restore_with_their_key_shares,
+                               a_machine_returns_with_a_former_voter])
