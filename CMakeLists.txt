@@ -88,7 +88,7 @@ cairn_module(cairn_identity FOLDERS identity/store identity/federation identity/
 cairn_module(cairn_user_import FOLDERS migration/users LINK cairn_identity PkgConfig::MINIZIP)
 cairn_module(cairn_kms FOLDERS kms kms/external LINK cairn_identity)
 cairn_module(cairn_remote_pool FOLDERS remote/pool LINK cairn_journal)
-cairn_module(cairn_replication FOLDERS replication/bucket replication/site LINK cairn_identity cairn_remote_pool)
+cairn_module(cairn_replication FOLDERS replication/bucket replication/site LINK cairn_kms cairn_remote_pool)
 cairn_module(cairn_migration FOLDERS migration/source migration/copy migration/live migration/buckets LINK cairn_remote_pool)
 cairn_module(cairn_tiering FOLDERS tiering LINK cairn_remote_pool)
 cairn_module(cairn_backup FOLDERS backup LINK cairn_metadata cairn_service)

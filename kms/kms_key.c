@@ -57,6 +57,36 @@ bool kms_key_rotate(struct kms *kms, struct kms_change *change, bool is_automati
     return true;
 }
 
+struct key_merge {
+    struct slice materials;
+    json_int_t now_ms;
+};
+
+static bool merge_decide(struct kms_change *change)
+{
+    const struct key_merge *merge = change->data;
+    if (change->before == NULL) {
+        return kms_fail(change->fault, KMS_NOT_FOUND, "The key has just been destroyed.");
+    }
+    for (struct slice left = merge->materials; left.len >= KMS_MATERIAL_BYTES; left = slice_skip(left, KMS_MATERIAL_BYTES)) {
+        if (memmem(change->secret.data, change->secret.len, left.data, KMS_MATERIAL_BYTES) != NULL) {
+            continue;
+        }
+        enc_raw(&change->secret, left.data, KMS_MATERIAL_BYTES);
+        (void)json_array_append_new(json_object_get(change->json, "rotations"),
+                                    json_pack("{s:I,s:b}", "at", merge->now_ms, "automatic", true));
+        (void)json_object_set_new(change->json, "merged", json_integer(merge->now_ms));
+    }
+    change->same = change->secret.len == change->before->secret_bytes;
+    return true;
+}
+
+bool kms_key_merge(struct kms *kms, const char *name, struct slice materials, struct kms_fault *fault)
+{
+    struct key_merge merge = { materials, (json_int_t)env_wall_ms(kms->process->env) };
+    return kms_change_make(kms->store, &(struct kms_change){ .name = name, .decide = merge_decide, .data = &merge, .fault = fault });
+}
+
 struct default_key {
     struct kms *kms;
     const char *account;

@@ -266,8 +266,9 @@ static bool outcome_take(uint8_t outcome, bool *ret_again, struct kms_fault *fau
 {
     *ret_again = outcome == META_STALE;
     return outcome == META_OK || outcome == META_STALE ||
-           (outcome == META_STAND_BY ? kms_fail(fault, KMS_UNSUPPORTED, ADMIN_STAND_BY)
-                                     : kms_fail(fault, KMS_UNAVAILABLE, "The metadata service refused the change: outcome %u.", outcome));
+           (site_refusal_text(outcome) != NULL
+                ? kms_fail(fault, KMS_UNSUPPORTED, "%s", site_refusal_text(outcome))
+                : kms_fail(fault, KMS_UNAVAILABLE, "The metadata service refused the change: outcome %u.", outcome));
 }
 
 static bool record_write(struct kms_store *store, struct kms_change *change, uint64_t revision, bool *ret_again)

@@ -17,6 +17,18 @@ static bool damage_tell(struct kms_use *use)
     return kms_fail(use->fault, KMS_DAMAGED, "The ciphertext does not match this key and encryption context.");
 }
 
+/* Two sites may have given the same version number to different material (kms_key_merge()). */
+static bool opens_with_any_material(struct kms_use *use, struct slice materials, struct kms_blob_keys *keys)
+{
+    for (size_t at = 0; kms_number(use->found.key->json, "merged") != 0 && at < materials.len; at += KMS_MATERIAL_BYTES) {
+        memcpy(keys->material, materials.data + at, KMS_MATERIAL_BYTES);
+        if (kms_blob_open(&use->blob, keys, use->context, &use->output)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void finish(struct kms_use *use)
 {
     struct kms_blob_keys keys;
@@ -28,14 +40,14 @@ static void finish(struct kms_use *use)
     kms_record_secret(use->found.key, &all);
     memcpy(keys.material, all.data + (size_t)(use->blob.version - 1) * KMS_MATERIAL_BYTES, KMS_MATERIAL_BYTES);
     memcpy(keys.remote, use->ask.plain, sizeof(keys.remote));
-    secret_enc_free(&all);
     if (use->plain.len > 0) {
         use->blob.remote = enc_slice(&use->ask.made);
         env_random(use->kms->process->env, random, sizeof(random));
         kms_blob_seal(&use->blob, &keys, random, use->context, use->plain, &use->output);
-    } else if (!kms_blob_open(&use->blob, &keys, use->context, &use->output)) {
+    } else if (!kms_blob_open(&use->blob, &keys, use->context, &use->output) && !opens_with_any_material(use, enc_slice(&all), &keys)) {
         (void)damage_tell(use);
     }
+    secret_enc_free(&all);
     mem_wipe(&keys, sizeof(keys));
 }
 

@@ -1,5 +1,7 @@
 #include "service/service_context.h"
 
+#include "service/admin_query.h"
+
 unsigned http_status_of(enum errc rc)
 {
     switch (rc) {
@@ -50,4 +52,18 @@ enum errc service_level_check(struct service_context *process, const char *what,
 void server_targets_key(const struct service_context *process, uint8_t ret_key[SEALED_BOX_KEY_BYTES])
 {
     credentials_derive(process->credentials, "targets of events", ret_key, SEALED_BOX_KEY_BYTES);
+}
+
+const char *site_refusal_text(uint8_t outcome)
+{
+    switch (outcome) {
+    case META_STAND_BY:
+        return ADMIN_STAND_BY;
+    case META_SITE_PAUSED:
+        return "the sites are switching roles: see 'cairn site status'";
+    case META_SITE_FENCED:
+        return "this site has been replaced: make this change at the promoted site, and run 'cairn site rejoin' here";
+    default:
+        return NULL;
+    }
 }

@@ -28,6 +28,9 @@ struct service_hooks {
     enum errc (*user_has_quota)(struct service_context *process, struct slice user, bool *ret_has_quota, struct error *e);
     enum errc (*user_deleted)(const struct users_change *change);
     enum errc (*key_deleted)(const struct users_change *change);
+    struct block_cipher *(*version_cipher_create)(struct service_context *process);
+    /* Appends the stored bytes. Blocks. */
+    enum errc (*extent_read)(struct service_context *process, const struct meta_data_extent *reference, struct enc *ret_bytes);
 };
 
 struct service_context {
@@ -60,6 +63,8 @@ struct service_context {
 unsigned http_status_of(enum errc rc);
 /* For features that report every metadata failure as UNAVAILABLE: INVALID is also 400, NOT_FOUND 404 and UNSUPPORTED 409. */
 unsigned http_status_of_refusal(enum errc rc);
+/* Why the role of this site has refused a change; NULL for any other outcome. */
+const char *site_refusal_text(uint8_t outcome);
 /* Sets the error's text and returns the HTTP status. */
 unsigned server_fail(struct error *e, unsigned status, const char *text);
 /* ERRC_CONFLICT while some process may be too old to know `what` ("quotas"). Blocks. */

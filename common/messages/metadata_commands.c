@@ -460,6 +460,7 @@ static FIELDS(extent_upgrade,
 
 /* ---- the cluster ---- */
 
+static FIELDS(site_put, BYTES(meta_site_put, before, 256), BYTES(meta_site_put, after, 256));
 static FIELDS(certificate_put, RAW(meta_certificate_put, node.bytes), UINT(meta_certificate_put, expires_ms));
 static FIELDS(disk_put, PART(meta_disk_put, disk, meta_disk));
 static FIELDS(group_put, PART(meta_group_put, group, meta_group));

@@ -69,6 +69,8 @@ enum meta_outcome {
     META_MIGRATING,    /* not possible in this phase of the bucket's migration. This and the next two: metadata_migration.h */
     META_NOT_ARRIVED,  /* the answer depends on what is still at the source */
     META_SUPERSEDED,   /* a change that was made here wins over the import */
+    META_SITE_PAUSED,  /* the sites are switching roles. This and the next one from level 12 on */
+    META_SITE_FENCED,  /* the standby has been promoted in place of this site */
     META_OUTCOME_COUNT,
 };
 
@@ -388,6 +390,7 @@ struct meta_body {
     X(BACKUP_PUT,        55,    11,    meta_backup_put,        backup_put)        \
     X(VERSION_RESTORE,   56,    11,    meta_version_restore,   version_restore)   \
     X(GROUPS_PUT,        57,    11,    meta_groups_put,        groups_put)        \
+    X(SITE_PUT,          60,    12,    meta_site_put,          site_put)          \
     X(EXTENT_UPGRADE,    61,    12,    meta_extent_upgrade,    extent_upgrade)    \
     X(CERTIFICATE_PUT,   62,    12,    meta_certificate_put,   certificate_put)   \
     X(INDEX_FILL,        63,    11,    meta_index_fill,        index_fill)
@@ -755,7 +758,24 @@ struct meta_token_use {
 #define META_LOCK_MARGIN_MS UINT64_C(3600000)
 /* META_SETTING_SITE begins with a version and an enum meta_site_role, a byte each (docs/formats/sites.md). From level 8 on. */
 #define META_SETTING_SITE "site"
-enum meta_site_role { META_SITE_NONE, META_SITE_FIRST, META_SITE_STAND_BY, META_SITE_PROMOTED, META_SITE_LEAVING, META_SITE_ROLE_END };
+enum meta_site_role {
+    META_SITE_NONE,
+    META_SITE_FIRST,
+    META_SITE_STAND_BY,
+    META_SITE_PROMOTED,
+    META_SITE_LEAVING,
+    META_SITE_SWITCHING, /* this and the next one accept changes from nobody */
+    META_SITE_REPLACED,
+    META_SITE_ROLE_END,
+};
+#define META_SITE_SWITCH_LEVEL 12u
+/* A u64: the bucket with what a rejoin has kept. It is writable in every role. */
+#define META_SETTING_SITE_KEPT  "site-kept"
+#define META_REVOCATIONS_PREFIX "revocations/" /* identity records that each site has for itself */
+/* Compare-and-set of META_SETTING_SITE. STALE: it exists with another value than `before`. */
+struct meta_site_put {
+    struct slice before, after;
+};
 /* A node id follows these two. From LEVEL_LARGE, an empty value deletes the setting. */
 #define META_SETTING_RATE_WANTS "rate-wants/"
 #define META_SETTING_DISK_LOGS  "disk_logs/"

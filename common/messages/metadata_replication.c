@@ -58,10 +58,11 @@ bool meta_replication_rules_want_existing(struct slice rules)
     return rule.existing;
 }
 
-struct meta_destination meta_mirror_destination(void)
+struct meta_destination meta_mirror_destination(enum meta_mirror_start start)
 {
     static const uint8_t everything[] = { 0, 0, 0, 0x0f }; /* one rule: no prefix, tags or class; all flags */
-    return (struct meta_destination){ .rules = slice_of(everything, sizeof(everything)) };
+    static const uint8_t only_new[] = { 0, 0, 0, 0x0b };
+    return (struct meta_destination){ .rules = slice_of(start == META_MIRROR_FOLLOW ? only_new : everything, sizeof(everything)) };
 }
 
 FIELDS(meta_destination,

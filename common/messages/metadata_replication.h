@@ -51,8 +51,14 @@ struct meta_destination {
 struct meta_plan { struct meta_destination slots[META_SLOTS]; }; /* META_DOC_REPLICATION_PLAN */
 void meta_plan_encode(struct enc *enc, const struct meta_plan *in);
 bool meta_plan_decode(struct slice bytes, struct meta_plan *ret); /* borrows them; none are a plan without destinations */
+/* As `slots` of META_REPLICATION_MIRROR. Below level 12 there is only the first. */
+enum meta_mirror_start {
+    META_MIRROR_COPY,    /* every existing version is offered */
+    META_MIRROR_FOLLOW,  /* the standby has them all */
+    META_MIRROR_COMPARE, /* the standby may also have versions that were deleted here */
+};
 /* The mirror's, but for its remote. */
-struct meta_destination meta_mirror_destination(void);
+struct meta_destination meta_mirror_destination(enum meta_mirror_start start);
 
 /* The name of a slot's reader, and back; false: it is not one. */
 #define META_REPLICA_READER_BYTES (META_REMOTE_NAME_BYTES_MAX + 2)

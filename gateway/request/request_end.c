@@ -40,7 +40,9 @@ enum s3_error outcome_to_s3(enum meta_outcome outcome)
     case META_NODE_TAKEN:
     case META_NODE_REMOVED: return S3_ERROR_INTERNAL_ERROR;
     case META_STAND_BY:
+    case META_SITE_FENCED:
     case META_LOCKED: return S3_ERROR_ACCESS_DENIED;
+    case META_SITE_PAUSED:
     case META_NO_STAND_BY: return S3_ERROR_SERVICE_UNAVAILABLE; /* what is owed stays owed there */
     case META_BUCKET_STATE: return S3_ERROR_INVALID_BUCKET_STATE;
     case META_QUOTA: return S3_ERROR_QUOTA_EXCEEDED;
@@ -66,6 +68,10 @@ const char *outcome_message(enum meta_outcome outcome)
         return "This site is a standby: write to the primary site or, if that is lost, run 'cairn site promote' here.";
     case META_NO_STAND_BY:
         return "This site is not a standby, or has been promoted, so it does not accept mirrored writes.";
+    case META_SITE_PAUSED:
+        return "The primary and the standby site are switching roles. Try again in a few seconds.";
+    case META_SITE_FENCED:
+        return "This site has been replaced by its standby: write to that site.";
     case META_MIGRATING:
         return "This is not possible while the bucket is being migrated. An operator can see the progress with 'cairn migrate status'.";
     case META_NOT_ARRIVED:
@@ -81,6 +87,8 @@ static const char *outcome_story(enum meta_outcome outcome)
     case META_STALE: return "metadata: a session, extent, epoch or record that the command names has changed";
     case META_NO_STAND_BY:
         return "metadata: another site mirrors to this one, which is not a standby";
+    case META_SITE_PAUSED:
+        return "metadata: the sites are switching roles";
     case META_NOT_ARRIVED:
         return "metadata: the key has not arrived from the migration's source";
     case META_INVALID: return "metadata: the command contradicts itself";

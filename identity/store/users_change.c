@@ -96,8 +96,8 @@ static enum errc record_write(struct users_change *change, struct slice record, 
         }
     }
     *ret_stale = outcome == META_STALE || outcome == META_NO_STAND_BY;
-    if (outcome == META_STAND_BY) {
-        return error_set(change->e, ERRC_UNSUPPORTED, ADMIN_STAND_BY);
+    if (site_refusal_text(outcome) != NULL) {
+        return error_set(change->e, ERRC_UNSUPPORTED, "%s", site_refusal_text(outcome));
     }
     return outcome == META_OK || *ret_stale ? ERRC_OK : error_set(change->e, ERRC_INTERNAL, "the change could not be saved");
 }

@@ -261,11 +261,9 @@ static enum errc (*const runs[])(struct apply *a, const struct meta_command *cmd
 
 enum errc machine_run(struct apply *a, const struct meta_command *cmd)
 {
-    if (a->m->is_stand_by != apply_is_mirrors(a)) {
-        apply_site_check(a, cmd);
-        if (!apply_ok(a)) {
-            return ERRC_OK;
-        }
+    const enum errc checked = apply_site_check(a, cmd);
+    if (checked != ERRC_OK || !apply_ok(a)) {
+        return checked;
     }
     if (cmd->import.given) {
         a->import = &cmd->import;

@@ -143,6 +143,7 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_TOKEN_PUT:
     case META_CMD_TOKEN_USE:
     case META_CMD_CERTIFICATE_PUT:
+    case META_CMD_SITE_PUT:
     case META_CMD_OBJECTS_PACK:
     case META_CMD_JOB_PUT:
     case META_CMD_JOB_STEP:

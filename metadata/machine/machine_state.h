@@ -133,7 +133,8 @@ struct machine {
     struct map_log *map_log;     /* queries read it under `view` */
 
     _Atomic unsigned level;      /* the cluster's: common/base/level.h */
-    bool is_stand_by;            /* META_SETTING_SITE */
+    uint8_t site_role;           /* of META_SETTING_SITE */
+    bool was_ever_paired;        /* that setting exists */
     uint64_t rule_clock_ms;      /* META_SETTING_RULE_CLOCK; 0: there is none */
     bool has_quotas;             /* there is a row of QUOTA, or was since the open: else none is looked for */
     bool buckets_changed;        /* by the command: the cache is emptied around its write */
@@ -318,7 +319,8 @@ static inline bool apply_is_mirrors(const struct apply *a)
 {
     return a->replica != NULL && a->replica->is_mirror;
 }
-void apply_site_check(struct apply *a, const struct meta_command *cmd); /* STAND_BY, NO_STAND_BY */
+MUST_CHECK enum errc apply_site_check(struct apply *a, const struct meta_command *cmd); /* refuses what the role does not permit */
+MUST_CHECK enum errc apply_site_put(struct apply *a, const struct meta_site_put *cmd);
 
 /* ---- apply_replica.c ---- */
 /* Makes `row` a->replica, and one of the key's versions. */

@@ -62,7 +62,9 @@ enum errc copy_lane_outcome(struct copy_lane *lane, uint8_t outcome)
     case META_LOCKED:
         return lane_error(lane, ERRC_INVALID, "the copy's retention or legal hold forbids the change");
     case META_STAND_BY:
-        return lane_error(lane, ERRC_TIMEOUT, "this site is a standby");
+    case META_SITE_PAUSED:
+    case META_SITE_FENCED:
+        return lane_error(lane, ERRC_TIMEOUT, "this site is not the primary");
     case META_MIGRATING:
         return lane_error(lane, ERRC_TIMEOUT, "the bucket's settings are still being copied");
     case META_STALE:

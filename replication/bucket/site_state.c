@@ -44,10 +44,34 @@ bool site_state_decode(struct slice bytes, struct site_state *ret)
     dec_copy(&dec, ret->partner.bytes, sizeof(ret->partner.bytes));
     ret->since_ms = dec_uint(&dec);
     text_decode(&dec, ret->remote, sizeof(ret->remote));
-    return is_known && ret->role < META_SITE_ROLE_END && dec_done(&dec);
+    if (!dec_done(&dec)) {
+        ret->epoch = dec_uint(&dec);
+        ret->fences = dec_u8(&dec) != 0;
+        ret->step = dec_u8(&dec);
+        ret->deadline_ms = dec_uint(&dec);
+        text_decode(&dec, ret->reverse_remote, sizeof(ret->reverse_remote));
+    }
+    return is_known && ret->role < META_SITE_ROLE_END && ret->step < SITE_STEP_END && dec_done(&dec);
 }
 
-enum errc site_state_get(struct service_context *process, struct site_state *ret, struct error *e)
+void site_state_encode(struct enc *out, const struct site_state *state)
+{
+    ASSERT(state->role < META_SITE_ROLE_END);
+    enc_u8(out, VERSION);
+    enc_u8(out, state->role);
+    enc_raw(out, state->partner.bytes, sizeof(state->partner.bytes));
+    enc_uint(out, state->since_ms);
+    enc_bytes(out, slice_str(state->remote));
+    if (state->epoch != 0 || state->fences || state->step != SITE_STEP_NONE || state->reverse_remote[0] != '\0') {
+        enc_uint(out, state->epoch);
+        enc_u8(out, state->fences);
+        enc_u8(out, state->step);
+        enc_uint(out, state->deadline_ms);
+        enc_bytes(out, slice_str(state->reverse_remote));
+    }
+}
+
+enum errc site_state_get(const struct service_context *process, struct site_state *ret, struct error *e)
 {
     META_CALL(call);
     *ret = (struct site_state){ .role = META_SITE_NONE };
@@ -66,13 +90,29 @@ enum errc site_state_put(struct service_context *process, const struct site_stat
     if (rc != ERRC_OK) {
         return rc;
     }
-    ASSERT(state->role < META_SITE_ROLE_END);
-    enc_u8(&value, VERSION);
-    enc_u8(&value, state->role);
-    enc_raw(&value, state->partner.bytes, sizeof(state->partner.bytes));
-    enc_uint(&value, state->since_ms);
-    enc_bytes(&value, slice_str(state->remote));
+    site_state_encode(&value, state);
     return setting_put(process, META_SETTING_SITE, &value, false, e);
+}
+
+enum errc site_state_change(struct service_context *process, const struct site_state *before, const struct site_state *after,
+                            struct error *e)
+{
+    struct enc expected = ENC_INIT, value = ENC_INIT;
+    unsigned level = 0;
+    uint8_t outcome = META_OK;
+    if (meta_level_read(process, &level, e) != ERRC_OK) {
+        return ERRC_UNAVAILABLE;
+    }
+    if (level < META_SITE_SWITCH_LEVEL) {
+        return site_state_put(process, after, false, e);
+    }
+    site_state_encode(&expected, before);
+    site_state_encode(&value, after);
+    const struct meta_command command = { .type = META_CMD_SITE_PUT, .site_put = { enc_slice(&expected), enc_slice(&value) } };
+    const enum errc rc = site_propose(process, command, false, &outcome, e);
+    enc_free(&expected);
+    enc_free(&value);
+    return outcome == META_OK ? rc : error_set(e, ERRC_UNAVAILABLE, "the site's role has just changed: see 'cairn site status'");
 }
 
 /* ---- the beat ---- */
@@ -150,6 +190,6 @@ enum errc site_report_put(struct service_context *process, const struct site_rep
 
 const char *site_role_word(const struct site_state *state, const struct site_report *report)
 {
-    static const char *const words[META_SITE_ROLE_END] = { "none", "first", "stand-by", "promoted", "leaving" };
+    static const char *const words[META_SITE_ROLE_END] = { "none", "first", "stand-by", "promoted", "leaving", "switching", "replaced" };
     return state->role == META_SITE_FIRST && report->is_replaced ? "replaced" : words[state->role];
 }

@@ -12,12 +12,47 @@
 
 struct service_context;
 
+/* What the site's thread still has to do for a change of roles (replication/site/README.md). Stored: append only. */
+enum site_step {
+    SITE_STEP_NONE,
+    SITE_STEP_DRAINING, /* this and the next one in the role SWITCHING */
+    SITE_STEP_TAKING_OVER,
+    SITE_STEP_HANDING_OVER, /* this and the next three at a standby */
+    SITE_STEP_COMPARING,
+    SITE_STEP_REJOINING,
+    SITE_STEP_CLEANING,
+    SITE_STEP_RESTARTING, /* at a primary whose standby has rejoined */
+    SITE_STEP_END,
+};
+
 struct site_state {
     uint8_t role; /* enum meta_site_role */
     struct cluster_id partner;
     uint64_t since_ms;                           /* that it has this role */
-    char remote[META_REMOTE_NAME_BYTES_MAX + 1]; /* of the first site: its stand-by */
+    char remote[META_REMOTE_NAME_BYTES_MAX + 1]; /* the other site; a standby has it only if it has been the primary */
+
+    /* From level 12 on. */
+    uint64_t epoch;                                      /* grows with each switch and rejoin */
+    bool fences;                                         /* a primary that was replaced refuses writes */
+    uint8_t step;                                        /* enum site_step */
+    uint64_t deadline_ms;                                /* of DRAINING */
+    char reverse_remote[META_REMOTE_NAME_BYTES_MAX + 1]; /* the other site's remote for this one, if that is known */
 };
+
+static inline bool site_is_writable(const struct site_state *state)
+{
+    return state->role != META_SITE_STAND_BY && state->role != META_SITE_SWITCHING && state->role != META_SITE_REPLACED;
+}
+
+static inline bool site_has_standby(const struct site_state *state)
+{
+    return state->role != META_SITE_NONE && state->role != META_SITE_STAND_BY && state->role != META_SITE_PROMOTED;
+}
+
+static inline bool site_is_sending(const struct site_state *state)
+{
+    return state->step == SITE_STEP_DRAINING || (state->role == META_SITE_FIRST && state->step == SITE_STEP_NONE);
+}
 
 /* Made by the first site; both keep it. */
 struct site_report {
@@ -41,9 +76,13 @@ enum errc site_beat_get(struct service_context *process, struct site_beat *ret, 
 enum errc site_beat_put(struct service_context *process, const struct site_beat *was, uint64_t count, struct error *e);
 
 MUST_CHECK bool site_state_decode(struct slice bytes, struct site_state *ret); /* `ret` must be zeroed */
-enum errc site_state_get(struct service_context *process, struct site_state *ret, struct error *e);
+enum errc site_state_get(const struct service_context *process, struct site_state *ret, struct error *e);
 /* With is_new the report of an earlier pair goes first. */
 enum errc site_state_put(struct service_context *process, const struct site_state *state, bool is_new, struct error *e);
+/* UNAVAILABLE also if the state is no longer `before`, which is checked from level 12 on. */
+enum errc site_state_change(struct service_context *process, const struct site_state *before, const struct site_state *after,
+                            struct error *e);
+void site_state_encode(struct enc *out, const struct site_state *state);
 
 const char *site_role_word(const struct site_state *state, const struct site_report *report); /* any thread */
 void site_report_encode(struct enc *out, const struct site_report *in);

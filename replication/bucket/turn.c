@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "replication/bucket/rule_rights.h"
+#include "replication/bucket/site_state.h"
 #include "replication/bucket/stand_by_compare.h"
 #include "service/service_context.h"
 #include "service/wait.h"
@@ -41,6 +42,7 @@ struct run {
     struct progress progress;
     uint64_t cursor, dropped;
     bool has_failed;                 /* a version was marked so */
+    uint64_t standby_until_ms;       /* earlier changes with the cause REPLICA may come from a site's mirror */
     struct work work;
 };
 
@@ -291,6 +293,9 @@ static bool change_counts(const struct run *run, const struct meta_change *chang
     if (change->version_seq == 0 || change->what == META_CHANGE_CLASS || (run->page->reader.closed && change->what != META_CHANGE_DELETE)) {
         return false;
     }
+    if (change->what == META_CHANGE_DELETE && change->cause == META_CAUSE_REPLICA && change->time_ms < run->standby_until_ms) {
+        return false;
+    }
     if (change->what == META_CHANGE_DELETE) { /* also those that came from there: it may have been sent again meanwhile */
         return meta_replication_rule_find(run->errand.rules, change->key, &SLICE_EMPTY, &rule) && rule.deletes &&
                (is_mirror || change->cause != META_CAUSE_RULE);
@@ -324,9 +329,32 @@ static void change_add(struct run *run, const struct meta_change *change, uint64
     item_add(batch, &item);
 }
 
+/* A former primary keeps its rules. They must not pass on what a rejoin, or a lifecycle rule of the other site, deletes here. */
+static bool standby_period_read(struct run *run)
+{
+    const struct job_caller *caller = &run->turn->partner->shop->caller;
+    struct site_state site = { .role = META_SITE_NONE };
+    struct error e = ERROR_INIT;
+    bool matters = false;
+    for (uint32_t i = 0; i < run->page->count && run->errand.slot != META_SLOT_MIRROR; i++) {
+        matters |= run->page->changes[i].what == META_CHANGE_DELETE && run->page->changes[i].cause == META_CAUSE_REPLICA;
+    }
+    if (matters && site_state_get(META_VIA(caller->meta, caller->executor), &site, &e) != ERRC_OK) {
+        wait_note(run, REASON_SOURCE, e.text);
+        return false;
+    }
+    if (site.epoch > 0) {
+        run->standby_until_ms = site.role == META_SITE_STAND_BY ? UINT64_MAX : site.since_ms;
+    }
+    return true;
+}
+
 static bool journal_do(struct run *run)
 {
     const struct meta_changes_reply *page = run->page;
+    if (!standby_period_read(run)) {
+        return false;
+    }
     for (uint32_t i = 0; i < page->count; i++) {
         if (change_counts(run, &page->changes[i])) {
             change_add(run, &page->changes[i], i > 0 ? page->changes[i - 1].sequence : page->has_gap ? page->journal.floor : run->cursor);
@@ -486,7 +514,7 @@ static bool errand_make(struct run *run)
 {
     const struct meta_changes_reply *page = run->page;
     const struct turn *turn = run->turn;
-    const struct meta_destination destination = page->reader.closed ? meta_mirror_destination() : page->destination;
+    const struct meta_destination destination = page->reader.closed ? meta_mirror_destination(META_MIRROR_COPY) : page->destination;
     run->errand = (struct errand){ .bucket_id = turn->bucket_id, .bucket = page->journal.bucket, .rules = destination.rules,
                                    .since = destination.since,
                                    .slot = turn->slot,

@@ -9,6 +9,7 @@
 #include "identity/store/users_directory.h"
 #include "identity/store/users_read.h"
 #include "identity/store/users_write.h"
+#include "replication/site/site_kept.h"
 #include "service/default_scheme.h"
 #include "service/service_context.h"
 
@@ -90,8 +91,6 @@ static unsigned mirror_propose(struct service_context *process, const struct met
 
 /* ---- identities ---- */
 
-#define REVOCATIONS_PREFIX "revocations/"
-
 /* One that does not open has no value. Revocations stay at their site, as tokens do: its revisions mean nothing at another. */
 static unsigned identities_read(struct service_context *process, struct site_items *ret, struct error *e)
 {
@@ -102,7 +101,7 @@ static unsigned identities_read(struct service_context *process, struct site_ite
     while (meta_pages_next(process, &pages, e)) {
         for (uint32_t i = 0; i < page->count; i++) {
             const struct meta_identity *row = &page->identities[i];
-            if (slice_starts(row->access_key, slice_str(REVOCATIONS_PREFIX))) {
+            if (slice_starts(row->access_key, slice_str(META_REVOCATIONS_PREFIX))) {
                 continue;
             }
             struct enc text = ENC_INIT;
@@ -157,7 +156,14 @@ static unsigned identity_take(struct service_context *process, struct slice name
     if (name.len >= IDENTITY_RECORD_NAME_BYTES || (value != NULL && value->len == 0)) {
         return refuse(e, "the record", name, "cannot be read at the primary site: delete it and create it again");
     }
+    bool is_kept = false;
     unsigned status = kms_level_check(process, name, e);
+    if (status == 200 && value == NULL && slice_starts(name, slice_str(KMS_RECORDS))) {
+        status = site_kept_has_key(process, name, &is_kept, e);
+    }
+    if (is_kept) {
+        return status;
+    }
     status = status == 200 ? index_ensure(process, &is_indexed, e) : status;
     if (status != 200) {
         return status;
@@ -176,7 +182,7 @@ static unsigned identity_take(struct service_context *process, struct slice name
 
 /* ---- buckets ---- */
 
-static void bucket_encode(struct enc *out, const struct meta_bucket *in)
+void site_bucket_encode(struct enc *out, const struct meta_bucket *in)
 {
     enc_bytes(out, in->owner);
     enc_uint(out, in->created_ms);
@@ -205,15 +211,27 @@ static bool bucket_decode(struct slice bytes, struct meta_bucket *ret)
            ret->lock.mode <= META_LOCK_COMPLIANCE;
 }
 
+bool site_bucket_can_follow(struct slice standby, const struct meta_bucket *primary)
+{
+    struct meta_bucket bucket = { .id = 0 };
+    return bucket_decode(standby, &bucket) && bucket.created_ms == primary->created_ms && slice_equal(bucket.owner, primary->owner) &&
+           (bucket.versioning == META_VERSIONING_UNSET || primary->versioning != META_VERSIONING_UNSET) &&
+           (!bucket.lock.enabled || primary->lock.enabled);
+}
+
 static unsigned buckets_read(struct service_context *process, struct site_items *ret, struct error *e)
 {
     META_PAGES(pages, .type = META_QRY_BUCKETS, .limit = PAGE_ROWS);
+    const struct site_kept kept = site_kept_of(process);
     const struct meta_buckets_reply *page = &pages.call.op.buckets;
     struct enc value = ENC_INIT;
     while (meta_pages_next(process, &pages, e)) {
         for (uint32_t i = 0; i < page->count; i++) {
+            if (slice_equal_str(page->buckets[i].name, kept.name)) {
+                continue;
+            }
             enc_reset(&value);
-            bucket_encode(&value, &page->buckets[i]);
+            site_bucket_encode(&value, &page->buckets[i]);
             site_items_add(ret, page->buckets[i].name, enc_slice(&value));
             ret->all[ret->count - 1].id = page->buckets[i].id;
             ret->all[ret->count - 1].revision = page->buckets[i].revision;
@@ -240,6 +258,12 @@ static unsigned bucket_change(struct service_context *process, const struct meta
     const struct meta_command versioning = { .type = META_CMD_BUCKET_VERSIONING,
                                              .bucket_versioning = { there->name, wanted->versioning, there->id } };
     const struct meta_command lock = { .type = META_CMD_BUCKET_LOCK, .bucket_lock = { there->id, wanted->lock } };
+    const struct meta_command no_rules = { .type = META_CMD_REPLICATION_PUT, .replication_put.bucket_id = there->id };
+    /* The replication rules that a former primary has kept would forbid the suspension. */
+    if (wanted->versioning == META_VERSIONING_SUSPENDED && (there->documents & META_DOC_BIT(META_DOC_REPLICATION)) != 0 &&
+        mirror_propose(process, &no_rules, e) != 200) {
+        return 503;
+    }
     unsigned status = wanted->versioning != there->versioning ? mirror_propose(process, &versioning, e) : 200;
     return status == 200 && (wanted->lock.enabled || there->lock.enabled) ? mirror_propose(process, &lock, e) : status;
 }
@@ -260,6 +284,10 @@ static unsigned bucket_take(struct service_context *process, struct slice name, 
     META_CALL(call);
     if (name.len > BUCKET_NAME_BYTES_MAX || (value != NULL && !bucket_decode(*value, &wanted))) {
         return refuse(e, "the bucket", name, "is malformed");
+    }
+    const struct site_kept kept = site_kept_of(process);
+    if (slice_equal_str(name, kept.name)) {
+        return refuse(e, "the bucket", name, "has a name that is reserved at the standby");
     }
     unsigned status = http_status_of(meta_call_bucket(process, &call, name, e));
     const struct meta_bucket *there = status == 200 && call.op.buckets.count > 0 ? &call.op.buckets.buckets[0] : NULL;

@@ -12,6 +12,7 @@
 #define SITE_REPLACED      410 /* what a promoted standby answers to its former primary */
 #define SITE_ITEM_REFUSED 422 /* the status of one item that is not taken: others may be */
 #define SITE_ITEM_STAYS 423   /* a bucket is not removed, for it has objects */
+#define SITE_TAKING_OVER   425   /* SITE_LEAD was accepted, and is to be repeated */
 #define SITE_SCOPE_UNKNOWN 400   /* what a standby answers for a scope of a later level */
 
 enum site_scope {
@@ -29,6 +30,8 @@ struct site_item {
 };
 struct site_items { struct site_item *all; size_t count; }; /* by name; zeroed: none */
 
+#define SITE_ITEMS(name) __attribute__((cleanup(site_items_end))) struct site_items name = { .count = 0 }
+
 struct site_place {
     uint8_t scope;         /* enum site_scope */
     struct slice bucket;   /* of SITE_DOCUMENTS */
@@ -42,6 +45,10 @@ void site_items_add(struct site_items *items, struct slice name, struct slice va
 void site_items_sort(struct site_items *items);
 struct site_item *site_items_find(const struct site_items *items, struct slice name); /* NULL: none */
 void site_items_end(struct site_items *items);                                        /* wipes the values */
+
+void site_bucket_encode(struct enc *out, const struct meta_bucket *in);
+/* Whether a standby with this encoded bucket can follow `primary`. Versioning and Object Lock cannot be turned off. */
+bool site_bucket_can_follow(struct slice standby, const struct meta_bucket *primary);
 
 /* Translates the result of a change that was marked as the mirror's. */
 unsigned site_status_of(enum errc rc);

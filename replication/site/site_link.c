@@ -35,6 +35,7 @@ unsigned site_link_open(struct site_link *link, struct service_context *process,
     config->timeout_ms = MIN(config->timeout_ms, TIMEOUT_MS_MAX);
     link->process = process;
     link->partner = state->partner;
+    link->epoch = state->epoch;
     return http_status_of(site_beat_get(process, &link->beat, e));
 }
 
@@ -63,6 +64,7 @@ unsigned site_link_ask(struct site_link *link, struct site_message message, stru
     message.from = link->process->credentials->cluster;
     message.to = link->partner;
     message.beat = link->beat.count;
+    message.epoch = link->epoch;
     site_message_seal(link->process->env, secret, &message, &box);
     id_hex(message.from.bytes, from);
     S3_CALL(call, "POST", slice_str(SITE_PATH), SLICE_EMPTY);
@@ -79,13 +81,27 @@ unsigned site_link_ask(struct site_link *link, struct site_message message, stru
     return status;
 }
 
+unsigned site_link_ask_role(struct site_link *link, enum site_ask ask, const struct site_state *state, struct error *e)
+{
+    struct enc value = ENC_INIT;
+    site_state_encode(&value, state);
+    const unsigned status = site_link_ask(link, (struct site_message){ .ask = (uint8_t)ask, .value = enc_slice(&value) }, e);
+    enc_free(&value);
+    if (status == 400) {
+        error_clear(e);
+        return server_fail(e, status, "the other site runs an earlier release: upgrade it");
+    }
+    return status;
+}
+
 bool site_mirror_check(void *data, struct remote *remote, struct error *e)
 {
     struct site_link borrowed = { .process = data, .remote = remote };
     struct site_state state;
     unsigned status = http_status_of(site_state_get(data, &state, e));
     borrowed.partner = state.partner;
-    status = status != 200 || state.role == META_SITE_FIRST ? status : server_fail(e, 409, "this site is not mirrored any more");
+    borrowed.epoch = state.epoch;
+    status = status != 200 || site_is_sending(&state) ? status : server_fail(e, 409, "this site is not mirrored any more");
     status = status == 200 ? http_status_of(site_beat_get(data, &borrowed.beat, e)) : status;
     status = status == 200 ? site_link_ask(&borrowed, (struct site_message){ .ask = SITE_CHECK }, e) : status;
     enc_free(&borrowed.text);
@@ -94,10 +110,18 @@ bool site_mirror_check(void *data, struct remote *remote, struct error *e)
 
 /* ---- a place ---- */
 
-static unsigned index_get(struct site_link *link, const struct site_place *place, struct site_items *ret, struct error *e)
+bool site_index_has(const struct site_items *index, const struct site_item *item)
+{
+    const struct site_item *listed = site_items_find(index, item->name);
+    uint8_t hash[SHA256_BYTES];
+    sha256_once(item->value.data, item->value.len, hash);
+    return listed != NULL && slice_equal(listed->value, slice_of(hash, sizeof(hash)));
+}
+
+unsigned site_link_index(struct site_link *link, enum site_ask ask, const struct site_place *place, struct site_items *ret, struct error *e)
 {
     struct meta_pair pair;
-    unsigned status = site_link_ask(link, (struct site_message){ .ask = SITE_INDEX, .place = *place }, e);
+    unsigned status = site_link_ask(link, (struct site_message){ .ask = (uint8_t)ask, .place = *place }, e);
     for (size_t at = 0; status == 200 && meta_pairs_next(link->answer, &at, &pair);) {
         site_items_add(ret, pair.name, pair.value);
     }
@@ -121,17 +145,15 @@ static unsigned item_send(struct site_link *link, const struct site_copy *copy, 
 unsigned site_link_copy(struct site_link *link, const struct site_copy *copy, struct error *e)
 {
     struct site_items there = { .count = 0 };
-    uint8_t hash[SHA256_BYTES];
-    unsigned status = index_get(link, &copy->place, &there, e);
+    unsigned status = site_link_index(link, SITE_INDEX, &copy->place, &there, e);
     for (size_t i = there.count; status == 200 && i-- > 0;) {
         if (site_items_find(copy->items, there.all[i].name) == NULL) {
             status = item_send(link, copy, SITE_REMOVE, there.all[i].name, SLICE_EMPTY, e);
         }
     }
     for (size_t i = 0; status == 200 && i < copy->items->count; i++) {
-        const struct site_item *item = &copy->items->all[i], *theirs = site_items_find(&there, item->name);
-        sha256_once(item->value.data, item->value.len, hash);
-        if (theirs == NULL || !slice_equal(theirs->value, slice_of(hash, sizeof(hash)))) {
+        const struct site_item *item = &copy->items->all[i];
+        if (!site_index_has(&there, item)) {
             status = item_send(link, copy, SITE_PUT, item->name, item->value, e);
         }
     }

@@ -57,6 +57,9 @@ void site_message_seal(struct env *env, const char *secret, const struct site_me
     enc_bytes(&text, message->place.bucket);
     enc_bytes(&text, message->name);
     enc_bytes(&text, message->value);
+    if (message->epoch != 0) {
+        enc_uint(&text, message->epoch);
+    }
     box_close(env, secret, slice_str(REQUEST_NAME), &text, ret_box);
 }
 
@@ -71,6 +74,7 @@ bool site_message_open(const char *secret, struct slice box, struct enc *ret_tex
     ret->place.bucket = dec_bytes(&dec);
     ret->name = dec_bytes(&dec);
     ret->value = dec_bytes(&dec);
+    ret->epoch = dec_done(&dec) ? 0 : dec_uint(&dec);
     return dec_done(&dec) && ret->ask < SITE_ASK_END && ret->place.scope < SITE_SCOPE_END && ret->place.bucket.len <= BUCKET_NAME_BYTES_MAX;
 }
 

@@ -14,12 +14,19 @@
 #define SITE_FROM "from"        /* its parameter: the sender's cluster id */
 
 enum site_ask {
-    SITE_JOIN,   /* answer: the stand-by's cluster id */
-    SITE_INDEX,  /* of a place; answer: meta_pairs of each item's name and the SHA-256 of its value */
+    SITE_JOIN,  /* answer: the stand-by's cluster id */
+    SITE_INDEX, /* of a place; answer: meta_pairs of each item's name and the SHA-256 of its value */
     SITE_PUT,
     SITE_REMOVE,
-    SITE_TELL,   /* the value is a report */
-    SITE_CHECK,  /* nothing but what every message is checked for: objects may follow */
+    SITE_TELL,  /* the value is a report */
+    SITE_CHECK, /* nothing but what every message is checked for: objects may follow */
+    /* From level 12 on. */
+    SITE_PING,     /* answered without the metadata */
+    SITE_PREPARE,  /* could the receiver lead? The value of this and the next one is the sender's struct site_state; answer: `uint` epoch */
+    SITE_LEAD,     /* the sender has become a standby */
+    SITE_SURVEY,   /* this and the next two come from a site that rejoins. Like INDEX */
+    SITE_VERSIONS, /* site_difference.h */
+    SITE_KEY_MERGE, /* the value is the sender's record of a KMS key */
     SITE_ASK_END,
 };
 
@@ -27,6 +34,7 @@ struct site_message {
     uint8_t ask; /* enum site_ask */
     struct cluster_id from, to;
     uint64_t beat; /* the sender's: struct site_beat */
+    uint64_t epoch; /* the sender's */
     struct site_place place;
     struct slice name, value;
 };

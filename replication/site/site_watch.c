@@ -13,13 +13,13 @@
 #include "common/io/log.h"
 #include "gateway/s3/metric_text.h"
 #include "journal/duty_record.h"
-#include "replication/bucket/destination_walk.h"
 #include "replication/site/site_cursor.h"
-#include "replication/site/site_link.h"
+#include "replication/site/site_steps.h"
 #include "service/cluster_duty.h"
 #include "service/service_context.h"
 
 #define ROUND_MS 1000
+#define STEP_MS       100 /* while the sites change roles */
 #define NS_PER_S UINT64_C(1000000000)
 #define QUIET_TELL_NS (5 * NS_PER_S) /* each one is a synced write at both sites */
 #define FORGET_NS (300 * NS_PER_S)   /* mends what a message did that came late, or twice */
@@ -51,6 +51,7 @@ struct site_watch {
     struct site_link link;
     struct memory memory;
     struct site_mark mark;
+    struct site_steps steps;
     pthread_mutex_t lock;
     struct enc text; /* under it */
 };
@@ -64,6 +65,7 @@ struct round {
     struct site_mirrors mirrors;
     struct site_items refused;        /* buckets that the stand-by does not have as they are */
     unsigned refusals;
+    bool is_complete; /* the standby has everything that this round has read */
     struct site_report report;
     struct error e;
 };
@@ -208,14 +210,6 @@ static unsigned limits_copy(struct round *round)
     return 200;
 }
 
-static enum errc mirror_set(struct service_context *process, uint64_t bucket_id, const char *remote, uint8_t *ret_outcome, struct error *e)
-{
-    const struct meta_destination destination = { .remote = slice_str(remote) };
-    const struct meta_command command = { .type = META_CMD_REPLICATION_PUT, .replication_put = {
-        .bucket_id = bucket_id, .what = META_REPLICATION_MIRROR, .count = remote[0] != '\0', .destinations = &destination } };
-    return site_propose(process, command, false, ret_outcome, e);
-}
-
 /* Its objects go only where its policy has gone before. Leaves the revision that the stand-by has. */
 static unsigned bucket_copy(struct round *round, struct site_item *bucket)
 {
@@ -232,7 +226,8 @@ static unsigned bucket_copy(struct round *round, struct site_item *bucket)
     }
     bucket->revision = round->refusals == refusals ? bucket->revision : 0;
     if (status == 200 && round->refusals == refusals && site_mirrors_find(&round->mirrors, bucket->id) == NULL) {
-        status = http_status_of(mirror_set(round->watch->process, bucket->id, round->state->remote, &outcome, &round->e));
+        const enum meta_mirror_start start = round->state->epoch > 0 ? META_MIRROR_COMPARE : META_MIRROR_COPY;
+        status = http_status_of(site_mirror_start(round->watch->process, bucket->id, round->state->remote, start, &outcome, &round->e));
         hold(round, outcome == META_TOO_LARGE ? "a bucket has too many readers for a mirror: see 'cairn journal'"
                                               : "mirroring of a new bucket is starting");
     }
@@ -272,7 +267,8 @@ static unsigned all_copy(struct round *round)
     report->cursor_ms = reached_ms != 0 ? reached_ms : report->cursor_ms;
     report->buckets_left = watch->memory.buckets_left;
     hold(round, round->mirrors.held_by);
-    watch->memory.quiet = reached_ms == round->wall_ms ? round->all : (struct sum){ { 0 } };
+    round->is_complete = reached_ms == round->wall_ms && watch->mark.wall_ms == 0;
+    watch->memory.quiet = round->is_complete ? round->all : (struct sum){ { 0 } };
     site_items_end(&watch->memory.buckets);
     watch->memory.buckets = round->buckets;
     round->buckets = (struct site_items){ .count = 0 };
@@ -299,7 +295,7 @@ static unsigned round_run(struct round *round)
     struct site_watch *watch = round->watch;
     unsigned status = site_link_open(&watch->link, watch->process, round->state, &watch->stops, &round->e);
     status = status == 200 ? look(round) : status;
-    bool is_quiet = status == 200 && sum_equal(&watch->memory.quiet, &round->all);
+    bool is_quiet = status == 200 && round->state->step == SITE_STEP_NONE && sum_equal(&watch->memory.quiet, &round->all);
     if (is_quiet && env_now_ns(watch->process->env) - watch->memory.told_ns < QUIET_TELL_NS) {
         return 200;
     }
@@ -344,6 +340,17 @@ static bool report_equal(const struct site_report *x, const struct site_report *
     return is_equal;
 }
 
+/* Writes were already refused when a draining round began, so a cursor at that time covers them all. */
+static void role_follow(const struct round *round, unsigned status)
+{
+    struct service_context *process = round->watch->process;
+    const bool is_drained = status == 200 && round->is_complete && round->report.pending == 0;
+    const struct site_state next = site_state_after_round(round->state, is_drained, status == SITE_REPLACED, env_wall_ms(process->env));
+    if (next.role != round->state->role) {
+        (void)site_state_change(process, round->state, &next, NULL); /* or by the next round */
+    }
+}
+
 static void first_round(struct site_watch *watch, const struct site_state *state, struct site_report *report)
 {
     struct env *env = watch->process->env;
@@ -365,6 +372,7 @@ static void first_round(struct site_watch *watch, const struct site_state *state
         *report = round.report;
         (void)site_report_put(watch->process, report, false, &(struct error)ERROR_INIT); /* or by a later round */
     }
+    role_follow(&round, status);
     site_items_end(&round.buckets);
     site_items_end(&round.blocks);
     site_items_end(&round.limits);
@@ -374,25 +382,15 @@ static void first_round(struct site_watch *watch, const struct site_state *state
 
 /* ---- leaving ---- */
 
-static enum errc mirror_end(void *data, const struct destination_state *state, struct error *e)
-{
-    char name[META_REPLICA_READER_BYTES];
-    uint8_t outcome;
-    const struct meta_command remove = { .type = META_CMD_READER_PUT, .reader_put = {
-        .bucket_id = state->bucket_id, .kind = META_READER_REPLICA, .action = META_READER_REMOVE,
-        .name = meta_replica_reader_name(state->remote, state->slot, name) } };
-    if (state->slot != META_SLOT_MIRROR) {
-        return ERRC_OK;
-    }
-    enum errc rc = mirror_set(data, state->bucket_id, "", &outcome, e);
-    return rc == ERRC_OK && outcome == META_NO_BUCKET ? site_propose(data, remove, false, &outcome, e) : rc;
-}
-
-static void leave(struct service_context *process)
+/* The partner and the epoch stay, for a rejoin. */
+static void leave(struct service_context *process, const struct site_state *state)
 {
     struct error e = ERROR_INIT;
-    if (destinations_visit(process, mirror_end, process, &e) == ERRC_OK &&
-        site_state_put(process, &(struct site_state){ .role = META_SITE_NONE }, true, &e) == ERRC_OK) {
+    struct site_state alone = *state;
+    alone.role = META_SITE_NONE;
+    if (site_mirrors_remove(process, false, &e) == ERRC_OK &&
+        site_report_put(process, &(struct site_report){ .cursor_ms = 0 }, false, &e) == ERRC_OK &&
+        site_state_change(process, state, &alone, &e) == ERRC_OK) {
         LOG_INFO(log_event("site_removed"));
     }
 }
@@ -438,7 +436,7 @@ static void work(struct cluster_duty *duty)
     bool looks = watch->state != WATCH_STARTING && atomic_load(&process->ready) && process->hooks->leads(process);
     bool knows = looks && site_state_get(process, &state, &e) == ERRC_OK &&
                  (state.role == META_SITE_NONE || site_report_get(process, &report, &e) == ERRC_OK);
-    watch->state = knows && state.role == META_SITE_FIRST ? WATCH_MIRRORING : WATCH_IDLE;
+    watch->state = knows && site_is_sending(&state) ? WATCH_MIRRORING : WATCH_IDLE;
     if (watch->state == WATCH_MIRRORING) {
         first_round(watch, &state, &report);
     } else {
@@ -447,12 +445,16 @@ static void work(struct cluster_duty *duty)
         site_link_close(&watch->link);
     }
     if (knows && state.role == META_SITE_LEAVING) {
-        leave(process);
+        leave(process, &state);
+    }
+    bool is_urgent = knows && state.step != SITE_STEP_NONE;
+    if (is_urgent && watch->state == WATCH_IDLE) {
+        is_urgent = site_steps_run(&watch->steps, process, &state, &report, &watch->stops);
     }
     if (knows || !looks) {
         metrics_set(watch, &state, &report);
     }
-    cluster_duty_repeat(duty, ROUND_MS);
+    cluster_duty_repeat(duty, is_urgent ? STEP_MS : ROUND_MS);
 }
 
 struct site_watch *site_watch_start(struct service_context *process)

@@ -12,6 +12,7 @@
 #include "common/base/mem.h"
 #include "gateway/s3/s3_time.h"
 #include "server/fsck/salvage_parts.h"
+#include "server/fsck/stored_bytes.h"
 #include "server/server.h"
 #include "service/default_scheme.h"
 
@@ -158,7 +159,7 @@ static enum errc version_copy_aside(struct adoption *adoption, const struct meta
     const struct meta_object_put *put = &adoption->command->object_put;
     struct enc bytes = ENC_INIT;
     bool is_packed = old->extent_count == 1 && old->extents[0].extent.packed > 0; /* such an extent takes no second reference */
-    if (is_packed && salvage_bytes_read(walk, &old->extents[0], &bytes) != ERRC_OK) {
+    if (is_packed && stored_bytes_read(&walk->server->context, &old->extents[0], &bytes) != ERRC_OK) {
         enc_free(&bytes);
         *ret_outcome = META_STALE;
         return ERRC_OK;

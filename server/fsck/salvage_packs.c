@@ -2,71 +2,14 @@
 #include "server/fsck/salvage_parts.h"
 
 #include "common/base/mem.h"
-#include "gateway/data/object_reader.h"
+#include "server/fsck/stored_bytes.h"
 #include "server/server.h"
-#include "service/wait.h"
 #include "upkeep/pack_layout.h"
 
 #define PACK_ARENA_BYTES (8u << 20)
 #define SETTING "salvaged"
 
 /* ---- reading ---- */
-
-struct extent_read {
-    struct server *server;
-    struct meta_data_extent whole;
-    struct session_read pin;
-    struct object_reader *reader;
-    struct enc *bytes;
-    struct waiter waiter;
-};
-
-static void read_end(struct extent_read *read, enum errc rc)
-{
-    object_reader_close(read->reader);
-    session_read_end(read->server->session, &read->pin);
-    waiter_wake(&read->waiter, rc);
-}
-
-static void read_pump(void *data)
-{
-    struct extent_read *read = data;
-    for (;;) {
-        struct slice bytes;
-        struct buffer *buffer;
-        enum errc rc = object_reader_next(read->reader, &bytes, &buffer);
-        if (rc == ERRC_WOULD_BLOCK) {
-            return; /* on_ready comes back here */
-        }
-        if (rc != ERRC_OK || bytes.len == 0) {
-            read_end(read, rc);
-            return;
-        }
-        enc_raw(read->bytes, bytes.data, bytes.len);
-        buffer_unref(buffer);
-    }
-}
-
-static void read_begin(void *data)
-{
-    struct extent_read *read = data;
-    struct server *server = read->server;
-    session_read_begin(server->session, &read->pin);
-    const struct object_reader_params params = {
-        .executor = server->completions, .length = read->whole.length, .session = read->pin.session, .index = read->pin.index,
-        .extent_count = 1, .extents = &read->whole, .extents_until = read->whole.length, .on_ready = read_pump, .data = read,
-    };
-    read->reader = object_reader_open(&server->store, &params);
-    read_pump(read);
-}
-
-enum errc salvage_bytes_read(struct salvage_walk *walk, const struct meta_data_extent *reference, struct enc *ret_bytes)
-{
-    struct extent_read read = { .server = walk->server, .whole = *reference, .bytes = ret_bytes };
-    waiter_init(&read.waiter);
-    wait_run(walk->server->completions, read_begin, &read);
-    return waiter_wait(&read.waiter);
-}
 
 /* Objects come back in the order of their times, not in that of extents: the last ones are kept. */
 static enum errc pack_bytes_get(struct salvage_walk *walk, size_t extent, struct slice *ret_bytes)
@@ -77,7 +20,8 @@ static enum errc pack_bytes_get(struct salvage_walk *walk, size_t extent, struct
         const struct extent *from = &walk->extents[extent].extent;
         pack->extent = extent;
         enc_reset(&pack->bytes);
-        rc = salvage_bytes_read(walk, &(struct meta_data_extent){ .extent = *from, .length = from->logical_bytes }, &pack->bytes);
+        rc = stored_bytes_read(&walk->server->context, &(struct meta_data_extent){ .extent = *from, .length = from->logical_bytes },
+                               &pack->bytes);
     }
     if (rc != ERRC_OK) {
         enc_reset(&pack->bytes);

@@ -206,8 +206,6 @@ MUST_CHECK enum errc salvage_tiered_recover(struct salvage_walk *walk, const str
  * object after that has deleted it. */
 MUST_CHECK enum errc salvage_packs_begin(struct salvage_walk *walk);
 MUST_CHECK enum errc salvage_packs_end(struct salvage_walk *walk);
-/* Appends the bytes of one reference to an extent that is not encrypted as a whole. */
-MUST_CHECK enum errc salvage_bytes_read(struct salvage_walk *walk, const struct meta_data_extent *reference, struct enc *ret_bytes);
 bool salvage_is_pack(const struct salvage_extent *found);
 /* Gives back to objects that are known the bytes that they have lost, and adds those that are not. */
 MUST_CHECK enum errc salvage_pack_look(struct salvage_walk *walk, size_t extent);

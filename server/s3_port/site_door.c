@@ -5,7 +5,8 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "gateway/s3/s3_uri.h"
-#include "replication/site/site_message.h"
+#include "replication/site/site_difference.h"
+#include "replication/site/site_takeover.h"
 #include "server/admin/admin_gate.h"
 #include "server/admin/admin_task.h"
 #include "server/admin/buckets/limit_verbs.h"
@@ -14,6 +15,7 @@
 #include <stdlib.h>
 
 #define TARGET "/" SITE_PATH "?" SITE_FROM "="
+#define PING_BYTES_MAX 128
 
 struct site_door {
     struct server *server;
@@ -57,7 +59,7 @@ static unsigned join(struct server *server, const struct site_state *before, str
 {
     const struct site_state state = { .role = META_SITE_STAND_BY, .partner = first, .since_ms = env_wall_ms(server->env) };
     struct error later = ERROR_INIT;
-    if (before->role == META_SITE_FIRST || before->role == META_SITE_LEAVING) {
+    if (site_has_standby(before)) {
         return server_fail(e, 409, "it has a standby of its own: run 'cairn site remove' there first");
     }
     if (before->role == META_SITE_STAND_BY && !is_same(before->partner, first)) {
@@ -117,17 +119,21 @@ static unsigned message_answer(struct server *server, const struct site_message 
     if (!is_same(message->to, server->credentials.cluster)) {
         return server_fail(e, 409, "it is not the store that was added: correct the remote, or run 'cairn site remove' and add it again");
     }
-    if (state.role != META_SITE_STAND_BY || !is_same(state.partner, message->from)) {
-        return server_fail(e, SITE_REPLACED, "it has been promoted"); /* nothing else ends a stand-by */
+    if (message->ask == SITE_PREPARE || message->ask == SITE_LEAD) {
+        return site_takeover_answer(&server->context, &state, &beat, message, ret_answer, e);
     }
-    if (beat.count != message->beat && beat.count != message->beat + 1) {
-        return server_fail(e, 409,
-                           beat.count > message->beat
-                               ? "it is ahead of this site, which was restored or rebuilt: promote it, or run 'cairn site remove'"
-                               : "it was restored or rebuilt, and has lost data: start again with an empty standby");
+    status = message->ask >= SITE_SURVEY ? site_rejoiner_check(&state, message, e) : site_primary_check(&state, &beat, message, e);
+    if (status != 200) {
+        return status;
     }
     switch (message->ask) {
+    case SITE_PING:
     case SITE_CHECK: return 200;
+    case SITE_VERSIONS:
+        return site_difference_answer(&server->context, message, ret_answer, e);
+    case SITE_KEY_MERGE:
+        return site_key_merge(&server->context, message, e);
+    case SITE_SURVEY:
     case SITE_INDEX: return index_write(server, &message->place, ret_answer, e);
     case SITE_TELL:
         status = http_status_of(site_beat_put(&server->context, &beat, message->beat + 1, e));
@@ -165,9 +171,11 @@ static json_t *name_json(struct slice name)
 /* The record never has an item's value, which may be a secret. */
 static void change_describe(struct site_job *job, const struct site_message *message)
 {
-    static const char *const changes[SITE_ASK_END] = { [SITE_JOIN] = "join", [SITE_PUT] = "put", [SITE_REMOVE] = "remove" };
+    static const char *const changes[SITE_ASK_END] = {
+        [SITE_JOIN] = "join", [SITE_PUT] = "put", [SITE_REMOVE] = "remove", [SITE_LEAD] = "lead", [SITE_KEY_MERGE] = "merge"
+    };
     ASSERT(message->ask < SITE_ASK_END);
-    if (changes[message->ask] == NULL) {
+    if (changes[message->ask] == NULL || job->status == SITE_TAKING_OVER) {
         job->task.needs_no_record = true;
         return;
     }
@@ -199,6 +207,23 @@ static unsigned job_run(struct admin_task *task)
     return job->status;
 }
 
+/* A ping comes while this site's admin thread waits for the sender. False: it is another message. */
+static bool ping_answer(struct server *server, struct admin_call *call)
+{
+    const struct slice body = call->request.body;
+    struct enc text = ENC_INIT, box = ENC_INIT;
+    struct site_message message;
+    const bool is_ping = body.len <= PING_BYTES_MAX && site_message_open(server->credentials.secret_key, body, &text, &message) &&
+                         message.ask == SITE_PING && is_same(message.to, server->credentials.cluster);
+    if (is_ping) {
+        site_answer_seal(server->env, server->credentials.secret_key, body, SLICE_EMPTY, &box);
+        admin_call_reply(call, 200, "application/octet-stream", enc_slice(&box));
+    }
+    site_text_end(&text);
+    enc_free(&box);
+    return is_ping;
+}
+
 static void on_call(struct server *server, struct admin_call *call, struct admin_caller *caller)
 {
     char own[ID_HEX_BYTES];
@@ -209,7 +234,7 @@ static void on_call(struct server *server, struct admin_call *call, struct admin
         admin_call_fail(call, 403, "these are not its root keys, or the clocks differ: change the keys with 'cairn remote add --replace'");
     } else if (slice_equal_str(slice_skip(call->http->target, strlen(TARGET)), own)) { /* here: admin_jobs may be who is asking */
         admin_call_fail(call, 409, "it is this site itself, or was created from a copy of it");
-    } else {
+    } else if (!ping_answer(server, call)) {
         struct site_job *job = mem_zalloc(sizeof(*job));
         *job = (struct site_job){ .task = { .server = server, .call = call, .caller = caller, .run = job_run, .reply = job_reply },
                                   .e = ERROR_INIT };

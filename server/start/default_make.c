@@ -124,7 +124,7 @@ static void on_bucket_folder(void *data, const char *name)
     struct error e = ERROR_INIT;
     struct site_state site = { .role = META_SITE_NONE };
     enum errc rc = site_state_get(&server->context, &site, &e);
-    if (rc == ERRC_OK && site.role != META_SITE_STAND_BY) {
+    if (rc == ERRC_OK && site_is_writable(&site)) {
         rc = bucket_make(server, &(struct default_bucket){ name, DEFAULT_PRIVATE }, &e);
     }
     if (rc != ERRC_OK) {
@@ -195,7 +195,7 @@ enum errc server_step_defaults(struct server *server, struct error *e)
     if (things.bucket_count + things.user_count > 0 && site_state_get(&server->context, &site, e) != ERRC_OK) {
         rc = ERRC_UNAVAILABLE;
     }
-    if (site.role == META_SITE_STAND_BY) { /* it has those of the first site */
+    if (!site_is_writable(&site)) { /* it has those of the first site */
         default_things_free(&things);
         return ERRC_OK;
     }

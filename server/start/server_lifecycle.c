@@ -38,6 +38,7 @@
 #include "server/config/minio_restrictions.h"
 #include "server/datadir/first_start.h"
 #include "server/fsck/disk_logs.h"
+#include "server/fsck/stored_bytes.h"
 #include "server/metrics/traffic_history.h"
 #include "server/server.h"
 #include "server/start/admin_port.h"
@@ -76,10 +77,15 @@ static enum errc user_has_quota(struct service_context *process, struct slice us
     return rc;
 }
 
+static struct block_cipher *version_cipher_create(struct service_context *process)
+{
+    return server_version_cipher(server_of(process));
+}
+
 static void context_init(struct server *server, const struct server_options *options)
 {
-    static const struct service_hooks hooks = { process_leads,  process_level,      kms_record_terms_add,
-                                                user_has_quota, limits_end_of_user, limits_end_of_key };
+    static const struct service_hooks hooks = { process_leads,      process_level,     kms_record_terms_add,  user_has_quota,
+                                                limits_end_of_user, limits_end_of_key, version_cipher_create, stored_bytes_read };
     server->context = (struct service_context){ .env = server->env,
                                                 .hooks = &hooks,
                                                 .credentials = &server->credentials,

@@ -186,13 +186,22 @@ class Store:
         host, port = self.endpoint().split(":")
         return S3(host, int(port), ACCESS, SECRET)
 
-    def add_remote(self, name, other):
+    def add_remote(self, name, other, *options):
         secret = self.world.folder / "secret"
         secret.write_text(SECRET)
-        self.run("remote", "add", name, f"http://{other.endpoint()}", f"access-key={ACCESS}", f"secret-key=@{secret}")
+        self.run("remote", "add", name, f"http://{other.endpoint()}", f"access-key={ACCESS}", f"secret-key=@{secret}", *options)
 
     def change_class(self, source, to, **expected):
         self.run("batch", "change-class", f"s3://{source}", "--class", to, "--all-versions", "--wait", **expected)
+
+    def pair_with(self, standby, *options):
+        for site, other in ((self, standby), (standby, self)):
+            site.add_remote(other.home.name, other, "--accounts", "root")
+        self.run("site", "add", standby.home.name, *options)
+        self.await_standby()
+
+    def change_role(self, command, *options, **expected):
+        return self.run("site", command, "--reverse-remote", self.home.name, "--yes", *options, **expected)
 
     def await_standby(self):
         now_ms = time.time() * 1000

@@ -156,7 +156,8 @@ static bool mirrors_use(enum s3_operation operation)
     return operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_DELETE_OBJECT ||
            operation == S3_OPERATION_CREATE_MULTIPART_UPLOAD || operation == S3_OPERATION_UPLOAD_PART ||
            operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD || operation == S3_OPERATION_ABORT_MULTIPART_UPLOAD ||
-           operation == S3_OPERATION_REPLICATE_ATTRIBUTES || operation == S3_OPERATION_GET_BUCKET_VERSIONING;
+           operation == S3_OPERATION_REPLICATE_ATTRIBUTES || operation == S3_OPERATION_GET_BUCKET_VERSIONING ||
+           operation == S3_OPERATION_LIST_OBJECT_VERSIONS;
 }
 
 bool replica_request_mirror_mark(struct request *r)

@@ -48,7 +48,7 @@ static bool is_enforced(const struct apply *a, enum meta_limit limit)
     if (a->is_unlimited || apply_is_mirrors(a) || a->cause == META_CAUSE_SALVAGE) {
         return false;
     }
-    if (limit == META_LIMIT_PARTS && a->m->is_stand_by) {
+    if (limit == META_LIMIT_PARTS && a->m->site_role == META_SITE_STAND_BY) {
         return false; /* only the mirror has uploads here, and its parts are not marked */
     }
     if (limit == META_LIMIT_MARKERS) {

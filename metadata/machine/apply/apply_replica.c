@@ -86,9 +86,19 @@ static int retention_order(const struct meta_attributes *x, const struct meta_at
     return order;
 }
 
-static bool is_newer(const struct meta_attributes *x, const struct meta_attributes *y, enum meta_stamp part, int value_order)
+static bool is_from_primary(const struct apply *a)
 {
-    return x->stamps[part] != y->stamps[part] ? x->stamps[part] > y->stamps[part] : value_order > 0;
+    return a->replica->is_mirror && machine_level(a->m) >= META_SITE_SWITCH_LEVEL;
+}
+
+/* The primary site wins a tie. That is how it overrides the changes of a site that has rejoined, and forgotten their stamps. */
+static bool is_newer(const struct apply *a, const struct meta_attributes *x, const struct meta_attributes *y, enum meta_stamp part,
+                     int value_order)
+{
+    if (x->stamps[part] != y->stamps[part]) {
+        return x->stamps[part] > y->stamps[part];
+    }
+    return is_from_primary(a) ? value_order != 0 : value_order > 0;
 }
 
 /* Would `newer` have been refused, had `older` been known where it was made? A stamp of the future ends nothing. */
@@ -102,8 +112,8 @@ static bool retention_binds(const struct apply *a, enum meta_lock_mode mode, con
 
 static bool retention_wins(const struct apply *a, const struct meta_attributes *from, const struct meta_attributes *to)
 {
-    return is_newer(from, to, META_STAMP_RETENTION, retention_order(from, to)) ? !retention_binds(a, META_LOCK_COMPLIANCE, to, from)
-                                                                               : retention_binds(a, META_LOCK_COMPLIANCE, from, to);
+    return is_newer(a, from, to, META_STAMP_RETENTION, retention_order(from, to)) ? !retention_binds(a, META_LOCK_COMPLIANCE, to, from)
+                                                                                  : retention_binds(a, META_LOCK_COMPLIANCE, from, to);
 }
 
 /* An event hold is released here no sooner than now, whenever that is said to have been. The later end goes back under a later stamp. */
@@ -122,13 +132,17 @@ static void retention_take(const struct apply *a, bool bypass, const struct meta
 
 unsigned apply_replica_merge(struct apply *a, bool bypass, struct meta_attributes *to)
 {
+    if (is_from_primary(a) && a->replica->alias == 0) { /* a rejoin: no version comes with it */
+        memset(to->stamps, 0, sizeof(to->stamps));
+        return 0;
+    }
     const struct meta_attributes *from = &a->replica->attributes;
     const int hold_order = number_order(from->hold == META_HOLD_ON ? UINT8_MAX : from->hold,
                                         to->hold == META_HOLD_ON ? UINT8_MAX : to->hold);
-    unsigned parts = (is_newer(from, to, META_STAMP_TAGS, slice_compare(from->tags, to->tags)) ? META_SET_TAGS : 0u) |
-                     (is_newer(from, to, META_STAMP_ACL, slice_compare(from->acl, to->acl)) ? META_SET_ACL : 0u) |
+    unsigned parts = (is_newer(a, from, to, META_STAMP_TAGS, slice_compare(from->tags, to->tags)) ? META_SET_TAGS : 0u) |
+                     (is_newer(a, from, to, META_STAMP_ACL, slice_compare(from->acl, to->acl)) ? META_SET_ACL : 0u) |
                      (retention_wins(a, from, to) ? META_SET_RETENTION : 0u) |
-                     (is_newer(from, to, META_STAMP_HOLD, hold_order) ? META_SET_HOLD : 0u);
+                     (is_newer(a, from, to, META_STAMP_HOLD, hold_order) ? META_SET_HOLD : 0u);
     apply_lock_new_check(a, from);
     if ((parts & META_SET_RETENTION) != 0 && !bypass && retention_binds(a, META_LOCK_GOVERNANCE, to, from)) {
         apply_outcome(a, META_LOCKED);

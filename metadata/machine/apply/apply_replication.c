@@ -128,10 +128,12 @@ enum errc apply_replication_mirror_owe(struct apply *a, struct stack *stack, str
     struct meta_plan plan;
     const unsigned bit = 1u << META_SLOT_MIRROR;
     enum errc rc = plan_get(a, &plan);
-    if (rc == ERRC_OK && plan.slots[META_SLOT_MIRROR].remote.len > 0) {
+    const bool is_mirrored = rc == ERRC_OK && plan.slots[META_SLOT_MIRROR].remote.len > 0;
+    const bool may_be_rejoined = rc == ERRC_OK && a->m->was_ever_paired && machine_level(a->m) >= META_SITE_SWITCH_LEVEL;
+    if (is_mirrored || may_be_rejoined) {
         attributes->stamps[META_STAMP_ACL]++;
         row->has_attributes = true;
-        bits_set(a, row, row->replication.pending | bit, row->replication.failed & ~bit);
+        bits_set(a, row, row->replication.pending | (is_mirrored ? bit : 0), row->replication.failed & ~bit);
         stack_row_put(a, stack, row);
         apply_attributes_put(a, stack->key, row, attributes);
     }
@@ -197,7 +199,7 @@ static void rules_plan(const struct apply *a, const struct meta_replication_put 
 
 static void plan_make(const struct apply *a, const struct meta_replication_put *cmd, const struct meta_plan *before, struct meta_plan *plan)
 {
-    struct meta_destination mirror = meta_mirror_destination();
+    struct meta_destination mirror = meta_mirror_destination((enum meta_mirror_start)cmd->slots);
     *plan = *before;
     if (cmd->what == META_REPLICATION_RULES) {
         rules_plan(a, cmd, before, plan);
@@ -206,6 +208,7 @@ static void plan_make(const struct apply *a, const struct meta_replication_put *
     } else if (cmd->what == META_REPLICATION_MIRROR) {
         mirror.remote = cmd->destinations[0].remote;
         slot_fill(a, &plan->slots[META_SLOT_MIRROR], &before->slots[META_SLOT_MIRROR], &mirror);
+        plan->slots[META_SLOT_MIRROR].resyncs += cmd->slots == META_MIRROR_COMPARE;
     }
     for (unsigned slot = 0; cmd->what >= META_REPLICATION_RESYNC && slot < META_SLOTS; slot++) {
         if ((cmd->slots & 1u << slot) != 0 && plan->slots[slot].remote.len > 0) {

@@ -3,11 +3,13 @@
  *
  * It is decided here, in the order of the log: what was under way when a site was promoted is refused like what comes later.
  */
+#include "common/base/bytes.h"
 #include "metadata/machine/machine_state.h"
 
 void machine_site_set(struct machine *m, struct slice setting)
 {
-    m->is_stand_by = setting.len >= 2 && setting.data[1] == META_SITE_STAND_BY;
+    m->was_ever_paired = setting.len >= 2;
+    m->site_role = m->was_ever_paired ? setting.data[1] : META_SITE_NONE;
 }
 
 enum errc machine_site_load(struct machine *m, struct error *e)
@@ -52,11 +54,83 @@ static bool changes_mirrored(const struct meta_command *cmd)
     }
 }
 
-void apply_site_check(struct apply *a, const struct meta_command *cmd)
+/* Empty if it does not exist. */
+static enum errc setting_get(struct apply *a, const char *name, struct slice *ret_value)
 {
-    if (apply_is_mirrors(a) && !a->m->is_stand_by) {
-        apply_outcome(a, META_NO_STAND_BY);
-    } else if (!apply_is_mirrors(a) && a->m->is_stand_by && changes_mirrored(cmd)) {
-        apply_outcome(a, META_STAND_BY);
+    struct key key;
+    struct enc *record = machine_record(a->m);
+    *ret_value = SLICE_EMPTY;
+    key_table_raw(&key, TABLE_SETTING, name, strlen(name));
+    const enum errc rc = apply_get(a, &key, record);
+    if (rc == ERRC_OK && record_bytes_decode(enc_slice(record), ret_value) != ERRC_OK) {
+        return record_error(a->e, ERRC_CORRUPT, "a setting of the site");
     }
+    return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+}
+
+enum errc apply_site_put(struct apply *a, const struct meta_site_put *cmd)
+{
+    struct slice stored;
+    const enum errc rc = setting_get(a, META_SETTING_SITE, &stored);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (stored.len > 0 && !slice_equal(stored, cmd->before)) {
+        apply_outcome(a, META_STALE);
+        return ERRC_OK;
+    }
+    return apply_setting_put(a, &(struct meta_setting_put){ slice_str(META_SETTING_SITE), cmd->after });
+}
+
+static enum meta_outcome refusal_of_clients(uint8_t role, const struct meta_command *cmd)
+{
+    if (role == META_SITE_STAND_BY) {
+        return META_STAND_BY;
+    }
+    if (role != META_SITE_SWITCHING && role != META_SITE_REPLACED) {
+        return META_OK;
+    }
+    if ((cmd->type == META_CMD_REPLICATION_PUT && cmd->replication_put.what != META_REPLICATION_RULES) ||
+        (cmd->type == META_CMD_IDENTITY_SET && slice_starts(cmd->identity_set.name, slice_str(META_REVOCATIONS_PREFIX)))) {
+        return META_OK;
+    }
+    return role == META_SITE_SWITCHING ? META_SITE_PAUSED : META_SITE_FENCED;
+}
+
+static bool changes_only_bucket(const struct meta_command *cmd, uint64_t bucket_id)
+{
+    switch (cmd->type) {
+    case META_CMD_BUCKET_DELETE:
+        return cmd->bucket_delete.bucket_id == bucket_id;
+    case META_CMD_DOCUMENT_PUT:
+        return cmd->document_put.bucket_id == bucket_id && cmd->document_put.document.kind == META_DOC_POLICY;
+    case META_CMD_OBJECT_PUT:
+        return cmd->object_put.bucket_id == bucket_id;
+    case META_CMD_OBJECT_DELETE:
+        return cmd->object_delete.bucket_id == bucket_id;
+    case META_CMD_VERSION_COPY:
+        return cmd->version_copy.bucket_id == bucket_id;
+    default:
+        return false;
+    }
+}
+
+enum errc apply_site_check(struct apply *a, const struct meta_command *cmd)
+{
+    if (apply_is_mirrors(a)) {
+        if (a->m->site_role != META_SITE_STAND_BY) {
+            apply_outcome(a, META_NO_STAND_BY);
+        }
+        return ERRC_OK;
+    }
+    const enum meta_outcome refusal = refusal_of_clients(a->m->site_role, cmd);
+    if (refusal == META_OK || !changes_mirrored(cmd)) {
+        return ERRC_OK;
+    }
+    struct slice kept;
+    const enum errc rc = setting_get(a, META_SETTING_SITE_KEPT, &kept);
+    if (kept.len != sizeof(uint64_t) || !changes_only_bucket(cmd, load_le64(kept.data))) {
+        apply_outcome(a, refusal);
+    }
+    return rc;
 }

@@ -347,7 +347,9 @@ unsigned admin_bucket_etag(const struct admin_query *query, json_t **ret_json, s
         return server_fail(e, 409, "opaque ETags need level 6: upgrade every process of the cluster, and see 'cairn status'");
     }
     if (rc != ERRC_OK || outcome != META_OK) {
-        return rc != ERRC_OK ? 503 : outcome == META_STAND_BY ? server_fail(e, 409, ADMIN_STAND_BY) : bucket_unknown(slice_str(name), e);
+        return rc != ERRC_OK                        ? 503
+               : site_refusal_text(outcome) != NULL ? server_fail(e, 409, site_refusal_text(outcome))
+                                                    : bucket_unknown(slice_str(name), e);
     }
     LOG_INFO(log_event("bucket_etag_set"), log_text("bucket", name), log_text("etag", kind));
     *ret_json = json_pack("{s:s,s:s}", "bucket", name, "etag", kind);

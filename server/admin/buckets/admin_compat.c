@@ -158,8 +158,8 @@ static unsigned setting_store(const struct change *change, const struct setting 
     if (meta_call_outcome(&change->server->context, &command, &outcome, e) != ERRC_OK) {
         return 503;
     }
-    if (outcome == META_STAND_BY) {
-        return server_fail(e, 409, ADMIN_STAND_BY);
+    if (site_refusal_text(outcome) != NULL) {
+        return server_fail(e, 409, site_refusal_text(outcome));
     }
     return outcome == META_OK ? 200 : server_fail(e, 409, "the bucket is being deleted or prepared for a migration: try again");
 }

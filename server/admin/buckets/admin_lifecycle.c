@@ -98,8 +98,8 @@ unsigned admin_lifecycle_start(const struct admin_query *query, json_t **ret_jso
     if (meta_call_outcome(&server->context, &command, &outcome, e) != ERRC_OK) {
         return 503;
     }
-    if (outcome == META_STAND_BY) {
-        return server_fail(e, 409, ADMIN_STAND_BY);
+    if (site_refusal_text(outcome) != NULL) {
+        return server_fail(e, 409, site_refusal_text(outcome));
     }
     if (outcome != META_OK) {
         return server_fail(e, 404, outcome == META_NO_KEY ? "the bucket has no lifecycle rules" : "the bucket no longer exists");

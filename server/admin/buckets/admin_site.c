@@ -3,7 +3,8 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "identity/store/users_change.h"
-#include "replication/site/site_link.h"
+#include "replication/site/site_kept.h"
+#include "replication/site/site_steps.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/migration/migration_view.h"
@@ -13,6 +14,36 @@
 #define LEAVE_LOOKS 50 /* then the answer says that it goes on */
 #define LEAVE_PAUSE_MS 100
 
+/* What the operator runs here to go on, or NULL. */
+static const char *next_command(const struct site_state *state, const struct site_report *report)
+{
+    if (state->role == META_SITE_REPLACED || state->step == SITE_STEP_COMPARING || state->step == SITE_STEP_REJOINING ||
+        (report->is_replaced && (state->role == META_SITE_FIRST || state->step == SITE_STEP_HANDING_OVER))) {
+        return "cairn site rejoin";
+    }
+    return state->role == META_SITE_SWITCHING || state->step == SITE_STEP_HANDING_OVER ? "cairn site switch" : NULL;
+}
+
+static json_t *kept_json(struct server *server)
+{
+    META_CALL(call);
+    const struct site_kept kept = site_kept_of(&server->context);
+    if (meta_call_bucket(&server->context, &call, slice_str(kept.name), NULL) != ERRC_OK || call.op.buckets.count == 0) {
+        return json_null();
+    }
+    const struct meta_bucket *bucket = &call.op.buckets.buckets[0];
+    return json_pack("{s:s,s:I,s:I}", "bucket", kept.name, "objects", (json_int_t)bucket->objects, "bytes", (json_int_t)bucket->bytes);
+}
+
+static json_t *change_json(struct server *server, const struct site_state *state, const struct site_report *report)
+{
+    static const char *const steps[SITE_STEP_END] = { NULL,        "draining",  "taking-over", "handing-over",
+                                                      "comparing", "rejoining", "cleaning",    "restarting" };
+    return json_pack("{s:b,s:b,s:I,s:s?,s:s?,s:o}", "writable", site_is_writable(state), "fence", state->fences, "epoch",
+                     (json_int_t)state->epoch, "step", steps[state->step], "next_command", next_command(state, report), "kept",
+                     kept_json(server));
+}
+
 static json_t *site_json(struct server *server, const struct site_state *state, const struct site_report *report)
 {
     uint64_t end_ms = state->role == META_SITE_PROMOTED ? state->since_ms : env_wall_ms(server->env);
@@ -21,7 +52,7 @@ static json_t *site_json(struct server *server, const struct site_state *state, 
         return json;
     }
     (void)json_object_set_new(json, "since", identity_time_json(state->since_ms));
-    (void)json_object_set_new(json, "remote", state->remote[0] != '\0' ? identity_text_json(slice_str(state->remote)) : json_null());
+    (void)json_object_set_new(json, "remote", site_has_standby(state) ? identity_text_json(slice_str(state->remote)) : json_null());
     json_id_set(json, "other_site", state->partner.bytes);
     (void)json_object_set_new(json, "cursor", identity_time_json(report->cursor_ms));
     (void)json_object_set_new(json, "cursor_ms", report->cursor_ms != 0 ? json_integer((json_int_t)report->cursor_ms) : json_null());
@@ -34,6 +65,7 @@ static json_t *site_json(struct server *server, const struct site_state *state, 
     json_number_set(json, "failed", report->failed);
     json_number_set(json, "deletes_lost", report->deletes_lost);
     json_number_set(json, "buckets_left", report->buckets_left);
+    (void)json_object_update_new(json, change_json(server, state, report));
     return json;
 }
 
@@ -67,6 +99,9 @@ unsigned admin_site_writes_check(struct server *server, struct error *e)
 {
     struct site_state state;
     unsigned status = http_status_of(site_state_get(&server->context, &state, e));
+    if (state.role == META_SITE_SWITCHING) {
+        return server_fail(e, 409, site_refusal_text(META_SITE_PAUSED));
+    }
     return status == 200 && state.role == META_SITE_STAND_BY ? server_fail(e, 409, ADMIN_STAND_BY) : status;
 }
 
@@ -97,12 +132,19 @@ unsigned admin_site_add(const struct admin_query *query, json_t **ret_json, stru
         return server_fail(e, 400, "specify the remote of the other site: see 'cairn remote list'");
     }
     memcpy(state.remote, remote, strlen(remote));
-    unsigned status = http_status_of(service_level_check(&server->context, "sites", META_REPLICATION_LEVEL, e));
+    state.fences = json_is_true(json_object_get(query->body, "fence"));
+    unsigned status = http_status_of(state.fences ? service_level_check(&server->context, "fenced sites", META_SITE_SWITCH_LEVEL, e)
+                                                  : service_level_check(&server->context, "sites", META_REPLICATION_LEVEL, e));
     status = status == 200 ? http_status_of(site_state_get(&server->context, &before, e)) : status;
     if (status == 200 && before.role == META_SITE_STAND_BY) {
         return server_fail(e, 409, ADMIN_STAND_BY);
     }
-    if (status == 200 && (before.role == META_SITE_FIRST || before.role == META_SITE_LEAVING)) {
+    if (status == 200 && before.role == META_SITE_FIRST && state.fences && strcmp(before.remote, remote) == 0) {
+        state = before;
+        state.fences = true;
+        return site_state_change(&server->context, &before, &state, e) == ERRC_OK ? admin_site(query, ret_json, e) : 503;
+    }
+    if (status == 200 && site_has_standby(&before)) {
         return identity_fail(e, 409, "this site is already mirrored to '%s', and can have only one standby: see 'cairn site status'",
                              before.remote);
     }
@@ -131,6 +173,10 @@ unsigned admin_site_promote(const struct admin_query *query, json_t **ret_json, 
         return server_fail(e, 409, "this site is not a standby: use --admin and the keys of the site that should take over");
     }
     const bool is_forced = json_is_true(json_object_get(query->body, "force"));
+    if (next_command(&state, &report) != NULL && !is_forced) {
+        return identity_fail(e, 409, "'%s' has not finished, and the other site may accept writes. If that site is lost, use --force",
+                             next_command(&state, &report));
+    }
     if (report.cursor_ms == 0 && !is_forced) {
         return server_fail(e, 409,
                            "the first copy has not finished, so any data may be missing here. Use --force to promote this site anyway");
@@ -139,9 +185,14 @@ unsigned admin_site_promote(const struct admin_query *query, json_t **ret_json, 
     if (status != 200) {
         return status;
     }
-    state.role = META_SITE_PROMOTED;
-    state.since_ms = env_wall_ms(server->env);
-    status = http_status_of(site_state_put(&server->context, &state, false, e));
+    struct site_state promoted = state;
+    promoted.role = META_SITE_PROMOTED;
+    promoted.step = SITE_STEP_NONE;
+    promoted.since_ms = env_wall_ms(server->env);
+    status = state.step != SITE_STEP_NONE ? http_status_of(site_mirrors_remove(&server->context, true, e)) : 200;
+    if (status == 200) {
+        status = http_status_of(site_state_change(&server->context, &state, &promoted, e));
+    }
     if (status == 200) {
         LOG_WARN(log_event("site_promoted"),
                  log_text("note", "this site now accepts writes from clients, and no longer from the former primary site"));
@@ -176,8 +227,10 @@ unsigned admin_site_remove(const struct admin_query *query, json_t **ret_json, s
                                                         : "this site is a standby: run 'cairn site promote' to make it independent");
     }
     if (status == 200 && state.role != META_SITE_LEAVING) {
-        state.role = state.role == META_SITE_FIRST ? META_SITE_LEAVING : META_SITE_NONE;
-        status = http_status_of(site_state_put(&server->context, &state, false, e));
+        struct site_state next = state;
+        next.role = site_has_standby(&state) ? META_SITE_LEAVING : META_SITE_NONE;
+        next.step = SITE_STEP_NONE;
+        status = http_status_of(site_state_change(&server->context, &state, &next, e));
     }
     query->wait->state = mem_zalloc(sizeof(unsigned));
     return status == 200 ? leave_await(query, ret_json, e) : status;

@@ -384,6 +384,7 @@ void status_advice_add(json_t *status)
     status_advice_tolerance(&advice);
     limits_advise(&advice);
     status_advice_backup(&advice);
+    status_advice_site(&advice);
     recovery_advise(&advice);
     restriction_advise(&advice);
     https_advise(&advice);

@@ -34,7 +34,7 @@ static unsigned limits_put(struct server *server, const struct meta_limits_put *
     if (meta_call_outcome(&server->context, &command, &outcome, e) != ERRC_OK) {
         return 503;
     }
-    return outcome == META_STAND_BY ? server_fail(e, 409, ADMIN_STAND_BY) : 200;
+    return site_refusal_text(outcome) != NULL ? server_fail(e, 409, site_refusal_text(outcome)) : 200;
 }
 
 static unsigned limits_change(const struct admin_query *query, struct slice account, struct error *e)

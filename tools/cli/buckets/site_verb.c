@@ -22,7 +22,10 @@ static void format_role(const json_t *site)
     if (role_is(site, "first")) {
         (void)printf("This is the primary site. Its standby is %s.\n", remote);
     } else if (role_is(site, "replaced")) {
-        (void)printf("This site is REPLACED: %s has been promoted. Writes to this site are no longer mirrored.\n", remote);
+        (void)printf("This site is REPLACED: %s has been promoted. Writes to this site are %s.\n", remote,
+                     json_is_false(json_object_get(site, "writable")) ? "refused" : "no longer mirrored");
+    } else if (role_is(site, "switching")) {
+        (void)printf("This site is switching roles with %s. Writes are paused.\n", remote);
     } else if (role_is(site, "leaving")) {
         (void)printf("The mirror to %s is being ended.\n", remote);
     } else if (role_is(site, "stand-by")) {
@@ -34,13 +37,33 @@ static void format_role(const json_t *site)
     }
 }
 
-static void format_site(const json_t *site)
+static void format_change(const json_t *site)
+{
+    const json_t *kept = json_object_get(site, "kept");
+    char size[FORMAT_AMOUNT_BYTES];
+    if (json_is_string(json_object_get(site, "step"))) {
+        (void)printf("  Step       %s\n", format_text(site, "step"));
+    }
+    if (json_is_string(json_object_get(site, "next_command"))) {
+        (void)printf("  Next       run '%s' here\n", format_text(site, "next_command"));
+    }
+    if (role_is(site, "first")) {
+        (void)printf("  Fencing    %s\n", format_flag(site, "fence") ? "on" : "off: this site would still accept writes after a promotion");
+    }
+    if (json_is_object(kept)) {
+        (void)printf("  Kept       %lld objects (%s) that only this site had are in s3://%s\n", format_number(kept, "objects"),
+                     format_bytes(format_number(kept, "bytes"), size), format_text(kept, "bucket"));
+    }
+}
+
+void format_site(const json_t *site)
 {
     char lag[FORMAT_AMOUNT_BYTES];
     format_role(site);
     if (role_is(site, "none")) {
         return;
     }
+    format_change(site);
     if (has_cursor(site)) {
         (void)printf("  Cursor     %s, %s %s: every write that the primary site acknowledged before then is %s\n",
                      format_text(site, "cursor"), format_duration(format_number(site, "lag_seconds"), lag),
@@ -81,7 +104,8 @@ void format_site_status(const json_t *status)
 
 int site_add_command(const struct command_call *call)
 {
-    return admin_post_print(call, "/admin/v1/site", json_pack("{s:s}", "remote", call->arguments[0]), format_site);
+    return admin_post_print(call, "/admin/v1/site",
+                            json_pack("{s:s,s:b}", "remote", call->arguments[0], "fence", command_has(call, "--fence")), format_site);
 }
 
 int site_status_command(const struct command_call *call)

@@ -5,5 +5,6 @@
 #include <jansson.h>
 
 void format_site_status(const json_t *status);
+void format_site(const json_t *site);
 
 #endif

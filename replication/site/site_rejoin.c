@@ -1,0 +1,140 @@
+#include "replication/site/site_rejoin.h"
+
+#include "common/base/assert.h"
+#include "common/base/mem.h"
+#include "gateway/s3/s3_time.h"
+#include "identity/store/users_change.h"
+#include "kms/kms_record.h"
+#include "replication/site/site_kept.h"
+
+#include <sys/param.h>
+
+#define NAME_BYTES_MAX 840 /* leaves room for the folders and the suffixes */
+
+struct rejoin {
+    struct site_link *link;
+    struct site_kept kept;
+    char folder[S3_TIME_ISO_BYTES]; /* when it began */
+};
+
+/* Gives. */
+static char *kept_key(const struct rejoin *rejoin, const struct site_difference *difference)
+{
+    const struct slice name = difference->name;
+    size_t len = MIN(name.len, NAME_BYTES_MAX);
+    struct enc key = ENC_INIT;
+    while (len > 0 && len < name.len && (name.data[len] & 0xc0) == 0x80) { /* not within a UTF-8 sequence */
+        len--;
+    }
+    if (difference->kind != DIFFERENCE_KEY) {
+        enc_format(&key, "%s/", rejoin->folder);
+    }
+    enc_format(&key, "%s", difference_kind_word(difference->kind));
+    if (difference->bucket != NULL) {
+        enc_format(&key, "/%.*s", (int)difference->bucket->name.len, (const char *)difference->bucket->name.data);
+    }
+    if (len > 0) {
+        enc_format(&key, "/%.*s", (int)len, (const char *)name.data);
+    }
+    if (difference->version != NULL) { /* the seq is unique in the bucket only together with the nonce */
+        const struct meta_row *row = &difference->version->row;
+        enc_format(&key, ".%016llx-%016llx%s", (unsigned long long)row->seq, (unsigned long long)row->nonce,
+                   row->delete_marker ? ".deleted" : "");
+    }
+    char *text = mem_strndup((const char *)key.data, key.len);
+    enc_free(&key);
+    return text;
+}
+
+static unsigned difference_keep(struct rejoin *rejoin, const struct site_difference *difference, struct error *e)
+{
+    char *key = kept_key(rejoin, difference), *note = mem_format("%s.key", key);
+    const struct slice text = difference->kind == DIFFERENCE_SETTING ? difference->value : SLICE_EMPTY; /* never a secret */
+    unsigned status = difference->version != NULL && !difference->version->row.delete_marker
+                          ? site_kept_put_version(&rejoin->kept, key, difference->bucket->id, difference->version, e)
+                          : site_kept_put_text(&rejoin->kept, key, text, e);
+    if (status == 200 && difference->name.len > NAME_BYTES_MAX) {
+        status = site_kept_put_text(&rejoin->kept, note, difference->name, e);
+    }
+    mem_free(key);
+    mem_free(note);
+    return status;
+}
+
+/* A version under compliance retention stays where it is, and so does its bucket. */
+static unsigned change_make(struct rejoin *rejoin, struct meta_command command, struct error *e)
+{
+    struct service_context *process = rejoin->link->process;
+    uint8_t outcome = META_OK;
+    if (!process->hooks->leads(process)) {
+        return server_fail(e, 503, "another voter is the leader");
+    }
+    if (site_propose(process, command, true, &outcome, e) != ERRC_OK) {
+        return 503;
+    }
+    if (outcome == META_OK || outcome == META_NO_VERSION || outcome == META_LOCKED || outcome == META_BUCKET_NOT_EMPTY) {
+        return 200;
+    }
+    return identity_fail(e, 503, "the metadata service has refused a change: outcome %u", outcome);
+}
+
+static unsigned version_give_up(struct rejoin *rejoin, const struct site_difference *difference, struct error *e)
+{
+    const struct meta_version_ref version = { .seq = difference->version->row.seq, .nonce = difference->version->row.nonce };
+    const struct meta_command forget_stamps = {
+        .type = META_CMD_VERSION_SET,
+        .version_set = { .bucket_id = difference->bucket->id,
+                         .key = difference->name,
+                         .has_version = true,
+                         .version = version,
+                         .parts = META_SET_TAGS },
+    };
+    const struct meta_command remove = {
+        .type = META_CMD_OBJECT_DELETE,
+        .object_delete = { .bucket_id = difference->bucket->id,
+                           .key = difference->name,
+                           .has_version = true,
+                           .version = version,
+                           .bypass = true,
+                           .lock_time = true },
+    };
+    if (difference->kind != DIFFERENCE_CHANGED) {
+        return change_make(rejoin, remove, e);
+    }
+    /* A mirror sends a wrapped key again only if that has changed at its own site. */
+    const unsigned status = difference->may_be_rewrapped ? change_make(rejoin, remove, e) : 200;
+    return status == 200 ? change_make(rejoin, forget_stamps, e) : status;
+}
+
+static unsigned difference_settle(void *data, const struct site_difference *difference, struct error *e)
+{
+    struct rejoin *rejoin = data;
+    const unsigned status = difference_keep(rejoin, difference, e);
+    if (status != 200) {
+        return status;
+    }
+    if (difference->version != NULL) {
+        return version_give_up(rejoin, difference, e);
+    }
+    if (difference->kind == DIFFERENCE_BUCKET) {
+        const struct meta_bucket *bucket = difference->bucket;
+        return change_make(rejoin, (struct meta_command){ .type = META_CMD_BUCKET_DELETE, .bucket_delete = { bucket->name, bucket->id } },
+                           e);
+    }
+    /* The primary's record will replace this one, and kept objects may need material that only this one has. */
+    if (difference->kind == DIFFERENCE_IDENTITY && slice_starts(difference->name, slice_str(KMS_KEY_RECORDS)) &&
+        difference->value.len > 0) {
+        return site_link_ask(rejoin->link,
+                             (struct site_message){ .ask = SITE_KEY_MERGE, .name = difference->name, .value = difference->value }, e);
+    }
+    return 200;
+}
+
+unsigned site_rejoin_next(struct site_link *link, const struct site_state *state, uint64_t cursor_ms, struct site_position *position,
+                          struct error *e)
+{
+    struct rejoin rejoin = { .link = link, .kept = site_kept_of(link->process) };
+    ASSERT(state->step == SITE_STEP_COMPARING);
+    s3_time_iso(state->since_ms, rejoin.folder);
+    return site_difference_next(&(struct site_comparison){ link, cursor_ms, difference_settle, &rejoin }, position, e);
+}
