@@ -91,7 +91,7 @@ cairn_module(cairn_remote_pool FOLDERS remote/pool LINK cairn_journal)
 cairn_module(cairn_replication FOLDERS replication/bucket replication/site LINK cairn_kms cairn_remote_pool)
 cairn_module(cairn_migration FOLDERS migration/source migration/copy migration/live migration/buckets LINK cairn_remote_pool)
 cairn_module(cairn_tiering FOLDERS tiering LINK cairn_remote_pool)
-cairn_module(cairn_backup FOLDERS backup LINK cairn_metadata cairn_service)
+cairn_module(cairn_backup FOLDERS backup LINK cairn_metadata cairn_remote_pool cairn_service)
 cairn_module(cairn_server FOLDERS server server/config server/datadir server/cluster server/cluster/keys server/cluster/roles server/fsck
                                   server/cluster/links server/cluster/safety
                                   server/metrics server/admin server/admin/buckets server/admin/cluster server/admin/live server/admin/security

@@ -133,11 +133,16 @@ static bool copies_read(struct service_context *process, struct holder *holder, 
     return rc == ERRC_OK || rc == ERRC_UNSUPPORTED;
 }
 
+static bool can_be_restored(const struct service_context *process)
+{
+    return process->is_cluster || atomic_load(&process->has_remote_backup);
+}
+
 void key_copies_write(struct service_context *process, const struct key_copy *copy)
 {
     struct error e = ERROR_INIT;
     unsigned level = 0;
-    if (!process->is_cluster || (meta_level_read(process, &level, &e) == ERRC_OK && level < LEVEL_RECOVERY)) {
+    if (!can_be_restored(process) || (meta_level_read(process, &level, &e) == ERRC_OK && level < LEVEL_RECOVERY)) {
         return;
     }
     struct holders *holders = holders_find(process);
@@ -329,7 +334,7 @@ void key_copies_tick(struct key_copies *copies)
 {
     const struct service_context *process = copies->kms->process;
     uint64_t now_ns = env_now_ns(process->env);
-    if (process->is_cluster && now_ns >= copies->look_due_ns && !atomic_exchange(&copies->is_posted, true)) {
+    if (can_be_restored(process) && now_ns >= copies->look_due_ns && !atomic_exchange(&copies->is_posted, true)) {
         copies->look_due_ns = now_ns + LOOK_NS;
         kms_store_post(copies->kms->store, &copies->task);
     }

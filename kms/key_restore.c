@@ -24,9 +24,6 @@ bool key_restore_is_pending(const json_t *state)
 
 bool key_restore_permits_changes(struct service_context *process, struct kms_fault *fault)
 {
-    if (!process->is_cluster) {
-        return true;
-    }
     struct error e = ERROR_INIT;
     json_t *state = json_setting_get(process, SETTING_RESTORED_KEYS, &e);
     if (state == NULL) {

@@ -1,10 +1,12 @@
 #include "remote/backup_list.h"
 
+#include "common/base/bytes.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #define FORMAT 1
 #define TEXT_BYTES_MAX (64u << 20)
@@ -273,4 +275,22 @@ enum errc backup_read(const struct s3_client *client, const char *cluster, const
     enc_free(&text);
     mem_free(key);
     return rc;
+}
+
+/* docs/formats/backup.md, "Pieces" */
+struct backup_label backup_label_of_piece(const char *piece)
+{
+    struct backup_label label = { .made_ms = 0 };
+    struct tm parts = { 0 };
+    uint8_t name[12];
+    if (strlen(piece) != 2 * sizeof(name) || !hex_decode(piece, 2 * sizeof(name), name) || name[0] != 1) {
+        return label;
+    }
+    name[0] = 0;
+    const time_t made_s = (time_t)(load_be64(name) >> 22);
+    (void)gmtime_r(&made_s, &parts);
+    (void)strftime(label.made, sizeof(label.made), "%Y%m%dT%H%M%SZ", &parts);
+    (void)snprintf(label.name, sizeof(label.name), "%s-%.14s", label.made, piece + 2);
+    label.made_ms = (uint64_t)made_s * 1000;
+    return label;
 }

@@ -57,4 +57,12 @@ MUST_CHECK enum errc backup_read(const struct s3_client *client, const char *clu
 char *backup_file_key(const char *cluster, const char *sha256); /* gives */
 char *backup_list_key(const char *cluster, const char *name);   /* gives */
 
+/* Encrypted backups (backup/remote_store.h) can be listed without their key. Their names begin with the time, like the others. */
+#define BACKUP_PIECES_FOLDER "/pieces/"
+struct backup_label {
+    char made[20], name[48]; /* empty unless the piece is a catalog */
+    uint64_t made_ms;
+};
+struct backup_label backup_label_of_piece(const char *piece);
+
 #endif

@@ -14,7 +14,7 @@
 #define STALL_MS   60000
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./"
 
-static enum errc place_parse(struct s3_client *client, const char *place, struct error *e)
+enum errc s3_client_place_set(struct s3_client *client, const char *place, struct error *e)
 {
     const char *bucket = strncmp(place, "s3://", 5) == 0 ? place + 5 : "";
     size_t bucket_len = strcspn(bucket, "/");
@@ -41,7 +41,7 @@ enum errc s3_client_init(struct s3_client *client, const char *place, const char
     }
     endpoint = endpoint != NULL ? endpoint : getenv("AWS_ENDPOINT_URL");
     client->region = client->region != NULL ? client->region : "us-east-1";
-    enum errc rc = place_parse(client, place, e);
+    enum errc rc = s3_client_place_set(client, place, e);
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -77,7 +77,7 @@ static enum errc refusal(const struct s3_call *call, struct error *e)
     return call->status == 403 ? ERRC_DENIED : ERRC_IO;
 }
 
-static enum errc call_run(const struct s3_client *client, struct s3_call *call, struct error *e)
+enum errc s3_client_run(const struct s3_client *client, struct s3_call *call, struct error *e)
 {
     const struct s3_link_config config = {
         .endpoint = client->endpoint,
@@ -171,7 +171,7 @@ enum errc s3_client_put(const struct s3_client *client, const char *key, FILE *f
     call.length = size;
     call.read_sha256 = sha256;
     call.result_header = "ETag";
-    enum errc rc = call_run(client, &call, e);
+    enum errc rc = s3_client_run(client, &call, e);
     s3_call_end(&call);
     return rc;
 }
@@ -186,7 +186,7 @@ enum errc s3_client_get(const struct s3_client *client, const char *key, FILE *f
     call.on_body = file_write;
     call.rewind = file_empty;
     call.data = file;
-    enum errc rc = call_run(client, &call, e);
+    enum errc rc = s3_client_run(client, &call, e);
     s3_call_end(&call);
     return rc == ERRC_OK && fflush(file) != 0 ? error_set(e, ERRC_IO, "a local file cannot be written") : rc;
 }
@@ -195,7 +195,7 @@ enum errc s3_client_size(const struct s3_client *client, const char *key, uint64
 {
     struct s3_call call;
     object_call_init(client, &call, "HEAD", key);
-    enum errc rc = call_run(client, &call, e);
+    enum errc rc = s3_client_run(client, &call, e);
     const struct slice length = s3_call_answer_header(&call, "Content-Length");
     *ret_size = length.len > 0 ? strtoull(arena_strndup(&call.arena, length.data, length.len), NULL, 10) : UINT64_MAX;
     s3_call_end(&call);
@@ -206,7 +206,7 @@ enum errc s3_client_delete(const struct s3_client *client, const char *key, stru
 {
     struct s3_call call;
     object_call_init(client, &call, "DELETE", key);
-    enum errc rc = call_run(client, &call, e);
+    enum errc rc = s3_client_run(client, &call, e);
     s3_call_end(&call);
     return rc;
 }
@@ -222,7 +222,7 @@ enum errc s3_client_list(const struct s3_client *client, const char *under, void
         struct remote_page page;
         S3_CALL(call, "GET", slice_str(client->bucket), SLICE_EMPTY);
         remote_listing_ask(&listing, &call);
-        rc = call_run(client, &call, e);
+        rc = s3_client_run(client, &call, e);
         if (rc == ERRC_OK && remote_listing_read(&listing, enc_slice(&call.answer), &call.arena, &page, NULL) != ERRC_OK) {
             rc = error_set(e, ERRC_UNAVAILABLE, "%s: it answers %ld without a result (no valid listing)", client->endpoint, call.status);
         }
@@ -249,7 +249,7 @@ enum errc s3_client_ask(const struct s3_client *client, const struct s3_question
     if (question->header_name != NULL) {
         s3_call_header(&call, question->header_name, slice_str(question->header_value));
     }
-    enum errc rc = call_run(client, &call, e);
+    enum errc rc = s3_client_run(client, &call, e);
     enc_raw(ret_answer, call.answer.data, call.answer.len);
     s3_call_end(&call);
     return rc;

@@ -46,6 +46,10 @@ MUST_CHECK enum errc s3_client_list(const struct s3_client *client, const char *
 
 /* For a client that is filled in by hand. INVALID. */
 MUST_CHECK enum errc s3_client_endpoint_set(struct s3_client *client, const char *endpoint, struct error *e);
+MUST_CHECK enum errc s3_client_place_set(struct s3_client *client, const char *place, struct error *e);
+
+struct s3_call;
+MUST_CHECK enum errc s3_client_run(const struct s3_client *client, struct s3_call *call, struct error *e);
 
 /* Any other request; the client's bucket and prefix are not looked at. */
 struct s3_question {

@@ -127,6 +127,7 @@ struct server {
     struct space_watch *space;         /* beside a voter */
     _Atomic uint64_t metadata_bytes;   /* of the voter's database, as `space` last measured it */
     struct node *node;
+    struct rpc_channel own_node; /* key_copy_service_own_node() */
     struct metadata_client meta;
     struct cluster_map *map;
     struct session *session;

@@ -43,6 +43,7 @@ struct service_context {
     struct cluster_map *map;
     bool jobs_ended; /* read and written on completions: nothing more is posted to admin_jobs */
     atomic_bool ready;
+    atomic_bool has_remote_backup; /* one was ever scheduled, as far as this process has seen as the leader */
     atomic_uint scheme_seen; /* see default_scheme.c */
 
     /* Fixed before requests are served. */

@@ -92,14 +92,18 @@ static void checkpoint_clean(struct voter_mirror *mirror, uint64_t index)
 {
     struct env *env = mirror->voter->env;
     const bool has_peers = mirror->voter->peers != NULL;
+    const uint64_t kept[] = { mirror->voter->checkpoints.pinned_index, index };
     ASSERT(!mirror->copy.failed);
     if (has_peers) {
         log_archive_add(env, mirror->mirror.dir, index);
     }
     checkpoint_step(mirror, mirror_cut(&mirror->mirror, index, &mirror->copy.error));
     if (!mirror->copy.failed) {
-        checkpoint_step(mirror, has_peers ? checkpoint_prune_unfinished(env, mirror->mirror.dir, index, &mirror->copy.error)
-                                          : checkpoint_prune(env, mirror->mirror.dir, index, &mirror->copy.error));
+        checkpoint_step(mirror, has_peers || kept[0] != 0 ? checkpoint_prune_unfinished(env, mirror->mirror.dir, index, &mirror->copy.error)
+                                                          : checkpoint_prune(env, mirror->mirror.dir, index, &mirror->copy.error));
+    }
+    if (!mirror->copy.failed && kept[0] != 0) {
+        checkpoint_step(mirror, checkpoint_prune_older(env, mirror->mirror.dir, kept, 2, &mirror->copy.error));
     }
 }
 
@@ -239,6 +243,7 @@ void voter_checkpoint_begin(struct voter *voter)
     }
     voter->checkpoints.under_way = true;
     voter->checkpoints.wanted = 0;
+    voter->checkpoints.pinned_index = voter->peers == NULL ? voter_retention_single_pin(voter) : 0;
     voter->checkpoints.log_bytes = 0;
     voter->checkpoints.next = (struct checkpoint_info){ voter->applied.index, window_term(&voter->window, voter->applied.index) };
     entry_copy(voter, voter->applied.index, &voter->checkpoints.next_entry);

@@ -258,6 +258,7 @@ struct checkpoint_entry {
 
 /* Written by voter_checkpoint.c. */
 struct voter_checkpoints {
+    uint64_t pinned_index;         /* of a single server: it outlasts the checkpoint that is under way */
     struct checkpoint_info newest; /* on all live mirrors */
     struct checkpoint_entry newest_entry;
     uint64_t log_bytes;            /* since then */

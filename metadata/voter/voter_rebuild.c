@@ -233,9 +233,14 @@ static enum errc state_write(struct rebuild *rebuild, const struct raft_core_mem
 {
     const struct voter_rebuild_config *config = rebuild->config;
     struct mirror_state *state = mem_zalloc(sizeof(*state));
-    *state = (struct mirror_state){ .cluster = config->cluster, .generation = 1, .term = rebuild->info.term,
-                                    .raft_id = config->raft_id, .members = *members, .install_index = rebuild->info.index,
-                                    .wanted = 1, .dir_count = 1 };
+    *state = (struct mirror_state){ .cluster = config->cluster,
+                                    .generation = config->last_generation + 1,
+                                    .term = rebuild->info.term,
+                                    .raft_id = config->raft_id,
+                                    .members = *members,
+                                    .install_index = rebuild->info.index,
+                                    .wanted = 1,
+                                    .dir_count = 1 };
     state->dirs[0].disk = config->dir.disk;
     state->dirs[0].is_mirror = true;
     state->dirs[0].is_counted = true;

@@ -68,6 +68,16 @@ static void pins_expire(struct voter_retention *retention, uint64_t now_ns)
     }
 }
 
+uint64_t voter_retention_single_pin(struct voter *voter)
+{
+    struct voter_retention *retention = &voter->retention;
+    pins_expire(retention, env_now_ns(voter->env));
+    while (retention->pin_count > (voter_own_room(voter) == VOTER_ROOM_ENOUGH ? 1u : 0u)) {
+        pin_remove(retention, 0);
+    }
+    return retention->pin_count > 0 ? retention->pins[0].index : 0;
+}
+
 /* ---- how much of the log is needed ---- */
 
 /* Whoever is further behind needs a checkpoint, and no log is kept for them. */

@@ -114,6 +114,8 @@ void voter_retention_open(struct voter *voter, const char *dir); /* raft was ope
 void voter_retention_look(struct voter *voter);
 /* Takes or renews the lease on a checkpoint. False: it is no longer kept. */
 bool voter_retention_pin(struct voter *voter, uint64_t index, bool keeps_log);
+/* A single server has no sweeps. It keeps one older checkpoint for its backup, while there is room: this one, or 0. */
+uint64_t voter_retention_single_pin(struct voter *voter);
 uint64_t voter_retention_needed(const struct voter *voter);            /* the oldest entry that is kept for somebody */
 void voter_retention_hear(struct voter *voter, uint64_t needed_index); /* the same, from the leader */
 

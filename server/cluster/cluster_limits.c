@@ -110,6 +110,9 @@ unsigned cluster_unknown_disk_count(struct server *server, const struct meta_clu
 {
     struct disk_reports heard;
     unsigned unknown = 0;
+    if (server->cluster == NULL) { /* a single server registers all of its disks when it starts */
+        return 0;
+    }
     cluster_disk_reports(server, &heard);
     for (uint32_t i = 0; i < heard.table.count; i++) {
         const struct node_disk_status_entry *entry = id_table_at(&heard.table, i);

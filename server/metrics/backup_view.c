@@ -1,6 +1,7 @@
 #include "server/metrics/backup_view.h"
 
 #include "backup/backup_keeper.h"
+#include "backup/remote_keeper.h"
 #include "gateway/s3/metric_text.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/server.h"
@@ -34,8 +35,53 @@ json_t *backup_view_json(struct server *server)
     return json;
 }
 
+static struct remote_backup_status remote_status_of(struct server *server)
+{
+    return remote_keeper_status(background_remote_backup(atomic_load(&server->background)));
+}
+
+static uint64_t remote_age_s(struct server *server, const struct remote_schedule *schedule)
+{
+    const uint64_t now_ms = env_wall_ms(server->env), since_ms = MAX(schedule->moment_ms, schedule->set_ms);
+    return now_ms > since_ms ? (now_ms - since_ms) / 1000 : 0;
+}
+
+json_t *backup_view_remote_json(struct server *server)
+{
+    const struct remote_backup_status status = remote_status_of(server);
+    struct remote_schedule schedule;
+    if (remote_schedule_get(&server->context, &schedule, &(struct error)ERROR_INIT) != ERRC_OK) {
+        schedule = status.schedule;
+    }
+    if (schedule.remote[0] == '\0') {
+        return json_null();
+    }
+    const bool has_failed = status.schedule.set_ms == schedule.set_ms && status.obstacle.code != ERRC_OK;
+    json_t *json = json_pack("{s:s,s:o,s:o}", "remote", schedule.remote, "to", json_sprintf("s3://%s/%s", schedule.bucket, schedule.prefix),
+                             "error", has_failed ? json_safe_text(slice_str(status.obstacle.text)) : json_null());
+    json_number_set(json, "every_seconds", schedule.every_s);
+    json_number_set(json, "keep_seconds", schedule.keep_s);
+    json_number_set(json, "moment_ms", schedule.moment_ms);
+    json_number_set(json, "age_seconds", remote_age_s(server, &schedule));
+    return json;
+}
+
+static void remote_metrics_write(struct server *server, struct enc *out)
+{
+    const struct remote_backup_status status = remote_status_of(server);
+    if (status.schedule.remote[0] == '\0') {
+        return;
+    }
+    metric_text_single(out, "cairn_remote_backup_age_seconds", "gauge",
+                       "Age of the last metadata backup at the remote, or of the schedule if it has made none. Only at the leader.",
+                       remote_age_s(server, &status.schedule));
+    metric_text_single(out, "cairn_remote_backup_interval_seconds", "gauge", "Scheduled time between those backups. Only at the leader.",
+                       status.schedule.every_s);
+}
+
 void backup_view_write(struct server *server, struct enc *out)
 {
+    remote_metrics_write(server, out);
     const struct backup_status status = status_of(server);
     if (status.state == BACKUP_INACTIVE) {
         return;

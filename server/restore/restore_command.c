@@ -5,6 +5,7 @@
 #include "server/cluster/machine_json.h"
 #include "server/datadir/unfinished_format.h"
 #include "server/restore/restore_session.h"
+#include "server/restore/server_restore.h"
 #include "server/start/remote_restore.h"
 #include "server/start/restored_voter.h"
 #include "tools/cli/admin_run.h"
@@ -119,9 +120,7 @@ static void moment_print(struct restore_session *session)
 
 static enum errc remote_fetch(const struct restore_session *session, const char *folder, uint64_t *ret_term, struct error *e)
 {
-    const struct remote_restore source = { command_value(session->call, "--from"), command_value(session->call, "--endpoint"),
-                                           command_value(session->call, "--backup"), session->secrets.credentials.cluster,
-                                           &session->secrets.credentials };
+    const struct remote_restore source = restore_session_remote(session);
     return remote_restore_fetch(&source, folder, ret_term, e);
 }
 
@@ -289,5 +288,5 @@ static enum errc restore_run(struct restore_session *session, struct error *e)
 
 int recovery_restore_command(const struct command_call *call)
 {
-    return restore_session_run(call, restore_run);
+    return restore_session_run(call, call->argument_count > 0 ? server_restore_run : restore_run);
 }

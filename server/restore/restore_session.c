@@ -129,6 +129,13 @@ void restore_session_unload(struct restore_session *session)
 
 /* ---- the backup ---- */
 
+struct remote_restore restore_session_remote(const struct restore_session *session)
+{
+    return (struct remote_restore){ command_value(session->call, "--from"), command_value(session->call, "--endpoint"),
+                                    command_value(session->call, "--backup"), session->secrets.credentials.cluster,
+                                    &session->secrets.credentials };
+}
+
 static void catalog_id(struct piece_name name, char ret_id[ID_HEX_BYTES])
 {
     (void)snprintf(ret_id, ID_HEX_BYTES, "%llx-%u", (unsigned long long)name.run, name.number);
@@ -212,6 +219,10 @@ enum errc restore_session_load(struct restore_session *session, const char *fold
 static enum errc session_open(struct restore_session *session, struct error *e)
 {
     const char *file = command_value(session->call, "--recovery-file"), *machine = command_value(session->call, "--machine");
+    if (session->call->argument_count > 0) { /* a single server's directories */
+        return file != NULL ? recovery_file_load(env_real(), file, &session->secrets, e)
+                            : error_set(e, ERRC_INVALID, "give --recovery-file");
+    }
     if ((machine != NULL) == command_has(session->call, "--nodes")) {
         return error_set(e, ERRC_INVALID, "give either --machine, for 'cairn server --cluster', or --nodes, for separate roles");
     }

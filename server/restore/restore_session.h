@@ -5,6 +5,7 @@
 #include "backup/backup_reader.h"
 #include "backup/disk_store.h"
 #include "server/restore/machine_reach.h"
+#include "server/start/remote_restore.h"
 #include "tools/cli/command/command_call.h"
 
 #define MOMENT_TEXT_BYTES 40
@@ -38,6 +39,7 @@ MUST_CHECK enum errc restore_session_load(struct restore_session *session, const
 /* Likewise for a folder that has a database already. */
 MUST_CHECK enum errc restore_session_adopt(struct restore_session *session, const char *folder, struct error *e);
 void restore_session_unload(struct restore_session *session);
+struct remote_restore restore_session_remote(const struct restore_session *session); /* as --from names it */
 uint64_t restore_session_objects(struct restore_session *session);
 const char *restore_moment_text(uint64_t wall_ms, char text[MOMENT_TEXT_BYTES]);
 

@@ -19,6 +19,7 @@
 #include "server/server.h"
 #include "server/start/server_steps.h"
 #include "server/start/waiting_port.h"
+#include "service/json_setting.h"
 #include "service/wait.h"
 
 #include <time.h>
@@ -63,6 +64,12 @@ enum errc server_admin_loop_start(struct server *server, struct error *e)
     return rc == ERRC_OK ? loop_start(server->admin.loop, e) : rc;
 }
 
+static bool was_restored(struct server *server)
+{
+    json_auto_t *restore = json_setting_get(&server->context, SETTING_RESTORE, &(struct error)ERROR_INIT);
+    return json_object_size(restore) > 0;
+}
+
 enum errc server_step_admin(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
@@ -71,7 +78,7 @@ enum errc server_step_admin(struct server *server, struct error *e)
     if (rc == ERRC_OK) {
         server->proof.fsck = server->voter != NULL ? fsck_create(server) : NULL;
         server->proof.disk_logs = server->voter != NULL ? disk_logs_create(server) : NULL;
-        server->proof.salvage = server->voter != NULL && server->cluster != NULL ? salvage_create(server) : NULL;
+        server->proof.salvage = server->voter != NULL && (server->cluster != NULL || was_restored(server)) ? salvage_create(server) : NULL;
         server->proof.on_map = salvage_start_if_due;
         server->admin.quotas = quota_watch_start(server);
         server->admin.names = name_watch_start(server);

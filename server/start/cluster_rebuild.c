@@ -174,8 +174,7 @@ static enum errc identity_settle(struct server *server, const struct saved *save
 }
 
 /* Steps 3 and 4. The report comes first, since a rebuild that is killed after step 4 does not run again. */
-static enum errc state_create(struct server *server, struct voter_rebuild_config config, const struct backup_survey *survey,
-                              struct error *e)
+enum errc restored_state_create(struct voter_rebuild_config config, const struct backup_survey *survey, struct error *e)
 {
     const struct meta_setting_put settings[] = { { slice_str(SETTING_RESTORED_KEYS), slice_str(survey->restored_keys) },
                                                  { slice_str(UPKEEP_SETTING), slice_of(survey->upkeep, sizeof(survey->upkeep)) },
@@ -186,9 +185,6 @@ static enum errc state_create(struct server *server, struct voter_rebuild_config
                      (int)survey->report.len, (const char *)survey->report.data);
     }
     (void)fflush(stdout);
-    config.node = server->node_id;
-    config.raft_id = cluster_raft_id(server->node_id);
-    memcpy(config.dir.disk.bytes, server->node_id.bytes, ID_BYTES);
     config.settings = settings;
     config.setting_count = sizeof(settings) / sizeof(settings[0]);
     return voter_rebuild(&config, e);
@@ -198,19 +194,22 @@ static enum errc state_create(struct server *server, struct voter_rebuild_config
 static enum errc voter_create(struct server *server, const struct saved *saved, uint64_t term, bool lists_permissions, struct error *e)
 {
     struct backup_survey survey = { .credentials = saved->has_credentials ? &saved->secrets.credentials : NULL, .voter = server->node_id };
-    const struct voter_rebuild_config config = { .env = server->env,
-                                                 .kv_factory = kv_factory_rocksdb(),
-                                                 .cluster = server->dirs.cluster,
-                                                 .dir.path = server->options.data,
-                                                 .term = term,
-                                                 .on_removed = on_removed,
-                                                 .data = &survey };
+    struct voter_rebuild_config config = { .env = server->env,
+                                           .kv_factory = kv_factory_rocksdb(),
+                                           .cluster = server->dirs.cluster,
+                                           .dir.path = server->options.data,
+                                           .term = term,
+                                           .on_removed = on_removed,
+                                           .data = &survey };
     enum errc rc = voter_rebuild_inspect(&config, backup_survey_run, e);
     if (!lists_permissions) {
         enc_reset(&survey.report);
     }
     rc = rc == ERRC_OK ? identity_settle(server, saved, survey.is_voter_removed, e) : rc;
-    rc = rc == ERRC_OK ? state_create(server, config, &survey, e) : rc;
+    config.node = server->node_id;
+    config.raft_id = cluster_raft_id(server->node_id);
+    memcpy(config.dir.disk.bytes, server->node_id.bytes, ID_BYTES);
+    rc = rc == ERRC_OK ? restored_state_create(config, &survey, e) : rc;
     backup_survey_free(&survey);
     return rc;
 }

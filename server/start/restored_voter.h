@@ -2,9 +2,11 @@
 #ifndef SERVER_START_RESTORED_VOTER_H
 #define SERVER_START_RESTORED_VOTER_H
 
+#include "metadata/voter/voter_rebuild.h"
 #include "server/config/server_options.h"
 #include "server/datadir/process_identity.h"
 #include "server/datadir/recovery_file.h"
+#include "server/start/backup_survey.h"
 
 struct restored_voter {
     const struct server_options *options; /* of `cairn metadata rebuild` */
@@ -14,5 +16,7 @@ struct restored_voter {
 };
 
 MUST_CHECK enum errc restored_voter_create(const struct restored_voter *voter, struct process_identity *ret_identity, struct error *e);
+/* Only steps 3 and 4. It adds the settings that ask for a salvage, and prints the survey's report. */
+MUST_CHECK enum errc restored_state_create(struct voter_rebuild_config config, const struct backup_survey *survey, struct error *e);
 
 #endif

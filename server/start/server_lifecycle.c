@@ -23,6 +23,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/keys/dir_keys.h"
+#include "server/cluster/keys/key_copy_service.h"
 #include "server/cluster/keys/key_keeper.h"
 #include "server/cluster/keys/process_keys.h"
 #include "server/cluster/metadata_sizing.h"
@@ -268,7 +269,7 @@ static enum errc start_node(struct server *server, struct error *e)
     server->map = server->context.map = cluster_map_create(&map);
     enum errc rc = server_step_node(server, e);
     if (rc == ERRC_OK) {
-        cluster_map_set_node(server->map, server->node_id, node_channel(server->node));
+        cluster_map_set_node(server->map, server->node_id, key_copy_service_own_node(server));
     }
     return rc;
 }

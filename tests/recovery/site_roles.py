@@ -96,7 +96,7 @@ def sites_switch_both_ways(world):
 
 def a_switch_is_refused_with_its_cause(world):
     first, second, _ = pair(world)
-    second.add_remote("open", first, "--accounts", "all")
+    second.add_remote("open", first)
     second.add_remote("third", world.vault, "--accounts", "root")
     for site, words, cause in [(first, "switch --yes", "--reverse-remote"), (first, "switch --reverse-remote a", "--yes"),
                                (first, "switch --yes --reverse-remote open", "--accounts root"),
@@ -105,7 +105,7 @@ def a_switch_is_refused_with_its_cause(world):
                                (first, "rejoin --yes --reverse-remote a", "has not been promoted")]:
         done = site.run("site", *words.split(), status=None)
         true(done.returncode != 0 and cause in done.stderr, f"{words}: {done}")
-    second.run("quota", "set", "bucket", "plain", "--bytes", "1")
+    second.run("quota", "set", "bucket", "plain", "--size", "1")
     ok(first.s3().put("plain", "too much", bytes(100000)))
     true("accepts writes again" in first.change_role("switch", "--timeout", "2s", status=1).stderr, "it gives up")
     ok(first.s3().put("plain", "later", b""))

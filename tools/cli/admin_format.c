@@ -280,7 +280,13 @@ void format_status(const json_t *json)
     (void)printf("%s\n", format_duration(json_is_integer(eta) ? (long long)json_integer_value(eta) : -1, amount));
     (void)printf("Metadata      %lld mirrors, %lld behind\n", format_number(json, "metadata_replicas"),
                  format_number(json, "metadata_replicas_behind"));
-    const json_t *backup = json_object_get(json, "metadata_backup");
+    const json_t *backup = json_object_get(json, "metadata_backup"), *remote = json_object_get(json, "remote_backup");
+    if (format_number(remote, "moment_ms") > 0) {
+        (void)printf("Backup        metadata at the remote %s: %s old\n", format_text(remote, "remote"),
+                     format_duration(format_number(remote, "age_seconds"), amount));
+    } else if (json_is_object(remote)) {
+        (void)printf("Backup        metadata at the remote %s: none yet\n", format_text(remote, "remote"));
+    }
     if (format_number(backup, "moment_ms") > 0) {
         (void)printf("Backup        metadata on the data disks: %s, %s old\n", format_text(backup, "state"),
                      format_duration(format_number(backup, "age_seconds"), amount));

@@ -1,5 +1,6 @@
 /* All targets are one setting, all remotes another. Each is read, changed and written in one job of admin_jobs. Gateways look at them each
  * second. */
+#include "backup/remote_schedule.h"
 #include "common/base/level.h"
 #include "common/base/mem.h"
 #include "gateway/events/change_json.h"
@@ -502,6 +503,18 @@ static enum errc rest_remove(void *data, const struct meta_reader_row *row, stru
 }
 
 /* A bucket that names it meanwhile keeps its events for a target of that name, within the journal's limits. */
+static unsigned backup_use_refuse(struct service_context *process, struct slice remote, struct error *e)
+{
+    struct remote_schedule schedule;
+    if (remote_schedule_get(process, &schedule, e) != ERRC_OK) {
+        return 503;
+    }
+    if (slice_equal_str(remote, schedule.remote)) {
+        return server_fail(e, 409, "the metadata is backed up to this remote: run 'cairn metadata schedule --off' first");
+    }
+    return 200;
+}
+
 static unsigned target_remove(const struct admin_query *query, const struct book *book, json_t **ret_json, struct error *e)
 {
     struct targets targets;
@@ -513,6 +526,9 @@ static unsigned target_remove(const struct admin_query *query, const struct book
     if (status == 200 && book == &of_remotes) {
         status =
             migrations_remote_check(query->server, targets.meant->name, "run 'cairn migrate finish' or 'cairn migrate abandon' first", e);
+    }
+    if (status == 200 && book == &of_remotes) {
+        status = backup_use_refuse(query->process, targets.meant->name, e);
     }
     status = status == 200 ? http_status_of(journal_rows_visit(query->process, use_refuse, &targets, e)) : status;
     status = status == 200 ? http_status_of(journal_rows_visit(query->process, rest_remove, &targets, e)) : status;

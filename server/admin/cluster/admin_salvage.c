@@ -21,7 +21,7 @@ unsigned admin_salvage_begin(const struct admin_query *query, json_t **ret_json,
 {
     struct server *server = query->server;
     if (server->proof.salvage == NULL) {
-        return server_fail(e, 409, "this server is not a cluster: its metadata is never rebuilt from a backup");
+        return server_fail(e, 409, "this server is not a cluster, and its metadata was not restored from a backup");
     }
     bool is_partial = json_is_true(json_object_get(query->body, "partial"));
     if (key_copies_pass(kms_of(&server->context)->copies, is_partial, e) !=
@@ -40,7 +40,7 @@ unsigned admin_salvage_begin(const struct admin_query *query, json_t **ret_json,
 unsigned admin_salvage_show(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     if (query->server->proof.salvage == NULL) {
-        return server_fail(e, 409, "this server is not a cluster: its metadata is never rebuilt from a backup");
+        return server_fail(e, 409, "this server is not a cluster, and its metadata was not restored from a backup");
     }
     *ret_json = answer_json(query->server);
     return 200;

@@ -309,6 +309,7 @@ static unsigned status_report(const struct admin_query *query, json_t **ret_json
         (void)json_object_set_new(json, "journal", server_journal_json(atomic_load(&server->journal)));
         (void)json_object_set_new(json, "key_services_failing", admin_kms_services_failing(server));
         (void)json_object_set_new(json, "services_failing", service_health_failing());
+        (void)json_object_set_new(json, "remote_backup", backup_view_remote_json(server));
         (void)json_object_set_new(json, "site", admin_site_json(server));
         (void)json_object_set_new(json, "master_key", admin_master_key_json(server));
     }

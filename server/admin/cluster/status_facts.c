@@ -236,6 +236,10 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     (void)json_object_set_new(status, "recovery_file_exported", json_boolean(admin_recovery_is_exported(server)));
     (void)json_object_set_new(status, "restriction_ignored", ignored_restriction_json());
     (void)json_object_set_new(status, "https_expiring", https_expiry_json(server, map));
+    (void)json_object_set_new(status, "needs_salvage", setting_flag_json(server, SETTING_RESTORE, "needs_salvage"));
+    (void)json_object_set_new(status, "salvage_is_automatic", setting_flag_json(server, SETTING_RESTORE, "automatic"));
+    (void)json_object_set_new(status, "shards_kept", setting_flag_json(server, SETTING_RESTORE, "shards_kept"));
+    (void)json_object_set_new(status, "kms_keys_pending", setting_flag_json(server, SETTING_RESTORED_KEYS, "pending"));
     if (server->cluster == NULL) {
         return ERRC_OK;
     }
@@ -256,10 +260,6 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     json_number_set(status, "disks_refused", refused_disk_count(server, map, heard));
     limits_add(server, map, status);
     json_number_set(status, "voters_full", full_voter_count(server));
-    (void)json_object_set_new(status, "needs_salvage", setting_flag_json(server, SETTING_RESTORE, "needs_salvage"));
-    (void)json_object_set_new(status, "salvage_is_automatic", setting_flag_json(server, SETTING_RESTORE, "automatic"));
-    (void)json_object_set_new(status, "shards_kept", setting_flag_json(server, SETTING_RESTORE, "shards_kept"));
-    (void)json_object_set_new(status, "kms_keys_pending", setting_flag_json(server, SETTING_RESTORED_KEYS, "pending"));
     (void)json_object_set_new(status, "ca", cluster_authority_json(server));
     return ERRC_OK;
 }

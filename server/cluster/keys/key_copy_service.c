@@ -1,5 +1,6 @@
 #include "server/cluster/keys/key_copy_service.h"
 
+#include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/datadir/key_copy_files.h"
@@ -59,4 +60,26 @@ void key_copy_service_call(struct server *server, struct rpc_call *call)
     call->service_data = server;
     call->task.run = on_call;
     executor_post(server->meta_executor, &call->task); /* serial, may block, and otherwise idle in a storage node */
+}
+
+/* Callers wait for their copies anyway, and a single server's executors must not wait for a disk. */
+static void own_node_call(struct rpc_channel *channel, struct rpc_call *call)
+{
+    static pthread_mutex_t files_lock = PTHREAD_MUTEX_INITIALIZER;
+    struct server *server = container_of(channel, struct server, own_node);
+    if (call->method != RPC_KEY_COPY_PUT && call->method != RPC_KEY_COPY_LIST) {
+        rpc_call_start(node_channel(server->node), call);
+        return;
+    }
+    (void)pthread_mutex_lock(&files_lock);
+    const enum errc rc = answer(server, call);
+    (void)pthread_mutex_unlock(&files_lock);
+    rpc_call_finish(call, rc);
+}
+
+struct rpc_channel *key_copy_service_own_node(struct server *server)
+{
+    static const struct rpc_channel_vt vt = { own_node_call };
+    server->own_node.vt = &vt;
+    return &server->own_node;
 }

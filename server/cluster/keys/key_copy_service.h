@@ -6,5 +6,7 @@ struct rpc_call;
 struct server;
 
 void key_copy_service_call(struct server *server, struct rpc_call *call);
+/* The channel to a single server's disks, with this service added. */
+struct rpc_channel *key_copy_service_own_node(struct server *server);
 
 #endif

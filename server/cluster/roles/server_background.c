@@ -1,6 +1,7 @@
 #include "server/cluster/roles/server_background.h"
 
 #include "backup/backup_keeper.h"
+#include "backup/remote_keeper.h"
 #include "common/base/backup_extent.h"
 #include "common/base/hex.h"
 #include "common/base/list.h"
@@ -37,6 +38,7 @@ struct server_background {
     struct suspect_queue *suspects;
     struct server_poll *poll;
     struct backup_keeper *backup; /* of a cluster's voter, with its own thread */
+    struct remote_keeper *remote_backup;
     struct executor *backup_executor;
     void (*on_disks_told)(struct server *server);
     uint64_t failed_since_ns;  /* of the window in which failures are logged */
@@ -258,6 +260,7 @@ static bool restore_is_unfinished(void *data)
 static void backup_start(struct server_background *background)
 {
     struct server *server = background->server;
+    background->remote_backup = server->voter != NULL ? remote_keeper_start(&server->context, server->voter) : NULL;
     if (server->cluster == NULL || server->voter == NULL) {
         return;
     }
@@ -270,6 +273,11 @@ static void backup_start(struct server_background *background)
                                                                              .may = leads,
                                                                              .keeps_older = restore_is_unfinished,
                                                                              .data = server });
+}
+
+struct remote_keeper *background_remote_backup(struct server_background *background)
+{
+    return background != NULL ? background->remote_backup : NULL;
 }
 
 struct backup_keeper *background_backup(struct server_background *background)
@@ -518,6 +526,7 @@ void background_stop(struct server_background *background)
     waiter_init(&stop.waiter);
     executor_post(background->executor, &stop.task);
     (void)waiter_wait(&stop.waiter); /* always OK */
+    remote_keeper_stop(background->remote_backup);
     if (background->backup != NULL) {
         backup_keeper_stop(background->backup);
         executor_destroy(background->backup_executor);

@@ -63,5 +63,6 @@ void background_dismiss(struct server_background *background);
 void background_stop(struct server_background *background);
 /* NULL except in a cluster's voter. */
 struct backup_keeper *background_backup(struct server_background *background);
+struct remote_keeper *background_remote_backup(struct server_background *background);
 
 #endif

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #define DESTINATIONS "/admin/v1/metadata/backup-destinations"
-#define HISTORY_SHIFT 32 /* a restore, or a recovery from one voter, adds 2^32 to the term */
+#define HISTORY_SHIFT 32 /* a restore, or a recovery from one voter, adds at least 2^32 to the term */
 
 /* oldest_index 0: it is left out. */
 static enum errc destination_post(const struct backup_destination *destination, uint64_t oldest_index, json_t **ret_json, struct error *e)

@@ -306,12 +306,23 @@ struct backup_walk {
     struct error *e;
 };
 
+static void encrypted_add(struct backup_walk *walk, const char *key)
+{
+    const char *folder = strstr(key, BACKUP_PIECES_FOLDER);
+    const struct backup_label label = backup_label_of_piece(folder != NULL ? folder + strlen(BACKUP_PIECES_FOLDER) : "");
+    if (label.name[0] != '\0' && folder - key == BACKUP_CLUSTER_BYTES - 1) {
+        (void)json_array_append_new(walk->backups, json_pack("{s:s,s:s#,s:s,s:b}", "name", label.name, "cluster", key,
+                                                             BACKUP_CLUSTER_BYTES - 1, "made", label.made, "encrypted", true));
+    }
+}
+
 /* Of every cluster below the prefix: "<cluster>/backups/<name>". */
 static void on_key(void *data, const char *key)
 {
     struct backup_walk *walk = data;
     const char *under = strstr(key, "/backups/");
     struct backup backup;
+    encrypted_add(walk, key);
     if (walk->rc != ERRC_OK || under == NULL || under - key != BACKUP_CLUSTER_BYTES - 1) {
         return;
     }
@@ -338,9 +349,12 @@ static void list_print(const json_t *json)
     (void)printf("%-32s  %-16s  %12s  %s\n", "CLUSTER", "MADE", "BYTES", "NAME");
     json_array_foreach(json_object_get(json, "backups"), i, backup) {
         const char *made = json_string_value(json_object_get(backup, "made"));
-        (void)printf("%-32s  %-16s  %12lld  %s\n", json_string_value(json_object_get(backup, "cluster")),
-                     made != NULL ? made : "damaged", json_integer_value(json_object_get(backup, "bytes")),
-                     json_string_value(json_object_get(backup, "name")));
+        char bytes[24] = "encrypted";
+        if (!json_is_true(json_object_get(backup, "encrypted"))) {
+            (void)snprintf(bytes, sizeof(bytes), "%lld", json_integer_value(json_object_get(backup, "bytes")));
+        }
+        (void)printf("%-32s  %-16s  %12s  %s\n", json_string_value(json_object_get(backup, "cluster")), made != NULL ? made : "damaged",
+                     bytes, json_string_value(json_object_get(backup, "name")));
     }
 }
 

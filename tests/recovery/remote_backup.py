@@ -1,0 +1,152 @@
+#!/usr/bin/env python3
+"""Scheduled, encrypted metadata backups at a remote, and restores from them."""
+import json
+import random
+import shutil
+import time
+
+from model import Model
+from stores import MIB, Cluster, Single, ok, run_cases
+
+# isort: split
+from counter import equal, true
+from server import read_metric
+from waiting import until
+
+
+def schedule(store, *options, **expected):
+    return store.run("metadata", "schedule", "--remote", "vault", "--to", "s3://backups/site", *options, **expected)
+
+
+def place(world):
+    return ["--from", "s3://backups/site", "--endpoint", f"http://{world.vault.endpoint()}"]
+
+
+def backup_names(world):
+    return [row["name"] for row in json.loads(world.run("metadata", "backups", *place(world), "--json").stdout)["backups"]]
+
+
+def problem(store):
+    return store.ask("metadata", "schedule")["schedule"]["error"] or ""
+
+
+def backed_up(store):
+    store.run("recovery", "export", store.home / "recovery.txt")
+    store.add_remote("vault", store.world.vault)
+    model = Model(store, random.Random(1))
+    model.work(30)
+    schedule(store)
+    model.backed_up()
+    return model
+
+
+def restore(server, *options, **expected):
+    return server.world.run("recovery", "restore", *place(server.world), "--recovery-file", server.home / "recovery.txt", *options,
+                            *server.disks, **expected)
+
+
+def lose_metadata(server):
+    for disk in server.kill().disks:
+        shutil.rmtree(disk / "metadata")
+
+
+def a_server_restores_and_salvages(world):
+    server = Single(world, "s", 3).up()
+    model = backed_up(server)
+    model.create_key()
+    model.work(40)
+    restore(server, status=1)
+    true("may be newer" in restore(server.kill(), status=1).stderr, "existing metadata is not replaced")
+    stale = shutil.copytree(server.disks[2] / "metadata", world.folder / "stale")
+    lose_metadata(server)
+    world.vault.run("recovery", "export", "other.txt")
+    true("another store" in restore(server, "--recovery-file", "other.txt", status=1).stderr, "wrong keys are refused")
+    restore(server)
+    stale.rename(server.disks[2] / "metadata")
+    true("needs_salvage" in server.up("--recovery-file", server.home / "recovery.txt").advice("notices"), "the status asks for it")
+    model.restored(server.ask("metadata", "salvage"))
+    server.run("metadata", "salvage", "--discard")
+    server.up().run("status", "--wait", "1m")
+    equal(server.ask("status")["metadata_replicas"], 2)
+    model.check()
+    server.insist("fsck")
+    until("the schedule is paused", lambda: "restored" in problem(server))
+    equal(len(backup_names(world)), 1)
+    schedule(server)
+    equal(len(backup_names(world)), 2)
+
+
+def tiered_objects_outlive_every_disk(world):
+    server = Single(world, "s", 3).up()
+    backed_up(server)
+    ok(world.vault.s3().request("PUT", "/tier"))
+    server.run("class", "set", "COLD", "--remote", "vault", "--bucket", "tier")
+    schedule(server)
+    ok(server.s3().put("plain", "later", body := random.randbytes(MIB)))
+    server.change_class("plain", "COLD")
+    for disk in server.kill().disks:
+        shutil.rmtree(disk)
+    restore(server)
+    server.up("--recovery-file", server.home / "recovery.txt").run("metadata", "salvage", "--partial")
+    true(ok(server.s3().get("plain", "later")).body == body, "the object has its contents")
+
+
+def old_backups_expire_while_clients_write(world):
+    server = Single(world, "s", 1).up()
+    model, vault = backed_up(server), world.vault.s3()
+    for number in range(700):
+        ok(server.s3().put("plain", f"a-telling-name-{number}", random.randbytes(8000), {"x-amz-storage-class": "STANDARD_IA"}))
+    schedule(server)
+
+    def stored():
+        return {key: ok(vault.get("backups", key)).body for key in vault.list_all("backups", "")}
+    before, names = stored(), backup_names(world)
+    true(not any(b"a-telling-name" in body for body in before.values()), "it is encrypted")
+    schedule(server)
+    true(sum(len(body) for key, body in stored().items() if key not in before) < MIB, "only new files are sent")
+    schedule(server, "--every", "1s", "--keep", "4s")
+    with model.writing():
+        until("the first backups are gone", lambda: not set(names) & set(backup_names(world)))
+    now_ms = time.time() * 1000
+    until("there is a later backup", lambda: server.ask("status")["remote_backup"]["moment_ms"] > now_ms)
+    equal(read_metric(server.admin, "cairn_remote_backup_interval_seconds"), 1)
+    lose_metadata(server)
+    for name in backup_names(world):
+        shutil.rmtree(server.disks[0] / "metadata", ignore_errors=True)
+        restore(server, "--backup", name)
+    server.up()
+    model.check()
+
+
+def problems_are_reported(world):
+    server, copy = Single(world, "s", 1).up(), Single(world, "copy", 1)
+    backed_up(server)
+    for options in (["--every", "often"], ["--keep", "1m"], ["--keep", "0"], ["--remote", "none"], ["--to", "backups"], ["--off"]):
+        true(schedule(server, *options, status=None).returncode != 0, f"{options} is refused")
+    true("--off" in server.run("remote", "remove", "vault", status=1).stderr, "the remote stays")
+    schedule(server, "--to", "s3://missing", status=1)
+    true("remote_backup_fails" in server.advice("notices"), "the status says so")
+    schedule(server, "--every", "1s", "--keep", "all")
+    shutil.copytree(server.kill().disks[0], copy.disks[0])
+    count = len(backup_names(world))
+    server.up()
+    until("the original has gone on", lambda: len(backup_names(world)) > count + 1)
+    copy.up()
+    until("the copy notices", lambda: "a copy of this store" in problem(copy))
+    equal(server.ask("metadata", "schedule", "--off"), {"schedule": None})
+    server.run("remote", "remove", "vault")
+
+
+def a_cluster_restores_from_the_remote(world):
+    cluster = Cluster(world)
+    model = backed_up(cluster)
+    model.work(20)
+    cluster.lose_voters()
+    cluster.restore_from_disks(*place(world))
+    model.restored(cluster.salvage())
+    model.check()
+
+
+if __name__ == "__main__":
+    run_cases("remote_backup", [a_server_restores_and_salvages, tiered_objects_outlive_every_disk, old_backups_expire_while_clients_write,
+                                problems_are_reported, a_cluster_restores_from_the_remote])
