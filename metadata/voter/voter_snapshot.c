@@ -31,9 +31,10 @@ static void describe(struct voter *voter, struct rpc_call *call, const struct sn
         voter_refuse(voter, call);
         return;
     }
+    const bool lacks_entry = checkpoints->newest_entry.type == 0 && (is_for_voter || voter->peers != NULL); /* a single server keeps none */
     const bool is_too_late_to_pin =
         voter->peers == NULL && checkpoints->under_way && checkpoints->pinned_index != checkpoints->newest.index;
-    if (checkpoints->newest.index < request->index || checkpoints->newest_entry.type == 0 || is_too_late_to_pin) {
+    if (checkpoints->newest.index < request->index || lacks_entry || is_too_late_to_pin) {
         if (checkpoints->wanted == 0 && !checkpoints->under_way && request->index <= voter->applied.index) {
             voter_checkpoint_at(voter, 1);
         }

@@ -121,7 +121,7 @@ static enum errc dirs_restore(const struct restore_session *session, struct data
     }
     if (metadata_create(&source, dir, e) == ERRC_OK) {
         (void)printf("The metadata is restored. Start the server once with --recovery-file, and run 'cairn metadata salvage'.\n"
-                     "Lifecycle rules, inventories and scheduled backups are paused: see docs/operate/restore.md.\n");
+                     "Lifecycle rules, inventories and scheduled backups are paused: see docs/operate/restore-remote.md.\n");
     }
     return e->code;
 }

@@ -131,6 +131,20 @@ def growth_is_forecast_priced_and_exported(world):
     equal((row["name"], row["cost"]), (f"'{FORMULA}", f"{2 * 1000 / 2**30:.12f}"), "the tenant's last hour")
 
 
+def both_sites_are_shown(world):
+    first, second = world.server(disks=1), world.server(disks=1)
+    settings = {"access-key": second.access, "secret-key": second.secret}
+    first.admin("POST", "remotes", {"name": "far", "url": f"http://127.0.0.1:{second.port}", "settings": settings})
+    first.admin("POST", "site", {"remote": "far", "fence": True})
+    page = world.open(first)
+    for text in ("Primary, accepts writes", "Standby (far)"):
+        expect(page.get_by_text(text)).to_be_visible()
+    second.admin("POST", "site/promote", {"force": True})
+    for text in ("Replaced, read-only", "Promoted (far)", "cairn site rejoin"):
+        expect(page.get_by_text(text)).to_be_visible()
+    world.check(page, "overview-sites")
+
+
 if __name__ == "__main__":
     run_cases("console_overview", [an_empty_store_leads_to_its_first_bucket, growth_is_forecast_priced_and_exported,
-                                   a_grown_server_is_upgraded_and_its_space_is_drawn])
+                                   a_grown_server_is_upgraded_and_its_space_is_drawn, both_sites_are_shown])

@@ -136,7 +136,7 @@ def machines_restore_with_their_key_shares(world):
     says(cluster.recovery("restore", status=1), "too few key shares")
     alone.kill().disks.append(second_disk)
     cluster.start_without_leader(cluster.nodes)
-    cluster.recovery("restore", env={**world.root_keys, "CAIRN_ROOT_SECRET_KEY": "another secret key"}, status=1)
+    cluster.recovery("restore", env={**world.root_keys, "CAIRN_ROOT_SECRET_KEY": "another-secret-key"}, status=1)
     true("Every storage node and gateway now refuses" in cluster.restore_from_disks(), "all are fenced")
     cluster.salvage()
     cluster.settle()

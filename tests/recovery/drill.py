@@ -12,8 +12,8 @@ import shutil
 import time
 
 from machine_cluster import MachineCluster
-from model import Model, configure, delete_prefix
-from stores import DAY_S, Cluster, World, ok, take_space
+from model import LARGE_SIZES, Model, configure, delete_prefix
+from stores import DAY_S, Cluster, World, ok, restored_moment, take_space
 
 # isort: split
 from counter import Counter, NeedsPrivilege, equal, true
@@ -21,14 +21,15 @@ from waiting import until
 
 VOTER_MEGABYTES = 160
 NODES_MAX = 6
+PACKED_OBJECTS = 150
 REPLICATION = ("<ReplicationConfiguration><Role>arn:aws:iam::000000000000:role/vault</Role><Rule><ID>all</ID><Priority>1</Priority>"
                "<Status>Enabled</Status><Filter><Prefix></Prefix></Filter>"
                "<DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>"
                "<Destination><Bucket>arn:aws:s3:::locked</Bucket></Destination></Rule></ReplicationConfiguration>")
 ACTIONS = ["replace_disk", "replace_voter", "replace_voter_unseen", "fill_disks", "move_addresses", "shift_clock", "rotate_keys",
            "add_node", "rotate_master_key", "rotate_ca", "clone", "back_up", "restore", "restore_from_voter_files", "fail_over",
-           "tier_out", "tier_back"]
-WITHOUT_CLIENTS = ["restore", "restore_from_voter_files", "fail_over"]
+           "tier_out", "tier_back", "restore_from_disks", "switch_sites", "rejoin"]
+WITHOUT_CLIENTS = ["restore", "restore_from_voter_files", "fail_over", "restore_from_disks", "switch_sites", "rejoin"]
 VOTER_FILES = ["identity", "node.key", "node.pem", "ca.pem", "ca.key", "credentials"]
 
 
@@ -74,7 +75,6 @@ class Drill:
         disk.mkdir()
         until("the status is not ok", lambda: self.cluster.ask("status")["state"] != "ok")
         self.cluster.insist("disk", "replace", "--for", f"{node.name}:{disk}")
-        self.cluster.settle()
 
     def add_node(self):
         if len(self.cluster.nodes) < NODES_MAX:
@@ -176,13 +176,81 @@ class Drill:
         self.cluster.rebuild(self.first_voter)
         self.finish_restore(self.cluster.start_restored(self.first_voter))
 
-    def fail_over(self):
-        """A planned move to an empty site. Failing back is the same procedure, so a second draw does that."""
-        first, standby = self.cluster, self.new_site()
+    def start_background_work(self):
+        """Packing, tiering, an upload, and a rebalance or a repair. Returns a function that completes the upload."""
+        s3 = self.cluster.s3()
+        for _ in range(PACKED_OBJECTS):
+            self.model.put(s3, "plain", self.model.name("packed"), [8000])
+        if len(self.cluster.nodes) < NODES_MAX and self.random.random() < 0.5:
+            self.cluster.join_nodes(1)
+        else:
+            self.replace_disk()
+        self.cluster.await_writes()
+        self.cluster.run("batch", "change-class", "s3://locked", "--class", "COLD", "--all-versions", "--rate", "5")
+        return self.model.begin_upload(self.cluster.s3())
+
+    def restore_from_disks(self):
+        cluster = self.cluster
+        complete_upload = self.start_background_work()
+        cluster.await_backup()
+        self.model.backed_up()
+        certain_count = len(self.model.versions)
+        with self.model.writing():
+            time.sleep(self.random.uniform(0, 2))  # when the disaster strikes
+            until("the backup is current", lambda: cluster.ask("status")["metadata_backup"]["state"] == "current")
+            lost_at = time.time()
+            cluster.lose_voters()
+            for gateway in cluster.gateways:
+                gateway.kill()
+        moment = restored_moment(cluster.restore_from_disks())
+        true(all(not moment < version.acknowledged < lost_at - 10 for version in self.model.versions), "at most 10 seconds are lost")
+        cluster.await_disks()
+        cluster.await_writes()
+        self.model.restored_until(max(moment, self.model.versions[certain_count - 1].acknowledged + 1e-6))
+        complete_upload(cluster.s3())
+        self.finish_restore(cluster.salvage())
+
+    def new_standby(self):
+        standby = self.new_site()
         ok(standby.s3().delete("probe", "probe"))
         ok(standby.s3().request("DELETE", "/probe"))
-        first.add_remote("far", standby)
-        first.run("site", "add", "far")
+        self.cluster.pair_with(standby)
+        return standby
+
+    def switch_back_from(self, other):
+        self.model.store = other
+        self.model.check()
+        self.model.work(25)
+        other.await_standby()
+        other.change_role("switch")
+        self.model.store = self.cluster
+        self.cluster.run("site", "remove")
+        self.cluster.run("lifecycle", "start", "plain")
+        for member in other.members():
+            member.kill()
+        self.back_up()  # a salvage does not restore what the other site has renamed
+
+    def switch_sites(self):
+        standby = self.new_standby()
+        self.start_background_work()
+        with self.model.writing(also_allowed=403):
+            self.cluster.change_role("switch")
+        self.switch_back_from(standby)
+
+    def rejoin(self):
+        standby, s3 = self.new_standby(), self.cluster.s3()
+        standby.run("site", "promote")
+        mirrored_count = len(self.model.versions)
+        self.start_background_work()(s3)
+        self.model.put(s3, "locked", "only here", LARGE_SIZES)
+        self.model.versions, unmirrored = self.model.versions[:mirrored_count], self.model.versions[mirrored_count:]
+        self.cluster.change_role("rejoin")
+        standby.await_standby()
+        self.model.check_kept(unmirrored)
+        self.switch_back_from(standby)
+
+    def fail_over(self):
+        first, standby = self.cluster, self.new_standby()
         self.model.work(10)
         first.await_standby()
         for member in first.members():

@@ -90,12 +90,11 @@ class MachineCluster(Cluster):
         disk.mkdir()
         until("the new disk has joined", lambda: disk_ids() - before, pause_seconds=0.5)
 
-    def add_nodes(self, count):
+    def join_nodes(self, count):
         for _ in range(count):
             self.nodes.append(Machine(self))
             self.nodes[-1].start()
         self.settle()
-        self.await_moves()
 
     def replace(self, machine):
         machine.kill()
@@ -149,10 +148,13 @@ class MachineCluster(Cluster):
         self.start_without_leader(self.nodes)
         return self.recovery("restore", *options).stdout
 
-    def salvage(self):
+    def await_disks(self):
         until("the disks are online", lambda: sum(disk["online"] for row in self.listing() for disk in row["disks"]) == 2 * len(self.nodes))
         for machine in self.nodes:
             machine.ready()
+
+    def salvage(self):
+        self.await_disks()
         is_whole = all(disk["online"] for row in self.listing() for disk in row["disks"])
         return self.ask("metadata", "salvage", *([] if is_whole else ["--partial"]))
 

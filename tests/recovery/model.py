@@ -5,8 +5,9 @@ import copy
 import hashlib
 import random
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from stores import ok
 
@@ -52,6 +53,7 @@ class Version:
     is_restorable: bool = True                       # it is in the backup, or the docs promise that a salvage finds it
     is_renamed: bool = False                         # since the last backup
     is_deleted: bool = False
+    acknowledged: float = field(default_factory=time.time)
 
     def request(self, s3, method, query="", **more):
         query = "&".join(filter(None, [query, self.id and f"versionId={quote(self.id)}"]))
@@ -137,14 +139,21 @@ class Model:
                                    {"x-amz-object-lock-mode": "COMPLIANCE", "x-amz-object-lock-retain-until-date": RETAIN_UNTIL}])
         self.put(s3, "locked", f"document{self.random.randrange(4)}", headers={**self.encryption(), **lock})
 
-    def upload(self, s3):
+    def begin_upload(self, s3):
+        """Returns a function that completes it."""
         key, tag, body = self.name("parts"), self.name("tag"), self.random.randbytes(self.random.choice(LARGE_SIZES))
         path = f"/locked/{key}"
         query = "uploadId=" + ok(s3.request("POST", path, "uploads", headers={"x-amz-tagging": f"t={tag}"})).value("UploadId")
         etag = ok(s3.request("PUT", path, f"partNumber=1&{query}", body, {"content-md5": md5_base64(body)})).headers["etag"]
         parts = f"<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>"
-        version_id = ok(s3.request("POST", path, query, parts.encode())).headers["x-amz-version-id"]
-        self.versions.append(Version("locked", key, version_id, hashlib.sha256(body).hexdigest(), [tag], is_restorable=False))
+
+        def complete(client):
+            version_id = ok(client.request("POST", path, query, parts.encode())).headers["x-amz-version-id"]
+            self.versions.append(Version("locked", key, version_id, hashlib.sha256(body).hexdigest(), [tag], is_restorable=False))
+        return complete
+
+    def upload(self, s3):
+        self.begin_upload(s3)(s3)
 
     def add_marker(self, s3):
         ok(s3.delete("locked", f"document{self.random.randrange(4)}"))
@@ -187,7 +196,7 @@ class Model:
             operation(s3)
 
     @contextlib.contextmanager
-    def writing(self):
+    def writing(self, also_allowed=None):
         """Another client writes versions meanwhile. Its requests may fail; those that were acknowledged join the model at the end."""
         other, is_over = copy.copy(self), threading.Event()
         other.random, other.versions, other.kms_keys = random.Random(self.random.random()), [], self.kms_keys[:]
@@ -197,7 +206,8 @@ class Model:
                 with contextlib.suppress(OSError, Broken):
                     response = other.try_put(self.store.s3(), "locked", "meanwhile", other.random.choice(SMALL_SIZES + LARGE_SIZES[:3]),
                                              other.encryption())
-                    true(response.status in (200, 503, 507) or response.code == "RequestTimeTooSkewed", f"the answer is {response!r}")
+                    true(response.status in (200, 503, 507, also_allowed) or response.code == "RequestTimeTooSkewed",
+                         f"the answer is {response!r}")
         with ThreadPoolExecutor(1) as pool:
             writer = pool.submit(write)
             try:
@@ -214,6 +224,14 @@ class Model:
         for version in self.versions:
             version.check(s3)
 
+    def check_kept(self, versions):
+        """A rejoin has moved them to its private bucket."""
+        s3, bucket = self.store.s3(), self.store.ask("site", "status")["kept"]["bucket"]
+        keys = {key.split("/", 1)[1].rpartition(".")[0]: key for key in s3.list_all(bucket, "")}
+        for version in versions:
+            equal(version.read(s3).status, 404, f"the status of {version}")
+            replace(version, bucket=bucket, key=keys[f"unmirrored/{version.bucket}/{version.key}"], id="").check(s3)
+
     def check_replication(self, other):
         """A new version reaches the bucket's replication destination, under its id."""
         version = self.put(self.store.s3(), "locked", "replicated", LARGE_SIZES, {})
@@ -222,6 +240,14 @@ class Model:
     def backed_up(self):
         for version in self.versions:
             version.tags, version.is_restorable, version.is_renamed = version.tags[-1:], True, False
+
+    def restored_until(self, moment):
+        """Everything earlier must be exactly as it was, without a salvage."""
+        s3 = self.store.s3()
+        for version in self.versions:
+            if version.acknowledged < moment:
+                version.check(s3)
+                version.is_restorable = True
 
     def tiered(self, buckets):
         """A bundle describes its versions, however they were made."""

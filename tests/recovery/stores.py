@@ -294,9 +294,12 @@ class Cluster(Store):
         self.insist("metadata", "promote", voter.name)
         return voter
 
-    def add_nodes(self, count):
+    def join_nodes(self, count):
         self.nodes += [self.join("storage-node", 1) for _ in range(count)]
         self.await_disks()
+
+    def add_nodes(self, count):
+        self.join_nodes(count)
         self.await_moves()
 
     def await_moves(self):

@@ -32,7 +32,8 @@ from waiting import until
 FOLDER = os.path.join(ROOT, "docs", "operate")
 PAGES = {"First cluster": ["separate-roles.md"], "Add a node": ["add-capacity.md"], "Replace a disk": ["replace-disk.md"],
          "Empty a node": ["remove-node.md"], "Lose a voter": ["replace-voter.md"], "Upgrade": ["upgrade.md"],
-         "Lose the majority": ["lost-majority.md"], "Restore the metadata": ["backup.md", "restore.md"]}
+         "Lose the majority": ["lost-majority.md"], "Restore the metadata": ["backup.md", "restore-remote.md"],
+         "Restore from the disks": ["restore.md"]}
 PLACES = {"/etc/cairn": "etc", "/var/lib/cairn": "var", "/srv/cairn": "srv", "/var/tmp": "tmp", "~": "root"}
 NODES = [f"s{i}" for i in range(1, 8)]
 ADDRESSES = {**{f"v{i}": f"10.0.0.1{i}" for i in range(1, 5)}, **{f"s{i}": f"10.0.0.2{i}" for i in range(1, 8)},
@@ -420,6 +421,16 @@ def restore_the_metadata(_world):
         equal(site().s3("g2").get("bucket", f"late{size}").body == pattern("late", size), True, f"late{size}, newer than the backup")
 
 
+def restore_from_the_disks(_world):
+    if "Add a node" not in site().done:
+        add_a_node(None)
+    index = site().cairn("status", "--json")["metadata_index"]
+    until("the backup has everything", lambda: site().cairn("status", "--json")["metadata_backup"]["index"] >= index)
+    for machine in ("v1", "v2", "v3", "v4"):
+        site().lose(machine)
+    site().run("Restore from the disks")
+
+
 def every_runbook_is_run(_world):
     """The last case; it also ends the cluster."""
     done = sorted(site().done)
@@ -431,7 +442,7 @@ def every_runbook_is_run(_world):
 
 CASES = {case.__name__: case for case in (first_cluster, add_a_node, replace_a_disk, empty_a_node,
                                           a_disk_that_others_fill, lose_a_voter, upgrade, lose_the_majority,
-                                          restore_the_metadata, every_runbook_is_run)}
+                                          restore_the_metadata, restore_from_the_disks, every_runbook_is_run)}
 
 if __name__ == "__main__":
     if sys.argv[1:] not in ([], ["--list"]) and "every_runbook_is_run" not in sys.argv:

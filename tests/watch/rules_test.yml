@@ -199,6 +199,19 @@ tests:
           - {labels: '{alertname="CairnTierFails",class="COLD"}', value: 1}
           - {labels: '{alertname="CairnTierDamaged"}', value: 1}
 
+  - name: a remote backup is old by its own interval
+    interval: 1m
+    input_series:
+      - {series: 'cairn_remote_backup_age_seconds{cairn="a",job="j",instance="v1"}', values: '8000+60x20'}
+      - {series: 'cairn_remote_backup_interval_seconds{cairn="a",job="j",instance="v1"}', values: '3600x20'}
+      - {series: 'cairn_remote_backup_age_seconds{cairn="b",job="j",instance="v2"}', values: '8000+60x20'}
+      - {series: 'cairn_remote_backup_interval_seconds{cairn="b",job="j",instance="v2"}', values: '86400x20'}
+    promql_expr_test:
+      - eval_time: 19m
+        expr: count by (cairn) (ALERTS{alertname="CairnRemoteBackupOld",alertstate="firing"})
+        exp_samples:
+          - {labels: '{cairn="a"}', value: 1}
+
   - name: a metadata backup that stays behind, and one that pauses for an election
     interval: 1m
     input_series:

@@ -58,6 +58,10 @@ bench-ageing: build ## what grows while 20 times a store's capacity is written (
 	@tools/install.sh machines
 	@tests/machines/bench_full_disks.py ageing $(ARGS)
 
+bench-recovery: ## the metadata backup's cost and size, a restore of 10 million objects, and a site switch (15 minutes; ARGS=--help)
+	@tools/build.sh release cairn bench_state
+	@tests/recovery/bench_recovery.py $(ARGS)
+
 bench-migration: build ## cairn migrate beside mc mirror and rclone, and its memory at two bucket sizes (ARGS=--help)
 	@tools/bench/migration_bench.py $(ARGS)
 

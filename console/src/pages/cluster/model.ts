@@ -97,7 +97,7 @@ export interface Status {
   /** Only if the cluster runs `cairn server --cluster`. */
   machines?: { name: string; state: MachineState }[];
   links: object | null;
-  site: { role: string } | null;
+  site: Site | null;
   quota_warnings: { scope: string; name: string; state: string }[];
   limit_warnings: { name: string; description: string }[];
   replication_troubled: { bucket: string; error: string | null }[];
@@ -249,4 +249,16 @@ export function nodeCondition(node: ClusterNode, disks: Disk[] = []): Condition 
 /** Compaction returns dead bytes when they are needed, so they count as free. */
 export function availableBytes(space: Pick<Disk, "free_bytes" | "dead_bytes">): number {
   return space.free_bytes + (space.dead_bytes ?? 0);
+}
+
+export interface Site {
+  role: string;
+  remote: string | null;
+  cursor: string | null;
+  last_contact: string | null;
+  held_by: string | null;
+  pending: number;
+  writable?: boolean;
+  step?: string | null;
+  kept?: { bucket: string; objects: number } | null;
 }

@@ -10,6 +10,7 @@ import { Capacity } from "./capacity";
 import { FirstSteps } from "./first-steps";
 import { type Space, spaceOf } from "./forecast";
 import { LargestBuckets } from "./largest-buckets";
+import { Sites } from "./sites";
 import { Traffic } from "./traffic";
 import "./overview.css";
 
@@ -66,6 +67,7 @@ function Dashboard({ cluster }: { cluster: Cluster }) {
     <>
       {isReady && <FirstSteps hasBucket={cluster.buckets > 0} hasFiles={cluster.versions > 0} />}
       <Figures cluster={cluster} space={space} />
+      {cluster.site && <Sites site={cluster.site} />}
       {can("cairn:MetricsRead") && <Traffic />}
       <div class="overview-storage">
         <Capacity cluster={cluster} space={space} />
