@@ -222,6 +222,10 @@ static bool plan_upgrade(struct asked *a)
         placed.smaller) {
         return false;
     }
+    const enum durability reachable = cluster_map_goal(a->map, (struct scheme){ to.k, to.m }, to.medium).wanted;
+    if (placed.level < reachable && placed.level < recode_floor(&a->site, old)) { /* a machine or a zone is offline or full */
+        return false;
+    }
     placement_set_apart(&placed, sources, count_of(old));
     *a->plan = (struct rebuild_plan){ .after = *old, .targets = (1u << (placed.k + placed.m)) - 1, .recode = true };
     struct extent *after = &a->plan->after;

@@ -69,6 +69,8 @@ struct object_reader {
     bool waits_for_budget;
     struct timer tier_timer; /* while that is a tier's */
     bool found_tier_damage;
+    struct extent_id retried_extent; /* with its epoch: the last record that could not be read */
+    uint32_t retried_epoch;
     bool lends;
     uint64_t lent_bytes, lent_small_bytes; /* of the two budgets, for units that have been handed out whole */
     struct data_budget *lent_tier;         /* NULL: nothing of a tier's budget is lent */
@@ -695,13 +697,27 @@ static enum errc seal_fail(struct object_reader *reader)
     return reader->status;
 }
 
-/* The tier has the same bytes as a twin, so the rest of the range is planned again without twins. */
-static void twins_abandon(struct object_reader *reader)
+/* The tier has the same bytes as a twin. And after two moves or recodes, the second may have taken the places of the shards that we know.
+ */
+static bool may_succeed_anew(const struct object_reader *reader, const struct read_unit *head)
 {
+    if (head->extent->is_twin) {
+        return !reader->more.skips_twins;
+    }
+    const bool is_retried = extent_id_equal(head->extent->id, reader->retried_extent) && head->extent->epoch == reader->retried_epoch;
+    return !extent_is_tiered(head->extent) && head->status != ERRC_UNAVAILABLE && reader->at > reader->params.first &&
+           reader->small == NULL && !is_retried;
+}
+
+/* Plans the rest of the range again, with new records. */
+static void records_renew(struct object_reader *reader, const struct extent *failed)
+{
+    reader->more.skips_twins |= failed->is_twin;
+    reader->retried_extent = failed->id;
+    reader->retried_epoch = failed->epoch;
     while (!list_empty(&reader->units)) {
         unit_drop(reader, unit_head(reader));
     }
-    reader->more.skips_twins = true;
     reader->planned = reader->extents_until = reader->at;
     page_add(reader, NULL, 0);
     reader_plan(reader);
@@ -710,10 +726,10 @@ static void twins_abandon(struct object_reader *reader)
 
 static enum errc head_fail(struct object_reader *reader, const struct read_unit *head)
 {
-    if (head->extent->is_twin && reader->params.more != NULL && !reader->more.skips_twins) {
+    if (reader->params.more != NULL && may_succeed_anew(reader, head)) {
         reader->waits = true;
         if (!reader->more_busy) { /* otherwise its answer wakes the caller, who comes here again */
-            twins_abandon(reader);
+            records_renew(reader, head->extent);
         }
         return ERRC_WOULD_BLOCK;
     }

@@ -193,6 +193,18 @@ def a_download_outlasts_the_upgrade(world):
     until("the upgrade continues", lambda: scheme_of(server, "second", "key") == "2+1")
 
 
+def a_download_outlasts_two_upgrades(world):
+    """The second puts some shards where the download expects those of the original scheme."""
+    server, sizes = Single(world, "server", 4).up("--erasure", "1+0").up(), numbered("film", 12, 30 * MIB)
+    make_bucket(server, "films", sizes)
+    downloads = {key: urllib.request.urlopen(f"http://{server.listen}{server.s3().presign('GET', f'/films/{key}', 600)}") for key in sizes}
+    for scheme in ("3+1", "2+2"):
+        server.run("class", "set", "STANDARD", scheme)
+        server.run("bucket", "upgrade", "films", "--wait")
+    for key, download in downloads.items():
+        true(download.read() == body_of(key, sizes[key]), "the download has other bytes")
+
+
 def classes_are_respected_and_a_canceled_upgrade_is_reported(world):
     server = Single(world, "server", 6).up("--erasure", "1+0").up()
     make_bucket(server, "photos", MIXED)
@@ -226,6 +238,17 @@ def stored_data_keeps_surviving_a_machine(world):
     cluster.run("bucket", "class", "photos", "STANDARD")
     cluster.run("bucket", "class", "probe", "STANDARD")
     refused(cluster, "photos survives the loss of a machine in 2+1, and would not in 5+1")
+
+
+def stored_data_keeps_surviving_a_zone(world):
+    cluster = Cluster(world, nodes=0)
+    for zone in "aabc":
+        token = cluster.ask("token", "create", "--role", "storage-node")["token"]
+        cluster.nodes.append(cluster.machine("storage-node", 1).start(*cluster.join_option(), "--token", token, "--zone", zone))
+    cluster.await_disks()
+    cluster.settle()
+    cluster.run("class", "set", "STANDARD", "3+1")
+    refused(cluster, "probe survives the loss of a zone in 2+1, and would not in 3+1", "probe")
 
 
 def a_class_of_equal_parity_hides_no_weak_data(world):
@@ -348,4 +371,5 @@ if __name__ == "__main__":
                                  stored_data_keeps_surviving_a_machine, a_class_of_equal_parity_hides_no_weak_data,
                                  the_preview_counts_objects_that_will_be_packed, a_restore_finds_another_scheme_in_the_old_places,
                                  unreadable_objects_do_not_hold_up_the_others, a_backup_from_before_the_upgrade_is_restored,
-                                 a_download_outlasts_the_upgrade, a_standby_upgrades_its_own_copy, it_waits_for_the_format_level])
+                                 a_download_outlasts_the_upgrade, a_standby_upgrades_its_own_copy, it_waits_for_the_format_level,
+                                 stored_data_keeps_surviving_a_zone, a_download_outlasts_two_upgrades])

@@ -189,9 +189,9 @@ static void sizes_add(struct planning *planning, unsigned disk_count)
 
 /* ---- room ---- */
 
-static bool survives_machine(const struct planning *planning, struct layout_class class)
+static bool reaches(const struct planning *planning, struct layout_class class, enum durability level)
 {
-    return class.m > 0 && cluster_map_goal(planning->server->map, scheme_of(class), class.medium).wanted >= DURABILITY_NODE;
+    return class.m > 0 && cluster_map_goal(planning->server->map, scheme_of(class), class.medium).wanted >= level;
 }
 
 /* Each file system gets back its dead bytes and its share of the old shards. Its disks divide that room. */
@@ -216,7 +216,7 @@ static uint64_t room_of(const struct planning *planning, const struct meta_clust
         }
     }
     const unsigned width = (unsigned)class.k + class.m;
-    const uint64_t bytes = scheme_room_bytes(rooms, count, width, survives_machine(planning, class) ? class.m : width);
+    const uint64_t bytes = scheme_room_bytes(rooms, count, width, reaches(planning, class, DURABILITY_NODE) ? class.m : width);
     mem_free(rooms);
     return bytes;
 }
@@ -265,20 +265,21 @@ static enum errc class_check(struct planning *planning, const struct meta_cluste
 }
 
 /* Finds a scheme that the upgrade replaces and that survives a machine. The census does not know the media, so any counts. */
-static bool safe_source_find(const struct planning *planning, const struct bucket_upgrade *upgrade, struct layout_class *ret)
+static bool safe_source_find(const struct planning *planning, const struct bucket_upgrade *upgrade, enum durability level,
+                             struct layout_class *ret)
 {
     const struct census_bucket counted = census_bucket_find(planning->census, upgrade->id);
     for (size_t i = 0; i < counted.row_count; i++) {
         const struct meta_space_sum *sum = &planning->census->rows[counted.first_row + i].sum;
         for (unsigned medium = 0; medium < MEDIUM_COUNT; medium++) {
             *ret = (struct layout_class){ sum->kind.class_k, sum->kind.class_m, (uint8_t)medium };
-            if (is_converted(sum, upgrade->to) && survives_machine(planning, *ret)) {
+            if (is_converted(sum, upgrade->to) && reaches(planning, *ret, level)) {
                 return true;
             }
         }
     }
     *ret = upgrade->from;
-    return survives_machine(planning, *ret);
+    return reaches(planning, *ret, level);
 }
 
 static enum errc plan_check(struct planning *planning, const struct meta_cluster_reply *map, const struct disk_survey *survey)
@@ -287,9 +288,10 @@ static enum errc plan_check(struct planning *planning, const struct meta_cluster
     for (unsigned i = 0; i < planning->plan->count; i++) {
         const struct bucket_upgrade *upgrade = &planning->plan->buckets[i];
         struct layout_class safe;
-        if (!survives_machine(planning, upgrade->to) && safe_source_find(planning, upgrade, &safe)) {
-            return error_set(planning->e, ERRC_CONFLICT, "the bucket %s survives the loss of a machine in %u+%u, and would not in %u+%u",
-                             upgrade->name, safe.k, safe.m, upgrade->to.k, upgrade->to.m);
+        const enum durability level = reaches(planning, upgrade->to, DURABILITY_NODE) ? DURABILITY_ZONE : DURABILITY_NODE;
+        if (!reaches(planning, upgrade->to, level) && safe_source_find(planning, upgrade, level, &safe)) {
+            return error_set(planning->e, ERRC_CONFLICT, "the bucket %s survives the loss of a %s in %u+%u, and would not in %u+%u",
+                             upgrade->name, level == DURABILITY_ZONE ? "zone" : "machine", safe.k, safe.m, upgrade->to.k, upgrade->to.m);
         }
         const enum errc rc = code_set_add(&checked, upgrade->to) ? class_check(planning, map, survey, upgrade->to) : ERRC_OK;
         if (rc != ERRC_OK) {
