@@ -40,6 +40,7 @@ struct schedule {
     uint64_t checkpoint_ns;                                                  /* when the last one ended */
     uint64_t outage_ns;                                                      /* since when disks are offline; 0: none is */
     uint64_t map_health;                                                     /* at the last listing */
+    bool lacks_log;                                                          /* likewise */
     struct enc weak;                                                         /* the names of pieces to write again */
     struct loss_tolerance tolerance;
     double expansion; /* the average (k + m) / k of the pieces */
@@ -124,6 +125,20 @@ static bool pieces_judge(struct backup_keeper *keeper, const bool *is_in_catalog
     return schedule->weak.len == 0;
 }
 
+/* If only one machine had room for the current backup, an earlier one may be all that would survive that machine. */
+static void safer_pieces_mark(const struct backup_keeper *keeper, bool *is_needed)
+{
+    const struct disk_store *disks = keeper->run.disks;
+    const struct piece_place next = piece_place_choose(&disks->roster, 0);
+    if (keeper->schedule.tolerance.nodes > 0 || piece_place_tolerance(&next).nodes > 0) {
+        return;
+    }
+    for (size_t i = 0; i < disks->pieces.list.count; i++) {
+        const struct piece_place place = disk_store_best_copy(disks, disks->pieces.list.entries[i].name).place;
+        is_needed[i] |= piece_place_tolerance(&place).nodes > 0;
+    }
+}
+
 /* The voter still leads after the listing, so none of the listed pieces is a later leader's. */
 static bool listing_settle(struct backup_keeper *keeper)
 {
@@ -131,10 +146,12 @@ static bool listing_settle(struct backup_keeper *keeper)
     const struct piece_list *list = &run->disks->pieces.list;
     bool *is_needed = mem_zalloc(list->count + 1);
     backup_run_check(run);
+    keeper->schedule.lacks_log = !catalog_has_log(&run->catalog, list);
     catalog_mark(&run->catalog, list, is_needed);
     const bool is_safe = pieces_judge(keeper, is_needed);
     const bool keeps_older = keeper->config.keeps_older(keeper->config.data);
     backup_run_mark_others(run, keeps_older, is_needed);
+    safer_pieces_mark(keeper, is_needed);
     const bool is_swept = may_write(keeper) && disk_store_sweep(run->disks, is_needed);
     mem_free(is_needed);
     return is_safe && is_swept && !keeps_older && list->silent_disks == 0;
@@ -158,7 +175,8 @@ static enum errc audit(struct backup_keeper *keeper, struct error *e)
         schedule->outage_ns = store->list.silent_disks > 0 ? began_ns : 0;
     }
     /* Disks that have returned may make a backup whole that could not be continued before. */
-    if (rc == ERRC_OK && run->state != RUN_APPENDING && run->upload.state == UPLOAD_IDLE) {
+    if (rc == ERRC_OK && run->state != RUN_APPENDING &&
+        (run->upload.state == UPLOAD_IDLE || (schedule->lacks_log && catalog_has_log(&run->catalog, &store->list)))) {
         rc = backup_run_open(run, e);
         if (rc == ERRC_OK && run->state == RUN_APPENDING) {
             rc = store->vt->list(store, e);

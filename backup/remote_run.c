@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #define RETRY_NS           UINT64_C(60000000000)
+#define REUSE_MS           UINT64_C(604800000) /* a piece that is damaged at the remote spoils the backups of one week at most */
 #define CHECKPOINT_POLL_US 100000
 #define CHECKPOINT_POLLS   36000
 
@@ -71,6 +72,23 @@ static enum errc destination_put(struct run *run, enum meta_backup_step step, ui
 
 /* ---- steps 1 to 4 ---- */
 
+/* The files of failed runs go first, because they could keep the next one from fitting. */
+static void files_review(struct run *run)
+{
+    const struct piece_list *list = &run->store.pieces.list;
+    const size_t catalog_count = piece_list_seek(list, (struct piece_name){ .kind = PIECE_CATALOG + 1 });
+    const uint64_t last_run = catalog_count > 0 ? list->entries[catalog_count - 1].name.run : 0;
+    bool may_delete = true;
+    for (size_t i = catalog_count; i < list->count; i++) {
+        struct piece_entry *file = &list->entries[i];
+        if (may_delete && file->name.run > last_run && file->name.run <= run->schedule->run) {
+            may_delete = remote_store_delete(&run->store, file->name, &(struct error)ERROR_INIT) == ERRC_OK;
+        }
+        file->is_readable =
+            remote_store_label((struct piece_name){ PIECE_CATALOG, file->name.run, 0 }).made_ms + REUSE_MS > env_wall_ms(run->process->env);
+    }
+}
+
 static enum errc run_begin(struct run *run, struct error *e)
 {
     struct piece_store *pieces = &run->store.pieces;
@@ -86,6 +104,7 @@ static enum errc run_begin(struct run *run, struct error *e)
     if (backup_catalog_find(pieces, &run->previous, &(unsigned){ 0 }, &why) == ERRC_UNAVAILABLE) {
         return error_set(e, why.code, "%s", why.text);
     }
+    files_review(run);
     const uint64_t next = piece_run_next(pieces);
     run->schedule->run = run->writer.run = MAX(next, run->schedule->run + 1);
     return remote_schedule_put_progress(run->process, run->schedule, e) == ERRC_OK ? destination_put(run, META_BACKUP_BEGIN, 0, e)

@@ -3,7 +3,7 @@
  *
  *   step                                         a crash after it leaves
  *   1 record the run, and the destination        tiered data that is kept for longer
- *   2 send the files that are not there          pieces that a later step 5 deletes
+ *   2 send the files that are not there          pieces that the next run deletes
  *   3 send the catalog                           a complete backup, and an early next one
  *   4 record its moment
  *   5 delete old catalogs, then unused files     only complete backups

@@ -27,8 +27,13 @@ uint64_t rpc_epoch_next(uint64_t highest_known, uint64_t wall_ms)
 enum errc rpc_epoch_check(unsigned peer_role, unsigned peer_level, uint64_t peer_epoch, struct error *e)
 {
     const uint64_t own = rpc_epoch();
-    if (peer_epoch >= own || own == RPC_EPOCH_ANY || peer_role == ROLE_NONE || peer_level < RPC_EPOCH_LEVEL) {
+    if (peer_epoch >= own || own == RPC_EPOCH_ANY || peer_role == ROLE_NONE) {
         return ERRC_OK;
+    }
+    if (peer_level < RPC_EPOCH_LEVEL) { /* it cannot store an epoch */
+        return peer_role != ROLE_METADATA
+                   ? ERRC_OK
+                   : error_set(e, ERRC_UNAVAILABLE, "the metadata was restored, so every voter must join with release 0.10.0 or later");
     }
     if (peer_role == ROLE_METADATA) {
         return error_set(e, ERRC_UNAVAILABLE, "the voter was replaced by a restore of the metadata: stop it, and remove its data");

@@ -49,6 +49,7 @@ bool site_state_decode(struct slice bytes, struct site_state *ret)
         ret->fences = dec_u8(&dec) != 0;
         ret->step = dec_u8(&dec);
         ret->deadline_ms = dec_uint(&dec);
+        ret->other_history = dec_uint(&dec);
         text_decode(&dec, ret->reverse_remote, sizeof(ret->reverse_remote));
     }
     return is_known && ret->role < META_SITE_ROLE_END && ret->step < SITE_STEP_END && dec_done(&dec);
@@ -67,6 +68,7 @@ void site_state_encode(struct enc *out, const struct site_state *state)
         enc_u8(out, state->fences);
         enc_u8(out, state->step);
         enc_uint(out, state->deadline_ms);
+        enc_uint(out, state->other_history);
         enc_bytes(out, slice_str(state->reverse_remote));
     }
 }

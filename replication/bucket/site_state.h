@@ -36,6 +36,7 @@ struct site_state {
     bool fences;                                         /* a primary that was replaced refuses writes */
     uint8_t step;                                        /* enum site_step */
     uint64_t deadline_ms;                                /* of DRAINING */
+    uint64_t other_history;                              /* of a rejoin: it changes if the other site is restored meanwhile */
     char reverse_remote[META_REMOTE_NAME_BYTES_MAX + 1]; /* the other site's remote for this one, if that is known */
 };
 

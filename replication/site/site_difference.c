@@ -2,19 +2,56 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "gateway/access/acl.h"
 #include "gateway/s3/version_id.h"
+#include "identity/store/users_change.h"
 #include "kms/kms_record.h"
 #include "replication/site/site_kept.h"
+#include "service/json_set.h"
 
 #include <stdio.h>
 
 #define PAGE_VERSIONS 200 /* the other site looks them up on its admin thread */
+#define KEPT_BYTES_MAX (UINT64_C(1) << 40) /* META_COPY_REFS_MAX */
+
+enum other_bucket { OTHER_BUCKET_ABSENT, OTHER_BUCKET_SAME, OTHER_BUCKET_DIFFERENT };
 
 const char *difference_kind_word(enum difference_kind kind)
 {
-    static const char *const words[DIFFERENCE_KIND_END] = { "unmirrored", "superseded",   "changed", "settings",
-                                                            "identities", SITE_KEPT_KEYS, "buckets" };
+    static const char *const words[DIFFERENCE_KIND_END] = { "unmirrored",   "superseded", "changed", "settings",  "identities",
+                                                            SITE_KEPT_KEYS, "buckets",    "deleted", "only-there" };
     return words[kind];
+}
+
+static json_t *attributes_json(const struct meta_attributes *attributes)
+{
+    static const char *const modes[] = { [META_LOCK_GOVERNANCE] = "GOVERNANCE", [META_LOCK_COMPLIANCE] = "COMPLIANCE" };
+    json_t *grants = json_array();
+    struct acl_grant grant;
+    for (size_t at = 0; acl_next(attributes->acl, &at, &grant);) {
+        const char *group = grant.grantee == ACL_OWNER ? "owner" : acl_group_uri(grant.grantee);
+        (void)json_array_append_new(grants, json_pack("{s:o,s:s}", "grantee",
+                                                      json_safe_text(grant.grantee == ACL_ACCOUNT ? grant.canonical_id : slice_str(group)),
+                                                      "permission", s3_permission_name(grant.permission)));
+    }
+    return json_pack("{s:s?,s:o,s:b,s:b,s:o}", "lock_mode", modes[attributes->lock_mode], "retain_until",
+                     identity_time_json(attributes->retain_until_ms), "legal_hold", attributes->hold == META_HOLD_ON, "event_hold",
+                     attributes->event_hold == META_HOLD_ON, "acl", grants);
+}
+
+json_t *site_difference_json(const struct site_difference *difference)
+{
+    json_t *json = json_pack("{s:s,s:o,s:o,s:s*,s:s*}", "kind", difference_kind_word(difference->kind), "bucket",
+                             difference->bucket != NULL ? json_safe_text(difference->bucket->name) : json_null(), "name",
+                             json_safe_text(difference->name), "version_id", difference->version_id, "obstacle", difference->obstacle);
+    if (difference->version != NULL && difference->bucket != NULL) {
+        const struct meta_row *row = &difference->version->row;
+        (void)json_object_update_new(json, json_pack("{s:I,s:o,s:b,s:o}", "size", (json_int_t)row->size, "modified",
+                                                     identity_time_json(row->mtime_ms), "delete_marker", row->delete_marker, "owner",
+                                                     json_safe_text(row->owner.len > 0 ? row->owner : difference->bucket->owner)));
+        (void)json_object_update_new(json, attributes_json(difference->attributes));
+    }
+    return json;
 }
 
 /* ---- the other site's part ---- */
@@ -53,11 +90,11 @@ unsigned site_difference_answer(struct service_context *process, const struct si
     if (meta_call_bucket(process, &call, message->place.bucket, e) != ERRC_OK) {
         return 503;
     }
-    const bool is_shared = call.op.buckets.count > 0 && site_bucket_can_follow(message->name, &call.op.buckets.buckets[0]);
-    enc_u8(ret_answer, is_shared);
-    if (!is_shared) {
+    if (call.op.buckets.count == 0 || !site_bucket_can_follow(message->name, &call.op.buckets.buckets[0])) {
+        enc_u8(ret_answer, call.op.buckets.count == 0 ? OTHER_BUCKET_ABSENT : OTHER_BUCKET_DIFFERENT);
         return 200;
     }
+    enc_u8(ret_answer, OTHER_BUCKET_SAME);
     struct block_cipher *cipher = process->hooks->version_cipher_create(process);
     const unsigned status = versions_look_up(process, cipher, call.op.buckets.buckets[0].id, message->value, ret_answer, e);
     block_cipher_destroy(cipher);
@@ -70,7 +107,7 @@ unsigned site_difference_answer(struct service_context *process, const struct si
 static char *item_label(enum site_scope scope, struct slice name)
 {
     static const char *const folders[SITE_SCOPE_END] = {
-        [SITE_IDENTITIES] = "", [SITE_BLOCKS] = "_public-access-block/", [SITE_LIMITS] = "_limits/"
+        [SITE_IDENTITIES] = "", [SITE_BUCKETS] = "_buckets/", [SITE_BLOCKS] = "_public-access-block/", [SITE_LIMITS] = "_limits/"
     };
     static const char *const documents[] = { "",          "policy",       "acl",        "ownership",       "public-access-block",
                                              "cors",      "tags",         "website",    "request-payment", "encryption",
@@ -108,7 +145,8 @@ static unsigned items_compare(const struct site_comparison *comparison, enum sit
     status = site_items_read(comparison->link->process, &place, &here, e);
     for (size_t i = 0; status == 200 && i < here.count; i++) {
         const struct site_item *item = &here.all[i];
-        if (site_index_has(&there, item) || (scope == SITE_BLOCKS && item->value.len == 0)) {
+        if (site_index_has(&there, item) || (scope == SITE_BLOCKS && item->value.len == 0) ||
+            (scope == SITE_BUCKETS && site_items_find(&there, item->name) == NULL)) {
             continue;
         }
         char *label = item_label(scope, item->name);
@@ -118,12 +156,21 @@ static unsigned items_compare(const struct site_comparison *comparison, enum sit
         status = comparison->visit(comparison->data, &difference, e);
         mem_free(label);
     }
+    for (size_t i = 0; status == 200 && scope != SITE_BLOCKS && i < there.count; i++) {
+        if (there.all[i].name.len > 0 && site_items_find(&here, there.all[i].name) == NULL) {
+            char *label = item_label(scope, there.all[i].name);
+            status = comparison->visit(
+                comparison->data, &(struct site_difference){ .kind = DIFFERENCE_ONLY_THERE, .bucket = bucket, .name = slice_str(label) },
+                e);
+            mem_free(label);
+        }
+    }
     return status;
 }
 
 static unsigned accounts_compare(const struct site_comparison *comparison, struct error *e)
 {
-    static const enum site_scope scopes[] = { SITE_IDENTITIES, SITE_LIMITS, SITE_BLOCKS };
+    static const enum site_scope scopes[] = { SITE_IDENTITIES, SITE_LIMITS, SITE_BLOCKS, SITE_BUCKETS };
     unsigned status = 200;
     for (size_t i = 0; status == 200 && i < sizeof(scopes) / sizeof(scopes[0]); i++) {
         status = items_compare(comparison, scopes[i], NULL, e);
@@ -141,7 +188,7 @@ struct other_version {
 struct version_page {
     const struct meta_list_reply *list;
     struct block_cipher *cipher;
-    bool is_bucket_shared;
+    uint8_t other_bucket; /* enum other_bucket */
     struct other_version there[PAGE_VERSIONS];
 };
 
@@ -168,8 +215,8 @@ static unsigned page_ask(struct site_link *link, struct version_page *page, stru
         return status;
     }
     struct dec dec = dec_of(link->answer);
-    page->is_bucket_shared = dec_u8(&dec) != 0;
-    for (uint32_t i = 0; page->is_bucket_shared && i < list->count; i++) {
+    page->other_bucket = dec_u8(&dec);
+    for (uint32_t i = 0; page->other_bucket == OTHER_BUCKET_SAME && i < list->count; i++) {
         page->there[i].exists = dec_u8(&dec) != 0;
         for (unsigned part = 0; part < META_STAMP_COUNT; part++) {
             page->there[i].stamps[part] = dec_uint(&dec);
@@ -183,46 +230,63 @@ static bool is_unconfirmed(const struct meta_row *row)
     return ((row->replication.pending | row->replication.failed) >> META_SLOT_MIRROR) != 0;
 }
 
-static unsigned attributes_compare(const struct site_comparison *comparison, struct site_difference *difference,
-                                   const struct other_version *there, struct error *e)
+/* As bits of enum meta_version_part. */
+static unsigned parts_changed_here(const struct meta_row *row, const struct meta_attributes *attributes, const struct other_version *there)
 {
-    META_CALL(call);
-    const struct meta_row *row = &difference->version->row;
-    const struct meta_query query = { .type = META_QRY_OBJECT,
-                                      .bucket_id = difference->bucket->id,
-                                      .key = difference->name,
-                                      .has_version = true,
-                                      .version = { .seq = row->seq, .nonce = row->nonce },
-                                      .want_body = true };
-    if (meta_call_query(comparison->link->process, &call, &query, e) != ERRC_OK) {
-        return 503;
-    }
-    const uint64_t *stamps = call.op.object.attributes.stamps;
-    unsigned changed_parts = 0;
+    unsigned parts = 0;
     for (unsigned part = 0; part < META_STAMP_COUNT; part++) {
-        if (stamps[part] > (is_unconfirmed(row) ? 0 : there->stamps[part])) {
-            changed_parts |= 1u << part;
+        if (attributes->stamps[part] > (is_unconfirmed(row) ? 0 : there->stamps[part])) {
+            parts |= 1u << part;
         }
     }
-    /* A rewrap counts as a change of the ACL (apply_rewrap.c). */
-    difference->may_be_rewrapped = (changed_parts & META_SET_ACL) != 0 && meta_is_envelope(call.op.object.body.user_metadata);
-    return changed_parts != 0 ? comparison->visit(comparison->data, difference, e) : 200;
+    return parts;
+}
+
+static const char *obstacle_of(const struct site_difference *difference, const struct version_page *page, uint64_t now_ms)
+{
+    if (page->other_bucket == OTHER_BUCKET_DIFFERENT && difference->attributes->lock_mode == META_LOCK_COMPLIANCE &&
+        meta_retained_until(difference->attributes, now_ms) > now_ms) {
+        return "its compliance retention keeps this bucket from giving way to the other site's bucket of that name";
+    }
+    return difference->version->row.size > KEPT_BYTES_MAX ? "it is too large to keep" : NULL;
 }
 
 static unsigned version_compare(const struct site_comparison *comparison, const struct version_page *page, uint32_t index, struct error *e)
 {
+    struct service_context *process = comparison->link->process;
     const struct meta_list_entry *version = &page->list->entries[index];
-    char id[VERSION_ID_TEXT_BYTES];
-    version_id_of_row(page->cipher, &version->row, id);
-    struct site_difference difference = {
-        .kind = DIFFERENCE_CHANGED, .bucket = &page->list->bucket, .name = version->key, .version = version, .version_id = id
-    };
-    if (page->there[index].exists) {
-        return version->row.has_attributes ? attributes_compare(comparison, &difference, &page->there[index], e) : 200;
+    const struct meta_row *row = &version->row;
+    META_CALL(call);
+    const struct meta_query query = { .type = META_QRY_OBJECT,
+                                      .bucket_id = page->list->bucket.id,
+                                      .key = version->key,
+                                      .has_version = true,
+                                      .version = { .seq = row->seq, .nonce = row->nonce },
+                                      .want_body = true };
+    if (row->has_attributes && meta_call_query(process, &call, &query, e) != ERRC_OK) {
+        return 503;
     }
-    /* A clone or a rename keeps the time, so only a bucket that both have can tell by it. */
-    const bool had_arrived = page->is_bucket_shared && !is_unconfirmed(&version->row) && version->row.mtime_ms < comparison->cursor_ms;
-    difference.kind = had_arrived ? DIFFERENCE_SUPERSEDED : DIFFERENCE_UNMIRRORED;
+    const struct meta_object_reply object = row->has_attributes ? call.op.object : (struct meta_object_reply){ .outcome = META_OK };
+    const unsigned changed_parts = parts_changed_here(row, &object.attributes, &page->there[index]);
+    if (page->there[index].exists && changed_parts == 0) {
+        return 200;
+    }
+    char id[VERSION_ID_TEXT_BYTES];
+    version_id_of_row(page->cipher, row, id);
+    struct site_difference difference = {
+        .kind = DIFFERENCE_CHANGED,
+        .bucket = &page->list->bucket,
+        .name = version->key,
+        .version = version,
+        .version_id = id,
+        .attributes = &object.attributes,
+        .may_be_rewrapped = (changed_parts & META_SET_ACL) != 0 && meta_is_envelope(object.body.user_metadata), /* apply_rewrap.c */
+    };
+    if (!page->there[index].exists) { /* a clone keeps the time, so that tells nothing in a new bucket */
+        const bool had_arrived = page->other_bucket == OTHER_BUCKET_SAME && !is_unconfirmed(row) && row->mtime_ms < comparison->cursor_ms;
+        difference.kind = had_arrived ? DIFFERENCE_SUPERSEDED : DIFFERENCE_UNMIRRORED;
+    }
+    difference.obstacle = obstacle_of(&difference, page, env_wall_ms(process->env));
     return comparison->visit(comparison->data, &difference, e);
 }
 
@@ -239,7 +303,7 @@ static unsigned page_compare(const struct site_comparison *comparison, const str
         return status;
     }
     status = items_compare(comparison, SITE_DOCUMENTS, &list->bucket, e);
-    if (status != 200 || page.is_bucket_shared) {
+    if (status != 200 || page.other_bucket == OTHER_BUCKET_SAME) {
         return status;
     }
     return comparison->visit(comparison->data,
@@ -263,6 +327,46 @@ static unsigned next_bucket_find(struct service_context *process, struct site_po
     return 200;
 }
 
+static unsigned deletion_visit(const struct site_comparison *comparison, const struct meta_bucket *bucket, const struct meta_change *change,
+                               struct error *e)
+{
+    struct service_context *process = comparison->link->process;
+    struct block_cipher *cipher = process->hooks->version_cipher_create(process);
+    char id[VERSION_ID_TEXT_BYTES];
+    version_id_format(
+        cipher, &(struct meta_version_id){ change->version_seq, change->version_nonce, change->null_version, change->foreign_id }, id);
+    block_cipher_destroy(cipher);
+    return comparison->visit(
+        comparison->data, &(struct site_difference){ .kind = DIFFERENCE_DELETED, .bucket = bucket, .name = change->key, .version_id = id },
+        e);
+}
+
+/* What the former mirror has not read of the journal. The rejoin's own deletes are a replica's. */
+static unsigned deletions_next(const struct site_comparison *comparison, const struct meta_bucket *bucket, struct site_position *position,
+                               struct error *e)
+{
+    META_CALL(call);
+    const struct meta_changes_reply *page = &call.op.changes;
+    char text[META_REPLICA_READER_BYTES];
+    const struct slice reader = meta_replica_reader_name(slice_str(remote_name_of(comparison->link->remote)), META_SLOT_MIRROR, text);
+    const struct meta_query query = meta_changes_query(bucket->id, META_READER_REPLICA, reader, position->seq - 1, PAGE_VERSIONS);
+    unsigned status = http_status_of(meta_call_query(comparison->link->process, &call, &query, e));
+    for (uint32_t i = 0; status == 200 && i < page->count; i++) {
+        const struct meta_change *change = &page->changes[i];
+        if (change->what == META_CHANGE_DELETE && change->cause != META_CAUSE_REPLICA && change->cause != META_CAUSE_RULE) {
+            status = deletion_visit(comparison, bucket, change, e);
+        }
+    }
+    if (status != 200) {
+        return status;
+    }
+    if (page->outcome != META_OK || page->through >= page->journal.last) {
+        return next_bucket_find(comparison->link->process, position, e);
+    }
+    position->seq = page->through + 1;
+    return 200;
+}
+
 unsigned site_difference_next(const struct site_comparison *comparison, struct site_position *position, struct error *e)
 {
     struct service_context *process = comparison->link->process;
@@ -274,10 +378,11 @@ unsigned site_difference_next(const struct site_comparison *comparison, struct s
     META_CALL(call);
     const struct meta_list_reply *list = &call.op.list;
     const struct site_kept kept = site_kept_of(process);
+    const bool is_at_journal = position->key_len == 0 && position->seq != 0;
     const struct meta_query query = { .type = META_QRY_LIST_VERSIONS,
                                       .bucket = slice_str(position->bucket),
                                       .marker = slice_of(position->key, position->key_len),
-                                      .marker_seq = position->seq,
+                                      .marker_seq = is_at_journal ? 0 : position->seq,
                                       .limit = PAGE_VERSIONS };
     if (meta_call_query(process, &call, &query, e) != ERRC_OK) {
         return 503;
@@ -288,12 +393,17 @@ unsigned site_difference_next(const struct site_comparison *comparison, struct s
     if (list->outcome != META_OK || (list->truncated && list->count == 0)) {
         return server_fail(e, 503, "the versions of a bucket cannot be listed");
     }
+    if (is_at_journal) {
+        return deletions_next(comparison, &list->bucket, position, e);
+    }
     const unsigned status = page_compare(comparison, list, e);
     if (status != 200) {
         return status;
     }
     if (!list->truncated) {
-        return next_bucket_find(process, position, e);
+        position->key_len = 0;
+        position->seq = 1;
+        return 200;
     }
     const struct meta_list_entry *last = &list->entries[list->count - 1];
     memcpy(position->key, last->key.data, last->key.len);

@@ -173,3 +173,15 @@ unsigned site_kept_has_key(struct service_context *process, struct slice record_
     mem_free(key);
     return http_status_of(rc);
 }
+
+unsigned site_kept_count_keys(struct service_context *process, uint64_t *ret_count, struct error *e)
+{
+    META_CALL(call);
+    const struct site_kept kept = site_kept_of(process);
+    const struct meta_query query = {
+        .type = META_QRY_LIST, .bucket = slice_str(kept.name), .prefix = slice_str(SITE_KEPT_KEYS "/"), .limit = LIST_ROWS_MAX
+    };
+    const enum errc rc = meta_call_query(process, &call, &query, e);
+    *ret_count = rc == ERRC_OK ? call.op.list.count : 0;
+    return http_status_of(rc);
+}

@@ -22,5 +22,6 @@ unsigned site_kept_put_text(struct site_kept *kept, const char *key, struct slic
 unsigned site_kept_put_version(struct site_kept *kept, const char *key, uint64_t bucket_id, const struct meta_list_entry *version,
                                struct error *e);
 unsigned site_kept_has_key(struct service_context *process, struct slice record_name, bool *ret_has, struct error *e);
+unsigned site_kept_count_keys(struct service_context *process, uint64_t *ret_count, struct error *e);
 
 #endif

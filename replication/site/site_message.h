@@ -13,6 +13,8 @@
 #define SITE_PATH "_cairn/site" /* of the S3 port, by POST: no bucket has such a name, and no operation such a shape */
 #define SITE_FROM "from"        /* its parameter: the sender's cluster id */
 
+#define SITE_FORCED_PROMOTION "cairn site promote --force" /* in a refusal: nothing else will help */
+
 enum site_ask {
     SITE_JOIN,  /* answer: the stand-by's cluster id */
     SITE_INDEX, /* of a place; answer: meta_pairs of each item's name and the SHA-256 of its value */

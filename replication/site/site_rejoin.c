@@ -1,6 +1,8 @@
 #include "replication/site/site_rejoin.h"
 
 #include "common/base/assert.h"
+#include "common/base/bytes.h"
+#include "common/base/digest.h"
 #include "common/base/mem.h"
 #include "gateway/s3/s3_time.h"
 #include "identity/store/users_change.h"
@@ -36,28 +38,46 @@ static char *kept_key(const struct rejoin *rejoin, const struct site_difference 
     if (len > 0) {
         enc_format(&key, "/%.*s", (int)len, (const char *)name.data);
     }
-    if (difference->version != NULL) { /* the seq is unique in the bucket only together with the nonce */
-        const struct meta_row *row = &difference->version->row;
-        enc_format(&key, ".%016llx-%016llx%s", (unsigned long long)row->seq, (unsigned long long)row->nonce,
-                   row->delete_marker ? ".deleted" : "");
+    if (difference->version_id != NULL) {
+        uint8_t hash[SHA256_BYTES];
+        hmac_sha256(name, slice_str(difference->version_id), hash);
+        enc_format(&key, ".%016llx", (unsigned long long)load_le64(hash));
     }
     char *text = mem_strndup((const char *)key.data, key.len);
     enc_free(&key);
     return text;
 }
 
+/* Never a secret. The record of a KMS key or service has those after its JSON. */
+static struct slice public_text(const struct site_difference *difference)
+{
+    if (difference->kind == DIFFERENCE_SETTING) {
+        return difference->value;
+    }
+    struct dec record = dec_of(difference->value);
+    return slice_starts(difference->name, slice_str(KMS_RECORDS)) && dec_u8(&record) == 1 ? dec_bytes(&record) : SLICE_EMPTY;
+}
+
+/* The description has what a copy cannot: the whole key, the id, the owner, the ACL and the lock. */
+static unsigned version_keep(struct rejoin *rejoin, const char *key, const struct site_difference *difference, struct error *e)
+{
+    json_auto_t *json = site_difference_json(difference);
+    char *description = json_dumps(json, JSON_INDENT(2)), *description_key = mem_format("%s.json", key);
+    const unsigned status = site_kept_put_text(&rejoin->kept, description_key, slice_str(description), e);
+    free(description);
+    mem_free(description_key);
+    if (status != 200 || difference->version == NULL || difference->version->row.delete_marker) {
+        return status;
+    }
+    return site_kept_put_version(&rejoin->kept, key, difference->bucket->id, difference->version, e);
+}
+
 static unsigned difference_keep(struct rejoin *rejoin, const struct site_difference *difference, struct error *e)
 {
-    char *key = kept_key(rejoin, difference), *note = mem_format("%s.key", key);
-    const struct slice text = difference->kind == DIFFERENCE_SETTING ? difference->value : SLICE_EMPTY; /* never a secret */
-    unsigned status = difference->version != NULL && !difference->version->row.delete_marker
-                          ? site_kept_put_version(&rejoin->kept, key, difference->bucket->id, difference->version, e)
-                          : site_kept_put_text(&rejoin->kept, key, text, e);
-    if (status == 200 && difference->name.len > NAME_BYTES_MAX) {
-        status = site_kept_put_text(&rejoin->kept, note, difference->name, e);
-    }
+    char *key = kept_key(rejoin, difference);
+    const unsigned status = difference->version_id != NULL ? version_keep(rejoin, key, difference, e)
+                                                           : site_kept_put_text(&rejoin->kept, key, public_text(difference), e);
     mem_free(key);
-    mem_free(note);
     return status;
 }
 

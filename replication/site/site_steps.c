@@ -86,7 +86,9 @@ static unsigned buckets_work(const struct step_run *run, bucket_work *work, stru
 /* A bucket that refuses gets its mirror in a later round, with a comparison. */
 static unsigned mirror_reverse(const struct step_run *run, const struct site_item *bucket, struct error *e)
 {
-    return http_status_of(site_mirror_start(run->process, bucket->id, run->state->remote, META_MIRROR_FOLLOW, &(uint8_t){ 0 }, e));
+    const bool has_leftovers = run->report->deletes_lost + run->report->buckets_left > 0; /* which the other site lacks */
+    return http_status_of(site_mirror_start(run->process, bucket->id, run->state->remote,
+                                            has_leftovers ? META_MIRROR_COPY : META_MIRROR_FOLLOW, &(uint8_t){ 0 }, e));
 }
 
 /* Those that began later are the mirror's. */

@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "identity/store/users_change.h"
 #include "kms/kms_key.h"
+#include "replication/site/site_kept.h"
 #include "replication/site/site_link.h"
 #include "service/service_context.h"
 
@@ -90,7 +91,7 @@ static unsigned prepare(struct service_context *process, const struct site_state
 
 /* ---- leading ---- */
 
-static unsigned lead(struct service_context *process, const struct site_state *state, const struct site_beat *beat,
+static unsigned lead(struct service_context *process, const struct site_state *state, uint64_t history, const struct site_beat *beat,
                      const struct site_message *message, const struct site_state *sender, struct error *e)
 {
     const bool is_switch = sender->step == SITE_STEP_HANDING_OVER;
@@ -102,11 +103,15 @@ static unsigned lead(struct service_context *process, const struct site_state *s
     struct site_message as_primary = *message;
     as_primary.epoch--;
     const unsigned status = is_switch ? site_primary_check(state, beat, &as_primary, e) : site_rejoiner_check(state, message, e);
+    if (is_switch && status == 409) {
+        error_clear(e);
+        return server_fail(e, status, "a site was restored during the switch: run '" SITE_FORCED_PROMOTION "' here, and let it rejoin");
+    }
     if (status != 200) {
         return status;
     }
-    if (state->epoch >= sender->epoch) {
-        return server_fail(e, SITE_REPLACED, "its role has changed meanwhile");
+    if (state->epoch >= sender->epoch || (!is_switch && sender->other_history != history)) {
+        return server_fail(e, SITE_REPLACED, "it was restored meanwhile, or its role has changed");
     }
     struct site_state next = { .role = is_switch ? META_SITE_SWITCHING : META_SITE_FIRST,
                                .partner = state->partner,
@@ -133,8 +138,18 @@ unsigned site_takeover_answer(struct service_context *process, const struct site
     if (rc != ERRC_OK) {
         return http_status_of(rc);
     }
+    META_CALL(call);
+    uint64_t kept_keys = 0;
+    if (site_kept_count_keys(process, &kept_keys, e) != 200 ||
+        meta_call_query(process, &call, &(struct meta_query){ .type = META_QRY_STATUS }, e) != ERRC_OK) {
+        return 503;
+    }
+    const uint64_t history = state->since_ms + (call.op.service_status.index >> 32); /* a restore adds 2^32 to the index */
     enc_uint(ret_answer, state->epoch);
-    return (message->ask == SITE_PREPARE ? prepare : lead)(process, state, beat, message, &sender, e);
+    enc_uint(ret_answer, history);
+    enc_uint(ret_answer, kept_keys);
+    return message->ask == SITE_PREPARE ? prepare(process, state, beat, message, &sender, e)
+                                        : lead(process, state, history, beat, message, &sender, e);
 }
 
 /* docs/formats/keys.md has the record. */

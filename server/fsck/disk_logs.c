@@ -6,6 +6,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "metadata/voter/voter_tail.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_node.h"
@@ -30,6 +31,7 @@ struct disk_logs {
     bool loaded;                   /* since this voter leads */
     bool urgent;                   /* more has changed than that disks went on */
     uint64_t written_ns;
+    uint64_t known_index, active_ns; /* the log index after the last look, and when others had last advanced it */
     json_int_t run;                /* of fsck, begun for a disk in doubt; 0: none */
     uint64_t check_again_ns, pause_ns;
     uint64_t map_revision; /* by which removed disks were last forgotten */
@@ -69,6 +71,7 @@ static void rows_write_if_due(struct disk_logs *logs)
         removed_forget(logs);
         logs->urgent = !disk_log_rows_write(&logs->rows, &server->context);
         logs->written_ns = env_now_ns(server->env);
+        logs->known_index = voter_tail_applied(server->voter) + 1; /* with the empty entry that follows the last command */
     }
 }
 
@@ -115,10 +118,22 @@ static void doubt(struct disk_logs *logs, struct disk_log *known, const struct n
     background_sweep_again(atomic_load(&logs->server->background)); /* what was freed since may be there again */
 }
 
+/* A recorded position goes into the metadata backup, which advances the disks again. That must come to an end in an idle cluster. */
+static bool is_idle(struct disk_logs *logs)
+{
+    const uint64_t index = voter_tail_applied(logs->server->voter), now_ns = env_now_ns(logs->server->env);
+    if (index > logs->known_index) {
+        logs->known_index = index;
+        logs->active_ns = now_ns;
+    }
+    return logs->server->cluster != NULL && now_ns - logs->active_ns > 2 * WRITE_NS;
+}
+
 static void word_compare(struct disk_logs *logs, struct disk_log *known, const struct node_log_view *view, uint64_t damage)
 {
     bool anew = known->opened_ms != view->opened_ms;
-    if (!anew && known->written == view->written && known->damage == damage) {
+    if (!anew && (is_idle(logs) || known->written == view->written) && known->damage == damage) {
+        known->written = view->written;
         return;
     }
     if (anew && view->found < known->written) {

@@ -51,12 +51,12 @@ enum errc salvage_bucket_find(struct salvage_walk *walk, uint64_t id, struct sal
     return bucket_ask(walk, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket_id = id }, ret, &is_roots);
 }
 
-/* A command above the cluster's level gets the outcome LOCKED: its object is held back, as by a lock. */
+/* A command above the cluster's level, or at a fenced site, gets the outcome LOCKED: its object is held back, as by a lock. */
 static enum errc propose(struct salvage_walk *walk, const struct meta_command *command, uint8_t *ret_outcome)
 {
     struct error e = ERROR_INIT;
     enum errc rc = meta_call_outcome(&walk->server->context, command, ret_outcome, &e);
-    if (rc == ERRC_UNSUPPORTED) {
+    if (rc == ERRC_UNSUPPORTED || *ret_outcome == META_SITE_FENCED || *ret_outcome == META_SITE_PAUSED) {
         *ret_outcome = META_LOCKED;
         return ERRC_OK;
     }

@@ -92,7 +92,7 @@ bool salvage_groups_make(struct salvage_walk *walk, const struct extent_code *co
 {
     struct server *server = walk->server;
     struct error e = ERROR_INIT;
-    if (server->cluster == NULL || (walk->planned_schemes[code->m] >> code->k & 1) != 0) {
+    if ((walk->planned_schemes[code->m] >> code->k & 1) != 0) {
         return false;
     }
     walk->planned_schemes[code->m] |= UINT32_C(1) << code->k;

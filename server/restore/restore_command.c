@@ -74,23 +74,28 @@ static bool is_member(const struct meta_node *node, enum cluster_role role)
     return node->role == role && node->state != META_NODE_REMOVED_FOR_EVER;
 }
 
-/* A piece spans at least two storage nodes, so one node that is missing cannot hide it. */
+/* Any of them may have been the only one that was online when the last pieces were written. */
+static unsigned missing_disks_print(const struct restore_session *session)
+{
+    unsigned count = 0;
+    for (uint32_t i = 0; i < session->map.disk_count; i++) {
+        const struct meta_disk *disk = &session->map.disks[i];
+        const struct meta_node *node = meta_cluster_node(&session->map, disk->node);
+        if (node != NULL && disk->state != META_DISK_REMOVED && id_table_find(&session->cluster.disks, disk->id.bytes) == NULL) {
+            (void)printf("The disk %.*s:%.*s does not answer.\n", (int)node->name.len, (const char *)node->name.data, (int)disk->path.len,
+                         (const char *)disk->path.data);
+            count++;
+        }
+    }
+    return count;
+}
+
 static enum errc completeness_check(const struct restore_session *session, struct error *e)
 {
     const struct log_replay *replay = &session->replay;
-    const unsigned silent_disks = session->disks->pieces.list.silent_disks;
-    unsigned missing_nodes = 0;
     char moment[MOMENT_TEXT_BYTES];
-    for (uint32_t i = 0; i < session->map.node_count; i++) {
-        const struct meta_node *node = &session->map.nodes[i];
-        if (is_member(node, ROLE_STORAGE_NODE) && cluster_reach_find(&session->cluster, node->id) == NULL) {
-            (void)printf("The storage node %.*s does not answer.\n", (int)node->name.len, (const char *)node->name.data);
-            missing_nodes++;
-        }
-    }
-    const bool ends_early = replay->pieces_left > 0 || session->skipped_catalogs > 0;
     const bool may_have_more =
-        missing_nodes > 1 || silent_disks > 0 || replay->obstacle.code == ERRC_UNAVAILABLE || (missing_nodes > 0 && ends_early);
+        missing_disks_print(session) > 0 || session->disks->pieces.list.silent_disks > 0 || replay->obstacle.code == ERRC_UNAVAILABLE;
     if (may_have_more && !command_has(session->call, "--partial")) {
         return error_set(e, ERRC_UNAVAILABLE,
                          "the backup reaches %s, but disks that do not answer may hold more. Bring them back, or add --partial if they "
@@ -139,6 +144,10 @@ static enum errc database_load(struct restore *restore, const char *folder, uint
         return e->code;
     }
     moment_print(session);
+    if (command_has(session->call, "--partial")) {
+        (void)printf("Repeat any revocation that you made later. If missing disks return before the salvage, you can restore again,\n"
+                     "with --backup and the latest of the names above.\n");
+    }
     *ret_term = session->replay.reached.term;
     return session->kv->vt->flush(session->kv, e);
 }
@@ -155,7 +164,8 @@ static enum errc voter_create(struct restore *restore, struct error *e)
         return e->code;
     }
     voter.epoch = session->cluster.epoch;
-    voter.lists_permissions = is_from_remote(restore) || session->replay.pieces_left > 1;
+    voter.lists_permissions = is_from_remote(restore) || session->replay.pieces_left > 1 || session->skipped_catalogs > 0 ||
+                              command_has(session->call, "--backup");
     return restored_voter_create(&voter, &restore->voter, e);
 }
 
@@ -256,10 +266,25 @@ static void outcome_print(const struct restore *restore)
                  "Lifecycle rules and inventories are paused, and batch jobs have ended: see docs/operate/restore.md.\n");
 }
 
+/* A voter that does not answer may only be starting, or lack space. */
+static enum errc stopped_voters_check(const struct restore_session *session, struct error *e)
+{
+    for (size_t i = 0; i < json_array_size(session->machines.machines); i++) {
+        const json_t *machine = json_array_get(session->machines.machines, i);
+        if (!member_is(machine, "metadata", "")) {
+            return error_set(e, ERRC_CONFLICT,
+                             "%s still has a voter in '%s', which may be newer than the backup. If it cannot start, move that folder away",
+                             member_text(machine, "name"), member_text(machine, "metadata"));
+        }
+    }
+    return ERRC_OK;
+}
+
 static enum errc restore_steps(struct restore *restore, struct error *e)
 {
     struct restore_session *session = restore->session;
-    if (options_read(restore, e) != ERRC_OK || cluster_reach_check_no_voter(&session->cluster, e) != ERRC_OK) {
+    if (options_read(restore, e) != ERRC_OK || cluster_reach_check_no_voter(&session->cluster, e) != ERRC_OK ||
+        stopped_voters_check(session, e) != ERRC_OK) {
         return e->code;
     }
     machine_reach_serve_disks(&session->machines, &session->secrets);

@@ -14,7 +14,7 @@
 #include <time.h>
 
 #define CALL_STALL_MS   20000
-#define MAP_ARENA_BYTES (16u << 20)
+#define MAP_ARENA_BYTES (512u << 20)
 
 const char *restore_moment_text(uint64_t wall_ms, char text[MOMENT_TEXT_BYTES])
 {
@@ -89,7 +89,7 @@ uint64_t restore_session_objects(struct restore_session *session)
 static enum errc processes_reach(struct restore_session *session, struct error *e)
 {
     arena_done(&session->map_arena);
-    if (database_ask(session, META_QRY_NODES, &session->map_bytes, e) != ERRC_OK) {
+    if (database_ask(session, META_QRY_CLUSTER, &session->map_bytes, e) != ERRC_OK) {
         return e->code;
     }
     if (meta_cluster_reply_decode(enc_slice(&session->map_bytes), &session->map_arena, &session->map) != ERRC_OK) {

@@ -16,7 +16,7 @@
 
 static enum errc options_check(const struct restore_session *session, struct error *e)
 {
-    static const char *const of_clusters[] = { "--machine", "--nodes", "--data", "--listen", "--advertise", "--name", "--partial" };
+    static const char *const of_clusters[] = { "--machine", "--nodes", "--data", "--listen", "--advertise", "--name" };
     for (size_t i = 0; i < sizeof(of_clusters) / sizeof(of_clusters[0]); i++) {
         if (command_has(session->call, of_clusters[i])) {
             return error_set(e, ERRC_INVALID, "%s is for a cluster, and directories are for a single server", of_clusters[i]);
@@ -47,12 +47,17 @@ static enum errc dirs_open(const struct command_call *call, struct data_dirs *re
     return rc;
 }
 
-static enum errc dirs_check(const struct data_dirs *dirs, struct cluster_id cluster, struct error *e)
+static enum errc dirs_check(const struct data_dirs *dirs, struct cluster_id cluster, bool is_partial, struct error *e)
 {
     if (dirs->known_count > 0 && !cluster_id_equal(dirs->cluster, cluster)) {
         return error_set(e, ERRC_DENIED, "the recovery file belongs to another store than these directories");
     }
     for (unsigned i = 0; i < dirs->count; i++) {
+        if (dirs->dirs[i].kind != DATA_DIR_KNOWN && !is_partial) {
+            return error_set(e, ERRC_UNAVAILABLE,
+                             "'%s' is missing or empty, and its disk may have the metadata. Mount it, or add --partial if it is lost",
+                             dirs->dirs[i].path);
+        }
         char *state = mem_format("%s/metadata/state", dirs->dirs[i].path);
         const bool has_metadata = access(state, F_OK) == 0;
         mem_free(state);
@@ -111,7 +116,8 @@ static enum errc metadata_create(const struct remote_restore *source, const stru
 static enum errc dirs_restore(const struct restore_session *session, struct data_dirs *dirs, struct error *e)
 {
     const struct remote_restore source = restore_session_remote(session);
-    if (dirs_check(dirs, source.cluster, e) != ERRC_OK || remote_restore_fetch(&source, NULL, &(uint64_t){ 0 }, e) != ERRC_OK ||
+    if (dirs_check(dirs, source.cluster, command_has(session->call, "--partial"), e) != ERRC_OK ||
+        remote_restore_fetch(&source, NULL, &(uint64_t){ 0 }, e) != ERRC_OK ||
         (dirs->known_count == 0 && dirs_format(dirs, source.cluster, e) != ERRC_OK)) {
         return e->code;
     }

@@ -67,7 +67,7 @@ enum errc server_admin_loop_start(struct server *server, struct error *e)
 static bool was_restored(struct server *server)
 {
     json_auto_t *restore = json_setting_get(&server->context, SETTING_RESTORE, &(struct error)ERROR_INIT);
-    return json_object_size(restore) > 0;
+    return restore == NULL || json_object_size(restore) > 0;
 }
 
 enum errc server_step_admin(struct server *server, struct error *e)

@@ -8,6 +8,7 @@
  * | 4 | metadata/state says that it is to be installed        | done: the voter can be started                 | start it       |
  */
 #include "common/base/mem.h"
+#include "common/rpc/rpc_epoch.h"
 #include "metadata/voter/voter_rebuild.h"
 #include "secrets/sealed_credentials.h"
 #include "server/cluster/cluster.h"
@@ -170,6 +171,7 @@ static enum errc identity_settle(struct server *server, const struct saved *save
         mem_wipe(&file, sizeof(file));
     }
     cluster_identity_fill(server);
+    server->cluster->identity.epoch = rpc_epoch_next(server->cluster->identity.epoch, env_wall_ms(server->env));
     return rc == ERRC_OK ? cluster_voter_alone(server, e) : rc;
 }
 

@@ -8,7 +8,6 @@
  * | 4 | the other voters are removed in the map           | done                                      |                     |
  */
 #include "common/base/mem.h"
-#include "common/rpc/rpc_epoch.h"
 #include "kms/key_copies.h"
 #include "metadata/voter/voter.h"
 #include "server/cluster/cluster.h"
@@ -35,7 +34,6 @@ enum errc cluster_voter_data_take(struct server *server, struct error *e)
 enum errc cluster_voter_alone(struct server *server, struct error *e)
 {
     struct process_identity *identity = &server->cluster->identity;
-    identity->epoch = rpc_epoch_next(identity->epoch, env_wall_ms(server->env));
     identity->book.count = 1;
     identity->book.voters[0].node = identity->node;
     memcpy(identity->book.voters[0].address, identity->address, sizeof(identity->address));
@@ -116,6 +114,7 @@ void cluster_recover_print(const struct server *server)
                  "Start it:  cairn metadata --data %s --listen %s\n"
                  "Repair is paused until a salvage has run, which starts once every disk is online or marked as failed.\n"
                  "If this voter was behind, docs/operate/lost-majority.md says how to bring back newer objects.\n"
+                 "Scheduled backups are paused until you run 'cairn metadata schedule' with their options again.\n"
                  "Then let other voters join: 'cairn token create --role metadata', 'cairn metadata promote'.\n"
                  "With 'cairn server --cluster', just start the machines as usual instead: they add voters by themselves.\n",
                  identity->name, server->options.data, identity->address);

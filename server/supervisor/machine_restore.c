@@ -4,6 +4,7 @@
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "server/datadir/unfinished_format.h"
 #include "server/supervisor/leader_calls.h"
 #include "server/supervisor/machine_dirs.h"
 #include "server/supervisor/machine_voter.h"
@@ -17,6 +18,7 @@
 
 #define AUTHORITY_PURPOSE  "certificate authority of a machine"
 #define AUTHORITY_RETRY_MS 5000
+#define LEFTOVER_MS        600000
 #define BOX_BYTES_MAX      (2 * RECOVERY_PEM_BYTES_MAX + SEALED_BOX_NONCE_BYTES + SEALED_BOX_TAG_BYTES)
 
 /* ---- the certificate authority ---- */
@@ -59,8 +61,23 @@ bool machine_authority_open(const char *sealed, struct recovery_file *secrets)
     return opens;
 }
 
+/* The voter of an interrupted restore has keys that are not encrypted yet. */
+static void leftovers_remove(const struct supervisor *supervisor)
+{
+    for (unsigned i = 0; i <= supervisor->dir_count; i++) {
+        const char *dir = i < supervisor->dir_count ? supervisor->dirs[i].found.path : supervisor->metadata_dir;
+        char *path = dir != NULL ? mem_format("%s/" RESTORED_VOTER_NAME, dir) : NULL;
+        const enum errc rc = path != NULL ? folder_tree_remove(path, &(struct error)ERROR_INIT) : ERRC_OK;
+        (void)rc; /* tried again later */
+        mem_free(path);
+    }
+}
+
 void machine_restore_follow(struct supervisor *supervisor)
 {
+    if (supervisor->view != NULL && supervisor_is_due(supervisor, "remove what a restore has left", LEFTOVER_MS)) {
+        leftovers_remove(supervisor);
+    }
     const struct role_process *storage = &supervisor->roles.of[CHILD_STORAGE];
     if (storage->pid != 0 && supervision_serves_restore(storage->shared)) {
         role_signal(&supervisor->roles, CHILD_STORAGE, SIGTERM);
@@ -119,6 +136,7 @@ static json_t *description_make(struct supervisor *supervisor)
                                address_json(machine_address(supervisor->self->s3, MACHINE_PORT_STORAGE)), "authority",
                                member_text(json_object_get(supervisor->record, "authority"), "sealed"), "dir", has_dir ? dir : "",
                                "dir_error", why.text, "user", (json_int_t)geteuid(), "peers");
+    (void)json_object_set_new(answer, "metadata", json_string(machine_voter_has_metadata(supervisor) ? supervisor->voter_data : ""));
     json_number_set(answer, "epoch", machine_epoch(supervisor));
     (void)json_object_set_new(answer, "dir_id", json_sprintf("%llx:%llx", (unsigned long long)stat.device, (unsigned long long)stat.inode));
     peer_survey_list(supervisor, &peers);

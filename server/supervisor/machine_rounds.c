@@ -195,7 +195,10 @@ static void peers_compare(struct supervisor *supervisor)
     json_auto_t *own = supervisor_published(supervisor, "hello");
     peer_survey_run(supervisor, &survey, &supervisor->member_key, "hello");
     for (struct peer_reply *reply = survey.replies; reply < survey.replies + survey.count; reply++) {
-        machine_epoch_learn(supervisor, member_number(reply->answer, "epoch"));
+        /* This machine has a leader, and must not give it up because somebody rebuilt a voter by mistake. */
+        if ((uint64_t)member_number(reply->answer, "epoch") > machine_epoch(supervisor)) {
+            peer_reply_reject(reply, "it has restored the metadata although these voters are running: see docs/operate/restore.md");
+        }
         if (reply->answer != NULL && !member_is(reply->answer, "root_keys", member_text(own, "root_keys"))) {
             peer_reply_reject(reply, "it has different root keys: restart every machine with the same ones");
         }

@@ -269,9 +269,12 @@ static void identity_follow(struct supervisor *supervisor)
 }
 
 /* A rebuild that was interrupted has an identity without it, and must not retire the other voters. */
-static bool has_metadata(const char *data)
+bool machine_voter_has_metadata(const struct supervisor *supervisor)
 {
-    char *state = mem_format("%s/metadata/state", data);
+    if (supervisor->voter_data == NULL) {
+        return false;
+    }
+    char *state = mem_format("%s/metadata/state", supervisor->voter_data);
     const bool exists = access(state, F_OK) == 0;
     mem_free(state);
     return exists;
@@ -285,7 +288,7 @@ void machine_voter_scan(struct supervisor *supervisor)
     } else if (process->pid == 0) {
         voter_find(supervisor);
     }
-    if (supervisor->voter_id[0] != '\0' && supervisor->voter_epoch > machine_epoch(supervisor) && has_metadata(supervisor->voter_data)) {
+    if (supervisor->voter_id[0] != '\0' && supervisor->voter_epoch > machine_epoch(supervisor) && machine_voter_has_metadata(supervisor)) {
         machine_epoch_learn(supervisor, (long long)supervisor->voter_epoch);
     }
     if (supervisor->voter_id[0] != '\0' &&

@@ -23,5 +23,6 @@ json_t *machine_voter_invited(struct supervisor *supervisor, const json_t *reque
 const char *machine_voter_dir(struct supervisor *supervisor, struct error *e);
 /* The voter that a restore has written into that directory becomes this machine's. */
 MUST_CHECK enum errc machine_voter_install(struct supervisor *supervisor, const char *dir, struct error *e);
+bool machine_voter_has_metadata(const struct supervisor *supervisor);
 
 #endif

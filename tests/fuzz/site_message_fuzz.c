@@ -31,6 +31,21 @@ static void report_check(struct slice bytes)
     enc_free(&encoded);
 }
 
+static void state_check(struct slice bytes)
+{
+    struct site_state state = { .role = META_SITE_NONE }, again = state;
+    struct enc encoded = ENC_INIT;
+    (void)site_bucket_can_follow(bytes, &(struct meta_bucket){ .id = 0 });
+    if (!site_state_decode(bytes, &state)) {
+        return;
+    }
+    site_state_encode(&encoded, &state);
+    if (!site_state_decode(enc_slice(&encoded), &again) || again.epoch != state.epoch || again.step != state.step) {
+        abort();
+    }
+    enc_free(&encoded);
+}
+
 /* Records of users and roles have a target of their own: identity_record_fuzz.c. */
 static void record_check(struct slice name, struct slice value)
 {
@@ -66,6 +81,7 @@ static bool request_opens(struct slice box)
     if (opens) {
         round_trip_check(&message);
         report_check(message.value);
+        state_check(message.value);
         record_check(message.name, message.value);
     }
     site_text_end(&text);

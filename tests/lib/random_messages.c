@@ -719,6 +719,12 @@ static void limits_put_draw(struct meta_limits_put *to)
     }
 }
 
+static void site_put_draw(struct meta_site_put *to)
+{
+    to->before = text(256);
+    to->after = text(256);
+}
+
 static void certificate_put_draw(struct meta_certificate_put *to)
 {
     to->node.bytes[0] = (uint8_t)number();

@@ -28,7 +28,8 @@ def it_is_on_by_default_and_encrypted(world):
     true("metadata on the data disks: current" in cluster.run("status").stdout, "the status shows it")
 
     def has_text(process):
-        return any(b"a telling text" in path.read_bytes() for pattern in ("**/log-*", "**/segments/*") for path in process.home.glob(pattern))
+        return any(b"a telling text" in path.read_bytes()
+                   for pattern in ("**/log-*", "**/segments/*") for path in process.home.glob(pattern))
     equal([has_text(process) for process in cluster.voters + cluster.nodes], [True, False, False, False], "who has the plaintext")
     equal(cluster.ask("fsck")["checked"]["shards"], 3, "shards of objects")
     equal(sum(disk["shards"] for disk in cluster.ask("disk", "list")["disks"]), 3, "shards that the disks count")
@@ -66,7 +67,8 @@ def full_disks_stop_it_but_not_deletions(world):
     for _ in range(3):
         node = cluster.machine("storage-node", 1)
         world.mount(node.disks[0], 256)
-        cluster.nodes.append(node.start(*cluster.join_option(), "--token", cluster.ask("token", "create", "--role", "storage-node")["token"]))
+        token = cluster.ask("token", "create", "--role", "storage-node")["token"]
+        cluster.nodes.append(node.start(*cluster.join_option(), "--token", token))
     cluster.await_disks()
     cluster.settle()
     before = await_backup(cluster)

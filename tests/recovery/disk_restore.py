@@ -144,6 +144,22 @@ def machines_restore_with_their_key_shares(world):
     until("there are three voters again", lambda: len(cluster.voters) == 3)
 
 
+def missing_data_disks_need_a_decision(world):
+    cluster = MachineCluster(world, "c", 0)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    ok(cluster.s3().put("probe", "small", b"in the metadata"))
+    cluster.await_backup()
+    until("the backup has its full parity", lambda: cluster.ask("status")["metadata_backup"]["tolerates"]["disks"] >= 2)
+    cluster.lose_voters()
+    for machine in cluster.nodes[:2]:
+        shutil.rmtree(machine.disks[0])
+    cluster.start_without_leader(cluster.nodes)
+    says(cluster.recovery("restore", status=1), f"{cluster.nodes[0].disks[0]} does not answer")
+    cluster.restore_from_disks("--partial")
+    cluster.await_writes()
+    equal(cluster.s3().get("probe", "small").body, b"in the metadata")
+
+
 def a_machine_returns_with_a_former_voter(world):
     cluster = MachineCluster(world, "c", 0)
     model = used(cluster)
@@ -164,4 +180,4 @@ def a_machine_returns_with_a_former_voter(world):
 if __name__ == "__main__":
     run_cases("disk_restore", [the_disks_restore_everything, a_second_restore_continues_the_first, bad_input_changes_nothing,
                                a_former_voter_is_refused, a_damaged_log_ends_the_restore, machines_restore_with_their_key_shares,
-                               a_machine_returns_with_a_former_voter])
+                               missing_data_disks_need_a_decision, a_machine_returns_with_a_former_voter])

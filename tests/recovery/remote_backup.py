@@ -14,8 +14,8 @@ from server import read_metric
 from waiting import until
 
 
-def schedule(store, *options, **expected):
-    return store.run("metadata", "schedule", "--remote", "vault", "--to", "s3://backups/site", *options, **expected)
+def schedule(store, *options, remote="vault", to="s3://backups/site", **expected):
+    return store.run("metadata", "schedule", "--remote", remote, "--to", to, *options, **expected)
 
 
 def place(world):
@@ -40,8 +40,8 @@ def backed_up(store):
     return model
 
 
-def restore(server, *options, **expected):
-    return server.world.run("recovery", "restore", *place(server.world), "--recovery-file", server.home / "recovery.txt", *options,
+def restore(server, *options, file="recovery.txt", **expected):
+    return server.world.run("recovery", "restore", *place(server.world), "--recovery-file", server.home / file, *options,
                             *server.disks, **expected)
 
 
@@ -55,19 +55,21 @@ def a_server_restores_and_salvages(world):
     model = backed_up(server)
     model.create_key()
     model.work(40)
+    server.run("class", "set", "SAFER", "1+2")
+    model.put(server.s3(), "plain", "of a later class", [MIB], {"x-amz-storage-class": "SAFER"})
     restore(server, status=1)
     true("may be newer" in restore(server.kill(), status=1).stderr, "existing metadata is not replaced")
     stale = shutil.copytree(server.disks[2] / "metadata", world.folder / "stale")
     lose_metadata(server)
-    world.vault.run("recovery", "export", "other.txt")
-    true("another store" in restore(server, "--recovery-file", "other.txt", status=1).stderr, "wrong keys are refused")
+    world.vault.run("recovery", "export", server.home / "other.txt")
+    true("another store" in restore(server, file="other.txt", status=1).stderr, "wrong keys are refused")
     restore(server)
     stale.rename(server.disks[2] / "metadata")
     true("needs_salvage" in server.up("--recovery-file", server.home / "recovery.txt").advice("notices"), "the status asks for it")
     model.restored(server.ask("metadata", "salvage"))
     server.run("metadata", "salvage", "--discard")
     server.up().run("status", "--wait", "1m")
-    equal(server.ask("status")["metadata_replicas"], 2)
+    true(server.ask("status")["metadata_replicas"] >= 2, "the metadata is mirrored again")
     model.check()
     server.insist("fsck")
     until("the schedule is paused", lambda: "restored" in problem(server))
@@ -86,7 +88,8 @@ def tiered_objects_outlive_every_disk(world):
     server.change_class("plain", "COLD")
     for disk in server.kill().disks:
         shutil.rmtree(disk)
-    restore(server)
+    true("--partial" in restore(server, status=1).stderr, "they may only be unmounted")
+    restore(server, "--partial")
     server.up("--recovery-file", server.home / "recovery.txt").run("metadata", "salvage", "--partial")
     true(ok(server.s3().get("plain", "later")).body == body, "the object has its contents")
 
@@ -121,10 +124,11 @@ def old_backups_expire_while_clients_write(world):
 def problems_are_reported(world):
     server, copy = Single(world, "s", 1).up(), Single(world, "copy", 1)
     backed_up(server)
-    for options in (["--every", "often"], ["--keep", "1m"], ["--keep", "0"], ["--remote", "none"], ["--to", "backups"], ["--off"]):
+    for options in (["--every", "often"], ["--keep", "1m"], ["--keep", "0"], ["--off"]):
         true(schedule(server, *options, status=None).returncode != 0, f"{options} is refused")
     true("--off" in server.run("remote", "remove", "vault", status=1).stderr, "the remote stays")
-    schedule(server, "--to", "s3://missing", status=1)
+    for wrong in ({"remote": "none"}, {"to": "s3://backups/a b"}, {"to": "s3://missing"}):
+        schedule(server, **wrong, status=1)
     true("remote_backup_fails" in server.advice("notices"), "the status says so")
     schedule(server, "--every", "1s", "--keep", "all")
     shutil.copytree(server.kill().disks[0], copy.disks[0])

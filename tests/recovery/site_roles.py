@@ -156,7 +156,9 @@ def a_rejoin_keeps_what_only_it_has(world):
     tagged = [model.put(old, "locked", "tagged", headers=headers) for headers in (COMPLIANCE, {SSE: "AES256"})]
     for key in ["both", "deleted here", "deleted there", *(f"many/{number}" for number in range(450))]:
         ok(old.put("plain", key, b"before"))
+    first.run("user", "create", "revoked", "--account", "root")
     split(first, second)
+    first.run("user", "delete", "revoked")
     ok(new.put("plain", "both", b"new"))
     ok(new.delete("plain", "deleted there"))
     ok(old.delete("plain", "deleted here"))
@@ -179,13 +181,16 @@ def a_rejoin_keeps_what_only_it_has(world):
     listed = json.loads(first.change_role("rejoin", "--dry-run", "--json").stdout)["differences"]
     equal({(row["bucket"], row["name"]) for row in listed if row["kind"] == "unmirrored"}, {*only_here, ("locked", "tagged")})
     equal([row["name"] for row in listed if row["kind"] in ("changed", "superseded")], ["tagged", "tagged", "deleted there"])
+    equal([row["name"].rpartition("/")[2] for row in listed if row["kind"] in ("only-there", "deleted")], ["revoked", "deleted here"])
     first.change_role("rejoin")
     check_both(model, second, first)
     equal(old.list_all("plain", ""), new.list_all("plain", ""))
     equal((old.get("plain", "both").body, copied_versions(second), status(first)["buckets_left"]), (b"new", 2, 0))
     first.run("user", "show", "only-here", status=1)
     kept = kept_objects(first.up())
-    true({*only_here.values(), b"k" * 1024} <= set(kept.values()) and b"setting" in kept["settings/plain/tags"], f"it has kept {list(kept)}")
+    described = [json.loads(body) for key, body in kept.items() if key.endswith(".json")]
+    equal(sorted(described, key=str), sorted((row for row in listed if "version_id" in row), key=str), "the descriptions")
+    true(set(only_here.values()) <= set(kept.values()) and b"setting" in kept["settings/plain/tags"], f"it has kept {list(kept)}")
 
     bucket, old = status(first)["kept"]["bucket"], first.s3()
     user = S3("127.0.0.1", int(first.listen.split(":")[1]), admin["access_key"], admin["secret_key"])
@@ -204,10 +209,17 @@ def a_bucket_that_cannot_follow_is_copied_again(world):
     ok(configure(second.s3(), "/locked", "policy", json.dumps(denial)))
     for site in (first, second):
         site.run("site", "remove")
+        ok(site.s3().request("PUT", "/twice", headers={"x-amz-bucket-object-lock-enabled": "true"}))
+    ok(first.s3().put("twice", "locked", b"", {**COMPLIANCE, "content-md5": md5_base64(b"")}))
+    true("twice/locked" in first.change_role("rejoin", status=1).stderr, "the obstacle is named")
+    ok(second.s3().request("DELETE", "/twice"))
     first.change_role("rejoin")
     check_both(model, second, first)
     locked.check(first.s3())
     equal(status(second)["deletes_lost"], 1)
+    second.change_role("switch")
+    first.await_standby()
+    ok(second.s3().get("twice", "locked"))
 
 
 def a_restored_cluster_rejoins_but_does_not_switch(world):
@@ -233,5 +245,5 @@ def a_restored_cluster_rejoins_but_does_not_switch(world):
 
 if __name__ == "__main__":
     run_cases("site_roles", [sites_switch_both_ways, a_switch_is_refused_with_its_cause, a_crash_at_any_step_leaves_one_writer,
-                             a_replaced_primary_refuses_writes, a_rejoin_keeps_what_only_it_has, a_bucket_that_cannot_follow_is_copied_again,
-                             a_restored_cluster_rejoins_but_does_not_switch])
+                             a_replaced_primary_refuses_writes, a_rejoin_keeps_what_only_it_has,
+                             a_bucket_that_cannot_follow_is_copied_again, a_restored_cluster_rejoins_but_does_not_switch])

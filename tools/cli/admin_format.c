@@ -288,8 +288,10 @@ void format_status(const json_t *json)
         (void)printf("Backup        metadata at the remote %s: none yet\n", format_text(remote, "remote"));
     }
     if (format_number(backup, "moment_ms") > 0) {
-        (void)printf("Backup        metadata on the data disks: %s, %s old\n", format_text(backup, "state"),
-                     format_duration(format_number(backup, "age_seconds"), amount));
+        (void)printf("Backup        metadata on the data disks: %s, %s old (it may lose disks: %lld, machines: %lld)\n",
+                     format_text(backup, "state"), format_duration(format_number(backup, "age_seconds"), amount),
+                     format_number(json_object_get(backup, "tolerates"), "disks"),
+                     format_number(json_object_get(backup, "tolerates"), "machines"));
     } else if (json_is_object(backup)) {
         (void)printf("Backup        metadata on the data disks: %s\n", format_text(backup, "state"));
     }

@@ -126,7 +126,8 @@ static unsigned parts_set(struct apply *a, const struct meta_version_set *cmd, c
     const struct meta_attributes *from = &cmd->attributes;
     unsigned parts = slice_equal(to->acl, from->acl) ? cmd->parts & ~(unsigned)META_SET_ACL : cmd->parts;
     bool is_stamped = (a->bucket->bucket.documents & META_DOC_BIT(META_DOC_REPLICATION_PLAN)) != 0 || row->replication.alias != 0 ||
-                      row->replication.copied != 0 || meta_attributes_stamp(to) != 0;
+                      row->replication.copied != 0 || meta_attributes_stamp(to) != 0 ||
+                      (a->m->was_ever_paired && machine_level(a->m) >= META_SITE_SWITCH_LEVEL);
     apply_lock_change(a, cmd, to);
     to->tags = (parts & META_SET_TAGS) != 0 ? from->tags : to->tags;
     to->acl = (parts & META_SET_ACL) != 0 ? from->acl : to->acl;

@@ -17,6 +17,9 @@
 /* What the operator runs here to go on, or NULL. */
 static const char *next_command(const struct site_state *state, const struct site_report *report)
 {
+    if (state->step == SITE_STEP_HANDING_OVER && strstr(report->held_by, SITE_FORCED_PROMOTION) != NULL) {
+        return SITE_FORCED_PROMOTION;
+    }
     if (state->role == META_SITE_REPLACED || state->step == SITE_STEP_COMPARING || state->step == SITE_STEP_REJOINING ||
         (report->is_replaced && (state->role == META_SITE_FIRST || state->step == SITE_STEP_HANDING_OVER))) {
         return "cairn site rejoin";
@@ -95,14 +98,27 @@ json_t *admin_site_json(struct server *server)
     return json_null();
 }
 
-unsigned admin_site_writes_check(struct server *server, struct error *e)
+static unsigned role_check(struct server *server, bool admits_replaced, struct error *e)
 {
     struct site_state state;
     unsigned status = http_status_of(site_state_get(&server->context, &state, e));
+    if (state.role == META_SITE_REPLACED && !admits_replaced) {
+        return server_fail(e, 409, site_refusal_text(META_SITE_FENCED));
+    }
     if (state.role == META_SITE_SWITCHING) {
         return server_fail(e, 409, site_refusal_text(META_SITE_PAUSED));
     }
     return status == 200 && state.role == META_SITE_STAND_BY ? server_fail(e, 409, ADMIN_STAND_BY) : status;
+}
+
+unsigned admin_site_writes_check(struct server *server, struct error *e)
+{
+    return role_check(server, false, e);
+}
+
+unsigned admin_site_migrations_check(struct server *server, struct error *e)
+{
+    return role_check(server, true, e);
 }
 
 /* ---- add ---- */
@@ -174,8 +190,8 @@ unsigned admin_site_promote(const struct admin_query *query, json_t **ret_json, 
     }
     const bool is_forced = json_is_true(json_object_get(query->body, "force"));
     if (next_command(&state, &report) != NULL && !is_forced) {
-        return identity_fail(e, 409, "'%s' has not finished, and the other site may accept writes. If that site is lost, use --force",
-                             next_command(&state, &report));
+        return server_fail(e, 409,
+                           "a switch or rejoin has not finished, and the other site may accept writes. If it does not, use --force");
     }
     if (report.cursor_ms == 0 && !is_forced) {
         return server_fail(e, 409,

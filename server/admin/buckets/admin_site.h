@@ -11,5 +11,7 @@
 
 json_t *admin_site_json(struct server *server);                   /* as admin_site() answers; null without another site. Gives */
 unsigned admin_site_writes_check(struct server *server, struct error *e); /* 409 at a stand-by */
+/* The same, but a replaced site passes, because it must end its migrations before it can rejoin. */
+unsigned admin_site_migrations_check(struct server *server, struct error *e);
 
 #endif

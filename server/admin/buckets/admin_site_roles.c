@@ -6,6 +6,7 @@
 #include "replication/site/site_difference.h"
 #include "replication/site/site_kept.h"
 #include "server/admin/buckets/admin_site.h"
+#include "server/cluster/restore_state.h"
 #include "service/json_set.h"
 
 #include <sys/param.h>
@@ -18,6 +19,7 @@ struct role_change {
     struct service_context *process;
     struct site_state before, after;
     struct site_report report;
+    uint64_t other_kept_keys;
 };
 
 static bool name_take(char name[META_REMOTE_NAME_BYTES_MAX + 1], const char *given)
@@ -58,6 +60,8 @@ static unsigned partner_ask(const struct admin_query *query, struct role_change 
     }
     struct dec answer = dec_of(link.answer);
     *ret_epoch = dec_uint(&answer);
+    change->after.other_history = dec_uint(&answer);
+    change->other_kept_keys = dec_uint(&answer);
     return 200;
 }
 
@@ -133,12 +137,13 @@ static unsigned change_finish(const struct admin_query *query, const struct role
     if (!json_is_true(json_object_get(query->body, "dry_run"))) {
         return site_state_change(change->process, &change->before, &change->after, e) == ERRC_OK ? admin_site(query, ret_json, e) : 503;
     }
+    const struct site_kept kept = site_kept_of(change->process);
     if (meta_call_query(change->process, &call, &(struct meta_query){ .type = META_QRY_STATUS }, e) != ERRC_OK) {
         return 503;
     }
-    const struct site_kept kept = site_kept_of(change->process);
     *ret_json = json_pack("{s:s,s:O,s:s}", "new_primary", change->after.remote, "stops", stops, "kept_bucket", kept.name);
     json_number_set(*ret_json, "uploads", call.op.service_status.uploads);
+    json_number_set(*ret_json, "kept_keys", change->other_kept_keys);
     json_number_set(*ret_json, "pending", change->report.pending);
     json_number_set(*ret_json, "left_over", change->report.deletes_lost + change->report.buckets_left);
     return 200;
@@ -192,6 +197,13 @@ unsigned admin_site_rejoin(const struct admin_query *query, json_t **ret_json, s
     if (status != 200) {
         return status;
     }
+    enum restore_state restore = RESTORE_FINISHED;
+    if (restore_state_get(query->server, &restore, e) != ERRC_OK) {
+        return 503;
+    }
+    if (restore == RESTORE_AWAITS_OPERATOR || restore == RESTORE_AWAITS_DISKS) {
+        return server_fail(e, 409, "run 'cairn metadata salvage' first, so that the objects which it finds are kept too");
+    }
     change.after.step = SITE_STEP_COMPARING;
     status = partner_ask(query, &change, &other_epoch, e); /* it judges by the role and the epoch that this site still has */
     change.after.role = META_SITE_STAND_BY;
@@ -203,16 +215,7 @@ unsigned admin_site_rejoin(const struct admin_query *query, json_t **ret_json, s
 static unsigned difference_add(void *list, const struct site_difference *difference, struct error *e)
 {
     (void)e;
-    json_t *json = json_pack("{s:s,s:o,s:o}", "kind", difference_kind_word(difference->kind), "bucket",
-                             difference->bucket != NULL ? json_safe_text(difference->bucket->name) : json_null(), "name",
-                             json_safe_text(difference->name));
-    if (difference->version != NULL) {
-        const struct meta_row *row = &difference->version->row;
-        (void)json_object_update_new(json,
-                                     json_pack("{s:s,s:I,s:o,s:b}", "version_id", difference->version_id, "size", (json_int_t)row->size,
-                                               "modified", identity_time_json(row->mtime_ms), "delete_marker", row->delete_marker));
-    }
-    (void)json_array_append_new(list, json);
+    (void)json_array_append_new(list, site_difference_json(difference));
     return 200;
 }
 

@@ -20,7 +20,7 @@ static bool flag_of(const struct admin_query *query, const char *name)
 
 static unsigned view_find(const struct admin_query *query, struct migration_view *view, struct error *e)
 {
-    unsigned status = admin_site_writes_check(query->server, e);
+    unsigned status = admin_site_migrations_check(query->server, e);
     if (status == 200) {
         status = migration_view_read(query->server, slice_str(identity_body_text(query, "bucket")), view, e);
     }

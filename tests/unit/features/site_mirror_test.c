@@ -1,6 +1,8 @@
 /* The role, the beat and the cursor of a site. */
 #include "replication/bucket/site_state.h"
 #include "replication/site/site_cursor.h"
+#include "replication/site/site_steps.h"
+#include "replication/site/site_takeover.h"
 #include "tests/lib/feature_world.h"
 
 #include <setjmp.h>
@@ -57,12 +59,37 @@ static void the_cursor_passes_only_what_has_arrived(void **state)
     site_mark_end(&mark);
 }
 
+/* Every combination of a round's results, and of what the other site may be by then. */
+static void a_switch_gives_way_only_when_drained(void **state)
+{
+    (void)state;
+    for (unsigned bits = 0; bits < 16; bits++) {
+        const bool is_drained = (bits & 1) != 0, is_replaced = (bits & 2) != 0, is_late = (bits & 4) != 0;
+        const struct site_state before = {
+            .role = META_SITE_SWITCHING, .step = SITE_STEP_DRAINING, .deadline_ms = 10, .fences = (bits & 8) != 0
+        };
+        const struct site_state after = site_state_after_round(&before, is_drained, is_replaced, is_late ? 11 : 9);
+        assert_int_equal(after.role == META_SITE_STAND_BY, is_drained && !is_replaced);
+        assert_int_equal(after.epoch, after.role == META_SITE_STAND_BY);
+        assert_int_equal(site_is_writable(&after), is_late && !is_drained && !is_replaced);
+    }
+    for (unsigned bits = 0; bits < 16 * META_SITE_ROLE_END; bits++) {
+        const struct site_state receiver = { .role = (uint8_t)(bits / 16), .epoch = bits % 4 };
+        const struct site_beat beat = { .count = bits / 4 % 4 };
+        const unsigned status =
+            site_primary_check(&receiver, &beat, &(struct site_message){ .epoch = 1, .beat = 1 }, &(struct error)ERROR_INIT);
+        assert_int_equal(status == 200, receiver.role == META_SITE_STAND_BY && receiver.epoch == 1 && (beat.count == 1 || beat.count == 2));
+        assert_false(status == SITE_REPLACED && receiver.role == META_SITE_FIRST && receiver.epoch == 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_promoted_site_refuses_the_mirror, feature_world_open, feature_world_close),
         cmocka_unit_test_setup_teardown(a_former_leader_cannot_set_the_beat_back, feature_world_open, feature_world_close),
         cmocka_unit_test(the_cursor_passes_only_what_has_arrived),
+        cmocka_unit_test(a_switch_gives_way_only_when_drained),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

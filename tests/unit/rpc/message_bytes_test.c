@@ -88,6 +88,7 @@ static const struct {
     { "meta_space_reply", 0x7a0e5c86 },
     { "INDEX_FILL", 0x9176779d },
     { "GROUPS_PUT", 0x53da754a },
+    { "SITE_PUT", 0xc0ee0fa0 },
     { "CERTIFICATE_PUT", 0x1aa4375e },
     { "VERSION_RESTORE", 0xeb51e61f },
     { "meta_bundles_reply", 0xfc60f87b },

@@ -262,8 +262,8 @@ static void versions(void **state)
     header.kind = RPC_FRAME_HELLO; /* read whatever its version */
     assert_int_equal(decode(&header, NULL), ERRC_OK);
 
-    const struct rpc_hello ours = { 2, 5, { { 1 } }, { { 2 } }, "2.0", 1 };
-    struct rpc_hello theirs = { 6, 9, { { 1 } }, { { 3 } }, "3.0", 1 };
+    const struct rpc_hello ours = { 2, 5, { { 1 } }, { { 2 } }, "2.0", 1, 0 };
+    struct rpc_hello theirs = { 6, 9, { { 1 } }, { { 3 } }, "3.0", 1, 0 };
     uint16_t version = 0;
     error_clear(&e);
     assert_int_equal(rpc_hello_agree(&ours, &theirs, &version, &e), ERRC_FORMAT);
@@ -283,7 +283,7 @@ static void versions(void **state)
 static void hellos(void **state)
 {
     (void)state;
-    const struct rpc_hello hello = { 1, 4, { { 1, 2 } }, { { 3, 4 } }, "0.1.0", 7 };
+    const struct rpc_hello hello = { 1, 4, { { 1, 2 } }, { { 3, 4 } }, "0.1.0", 7, 0 };
     struct rpc_hello again;
     struct enc enc = ENC_INIT;
     rpc_hello_encode(&enc, &hello);

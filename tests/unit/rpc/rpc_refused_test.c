@@ -362,7 +362,7 @@ static void replay(void **state)
 
 static struct enc hello_frame(uint16_t version_min, uint16_t version_max, uint8_t cluster, uint8_t node)
 {
-    struct rpc_hello hello = { version_min, version_max, { { 0 } }, wire_node(node), "7.7.7", 1 };
+    struct rpc_hello hello = { version_min, version_max, { { 0 } }, wire_node(node), "7.7.7", 1, 0 };
     struct rpc_frame_header header = { .version = version_max, .kind = RPC_FRAME_HELLO };
     struct enc head = ENC_INIT;
     memset(hello.cluster.bytes, cluster, sizeof(hello.cluster.bytes));

@@ -261,7 +261,7 @@ static void slow_reader(void **state)
     open_with(&limits, NULL);
     world.reply_bytes = 1u << 20;
     SSL *ssl = raw_tls(world.address, &world.ca, ROLE_GATEWAY, 7, -10, 100);
-    struct rpc_hello hello = { 1, 1, world.ca.cluster, wire_node(7), "1", 1 };
+    struct rpc_hello hello = { 1, 1, world.ca.cluster, wire_node(7), "1", 1, 0 };
     struct rpc_frame_header header = { .version = 1, .kind = RPC_FRAME_HELLO };
     struct rpc_frame frame;
     struct enc head = ENC_INIT;

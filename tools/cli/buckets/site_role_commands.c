@@ -56,6 +56,12 @@ static void format_switch_plan(const json_t *plan)
 {
     format_plan(plan);
     (void)printf("Writes will pause until the standby has everything: %lld objects are pending now.\n", format_number(plan, "pending"));
+    if (format_number(plan, "kept_keys") > 0) {
+        (void)printf(
+            "The standby has kept %lld KMS keys or key services at a rejoin. They will be usable at both sites, even if they were\n"
+            "destroyed here.\n",
+            format_number(plan, "kept_keys"));
+    }
     if (format_number(plan, "left_over") > 0) {
         (void)printf("Up to %lld deleted versions and buckets remain at the standby, and will reappear.\n",
                      format_number(plan, "left_over"));
@@ -65,7 +71,9 @@ static void format_switch_plan(const json_t *plan)
 static void format_rejoin_plan(const json_t *plan)
 {
     format_plan(plan);
-    (void)printf("What only this site has will be moved to the private bucket %s:\n", format_text(plan, "kept_bucket"));
+    (void)printf("The other site wins each difference below, and this site's side is kept in the private bucket %s.\n"
+                 "Whatever was deleted or revoked only here comes back, unless you repeat that there.\n",
+                 format_text(plan, "kept_bucket"));
 }
 
 static void format_differences(const json_t *differences)
@@ -78,13 +86,28 @@ static void format_differences(const json_t *differences)
             (void)printf("%s/", format_text(row, "bucket"));
         }
         (void)printf("%s", format_text(row, "name"));
-        if (json_object_get(row, "version_id") != NULL) {
+        if (json_object_get(row, "size") != NULL) {
             (void)printf("  (%s, %s, version %s)",
                          format_flag(row, "delete_marker") ? "delete marker" : format_bytes(format_number(row, "size"), size),
                          format_text(row, "modified"), format_text(row, "version_id"));
         }
-        (void)printf("\n");
+        if (json_is_string(json_object_get(row, "lock_mode"))) {
+            (void)printf("  %s until %s", format_text(row, "lock_mode"), format_text(row, "retain_until"));
+        }
+        (void)printf("%s\n", format_flag(row, "legal_hold") ? "  LEGAL HOLD" : "");
     }
+}
+
+static enum errc obstacles_check(const json_t *differences, struct error *e)
+{
+    for (size_t i = 0; i < json_array_size(differences); i++) {
+        const json_t *row = json_array_get(differences, i);
+        if (json_object_get(row, "obstacle") != NULL) {
+            return error_set(e, ERRC_CONFLICT, "an object prevents the rejoin, because %s: %s/%s", format_text(row, "obstacle"),
+                             format_text(row, "bucket"), format_text(row, "name"));
+        }
+    }
+    return ERRC_OK;
 }
 
 static enum errc differences_show(const struct command_call *call, json_t *plan, struct error *e)
@@ -109,6 +132,9 @@ static enum errc differences_show(const struct command_call *call, json_t *plan,
         } else {
             terminal_format(differences, format_differences);
         }
+        if (obstacles_check(differences, e) != ERRC_OK) {
+            return e->code;
+        }
     }
     if (!call->json) {
         (void)printf("%zu differences.\n", count);
@@ -128,7 +154,7 @@ static enum errc preview_show(const struct command_call *call, struct error *e)
     if (command_is(call, "rejoin") && differences_show(call, plan, e) != ERRC_OK) {
         return e->code;
     }
-    if (call->json) {
+    if (call->json && command_has(call, "--dry-run")) {
         (void)admin_answer_print(call, json_incref(plan), NULL);
     }
     return ERRC_OK;
@@ -173,7 +199,7 @@ static enum errc change_run(const struct command_call *call, struct error *e)
     }
     if (!is_under_way(call, site)) {
         json_decrefp(&site);
-        if ((!call->json && preview_show(call, e) != ERRC_OK) || dialog_ask(call, "nothing was changed", e) != ERRC_OK ||
+        if (preview_show(call, e) != ERRC_OK || dialog_ask(call, "nothing was changed", e) != ERRC_OK ||
             change_post(call, false, &site, e) != ERRC_OK) {
             return e->code;
         }
