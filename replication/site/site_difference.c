@@ -351,6 +351,12 @@ static unsigned deletions_next(const struct site_comparison *comparison, const s
     const struct slice reader = meta_replica_reader_name(slice_str(remote_name_of(comparison->link->remote)), META_SLOT_MIRROR, text);
     const struct meta_query query = meta_changes_query(bucket->id, META_READER_REPLICA, reader, position->seq - 1, PAGE_VERSIONS);
     unsigned status = http_status_of(meta_call_query(comparison->link->process, &call, &query, e));
+    if (status == 200 && page->has_gap) {
+        const struct site_difference gap = { .kind = DIFFERENCE_DELETED,
+                                             .bucket = bucket,
+                                             .name = slice_str("(the journal has dropped earlier deletes)") };
+        status = comparison->visit(comparison->data, &gap, e);
+    }
     for (uint32_t i = 0; status == 200 && i < page->count; i++) {
         const struct meta_change *change = &page->changes[i];
         if (change->what == META_CHANGE_DELETE && change->cause != META_CAUSE_REPLICA && change->cause != META_CAUSE_RULE) {

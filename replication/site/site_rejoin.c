@@ -129,6 +129,9 @@ static unsigned version_give_up(struct rejoin *rejoin, const struct site_differe
 static unsigned difference_settle(void *data, const struct site_difference *difference, struct error *e)
 {
     struct rejoin *rejoin = data;
+    if (difference->obstacle != NULL) {
+        return identity_fail(e, 409, "an object prevents the rejoin, because %s: see 'cairn site rejoin --dry-run'", difference->obstacle);
+    }
     const unsigned status = difference_keep(rejoin, difference, e);
     if (status != 200) {
         return status;

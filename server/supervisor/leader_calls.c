@@ -118,8 +118,7 @@ static bool view_fetch(struct supervisor *supervisor, struct server_address cont
     struct error e = ERROR_INIT;
     supervisor->contact = contact;
     supervisor->view = leader_call(supervisor, json_pack("{s:s}", "op", "view"), &e);
-    machine_epoch_learn(supervisor, member_number(supervisor->view, "epoch"));
-    if (supervisor->view == NULL || (uint64_t)member_number(supervisor->view, "epoch") < machine_epoch(supervisor)) {
+    if (supervisor->view == NULL || (uint64_t)member_number(supervisor->view, "epoch") != machine_epoch(supervisor)) {
         json_decref(supervisor->view);
         supervisor->view = NULL;
         supervisor->contact.port = 0;
@@ -174,11 +173,12 @@ void leader_view_refresh(struct supervisor *supervisor)
     }
     PEER_SURVEY(survey);
     peer_survey_run(supervisor, &survey, &supervisor->member_key, "hello");
+    machine_epoch_follow_peers(supervisor, &survey);
     for (unsigned i = 0; i < survey.count; i++) {
-        machine_epoch_learn(supervisor, member_number(survey.replies[i].answer, "epoch"));
-    }
-    for (unsigned i = 0; i < survey.count; i++) {
-        if (member_flag(survey.replies[i].answer, "reaches_leader") && view_fetch(supervisor, survey.replies[i].address)) {
+        if ((uint64_t)member_number(survey.replies[i].answer, "epoch") > machine_epoch(supervisor)) {
+            peer_reply_reject(&survey.replies[i],
+                              "it has restored the metadata. If that was intended, move this machine's folder 'voter' away");
+        } else if (member_flag(survey.replies[i].answer, "reaches_leader") && view_fetch(supervisor, survey.replies[i].address)) {
             return;
         }
     }

@@ -14,6 +14,7 @@
 
 #include <signal.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define AUTHORITY_PURPOSE  "certificate authority of a machine"
@@ -113,6 +114,22 @@ void machine_epoch_learn(struct supervisor *supervisor, long long epoch)
     role_signal(&supervisor->roles, CHILD_GATEWAY, SIGKILL); /* it must not finish requests with the former voters */
     role_signal(&supervisor->roles, CHILD_STORAGE, SIGTERM);
     supervisor_wake(supervisor);
+}
+
+void machine_epoch_follow_peers(struct supervisor *supervisor, const struct peer_survey *survey)
+{
+    const long long own = member_number(supervisor->record, "epoch");
+    long long highest = own;
+    unsigned equal_count = 1, ahead_count = 0;
+    for (unsigned i = 0; i < survey->count; i++) {
+        const long long epoch = member_number(survey->replies[i].answer, "epoch");
+        equal_count += survey->replies[i].answer != NULL && epoch == own;
+        ahead_count += epoch > own;
+        highest = MAX(highest, epoch);
+    }
+    if (ahead_count > equal_count || (!machine_voter_has_metadata(supervisor) && supervisor->view == NULL)) {
+        machine_epoch_learn(supervisor, highest);
+    }
 }
 
 /* ---- requests ---- */

@@ -20,5 +20,8 @@ void machine_epoch_learn(struct supervisor *supervisor, long long epoch);
 
 /* The requests "describe", "serve-disks" and "fence". */
 supervisor_handler machine_restore_answer;
+/* A voter gives way only to most of the machines that answer, so that one mistaken rebuild does not roll the cluster back. */
+struct peer_survey;
+void machine_epoch_follow_peers(struct supervisor *supervisor, const struct peer_survey *survey);
 
 #endif

@@ -194,8 +194,8 @@ static void peers_compare(struct supervisor *supervisor)
     char difference[SUPERVISION_TEXT_BYTES] = "";
     json_auto_t *own = supervisor_published(supervisor, "hello");
     peer_survey_run(supervisor, &survey, &supervisor->member_key, "hello");
+    machine_epoch_follow_peers(supervisor, &survey);
     for (struct peer_reply *reply = survey.replies; reply < survey.replies + survey.count; reply++) {
-        /* This machine has a leader, and must not give it up because somebody rebuilt a voter by mistake. */
         if ((uint64_t)member_number(reply->answer, "epoch") > machine_epoch(supervisor)) {
             peer_reply_reject(reply, "it has restored the metadata although these voters are running: see docs/operate/restore.md");
         }

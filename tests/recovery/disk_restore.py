@@ -4,7 +4,7 @@ import random
 import shutil
 import time
 
-from machine_cluster import MachineCluster
+from machine_cluster import VOTER_PORT_DISTANCE, MachineCluster
 from model import Model
 from stores import Cluster, ok, restored_moment, run_cases
 
@@ -177,7 +177,25 @@ def a_machine_returns_with_a_former_voter(world):
     true((absent.data / "identity").read_text() != former, "it has a new voter")
 
 
+def a_mistaken_rebuild_does_not_roll_the_others_back(world):
+    cluster = MachineCluster(world, "c", 0)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    cluster.back_up()
+    ok(cluster.s3().put("probe", "later", b"x"))
+    first, _, mistaken = cluster.nodes
+    shutil.rmtree(mistaken.kill().data)
+    cluster.rebuild(mistaken, "--recovery-file", cluster.recovery_file, "--name", mistaken.name,
+                    "--listen", f"{mistaken.host}:{cluster.ports[0] + VOTER_PORT_DISTANCE}")
+    mistaken.start()
+    until("it runs that voter", lambda: "metadata_restored" in mistaken.log())
+    first.kill().start()
+    until("the conflict is reported", lambda: "it has restored the metadata" in first.log())
+    first.ready()
+    ok(cluster.s3().get("probe", "later"))
+
+
 if __name__ == "__main__":
     run_cases("disk_restore", [the_disks_restore_everything, a_second_restore_continues_the_first, bad_input_changes_nothing,
                                a_former_voter_is_refused, a_damaged_log_ends_the_restore, machines_restore_with_their_key_shares,
-                               missing_data_disks_need_a_decision, a_machine_returns_with_a_former_voter])
+                               missing_data_disks_need_a_decision, a_machine_returns_with_a_former_voter,
+                               a_mistaken_rebuild_does_not_roll_the_others_back])

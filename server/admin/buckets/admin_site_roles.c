@@ -201,7 +201,7 @@ unsigned admin_site_rejoin(const struct admin_query *query, json_t **ret_json, s
     if (restore_state_get(query->server, &restore, e) != ERRC_OK) {
         return 503;
     }
-    if (restore == RESTORE_AWAITS_OPERATOR || restore == RESTORE_AWAITS_DISKS) {
+    if (restore != RESTORE_FINISHED) {
         return server_fail(e, 409, "run 'cairn metadata salvage' first, so that the objects which it finds are kept too");
     }
     change.after.step = SITE_STEP_COMPARING;

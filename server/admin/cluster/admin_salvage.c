@@ -1,6 +1,7 @@
 /* The admin API's side of salvage: begin a run, show how it stands. */
 #include "kms/key_copies.h"
 #include "kms/kms_parts.h"
+#include "replication/bucket/site_state.h"
 #include "server/admin/admin_api.h"
 #include "server/fsck/salvage.h"
 #include "server/server.h"
@@ -22,6 +23,14 @@ unsigned admin_salvage_begin(const struct admin_query *query, json_t **ret_json,
     struct server *server = query->server;
     if (server->proof.salvage == NULL) {
         return server_fail(e, 409, "this server is not a cluster, and its metadata was not restored from a backup");
+    }
+    struct site_state site;
+    if (site_state_get(query->process, &site, e) != ERRC_OK) {
+        return 503;
+    }
+    if (site.role == META_SITE_REPLACED) {
+        return server_fail(e, 409,
+                           "a fenced site cannot store what it finds: keep clients away, and run 'cairn site remove'. It can still rejoin");
     }
     bool is_partial = json_is_true(json_object_get(query->body, "partial"));
     if (key_copies_pass(kms_of(&server->context)->copies, is_partial, e) !=
