@@ -93,6 +93,7 @@ static void schedule_follow(struct remote_keeper *keeper)
     const bool is_on = status.schedule.remote[0] != '\0';
     /* A trial restore must neither add to the original's backups nor delete them. */
     if (is_on && !terms_share_history(status.schedule.term, term_of(keeper->voter))) {
+        error_clear(&status.obstacle);
         (void)error_set(&status.obstacle, ERRC_CONFLICT,
                         "it is paused because the store was restored. Unless this is a trial, set the schedule again");
     } else if (is_on && is_due(keeper, &status.schedule)) {

@@ -262,8 +262,9 @@ static void outcome_print(const struct restore *restore)
                      "If that address is new, restart the processes that were not fenced with it in --join.\n",
                      restore->options.data, restore->voter.address);
     }
-    (void)printf("The metadata is restored. Once 'cairn status' answers, run 'cairn metadata salvage'.\n"
-                 "Lifecycle rules and inventories are paused, and batch jobs have ended: see docs/operate/restore.md.\n");
+    (void)printf("The metadata is restored. Once 'cairn status' answers, run 'cairn metadata salvage%s'.\n"
+                 "Lifecycle rules and inventories are paused, and batch jobs have ended: see docs/operate/restore.md.\n",
+                 command_has(restore->session->call, "--partial") ? " --partial" : "");
 }
 
 /* A voter that does not answer may only be starting, or lack space. */

@@ -2,6 +2,7 @@
 #include "server/restore/server_restore.h"
 
 #include "common/base/mem.h"
+#include "metadata/machine/machine.h"
 #include "server/cluster/cluster.h"
 #include "server/config/dir_pattern.h"
 #include "server/datadir/data_dir.h"
@@ -11,6 +12,7 @@
 
 #include <unistd.h>
 
+#define MAP_ARENA_BYTES    (16u << 20)
 #define SINGLE_RAFT_ID     1
 #define GENERATIONS_PER_MS 65536 /* so that a directory which returns with the lost metadata is never taken for the newer one */
 
@@ -71,17 +73,45 @@ static enum errc dirs_check(const struct data_dirs *dirs, struct cluster_id clus
     return cluster_from_refuse(dirs->env, dirs, e);
 }
 
-/* If every disk is lost, the objects in remote classes and in the metadata itself can still be had. */
-static enum errc dirs_format(struct data_dirs *dirs, struct cluster_id cluster, struct error *e)
+/* Empty directories take the ids of the lost disks. The server then treats them as wiped, and does not wait for those disks. */
+static enum errc disk_ids_take(void *data, struct machine *machine, struct error *e)
 {
-    for (struct data_dir *dir = dirs->dirs; dir < dirs->dirs + dirs->count; dir++) {
-        env_random(dirs->env, dir->disk.bytes, ID_BYTES);
-        if (data_dir_prepare(dirs->env, dir, e) != ERRC_OK || data_dir_format(dirs->env, dir, cluster, e) != ERRC_OK) {
-            return e->code;
-        }
-        dir->kind = DATA_DIR_KNOWN;
+    struct data_dirs *dirs = data;
+    struct enc question = ENC_INIT, answer = ENC_INIT;
+    struct meta_cluster_reply map = { .disk_count = 0 };
+    struct arena arena;
+    arena_init(&arena, MAP_ARENA_BYTES);
+    meta_query_encode(&question, &(struct meta_query){ .type = META_QRY_CLUSTER });
+    if (machine_query(machine, enc_slice(&question), false, &answer, e) == ERRC_OK &&
+        meta_cluster_reply_decode(enc_slice(&answer), &arena, &map) != ERRC_OK) {
+        (void)error_set(e, ERRC_CORRUPT, "the backup's list of disks is malformed");
     }
-    return ERRC_OK;
+    unsigned count = 0;
+    for (uint32_t i = 0; e->code == ERRC_OK && i < map.disk_count; i++) {
+        if (map.disks[i].state != META_DISK_REMOVED && count++ < dirs->count) {
+            dirs->dirs[count - 1].disk = map.disks[i].id;
+        }
+    }
+    if (e->code == ERRC_OK && count != dirs->count) {
+        (void)error_set(e, ERRC_INVALID, "the server had %u disks: give as many empty directories", count);
+    }
+    arena_done(&arena);
+    enc_free(&question);
+    enc_free(&answer);
+    return e->code;
+}
+
+/* If every disk is lost, the objects in remote classes and in the metadata itself can still be had. */
+static enum errc dirs_format(struct data_dirs *dirs, struct voter_rebuild_config *config, struct error *e)
+{
+    struct voter_rebuild_config for_ids = *config;
+    for_ids.data = dirs;
+    enum errc rc = voter_rebuild_inspect(&for_ids, disk_ids_take, e);
+    for (unsigned i = 0; rc == ERRC_OK && i < dirs->count; i++) {
+        rc = data_dir_format(dirs->env, &dirs->dirs[i], config->cluster, e);
+    }
+    config->dir.disk = dirs->dirs[0].disk;
+    return rc;
 }
 
 static void on_voter_removed(void *data, struct slice name)
@@ -90,7 +120,7 @@ static void on_voter_removed(void *data, struct slice name)
     (void)printf("Warning: this backup is from a cluster with the voter %.*s.\n", (int)name.len, (const char *)name.data);
 }
 
-static enum errc metadata_create(const struct remote_restore *source, const struct data_dir *dir, struct error *e)
+static enum errc metadata_create(const struct remote_restore *source, struct data_dirs *dirs, const struct data_dir *dir, struct error *e)
 {
     struct backup_survey survey = { .credentials = source->credentials };
     struct voter_rebuild_config config = { .env = env_real(),
@@ -105,8 +135,11 @@ static enum errc metadata_create(const struct remote_restore *source, const stru
     char *folder = voter_rebuild_folder(dir->path);
     if (voter_rebuild_begin(config.env, config.cluster, &config.dir, e) != ERRC_OK ||
         remote_restore_fetch(source, folder, &config.term, e) != ERRC_OK ||
+        (dirs->known_count == 0 && dirs_format(dirs, &config, e) != ERRC_OK) ||
         voter_rebuild_inspect(&config, backup_survey_run, e) != ERRC_OK || restored_state_create(config, &survey, e) != ERRC_OK) {
         voter_rebuild_abandon(config.env, dir->path);
+        *strrchr(folder, '/') = '\0';
+        (void)rmdir(folder); /* an empty directory stays empty */
     }
     backup_survey_free(&survey);
     mem_free(folder);
@@ -117,15 +150,19 @@ static enum errc dirs_restore(const struct restore_session *session, struct data
 {
     const struct remote_restore source = restore_session_remote(session);
     if (dirs_check(dirs, source.cluster, command_has(session->call, "--partial"), e) != ERRC_OK ||
-        remote_restore_fetch(&source, NULL, &(uint64_t){ 0 }, e) != ERRC_OK ||
-        (dirs->known_count == 0 && dirs_format(dirs, source.cluster, e) != ERRC_OK)) {
+        remote_restore_fetch(&source, NULL, &(uint64_t){ 0 }, e) != ERRC_OK) {
         return e->code;
     }
+    for (unsigned i = 0; dirs->known_count == 0 && i < dirs->count; i++) {
+        if (data_dir_prepare(dirs->env, &dirs->dirs[i], e) != ERRC_OK) {
+            return e->code;
+        }
+    }
     const struct data_dir *dir = dirs->dirs;
-    while (dir->kind != DATA_DIR_KNOWN) {
+    while (dirs->known_count > 0 && dir->kind != DATA_DIR_KNOWN) {
         dir++;
     }
-    if (metadata_create(&source, dir, e) == ERRC_OK) {
+    if (metadata_create(&source, dirs, dir, e) == ERRC_OK) {
         (void)printf("The metadata is restored. Start the server once with --recovery-file, and run 'cairn metadata salvage'.\n"
                      "Lifecycle rules, inventories and scheduled backups are paused: see docs/operate/restore-remote.md.\n");
     }

@@ -142,7 +142,7 @@ static enum errc backup_take(struct server *server, const struct saved *saved, c
 static void on_removed(void *data, struct slice name)
 {
     (void)data;
-    (void)printf("Removed from the cluster: %.*s\n", (int)name.len, (const char *)name.data);
+    (void)printf("Removed from the cluster: %.*s (the former voter)\n", (int)name.len, (const char *)name.data);
 }
 
 /* Its key is checked only now: a rebuild that was killed while it replaced the key leaves one that does not fit, and replaces it again. */

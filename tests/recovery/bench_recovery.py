@@ -13,7 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 from stores import MIB, TESTS, Cluster, World, ok
 
 # isort: split
-from server import read_metric
+from past_program import program_of
+from server import binary, read_metric
 from waiting import until
 
 
@@ -47,6 +48,8 @@ def cost(options):
 
 def fill(cluster, count):
     """Most of these objects have no shards (tests/bench/state.c). Returns the size of the metadata."""
+    ok(cluster.s3().delete("probe", "probe"))
+    until("its shards are freed", lambda: cluster.ask("status")["gc_items"] == 0)
     ok(cluster.s3().put("probe", "original", bytes(32 << 10)))
     voter = cluster.voters[0]
     voter.child.terminate()
@@ -55,17 +58,19 @@ def fill(cluster, count):
     subprocess.run([TESTS.parent / "build/release/tests/bench_state", "make", store, new, "probe", "original", str(count)], check=True)
     shutil.rmtree(store)
     new.rename(store)
-    cluster.world.run("metadata", "recover", "--data", voter.data, "--i-accept-data-loss")  # a new history needs a new checkpoint
-    voter.start().ready()
+    cluster.program = binary()
+    for member in cluster.members():
+        member.kill().program = binary()
+        member.start().ready()
     return sum(path.stat().st_size for path in store.iterdir())
 
 
 def restore(options):
     with World() as world:
-        cluster = Cluster(world, disks=2, code="4+2")
+        cluster = Cluster(world, disks=2, code="4+2", program=program_of("5b02ddc"))  # no backup may precede the filling
         cluster.run("recovery", "export", cluster.recovery_file)
         size = fill(cluster, options.objects)
-        until("the checkpoint is stored", lambda: cluster.ask("status")["metadata_backup"]["checkpoint_bytes"] > size / 2, 900)
+        until("the checkpoint is stored", lambda: (cluster.ask("status")["metadata_backup"] or {}).get("checkpoint_bytes"), 900)
         cluster.await_writes()
         admin, ratios = cluster.voters[0].admin, []
         for _ in range(6):

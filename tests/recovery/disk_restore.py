@@ -117,7 +117,7 @@ def a_damaged_log_ends_the_restore(world):
     cluster.lose_voters()
     for path, end in ends.items():
         with path.open("r+b") as file:
-            file.seek(starts.get(path, 0))
+            file.seek(starts.get(path, 0) + 64)  # the previous frame may end with zeros
             file.write(b"x" * (end - file.tell()))
     true("The log is damaged" in cluster.restore_from_disks(), "it says so")
     equal([cluster.s3().get("probe", key).status for key in ("before", "damaged", "after")], [200, 404, 404])

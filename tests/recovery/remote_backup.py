@@ -73,6 +73,7 @@ def a_server_restores_and_salvages(world):
     model.check()
     server.insist("fsck")
     until("the schedule is paused", lambda: "restored" in problem(server))
+    time.sleep(5)  # it looks at the schedule every two seconds
     equal(len(backup_names(world)), 1)
     schedule(server)
     equal(len(backup_names(world)), 2)
@@ -80,8 +81,11 @@ def a_server_restores_and_salvages(world):
 
 def tiered_objects_outlive_every_disk(world):
     server = Single(world, "s", 3).up()
-    backed_up(server)
-    ok(world.vault.s3().request("PUT", "/tier"))
+    server.run("recovery", "export", server.home / "recovery.txt")
+    server.add_remote("vault", world.vault)
+    for s3, bucket in ((world.vault.s3(), "tier"), (server.s3(), "plain"), (server.s3(), "local")):
+        ok(s3.make_bucket(bucket))
+    ok(server.s3().put("local", "lost", bytes(MIB)))
     server.run("class", "set", "COLD", "--remote", "vault", "--bucket", "tier")
     schedule(server)
     ok(server.s3().put("plain", "later", body := random.randbytes(MIB)))
@@ -90,8 +94,12 @@ def tiered_objects_outlive_every_disk(world):
         shutil.rmtree(disk)
     true("--partial" in restore(server, status=1).stderr, "they may only be unmounted")
     restore(server, "--partial")
-    server.up("--recovery-file", server.home / "recovery.txt").run("metadata", "salvage", "--partial")
+    server.up("--recovery-file", server.home / "recovery.txt").run("metadata", "salvage")
     true(ok(server.s3().get("plain", "later")).body == body, "the object has its contents")
+    ok(server.s3().delete("local", "lost"))
+    server.run("metadata", "salvage", "--discard")
+    server.insist("fsck")
+    server.up().run("status", "--wait", "1m")
 
 
 def old_backups_expire_while_clients_write(world):

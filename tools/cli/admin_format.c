@@ -285,7 +285,8 @@ void format_status(const json_t *json)
         (void)printf("Backup        metadata at the remote %s: %s old\n", format_text(remote, "remote"),
                      format_duration(format_number(remote, "age_seconds"), amount));
     } else if (json_is_object(remote)) {
-        (void)printf("Backup        metadata at the remote %s: none yet\n", format_text(remote, "remote"));
+        (void)printf("Backup        metadata at the remote %s: none completed since it was scheduled or restored\n",
+                     format_text(remote, "remote"));
     }
     if (format_number(backup, "moment_ms") > 0) {
         (void)printf("Backup        metadata on the data disks: %s, %s old (it may lose disks: %lld, machines: %lld)\n",
