@@ -89,7 +89,9 @@ static void shards_encode(struct shards *shards, struct slice bytes)
         const size_t cell_bytes = stripe_cells(shards, stripe, cells);
         for (unsigned i = 0; i < code->k; i++) {
             const size_t used = MIN(cell_bytes, bytes.len);
-            memcpy(cells[i], bytes.data, used);
+            if (used > 0) {
+                memcpy(cells[i], bytes.data, used);
+            }
             memset(cells[i] + used, 0, cell_bytes - used);
             bytes = slice_skip(bytes, used);
         }

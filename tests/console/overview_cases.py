@@ -133,8 +133,8 @@ def growth_is_forecast_priced_and_exported(world):
 
 def both_sites_are_shown(world):
     first, second = world.server(disks=1), world.server(disks=1)
-    settings = {"access-key": second.access, "secret-key": second.secret}
-    first.admin("POST", "remotes", {"name": "far", "url": f"http://127.0.0.1:{second.port}", "settings": settings})
+    settings = {"url": f"http://127.0.0.1:{second.port}", "access-key": second.access, "secret-key": second.secret}
+    first.admin("POST", "remotes", {"name": "far", "settings": settings})
     first.admin("POST", "site", {"remote": "far", "fence": True})
     page = world.open(first)
     for text in ("Primary, accepts writes", "Standby (far)"):
