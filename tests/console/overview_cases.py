@@ -140,8 +140,10 @@ def both_sites_are_shown(world):
     for text in ("Primary, accepts writes", "Standby (far)"):
         expect(page.get_by_text(text)).to_be_visible()
     second.admin("POST", "site/promote", {"force": True})
-    for text in ("Replaced, read-only", "Promoted (far)", "cairn site rejoin"):
+    for text in ("Replaced, read-only", "Promoted (far)"):
         expect(page.get_by_text(text)).to_be_visible()
+    page.locator("details", has_text="cairn site rejoin").locator("summary").click()
+    expect(page.get_by_text("cairn site rejoin")).to_be_visible()
     world.check(page, "overview-sites")
 
 
