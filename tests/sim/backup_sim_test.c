@@ -5,6 +5,7 @@
  */
 #include "backup/backup_keeper.h"
 #include "backup/backup_reader.h"
+#include "backup/backup_run.h"
 #include "backup/disk_store.h"
 #include "common/base/assert.h"
 #include "common/base/backup_extent.h"
@@ -342,6 +343,25 @@ static void a_stalled_backup_keeps_its_checkpoint_and_lets_deletions_through(voi
     world_close(world);
 }
 
+/* The pieces of the last backup can be unreadable only because their disks are offline. */
+static void a_leader_without_a_complete_backup_keeps_the_last_one(void **state)
+{
+    (void)state;
+    struct piece_entry entries[] = {
+        { { PIECE_CATALOG, 1, 0 }, false },
+        { { PIECE_LOG, 1, 0 }, false },
+        { { PIECE_FILE, 1, 0 }, false },
+    };
+    struct piece_store store = { .list = { entries, 3, 0 } };
+    struct backup_run leader = { .writer = { .store = &store, .run = 2 } };
+    for (unsigned run_state = 0; run_state < 3; run_state++) {
+        bool is_needed[3] = { false };
+        leader.state = (uint8_t[]){ RUN_EMPTY, RUN_BROKEN, RUN_APPENDING }[run_state];
+        backup_run_mark_others(&leader, false, is_needed);
+        assert_int_equal(is_needed[0] + is_needed[1] + is_needed[2], leader.state == RUN_APPENDING ? 0 : 3);
+    }
+}
+
 static void idleness_and_elections_send_no_checkpoint(void **state)
 {
     (void)state;
@@ -447,6 +467,7 @@ static void pieces_of_any_size_survive_three_disks_and_need_the_key(void **state
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_leader_without_a_complete_backup_keeps_the_last_one),
         cmocka_unit_test(pieces_of_any_size_survive_three_disks_and_need_the_key),
         cmocka_unit_test(idleness_and_elections_send_no_checkpoint),
         cmocka_unit_test(damage_ends_a_restore_early_and_is_repaired),
