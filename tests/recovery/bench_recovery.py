@@ -77,7 +77,8 @@ def restore(options):
             put_rate(cluster, options.size, 10)
             ratios.append(read_metric(admin, "cairn_metadata_backup_bytes") / size)
         cluster.await_backup()
-        print(f"  {size / MIB:.0f} MiB of metadata; {read_metric(admin, 'cairn_metadata_backup_written_bytes_total') / MIB:.0f} MiB written")
+        print(f"  {size / MIB:.0f} MiB of metadata; "
+              f"{read_metric(admin, 'cairn_metadata_backup_written_bytes_total') / MIB:.0f} MiB written")
         cluster.lose_voters()
         began = time.monotonic()
         print(cluster.restore_from_disks())

@@ -169,7 +169,8 @@ def a_machine_returns_with_a_former_voter(world):
     for machine in present:
         shutil.rmtree(machine.data)
     cluster.start_without_leader(present)
-    says(cluster.recovery("restore", "--recovery-file", cluster.recovery_file, "--partial", env={}), f"Not fenced: the gateway {absent.name}")
+    says(cluster.recovery("restore", "--recovery-file", cluster.recovery_file, "--partial", env={}),
+         f"Not fenced: the gateway {absent.name}")
     absent.start()
     cluster.salvage()
     cluster.settle()

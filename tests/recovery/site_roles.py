@@ -173,7 +173,8 @@ def a_rejoin_keeps_what_only_it_has(world):
     for site in (first, second):
         site.run("kms", "key", "rotate", model.kms_keys[0])
     only_here = {place: random.randbytes(size) for place, size in [(("plain", "both"), 300000), (("only-here", "k" * 1024), 10),
-                                                                   (("plain", model.kms_keys[0]), 5000), (("plain", "alias/only-here"), 50000)]}
+                                                                   (("plain", model.kms_keys[0]), 5000),
+                                                                   (("plain", "alias/only-here"), 50000)]}
     for (bucket, key), body in only_here.items():
         ok(old.put(bucket, key, body, {SSE: "aws:kms", f"{SSE}-aws-kms-key-id": key} if key.startswith("alias/") else {}))
 
