@@ -699,7 +699,7 @@ static enum errc seal_fail(struct object_reader *reader)
 
 /* The tier has the same bytes as a twin. And after two moves or recodes, the second may have taken the places of the shards that we know.
  */
-static bool may_succeed_anew(const struct object_reader *reader, const struct read_unit *head)
+static bool retry_may_help(const struct object_reader *reader, const struct read_unit *head)
 {
     if (head->extent->is_twin) {
         return !reader->more.skips_twins;
@@ -726,7 +726,7 @@ static void records_renew(struct object_reader *reader, const struct extent *fai
 
 static enum errc head_fail(struct object_reader *reader, const struct read_unit *head)
 {
-    if (reader->params.more != NULL && may_succeed_anew(reader, head)) {
+    if (reader->params.more != NULL && retry_may_help(reader, head)) {
         reader->waits = true;
         if (!reader->more_busy) { /* otherwise its answer wakes the caller, who comes here again */
             records_renew(reader, head->extent);

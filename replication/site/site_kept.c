@@ -38,7 +38,7 @@ static enum errc bucket_create(struct site_kept *kept, struct error *e)
     return rc == ERRC_OK ? site_propose(process, command, true, &(uint8_t){ 0 }, e) : rc;
 }
 
-/* The policy is put anew, because the operator may have shared what an earlier rejoin kept. */
+/* The policy is written again, because the operator may have shared what an earlier rejoin kept. */
 static unsigned bucket_open(struct site_kept *kept, struct error *e)
 {
     META_CALL(call);

@@ -211,7 +211,9 @@ static enum errc voter_create(struct server *server, const struct saved *saved, 
     config.node = server->node_id;
     config.raft_id = cluster_raft_id(server->node_id);
     memcpy(config.dir.disk.bytes, server->node_id.bytes, ID_BYTES);
-    rc = rc == ERRC_OK ? restored_state_create(config, &survey, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = restored_state_create(config, &survey, e);
+    }
     backup_survey_free(&survey);
     return rc;
 }
