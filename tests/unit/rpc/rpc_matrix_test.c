@@ -74,6 +74,8 @@ static const struct row {
     { "ADMIN_RELAY", GATEWAY },
     { "ADMIN_FORWARD", GATEWAY },
     { "GATEWAYS_LIST", NODE },
+    { "RESTORE_SURVEY", METADATA },
+    { "RESTORE_FENCE", METADATA },
     { "ADMIN_REQUEST", METADATA },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
