@@ -11,6 +11,7 @@
 #include "common/base/list.h"
 #include "common/http/http_front.h"
 #include "common/http/http_tls.h"
+#include "common/rpc/rpc_direct.h"
 #include "gateway/auth/auth_request.h"
 #include "gateway/data/data_store.h"
 #include "gateway/request/handlers.h"
@@ -127,7 +128,7 @@ struct server {
     struct space_watch *space;         /* beside a voter */
     _Atomic uint64_t metadata_bytes;   /* of the voter's database, as `space` last measured it */
     struct node *node;
-    struct rpc_channel own_node; /* key_copy_service_own_node() */
+    struct rpc_direct own_node; /* key_copy_service_own_node() */
     struct metadata_client meta;
     struct cluster_map *map;
     struct session *session;

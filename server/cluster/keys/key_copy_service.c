@@ -63,10 +63,10 @@ void key_copy_service_call(struct server *server, struct rpc_call *call)
 }
 
 /* Callers wait for their copies anyway, and a single server's executors must not wait for a disk. */
-static void own_node_call(struct rpc_channel *channel, struct rpc_call *call)
+static void own_node_call(struct rpc_direct *direct, struct rpc_call *call)
 {
     static pthread_mutex_t files_lock = PTHREAD_MUTEX_INITIALIZER;
-    struct server *server = container_of(channel, struct server, own_node);
+    struct server *server = container_of(direct, struct server, own_node);
     if (call->method != RPC_KEY_COPY_PUT && call->method != RPC_KEY_COPY_LIST) {
         rpc_call_start(node_channel(server->node), call);
         return;
@@ -77,9 +77,15 @@ static void own_node_call(struct rpc_channel *channel, struct rpc_call *call)
     rpc_call_finish(call, rc);
 }
 
+/* Without this, a GET would lose its reads from memory on the caller's stack. */
+static bool own_node_try(struct rpc_direct *direct, struct rpc_call *call)
+{
+    struct rpc_direct *node = rpc_direct_of(node_channel(container_of(direct, struct server, own_node)->node));
+    return node->try_call(node, call);
+}
+
 struct rpc_channel *key_copy_service_own_node(struct server *server)
 {
-    static const struct rpc_channel_vt vt = { own_node_call };
-    server->own_node.vt = &vt;
-    return &server->own_node;
+    server->own_node = (struct rpc_direct){ .channel.vt = &rpc_direct_vt, .call = own_node_call, .try_call = own_node_try };
+    return &server->own_node.channel;
 }
