@@ -3,6 +3,7 @@
  *
  *   a page is listed -> head -> each of its objects (inner_get.h) -> the next page ... -> the report of refusals -> the directory
  *
+ * A selection is a list of such prefixes and of single keys, which are taken in turn.
  * r->out collects the bytes between two objects. The directory comes last, so a response that is cut is never a valid archive.
  */
 #include "gateway/request/operations.h"
@@ -11,13 +12,18 @@
 #include "common/base/safe_text.h"
 #include "common/base/zip_name.h"
 #include "common/base/zip_writer.h"
+#include "gateway/handlers/archive_outcome.h"
+#include "gateway/handlers/archive_selection.h"
 #include "gateway/request/access/access_renewal.h"
 #include "gateway/request/gateway_state.h"
 #include "gateway/request/object/inner_get.h"
 #include "gateway/request/request_migration.h"
 #include "gateway/s3/s3_uri.h"
 
+#include <ctype.h>
+
 #define REPORT_NAME            "CAIRN-ERRORS.txt"
+#define ID_PARAMETER           "x-cairn-archive-id"
 #define REPORT_BYTES_MAX       (1U << 20) /* further refusals are only counted */
 #define PAGE_KEYS              250
 #define PAGE_ARENA_BYTES       (4U << 20)
@@ -33,6 +39,7 @@ struct archive_page {
     struct meta_op op;
     struct arena arena;
     uint32_t at;
+    bool is_first;
 };
 
 struct archive {
@@ -40,6 +47,11 @@ struct archive {
     struct request *request;
     struct slice prefix, folder_name;
     size_t folder_bytes; /* of the prefix, through its last slash */
+    struct archive_selection selection;
+    size_t selection_bytes;
+    size_t begun_count; /* of the selection's names */
+    struct enc item;    /* the prefix that is being listed, or the selected file's key */
+    bool is_file_due;   /* `item` is that of a file that has not been read yet */
     struct archive_page page;
     struct access_renewal renewal;
     struct principal *caller;
@@ -51,8 +63,9 @@ struct archive {
     struct enc entry_name, report;
     size_t entry_at;      /* where the entry's header begins in r->out */
     size_t counted_bytes; /* in directories_bytes */
-    uint64_t refused_count;
-    bool is_complete;
+    struct slice id;
+    struct archive_outcome outcome;
+    bool has_report, is_complete;
 };
 
 static void archive_step(struct archive *archive);
@@ -85,6 +98,7 @@ static void on_flushed(void *data, struct http_request *http, enum errc code)
     if (code != ERRC_OK) {
         request_cut(archive->request);
     } else if (archive->is_complete) {
+        archive->outcome.phase = ARCHIVE_FINISHED;
         request_finish(archive->request);
     } else {
         archive_step(archive);
@@ -97,11 +111,18 @@ static void archive_flush(struct archive *archive)
     http_body_write(r->http, &(struct http_part){ enc_slice(&r->out), NULL }, 1, on_flushed, archive);
 }
 
+static void memory_count(struct archive *archive)
+{
+    const size_t bytes = archive->selection_bytes + archive->zip.entries.len;
+    (void)atomic_fetch_add(&directories_bytes, bytes - archive->counted_bytes);
+    archive->counted_bytes = bytes;
+}
+
 /* ---- objects ---- */
 
 static struct slice current_key(const struct archive *archive)
 {
-    return archive->page.op.list.entries[archive->page.at].key;
+    return archive->is_file_due ? enc_slice(&archive->item) : archive->page.op.list.entries[archive->page.at].key;
 }
 
 static struct slice entry_name_make(struct archive *archive, bool is_empty)
@@ -134,16 +155,20 @@ static void entry_end(struct archive *archive)
     }
     archive->entry.crc = archive->get.section.crc;
     zip_writer_end(&archive->zip, &archive->entry);
-    (void)atomic_fetch_add(&directories_bytes, archive->zip.entries.len - archive->counted_bytes);
-    archive->counted_bytes = archive->zip.entries.len;
+    archive->outcome.sent_count++;
+    memory_count(archive);
 }
 
-static void refusal_note(struct archive *archive)
+static void refusal_note(struct archive *archive, struct slice key, const char *reason)
 {
-    archive->refused_count++;
+    struct archive_outcome *outcome = &archive->outcome;
+    for (size_t i = 0; outcome->missing_count == 0 && i + 1 < sizeof(outcome->reason) && reason[i] != '\0'; i++) {
+        outcome->reason[i] = isprint((unsigned char)reason[i]) ? reason[i] : '?';
+    }
+    outcome->missing_count++;
     if (archive->report.len < REPORT_BYTES_MAX) {
-        safe_text_terminal(&archive->report, current_key(archive));
-        enc_format(&archive->report, "\t%s\n", archive->get.reason);
+        safe_text_terminal(&archive->report, key);
+        enc_format(&archive->report, "\t%s\n", reason);
     }
 }
 
@@ -156,7 +181,7 @@ static void on_object_done(struct request *r, enum inner_get_result result)
         break;
     case INNER_GET_REFUSED:
         r->out.len = archive->entry_at;
-        refusal_note(archive);
+        refusal_note(archive, current_key(archive), archive->get.reason);
         break;
     case INNER_GET_BUSY:
         r->out.len = archive->entry_at;
@@ -167,7 +192,8 @@ static void on_object_done(struct request *r, enum inner_get_result result)
         return;
     }
     archive->pause_count = 0;
-    archive->page.at++;
+    archive->page.at += !archive->is_file_due;
+    archive->is_file_due = false;
     executor_post(r->executor, &archive->next_step.task); /* the callers of this function still refer to the old stream */
 }
 
@@ -251,6 +277,9 @@ static void on_page(struct meta_op *op)
     if (!archive->request->replied) {
         head_send(archive);
     }
+    if (archive->selection.count > 0 && archive->page.is_first && op->list.count == 0) {
+        refusal_note(archive, enc_slice(&archive->item), "NoSuchKey: The folder does not exist.");
+    }
     archive_step(archive);
 }
 
@@ -258,9 +287,10 @@ static void page_ask(struct archive *archive, struct slice marker)
 {
     struct request *r = archive->request;
     const struct meta_query query = {
-        .type = META_QRY_LIST, .bucket_id = r->bucket.id, .prefix = archive->prefix, .marker = marker, .limit = PAGE_KEYS
+        .type = META_QRY_LIST, .bucket_id = r->bucket.id, .prefix = enc_slice(&archive->item), .marker = marker, .limit = PAGE_KEYS
     };
     archive->page.at = 0;
+    archive->page.is_first = marker.len == 0;
     arena_init(&archive->page.arena, PAGE_ARENA_BYTES);
     meta_op_init(&archive->page.op, r->executor, &archive->page.arena, on_page, archive);
     request_migration_read(r, &archive->page.op, &query);
@@ -270,6 +300,7 @@ static void page_release(struct archive_page *page)
 {
     meta_op_release(&page->op);
     arena_done(&page->arena);
+    *page = (struct archive_page){ .at = 0 };
 }
 
 static void page_next(struct archive *archive)
@@ -285,12 +316,27 @@ static void page_next(struct archive *archive)
 
 /* ---- the whole ---- */
 
+static void item_begin(struct archive *archive, struct slice name)
+{
+    page_release(&archive->page);
+    enc_reset(&archive->item);
+    enc_raw(&archive->item, archive->prefix.data, archive->prefix.len);
+    enc_raw(&archive->item, name.data, name.len);
+    if (archive->selection.count == 0 || archive_name_is_folder(name)) {
+        page_ask(archive, SLICE_EMPTY);
+        return;
+    }
+    archive->is_file_due = true;
+    executor_post(archive->request->executor, &archive->next_step.task);
+}
+
 static void ending_send(struct archive *archive)
 {
-    if (archive->refused_count > 0) {
-        enc_format(&archive->report, "\nObjects that are missing from this archive: %llu\n", (unsigned long long)archive->refused_count);
+    if (archive->outcome.missing_count > 0 && !archive->has_report) {
+        enc_format(&archive->report, "\nObjects that are missing from this archive: %llu\n",
+                   (unsigned long long)archive->outcome.missing_count);
         zip_writer_add(&archive->zip, REPORT_NAME, enc_slice(&archive->report));
-        archive->refused_count = 0;
+        archive->has_report = true;
     }
     archive->is_complete = zip_writer_directory(&archive->zip, FLUSH_BYTES);
     archive_flush(archive);
@@ -304,10 +350,12 @@ static void archive_step(struct archive *archive)
         request_cut(r);
     } else if (r->out.len >= FLUSH_BYTES) {
         archive_flush(archive);
-    } else if (archive->page.at < list->count) {
+    } else if (archive->is_file_due || archive->page.at < list->count) {
         object_next(archive);
     } else if (list->truncated) {
         page_next(archive);
+    } else if (archive->begun_count < archive->selection.count) {
+        item_begin(archive, archive->selection.names[archive->begun_count++]);
     } else {
         ending_send(archive);
     }
@@ -316,10 +364,15 @@ static void archive_step(struct archive *archive)
 static void archive_cleanup(struct request *r)
 {
     struct archive *archive = r->state;
+    if (archive->outcome.phase == ARCHIVE_RUNNING) {
+        archive->outcome.phase = ARCHIVE_CUT;
+    }
+    archive_outcome_put(archive->caller, archive->id, &archive->outcome);
     (void)atomic_fetch_sub(&directories_bytes, archive->counted_bytes);
     page_release(&archive->page);
     principal_unref(archive->caller);
     zip_writer_free(&archive->zip);
+    enc_free(&archive->item);
     enc_free(&archive->entry_name);
     enc_free(&archive->report);
 }
@@ -356,15 +409,10 @@ static void folder_find(struct archive *archive)
     }
 }
 
-void bucket_archive(struct request *r)
+static void archive_begin(struct request *r)
 {
-    const struct s3_param *prefix = s3_param_get(&r->s3, "prefix");
-    struct archive *archive = r->state = request_zalloc(r, sizeof(*archive));
-    archive->prefix = prefix != NULL ? prefix->value : SLICE_EMPTY;
-    if (request_check(r, archive->prefix) != S3_ERROR_NONE) {
-        request_fail(r);
-        return;
-    }
+    struct archive *archive = r->state;
+    const struct s3_param *id = s3_param_get(&r->s3, ID_PARAMETER);
     r->cleanup = archive_cleanup;
     archive->request = r;
     archive->get.opened = on_object_opened;
@@ -374,6 +422,46 @@ void bucket_archive(struct request *r)
     archive->caller = principal_ref(r->auth.principal);
     access_renewal_init(&archive->renewal, r, on_renewed);
     archive->renewal.caller = &archive->caller;
+    archive->id = id != NULL ? id->value : SLICE_EMPTY;
+    archive->outcome.phase = ARCHIVE_RUNNING;
+    archive_outcome_put(archive->caller, archive->id, &archive->outcome);
     folder_find(archive);
-    page_ask(archive, SLICE_EMPTY);
+    if (archive->selection.count == 0) {
+        item_begin(archive, SLICE_EMPTY);
+        return;
+    }
+    memory_count(archive);
+    head_send(archive);
+    archive_step(archive);
+}
+
+static void on_selection(struct request *r)
+{
+    struct archive *archive = r->state;
+    const size_t before_bytes = r->scratch.used_bytes;
+    if (archive_selection_read(&r->scratch, r->body.document, archive->prefix.len, &archive->selection, &r->err) != S3_ERROR_NONE) {
+        request_fail(r);
+        return;
+    }
+    archive->selection_bytes = r->scratch.used_bytes - before_bytes;
+    /* A download can take hours, and must not hold the memory that the documents of all requests share. */
+    upload_body_done(&r->body);
+    r->body = (struct upload_body){ .seen_bytes = r->body.seen_bytes };
+    archive_begin(r);
+}
+
+void bucket_archive(struct request *r)
+{
+    const struct s3_param *prefix = s3_param_get(&r->s3, "prefix");
+    const bool has_selection = slice_equal_str(r->s3.method, "POST");
+    struct archive *archive = r->state = request_zalloc(r, sizeof(*archive));
+    archive->prefix = prefix != NULL ? prefix->value : SLICE_EMPTY;
+    if (request_check(r, archive->prefix) != S3_ERROR_NONE ||
+        (has_selection && upload_body_prepare_document(r, ARCHIVE_SELECTION_BYTES_MAX, false) != S3_ERROR_NONE)) {
+        request_fail(r);
+    } else if (has_selection) {
+        request_bucket_document(r, on_selection);
+    } else {
+        archive_begin(r);
+    }
 }

@@ -103,7 +103,7 @@ static const struct handler handlers[] = {
     { S3_OPERATION_LISTEN_BUCKET_NOTIFICATION, bucket_watch, true, false },
     { S3_OPERATION_READ_BUCKET_CHANGES, bucket_changes, true, false },
     { S3_OPERATION_DELETE_BUCKET_CHANGES_READER, bucket_changes, true, false },
-    { S3_OPERATION_GET_BUCKET_ARCHIVE, bucket_archive, true, false },
+    { S3_OPERATION_GET_BUCKET_ARCHIVE, bucket_archive, true, true },
     { S3_OPERATION_PUT_BUCKET_LOGGING, bucket_document_put, true, true },
     { S3_OPERATION_GET_BUCKET_LOGGING, bucket_document_get, true, false },
     { S3_OPERATION_GET_BUCKET_REPLICATION, bucket_document_get, true, false },
@@ -384,7 +384,7 @@ static void operation_start(struct request *r)
     if (!is_read && acl_grantees_await(r, operation_start)) {
         return;
     }
-    if (handler->takes_body) {
+    if (handler->takes_body && !is_read) {
         handler_start(r, handler);
     } else {
         bodyless_start(r, handler);

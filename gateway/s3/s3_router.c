@@ -161,6 +161,12 @@ static enum s3_resource router_resource(const struct s3_request *request)
                                      : S3_RESOURCE_SERVICE;
 }
 
+/* The selection for an archive does not fit in a URL, so that operation can also be posted. */
+static bool router_takes_method(int op, struct slice method)
+{
+    return slice_equal_str(method, router_rows[op].method) || (op == S3_OPERATION_GET_BUCKET_ARCHIVE && slice_equal_str(method, "POST"));
+}
+
 /* The row with the most selectors of those whose selectors are all there. */
 static enum s3_operation router_match(const struct s3_request *request, enum s3_resource resource,
                                       const char *subresource, bool *ret_lacks_second)
@@ -170,8 +176,7 @@ static enum s3_operation router_match(const struct s3_request *request, enum s3_
     *ret_lacks_second = false;
     for (int op = 1; op < S3_OPERATION_COUNT; op++) {
         const struct s3_operation_row *row = &router_rows[op];
-        if (row->resource != resource || !slice_equal_str(request->method, row->method) ||
-            strcmp(row->query, subresource) != 0) {
+        if (row->resource != resource || !router_takes_method(op, request->method) || strcmp(row->query, subresource) != 0) {
             continue;
         }
         if (row->query_two[0] != '\0' && s3_param_get(request, row->query_two) == NULL) {
@@ -239,7 +244,7 @@ const char *s3_route_allowed(const struct s3_request *request)
         for (int op = 1; op < S3_OPERATION_COUNT; op++) {
             const struct s3_operation_row *row = &router_rows[op];
             is_taken = is_taken || (row->resource == resource && strcmp(row->query, subresource) == 0 &&
-                                    strcmp(row->method, methods[i]) == 0);
+                                    router_takes_method(op, slice_str(methods[i])));
         }
         if (is_taken) {
             text = arena_format(request->arena, "%s%s%s", text, text[0] != '\0' ? ", " : "", methods[i]);
