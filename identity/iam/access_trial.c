@@ -116,3 +116,10 @@ unsigned access_trial_decide(struct access_trial *trial, bool *ret_allowed, cons
     *ret_allowed = verdict == ACCESS_ALLOWED;
     return status;
 }
+
+unsigned access_trial_load(struct access_trial *trial, struct slice bucket)
+{
+    trial->bucket = bucket;
+    const unsigned status = bucket_find(trial);
+    return status == 200 ? account_find(trial) : status;
+}

@@ -37,6 +37,8 @@ void access_trial_begin(struct access_trial *trial, struct service_context *proc
 unsigned access_trial_subject(struct access_trial *trial, const char *resource, const char *action);
 /* Once. 404: there is no such bucket; 503. *ret_why: as of access_decide(). */
 unsigned access_trial_decide(struct access_trial *trial, bool *ret_allowed, const char **ret_why);
+/* In place of the two above, for a caller with many questions: completes `question` with all that is known of the bucket. 404; 503. */
+unsigned access_trial_load(struct access_trial *trial, struct slice bucket);
 void access_trial_end(struct access_trial *trial);
 
 #endif

@@ -32,6 +32,9 @@ console_action console_access_check;
 bool console_allows(struct query_call *call, const struct principal *principal, const char *action, struct slice resource);
 bool console_may_operate(struct query_call *call, const struct principal *principal, const char *operator_action);
 
+/* console_places.c, console_public.c, console_archive.c */
+console_action console_places_list, console_public_check, console_archive_get;
+
 /* console_link.c */
 console_action console_link_create;
 

@@ -80,6 +80,18 @@ const char *console_port_s3_url(const struct console_port *console, const struct
 
 /* ---- the console's origin ---- */
 
+/* Browsers add a Cache-Control of their own, which a write would store. The page sends the one that it means under another name. */
+static struct slice header_name_as_signed(const struct http_request *http, struct slice name)
+{
+    if (s3_name_equal(name, "host")) {
+        return slice_str(BROWSER_HOST_HEADER);
+    }
+    if (s3_name_equal(name, "cache-control") && !http->is_head && !slice_equal_str(http->method, "GET")) {
+        return slice_str("X-Cairn-Browser-Cache-Control");
+    }
+    return s3_name_equal(name, "x-cairn-cache-control") ? slice_str("Cache-Control") : name;
+}
+
 /* Makes the request look like the one that the browser signed, whatever proxies have done to its host and path. */
 static void request_rewrite(struct http_request *http, struct slice target)
 {
@@ -87,10 +99,7 @@ static void request_rewrite(struct http_request *http, struct slice target)
     ASSERT(headers != NULL);
     headers[0] = (struct http_header){ slice_str("Host"), slice_str(CONSOLE_SIGNED_HOST) };
     for (size_t i = 0; i < http->header_count; i++) {
-        headers[i + 1] = http->headers[i];
-        if (s3_name_equal(http->headers[i].name, "host")) {
-            headers[i + 1].name = slice_str(BROWSER_HOST_HEADER);
-        }
+        headers[i + 1] = (struct http_header){ header_name_as_signed(http, http->headers[i].name), http->headers[i].value };
     }
     http->headers = headers;
     http->header_count++;

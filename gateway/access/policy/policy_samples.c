@@ -79,3 +79,56 @@ void policy_samples(const struct policy *policy, const struct principal *princip
     enc_free(&pattern);
     policy_view_done(&view);
 }
+
+/* ---- prefixes ---- */
+
+static struct slice before_wildcard(struct slice pattern)
+{
+    size_t len = 0;
+    while (len < pattern.len && pattern.data[len] != PATTERN_MANY && pattern.data[len] != PATTERN_ONE) {
+        len++;
+    }
+    return slice_of(pattern.data, len);
+}
+
+static void resource_prefix_add(struct slice pattern, struct slice bucket, struct enc *prefixes)
+{
+    struct enc arns = ENC_INIT;
+    sample_add(pattern, bucket, &arns);
+    const struct slice key = key_of(pattern), prefix = before_wildcard(key);
+    if (arns.len > 0 && prefix.len < key.len) { /* without a wildcard it names one file */
+        enc_bytes(prefixes, prefix);
+    }
+    enc_free(&arns);
+}
+
+static void statement_prefixes_add(const struct policy_statement *statement, struct policy_view *view, struct slice bucket,
+                                   struct enc *prefixes)
+{
+    struct enc pattern = ENC_INIT;
+    for (size_t i = 0; i < statement->resources.count; i++) {
+        enc_reset(&pattern);
+        pattern_write(&statement->resources.items[i], view, &pattern);
+        resource_prefix_add(enc_slice(&pattern), bucket, prefixes);
+    }
+    for (size_t i = 0; i < statement->condition_count; i++) {
+        const struct policy_condition *condition = &statement->conditions[i];
+        for (size_t k = 0; k < condition->value_count && policy_names_equal(condition->key, slice_str("s3:prefix")); k++) {
+            enc_reset(&pattern);
+            pattern_write(&condition->values[k], view, &pattern);
+            enc_bytes(prefixes, before_wildcard(enc_slice(&pattern)));
+        }
+    }
+    enc_free(&pattern);
+}
+
+void policy_sample_prefixes(const struct policy *policy, const struct principal *principal, struct slice bucket, struct enc *prefixes)
+{
+    const struct policy_request request = { .principal = principal, .value = no_value };
+    struct policy_view view;
+    policy_view_init(&view, &request);
+    for (size_t i = 0; policy != NULL && i < policy->statement_count; i++) {
+        statement_prefixes_add(&policy->statements[i], &view, bucket, prefixes);
+    }
+    policy_view_done(&view);
+}

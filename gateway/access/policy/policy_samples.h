@@ -11,5 +11,7 @@
 
 /* Appends ARNs that are not there yet to a list of text_list.h. Variables stand for what they are to this principal. NULL: nothing. */
 void policy_samples(const struct policy *policy, const struct principal *principal, struct slice bucket, struct enc *arns);
+/* Likewise the key prefixes that its resources in the bucket and its conditions on s3:prefix begin with. They may repeat. */
+void policy_sample_prefixes(const struct policy *policy, const struct principal *principal, struct slice bucket, struct enc *prefixes);
 
 #endif
