@@ -7,10 +7,9 @@ import shutil
 import time
 import urllib.request
 import zipfile
-from pathlib import Path
 
 from console_world import equal, expect, run_cases, true, until
-from files_page import BUCKET, button, choose, dialog, link, names, pick, uploads, with_bucket
+from files_page import BUCKET, button, choose, dialog, downloaded, link, names, pick, uploads, with_bucket
 
 MOCK_MILLION = """() => {
     const real = window.fetch;
@@ -27,12 +26,6 @@ SCROLL_ROWS = """async (list, count) => {
         await new Promise(requestAnimationFrame);
     }
 }"""
-
-
-def downloaded(page, start):
-    with page.expect_download() as download:
-        start()
-    return download.value.suggested_filename, Path(download.value.path())
 
 
 def delete_selection(page, is_typed=False):
@@ -156,9 +149,10 @@ def a_folder_of_several_pages_is_searched_and_emptied(world):
     page = world.open(store, f"files/{BUCKET}")
     button(page, "List all").click()
     expect(page.get_by_text("1,102 items", exact=True)).to_be_visible()
-    page.get_by_label("Search by prefix").fill("log-105")
+    page.get_by_label("Search by name").fill("log-105")
+    button(page, "Starts with").click()
     expect(names(page)).to_have_text(keys[1050:1060])
-    page.get_by_label("Search by prefix").fill("log")
+    page.get_by_label("Search by name").fill("log")
     expect(page.get_by_text("1,000 items so far")).to_be_visible()
     names(page).first.press("End")
     expect(page.get_by_text("1,101 items", exact=True)).to_be_visible()
@@ -358,8 +352,8 @@ def a_user_with_one_folder_sees_what_is_allowed(world):
 
     grant()
     page = world.open(store, "files", keys=(user["access_key"], user["secret_key"]))
-    page.get_by_label("Bucket or folder").fill(BUCKET)
-    button(page, "Open").click()
+    expect(names(page)).to_have_text(["report"])
+    world.go(page, f"files/{BUCKET}/private")
     expect(page.get_by_text("This needs the permission s3:ListBucket.")).to_be_visible()
     world.check(page, "files-denied")
     expect(button(page, "Upload")).to_be_hidden()
@@ -367,9 +361,10 @@ def a_user_with_one_folder_sees_what_is_allowed(world):
     button(page, "Open").click()
     expect(names(page)).to_have_text(["report"])
     world.go(page, "files")
+    button(page, "Open by name").click()
     button(page, "Open").click()
     button(page, "Actions for report").click()
-    expect(page.get_by_role("menuitem")).to_have_text(["Share", "Download"])
+    expect(page.get_by_role("menuitem")).to_have_text(["Share", "Download", "Copy"])
 
     grant({"Effect": "Allow", "Action": "cairn:IdentityRead", "Resource": "*"})
     page.reload()

@@ -1,4 +1,6 @@
 """What the cases and the benchmark of the Files page share."""
+from pathlib import Path
+
 from console_world import equal, expect
 
 BUCKET = "media"
@@ -36,6 +38,12 @@ def uploads(page):
 def choose(page, menu, item):
     button(page, menu).click()
     page.get_by_role("menuitem", name=item).click()
+
+
+def downloaded(page, start):
+    with page.expect_download() as download:
+        start()
+    return download.value.suggested_filename, Path(download.value.path())
 
 
 def pick(page, paths, item="Upload files"):

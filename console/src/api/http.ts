@@ -29,12 +29,12 @@ function responseOf(request: XMLHttpRequest): Response {
 }
 
 /** fetch() cannot report the progress of an upload. */
-function upload(url: string, { method, headers = {}, body, signal, onProgress }: Exchange): Promise<Response> {
+function upload(url: string, { method, headers, body, signal, onProgress }: Exchange): Promise<Response> {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
     const abort = () => request.abort();
     request.open(method, url);
-    for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
+    for (const [name, value] of Object.entries(asSent(headers))) request.setRequestHeader(name, value);
     request.upload.onprogress = (event) => onProgress?.(event.loaded);
     request.onloadend = () => {
       signal?.removeEventListener("abort", abort);
@@ -46,10 +46,15 @@ function upload(url: string, { method, headers = {}, body, signal, onProgress }:
   });
 }
 
+/** Browsers add or change Cache-Control, so the server takes it from another header (docs/internals/console.md, "Signing"). */
+function asSent({ "cache-control": cacheControl, ...others }: Record<string, string> = {}): Record<string, string> {
+  return cacheControl === undefined ? others : { ...others, "x-cairn-cache-control": cacheControl };
+}
+
 /** The URL is relative to the page, which may be under a proxy's path. Any status but success throws an ApiError. */
 export async function exchange(url: string, options: Exchange): Promise<Response> {
   options.signal?.throwIfAborted();
-  const headers = new Headers(options.headers); // An invalid header throws here, and is not mistaken for a network failure.
+  const headers = new Headers(asSent(options.headers)); // An invalid header throws here, and is not mistaken for a network failure.
   const sending = options.onProgress ? upload(url, options) : fetch(url, { ...options, headers, cache: "no-store" });
   const response = await sending.catch(() => {
     options.signal?.throwIfAborted();

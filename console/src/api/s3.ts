@@ -33,10 +33,10 @@ export async function s3Xml(method: string, options: S3Options = {}): Promise<Xm
 }
 
 /** A URL on the S3 port, for a download or a preview. It stops working when the session's keys do, so it is not a share link. */
-export function presign({ bucket, key, query = {} }: S3Target, expiresSeconds = 3600): string {
+export function presign({ bucket, key, query = {} }: S3Target, { method = "GET", expiresSeconds = 3600 } = {}): string {
   const { origin, host } = new URL(s3Endpoint());
   const path = objectPath(bucket, key);
-  const signable = { method: "GET", host, path, query, service: "s3", region: config().region, timeMs: serverNow() };
+  const signable = { method, host, path, query, service: "s3", region: config().region, timeMs: serverNow() };
   return `${origin}${path}?${signQuery(signable, currentSession().keys, expiresSeconds)}`;
 }
 

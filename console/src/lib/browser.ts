@@ -49,3 +49,8 @@ export function stored<T>(area: "localStorage" | "sessionStorage", name: string)
 export function delay(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
+
+/** 128 random bits. crypto.randomUUID is missing over plain http. */
+export function randomId(): string {
+  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+}

@@ -1,9 +1,19 @@
-import { useState } from "preact/hooks";
-import { hasStatus, listBuckets, useAllowed } from "../../api";
-import { href, useLoad } from "../../lib";
-import { Button, Card, EmptyState, Icon, Loaded, Name, PageHeader, Table, Time } from "../../ui";
-import { arnOf } from "./keys";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { identity, useAllowed } from "../../api";
+import { href, navigate, useLoad } from "../../lib";
+import { Button, Card, EmptyState, Loaded, Notice, PageHeader } from "../../ui";
+import { arnOf, folderHref } from "./keys";
 import { OpenByName } from "./open-by-name";
+import { listStartPlaces, type Places, PlaceTable } from "./places";
+
+let landedUser = "";
+
+/** A user with one place is taken there, but only once, so that this page and its form stay within reach. */
+function land({ places: [only, second], isRestricted }: Places): void {
+  if (!isRestricted || !only || second || landedUser === identity().arn) return;
+  landedUser = identity().arn;
+  navigate(folderHref(only), { replace: true });
+}
 
 function NoBuckets() {
   const may = useAllowed({ create: ["s3:CreateBucket", arnOf("*")] });
@@ -20,9 +30,11 @@ function NoBuckets() {
 }
 
 export function BucketChooser() {
-  const buckets = useLoad(listBuckets, []);
+  const loaded = useLoad(listStartPlaces, []);
   const [isAsking, setAsking] = useState(false);
-  const isDenied = hasStatus(buckets.error, 403);
+  const { data } = loaded;
+  const isDenied = Boolean(data?.isRestricted && data.places.length === 0);
+  useLayoutEffect(() => data && land(data), [data]);
   return (
     <>
       <PageHeader
@@ -42,33 +54,8 @@ export function BucketChooser() {
           <OpenByName />
         </Card>
       )}
-      {!isDenied && (
-        <Loaded load={buckets}>
-          {(rows) => (
-            <Table
-              label="Buckets"
-              rows={rows}
-              rowKey={({ name }) => name}
-              rowHref={({ name }) => href(["files", name])}
-              filter={({ name }) => name}
-              empty={<NoBuckets />}
-              columns={[
-                {
-                  header: "Bucket",
-                  sort: ({ name }) => name,
-                  cell: ({ name }) => (
-                    <>
-                      <Icon name="bucket" />
-                      <Name value={name} />
-                    </>
-                  ),
-                },
-                { header: "Created", align: "right", sort: ({ created }) => created, cell: ({ created }) => <Time value={created} /> },
-              ]}
-            />
-          )}
-        </Loaded>
-      )}
+      {data?.is_truncated && <Notice>There are too many to list them all. Open the others by name.</Notice>}
+      {!isDenied && <Loaded load={loaded}>{({ places }) => <PlaceTable places={places} empty={<NoBuckets />} />}</Loaded>}
     </>
   );
 }

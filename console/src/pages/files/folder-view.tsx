@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import { readVersioning } from "../../api";
-import { href, navigate, type Route, useLoad } from "../../lib";
+import { href, navigate, type Route, useLoad, useStore } from "../../lib";
 import { Badge, Button, type Crumb, Menu, PageHeader } from "../../ui";
 import { downloadFolder } from "./actions/download";
 import { NewFolderDialog } from "./actions/new-folder";
@@ -8,7 +8,10 @@ import { mayUndo, UndoDialog } from "./actions/undo";
 import { type Folder, folderHref, folderName } from "./keys";
 import { FileList } from "./list/file-list";
 import { ObjectDrawer } from "./object/drawer";
+import { PublicBadge, useExposures } from "./public";
 import { useRights } from "./rights";
+import { allUploadOptions, uploadHeaders } from "./upload/options";
+import { UploadOptionsDialog } from "./upload/options-dialog";
 import { DropZone, pickFiles } from "./upload/sources";
 
 const CRUMBS_MAX = 6;
@@ -24,9 +27,11 @@ function crumbsOf({ bucket, prefix }: Folder): Crumb[] {
 
 export function FolderView({ folder, query }: { folder: Folder; query: Route["query"] }) {
   const { bucket, prefix } = folder;
-  const [dialog, setDialog] = useState<"new-folder" | "undo">();
+  const [dialog, setDialog] = useState<"new-folder" | "undo" | "upload-options">();
   const rights = useRights(bucket, prefix);
   const versioning = useLoad((signal) => readVersioning(bucket, signal), []).data;
+  const exposure = useExposures(bucket, [prefix]).of(prefix);
+  useStore(allUploadOptions);
   const link = (changed: Route["query"]) =>
     href(["files", bucket], { ...query, key: undefined, version: undefined, tab: undefined, ...changed });
   const close = () => setDialog(undefined);
@@ -53,6 +58,8 @@ export function FolderView({ folder, query }: { folder: Folder; query: Route["qu
             items={[
               { label: "Upload files", icon: "file", onSelect: () => pickFiles(folder) },
               { label: "Upload a folder", icon: "folder", onSelect: () => pickFiles(folder, { webkitdirectory: true }) },
+              "separator",
+              { label: "Upload options…", icon: "settings", onSelect: () => setDialog("upload-options") },
             ]}
           >
             Upload
@@ -61,16 +68,23 @@ export function FolderView({ folder, query }: { folder: Folder; query: Route["qu
       )}
     </>
   );
+  const badges = (
+    <>
+      {versioning === "Enabled" && <Badge icon="history">Versioned</Badge>}
+      <PublicBadge exposure={exposure} />
+      {Object.keys(uploadHeaders(bucket)).length > 0 && <Badge icon="settings">Upload options set</Badge>}
+    </>
+  );
   const hasVersions = versioning !== undefined && versioning !== "Off" && rights.ListBucketVersions === true;
   return (
     <>
-      <PageHeader
-        title={folderName(folder)}
-        breadcrumbs={crumbsOf(folder)}
-        badges={versioning === "Enabled" && <Badge icon="history">Versioned</Badge>}
-        actions={actions}
+      <PageHeader title={folderName(folder)} breadcrumbs={crumbsOf(folder)} badges={badges} actions={actions} />
+      <FileList
+        {...{ folder, rights, hasVersions, link }}
+        search={query.search ?? ""}
+        matchesStart={query.match === "start"}
+        showsDeleted={Boolean(query.deleted)}
       />
-      <FileList {...{ folder, rights, hasVersions, link }} search={query.search ?? ""} showsDeleted={Boolean(query.deleted)} />
       <DropZone folder={folder} />
       {query.key && (
         <ObjectDrawer
@@ -81,6 +95,7 @@ export function FolderView({ folder, query }: { folder: Folder; query: Route["qu
         />
       )}
       {dialog === "new-folder" && <NewFolderDialog folder={folder} onClose={close} />}
+      {dialog === "upload-options" && <UploadOptionsDialog bucket={bucket} onClose={close} />}
       {dialog === "undo" && <UndoDialog folder={folder} versioning={versioning} onClose={close} />}
     </>
   );

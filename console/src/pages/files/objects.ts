@@ -1,12 +1,12 @@
 // The S3 calls that several parts of the page share.
 import { type Query, type S3Target, s3, s3Xml, type Tag, type XmlElement } from "../../api";
 import { Store } from "../../lib";
-import { decodeKey, type ObjectId } from "./keys";
+import { decodeKey, type Folder, type ObjectId } from "./keys";
 
 export interface Entry {
   key: string;
   isFolder?: boolean;
-  /** It is a delete marker. */
+  /** It is a delete marker, or a folder whose files are all deleted. */
   isDeleted?: boolean;
   /** A newer version exists. */
   isOld?: boolean;
@@ -51,13 +51,23 @@ function entryOf({ name, children }: XmlElement): Entry {
 export async function listPage(bucket: string, withVersions: boolean, query: Query, signal?: AbortSignal): Promise<Listed> {
   const kind = withVersions ? { versions: "" } : { "list-type": 2 };
   const page = await s3Xml("GET", { bucket, query: { ...kind, ...query, "encoding-type": "url" }, signal });
-  const entries = page.children.filter(({ name }) => ENTRY_ELEMENTS.includes(name)).map(entryOf);
+  // A substring keeps its whole string in memory, so without the copy one row would hold on to the text of its page.
+  const entries = structuredClone(page.children.filter(({ name }) => ENTRY_ELEMENTS.includes(name)).map(entryOf));
   if (page.text("IsTruncated") !== "true") return { entries };
   if (!withVersions) return { entries, next: { "continuation-token": page.text("NextContinuationToken") } };
   return {
     entries,
     next: { "key-marker": decodeKey(page.text("NextKeyMarker")), "version-id-marker": page.text("NextVersionIdMarker") || undefined },
   };
+}
+
+/** Everything below a folder, one page at a time. */
+export async function* allPages({ bucket, prefix }: Folder, withVersions: boolean, signal: AbortSignal): AsyncGenerator<Entry[]> {
+  for (let from: Query | undefined = {}; from; ) {
+    const { entries, next }: Listed = await listPage(bucket, withVersions, { prefix, ...from }, signal);
+    yield entries;
+    from = next;
+  }
 }
 
 /** The versions of one key, newest first. S3 can only list by prefix, which also finds longer keys. */

@@ -1,20 +1,16 @@
 import { useState } from "preact/hooks";
 import { navigate } from "../../lib";
 import { Form, TextField } from "../../ui";
-import { folderHref } from "./keys";
+import { folderHref, parsePath } from "./keys";
 
-// For a user who cannot list the buckets, this form is the only way back to the files.
+// For a bucket of another account, this form is the only way back to the files.
 let lastPath = "";
 
 export function OpenByName({ start = lastPath, hint }: { start?: string; hint?: string }) {
   const [path, setPath] = useState(start);
   const open = () => {
-    const [bucket = "", ...folders] = path
-      .trim()
-      .replace(/^(s3:\/)?\/|\/$/g, "")
-      .split("/");
     lastPath = path;
-    navigate(folderHref({ bucket, prefix: folders.map((name) => `${name}/`).join("") }));
+    navigate(folderHref(parsePath(path)));
   };
   return (
     <Form submitLabel="Open" onSubmit={open}>

@@ -1,51 +1,45 @@
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
-import { hasStatus } from "../../../api";
-import { formatCount, navigate, plural, type Route, useDebounced, useStore } from "../../../lib";
-import { Button, EmptyState, ErrorNotice, ErrorState, Loading, type MenuItem, SearchField, Spinner, Switch } from "../../../ui";
-import { DeleteDialog } from "../actions/delete-dialog";
-import { DOWNLOADS_MAX, downloadEntries } from "../actions/download";
-import { restoreDeleted } from "../actions/restore";
-import { ShareDialog } from "../actions/share";
-import { arnOf, type Folder } from "../keys";
-import { changes, type Entry } from "../objects";
-import { OpenByName } from "../open-by-name";
-import { type Rights, WhyDenied } from "../rights";
+import { formatCount, navigate, type Route, useDebounced } from "../../../lib";
+import { Button, EmptyState, ErrorNotice, Loading, type MenuItem, SearchField, Segmented, Switch } from "../../../ui";
+import { outermost } from "../keys";
+import { announceChange, changes, type Entry } from "../objects";
+import type { Rights } from "../rights";
 import { pickFiles } from "../upload/sources";
+import { useEntryActions } from "./entry-actions";
 import { FileTable, type Selection } from "./file-table";
-import { Lister } from "./lister";
+import { ListFooter } from "./footer";
+import { ListError } from "./list-error";
+import { Scanner } from "./scanner";
+import { FolderSizes } from "./sizes";
+import { type RowQuery, type Rows, useRows } from "./use-rows";
 
-interface ListProps {
-  folder: Folder;
+interface ListProps extends RowQuery {
   rights: Rights;
-  search: string;
-  showsDeleted: boolean;
   hasVersions: boolean;
   link: (changed: Route["query"]) => string;
 }
 
-function ListError({ error, folder, showsDeleted, onRetry }: ListProps & { error: Error; onRetry: () => void }) {
+const MATCHES = [
+  { value: "", label: "Anywhere" },
+  { value: "start", label: "Starts with" },
+];
+
+function NoMatches({ source }: Rows) {
+  if (!(source instanceof Scanner))
+    return (
+      <EmptyState icon="search" title="No name starts with this text">
+        “Starts with” looks only at this folder, and is case-sensitive.
+      </EmptyState>
+    );
+  if (source.state.value.phase === "stopped") return <EmptyState icon="search" title="Nothing was found before you stopped" />;
   return (
-    <div class="files-error">
-      <ErrorState error={error} onRetry={onRetry} />
-      {hasStatus(error, 403) && (
-        <div class="files-denied stack">
-          <WhyDenied error={error} action={showsDeleted ? "s3:ListBucketVersions" : "s3:ListBucket"} resource={arnOf(folder.bucket)} />
-          {!showsDeleted && (
-            <OpenByName start={`${folder.bucket}/${folder.prefix}`} hint="If you have access to only one folder, add its name." />
-          )}
-        </div>
-      )}
-    </div>
+    <EmptyState icon="search" title="No name contains this text">
+      This folder and all folders below it were searched.
+    </EmptyState>
   );
 }
 
-function NoFiles({ folder, rights, search }: ListProps) {
-  if (search)
-    return (
-      <EmptyState icon="search" title="No name starts with this text">
-        The search matches the beginning of names in this folder, and is case-sensitive.
-      </EmptyState>
-    );
+function NoFiles({ folder, rights }: ListProps) {
   return (
     <EmptyState
       icon="folder"
@@ -63,107 +57,92 @@ function NoFiles({ folder, rights, search }: ListProps) {
   );
 }
 
-function ListFooter({ lister, mayUpload }: { lister: Lister; mayUpload?: boolean }) {
-  const { count, isComplete } = lister.listing;
-  const { isBusy, wantsAll } = lister.state.value;
+function NoRows({ rows, ...props }: ListProps & { rows: Rows }) {
+  const { folder, search, showsDeleted } = props;
+  if (rows.error) return <ListError error={rows.error} isPlain={!search && !showsDeleted} {...{ folder, showsDeleted }} />;
+  if (!rows.isComplete) return <Loading />;
+  return search ? <NoMatches {...rows} /> : <NoFiles {...props} />;
+}
+
+function SearchBar({ search, matchesStart, showsDeleted, hasVersions, link }: ListProps) {
+  const replace = (changed: Route["query"]) => navigate(link(changed), { replace: true });
   return (
-    <div class="files-footer row muted small">
-      <span class="files-count">
-        {plural(count, "item")}
-        {!isComplete && " so far"}
-      </span>
-      {!isComplete && (
-        <Button small onClick={() => lister.listAll(!wantsAll)}>
-          {wantsAll ? "Stop listing" : "List all"}
-        </Button>
+    <div class="files-toolbar table-toolbar row">
+      <SearchField label="Search by name" value={search} onChange={(search) => replace({ search })} />
+      {(search || matchesStart) && (
+        <Segmented label="Match" options={MATCHES} value={matchesStart ? "start" : ""} onChange={(match) => replace({ match })} />
       )}
-      {isBusy && <Spinner />}
-      {mayUpload && <span class="grow right hide-on-phone">Drop files or folders here to upload them.</span>}
+      <span class="grow" />
+      {(hasVersions || showsDeleted) && (
+        <Switch label="Show deleted" checked={showsDeleted} onChange={(isOn) => replace({ deleted: isOn ? "1" : "" })} />
+      )}
+      <Button variant="ghost" icon="refresh" label="Refresh" onClick={announceChange} />
+    </div>
+  );
+}
+
+function SelectionBar({ selection, items, onClear }: { selection: Selection; items: (MenuItem | false)[]; onClear: () => void }) {
+  return (
+    <div class="files-toolbar table-toolbar row">
+      <strong class="grow nowrap">{selection === "all" ? "All" : formatCount(selection.size)} selected</strong>
+      {items.map(
+        (item) =>
+          item && (
+            <Button key={item.label} icon={item.icon} onClick={item.onSelect}>
+              {item.label}
+            </Button>
+          ),
+      )}
+      <Button variant="ghost" icon="close" label="Clear selection" onClick={onClear} />
     </div>
   );
 }
 
 export function FileList(props: ListProps) {
-  const { folder, rights, showsDeleted, hasVersions, link } = props;
-  const { bucket, prefix } = folder;
+  const { folder, rights, matchesStart, showsDeleted, hasVersions, link } = props;
   const search = useDebounced(props.search);
-  const lister = useMemo(() => new Lister({ bucket, prefix }, search, showsDeleted), [bucket, prefix, search, showsDeleted]);
-  const { error } = useStore(lister.state);
+  const [sizes] = useState(() => new FolderSizes(folder));
+  const rows = useRows({ folder, search, matchesStart, showsDeleted }, sizes);
   const [selection, setSelection] = useState<Selection>(new Map());
-  const [toDelete, setToDelete] = useState<Entry[]>();
-  const [toShare, setToShare] = useState<Entry>();
   const deselect = () => setSelection(new Map());
+  const listedPrefix = matchesStart ? folder.prefix + search : folder.prefix;
+  const actions = useEntryActions({ folder, listedPrefix, rights, showsDeleted, onChanged: deselect });
+  useLayoutEffect(deselect, [rows.source]);
   useLayoutEffect(() => {
-    deselect();
-    lister.refresh();
-    const unsubscribe = changes.subscribe(() => lister.refresh());
+    const unsubscribe = changes.subscribe(() => sizes.clear());
     return () => {
       unsubscribe();
-      lister.stop();
+      sizes.stop();
     };
-  }, [lister]);
+  }, [sizes]);
 
-  const selected: Entry[] = selection === "all" ? [{ key: prefix + search, isFolder: true }] : [...selection.values()];
-  const actionsOn = (entries: Entry[]): (MenuItem | false)[] => [
-    !entries.some((entry) => entry.isDeleted) &&
-      entries.length <= DOWNLOADS_MAX &&
-      Boolean(rights.GetObject) && { label: "Download", icon: "download", onSelect: () => downloadEntries(bucket, entries) },
-    entries.every((entry) => entry.isDeleted) &&
-      Boolean(rights.PutObject) && { label: "Restore", icon: "undo", onSelect: () => restoreDeleted(bucket, entries).finally(deselect) },
-    Boolean(entries.every((entry) => entry.isDeleted) ? rights.DeleteObjectVersion : rights.DeleteObject) && {
-      label: "Delete",
-      icon: "trash",
-      danger: true,
-      onSelect: () => setToDelete(entries),
-    },
-  ];
-  const menuOf = (entry: Entry): (MenuItem | false)[] => [
-    !entry.isFolder && !entry.isDeleted && Boolean(rights.GetObject) && { label: "Share", icon: "link", onSelect: () => setToShare(entry) },
+  const selected: Entry[] = useMemo(
+    () => (selection === "all" ? [{ key: listedPrefix, isFolder: true }] : outermost([...selection.values()])),
+    [selection],
+  );
+  const menuOf = (entry: Entry, isPublic: boolean): (MenuItem | false)[] => [
+    ...actions.linksTo(entry, isPublic),
     !entry.isFolder &&
       hasVersions && { label: "Versions", icon: "history", onSelect: () => navigate(link({ key: entry.key, tab: "versions" })) },
-    ...actionsOn([entry]),
+    ...actions.onSelection([entry]),
   ];
   const hrefOf = ({ key, isFolder, isDeleted }: Entry) =>
-    isFolder ? link({ prefix: key, search: "" }) : link({ key, tab: isDeleted ? "versions" : "" });
-  const replace = (changed: Route["query"]) => navigate(link(changed), { replace: true });
-  const { count, isComplete } = lister.listing;
+    isFolder ? link({ prefix: key, search: "", match: "" }) : link({ key, tab: isDeleted ? "versions" : "" });
+  const isSearch = search !== "" && !matchesStart;
   return (
     <div class="card files-list">
       {selected.length > 0 ? (
-        <div class="files-toolbar table-toolbar row">
-          <strong class="grow">{selection === "all" ? "All" : formatCount(selected.length)} selected</strong>
-          {actionsOn(selected).map(
-            (item) =>
-              item && (
-                <Button key={item.label} icon={item.icon} onClick={item.onSelect}>
-                  {item.label}
-                </Button>
-              ),
-          )}
-          <Button variant="ghost" icon="close" label="Clear selection" onClick={deselect} />
-        </div>
+        <SelectionBar selection={selection} items={actions.onSelection(selected)} onClear={deselect} />
       ) : (
-        <div class="files-toolbar table-toolbar row">
-          <SearchField label="Search by prefix" value={props.search} onChange={(search) => replace({ search })} />
-          {(hasVersions || showsDeleted) && (
-            <Switch label="Show deleted" checked={showsDeleted} onChange={(isOn) => replace({ deleted: isOn ? "1" : "" })} />
-          )}
-          <Button variant="ghost" icon="refresh" label="Refresh" onClick={() => lister.refresh()} />
-        </div>
+        <SearchBar {...props} />
       )}
-      {count === 0 && error && <ListError {...props} error={error} onRetry={() => lister.refresh()} />}
-      {count === 0 && !error && (isComplete ? <NoFiles {...props} search={search} /> : <Loading />)}
-      {count > 0 && (
-        <>
-          <ErrorNotice error={error} />
-          <FileTable {...{ lister, prefix, selection, hrefOf, menuOf }} onSelect={setSelection} />
-          <ListFooter lister={lister} mayUpload={rights.PutObject} />
-        </>
+      {rows.count === 0 && <NoRows {...props} search={search} rows={rows} />}
+      {rows.count > 0 && <ErrorNotice error={rows.error} />}
+      {rows.count > 0 && <FileTable {...{ rows, folder, sizes, selection, hrefOf, menuOf }} onSelect={setSelection} />}
+      {(rows.count > 0 || (rows.source instanceof Scanner && !rows.error)) && (
+        <ListFooter {...{ rows, isSearch, sizes }} prefix={folder.prefix} mayUpload={rights.PutObject} />
       )}
-      {toDelete && (
-        <DeleteDialog bucket={bucket} entries={toDelete} rights={rights} onDeleted={deselect} onClose={() => setToDelete(undefined)} />
-      )}
-      {toShare && <ShareDialog object={{ bucket, key: toShare.key }} onClose={() => setToShare(undefined)} />}
+      {actions.dialog}
     </div>
   );
 }

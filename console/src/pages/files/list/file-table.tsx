@@ -1,21 +1,25 @@
-import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { classes, formatBytes, visibleText } from "../../../lib";
-import { Badge, Icon, type IconName, Menu, type MenuItem, Name, Time } from "../../../ui";
-import { nameBelow } from "../keys";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { classes, formatBytes, plural, visibleText } from "../../../lib";
+import { Badge, Icon, type IconName, Menu, type MenuItem, Name, Notice, Time, toastError } from "../../../ui";
+import { type Folder, nameBelow } from "../keys";
 import type { Entry } from "../objects";
-import type { Lister } from "./lister";
+import { type Exposure, PublicBadge, useExposures } from "../public";
+import type { Order } from "./order";
+import type { FolderSizes } from "./sizes";
+import type { Rows } from "./use-rows";
 import { HEADER_PX, ROW_PX, useVirtualRows } from "./virtual-rows";
 
 /** "all" includes the rows that have not been listed. */
 export type Selection = ReadonlyMap<string, Entry> | "all";
 
 interface TableProps {
-  lister: Lister;
-  prefix: string;
+  rows: Rows;
+  folder: Folder;
+  sizes: FolderSizes;
   selection: Selection;
   onSelect: (selection: Selection) => void;
   hrefOf: (entry: Entry) => string;
-  menuOf: (entry: Entry) => (MenuItem | false)[];
+  menuOf: (entry: Entry, isPublic: boolean) => (MenuItem | false)[];
 }
 
 const ICONS: [RegExp, IconName][] = [
@@ -25,30 +29,15 @@ const ICONS: [RegExp, IconName][] = [
   [/\.(json|ya?ml|xml|html|js|py|sh)$/i, "code"],
   [/\.(txt|md|log|pdf|docx)$/i, "file-text"],
 ];
-const collator = new Intl.Collator("en", { numeric: true });
-const COLUMNS = {
-  Name: (left: Entry, right: Entry) => collator.compare(left.key, right.key),
-  Size: (left: Entry, right: Entry) => (left.size ?? 0) - (right.size ?? 0),
-  Modified: (left: Entry, right: Entry) => collator.compare(left.modified ?? "", right.modified ?? ""),
-};
-type Order = { column: keyof typeof COLUMNS; sign: number };
-
-function sorted(entries: Entry[], { column, sign }: Order): Entry[] {
-  return [...entries].sort((left, right) => Number(!left.isFolder) - Number(!right.isFolder) || sign * COLUMNS[column](left, right));
-}
 
 function ColumnHeader({ column, order, onOrder }: { column: Order["column"]; order?: Order; onOrder: (order: Order) => void }) {
   const sign = order?.column === column ? order.sign : 0;
   return (
     <th scope="col" class={`files-${column.toLowerCase()}`} aria-sort={(["descending", undefined, "ascending"] as const)[sign + 1]}>
-      {order ? (
-        <button type="button" onClick={() => onOrder({ column, sign: -sign || 1 })}>
-          {column}
-          {sign !== 0 && <Icon name={sign > 0 ? "arrow-up" : "arrow-down"} size={12} />}
-        </button>
-      ) : (
-        column
-      )}
+      <button type="button" onClick={() => onOrder({ column, sign: -sign || 1 })}>
+        {column}
+        {sign !== 0 && <Icon name={sign > 0 ? "arrow-up" : "arrow-down"} size={12} />}
+      </button>
     </th>
   );
 }
@@ -57,13 +46,32 @@ interface CellsProps {
   entry: Entry;
   table: TableProps;
   tabIndex: number;
+  exposure: Exposure | undefined;
   onToggle: (isRange: boolean) => void;
 }
 
+function SizeCell({ entry, name, sizes, tabIndex }: { entry: Entry; name: string; sizes: FolderSizes; tabIndex: number }) {
+  if (entry.isDeleted) return <Badge tone="warning">Deleted</Badge>;
+  if (!entry.isFolder) return <>{formatBytes(entry.size)}</>;
+  const size = sizes.of(entry.key);
+  if (size) return <span title={plural(size.fileCount, "file")}>{formatBytes(size.bytes) + (size.isFinal ? "" : "…")}</span>;
+  return (
+    <button
+      type="button"
+      class="files-calculate"
+      aria-label={`Calculate the size of ${visibleText(name)}`}
+      tabIndex={tabIndex}
+      onClick={() => sizes.calculate(entry.key).catch(toastError)}
+    >
+      Calculate
+    </button>
+  );
+}
+
 /** Do not memoize this. Reused nodes link each render to the next, which keeps every row that was ever drawn in memory. */
-function Cells({ entry, table, tabIndex, onToggle }: CellsProps) {
+function Cells({ entry, table, tabIndex, exposure, onToggle }: CellsProps) {
   const { selection } = table;
-  const name = nameBelow(table.prefix, entry.key);
+  const name = nameBelow(table.folder.prefix, entry.key);
   const icon = entry.isFolder ? "folder" : ICONS.find(([pattern]) => pattern.test(name))?.[1];
   return (
     <>
@@ -79,18 +87,25 @@ function Cells({ entry, table, tabIndex, onToggle }: CellsProps) {
           />
         </label>
       </td>
-      <td>
+      <td class="files-entry">
         <a class={classes("row-link", entry.isFolder && "files-folder")} href={table.hrefOf(entry)} tabIndex={tabIndex}>
           <Icon name={icon ?? "file"} size={18} />
           <Name value={name} />
         </a>
+        <PublicBadge exposure={exposure} />
       </td>
-      <td class="files-size muted">{entry.isDeleted ? <Badge tone="warning">Deleted</Badge> : formatBytes(entry.size)}</td>
+      <td class="files-size muted">
+        <SizeCell {...{ entry, name, tabIndex }} sizes={table.sizes} />
+      </td>
       <td class="files-modified muted">
         <Time value={entry.modified} />
       </td>
       <td>
-        <Menu label={`Actions for ${visibleText(name)}`} items={table.menuOf(entry)} tabIndex={tabIndex} />
+        <Menu
+          label={`Actions for ${visibleText(name)}`}
+          items={table.menuOf(entry, exposure === "public" || exposure === "conditional")}
+          tabIndex={tabIndex}
+        />
       </td>
     </>
   );
@@ -122,20 +137,21 @@ function useRowFocus(view: ReturnType<typeof useVirtualRows>, count: number) {
 }
 
 export function FileTable(props: TableProps) {
-  const { lister, selection, onSelect } = props;
-  const { listing } = lister;
-  const view = useVirtualRows(listing.count);
-  const focus = useRowFocus(view, listing.count);
+  const { rows, selection, onSelect } = props;
+  const { whole } = rows;
+  const view = useVirtualRows(rows.count);
+  const focus = useRowFocus(view, rows.count);
   const lastToggled = useRef(0);
-  const [order, setOrder] = useState<Order>({ column: "Name", sign: 1 });
-  // S3 lists in one order only, so just a folder that fits in one page can be sorted.
-  const whole = useMemo(() => listing.whole && sorted(listing.whole, order), [listing.whole, order]);
-  const rows = (first: number, end: number) => whole?.slice(first, end) ?? listing.rows(first, end);
-  useLayoutEffect(() => lister.show(view.first, view.end), [lister, view.first, view.end]);
+  const shown = rows.slice(view.first, view.end);
+  const exposures = useExposures(
+    props.folder.bucket,
+    shown.flatMap((entry) => (entry && !entry.isDeleted ? [entry.key] : [])),
+  );
+  useLayoutEffect(() => void rows.show(view.first, view.end), [rows.source, view.first, view.end]);
 
   const toggle = (entry: Entry, row: number, isRange: boolean) => {
     if (selection === "all") return;
-    const range = isRange ? rows(Math.min(row, lastToggled.current), Math.max(row, lastToggled.current) + 1) : [entry];
+    const range = isRange ? rows.slice(Math.min(row, lastToggled.current), Math.max(row, lastToggled.current) + 1) : [entry];
     const next = new Map(selection);
     for (const each of range.every((each) => each !== undefined) ? range : [entry]) {
       if (selection.has(entry.key)) next.delete(each.key);
@@ -146,10 +162,10 @@ export function FileTable(props: TableProps) {
   };
   const isAll = selection === "all" || Boolean(whole?.every(({ key }) => selection.has(key)));
   const everything = () => (whole ? new Map(whole.map((entry) => [entry.key, entry])) : "all");
-  return (
+  const table = (
     // biome-ignore lint/a11y/noStaticElementInteractions: it handles the keys of the links inside it
     <div ref={view.scroller} class="files-scroller" tabIndex={-1} onScroll={view.onScroll} onKeyDown={focus.onKeyDown}>
-      <table aria-label="Files" aria-rowcount={listing.isComplete ? listing.count + 1 : -1}>
+      <table aria-label="Files" aria-rowcount={rows.isComplete ? rows.count + 1 : -1}>
         <thead>
           <tr aria-rowindex={1} style={{ height: `${HEADER_PX}px` }}>
             <th scope="col">
@@ -159,7 +175,7 @@ export function FileTable(props: TableProps) {
               </label>
             </th>
             {(["Name", "Size", "Modified"] as const).map((column) => (
-              <ColumnHeader key={column} column={column} order={whole && order} onOrder={setOrder} />
+              <ColumnHeader key={column} column={column} order={rows.order} onOrder={rows.sort} />
             ))}
             <th scope="col">
               <span class="visually-hidden">Actions</span>
@@ -167,7 +183,7 @@ export function FileTable(props: TableProps) {
           </tr>
         </thead>
         <tbody style={{ height: `${view.heightPx}px` }}>
-          {rows(view.first, view.end).map((entry, index) => {
+          {shown.map((entry, index) => {
             const row = view.first + index;
             return (
               <tr
@@ -181,6 +197,7 @@ export function FileTable(props: TableProps) {
                     entry={entry}
                     table={props}
                     tabIndex={row === focus.active ? 0 : -1}
+                    exposure={exposures.of(entry.key)}
                     onToggle={(isRange) => toggle(entry, row, isRange)}
                   />
                 ) : (
@@ -192,5 +209,11 @@ export function FileTable(props: TableProps) {
         </tbody>
       </table>
     </div>
+  );
+  return (
+    <>
+      {table}
+      {exposures.error && <Notice tone="warning">It could not be checked which files are public. {exposures.error.message}</Notice>}
+    </>
   );
 }

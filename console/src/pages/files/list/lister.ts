@@ -1,8 +1,8 @@
 // Sends the requests that keep a Listing filled around the view, one at a time.
 import { asError, Store } from "../../../lib";
-import { compareKeys, type Folder } from "../keys";
-import { listPage } from "../objects";
-import { Listing, type Page, type Range } from "./listing";
+import type { Folder } from "../keys";
+import { Listing, type Range } from "./listing";
+import { folderPage } from "./pages";
 
 const AHEAD_ROWS = 800;
 const KEPT_ROWS = 5000;
@@ -17,8 +17,7 @@ export class Lister {
   private updatedMs = 0;
 
   constructor(
-    private readonly folder: Folder,
-    private readonly search: string,
+    private readonly start: Folder,
     private readonly showsDeleted: boolean,
   ) {}
 
@@ -64,22 +63,12 @@ export class Lister {
     try {
       for (let range = this.nextRange(); range; range = this.nextRange()) {
         const isCounting = this.state.value.wantsAll && range === this.listing.unseen;
-        this.listing.fill(range, await this.fetchPage(range.after));
+        this.listing.fill(range, await folderPage(this.start, this.showsDeleted, range.after, this.stopper.signal));
         if (!isCounting || Date.now() - this.updatedMs > COUNT_REDRAW_MS) this.update();
       }
     } catch (thrown) {
       this.update({ error: asError(thrown) });
     }
     this.update({ isBusy: false, wantsAll: false });
-  }
-
-  private async fetchPage(after: string): Promise<Page> {
-    const { bucket, prefix } = this.folder;
-    const query = { prefix: prefix + this.search, delimiter: "/", [this.showsDeleted ? "key-marker" : "start-after"]: after || undefined };
-    const { entries, next } = await listPage(bucket, this.showsDeleted, query, this.stopper.signal);
-    entries.sort((left, right) => compareKeys(left.key, right.key));
-    // An empty object whose key ends with a slash only stands for the folder itself.
-    const shown = entries.filter((entry) => entry.isFolder || (!entry.isOld && (entry.size || !entry.key.endsWith("/"))));
-    return { entries: shown, last: next && entries.at(-1)?.key };
   }
 }

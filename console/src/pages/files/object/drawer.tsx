@@ -8,8 +8,10 @@ import { ShareDialog } from "../actions/share";
 import { arnOf, baseName, type ObjectId } from "../keys";
 import { changes, headObject, isArchived, needsRestore, sizeOf } from "../objects";
 import { Preview } from "../preview/preview";
+import { PublicUrl } from "../public";
 import { useRights, WhyDenied } from "../rights";
 import { Archive } from "./archive";
+import { MetadataDialog } from "./metadata";
 import { Properties } from "./properties";
 import { Retention } from "./retention";
 import { Shards } from "./shards";
@@ -47,7 +49,7 @@ function Unreadable({ object, error, onRetry }: { object: ObjectId; error: Error
 
 export function ObjectDrawer({ object, tab = "overview", hasVersions, link }: DrawerProps) {
   const { bucket, key, versionId } = object;
-  const [dialog, setDialog] = useState<"share" | "delete">();
+  const [dialog, setDialog] = useState<"share" | "delete" | "metadata">();
   const loaded = useLoad((signal) => headObject(object, signal), [versionId]);
   const rights = useRights(bucket, key);
   useLayoutEffect(() => changes.subscribe(loaded.reload), [loaded.reload]);
@@ -84,7 +86,15 @@ export function ObjectDrawer({ object, tab = "overview", hasVersions, link }: Dr
           <>
             {isArchived(head) && <Archive object={object} head={head} mayRestore={rights.RestoreObject} onChanged={loaded.reload} />}
             {!needsRestore(head) && <Preview key={head.get("etag")} object={object} head={head} />}
+            {!versionId && <PublicUrl object={object} />}
             <Properties object={object} head={head} />
+            {rights.PutObject && !versionId && !needsRestore(head) && !head.has("x-amz-missing-meta") && (
+              <div>
+                <Button icon="edit" onClick={() => setDialog("metadata")}>
+                  Edit metadata
+                </Button>
+              </div>
+            )}
           </>
         )}
       </Loaded>
@@ -120,6 +130,7 @@ export function ObjectDrawer({ object, tab = "overview", hasVersions, link }: Dr
         </div>
       </Drawer>
       {dialog === "share" && <ShareDialog object={object} onClose={() => setDialog(undefined)} />}
+      {dialog === "metadata" && head && <MetadataDialog object={object} head={head} onClose={() => setDialog(undefined)} />}
       {dialog === "delete" && (
         <DeleteDialog bucket={bucket} entries={[{ key, size }]} rights={rights} onDeleted={close} onClose={() => setDialog(undefined)} />
       )}

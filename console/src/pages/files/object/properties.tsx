@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { formatTime, plural } from "../../../lib";
 import { CopyButton, Details, Name } from "../../../ui";
+import { headerText } from "../headers";
 import type { ObjectId } from "../keys";
 import { sizeOf } from "../objects";
 
@@ -8,6 +9,9 @@ const ENCRYPTION: Record<string, string> = { AES256: "SSE-S3", "aws:kms": "SSE-K
 const LABELS: Record<string, string> = {
   "content-type": "Content type",
   "content-encoding": "Content encoding",
+  "content-disposition": "Content disposition",
+  "content-language": "Content language",
+  expires: "Expires",
   "x-cairn-cache-control": "Cache control",
   etag: "ETag",
   "x-amz-version-id": "Version",
@@ -26,7 +30,7 @@ export function Properties({ object, head }: { object: ObjectId; head: Headers }
   const expiry = head.get("x-amz-expiration")?.match(/expiry-date="(.+?)"/)?.[1];
   const stored = [...head].map(([header, value]): [string, ComponentChildren] | false => {
     const label = labelOf(header);
-    return label !== undefined && [label, <Name key={header} value={value} wrap />];
+    return label !== undefined && [label, <Name key={header} value={headerText(value)} wrap />];
   });
   return (
     <Details

@@ -1,10 +1,12 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { readVersioning } from "../../../api";
+import { hasStatus } from "../../../api";
 import { formatBytes, formatCount, formatDuration, formatRate, onNavigation, plural, useStore, visibleText } from "../../../lib";
-import { Button, confirm, Icon, Meter, Name, Notice, Spinner } from "../../../ui";
+import { Button, confirm, Icon, Meter, Name, Notice, Spinner, useDialog } from "../../../ui";
 import { arnOf, baseName } from "../keys";
 import { WhyDenied } from "../rights";
+import { UploadOptionsDialog } from "./options-dialog";
 import { cancel, cancelAll, clearIfFinished, isUnfinished, isWorking, queue, queueChanges, retry, totals, type Upload } from "./queue";
+import { confirmReplace } from "./replace";
 
 const ROWS_MAX = 20;
 const PATH_CHARACTERS_MAX = 36;
@@ -19,13 +21,8 @@ function firstUploads(): Upload[] {
 }
 
 async function replace(uploads: Upload[]): Promise<void> {
-  const states = await Promise.all([...new Set(uploads.map(({ object }) => object.bucket))].map((bucket) => readVersioning(bucket)));
-  const isKept = states.every((state) => state === "Enabled");
-  const loss = states.includes("Unknown")
-    ? "The current contents will be lost, unless the bucket keeps versions."
-    : "The current contents will be lost, because versioning is not on.";
-  if (isKept || (await confirm({ title: `Replace ${plural(uploads.length, "file")}?`, loss, confirmLabel: "Replace" })))
-    retry(uploads, { mayReplace: true });
+  const buckets = uploads.map(({ object }) => object.bucket);
+  if (await confirmReplace(buckets, uploads.length)) retry(uploads, { mayReplace: true });
 }
 
 function confirmCancel(): void {
@@ -84,6 +81,25 @@ function Progress() {
   );
 }
 
+/** A refusal does not say whether the policy misses a header, so this is offered after each one. */
+function OptionsOffer() {
+  const { view, open, close } = useDialog();
+  const bucket = [...queue.failed].find(({ error }) => hasStatus(error, 403))?.object.bucket;
+  if (!bucket) return null;
+  const retryBucket = () => retry([...queue.failed].filter(({ object }) => object.bucket === bucket));
+  return (
+    <>
+      The bucket may require encryption.
+      <div class="row files-decision">
+        <Button small onClick={() => open(<UploadOptionsDialog bucket={bucket} onSaved={retryBucket} onClose={close} />)}>
+          Upload options
+        </Button>
+      </div>
+      {view}
+    </>
+  );
+}
+
 function Decisions() {
   const { conflicts, failed } = queue;
   return (
@@ -109,7 +125,9 @@ function Decisions() {
               Retry all
             </Button>
           }
-        />
+        >
+          <OptionsOffer />
+        </Notice>
       )}
     </>
   );

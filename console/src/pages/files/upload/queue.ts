@@ -5,6 +5,7 @@ import { asError, guardWork, Store } from "../../../lib";
 import { toast } from "../../../ui";
 import { baseName } from "../keys";
 import { announceChange } from "../objects";
+import { uploadHeaders } from "./options";
 import { CONNECTIONS_MAX, sendFile, type Transfer, withRetries } from "./transfer";
 
 export interface Upload extends Transfer {
@@ -97,7 +98,7 @@ export function enqueue(upload: Upload): void {
 export function retry(uploads: Iterable<Upload>, changed?: Pick<Upload, "mayReplace">): void {
   for (const upload of [...uploads]) {
     if (queue.failed.delete(upload) || queue.conflicts.delete(upload))
-      queue.waiting.add(Object.assign(upload, changed, { error: undefined }));
+      queue.waiting.add(Object.assign(upload, changed, { error: undefined, headers: uploadHeaders(upload.object.bucket) }));
   }
   startWaiting();
 }

@@ -3,12 +3,13 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import { addPanel } from "../../../shell/panels";
 import { Icon, Name } from "../../../ui";
 import { type Folder, folderName } from "../keys";
+import { uploadHeaders } from "./options";
 import { UploadPanel } from "./panel";
 import { clearIfFinished, enqueue, queue, redrawSoon } from "./queue";
 
 /** Something that could not be read joins the queue too, so that it is shown as failed. */
 function add({ bucket, prefix }: Folder, path: string, file: Blob | undefined): void {
-  enqueue({ object: { bucket, key: prefix + path }, size: file?.size ?? 0, sentBytes: 0, file });
+  enqueue({ object: { bucket, key: prefix + path }, size: file?.size ?? 0, sentBytes: 0, file, headers: uploadHeaders(bucket) });
 }
 
 function beginBatch(): void {

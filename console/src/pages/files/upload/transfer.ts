@@ -13,6 +13,8 @@ export interface Transfer {
   /** Undefined if the browser could not open it. */
   file: Blob | undefined;
   sentBytes: number;
+  /** The upload options, as they were when it was added or retried. */
+  headers: Record<string, string>;
   /** Without it, a key that exists fails with status 412. */
   mayReplace?: boolean;
   /** It stays after a failure, so that a retry sends only the missing parts. */
@@ -102,7 +104,12 @@ async function isTaken(transfer: Transfer, signal: AbortSignal): Promise<boolean
 
 async function sendWhole(transfer: Transfer, file: Blob, signal: AbortSignal): Promise<void> {
   try {
-    await sendBody(transfer, file, { ...transfer.object, headers: { ...typeOf(file), ...condition(transfer) } }, signal);
+    await sendBody(
+      transfer,
+      file,
+      { ...transfer.object, headers: { ...typeOf(file), ...transfer.headers, ...condition(transfer) } },
+      signal,
+    );
   } catch (error) {
     if (!hasStatus(error, 412)) throw error;
     if (transfer.object.key.endsWith("/")) return; // The empty folder is there already.
@@ -125,7 +132,7 @@ async function sendMissingParts(transfer: Transfer, multipart: Multipart, file: 
 }
 
 async function sendInParts(transfer: Transfer, file: Blob, signal: AbortSignal): Promise<void> {
-  const headers = { ...typeOf(file), "x-amz-checksum-algorithm": "CRC32" };
+  const headers = { ...typeOf(file), ...transfer.headers, "x-amz-checksum-algorithm": "CRC32" };
   transfer.multipart ??= await withRetries(() => Multipart.create(transfer.object, headers), signal);
   const { multipart } = transfer;
   try {

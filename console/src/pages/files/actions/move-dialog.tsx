@@ -1,0 +1,93 @@
+import { useState } from "preact/hooks";
+import { plural, useDebounced, useLoad } from "../../../lib";
+import { FormDialog, Notice, TextField } from "../../../ui";
+import { baseName, type Folder, folderOf, hasOddSegment, parentOf, parsePath } from "../keys";
+import { type Entry, listPage } from "../objects";
+import { pathOf } from "../places";
+import { BatchDialog } from "./batch-dialog";
+import { FolderPicker } from "./folder-picker";
+import { copyFile, moveFile, tasksOf } from "./move";
+import { type Leg, type Plan, planProblem } from "./move-plan";
+
+export type MoveKind = keyof typeof KINDS;
+
+interface MoveProps {
+  kind: MoveKind;
+  /** The folder on the screen. */
+  folder: Folder;
+  entries: Entry[];
+  onDone: () => void;
+  onClose: () => void;
+}
+
+const KINDS = {
+  Rename: { verb: "Renamed", act: moveFile },
+  Move: { verb: "Moved", act: moveFile },
+  Copy: { verb: "Copied", act: copyFile },
+};
+
+/** The selection "all" is the beginning that the keys on the screen share, and has no name of its own. */
+function isNamed({ key, isFolder }: Entry, folder: Folder): boolean {
+  return key !== folder.prefix && (!isFolder || key.endsWith("/"));
+}
+
+function legOf(entry: Entry, folder: Folder, targetPrefix: string, name: string | undefined): Leg {
+  const { key, isFolder } = entry;
+  if (name !== undefined) return { from: key, to: `${targetPrefix}${name}${isFolder ? "/" : ""}`, isFolder };
+  const above = isNamed(entry, folder) ? parentOf(key) : folderOf(key);
+  return { from: key, to: targetPrefix + key.slice(above.length), isFolder };
+}
+
+function MergeNotice({ bucket, prefix }: Folder) {
+  const settled = useDebounced(prefix);
+  const listed = useLoad((signal) => listPage(bucket, false, { prefix: settled, "max-keys": 1 }, signal), [bucket, settled]);
+  if (settled !== prefix || !listed.data?.entries.length) return null;
+  return <Notice tone="warning">A folder with this name already exists there, so the two will be merged.</Notice>;
+}
+
+export function MoveDialog({ kind, folder, entries, onDone, onClose }: MoveProps) {
+  const only = entries.find((entry) => entries.length === 1 && isNamed(entry, folder));
+  const oldName = only && baseName(only.key);
+  const start: Folder = { bucket: folder.bucket, prefix: only ? parentOf(only.key) : folder.prefix };
+  const [path, setPath] = useState(pathOf(start));
+  const [name, setName] = useState(oldName ?? "");
+  const [isSubmitted, setSubmitted] = useState(false);
+  const [running, setRunning] = useState<Plan>();
+  const target = path === pathOf(start) ? start : parsePath(path);
+  const newName = only && name !== oldName ? name : undefined;
+  const legs = entries.map((entry) => legOf(entry, folder, target.prefix, newName));
+  const plan: Plan = { sourceBucket: folder.bucket, targetBucket: target.bucket, legs };
+  const title = `${kind} ${oldName ?? (entries.length > 1 ? plural(entries.length, "item") : "all items")}`;
+  if (running) {
+    const { verb, act } = KINDS[kind];
+    return <BatchDialog {...{ title, verb, onDone, onClose }} bucket={target.bucket} tasks={(signal) => tasksOf(running, act, signal)} />;
+  }
+
+  const isBadName = Boolean(newName) && (name.includes("/") || hasOddSegment(name));
+  const problem = planProblem(plan);
+  const isUntouched = target === start && newName === undefined;
+  const shownProblem = (isSubmitted || !isUntouched) && problem;
+  const submit = () => (problem ? setSubmitted(true) : setRunning(plan));
+  const keepsAcl = kind !== "Copy" && target.bucket === folder.bucket;
+  return (
+    <FormDialog
+      title={title}
+      description={`Metadata, tags and encryption are kept${keepsAcl ? "" : ", but ACLs are not"}. Existing files are replaced only if you agree.`}
+      submitLabel={kind}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      {kind !== "Rename" && <FolderPicker path={path} error={shownProblem} onChange={setPath} />}
+      {only && (
+        <TextField
+          label="Name"
+          required
+          error={isBadName ? "A name cannot contain a slash, or be “.” or “..”." : kind === "Rename" && shownProblem}
+          value={name}
+          onChange={setName}
+        />
+      )}
+      {only?.isFolder && !problem && target.bucket && <MergeNotice bucket={target.bucket} prefix={legs[0]?.to ?? ""} />}
+    </FormDialog>
+  );
+}
