@@ -101,6 +101,14 @@ cairn_module(cairn_server FOLDERS server server/config server/datadir server/clu
 cairn_module(cairn_supervisor FOLDERS server/supervisor server/supervisor/peers LINK cairn_tools cairn_server)
 cairn_module(cairn_key_tools FOLDERS tools/cli/keys server/restore LINK cairn_supervisor)
 
+# The description of the admin API.
+file(GLOB openapi_sources CONFIGURE_DEPENDS server/admin/openapi/*.yaml)
+add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/admin_openapi.c
+                   DEPENDS ${openapi_sources} tools/admin_api.py server/admin/admin_routes.def gateway/access/policy/operator_action.c
+                           CMakeLists.txt
+                   COMMAND python3 -B ${CMAKE_SOURCE_DIR}/tools/admin_api.py ${CMAKE_BINARY_DIR}/admin_openapi.c VERBATIM)
+target_sources(cairn_server PRIVATE ${CMAKE_BINARY_DIR}/admin_openapi.c)
+
 # What `cairn support dashboards` writes.
 file(GLOB monitoring_sources CONFIGURE_DEPENDS deploy/monitoring/*.py deploy/monitoring/*.yml)
 set(monitoring_made ${CMAKE_BINARY_DIR}/monitoring_files)

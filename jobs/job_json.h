@@ -1,5 +1,5 @@
 /*
- * job_json - a job as the admin API and its report show it (docs/reference/admin-api.md, "Jobs"). Pure; thread: any.
+ * job_json - a job as the admin API and its report show it (server/admin/openapi/jobs.yaml). Pure; thread: any.
  */
 #ifndef JOBS_JOB_JSON_H
 #define JOBS_JOB_JSON_H

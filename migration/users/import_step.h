@@ -23,7 +23,7 @@ struct import_step {
     struct identity_set *set;
     uint64_t now_ms;
 
-    json_t *items; /* the report, as in docs/reference/admin-api.md */
+    json_t *items; /* the report, as in server/admin/openapi/users.yaml */
     bool writes;
     struct identity record; /* borrows from the step, the set and the archive; a new one has no id yet */
     json_t *kept_texts;

@@ -14,7 +14,9 @@
 #include "server/admin/admin_call.h"
 #include "server/admin/admin_forward.h"
 #include "server/admin/admin_gate.h"
+#include "server/admin/admin_openapi.h"
 #include "server/admin/admin_routes.h"
+#include "server/admin/admin_shapes.h"
 #include "server/admin/admin_task.h"
 #include "server/admin/buckets/admin_job.h"
 #include "server/admin/cluster/quorum_view.h"
@@ -33,6 +35,7 @@
 
 #define ADMIN_ARENA_BYTES (128u << 10)
 #define METRICS "/metrics"
+#define OPENAPI           "/openapi.json"
 
 /* A signed request on its way: loop -> job executor -> loop. */
 struct admin_job {
@@ -201,6 +204,9 @@ struct admin_answer admin_verb_run(struct admin_turn *run, const struct admin_ro
         query.params = params_json(params, count);
         answer = verb_answer(route, &query);
     }
+    if (!run->wait.repeats) {
+        admin_shapes_record(route, &answer);
+    }
     if (run->wait.unfinished != NULL) {
         server->admin.cleanup_owner = run;
     }
@@ -336,6 +342,16 @@ static void metrics(struct server *server, struct admin_call *call, struct admin
     enc_free(&text);
 }
 
+/* It is open like the metrics: generators of clients cannot sign requests, and it tells nothing about the store but its version. */
+static void openapi(struct server *server, struct admin_call *call, struct admin_caller *caller)
+{
+    if (server->options.metrics_auth && caller->status != 200) {
+        admin_call_fail(call, caller->status, caller->refusal);
+        return;
+    }
+    admin_call_reply(call, 200, "application/json", slice_of(admin_openapi_json, admin_openapi_json_bytes));
+}
+
 /* ---- paths ---- */
 
 /* Of every process, and unsigned. Health checks like HEAD. */
@@ -367,7 +383,7 @@ static void on_unsigned(void *data, struct admin_call *call)
     const struct open_path *open = open_path_find(path);
     if (open != NULL && only_reads(call->http)) {
         open->answer(server, call);
-    } else if (open != NULL || slice_equal_str(path, METRICS) || admin_path_is_served(server, path)) {
+    } else if (open != NULL || slice_equal_str(path, METRICS) || slice_equal_str(path, OPENAPI) || admin_path_is_served(server, path)) {
         admin_call_reply(call, 405, "text/plain", slice_str("method not allowed\n"));
     } else {
         admin_call_reply(call, 404, "text/plain", slice_str("not found\n"));
@@ -387,12 +403,13 @@ static void on_request(void *data, struct http_request *http)
     const struct slice path = admin_target_path(http->target);
     const struct admin_route *route = admin_route_find(http->method, path);
     const bool asks_voter = server->options.supervision != NULL && server->voter == NULL && slice_equal_str(path, VOTER_METRICS_PATH);
+    const struct admin_need of_metrics = { .action = MAY_METRICS_READ, .is_admin_port = true, .is_open = !server->options.metrics_auth };
     if (route != NULL && admin_route_is_served(server, route)) {
         admin_gate_enter(server, http, (struct admin_need){ .action = route->action, .is_admin_port = true }, verb_begin);
     } else if ((asks_voter || slice_equal_str(path, METRICS)) && only_reads(http)) {
-        admin_gate_enter(server, http,
-                         (struct admin_need){ .action = MAY_METRICS_READ, .is_admin_port = true, .is_open = !server->options.metrics_auth },
-                         asks_voter ? voter_metrics_serve : metrics);
+        admin_gate_enter(server, http, of_metrics, asks_voter ? voter_metrics_serve : metrics);
+    } else if (slice_equal_str(path, OPENAPI) && only_reads(http)) {
+        admin_gate_enter(server, http, of_metrics, openapi);
     } else if (http->content_length != 0) {
         admin_gate_enter(server, http, (struct admin_need){ .action = MAY_ROOT_ONLY, .is_admin_port = true, .is_open = true },
                          on_unknown_route);

@@ -29,7 +29,7 @@ bool fsck_start(struct fsck *fsck, bool reads_tiers);
 void fsck_scrub_tiers(struct fsck *fsck);
 /* Of the last complete run of this process: its age and what it found. False: there was none. Any thread. */
 bool fsck_last(struct fsck *fsck, uint64_t *ret_age_s, uint64_t *ret_findings);
-/* Names: docs/reference/admin-api.md, "fsck". Gives. */
+/* Names: server/admin/openapi/verify.yaml. Gives. */
 json_t *fsck_answer(struct fsck *fsck);
 
 #define FSCK_SURVEY_TOPIC "fsck"

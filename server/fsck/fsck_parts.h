@@ -105,7 +105,7 @@ struct fsck_walk {
 #define FSCK_DOUBTS_MAX 4096
 #define FSCK_CALL_NS UINT64_C(60000000000)
 
-/* kind: as in docs/reference/admin-api.md */
+/* kind: as in server/admin/openapi/verify.yaml */
 void fsck_found(struct fsck *fsck, const char *kind, const char *text);
 void fsck_phase(struct fsck *fsck, const char *phase); /* begins */
 /* Waits, less if the run is stopped. */

@@ -39,7 +39,7 @@ void salvage_destroy(struct salvage *salvage);
 bool salvage_start(struct salvage *salvage, struct salvage_options options);
 /* The leader calls it regularly, on topology_jobs. It starts the run that follows `cairn metadata recover`. */
 void salvage_start_if_due(struct salvage *salvage, const struct meta_cluster_reply *map);
-/* Names: docs/reference/admin-api.md, "metadata/salvage". Gives. */
+/* Names: server/admin/openapi/backup.yaml. Gives. */
 json_t *salvage_answer(struct salvage *salvage);
 
 #endif

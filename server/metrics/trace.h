@@ -31,7 +31,7 @@ struct trace *trace_create(struct env *env);
 void trace_destroy(struct trace *trace); /* NULL is fine */
 void trace_add(struct trace *trace, const struct gateway_access *access);
 bool trace_status_valid(const char *status);
-/* has_after false: from now on, no lines. Names: docs/reference/admin-api.md, "trace". Gives. */
+/* has_after false: from now on, no lines. Names: server/admin/openapi/live.yaml. Gives. */
 json_t *trace_answer(struct trace *trace, bool has_after, uint64_t after, const struct trace_filter *filter);
 /* The same, but it stops once the lines have that many bytes. */
 json_t *trace_answer_within(struct trace *trace, bool has_after, uint64_t after, const struct trace_filter *filter, size_t bytes_max);

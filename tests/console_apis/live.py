@@ -92,7 +92,7 @@ def a_search_crosses_pieces_and_rotations(world):
     """The files are written by the test."""
     path, rng = Path(world.base, "audit.json"), random.Random(3)
     records = [{"kind": "request", "time": f"2026-01-{1 + n // 100:02}T00:00:00.{n % 100:03}Z", "ms": 1, "key": str(n),
-                "bucket": rng.choice("abc"), "uri": "x" * rng.randrange(6000)} for n in range(2000)]
+                "id": str(n), "node": "server", "bucket": rng.choice("abc"), "uri": "x" * rng.randrange(6000)} for n in range(2000)]
     lines = [json.dumps(record) + "\n" for record in records]
     Path(f"{path}.3.gz").write_bytes(gzip.compress(b"{}"))
     Path(f"{path}.2").write_text("".join(lines[:200]) + '{"kind":"lost","count":4}\n{"kind":')

@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import catalog
+from . import admin_responses, catalog
 from .catalog import Suite
 from .results import RESULT_LINE, Reader, Result
 
@@ -105,7 +105,8 @@ class Pool:
 
     def _run(self, job: Job) -> Iterator[tuple[str, Result]]:
         reader = Reader(job.names, lines_are_optional=job.suite.process == "script")
-        environment = job.suite.environment()
+        shapes = admin_responses.prepare(job.log().stem)
+        environment = {**job.suite.environment(), admin_responses.VARIABLE: str(shapes), **job.suite.env}
         with self.lock:
             if self.is_stopping:
                 return
@@ -124,7 +125,9 @@ class Pool:
                     watchdog.feed()
                 yield from reader.read(line)
             status = process.wait()
-        yield from reader.finish(status, watchdog.stop())
+        problem = watchdog.stop()
+        reader.current.failures += admin_responses.check(shapes)
+        yield from reader.finish(status, problem)
         with self.lock:
             del self.running[process]
 

@@ -1,45 +1,67 @@
 #!/usr/bin/env python3
-"""The reference of the admin API lists and describes exactly the routes that the server has.
+"""server/admin/openapi describes exactly the routes that the server has, and the reference page is generated from it.
 
-check_routes.py --write regenerates the table. It keeps the descriptions, which are edited in the page.
+check_routes.py --write regenerates the page's list of routes.
 """
-import re
 import sys
+import textwrap
 from pathlib import Path
 
 import tree
 
+sys.path.append(str(Path(tree.ROOT, "tools")))
+
+import admin_api
+from admin_api import Json
+
 PAGE = "docs/reference/admin-api.md"
 ROUTES = "server/admin/admin_routes.def"
-ACTIONS = "gateway/access/policy/operator_action.c"
+SOURCES = "server/admin/openapi"
 BEGIN, END = "<!-- routes: tools/check/check_routes.py --write -->\n", "<!-- end of routes -->\n"
-PLACES = {"BY_LEADER": "leader", "BY_VOTER": "voter", "BY_EACH": "process"}
+LINE_WIDTH = 140
 
 
-def table(descriptions: dict[str, str]) -> str:
-    actions = {name: f"`cairn:{text}`" for name, text in re.findall(r'\[(MAY_\w+)\] = SERVICE "(\w+)"', tree.text(ACTIONS))}
-    actions["MAY_ROOT_ONLY"] = "root only"
-    routes = [[field.strip(' "\n') for field in row.split(",")] for row in re.findall(r"^ROUTE\(([^)]*)\)", tree.text(ROUTES), re.M)]
-    rows = ["| route | answered by | required action | description |", "|---|---|---|---|"]
-    for method, path, _, place, action, *_ in sorted(routes, key=lambda route: (route[1], route[0])):
-        if place == "BY_NODE":  # internal RPC, not served over HTTP
-            continue
-        name = f"{method} {path}"
-        rows.append(f"| `{name}` | {PLACES[place]} | {actions[action]} | {descriptions.get(name, '')} |")
-    return "\n".join(rows) + "\n"
+def row(name: str, source: Json, route: admin_api.Route) -> str:
+    method, path = name.split()
+    action = "root only" if route.action == "root" else f"`{route.action}`"
+    place = "" if route.place == "leader" else f" Answered by the {route.place}."
+    return f"| `{method} {admin_api.PREFIX}{path}` | {action} | {source['summary']}{place} |"
+
+
+def section(file: str, subject: Json, routes: dict[str, admin_api.Route]) -> str:
+    """A description of several lines is Markdown with its own line breaks."""
+    text = subject.get("description", "").strip()
+    introduction = text if "\n" in text else textwrap.fill(text, LINE_WIDTH, break_on_hyphens=False)
+    rows = [row(name, source, routes[name]) for name, source in subject["routes"].items() if name in routes]
+    parts = [f"### {subject['title']}", introduction, f"Parameters, responses and errors: [{file}](../../{SOURCES}/{file})",
+             "\n".join(["| route | required action | description |", "|---|---|---|", *rows])]
+    return "\n\n".join(filter(None, parts)) + "\n\n"
+
+
+def line_of(file: str, text: str) -> int:
+    return int(tree.text(file).partition(text)[0].count("\n") + 1)
 
 
 def main() -> None:
+    try:
+        admin_api.document()
+    except admin_api.DescriptionError as error:
+        sys.exit(f"{SOURCES}: {error}")
+    routes = admin_api.server_routes()
+    subjects = {file: subject for file, subject in admin_api.subjects().items() if "routes" in subject}
+    described = {name: f"{SOURCES}/{file}" for file, subject in subjects.items() for name in subject["routes"]}
+    findings = [(ROUTES, line_of(ROUTES, name.replace(" ", f'", "{admin_api.PREFIX}') + '"'), f"describe {name} in {SOURCES}")
+                for name in routes if name not in described]
+    findings += [(file, line_of(file, f"{name}:"), f"the server has no route {name}")
+                 for name, file in described.items() if name not in routes]
+
     head, rest = tree.text(PAGE).split(BEGIN)
     old, tail = rest.split(END)
-    new = table(dict(re.findall(r"^\| `([^`]+)` \|[^|]*\|[^|]*\| (.+) \|$", old, re.M)))
-    first_line = head.count("\n") + 2
-    findings = [(PAGE, number, f"{row.split('`')[1]} needs a description")
-                for number, row in enumerate(new.splitlines(), first_line) if re.search(r"\| +\|$", row)]
+    new = "".join(section(file, subject, routes) for file, subject in sorted(subjects.items(), key=lambda item: item[1]["title"]))
     if "--write" in sys.argv:
         Path(tree.ROOT, PAGE).write_text(head + BEGIN + new + END + tail, encoding="utf-8")
     elif new != old:
-        findings.append((PAGE, first_line, "the table of routes is out of date: run tools/check/check_routes.py --write"))
+        findings.append((PAGE, line_of(PAGE, BEGIN), "the list of routes is out of date: run tools/check/check_routes.py --write"))
     tree.finish(findings)
 
 

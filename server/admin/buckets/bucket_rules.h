@@ -32,7 +32,7 @@ void bucket_rules_read(struct bucket_rules *ret, struct slice document, const st
 void bucket_rules_end(struct bucket_rules *rules);
 /* Of a bucket that has rules: do they, or their transitions, wait for `cairn lifecycle start`? False also where that is not known. */
 bool bucket_rules_sleep(struct server *server, uint64_t bucket_id);
-/* "lifecycle_rules" of docs/reference/admin-api.md. Gives. */
+/* "lifecycle_rules" of server/admin/openapi/lifecycle.yaml. Gives. */
 json_t *bucket_rules_json(const struct bucket_rules *rules);
 
 #endif

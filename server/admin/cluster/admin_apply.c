@@ -1,5 +1,5 @@
 /*
- * admin_apply - whose turn it is: one `cairn apply` at a time changes a cluster (docs/reference/admin-api.md, "apply/turn").
+ * admin_apply - whose turn it is: one `cairn apply` at a time changes a cluster (server/admin/openapi/buckets.yaml).
  *
  * Kept in the memory of the voter that leads. A new one knows of no turn until its holder asks again; should another come first, the
  * holder learns of it then, and stops. Returns the HTTP status. Thread: server->admin_jobs.

@@ -16,7 +16,7 @@
 struct server;
 
 /* The member "failure_domains" of an answer, if these disks were to leave (none: if the groups were planned anew); null where no plan
- * can be made, or there is no cluster. Gives. Names: docs/reference/admin-api.md. */
+ * can be made, or there is no cluster. Gives. Names: server/admin/openapi/disks.yaml. */
 json_t *move_forecast_domains(struct server *server, const struct meta_cluster_reply *map, const struct disk_id *leaving, unsigned count);
 /* The same, and "eta_seconds" for so many bytes, by the rate of the last moves (null: nothing was moved yet), set in `json`.
  * count 0: no disk leaves, and failure_domains is null. */

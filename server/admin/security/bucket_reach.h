@@ -25,7 +25,7 @@ void bucket_reach_close(struct bucket_reach *reach); /* NULL is fine */
 const struct policy *bucket_reach_policy(const struct bucket_reach *reach); /* NULL: the bucket has none */
 bool bucket_reach_obeys_public_acls(const struct bucket_reach *reach);
 
-/* Rows of docs/reference/admin-api.md, "access report". First of all: what it gives to everybody is not said again of each. */
+/* Rows of server/admin/openapi/policies.yaml. First of all: what it gives to everybody is not said again of each. */
 void bucket_reach_public(struct bucket_reach *reach, json_t *rows);
 void bucket_reach_root(struct bucket_reach *reach, json_t *rows);
 /* A user, with what his account can give itself if it is his; a role; a mapping. */

@@ -1,0 +1,152 @@
+title: Nodes and machines
+description: These routes require a cluster.
+routes:
+  GET nodes:
+    summary: Lists a cluster's processes.
+    returns: NodeList
+  POST nodes/state:
+    summary: Changes a storage node's state.
+    body:
+      node: string -- A name, or the beginning of an id.
+      state: NodeState
+      dry_run?: boolean
+    returns: NodeChange
+    errors:
+      409: The message explains why the change is not possible.
+  POST tokens:
+    summary: Creates a join token, which cannot be retrieved again.
+    body:
+      role: Role
+      expires_minutes: integer -- From 1 to 10,080.
+    returns: Token
+  GET storage/nodes:
+    summary: Lists a cluster's processes. It accepts the storage key.
+    returns: NodeList
+  POST storage/nodes/state:
+    summary: Retires a storage node, as a restricted `nodes/state`. It accepts the storage key.
+    body:
+      node: string
+      state: enum(draining, removed)
+      dry_run?: boolean
+    returns: NodeChange
+    errors:
+      409: The node still reports, or no other node has taken its place.
+  POST storage/tokens:
+    summary: Creates a join token for a storage node. It accepts the storage key.
+    body:
+      role: enum(storage-node)
+      expires_minutes: integer -- From 1 to 10,080.
+    returns: Token
+  GET machines:
+    summary: Lists a cluster's machines.
+    returns: MachineList
+  GET machines/ok-to-stop:
+    summary: Says whether service would continue without a machine.
+    query:
+      name: string
+    returns:
+      name: string
+      ok: boolean
+      reasons: string[]
+  POST machines/replace:
+    summary: Lets an empty machine replace a lost one. The work continues in the background.
+    body:
+      name: string
+      dry_run?: boolean
+    returns: MachineChange
+  POST machines/remove:
+    summary: Begins to remove a machine. The work continues in the background.
+    body:
+      name: string
+      dry_run?, force?: boolean
+    returns: MachineChange
+  GET metadata:
+    summary: Lists voters and standbys. It also works without a leader.
+    returns: Quorum
+  POST metadata/promote:
+    summary: Makes a standby a voter.
+    body: MemberChoice
+    returns: MemberChange
+  POST metadata/remove:
+    summary: Removes a metadata node.
+    body: MemberChoice
+    returns: MemberChange
+
+types:
+  NodeState: enum(in, draining, maintenance, removed)
+  NodeList:
+    nodes: Node[]
+  Node:
+    id: Id
+    name, zone, rack: string
+    role: Role
+    state: NodeState | enum(unknown)
+    address: string -- It is empty for a gateway.
+    version: string -- Its release. It is empty while the process is not reporting.
+    commit: string -- The first 12 digits of the commit that it was built from. It is empty if that is unknown, as before 0.10.0.
+    level: integer | null -- Its highest format level, or null while it is not reporting.
+    heartbeat_age_seconds: integer | null -- Null if there has been no heartbeat since the voter started.
+  NodeChange:
+    node: Id
+    name: string
+    state: NodeState
+    (include): Drain
+  Token:
+    token: string
+    role: Role
+    expires_minutes: integer
+
+  MachineState: enum(online, degraded, offline, maintenance, draining, replacing, removing) -- `degraded` means that a process or disk is
+    missing.
+  MachineList:
+    supervised: boolean -- Whether the cluster runs `cairn server --cluster`.
+    erasure: Scheme -- The default scheme.
+    usable_bytes: integer -- With that scheme.
+    scheme_survives_machine, needs_salvage: boolean
+    planning: boolean -- Whether placement groups are about to change.
+    epoch, authority_step: integer -- Counters with which machines notice a recovery, and a rotation of the certificate authority.
+    removed: Id[] -- Removed processes.
+    machines: Machine[]
+  Machine:
+    name: string -- The name that its processes share.
+    state: MachineState
+    metadata: enum(leader, voter, standby) | null
+    processes: MachineProcess[]
+    disks[]:
+      id, node: Id
+      path: string
+      online, failed: boolean
+      total_bytes, free_bytes, dead_bytes: integer
+  MachineProcess:
+    (include): Node
+    running: boolean
+    votes?, leads?: boolean -- Only for a metadata node.
+    intent?: enum(replace, remove) -- Only for a departing storage node.
+    shards?: integer -- Only for a departing storage node.
+  MachineChange:
+    node: Id -- Its storage node.
+    name: string
+    state: enum(replacing, removing)
+    (include): Drain
+
+  Quorum:
+    leads: boolean -- Whether the answering voter is the leader.
+    level: integer -- The cluster's format level.
+    term, commit_index, applied_index: integer
+    members: Member[]
+  Member:
+    (about): The optional fields are absent if the voter does not know the member's id.
+    node: string -- Its id.
+    name, address: string -- It is empty if the voter does not know it.
+    role: enum(voter, stand-by)
+    leads: boolean
+    entries_behind: integer | null -- Null if it is unknown, as it always is at a follower.
+    version?, commit?: string
+    level?: integer | null
+    reachable?: boolean
+  MemberChoice:
+    node: string -- A name, or the beginning of an id.
+  MemberChange:
+    node: Id
+    name: string
+    role: enum(voter, removed)
