@@ -209,7 +209,8 @@ static enum s3_error not_offered(struct s3_error_info *err, const char *kind, st
 enum s3_error s3_known_names_check(const struct s3_request *request, struct slice harmless, unsigned *ret_ignored,
                                    struct s3_error_info *err)
 {
-    bool reads = slice_equal_str(request->method, "GET") || slice_equal_str(request->method, "HEAD");
+    bool reads = slice_equal_str(request->method, "GET") || slice_equal_str(request->method, "HEAD") ||
+                 request->operation == S3_OPERATION_GET_BUCKET_ARCHIVE;
     struct slice name;
     struct slice value;
     *ret_ignored = 0;

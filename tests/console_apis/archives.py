@@ -28,12 +28,14 @@ REPORT = "CAIRN-ERRORS.txt"
 LARGE = bytes(range(256)) * (128 << 10)  # 32 MiB: more than the sockets can buffer
 
 
-def begin(caller, prefix=""):
-    query = f"cairn-archive=&prefix={quote(prefix)}" + (f"&X-Amz-Security-Token={quote(caller.token)}" if caller.token else "")
+def begin(caller, prefix="", form=None):
+    method = "GET" if form is None else "POST"
+    query = f"cairn-archive=&prefix={quote(prefix)}&x-cairn-archive-id=one"
+    query += f"&X-Amz-Security-Token={quote(caller.token)}" if caller.token else ""
     connection = http.client.HTTPConnection("127.0.0.1", caller.port, timeout=120)
     connection.connect()
     connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 256 << 10)
-    connection.request("GET", link(caller).presign("GET", "/shop", 600, query=query))
+    connection.request(method, link(caller).presign(method, "/shop", 600, query=query), form)
     return connection.getresponse()
 
 
@@ -123,6 +125,52 @@ def each_object_is_authorized(world):
         equal(link(acme).request("GET", "/shop", f"cairn-archive&{query}").status, 400, query)
     acme.s3.put_bucket_policy(Bucket="shop", Policy=policy(allow("s3:ListBucket", "arn:aws:s3:::shop", Principal="*")))
     equal(list(entries(begin(beta))), [REPORT], "another account that may only list")
+
+
+def a_selection_has_each_object_once(world):
+    up, acme, beta = two_tenants(world)
+    acme.s3.create_bucket(Bucket="shop")
+    rng, s3 = random.Random(3), link(acme)
+    names = sorted({"/".join(rng.choices(["a", "ab", "é +&"], k=rng.randint(1, 3))) for _ in range(60)})
+    for name in [*names, *(f"many/{number}" for number in range(260))]:
+        s3.put("shop", f"d/{name}", name.encode())
+    for _ in range(30):
+        chosen = [name + rng.choice(["", "/"]) for name in rng.choices([*names, "absent"], k=rng.randint(1, 6))]
+        found = entries(begin(acme, "d/", "&".join(f"name={quote(name)}" for name in chosen)))
+        missing = set(refusals(found)) if REPORT in found else set()
+        reached = {one: {name for name in names if name == one or (one.endswith("/") and name.startswith(one))} for one in chosen}
+        equal(found, {f"d/{name}": name.encode() for name in set().union(*reached.values())}, str(chosen))
+        outermost = [one for one in chosen if not any(one != other and other.endswith("/") and one.startswith(other) for other in chosen)]
+        equal(missing, {f"d/{one}" for one in outermost if not reached[one]}, str(chosen))
+    equal(len(entries(begin(acme, "d/", f"name=many/&name={quote(names[-1])}\r\n"))), 261, "a folder of two pages, and a file after it")
+    for form in ("", "key=a", "name=%", "name=%FF", "name=" + "x" * 1023, "name=a&" * 50001):
+        equal(begin(acme, "d/", form).status, 400, form[:20])
+
+    analyst = member(acme, "analyst", allow("s3:ListBucket", Condition={"StringLike": {"s3:prefix": "d/*"}}), allow("s3:GetObject"),
+                     deny("s3:GetObject", "arn:aws:s3:::shop/d/many/1"))
+    equal([begin(analyst, "", "name=d/").status, begin(beta, "d/", "name=a").status], [403] * 2, "without the right to list")
+    equal(refusals(entries(begin(analyst, "d/", "name=many/1&name=many/2"))), {"d/many/1": "AccessDenied"}, "the report")
+
+
+def the_outcome_is_told_to_its_sign_in(world):
+    up = world.up(world.dirs(1))
+    root = root_of(up)
+    root.s3.create_bucket(Bucket="shop")
+    root.s3.put_object(Bucket="shop", Key="large", Body=LARGE)
+    console = Console(f"http://127.0.0.1:{up.admin_port}/", {"access_key": up.access, "secret_key": up.secret})
+    session, other = console.session(), console.session()
+    caller = Caller(up.port, {**session.keys, "SessionToken": session.keys["session_token"]})
+
+    def outcome(of=session):
+        answer = of.call("GetArchiveOutcome", ArchiveId="one")
+        return answer["state"], answer["sent"], answer["missing"]
+
+    response = begin(caller, "", "name=absent&name=large")
+    equal((outcome()[0], outcome(other)[0]), ("running", "unknown"))
+    entries(response)
+    until("it has finished", lambda: outcome() == ("finished", 1, 1))
+    begin(caller).close()
+    until("it was cut", lambda: outcome()[0] == "cut")
 
 
 def a_listing_url_does_not_open_an_archive(world):
@@ -226,5 +274,6 @@ def beyond_four_gibibytes(world):
 
 if __name__ == "__main__":
     run_cases("archives", [a_folder_comes_back_whole, names_stay_inside_the_folder, each_object_is_authorized,
+                           a_selection_has_each_object_once, the_outcome_is_told_to_its_sign_in,
                            a_listing_url_does_not_open_an_archive, changes_during_a_download, a_rate_slows_it_down, damage_is_never_hidden,
                            a_download_lasts_as_long_as_its_sign_in, beyond_four_gibibytes])
