@@ -1,6 +1,7 @@
 /* The actions that make, show and change keys: their state, rotation, policy and tags. */
 #include "common/base/revision.h"
 #include "gateway/access/key_access.h"
+#include "gateway/access/policy/policy_grants.h"
 #include "gateway/s3/s3_request.h"
 #include "identity/store/users_view.h"
 #include "kms/kms_index.h"
@@ -75,13 +76,35 @@ static bool tags_read(struct kms_request *request)
                     TAGS_MAX, TAG_KEY_BYTES_MAX, TAG_VALUE_BYTES_MAX);
 }
 
-static bool pins_set(struct kms_request *request, json_t *key, const struct policy *policy)
+/* `key` still has the policy that a conditional request edits. */
+static enum errc dead_grants_keep(const json_t *key, struct policy_edit edit, struct enc *pins, struct error *e)
+{
+    struct policy *stored = NULL;
+    struct error unreadable = ERROR_INIT;
+    edit.stored_text = slice_str(kms_text(key, "policy"));
+    if (key_policy_parse(edit.stored_text, slice_str(kms_text(key, "pins")), false, &stored, &unreadable) != ERRC_OK) {
+        return ERRC_OK;
+    }
+    edit.stored = stored;
+    edit.account = slice_str(kms_text(key, "account"));
+    const enum errc rc = policy_pins_keep(&edit, pins, e);
+    policy_destroy(stored);
+    return rc;
+}
+
+static bool pins_set(struct kms_request *request, json_t *key, const struct policy *policy, const char *text)
 {
     struct identity_set *set;
     struct enc pins = ENC_INIT;
     struct error e = ERROR_INIT;
     enum errc rc = users_view_open(request->kms->process, &set, &e);
     if (rc == ERRC_OK) {
+        const struct policy_edit edit = { .edited = policy, .edited_text = slice_str(text), .find = identity_holder_of, .data = set };
+        if (json_object_get(request->in, "IfRevision") != NULL && dead_grants_keep(key, edit, &pins, &e) != ERRC_OK) {
+            users_view_close(set);
+            enc_free(&pins);
+            return kms_fail(&request->fault, KMS_BAD_POLICY, "%s", e.text);
+        }
         policy_pins_write(policy, identity_holder_of, set, &pins);
         rc = users_view_status(set, &e);
         users_view_close(set);
@@ -111,10 +134,10 @@ static bool policy_take(struct kms_request *request, json_t *key, bool is_needed
     if (key_policy_parse(slice_str(text), SLICE_EMPTY, true, &policy, &e) != ERRC_OK) {
         return kms_fail(&request->fault, KMS_BAD_POLICY, "%s", e.text);
     }
-    text_set(key, "policy", text);
     const bool ok = may_lock || kms_may_use(request->kms, &asker, "kms:PutKeyPolicy", key, policy, &request->fault) ||
                     kms_fail(&request->fault, KMS_BAD_POLICY, "The new key policy will not allow you to update the key policy in the future.");
-    const bool is_taken = ok && pins_set(request, key, policy);
+    const bool is_taken = ok && pins_set(request, key, policy, text);
+    text_set(key, "policy", text);
     policy_destroy(policy);
     return is_taken;
 }

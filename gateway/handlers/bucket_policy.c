@@ -1,9 +1,8 @@
 /*
  * PutBucketPolicy, GetBucketPolicy, DeleteBucketPolicy, GetBucketPolicyStatus.
  *
- *   Put:          READING -> parsed -> (public: is that allowed? ASKED ->) PROPOSED -> answered
- *   Get, Status:  (the bucket's record says that there is none: answered) -> ASKED -> answered
- *   Delete:       PROPOSED -> answered
+ *   Put:          READING -> (conditional: the stored policy is ASKED ->) parsed -> (public: is that allowed? ASKED ->) PROPOSED ->
+ * answered Get, Status:  (the bucket's record says that there is none: answered) -> ASKED -> answered Delete:       PROPOSED -> answered
  *
  * The policy is returned as it was sent, to the byte. x-amz-confirm-remove-self-bucket-access changes nothing: as on AWS, a policy that
  * shuts its author out is taken, and root can always replace it. Source: S3-SURFACE 3, 4.16, 4.17.
@@ -13,9 +12,11 @@
 #include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
+#include "common/base/revision.h"
 #include "gateway/access/name_pin.h"
 #include "gateway/access/policy/policy.h"
 #include "gateway/access/policy/policy_edition.h"
+#include "gateway/access/policy/policy_grants.h"
 #include "gateway/request/access/request_accounts.h"
 #include "gateway/request/request_revision.h"
 #include "gateway/s3/documents/s3_xml_read.h"
@@ -51,13 +52,18 @@ static void change_propose(struct request *r, struct slice text)
     (void)request_propose(r, &command, change_decided); /* found again as r->calls */
 }
 
+struct put_state {
+    struct slice former; /* the stored text that a conditional request edits */
+    struct slice text;   /* what is to be stored */
+};
+
 static void block_known(struct request *r)
 {
     if (r->access.account_block.block_policy) {
         request_cause(r, "BlockPublicPolicy");
         request_fail_with(r, S3_ERROR_ACCESS_DENIED, NULL);
     } else {
-        change_propose(r, slice_str(r->state));
+        change_propose(r, ((struct put_state *)r->state)->text);
     }
 }
 
@@ -74,10 +80,29 @@ static const struct principal *holder_find(void *data, struct slice arn)
     return request_account(data, ACCOUNT_BY_PRINCIPAL, arn);
 }
 
-/* Parsing has looked up everybody whom the policy names. */
-static char *stored_text_make(struct request *r, const struct policy *policy)
+static enum errc dead_grants_keep(struct request *r, const struct policy *policy, struct enc *pins, struct error *error)
+{
+    const struct slice text = ((struct put_state *)r->state)->former;
+    struct policy *stored = NULL;
+    if (text.len == 0 ||
+        policy_parse(text, &(struct policy_scope){ .kind = POLICY_BUCKET, .bucket = r->s3.bucket }, &stored, NULL) != ERRC_OK) {
+        return ERRC_OK;
+    }
+    const struct slice account = r->auth.principal->kind == PRINCIPAL_ROOT ? SLICE_EMPTY : r->auth.principal->account.number;
+    const struct policy_edit edit = { stored, policy, text, r->body.document, holder_find, r, account };
+    const enum errc rc = policy_pins_keep(&edit, pins, error);
+    policy_destroy(stored);
+    return rc;
+}
+
+/* Parsing has looked up everybody whom the policy names. NULL: the edit would revive a grant. */
+static char *stored_text_make(struct request *r, const struct policy *policy, struct error *error)
 {
     struct enc pins = ENC_INIT;
+    if (dead_grants_keep(r, policy, &pins, error) != ERRC_OK) {
+        enc_free(&pins);
+        return NULL;
+    }
     policy_pins_write(policy, holder_find, r, &pins);
     enc_format(&pins, POLICY_STRICT_MARK);
     char *text = request_zalloc(r, r->body.document.len + pins.len + 1);
@@ -132,14 +157,49 @@ static void put_read(struct request *r)
             log_event("policy_adapted"), log_slice("name", r->s3.bucket),
             log_text("note", "MinIO applies a bucket policy's denials only to anonymous requests, and Cairn applies them to users too"));
     }
-    r->state = stored_text_make(r, policy);
+    const char *text = stored_text_make(r, policy, &error);
     bool is_public = policy_is_public(policy);
     policy_destroy(policy);
+    if (text == NULL) {
+        request_fail_with(r, S3_ERROR_MALFORMED_POLICY, arena_strndup(&r->scratch, error.text, strlen(error.text)));
+        return;
+    }
+    ((struct put_state *)r->state)->text = slice_str(text);
     if (is_public) {
         access_block_ask(r, block_known);
     } else {
-        change_propose(r, slice_str(r->state));
+        change_propose(r, slice_str(text));
     }
+}
+
+/* The commit checks the revision again, so the pins that are kept are those of the policy that is replaced. */
+static void former_asked(struct request *r)
+{
+    if (request_call_failed(r, r->calls)) {
+        return;
+    }
+    const struct meta_documents_reply *reply = &r->calls->op.documents;
+    const struct slice former = reply->count > 0 ? reply->documents[0].value : SLICE_EMPTY;
+    if (reply->outcome != META_OK) {
+        request_fail_outcome(r, (enum meta_outcome)reply->outcome);
+    } else if (!revision_matches(request_revision_expected(r), former)) {
+        request_fail_outcome(r, META_PRECONDITION);
+    } else {
+        ((struct put_state *)r->state)->former = former;
+        put_read(r);
+    }
+}
+
+/* A conditional request is an edit of the stored policy. Any other replaces it, and binds each name to its present holder. */
+static void former_ask(struct request *r)
+{
+    const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = r->bucket.id, .from = META_DOC_BIT(META_DOC_POLICY) };
+    r->state = request_zalloc(r, sizeof(struct put_state));
+    if (request_revision_expected(r).len == 0) {
+        put_read(r);
+        return;
+    }
+    (void)request_query(r, &query, former_asked); /* found again as r->calls */
 }
 
 #define LOGGED_NOTES_MAX 10
@@ -163,7 +223,7 @@ static void put_arrived(struct request *r)
         LOG_WARN(log_event("policy_adapted"), log_slice("name", r->s3.bucket),
                  log_text("note", json_string_value(json_array_get(notes, i))));
     }
-    put_read(r);
+    former_ask(r);
 }
 
 /* No Content-MD5 or checksum is asked for: minio-go and mc send none (S3-SURFACE 1.8). What is sent is checked. */

@@ -38,8 +38,9 @@ static bool trust_read(struct iam_call *call, const char *parameter)
     if (!iam_document_read(call, parameter, POLICY_TRUST, &call->target->text)) {
         return false;
     }
-    identity_target_trust_pin(call->change);
-    return true;
+    const bool is_edit = query_text(call->query, "IfRevision") != NULL;
+    return identity_target_trust_pin(call->change, is_edit ? call->entity : NULL) == ERRC_OK ||
+           query_fail(call->query, 400, "MalformedPolicyDocument", "%s", call->change->e->text);
 }
 
 bool iam_role_trust(struct iam_call *call)

@@ -115,7 +115,9 @@ static bool is_reserved(enum identity_kind kind, struct slice name)
 {
     bool is = s3_names_equal(name, slice_str(ACCOUNT_ROOT_NAME));
     for (size_t i = 0; i < POLICY_CANNED_COUNT && kind == IDENTITY_POLICY; i++) {
-        is = is || s3_names_equal(name, identity_short_name(slice_str(policy_canned_name(i))));
+        const char *canned = policy_canned_name(i);
+        /* Accounts could name a policy Administrator before the built-in one existed. The two have different ARNs. */
+        is = is || (strcmp(canned, POLICY_ADMINISTRATOR) != 0 && s3_names_equal(name, identity_short_name(slice_str(canned))));
     }
     return is;
 }

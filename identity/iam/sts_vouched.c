@@ -97,7 +97,7 @@ bool vouched_grant_policies(struct vouched *vouched, struct slice names, const c
 {
     for (struct slice name; provider_list_next(&names, ',', &name);) {
         const struct identity *policy = mapping_policy_find(vouched->set, vouched->provider.record->account, name);
-        if (policy == NULL) {
+        if (policy == NULL || slice_equal_str(policy->name, POLICY_ADMINISTRATOR)) { /* only an operator's mapping gives that one */
             return vouched_fail(vouched, 403, "IDPRejectedClaim",
                                 arena_format(&vouched->call->arena, "%s names the policy '%.*s', which the provider's account does not have",
                                              by, name.len < IDENTITY_NAME_BYTES_MAX ? (int)name.len : IDENTITY_NAME_BYTES_MAX,

@@ -7,7 +7,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
-#include "gateway/access/policy/policy.h"
+#include "gateway/access/policy/policy_grants.h"
 #include "gateway/s3/s3_time.h"
 #include "identity/store/key_use.h"
 #include "identity/store/users_directory.h"
@@ -32,6 +32,17 @@ static void rest(uint64_t ms)
 
 /* ---- writing ---- */
 
+/* Older processes do not know it, and would refuse all requests of its holder. */
+static bool has_administrator_policy(const struct identity *target)
+{
+    for (uint32_t i = 0; i < target->attached_count; i++) {
+        if (slice_equal_str(target->attached[i], POLICY_ADMINISTRATOR)) {
+            return true;
+        }
+    }
+    return slice_equal_str(target->boundary, POLICY_ADMINISTRATOR);
+}
+
 static enum errc target_check(struct users_change *change)
 {
     struct identity_terms terms;
@@ -42,6 +53,12 @@ static enum errc target_check(struct users_change *change)
                          "this needs level %d: upgrade every process, and the format level rises automatically. 'cairn node list' shows "
                          "which are behind",
                          META_IDENTITY_LEVEL);
+    }
+    if (has_administrator_policy(target) && users_view_level(change->set) < POLICY_ADMINISTRATOR_LEVEL) {
+        return error_set(change->e, ERRC_UNSUPPORTED,
+                         "the policy " POLICY_ADMINISTRATOR " needs level %d: upgrade every process, and the format level rises "
+                         "automatically. 'cairn node list' shows which are behind",
+                         POLICY_ADMINISTRATOR_LEVEL);
     }
     identity_terms_of(target, &terms);
     for (uint32_t i = 0; i < terms.unique_count; i++) {
@@ -369,15 +386,31 @@ unsigned identity_target_holder(struct users_change *change)
                             : identity_target(change, IDENTITY_ROLE, role);
 }
 
-void identity_target_trust_pin(struct users_change *change)
+static enum errc dead_trust_keep(struct users_change *change, const struct identity *role, const struct policy *trust)
+{
+    struct policy *stored = NULL;
+    if (role == NULL ||
+        policy_parse(role->text, &(struct policy_scope){ .kind = POLICY_TRUST, .pins = role->pins }, &stored, NULL) != ERRC_OK) {
+        return ERRC_OK;
+    }
+    const struct policy_edit edit = { stored, trust, role->text, change->target.text, identity_holder_of, change->set, role->account };
+    const enum errc rc = policy_pins_keep(&edit, &change->pins, change->e);
+    policy_destroy(stored);
+    return rc;
+}
+
+enum errc identity_target_trust_pin(struct users_change *change, const struct identity *edited_role)
 {
     struct policy *trust = NULL;
+    enum errc rc = ERRC_OK;
     enc_reset(&change->pins);
     if (policy_parse(change->target.text, &(struct policy_scope){ .kind = POLICY_TRUST }, &trust, NULL) == ERRC_OK) {
+        rc = dead_trust_keep(change, edited_role, trust);
         policy_pins_write(trust, identity_holder_of, change->set, &change->pins);
         policy_destroy(trust);
     }
     change->target.pins = enc_slice(&change->pins);
+    return rc;
 }
 
 json_t *identity_name_answer(const struct users_change *change, struct identity_set *set)

@@ -77,8 +77,11 @@ unsigned identity_target_new(struct users_change *change, enum identity_kind kin
 /* The same for an account, whose own it is called then (identity_record.h). INVALID or CONFLICT. */
 enum errc identity_target_new_in(struct users_change *change, struct slice account, enum identity_kind kind, const char *name,
                                  const char *id_prefix);
-/* For a role that has been given a new trust policy: pins the users and roles that it names. */
-void identity_target_trust_pin(struct users_change *change);
+/*
+ * For a role that has been given a new trust policy: pins the users and roles that it names. `edited_role` is the role as it was, if the
+ * change is a conditional edit, and otherwise NULL. INVALID: the edit would revive a dead grant.
+ */
+MUST_CHECK enum errc identity_target_trust_pin(struct users_change *change, const struct identity *edited_role);
 /* Whose policies the body means: "user", "group" or "role". */
 unsigned identity_target_holder(struct users_change *change);
 

@@ -147,7 +147,10 @@ bool policy_has_denial(const struct policy *policy); /* NULL has none */
 size_t policy_bytes(const struct policy *policy); /* of memory; NULL: 0 */
 
 /* Ready-made identity policies: readwrite, readonly ... as MinIO has them, aws/AmazonS3FullAccess ... as AWS has, cairn/OnCall. */
-#define POLICY_CANNED_COUNT 12
+#define POLICY_CANNED_COUNT 13
+/* Everything that a policy can allow. No stored policy has such a name, and no claim or setting of an identity provider can name it. */
+#define POLICY_ADMINISTRATOR       "cairn/Administrator"
+#define POLICY_ADMINISTRATOR_LEVEL 12
 const char *policy_canned(struct slice name); /* NULL: no such name */
 const char *policy_canned_name(size_t index);
 

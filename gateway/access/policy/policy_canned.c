@@ -27,9 +27,12 @@ static const struct {
     { "aws/IAMFullAccess", STATEMENT("\"iam:*\"", "\"*\"") },
     { "aws/IAMReadOnlyAccess", STATEMENT("\"iam:Get*\",\"iam:List*\",\"iam:Simulate*\"", "\"*\"") },
     { "cairn/Observer", STATEMENT(OBSERVES, "\"*\"") },
-    { "cairn/OnCall", STATEMENT(OBSERVES ",\"cairn:IdentityRead\",\"cairn:LogRead\",\"cairn:TraceRead\",\"cairn:ObjectInspect\","
-                                "\"cairn:RepairRun\",\"cairn:DiskReplace\",\"cairn:DiskDrain\",\"cairn:NodeDrain\",\"cairn:LimitWrite\","
-                                "\"cairn:SessionRevoke\"", "\"*\"") },
+    { "cairn/OnCall",
+      STATEMENT(OBSERVES ",\"cairn:IdentityRead\",\"cairn:LogRead\",\"cairn:TraceRead\",\"cairn:ObjectInspect\","
+                         "\"cairn:RepairRun\",\"cairn:DiskReplace\",\"cairn:DiskDrain\",\"cairn:NodeDrain\",\"cairn:LimitWrite\","
+                         "\"cairn:SessionRevoke\"",
+                "\"*\"") },
+    { POLICY_ADMINISTRATOR, STATEMENT("\"s3:*\",\"iam:*\",\"sts:*\",\"kms:*\",\"cairn:*\"", "\"*\"") },
 };
 _Static_assert(sizeof(canned) / sizeof(canned[0]) == POLICY_CANNED_COUNT, "policy.h counts them");
 

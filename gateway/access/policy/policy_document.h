@@ -27,6 +27,9 @@ struct policy_principal {
     struct name_pin pin; /* of a user or role */
 };
 
+/* Pinned to an absent name, so that nobody gains by taking it later. Only a key policy may name users in advance. */
+#define POLICY_NOBODYS_ID "nobody"
+
 /* What a pin holds: the id of a user, or of the role of a session. */
 struct slice policy_pinned_id(const struct principal *principal);
 bool policy_principal_takes_pin(const struct policy_principal *named);

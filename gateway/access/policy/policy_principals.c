@@ -154,9 +154,6 @@ enum errc policy_parse_principals(struct policy_parser *parser, const json_t *va
 
 /* ---- pins ---- */
 
-/* Pinned to an absent name, so that nobody gains by taking it later. Only a key policy may name users in advance. */
-#define NOBODYS_ID "nobody"
-
 struct slice policy_pinned_id(const struct principal *principal)
 {
     const struct slice id = principal->user_id;
@@ -196,7 +193,7 @@ void policy_pins_write(const struct policy *policy, policy_principal_find *find,
             if (holder != NULL) {
                 name_pins_add(pins, principals->items[k].name, policy_pinned_id(holder));
             } else if (policy->kind != POLICY_KEY && policy_principal_takes_pin(&principals->items[k])) {
-                name_pins_add(pins, principals->items[k].name, slice_str(NOBODYS_ID));
+                name_pins_add(pins, principals->items[k].name, slice_str(POLICY_NOBODYS_ID));
             }
         }
     }

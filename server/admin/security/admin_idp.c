@@ -187,8 +187,12 @@ static unsigned provider_target(struct users_change *change)
 static unsigned policies_check(struct users_change *change, const char *names)
 {
     for (struct slice rest = slice_str(names != NULL ? names : ""), name; provider_list_next(&rest, ',', &name);) {
-        if (mapping_policy_find(change->set, change->target.account, name) == NULL) {
+        const struct identity *policy = mapping_policy_find(change->set, change->target.account, name);
+        if (policy == NULL) {
             return identity_fail(change->e, 404, "the provider's account has no policy '%.*s': see 'cairn policy list'", TEXT(name));
+        }
+        if (slice_equal_str(policy->name, POLICY_ADMINISTRATOR)) {
+            return server_fail(change->e, 400, "give " POLICY_ADMINISTRATOR " to single people or groups with 'cairn idp attach'");
         }
     }
     return 200;

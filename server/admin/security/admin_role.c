@@ -81,8 +81,12 @@ static unsigned trust_take(struct users_change *change)
         json_decref(document);
         enc_free(&arn);
     }
+    const bool is_edit = user == NULL && json_object_get(change->query->body, "if_revision") != NULL;
+    const struct identity *edited_role = is_edit ? identity_set_find(change->set, IDENTITY_ROLE, change->target.name) : NULL;
     change->target.text = user != NULL ? enc_slice(&change->list) : slice_str(text);
-    identity_target_trust_pin(change);
+    if (identity_target_trust_pin(change, edited_role) != ERRC_OK) {
+        return 400;
+    }
     return identity_policy_check(change, POLICY_TRUST, change->target.text);
 }
 
