@@ -95,7 +95,8 @@ bool run_call_holds(struct run *run, const struct meta_op *op, bool is_command)
 {
     bool fenced = op->status == ERRC_OK && is_command && op->result.outcome == META_FENCED;
     if (fenced && op->result.detail == FENCE_RULES) {
-        job_fail(&run->job, run->job.head.kind == JOB_LIFECYCLE ? "the rules have changed" : "its configuration has changed");
+        job_fail(&run->job,
+                 run->job.head.kind == JOB_LIFECYCLE ? "the rules have changed or were paused" : "its configuration has changed");
     } else if (fenced && op->result.detail == FENCE_HEAD) {
         run->yields = true;
     } else if (fenced || job_call_passing(op)) {

@@ -11,6 +11,7 @@
 #define RECORD_VERSION 2
 #define RECORD_VERSION_SUSPENDED 3 /* the fields of version 2; an older program must not take the account for an active one */
 #define RECORD_VERSION_FEDERATED 4 /* the fields of version 2, and a user's `text` */
+#define RECORD_VERSION_PAUSED    5 /* like version 3, and the account's lifecycle rules are paused */
 
 const char *identity_kind_text(enum identity_kind kind)
 {
@@ -202,7 +203,7 @@ static uint8_t record_version(const struct identity *in)
         return RECORD_VERSION_FEDERATED;
     }
     if (in->suspends_account) {
-        return RECORD_VERSION_SUSPENDED;
+        return in->pauses_lifecycle ? RECORD_VERSION_PAUSED : RECORD_VERSION_SUSPENDED;
     }
     return identity_is_newer(in) ? RECORD_VERSION : RECORD_VERSION_FIRST;
 }
@@ -384,7 +385,7 @@ static enum errc identity_decode(struct slice text, struct identity *ret)
 {
     struct dec dec = dec_of(text);
     uint8_t version = dec_u8(&dec);
-    if (version > RECORD_VERSION_FEDERATED) {
+    if (version > RECORD_VERSION_PAUSED) {
         return ERRC_FORMAT;
     }
     uint8_t kind = dec_u8(&dec);
@@ -412,7 +413,8 @@ static enum errc identity_decode(struct slice text, struct identity *ret)
         ret->text = dec_bytes(&dec);
         dec.failed = dec.failed || !is_federated(ret) || ret->owns_account;
     }
-    ret->suspends_account = version == RECORD_VERSION_SUSPENDED;
+    ret->pauses_lifecycle = version == RECORD_VERSION_PAUSED;
+    ret->suspends_account = version == RECORD_VERSION_SUSPENDED || ret->pauses_lifecycle;
     return dec_done(&dec) && names_fit(ret) && (!ret->suspends_account || ret->owns_account) ? ERRC_OK : ERRC_CORRUPT;
 }
 

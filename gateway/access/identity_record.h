@@ -104,6 +104,7 @@ struct identity {
     bool owns_account;                /* else it is another user's, or root's, as are the next two */
     struct slice display_name, email;
     bool suspends_account; /* of its owner: nobody in the account may sign in. From level 11 on */
+    bool pauses_lifecycle; /* of the account that it suspends. From level 12 on */
     uint32_t group_count;
     struct slice groups[IDENTITY_GROUPS_MAX];
     uint32_t key_count;

@@ -1,6 +1,7 @@
 #include "gateway/access/identity_term.h"
 
 #include "common/base/digest.h"
+#include "common/messages/lifecycle_pause.h"
 
 #define TEXT_BYTES_MAX 2048 /* nothing that a record has is so long: what is cut off finds none */
 
@@ -88,6 +89,10 @@ static void unique_terms_add(const struct identity *identity, struct identity_te
         char canonical_id[CANONICAL_ID_BYTES + 1];
         account_canonical_id(identity->account, canonical_id);
         ret->all[ret->count++] = identity_term_owner(slice_str(canonical_id));
+        if (identity->pauses_lifecycle) {
+            const struct lifecycle_pause_term pause = lifecycle_pause_term_of(slice_str(canonical_id));
+            memcpy(ret->all[ret->count++].bytes, pause.bytes, IDENTITY_TERM_BYTES);
+        }
     }
     if (identity->owns_account && identity->email.len > 0) {
         ret->all[ret->count++] = identity_term_email(identity->email);

@@ -9,7 +9,7 @@
 #include "gateway/access/identity_record.h"
 
 #define IDENTITY_TERM_BYTES 16
-#define IDENTITY_TERMS_MAX (7 + IDENTITY_KEYS_MAX + IDENTITY_ATTACHED_MAX + IDENTITY_GROUPS_MAX + 1)
+#define IDENTITY_TERMS_MAX  (8 + IDENTITY_KEYS_MAX + IDENTITY_ATTACHED_MAX + IDENTITY_GROUPS_MAX + 1)
 
 struct identity_term {
     uint8_t bytes[IDENTITY_TERM_BYTES];

@@ -1,11 +1,13 @@
 #include "jobs/lifecycle/lifecycle_plan.h"
 
+#include "common/messages/lifecycle_pause.h"
 #include "jobs/lifecycle/lifecycle_progress.h"
 
 #define ARENA_BYTES (1u << 20)
 
 struct plan {
-    struct meta_call bucket;
+    struct meta_call bucket, pause;
+    struct lifecycle_pause_term pause_term;
     const struct meta_job *row;
     struct arena arena;
     struct lifecycle_progress progress;
@@ -34,6 +36,29 @@ static void submitted(struct job_submit *submit)
     job_round_row_next(submit->data); /* if not: in the next round, by the rules of then */
 }
 
+static void pass_submit(struct job_round *round)
+{
+    struct plan *plan = round->state;
+    const struct meta_bucket *bucket = &plan->bucket.op.buckets.buckets[0];
+    job_submit_end(&plan->submit);
+    plan->submit = (struct job_submit){
+        .head = { .kind = JOB_LIFECYCLE,
+                  .versions = true,
+                  .source = { plan->row->id, bucket->name, SLICE_EMPTY },
+                  .number = plan->row->generation },
+        .with = pass_begins,
+        .done = submitted,
+        .data = round,
+    };
+    job_round_submit(round, &plan->submit);
+}
+
+/* A paused pass stays due, and so it begins as soon as the account is resumed. */
+static void pause_answered(struct meta_op *op)
+{
+    (op->status == ERRC_OK && op->identities.count == 0 ? pass_submit : job_round_row_next)(op->data);
+}
+
 static void bucket_answered(struct meta_op *op)
 {
     struct job_round *round = op->data;
@@ -42,13 +67,13 @@ static void bucket_answered(struct meta_op *op)
         job_round_row_next(round);
         return;
     }
-    job_submit_end(&plan->submit);
-    plan->submit = (struct job_submit){
-        .head = { .kind = JOB_LIFECYCLE, .versions = true, .source = { plan->row->id, op->buckets.buckets[0].name, SLICE_EMPTY },
-                  .number = plan->row->generation },
-        .with = pass_begins, .done = submitted, .data = round,
-    };
-    job_round_submit(round, &plan->submit);
+    if (job_round_level(round) < LIFECYCLE_PAUSE_LEVEL) {
+        pass_submit(round);
+        return;
+    }
+    plan->pause_term = lifecycle_pause_term_of(op->buckets.buckets[0].owner);
+    const struct meta_query query = lifecycle_pause_query(&plan->pause_term);
+    job_call_query(round->caller, &plan->pause, &query, pause_answered, round);
 }
 
 /* A day that is yet to come was confirmed by mistake. */
@@ -85,6 +110,7 @@ static void plan_end(struct job_round *round)
 {
     struct plan *plan = round->state;
     meta_call_end(&plan->bucket);
+    meta_call_end(&plan->pause);
     job_submit_end(&plan->submit);
     arena_done(&plan->arena);
 }

@@ -16,7 +16,7 @@ from unittest import mock
 
 from cluster import await_checks, await_idle_job_worker, pattern, with_cluster
 from past_program import program_of
-from s3http import md5_base64
+from s3http import S3, md5_base64
 from server import read_metric
 from server_world import ROOT, equal, has, run_cases, true
 from voters import leader_of, voters_of
@@ -199,6 +199,37 @@ def clients_change_their_mind(world):
     true(kept, "nothing was tagged anew: this proves nothing")
     until("the rest has gone", lambda: len(keys(s3, "bucket")) == len(kept))
     equal(keys(s3, "bucket"), sorted(kept), "what was tagged anew")
+    equal(up.stop(), 0, "end")
+
+
+def paused_with_a_suspension(world):
+    """From the command's answer on nothing goes, although a pass is under way. Other accounts' rules go on, and a restart changes nothing."""
+    dirs = world.dirs(1)
+    up = world.up(dirs, *DAY)
+    made = up.cli("account", "create", "acme")[1]
+    s3 = S3("127.0.0.1", up.port, made["access_key"], made["secret_key"])
+    equal([s3.make_bucket("bucket").status, up.s3().make_bucket("other").status], [200, 200], "make buckets")
+    for number in range(MANY):
+        equal(s3.put("bucket", f"{number:05}", b"x").status, 200, "put")
+    rules_put(up.s3(), "other", rule("all", expires(1)))
+    await_later_pass(up, "other")
+    rules_put(s3, "bucket", rule("all", expires(1)))
+    until("it removes", lambda: "cairn_lifecycle_removed_total 0" not in up.http("/metrics")[1])
+    true(up.cli("account", "suspend", "acme", "--pause-lifecycle")[1]["lifecycle_paused"], "the answer")
+    equal(up.s3().put("bucket", "late", b"x").status, 200, "an object that stays even if the pass has ended")
+    left = up.cli("bucket", "show", "bucket")[1]["objects"]
+    true(up.cli("account", "suspend", "acme")[1]["lifecycle_paused"], "a second suspension has ended the pause")
+    has(up.cli("lifecycle", "list", json_wanted=False)[1], ["paused", "acting"], "the list")
+    has(up.cli("bucket", "show", "bucket", json_wanted=False)[1], "paused while the account is suspended", "the bucket")
+    await_later_pass(up, "other")
+    equal(up.stop(), 0, "end")
+    up = world.up(dirs, *DAY)
+    equal(up.s3().put("other", "key", b"x").status, 200, "put")
+    until("the other account's object has gone", lambda: not keys(up.s3(), "other"))
+    equal(up.cli("bucket", "show", "bucket")[1]["objects"], left, "objects during the pause")
+    equal(up.cli("status")[0], 0, "status")
+    equal(up.cli("account", "resume", "acme")[1]["lifecycle_paused"], False, "the answer")
+    until("the rest has gone", lambda: not keys(up.s3(), "bucket"))
     equal(up.stop(), 0, "end")
 
 
@@ -413,4 +444,4 @@ if __name__ == "__main__":
     run_cases("lifecycle", {case.__name__: case for case in (
         objects_uploads_and_counters, versions_markers_and_locks, transitions, clients_change_their_mind, killed_meanwhile,
         the_clock_is_a_year_ahead, voters_agree_on_the_day, asleep_after_an_upgrade, transitions_sleep_after_an_upgrade, leaders_are_killed,
-        preview_says_what_goes)})
+        preview_says_what_goes, paused_with_a_suspension)})

@@ -3,6 +3,8 @@
  * changed from that for those of now, and a worker that has lost its range from the one that has it.
  */
 #include "common/base/bytes.h"
+#include "common/messages/lifecycle_pause.h"
+#include "metadata/machine/identity_index.h"
 #include "metadata/machine/machine_state.h"
 
 static void job_key(struct key *key, uint8_t kind, uint64_t id)
@@ -75,6 +77,31 @@ void apply_lifecycle_begin(struct apply *a, uint64_t bucket, uint64_t revision)
 enum errc apply_lifecycle_check(struct apply *a, uint64_t bucket, uint64_t generation)
 {
     return generation_check(a, META_JOB_LIFECYCLE, bucket, generation);
+}
+
+/* FENCED if the bucket's account has its rules paused. The pass then ends as if they had changed. */
+static enum errc pause_check(struct apply *a, uint64_t bucket)
+{
+    struct kv *kv = a->m->kv;
+    struct key first, end;
+    enum errc rc = apply_bucket_load(a, bucket);
+    if (rc != ERRC_OK || !apply_ok(a)) {
+        return rc;
+    }
+    const struct lifecycle_pause_term term = lifecycle_pause_term_of(a->bucket->bucket.owner);
+    a->bucket = NULL; /* the step's command loads the bucket that it changes */
+    key_identity_term(&first, term.bytes, SLICE_EMPTY);
+    end = first;
+    key_successor(&end);
+    struct kv_iterator *it = kv->vt->iterate(kv, key_slice(&first), key_slice(&end));
+    kv->vt->iterator_seek(it, key_slice(&first));
+    if (kv->vt->iterator_valid(it)) {
+        apply_outcome(a, META_FENCED);
+    } else {
+        rc = kv->vt->iterator_error(it, a->e);
+    }
+    kv->vt->iterator_destroy(it);
+    return rc;
 }
 
 static bool rules_act_wholly(const struct apply *a, const struct meta_job *job)
@@ -297,6 +324,10 @@ enum errc apply_job_step(struct apply *a, const struct meta_job_step *cmd)
             rc = row_change(a, &cmd->changes[i], record);
         } else {
             apply_outcome(a, META_INVALID);
+        }
+        if (rc == ERRC_OK && apply_ok(a) && cmd->changes[i].job.kind == META_JOB_LIFECYCLE && cmd->command.len > 0 &&
+            machine_level(a->m) >= LIFECYCLE_PAUSE_LEVEL) {
+            rc = pause_check(a, cmd->changes[i].job.id);
         }
         a->result.detail = apply_ok(a) ? 0 : i;
     }

@@ -1,5 +1,6 @@
 #include "server/admin/buckets/bucket_rules.h"
 
+#include "common/messages/lifecycle_pause.h"
 #include "gateway/s3/documents/s3_documents.h"
 #include "identity/store/users_change.h"
 #include "server/server.h"
@@ -30,6 +31,20 @@ void bucket_rules_read(struct bucket_rules *ret, struct slice document, const st
     }
 }
 
+static enum errc pause_read(struct server *server, struct slice owner, bool *ret_paused, struct error *e)
+{
+    const struct lifecycle_pause_term term = lifecycle_pause_term_of(owner);
+    const struct meta_query query = lifecycle_pause_query(&term);
+    META_CALL(call);
+    const enum errc rc = meta_call_query(&server->context, &call, &query, e);
+    *ret_paused = rc == ERRC_OK && call.op.identities.count > 0;
+    if (rc == ERRC_FORMAT) { /* the voters are too old to have an index of identities */
+        error_clear(e);
+        return ERRC_OK;
+    }
+    return rc;
+}
+
 enum errc bucket_rules_get(struct server *server, uint64_t bucket_id, struct bucket_rules *ret, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = bucket_id, .from = META_DOC_BIT(META_DOC_LIFECYCLE) };
@@ -44,7 +59,7 @@ enum errc bucket_rules_get(struct server *server, uint64_t bucket_id, struct buc
         return rc;
     }
     bucket_rules_read(ret, ret->document.op.documents.documents[0].value, job);
-    return ERRC_OK;
+    return pause_read(server, ret->document.op.documents.bucket.owner, &ret->is_paused, e);
 }
 
 enum errc bucket_rules_draft(struct slice xml, struct bucket_rules *ret, struct error *e)
@@ -110,8 +125,8 @@ json_t *bucket_rules_json(const struct bucket_rules *rules)
         (void)json_array_append_new(list, rule);
     }
     const char *state = rules->unreadable ? "unreadable" : rules->act ? "acting" : "asleep";
-    return json_pack("{s:s,s:b,s:o,s:o,s:o,s:o}", "state", state, "transitions_asleep", moves_sleep(rules), "pass_job",
-                     progress->job != 0 ? json_integer((json_int_t)progress->job) : json_null(), "pass_began",
+    return json_pack("{s:s,s:b,s:b,s:o,s:o,s:o,s:o}", "state", state, "paused", rules->is_paused, "transitions_asleep", moves_sleep(rules),
+                     "pass_job", progress->job != 0 ? json_integer((json_int_t)progress->job) : json_null(), "pass_began",
                      identity_time_json(progress->began_ms), "pass_ended", identity_time_json(progress->done ? progress->ended_ms : 0),
                      "rules", list);
 }

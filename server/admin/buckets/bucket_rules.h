@@ -20,6 +20,7 @@ struct bucket_rules {
     struct meta_call document, job; /* whose slices the others have */
     struct lifecycle_rules rules;   /* those that are Enabled */
     bool act;                       /* false: they were stored when nothing acted on them, and nobody has begun them since */
+    bool is_paused;                 /* with the suspension of the bucket's account */
     bool unreadable;                /* what is stored is no document of rules: nothing acts on it */
     struct lifecycle_progress progress; /* if they act */
 };

@@ -49,9 +49,11 @@ routes:
     body:
       name: string
       suspended: boolean
+      pause_lifecycle?: boolean -- Whether the lifecycle rules of its buckets are paused until it is resumed. Without this field, an
+        existing pause stays. `true` needs format level 12.
     returns:
       name, account: string
-      suspended: boolean
+      suspended, lifecycle_paused: boolean
   GET accounts/limits:
     summary: Shows an account's limits.
     query: Named
@@ -95,7 +97,7 @@ types:
     max_session?: Duration -- From `1h` to `12h`.
   Account:
     name, account, canonical_id, display_name, email: string
-    suspended: boolean
+    suspended, lifecycle_paused: boolean
   AccountDetail:
     (include): Account
     users, groups, policies, roles, providers, buckets: integer

@@ -38,6 +38,7 @@ types:
   LifecycleProgress:
     state: enum(acting, asleep, unreadable) -- Rules are `asleep` if a release that did not execute rules stored them, and `unreadable`
       until they are stored again.
+    paused: boolean -- Whether the rules are paused with the suspension of the bucket's account.
     transitions_asleep: boolean -- Whether transitions have yet to be enabled.
     pass_job: integer | null
     pass_began, pass_ended: time | null -- Of the latest pass, or null if it has not been reached.

@@ -1,5 +1,6 @@
 /* Admin verbs that show, suspend and resume accounts. An account has no record: it is made and deleted with the user whose it is. */
 #include "common/base/level.h"
+#include "common/messages/lifecycle_pause.h"
 #include "identity/iam/bucket_walk.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/security/admin_identities.h"
@@ -19,11 +20,11 @@ const struct principal *identity_account_named(struct identity_set *set, const c
                : NULL;
 }
 
-static json_t *account_json(struct slice name, const struct account *account)
+static json_t *account_json(struct slice name, const struct account *account, bool pauses_lifecycle)
 {
-    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:b}", "name", identity_text_json(name), "account", identity_text_json(account->number),
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:b,s:b}", "name", identity_text_json(name), "account", identity_text_json(account->number),
                      "canonical_id", identity_text_json(account->canonical_id), "display_name", identity_text_json(account->display_name),
-                     "email", identity_text_json(account->email), "suspended", account->is_suspended);
+                     "email", identity_text_json(account->email), "suspended", account->is_suspended, "lifecycle_paused", pauses_lifecycle);
 }
 
 static void account_add(const struct admin_query *query, struct identity_set *set, const struct identity *user, json_t *accounts)
@@ -34,7 +35,7 @@ static void account_add(const struct admin_query *query, struct identity_set *se
     if (user->damage == ERRC_OK && user->owns_account) {
         account_canonical_id(user->account, canonical_id);
         const struct account account = { user->account, slice_str(canonical_id), user->display_name, user->email, user->suspends_account };
-        (void)json_array_append_new(accounts, account_json(user->name, &account));
+        (void)json_array_append_new(accounts, account_json(user->name, &account, user->pauses_lifecycle));
     }
 }
 
@@ -45,7 +46,7 @@ static json_t *accounts_show(const struct admin_query *query, struct identity_se
     (void)e;
     if (admin_param(query, "after") == NULL) {
         (void)json_array_insert_new(json_object_get(page, "accounts"), 0,
-                                    account_json(slice_str(ACCOUNT_ROOT_NAME), &query->server->context.root->account));
+                                    account_json(slice_str(ACCOUNT_ROOT_NAME), &query->server->context.root->account, false));
     }
     return page;
 }
@@ -74,7 +75,9 @@ static json_t *account_show(const struct admin_query *query, struct identity_set
         return NULL;
     }
     struct owned owned = { .owner = owner->account.canonical_id };
-    json_t *json = account_json(owner->kind == PRINCIPAL_ROOT ? slice_str(ACCOUNT_ROOT_NAME) : principal_full_name(owner), &owner->account);
+    const struct identity *record = identity_set_get(set, identity_term_owner(owner->account.canonical_id));
+    json_t *json = account_json(owner->kind == PRINCIPAL_ROOT ? slice_str(ACCOUNT_ROOT_NAME) : principal_full_name(owner), &owner->account,
+                                record != NULL && record->pauses_lifecycle);
     for (enum identity_kind kind = IDENTITY_USER; kind <= IDENTITY_PROVIDER; kind++) {
         const size_t count = identity_set_walk(set, identity_term_all_in(owner->account.number, kind), SLICE_EMPTY, NULL, NULL);
         (void)json_object_set_new(json, members[kind], json_integer((json_int_t)count));
@@ -103,6 +106,13 @@ static unsigned state_decide(struct users_change *change)
     if (!json_is_boolean(suspended)) {
         return server_fail(change->e, 400, "'suspended' must be true or false");
     }
+    const json_t *pause = json_object_get(change->query->body, "pause_lifecycle");
+    if (pause != NULL && !json_is_boolean(pause)) {
+        return server_fail(change->e, 400, "'pause_lifecycle' must be true or false");
+    }
+    if (json_is_true(pause) && json_is_false(suspended)) {
+        return server_fail(change->e, 400, "lifecycle rules can be paused only while the account is suspended");
+    }
     const struct principal *owner = identity_account_named(change->set, name);
     if (owner == NULL) {
         return identity_fail(change->e, 404, "there is no account '%.64s': see 'cairn account list'", name);
@@ -111,7 +121,10 @@ static unsigned state_decide(struct users_change *change)
         return server_fail(change->e, 400, "root's account cannot be suspended");
     }
     change->target = *identity_set_get(change->set, identity_term_owner(owner->account.canonical_id));
-    change->same = change->target.suspends_account == json_is_true(suspended);
+    /* A script that suspends the account again must not set its rules going. */
+    const bool pauses = json_is_true(suspended) && (pause != NULL ? json_is_true(pause) : change->target.pauses_lifecycle);
+    change->same = change->target.suspends_account == json_is_true(suspended) && change->target.pauses_lifecycle == pauses;
+    change->target.pauses_lifecycle = pauses;
     change->target.suspends_account = json_is_true(suspended);
     return 200;
 }
@@ -119,12 +132,16 @@ static unsigned state_decide(struct users_change *change)
 static json_t *state_answer(const struct users_change *change, struct identity_set *set)
 {
     (void)set;
-    return json_pack("{s:o,s:o,s:b}", "name", identity_text_json(change->target.name), "account",
-                     identity_text_json(change->target.account), "suspended", change->target.suspends_account);
+    return json_pack("{s:o,s:o,s:b,s:b}", "name", identity_text_json(change->target.name), "account",
+                     identity_text_json(change->target.account), "suspended", change->target.suspends_account, "lifecycle_paused",
+                     change->target.pauses_lifecycle);
 }
 
 unsigned admin_account_state(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    const unsigned status = http_status_of(service_level_check(query->process, "suspended accounts", LEVEL_TENANTS, e));
+    unsigned status = http_status_of(service_level_check(query->process, "suspended accounts", LEVEL_TENANTS, e));
+    if (status == 200 && json_is_true(json_object_get(query->body, "pause_lifecycle"))) {
+        status = http_status_of(service_level_check(query->process, "paused lifecycle rules", LIFECYCLE_PAUSE_LEVEL, e));
+    }
     return status == 200 ? users_change_run(query, state_decide, state_answer, ret_json, e) : status;
 }

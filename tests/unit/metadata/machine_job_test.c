@@ -1,4 +1,5 @@
 /* Rows of jobs: changed all or not at all, and a fence for the command that goes with them. */
+#include "common/messages/lifecycle_pause.h"
 #include "tests/lib/machine_fixture.h"
 
 #include <setjmp.h>
@@ -153,6 +154,46 @@ static void transitions_of_level_4_sleep_until_they_are_begun(void **state)
     fixture_close(&f);
 }
 
+static void owner_record_put(struct fixture *f, struct lifecycle_pause_term term)
+{
+    const struct meta_command cmd = { .type = META_CMD_IDENTITY_SET,
+                                      .identity_set = { .step = META_IDENTITY_PUT,
+                                                        .name = slice_str("user/owner"),
+                                                        .record = slice_str("box"),
+                                                        .term_count = 1,
+                                                        .terms = slice_of(term.bytes, sizeof(term.bytes)) } };
+    assert_int_equal(fixture_apply(f, &cmd).outcome, META_OK);
+}
+
+static void a_pass_that_began_before_a_pause_deletes_nothing(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_open(&f);
+    fixture_level(&f, LIFECYCLE_PAUSE_LEVEL);
+    const uint64_t b = fixture_bucket(&f, "bucket", META_VERSIONING_UNSET);
+    const struct meta_result put = fixture_put(&f, b, "k", "bytes");
+    const struct meta_command rules = {
+        .type = META_CMD_DOCUMENT_PUT, .document_put = { b, { META_DOC_LIFECYCLE, SLICE_EMPTY, slice_str("rules") }, false, SLICE_EMPTY }
+    };
+    assert_int_equal(fixture_apply(&f, &rules).outcome, META_OK);
+    const uint64_t generation = rows(&f, META_JOB_LIFECYCLE).jobs[0].generation;
+    const struct meta_job_change fence = { META_ROW_CHECK, { META_JOB_LIFECYCLE, b, generation, SLICE_EMPTY }, 0 };
+    const struct meta_command expire = {
+        .type = META_CMD_VERSION_EXPIRE,
+        .version_expire = { .bucket_id = b, .generation = generation, .key = slice_str("k"), .seq = put.seq, .version_nonce = put.nonce },
+    };
+    owner_record_put(&f, lifecycle_pause_term_of(fixture_head(&f, b, "k").bucket.owner));
+    assert_int_equal(step(&f, 1, &fence, &expire).outcome, META_FENCED);
+    assert_int_equal(fixture_head(&f, b, "k").outcome, META_OK);
+    assert_int_equal(step(&f, 1, &fence, NULL).outcome, META_OK); /* so the pass can close */
+
+    owner_record_put(&f, (struct lifecycle_pause_term){ { 1 } });
+    assert_int_equal(step(&f, 1, &fence, &expire).outcome, META_OK);
+    assert_int_equal(fixture_head(&f, b, "k").outcome, META_NO_KEY);
+    fixture_close(&f);
+}
+
 static void inventory_put(struct fixture *f, uint64_t bucket, const char *name, bool remove)
 {
     const struct meta_command cmd = { .type = META_CMD_DOCUMENT_PUT,
@@ -217,6 +258,7 @@ int main(void)
         cmocka_unit_test(what_no_job_does_is_refused_and_stops_nobody),
         cmocka_unit_test(only_a_job_expires_without_rules),
         cmocka_unit_test(transitions_of_level_4_sleep_until_they_are_begun),
+        cmocka_unit_test(a_pass_that_began_before_a_pause_deletes_nothing),
         cmocka_unit_test(each_inventory_that_is_put_at_level_5_has_a_row),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

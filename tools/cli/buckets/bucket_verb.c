@@ -136,11 +136,17 @@ static void rules_print(const json_t *lifecycle)
     }
     bool sleep = strcmp(format_text(lifecycle, "state"), "asleep") == 0;
     bool has_run = json_is_string(json_object_get(lifecycle, "pass_began"));
-    (void)printf("%-20s  %s%s\n", "lifecycle rules",
-                 sleep     ? "asleep: 'cairn lifecycle preview' shows what they would do, 'cairn lifecycle start' activates them"
-                 : has_run ? "active, last pass began "
-                           : "active, no pass yet",
-                 sleep || !has_run ? "" : format_text(lifecycle, "pass_began"));
+    const bool is_paused = format_flag(lifecycle, "paused");
+    if (is_paused) {
+        (void)printf("%-20s  paused while the account is suspended: 'cairn account resume' lets them run again\n", "lifecycle rules");
+    }
+    if (!is_paused || sleep) {
+        (void)printf("%-20s  %s%s\n", "lifecycle rules",
+                     sleep     ? "asleep: 'cairn lifecycle preview' shows what they would do, 'cairn lifecycle start' activates them"
+                     : has_run ? "active, last pass began "
+                               : "active, no pass yet",
+                     sleep || !has_run ? "" : format_text(lifecycle, "pass_began"));
+    }
     if (!sleep && format_flag(lifecycle, "transitions_asleep")) {
         (void)printf("%-20s  their transitions are inactive: 'cairn lifecycle start' activates them\n", "");
     }

@@ -18,7 +18,8 @@ static void bucket_print(const json_t *bucket)
         removed += format_number(rule, "removed");
         bytes += format_number(rule, "removed_bytes");
     }
-    (void)printf("%-10s  %5zu  %-24s  %10lld  %12s  %s\n", format_text(bucket, "state"), json_array_size(json_object_get(bucket, "rules")),
+    const char *state = format_flag(bucket, "paused") ? "paused" : format_text(bucket, "state");
+    (void)printf("%-10s  %5zu  %-24s  %10lld  %12s  %s\n", state, json_array_size(json_object_get(bucket, "rules")),
                  format_text(bucket, "pass_began"), removed, format_bytes(bytes, amount), format_text(bucket, "name"));
 }
 

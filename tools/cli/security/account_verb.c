@@ -10,15 +10,26 @@
 #include <stdio.h>
 #include <string.h>
 
+static const char *state_text(const json_t *account)
+{
+    if (format_flag(account, "lifecycle_paused")) {
+        return "suspended, with lifecycle rules paused";
+    }
+    return format_flag(account, "suspended") ? "suspended" : "active";
+}
+
 static void format_accounts(const json_t *json)
 {
     size_t index;
     json_t *account;
     (void)printf("%-24s  %-12s  %-28s  %s\n", "ACCOUNT", "NUMBER", "DISPLAY NAME", "E-MAIL");
     json_array_foreach(json_object_get(json, "accounts"), index, account) {
-        (void)printf("%-24s  %-12s  %-28s  %s%s\n", format_text(account, "name"), format_text(account, "account"),
-                     format_text(account, "display_name"), format_text(account, "email"),
-                     format_flag(account, "suspended") ? "  (suspended)" : "");
+        (void)printf("%-24s  %-12s  %-28s  %s", format_text(account, "name"), format_text(account, "account"),
+                     format_text(account, "display_name"), format_text(account, "email"));
+        if (format_flag(account, "suspended")) {
+            (void)printf("  (%s)", state_text(account));
+        }
+        (void)putchar('\n');
     }
 }
 
@@ -30,7 +41,7 @@ static void format_account(const json_t *json)
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         (void)printf("%-14s  %s\n", texts[i][0], format_text(json, texts[i][1]));
     }
-    (void)printf("%-14s  %s\n", "state", format_flag(json, "suspended") ? "suspended" : "active");
+    (void)printf("%-14s  %s\n", "state", state_text(json));
     for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
         (void)printf("%-14s  %lld\n", counts[i], format_number(json, counts[i]));
     }
@@ -52,6 +63,8 @@ static void format_state(const json_t *json)
 {
     if (format_flag(json, "suspended")) {
         (void)printf("Suspended: %s. Its keys and sessions are refused, and only root can use its buckets.\n", format_text(json, "name"));
+        (void)printf("%s\n", format_flag(json, "lifecycle_paused") ? "Its lifecycle rules are paused."
+                                                                   : "Its lifecycle rules keep running: --pause-lifecycle stops them.");
     } else {
         (void)printf("Active: %s\n", format_text(json, "name"));
     }
@@ -136,6 +149,10 @@ int account_show_command(const struct command_call *call)
 
 int account_state_command(const struct command_call *call)
 {
-    return admin_post_print(call, "/admin/v1/accounts/state",
-                            json_pack("{s:b,s:s}", "suspended", command_is(call, "suspend"), "name", call->arguments[0]), format_state);
+    const bool suspends = command_is(call, "suspend");
+    json_t *body = json_pack("{s:b,s:s}", "suspended", suspends, "name", call->arguments[0]);
+    if (suspends && command_has(call, "--pause-lifecycle")) {
+        (void)json_object_set_new(body, "pause_lifecycle", json_true());
+    }
+    return admin_post_print(call, "/admin/v1/accounts/state", body, format_state);
 }
