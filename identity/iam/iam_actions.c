@@ -48,7 +48,7 @@ static const struct iam_action actions[] = {
     ROWS_OF_BOUNDARY("User", USER),
     ROWS_OF_TAGS("User", USER, "Name"),
 
-    ROW("CreateAccessKey", USER, OR_SELF, MAKES, key_create, "UserName"),
+    ROW("CreateAccessKey", USER, OR_SELF, MAKES, key_create, "UserName SecretAccessKey"),
     ROW("UpdateAccessKey", USER, OR_SELF, CHANGES, key_update, "UserName AccessKeyId Status"),
     ROW("DeleteAccessKey", USER, OR_SELF, CHANGES, key_delete, "UserName AccessKeyId"),
     ROW("ListAccessKeys", USER, OR_SELF, READS, key_list, "UserName" PAGE),

@@ -27,6 +27,24 @@ static bool root_key_holder_create(struct iam_call *call)
     return true;
 }
 
+/* The caller may choose the secret, but not the key's id: ids are unique in the whole store, so a refusal would reveal another account's.
+ */
+static bool secret_take(struct iam_call *call)
+{
+    struct users_change *change = call->change;
+    struct error e = ERROR_INIT;
+    const char *chosen = query_text(call->query, "SecretAccessKey");
+    if (chosen == NULL) {
+        credentials_secret_make(change->process->env, change->secret_key);
+        return true;
+    }
+    if (credentials_check(change->access_key, chosen, &e) != ERRC_OK) {
+        return query_fail(call->query, 400, "ValidationError", "%s", e.text);
+    }
+    (void)snprintf(change->secret_key, sizeof(change->secret_key), "%s", chosen);
+    return true;
+}
+
 bool iam_key_create(struct iam_call *call)
 {
     struct users_change *change = call->change;
@@ -38,7 +56,9 @@ bool iam_key_create(struct iam_call *call)
         return iam_full(call, "AccessKeysPerUser", IDENTITY_KEYS_MAX);
     }
     credentials_id_make(change->process->env, "AKIA", change->access_key);
-    credentials_secret_make(change->process->env, change->secret_key);
+    if (!secret_take(call)) {
+        return false;
+    }
     struct identity_key *key = &user->keys[user->key_count++];
     *key = (struct identity_key){ .access_key = slice_str(change->access_key), .secret_key = slice_str(change->secret_key),
                                   .created_ms = change->now_ms };

@@ -30,10 +30,20 @@ console_action console_providers_list, console_ldap_sign_in, console_openid_star
 /* console_rights.c */
 console_action console_access_check;
 bool console_allows(struct query_call *call, const struct principal *principal, const char *action, struct slice resource);
+/* Whether a Deny in the principal's own policies forbids it, and not only the lack of an Allow. */
+bool console_denies(struct query_call *call, const struct principal *principal, const char *action, struct slice resource);
 bool console_may_operate(struct query_call *call, const struct principal *principal, const char *operator_action);
 
 /* console_places.c, console_public.c, console_archive.c */
 console_action console_places_list, console_public_check, console_archive_get;
+
+/* console_storage.c */
+console_action console_bucket_storage_list, console_account_usage_get;
+/* By the principal's own policies. GetAccountUsage also asks each bucket's. */
+bool console_may_see_usage(struct query_call *call, const struct principal *principal);
+
+/* console_grants.c */
+console_action console_bucket_grants_list;
 
 /* console_link.c */
 console_action console_link_create;

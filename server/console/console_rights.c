@@ -13,6 +13,14 @@ bool console_allows(struct query_call *call, const struct principal *principal, 
     return access_allows(&request, NULL);
 }
 
+bool console_denies(struct query_call *call, const struct principal *principal, const char *action, struct slice resource)
+{
+    struct policy_request request = query_request(call, action, resource);
+    struct access_ground ground = { .by = ACCESS_UNDECIDED };
+    request.principal = principal;
+    return !access_allows(&request, &ground) && ground.by == ACCESS_BY_USER_POLICY;
+}
+
 bool console_may_operate(struct query_call *call, const struct principal *principal, const char *operator_action)
 {
     return slice_equal_str(principal->account.number, ACCOUNT_ROOT) && console_allows(call, principal, operator_action, slice_str("*"));

@@ -15,6 +15,7 @@
 #include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/admin_compat.h"
+#include "server/admin/buckets/bucket_exposure.h"
 #include "server/admin/buckets/bucket_rules.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/server.h"
@@ -78,7 +79,7 @@ static json_t *owner_json(struct identity_set *set, struct slice canonical_id)
     return json;
 }
 
-static json_t *bucket_json(const struct meta_bucket *bucket, struct identity_set *set, bool open, bool obeys_acls)
+static json_t *bucket_json(const struct meta_bucket *bucket, struct identity_set *set, bool open, bool obeys_acls, const char *exposure)
 {
     static const char *const versioning[] = { "unset", "enabled", "suspended" };
     char code[16];
@@ -96,6 +97,7 @@ static json_t *bucket_json(const struct meta_bucket *bucket, struct identity_set
     (void)json_object_set_new(json, "owner_id", identity_text_json(bucket->owner));
     (void)json_object_set_new(json, "object_lock", json_boolean(bucket->lock.enabled));
     (void)json_object_set_new(json, "public", json_boolean(open));
+    (void)json_object_set_new(json, "exposure", json_string(exposure));
     (void)json_object_set_new(json, "acls_can_publish", json_boolean(obeys_acls));
     return json;
 }
@@ -113,6 +115,7 @@ static enum errc entry_add(struct server *server, const struct meta_bucket *buck
         return e->code;
     }
     known->owner = bucket->owner;
+    const char *exposure = BUCKET_EXPOSURE_PRIVATE;
     bool open = false, obeys_acls = !bucket_has(bucket, META_DOC_IGNORES_ACLS) && !known->block.ignore_acls;
     if (bucket_has(bucket, META_DOC_POLICY) || bucket_has(bucket, META_DOC_ACL) || bucket_has(bucket, META_DOC_OWNERSHIP) ||
         bucket_has(bucket, META_DOC_PUBLIC_ACCESS)) {
@@ -122,10 +125,11 @@ static enum errc entry_add(struct server *server, const struct meta_bucket *buck
             return rc;
         }
         open = is_public(&doors);
+        exposure = bucket_exposure_of(set, bucket, doors.access, &doors.account_block);
         obeys_acls = bucket_access_obeys_public_acls(doors.access, &doors.account_block);
         bucket_access_unref(doors.access);
     }
-    (void)json_array_append_new(buckets, bucket_json(bucket, set, open, obeys_acls));
+    (void)json_array_append_new(buckets, bucket_json(bucket, set, open, obeys_acls, exposure));
     return ERRC_OK;
 }
 
@@ -271,7 +275,8 @@ static enum errc bucket_describe(struct server *server, const struct meta_bucket
     if (rc != ERRC_OK) {
         return rc;
     }
-    json_t *json = bucket_json(bucket, set, is_public(&doors), bucket_access_obeys_public_acls(doors.access, &doors.account_block));
+    json_t *json = bucket_json(bucket, set, is_public(&doors), bucket_access_obeys_public_acls(doors.access, &doors.account_block),
+                               bucket_exposure_of(set, bucket, doors.access, &doors.account_block));
     (void)json_object_set_new(json, "default_retention", retention_json(&bucket->lock));
     (void)json_object_set_new(json, "default_event_hold", event_hold_json(&bucket->lock));
     bool is_tiering = (bucket->documents & META_DOC_BIT(META_DOC_DEFAULT_CLASS)) != 0;

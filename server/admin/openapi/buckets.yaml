@@ -73,6 +73,8 @@ types:
     owner_id: string -- The canonical id.
     object_lock: boolean
     public: boolean -- Whether the policy or ACL grants public access that is not blocked. Object ACLs are not examined.
+    exposure: enum(public, conditional, accounts, private) -- Who can read, list, write or delete some object, with Deny statements
+      taken into account. It is anyone, anyone whose request meets conditions, the users of every account, or none of these.
     acls_can_publish: boolean -- Whether object ACLs can make single objects public.
   BucketDetail:
     (include): Bucket
