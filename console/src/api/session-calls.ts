@@ -15,6 +15,7 @@ interface User {
   admin_actions: string[];
   may_use_iam: boolean;
   may_list_access: boolean;
+  may_see_usage: boolean;
   own_keys_refusal: string | null;
 }
 

@@ -39,6 +39,14 @@ export const PAGES: Page[] = [
     load: () => import("./buckets"),
   },
   {
+    id: "storage",
+    title: "Usage",
+    icon: "chart",
+    group: "Storage",
+    isVisible: () => identity().may_see_usage && !can("cairn:SettingRead"),
+    load: () => import("./storage"),
+  },
+  {
     id: "access",
     title: "Access",
     icon: "shield",

@@ -1,6 +1,6 @@
 import { admin, can } from "../../api";
 import { formatCount, href, plural, useLoad } from "../../lib";
-import { Button, Card, confirm, Details, Loaded, Name, PageHeader, Stat, toast } from "../../ui";
+import { Badge, Button, Card, confirm, Details, Loaded, Name, PageHeader, Stat, toast, useDialog } from "../../ui";
 import { QuotaCard } from "../buckets/settings/quota";
 import type { Account } from "./data/accounts";
 import { directory } from "./data/directory";
@@ -10,24 +10,23 @@ import { EntityTable } from "./entities";
 import { ActionsMenu, Copyable } from "./parts";
 import { crumbs, showList } from "./sections";
 import { StateBadge } from "./state-badge";
+import { SuspendDialog } from "./suspend";
 
 type CountedAccount = Account & Record<"buckets" | "users" | "groups" | "roles", number>;
 
-function AccountMenu({ account: { name, suspended, buckets }, reload }: { account: CountedAccount; reload: () => void }) {
-  const setSuspended = (isSuspended: boolean) => admin.post("accounts/state", { name, suspended: isSuspended }).then(reload);
-  const askToSuspend = () =>
-    confirm({
-      title: `Suspend ${name}?`,
-      loss: "All keys and sessions of the account are refused until you resume it. Only root can use its buckets, even public ones. Its data stays, and its lifecycle rules keep running.",
-      confirmLabel: "Suspend account",
-      action: () => setSuspended(true),
-    });
+function AccountMenu({ account: { name, suspended, lifecycle_paused, buckets }, reload }: { account: CountedAccount; reload: () => void }) {
+  const dialog = useDialog();
+  const setState = (state: object) => admin.post("accounts/state", { name, ...state }).then(reload);
+  const askToSuspend = () => dialog.open(<SuspendDialog name={name} onSuspended={reload} onClose={dialog.close} />);
   const remove = async () => {
     await admin.post("users/delete", { name, force: buckets > 0 });
     toast(`The account ${name} was deleted.`);
     showList("accounts");
   };
-  const orphans = buckets > 0 ? `Its ${plural(buckets, "bucket")} will stay without an owner, for root to manage.` : "It has no buckets.";
+  const orphans =
+    buckets > 0
+      ? `Its ${plural(buckets, "bucket")} will stay without an owner, for root to manage, and their lifecycle rules will run.`
+      : "It has no buckets.";
   const askToDelete = () =>
     confirm({
       title: `Delete ${name}?`,
@@ -37,14 +36,23 @@ function AccountMenu({ account: { name, suspended, buckets }, reload }: { accoun
       action: remove,
     });
   return (
-    <ActionsMenu
-      items={[
-        suspended
-          ? { label: "Resume", icon: "play", onSelect: () => setSuspended(false) }
-          : { label: "Suspend", icon: "pause", onSelect: askToSuspend },
-        { label: "Delete", icon: "trash", danger: true, onSelect: askToDelete },
-      ]}
-    />
+    <>
+      <ActionsMenu
+        items={[
+          suspended
+            ? { label: "Resume", icon: "play", onSelect: () => setState({ suspended: false }) }
+            : { label: "Suspend", icon: "pause", onSelect: askToSuspend },
+          suspended &&
+            !lifecycle_paused && {
+              label: "Pause lifecycle rules",
+              icon: "pause",
+              onSelect: () => setState({ suspended: true, pause_lifecycle: true }),
+            },
+          { label: "Delete", icon: "trash", danger: true, onSelect: askToDelete },
+        ]}
+      />
+      {dialog.view}
+    </>
   );
 }
 
@@ -95,7 +103,14 @@ export function AccountView({ name }: { name: string }) {
       <PageHeader
         title={account?.name ?? name}
         breadcrumbs={crumbs("accounts")}
-        badges={account && <StateBadge state={account.suspended ? "suspended" : "ok"} />}
+        badges={
+          account && (
+            <>
+              <StateBadge state={account.suspended ? "suspended" : "ok"} />
+              {account.suspended && <Badge>{account.lifecycle_paused ? "Lifecycle rules paused" : "Lifecycle rules running"}</Badge>}
+            </>
+          )
+        }
         actions={account && account.account !== ROOT_ACCOUNT && mayOperate() && <AccountMenu account={account} reload={load.reload} />}
       />
       <Loaded load={load}>{(shown) => <AccountCards account={shown} />}</Loaded>

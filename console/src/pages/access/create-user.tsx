@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { identity } from "../../api";
 import { asError } from "../../lib";
-import { Checkbox, ErrorNotice, FormDialog, Name, RadioGroup, toastError } from "../../ui";
+import { Checkbox, ErrorNotice, FormDialog, Name, RadioGroup, TextField, toastError } from "../../ui";
 import type { KeyPair } from "../keys/model";
 import { SecretDialog } from "../keys/secret-dialog";
 import type { OwnedBucket } from "./data/accounts";
@@ -34,13 +34,14 @@ interface Outcome {
 async function createUser(
   name: string,
   account: string,
+  password: string | undefined,
   permissions: { inline: { id: string; text: string }[]; managed?: string },
 ): Promise<Outcome> {
   const { inline, managed } = permissions;
   const holder = { kind: "user", name } as const;
-  let pair = await directory().createUser(name, account);
+  let pair = await directory().createUser(name, account, password);
   try {
-    pair ??= await directory().keyCalls(name).create?.({});
+    pair ??= await directory().keyCalls(name).create?.({ secret: password });
     for (const { id, text } of inline) await directory().writePolicy({ id, holder }, { text, revision: NO_REVISION });
     if (managed) await directory().setAttached(holder, managed, true);
     return { pair };
@@ -59,6 +60,28 @@ function accountHint(account: string, buckets: OwnedBucket[] = []): string {
   return `Choose the account that owns the buckets that the user needs. ${owned.length > 0 ? `This one owns ${someOf(owned)}.` : ""}`;
 }
 
+/** Checked here too, because IAM would refuse it only after the user was created. */
+function passwordError(name: string, password: string): string | false {
+  if (isOperator() && name !== "" && !/^[^,=]{3,}$/.test(name))
+    return "The user's name becomes the access key, so it needs at least 3 characters, and no comma or equals sign.";
+  return password !== "" && !/^[!-~]{8,128}$/.test(password) && "Use 8 to 128 letters from A to Z, digits and punctuation, without spaces.";
+}
+
+function PasswordField({ name, ...field }: { name: string; value: string; onChange: (value: string) => void }) {
+  const accessKey = isOperator() ? "The user's name becomes the access key." : "The access key is still generated.";
+  return (
+    <TextField
+      label="Password"
+      type="password"
+      required
+      autocomplete="new-password"
+      hint={`${accessKey} The password is its secret key, also for S3 clients, so make it long.`}
+      error={passwordError(name, field.value)}
+      {...field}
+    />
+  );
+}
+
 export function CreateUserDialog(preset: { bucket?: string; account?: string }) {
   const scopes = SCOPES.filter(({ needs }) => may(needs));
   const [name, setName] = useState("");
@@ -66,6 +89,8 @@ export function CreateUserDialog(preset: { bucket?: string; account?: string }) 
   const [chosenAccount, setAccount] = useState(preset.account ?? identity().account);
   const [policy, setPolicy] = useState("");
   const [managesKeys, setManagesKeys] = useState(false);
+  const [choosesPassword, setChoosesPassword] = useState(false);
+  const [password, setPassword] = useState("");
   const [outcome, setOutcome] = useState<Outcome>({});
   const draft = useGrant(preset.bucket);
   const accountName = useAccountName();
@@ -78,7 +103,10 @@ export function CreateUserDialog(preset: { bucket?: string; account?: string }) 
   const submit = async () => {
     const inline = scope === "bucket" ? [{ id: grantName(draft.grant), text: await composeGrant(draft) }] : [];
     if (managesKeys) inline.push(OWN_KEYS_POLICY);
-    const created = await createUser(name, account, { inline, managed: scope === "policy" ? policy : undefined });
+    const created = await createUser(name, account, choosesPassword ? password : undefined, {
+      inline,
+      managed: scope === "policy" ? policy : undefined,
+    });
     if (created.pair) return setOutcome(created);
     if (created.problem) toastError(created.problem);
     showUser();
@@ -119,6 +147,10 @@ export function CreateUserDialog(preset: { bucket?: string; account?: string }) 
       {may("PutUserPolicy") && (
         <Checkbox label="Let the user create and revoke their own keys" checked={managesKeys} onChange={setManagesKeys} />
       )}
+      {may("CreateAccessKey") && (
+        <Checkbox label="Choose a password instead of a generated secret key" checked={choosesPassword} onChange={setChoosesPassword} />
+      )}
+      {choosesPassword && <PasswordField name={name} value={password} onChange={setPassword} />}
     </FormDialog>
   );
 }

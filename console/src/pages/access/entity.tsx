@@ -12,6 +12,7 @@ import { endSessionsItem } from "./end-sessions";
 import { Memberships } from "./memberships";
 import { AccountLink, ActionsMenu, Copyable, PickDialog } from "./parts";
 import { Boundary, type EntityProps, Permissions } from "./permissions";
+import { BucketGrants, GroupPolicies } from "./rights-sources";
 import { crumbs, showList } from "./sections";
 import { StateBadge } from "./state-badge";
 
@@ -139,6 +140,8 @@ function EntityCards(props: EntityProps) {
         </Notice>
       )}
       <Permissions {...props} />
+      {kind === "user" && <GroupPolicies user={props.entity} />}
+      {kind !== "group" && <BucketGrants entity={props.entity} />}
       {kind === "user" && may("ListAccessKeys") && <UserKeys user={props.entity} />}
       {kind === "role" ? <Trust role={name} /> : <Memberships {...props} />}
       <Card title="Details">

@@ -5,7 +5,7 @@ import { href, useLoad } from "../../lib";
 import { Loading, Notice, Select, TextField } from "../../ui";
 import { listOwnedBuckets } from "./data/accounts";
 import { bucketKeyArn } from "./data/bucket-key";
-import { type Grant, grantText } from "./data/policy-text";
+import { folderError, type Grant, grantText } from "./data/policy-text";
 
 const LEVELS = [
   { value: "read-write", label: "Read, write and delete" },
@@ -50,7 +50,13 @@ export function GrantFields({ draft, account }: { draft: GrantDraft; account?: s
         <BucketField draft={draft} />
         <Select label="Access level" value={grant.level} onChange={(level) => change({ level })} options={LEVELS} />
       </div>
-      <TextField label="Folder" placeholder="The whole bucket" value={grant.folder} onChange={(folder) => change({ folder })} />
+      <TextField
+        label="Folder"
+        placeholder="The whole bucket"
+        error={folderError(grant.folder)}
+        value={grant.folder}
+        onChange={(folder) => change({ folder })}
+      />
       {account && owner && account !== owner && (
         <Notice tone="warning" title="This bucket belongs to another account">
           This policy has no effect unless <a href={href(["buckets", grant.bucket, "access"])}>the bucket's policy</a> allows the access

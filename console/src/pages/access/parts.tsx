@@ -20,6 +20,7 @@ const BUILT_IN_PURPOSES: Record<string, string> = {
   AmazonS3ReadOnlyAccess: "Read the account's objects and bucket settings",
   IAMFullAccess: "Manage the account's users and policies",
   IAMReadOnlyAccess: "View the account's users and policies",
+  Administrator: "Administer the whole store (root account only)",
   Observer: "View the store's health (root account only)",
   OnCall: "Repair the store and replace disks (root account only)",
 };

@@ -42,7 +42,7 @@ export function Permissions({ entity, reload }: EntityProps) {
     <Card
       flush
       title="Permissions"
-      description="These policies decide what is allowed. Another account's bucket must also allow the access in its own policy."
+      description={`These are the ${entity.kind}'s own policies. Another account's bucket must also allow the access in its policy.`}
       actions={
         <>
           {may(`Attach${noun}Policy`) && (

@@ -1,24 +1,11 @@
 // What every tab knows about its bucket.
 import { useEffect, useRef } from "preact/hooks";
-import { admin, can, checkAccess, hasStatus, optional, readVersioning, type Versioning } from "../../api";
+import { checkAccess, hasStatus, readVersioning, type Versioning } from "../../api";
 import { type Load, useLoad } from "../../lib";
 import { changeDocument } from "./documents";
 import { xmlFormat } from "./model/formats";
 import { bucketArn } from "./model/policy";
-
-/** A row of the admin API's list of buckets. */
-export interface Summary {
-  name: string;
-  created: string;
-  erasure: string;
-  objects: number;
-  bytes: number;
-  object_lock: boolean;
-  versioning: "unset" | "enabled" | "suspended";
-  owner: string | null;
-  public: boolean;
-  acls_can_publish: boolean;
-}
+import { loadSummary, type Summary } from "./storage";
 
 const SETTINGS = [
   "BucketVersioning",
@@ -31,10 +18,14 @@ const SETTINGS = [
   "ReplicationConfiguration",
   "BucketNotification",
   "BucketCORS",
+  "BucketWebsite",
+  "BucketLogging",
+  "InventoryConfiguration",
 ] as const;
 const ACTIONS = [
   ...SETTINGS.flatMap((name) => [`Get${name}`, `Put${name}`] as const),
   "ListBucket",
+  "ListBucketMultipartUploads",
   "DeleteBucket",
   "GetBucketAcl",
 ] as const;
@@ -45,7 +36,6 @@ export interface Bucket {
   name: string;
   may: (action: BucketAction) => boolean;
   versioning: Versioning;
-  /** Only operators have it. */
   summary?: Summary;
   reload: () => Promise<void>;
 }
@@ -77,7 +67,7 @@ export async function loadBucket(name: string, signal: AbortSignal): Promise<Omi
       ACTIONS.map((action) => [`s3:${action}`, bucketArn(name)]),
       signal,
     ),
-    can("cairn:SettingRead") ? optional(admin.get<Summary>("buckets/show", { name }, signal)) : undefined,
+    loadSummary(name, signal),
   ]);
   return { name, versioning, summary, may: (action) => allowed[ACTIONS.indexOf(action)] === true };
 }

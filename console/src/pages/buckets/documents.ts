@@ -21,8 +21,12 @@ function explainForeignBucket(error: unknown): never {
   throw new ApiError(403, "AccessDenied", "Only the account that owns this bucket can see and change its policy.");
 }
 
+function queryOf({ subresource, id }: Format<unknown>) {
+  return { [subresource]: "", id };
+}
+
 export async function readDocument<T>(bucket: string, format: Format<T>, signal?: AbortSignal): Promise<Stored<T>> {
-  const response = await optional(s3("GET", { bucket, query: { [format.subresource]: "" }, signal })).catch(explainForeignBucket);
+  const response = await optional(s3("GET", { bucket, query: queryOf(format), signal })).catch(explainForeignBucket);
   const minimum = response?.headers.get(TRANSITION_MINIMUM);
   return {
     value: response ? format.parse(await response.text()) : ({} as T),
@@ -35,12 +39,14 @@ export async function readDocument<T>(bucket: string, format: Format<T>, signal?
 export async function writeDocument<T>(bucket: string, format: Format<T>, value: T, base: Stored<T>): Promise<unknown> {
   const body = format.print(value);
   const send = (condition = {}) =>
-    s3(body ? "PUT" : "DELETE", { bucket, query: { [format.subresource]: "" }, body, headers: { ...base.headers, ...condition } });
+    s3(body ? "PUT" : "DELETE", { bucket, query: queryOf(format), body, headers: { ...base.headers, ...condition } });
   try {
     if (!WITHOUT_REVISION.includes(format.subresource)) return await send({ "x-cairn-if-revision": base.revision });
   } catch (error) {
     if (!hasStatus(error, 501)) throw error;
   }
+  if (body && format.needsRevision?.(base.value))
+    throw new Error("This policy names users, and can be edited safely only when the store's upgrade is finished.");
   // The server cannot check the revision, as during an upgrade. Comparing here leaves only a moment for a race.
   if (isSame((await readDocument(bucket, format)).value, base.value)) return send();
   throw new ApiError(412, "PreconditionFailed", "Someone else changed this in the meantime, so nothing was saved.");

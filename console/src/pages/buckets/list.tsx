@@ -1,30 +1,17 @@
 import { useState } from "preact/hooks";
-import { admin, can, listBuckets, useAllowed } from "../../api";
+import { admin, can, useAllowed } from "../../api";
 import { formatBytes, formatCount, href, navigate, useLoad } from "../../lib";
-import { Badge, Button, Card, EmptyState, Form, Icon, Loaded, Name, PageHeader, Table, TextField, Time } from "../../ui";
-import { type Summary, unlessDenied } from "./bucket";
+import { Button, Card, EmptyState, Form, Icon, Loaded, Name, PageHeader, Table, TextField, Time } from "../../ui";
+import { listStartPlaces } from "../files/places";
 import { CreateBucket } from "./create";
+import { Features } from "./features";
+import { type Summary, withSummaries } from "./storage";
 
-type Row = Partial<Summary> & Pick<Summary, "name" | "created">;
-
-function loadRows(signal: AbortSignal): Promise<Row[] | undefined> {
-  return can("cairn:SettingRead") ? admin.list<Summary>("buckets", "buckets", {}, signal) : unlessDenied(listBuckets(signal));
-}
-
-export function Features({ bucket }: { bucket: Row }) {
-  return (
-    <span class="row">
-      {bucket.public ? (
-        <Badge tone="warning" icon="globe">
-          Public
-        </Badge>
-      ) : (
-        <Badge>{bucket.acls_can_publish ? "Private, except by object ACLs" : "Private"}</Badge>
-      )}
-      {bucket.versioning === "enabled" && <Badge icon="history">Versioned</Badge>}
-      {bucket.object_lock && <Badge icon="lock">Object Lock</Badge>}
-    </span>
-  );
+async function loadRows(signal: AbortSignal): Promise<{ rows: Summary[]; isRestricted?: boolean }> {
+  if (can("cairn:SettingRead")) return { rows: await admin.list<Summary>("buckets", "buckets", {}, signal) };
+  const { places, isRestricted } = await listStartPlaces(signal);
+  const rows = new Map(places.map(({ bucket, created }) => [bucket, { name: bucket, created }]));
+  return { rows: await withSummaries([...rows.values()], signal), isRestricted };
 }
 
 function OpenByName() {
@@ -32,7 +19,7 @@ function OpenByName() {
   return (
     <Card
       title="Open a bucket by name"
-      description="You do not have permission to list buckets, but you can open one that you have access to."
+      description="You do not have permission to list all buckets, but you can open any that you have access to."
     >
       <Form submitLabel="Open bucket" onSubmit={() => navigate(href(["buckets", name.trim()]))}>
         <TextField label="Bucket name" required value={name} onChange={setName} />
@@ -41,8 +28,9 @@ function OpenByName() {
   );
 }
 
-function BucketTable({ rows, onCreate }: { rows: Row[]; onCreate?: () => void }) {
+function BucketTable({ rows, onCreate }: { rows: Summary[]; onCreate?: () => void }) {
   const isOperator = can("cairn:SettingRead");
+  const hasSizes = rows.some((row) => row.bytes !== undefined);
   return (
     <Table
       label="Buckets"
@@ -61,16 +49,22 @@ function BucketTable({ rows, onCreate }: { rows: Row[]; onCreate?: () => void })
             </>
           ),
         },
-        isOperator && { header: "Properties", cell: (row) => <Features bucket={row} /> },
+        rows.some((row) => row.exposure) && { header: "Properties", cell: (row) => <Features bucket={row} /> },
         isOperator &&
           rows.some((row) => row.owner !== "root") && {
             header: "Account",
             sort: (row) => row.owner ?? "",
             cell: (row) => <Name value={row.owner ?? "Deleted account"} />,
           },
-        isOperator && { header: "Objects", align: "right", sort: (row) => row.objects ?? 0, cell: (row) => formatCount(row.objects) },
-        isOperator && { header: "Size", align: "right", sort: (row) => row.bytes ?? 0, cell: (row) => formatBytes(row.bytes) },
-        { header: "Created", align: "right", hideOnPhone: true, sort: (row) => row.created, cell: (row) => <Time value={row.created} /> },
+        hasSizes && { header: "Objects", align: "right", sort: (row) => row.objects ?? 0, cell: (row) => formatCount(row.objects) },
+        hasSizes && { header: "Size", align: "right", sort: (row) => row.bytes ?? 0, cell: (row) => formatBytes(row.bytes) },
+        {
+          header: "Created",
+          align: "right",
+          hideOnPhone: true,
+          sort: (row) => row.created ?? "",
+          cell: (row) => <Time value={row.created} />,
+        },
       ]}
       rowActions={(row) => (
         <Button small variant="ghost" icon="folder" label={`Files in ${row.name}`} href={href(["files", row.name])}>
@@ -114,7 +108,12 @@ export function BucketList({ isCreating }: { isCreating: boolean }) {
         }
       />
       <Loaded load={rows}>
-        {(found) => (found ? <BucketTable rows={found} onCreate={mayCreate ? create : undefined} /> : <OpenByName />)}
+        {(found) => (
+          <>
+            {(found.rows.length > 0 || !found.isRestricted) && <BucketTable rows={found.rows} onCreate={mayCreate ? create : undefined} />}
+            {found.isRestricted && <OpenByName />}
+          </>
+        )}
       </Loaded>
       {isCreating && <CreateBucket onClose={() => navigate(href(["buckets"]), { replace: true })} />}
     </>

@@ -6,10 +6,13 @@ import { AccessTab } from "./access";
 import { type Bucket, type BucketAction, loadBucket, type TabProps } from "./bucket";
 import { CorsTab } from "./cors";
 import { EventsTab } from "./events";
+import { Features } from "./features";
 import { LifecycleTab } from "./lifecycle";
-import { Features } from "./list";
 import { ReplicationTab } from "./replication";
+import { ReportsTab } from "./reports";
 import { SettingsTab } from "./settings";
+import { UploadsTab } from "./uploads";
+import { WebsiteTab } from "./website";
 
 interface Tab {
   id: string;
@@ -39,6 +42,9 @@ const TABS: Tab[] = [
   },
   { id: "events", label: "Events", View: EventsTab, actions: ["GetBucketNotification"], operatorAction: "cairn:SettingRead" },
   { id: "cors", label: "CORS", View: CorsTab, actions: ["GetBucketCORS"] },
+  { id: "website", label: "Website", View: WebsiteTab, actions: ["GetBucketWebsite"] },
+  { id: "reports", label: "Reports", View: ReportsTab, actions: ["GetBucketLogging", "GetInventoryConfiguration"] },
+  { id: "uploads", label: "Uploads", View: UploadsTab, actions: ["ListBucketMultipartUploads"] },
 ];
 
 function Content({ bucket, tabId, showsJson }: { bucket: Bucket; tabId: string; showsJson: boolean }) {

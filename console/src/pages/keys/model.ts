@@ -18,7 +18,8 @@ export interface KeyPair {
 
 /** A call is missing if the user may not make it. */
 export interface KeyCalls {
-  create?: (options: { name?: string; seconds?: number; policy?: string }) => Promise<KeyPair>;
+  /** Only IAM takes a chosen secret here. */
+  create?: (options: { name?: string; seconds?: number; policy?: string; secret?: string }) => Promise<KeyPair>;
   /** IAM's keys have no name, lifetime or policy. */
   createsPlainKeys?: boolean;
   setEnabled?: (accessKey: string, isEnabled: boolean) => Promise<unknown>;

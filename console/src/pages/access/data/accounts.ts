@@ -9,6 +9,7 @@ export interface Account {
   display_name: string;
   email: string;
   suspended: boolean;
+  lifecycle_paused: boolean;
 }
 
 export interface OwnedBucket {

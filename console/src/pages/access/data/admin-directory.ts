@@ -71,7 +71,8 @@ export const adminDirectory: Directory = {
     return group;
   },
 
-  createUser: (name, account) => admin.post<KeyPair>("users", { name, account }),
+  createUser: (name, account, password) =>
+    admin.post<KeyPair>("users", { name, account, ...(password && { access_key: name, secret_key: password }) }),
   createGroup: (name) => admin.post("groups", { name }),
   createRole: async ({ hours, ...role }) => (await admin.post<Row>("roles", { ...role, max_session: `${hours}h` })).name,
 

@@ -95,8 +95,8 @@ async function keyFrom(member: XmlElement): Promise<AccessKey> {
   };
 }
 
-async function createKey(UserName: string): Promise<KeyPair> {
-  const result = await iam("CreateAccessKey", { UserName });
+async function createKey(UserName: string, SecretAccessKey?: string): Promise<KeyPair> {
+  const result = await iam("CreateAccessKey", { UserName, SecretAccessKey });
   return { access_key: result.text("AccessKey/AccessKeyId"), secret_key: result.text("AccessKey/SecretAccessKey") };
 }
 
@@ -153,7 +153,7 @@ export const iamDirectory: Directory = {
 
   keyCalls: (UserName) => ({
     createsPlainKeys: true,
-    create: may("CreateAccessKey") ? () => createKey(UserName) : undefined,
+    create: may("CreateAccessKey") ? ({ secret }) => createKey(UserName, secret) : undefined,
     setEnabled: may("UpdateAccessKey")
       ? (AccessKeyId, isEnabled) => iam("UpdateAccessKey", { UserName, AccessKeyId, Status: isEnabled ? "Active" : "Inactive" })
       : undefined,

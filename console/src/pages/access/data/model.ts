@@ -58,8 +58,8 @@ export interface NewRole {
 export interface Directory {
   list(kind: Kind): Promise<Summary[]>;
   show(holder: Holder): Promise<Entity>;
-  /** The admin API creates the first key together with the user. */
-  createUser(name: string, account: string): Promise<KeyPair | undefined>;
+  /** The admin API creates the first key together with the user. With a password, its access key is the user's name. */
+  createUser(name: string, account: string, password?: string): Promise<KeyPair | undefined>;
   createGroup(name: string): Promise<unknown>;
   /** Returns the name under which the role is listed. */
   createRole(role: NewRole): Promise<string>;

@@ -16,6 +16,17 @@ export function policyText(statements: object[]): string {
 
 export const OWN_KEYS_POLICY = { id: "own-keys", text: policyText([{ Effect: "Allow", Action: "cairn:OwnKeyWrite", Resource: "*" }]) };
 
+/** The prefix of a folder that somebody typed. People write /www for www/, though keys do not begin with a slash. */
+export function typedFolder(text: string): string {
+  const folder = text.trim().replace(/^(\.?\/)+/, "");
+  return folder === "" || folder.endsWith("/") ? folder : `${folder}/`;
+}
+
+/** A slash alone would stand for the whole bucket, which must be chosen on purpose. */
+export function folderError(text: string): string | false {
+  return text !== "" && typedFolder(text) === "" && "Enter the name of a folder, such as downloads/.";
+}
+
 /** Matches the keys in the folder and no others, even if its name has characters that a policy reads as wildcards or variables. */
 export function folderPattern(folder: string): string {
   const literal = folder.replace(/[*?$]/g, (character) => `\${${character}}`);
@@ -30,7 +41,7 @@ export function keyUseStatement(kmsKey: string): object {
 /** `kmsKey` is the ARN of the key that encrypts the bucket's objects. */
 export function grantText({ bucket, folder, level }: Grant, kmsKey?: string): string {
   const arn = `arn:aws:s3:::${bucket}`;
-  const pattern = folderPattern(folder);
+  const pattern = folderPattern(typedFolder(folder));
   const statements: object[] = [];
   const allow = (Sid: string, Action: string[], Resource: string, StringLike?: object) =>
     statements.push({ Sid, Effect: "Allow", Action, Resource, Condition: StringLike && { StringLike } });

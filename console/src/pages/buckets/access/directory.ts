@@ -75,7 +75,7 @@ function iamDirectory(mayCreate: boolean): Directory {
 
 /** Undefined if the user may not look up other users, or if the bucket's account was deleted. */
 export async function openDirectory({ summary }: Bucket): Promise<Directory | undefined> {
-  if (summary && can("cairn:IdentityRead")) return summary.owner === null ? undefined : adminDirectory(summary.owner);
+  if (summary?.owner !== undefined && can("cairn:IdentityRead")) return summary.owner === null ? undefined : adminDirectory(summary.owner);
   const [mayFind, ...creating] = await checkAccess(["GetUser", "CreateUser", "CreateAccessKey"].map((action) => [`iam:${action}`, "*"]));
   return mayFind ? iamDirectory(creating.every(Boolean)) : undefined;
 }

@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import { hasStatus, objectPath, s3Endpoint, s3Xml } from "../../../api";
 import { asError, useLoad } from "../../../lib";
 import { Button, Card, confirm, ErrorNotice, FormDialog, Name, Notice, RadioGroup, Table, TextField, toast } from "../../../ui";
+import { folderError, typedFolder } from "../../access/data/policy-text";
 import type { Bucket } from "../bucket";
 import { Lines } from "../editing/cells";
 import { isSame } from "../model/drafts";
@@ -25,7 +26,7 @@ async function hasPublicAcl(bucket: Bucket, signal: AbortSignal): Promise<boolea
 function Publish({ bucket, directory, onClose }: Props & { onClose: () => void }) {
   const [scope, setScope] = useState("folder");
   const [folder, setFolder] = useState("");
-  const prefix = scope === "bucket" ? "" : (folder || "FOLDER").replace(/\/?$/, "/");
+  const prefix = scope === "bucket" ? "" : typedFolder(folder) || "FOLDER/";
   const submit = async () => {
     const added = publicStatement(bucket.name, prefix);
     await changeStatements(bucket.name, directory, (statements) => [...statements.filter((old) => !isSame(old, added)), added]).catch(
@@ -48,7 +49,9 @@ function Publish({ bucket, directory, onClose }: Props & { onClose: () => void }
       onClose={onClose}
     >
       <RadioGroup label="What to make public" options={SCOPES} value={scope} onChange={setScope} />
-      {scope === "folder" && <TextField label="Folder" required hint="For example, downloads/" value={folder} onChange={setFolder} />}
+      {scope === "folder" && (
+        <TextField label="Folder" required hint="For example, downloads/" error={folderError(folder)} value={folder} onChange={setFolder} />
+      )}
       <Notice tone="warning" title="No keys will be needed">
         Anyone who can reach the server will be able to download present and future objects under{" "}
         <Name wrap mono value={`${s3Endpoint()}${objectPath(bucket.name, prefix)}`} />. This does not let them list or change objects.

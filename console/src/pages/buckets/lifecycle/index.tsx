@@ -14,6 +14,7 @@ import { reviewLifecycle } from "./review";
 
 interface Progress {
   state: "acting" | "asleep" | "unreadable";
+  paused: boolean;
   transitions_asleep: boolean;
   pass_ended: string | null;
   rules: ({ id: string } & Record<"removed" | "removed_bytes" | "moved" | "moved_bytes" | "locked" | "failed", number>)[];
@@ -76,6 +77,11 @@ export function LifecycleTab(props: TabProps) {
   return (
     <>
       <ErrorNotice error={error} />
+      {progress?.paused && (
+        <Notice tone="warning" title="These rules are paused">
+          The bucket's account is suspended. Nothing is deleted or moved until it is resumed.
+        </Notice>
+      )}
       {isDormant && <NotRunning bucket={bucket} onStarted={reload} />}
       <RulesCard
         {...props}

@@ -6,6 +6,10 @@ import { jsonProblem } from "../../../lib/json";
 /** A document that does not exist is {}. */
 export interface Format<T> {
   subresource: string;
+  /** For a bucket's several documents of one kind. */
+  id?: string;
+  /** Whether a save of this stored value is unsafe if the server cannot check the revision. */
+  needsRevision?(stored: T): boolean;
   parse(text: string): T;
   /** Undefined if there is nothing to store, so that the document is deleted. */
   print(value: T): string | undefined;
@@ -15,8 +19,9 @@ export interface Format<T> {
 type Names = Record<string, string>;
 
 const NUMBER = /^(Days|DaysAfterInitiation|MaxAgeSeconds|Minutes|NewerNoncurrentVersions|NoncurrentDays|ObjectSize\w+|Priority|Years)$/;
-const BOOLEAN = /^(BucketKeyEnabled|ExpiredObject\w+|(Block|Ignore|Restrict)Public\w+)$/;
-const GROUP = /^(And|Filter|Rule|S3Key|SourceSelectionCriteria|TagSet|\w+Configuration)$/;
+const BOOLEAN = /^(BucketKeyEnabled|IsEnabled|ExpiredObject\w+|(Block|Ignore|Restrict)Public\w+)$/;
+const GROUP =
+  /^(And|Filter|OptionalFields|PartitionedPrefix|Rule|S3Key|SimplePrefix|SourceSelectionCriteria|SSE-S3|TagSet|\w+Configuration)$/;
 
 export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);

@@ -7,6 +7,7 @@ export interface Statement {
   Sid?: string;
   Effect: string;
   Principal?: "*" | { AWS?: string | string[] };
+  NotPrincipal?: Statement["Principal"];
   Action?: string | string[];
   Resource?: string | string[];
   Condition?: object;
@@ -25,6 +26,8 @@ export type Grant = Grantee & { rights: Right[] };
 export const POLICY: Format<Policy> = {
   subresource: "policy",
   parse: parseObject,
+  // Only a conditional save keeps a deleted user's grant from a new user of that name. The forms check their own grants themselves.
+  needsRevision: (policy) => statementsOf(policy).some((statement) => statement.Principal !== "*" && !grantOf(statement)),
   print: (policy) => (isSame(policy, {}) || isSame(policy.Statement, []) ? undefined : JSON.stringify(policy)),
 };
 

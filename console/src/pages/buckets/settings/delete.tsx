@@ -20,7 +20,7 @@ async function describeContents({ name, summary }: Bucket, signal: AbortSignal):
   const bytes = page.entries.reduce((sum, entry) => sum + (entry.size ?? 0), 0);
   const listed = `${page.next ? "more than " : ""}${plural(page.entries.length, "object or version", "objects and versions")} (${formatBytes(bytes)})`;
   const lines = [
-    `It holds ${page.next && summary ? `${plural(summary.objects, "object")} and their old versions (${formatBytes(summary.bytes)})` : listed}.`,
+    `It holds ${page.next && summary?.objects !== undefined ? `${plural(summary.objects, "object")} and their old versions (${formatBytes(summary.bytes)})` : listed}.`,
   ];
   if (lock?.value.ObjectLockEnabled)
     lines.push("If a version is locked, it stays and so does the bucket, but other versions are still lost.");

@@ -1,15 +1,15 @@
 import { admin, can } from "../../../api";
-import { formatBytes, formatCount, useLoad } from "../../../lib";
-import { Badge, Meter, Name, Select, TextField } from "../../../ui";
+import { useLoad } from "../../../lib";
+import { Select, TextField } from "../../../ui";
 import { StatusBadge } from "../editing/cells";
 import type { Baseline } from "../editing/draft-dialog";
 import type { Bound, Fields } from "../editing/fields";
 import { SettingCard } from "../editing/setting-card";
 import { numberOf } from "../model/drafts";
 import { bytesOf, type Size, sizeOf, UNITS } from "../model/size";
+import type { Limits, Quota } from "../storage";
+import { QuotaMeters } from "./quota-meters";
 
-type Limits = Record<`${"max" | "soft"}_${"bytes" | "objects"}`, number | null>;
-type Quota = Limits & { scope: string; name: string; state: "ok" | "soft" | "full"; bytes: number; objects: number };
 type Holder = { scope: "bucket" | "account"; name: string };
 type Draft = ReturnType<typeof toDraft>;
 
@@ -87,30 +87,6 @@ function quotaFields({ field }: Fields<Draft>) {
   );
 }
 
-function Usage({ holder, quota, unit }: { holder: Holder; quota: Quota; unit: "bytes" | "objects" }) {
-  const [used, hard, soft] = [quota[unit], quota[`max_${unit}`], quota[`soft_${unit}`]];
-  const limit = hard ?? soft;
-  if (limit === null) return null;
-  const format = unit === "bytes" ? formatBytes : formatCount;
-  const label = `${unit === "bytes" ? "Size" : "Objects"}${quota.scope === holder.scope ? "" : ` of the ${quota.scope} ${quota.name}`}`;
-  return (
-    <div class="stack tight">
-      <div class="row spread small">
-        <span class="row">
-          <Name value={label} />
-          {hard !== null && used >= hard && <Badge tone="danger">Full</Badge>}
-        </span>
-        <span class="muted">
-          {format(used)}
-          {hard !== null && ` of ${format(hard)}`}
-          {soft !== null && `, warning at ${format(soft)}`}
-        </span>
-      </div>
-      <Meter label={label} value={used} max={limit} />
-    </div>
-  );
-}
-
 export function QuotaCard(holder: Holder) {
   const { scope, name } = holder;
   const quotas = useLoad((signal) => loadQuotas(holder, signal), [scope, name]);
@@ -121,9 +97,6 @@ export function QuotaCard(holder: Holder) {
     return true;
   };
   const setting = { load: { ...quotas, data: quotas.data && ownLimits(holder, quotas.data) }, mayWrite: can("cairn:LimitWrite"), save };
-  const meters = quotas.data?.flatMap((quota) =>
-    (["bytes", "objects"] as const).map((unit) => <Usage key={quota.scope + unit} holder={holder} quota={quota} unit={unit} />),
-  );
   return (
     <SettingCard
       title="Quota"
@@ -133,8 +106,8 @@ export function QuotaCard(holder: Holder) {
       fields={quotaFields}
     >
       {() =>
-        meters?.length ? (
-          meters
+        quotas.data?.length ? (
+          <QuotaMeters scope={scope} quotas={quotas.data} />
         ) : (
           <p class="row">
             <StatusBadge status="Off" />
