@@ -1,4 +1,5 @@
 /* Tells which files an anonymous client can download, by deciding its GetObject as the S3 port would. */
+#include "gateway/access/identity_login.h"
 #include "gateway/keys/key_wrap.h"
 #include "gateway/keys/tag_seal.h"
 #include "server/console/bucket_probe.h"
@@ -14,6 +15,7 @@ enum exposure { EXPOSURE_PRIVATE, EXPOSURE_CONDITIONAL, EXPOSURE_PUBLIC };
 /* A request without a signature, at the address that the console hands out. */
 struct anonymous_get {
     struct bucket_probe *probe;
+    const struct account *owner; /* of the bucket; NULL if it was deleted */
     struct slice uses_tls;
     struct access_object object;
     struct slice tags;
@@ -62,11 +64,11 @@ static bool anonymous_value(void *data, struct slice key, struct policy_values *
         *ret = (struct policy_values){ &no, 1 };
         return true;
     }
-    if (is_one_of(key, of_owner) && bucket_probe_is_own(get->probe)) {
-        *ret = (struct policy_values){ &own->principal->account.number, 1 };
+    if (is_one_of(key, of_owner)) {
+        *ret = (struct policy_values){ &get->owner->number, 1 };
         return true;
     }
-    get->depends_on_client = get->depends_on_client || is_one_of(key, of_client) || is_one_of(key, of_owner);
+    get->depends_on_client = get->depends_on_client || is_one_of(key, of_client);
     return is_one_of(key, of_server) && own->value(own->data, key, ret);
 }
 
@@ -144,18 +146,19 @@ static struct slice folder_of(struct slice key)
     return key;
 }
 
-/* The answer would reveal that a key exists, so it is "private" unless the user may list the key's folder. */
-static bool exposure_find(struct bucket_probe *probe, bool uses_tls, struct slice key, enum exposure *ret)
+static bool bucket_may_be_public(const struct anonymous_get *get)
 {
-    const struct access_question *question = &probe->trial.question;
-    const struct anonymous_get get = { .probe = probe,
-                                       .uses_tls = slice_str(uses_tls ? "true" : "false"),
-                                       .object = { .exists = true, .owner = question->bucket_owner } };
+    const struct access_question *question = &get->probe->trial.question;
+    return get->owner != NULL && !get->owner->is_suspended &&
+           (question->bucket->policy != NULL || bucket_access_obeys_public_acls(question->bucket, question->account_block));
+}
+
+/* The answer would reveal that a key exists, so it is "private" unless the user may list the key's folder. */
+static bool exposure_find(struct anonymous_get get, struct slice key, enum exposure *ret)
+{
     const struct slice folder = folder_of(key);
     *ret = EXPOSURE_PRIVATE;
-    const bool may_be_public =
-        question->bucket->policy != NULL || bucket_access_obeys_public_acls(question->bucket, question->account_block);
-    if (!may_be_public || !bucket_probe_may_list(probe, folder)) {
+    if (!bucket_may_be_public(&get) || !bucket_probe_may_list(get.probe, folder)) {
         return true;
     }
     if (folder.len < key.len) {
@@ -165,13 +168,24 @@ static bool exposure_find(struct bucket_probe *probe, bool uses_tls, struct slic
     return true;
 }
 
-static bool keys_check(struct bucket_probe *probe, const json_t *keys, json_t *results)
+static struct anonymous_get anonymous_get_of(struct bucket_probe *probe, struct identity_set *set)
+{
+    struct query_call *call = probe->call;
+    const struct slice owner_id = probe->trial.question.bucket_owner;
+    const struct principal *owner = bucket_probe_is_own(probe) ? call->principal : identity_account(set, ACCOUNT_BY_CANONICAL_ID, owner_id);
+    const char *s3_url = console_port_s3_url(server_of(call->process)->console, call->http, &call->arena);
+    return (struct anonymous_get){ .probe = probe,
+                                   .owner = owner != NULL ? &owner->account : NULL,
+                                   .uses_tls = slice_str(slice_starts(slice_str(s3_url), slice_str("https:")) ? "true" : "false"),
+                                   .object = { .exists = true, .owner = owner_id } };
+}
+
+static bool keys_check(struct anonymous_get get, const json_t *keys, json_t *results)
 {
     static const char *const words[] = {
         [EXPOSURE_PRIVATE] = "private", [EXPOSURE_CONDITIONAL] = "conditional", [EXPOSURE_PUBLIC] = "public"
     };
-    struct query_call *call = probe->call;
-    const char *s3_url = console_port_s3_url(server_of(call->process)->console, call->http, &call->arena);
+    struct query_call *call = get.probe->call;
     if (!json_is_array(keys) || json_array_size(keys) > KEYS_MAX) {
         return query_fail(call, 400, "ValidationError", "Keys must be a JSON array of at most %d keys.", KEYS_MAX);
     }
@@ -181,7 +195,7 @@ static bool keys_check(struct bucket_probe *probe, const json_t *keys, json_t *r
         if (key == NULL || strlen(key) > KEY_BYTES_MAX) {
             return query_fail(call, 400, "ValidationError", "Each key must be a text of at most %d bytes.", KEY_BYTES_MAX);
         }
-        if (!query_has_client(call) || !exposure_find(probe, strncmp(s3_url, "https:", 6) == 0, slice_str(key), &exposure)) {
+        if (!query_has_client(call) || !exposure_find(get, slice_str(key), &exposure)) {
             return false;
         }
         (void)json_array_append_new(results, json_string(words[exposure]));
@@ -193,14 +207,13 @@ bool console_public_check(struct query_call *call, struct identity_set *set)
 {
     const char *bucket, *text = query_text(call, "Keys");
     struct bucket_probe probe;
-    (void)set;
     if (!query_text_check(call, "Bucket", 1, BUCKET_NAME_BYTES_MAX, "._-", &bucket)) {
         return false;
     }
     json_t *keys = text != NULL ? json_loads(text, 0, NULL) : NULL, *results = json_array();
     const unsigned status = bucket_probe_open(&probe, call, slice_str(bucket));
-    const bool ok = (status == 200 || console_fail(call, status, &probe.error)) && keys_check(&probe, keys, results) &&
-                    console_answer(call, json_pack("{s:O}", "access", results));
+    const bool ok = (status == 200 || console_fail(call, status, &probe.error)) &&
+                    keys_check(anonymous_get_of(&probe, set), keys, results) && console_answer(call, json_pack("{s:O}", "access", results));
     bucket_probe_close(&probe);
     json_decref(keys);
     json_decref(results);

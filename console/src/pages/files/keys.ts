@@ -69,7 +69,7 @@ export function compareKeys(left: string, right: string): number {
 /** Drops whatever is inside one of the folders. The results of a search can include both. */
 export function outermost<Item extends { key: string; isFolder?: boolean }>(items: Item[]): Item[] {
   const kept: Item[] = [];
-  for (const item of items.toSorted((left, right) => compareKeys(left.key, right.key))) {
+  for (const item of [...items].sort((left, right) => compareKeys(left.key, right.key))) {
     const last = kept.at(-1);
     if (!last?.isFolder || !item.key.startsWith(last.key)) kept.push(item);
   }

@@ -30,7 +30,7 @@ function IncompleteArchive() {
   return (
     <Dialog title={`${name} is incomplete`} footer={footer} onClose={close}>
       <Notice tone="danger" title={`It lacks ${formatCount(missing)} of ${plural(sent + missing, "file")}`}>
-        The first could not be read for this reason: {sentence(reason)}
+        The first error was “{sentence(reason)}”
       </Notice>
       <p>
         <code>{REPORT_NAME}</code> in the archive names the missing files. Do not delete the originals.

@@ -14,9 +14,8 @@ interface BatchProps {
   /** The bucket that is written to. */
   bucket: string;
   tasks: (signal: AbortSignal) => AsyncIterator<Task>;
-  /** Every file was changed. */
+  /** Every file was changed, or the user has seen the list of the others. */
   onDone: () => void;
-  onClose: () => void;
 }
 
 const PAGE_ROWS = 8;
@@ -54,13 +53,16 @@ function Leftovers({ batch, verb }: { batch: Batch; verb: string }) {
   );
 }
 
-export function BatchDialog({ title, verb, bucket, tasks, onDone, onClose }: BatchProps) {
+export function BatchDialog({ title, verb, bucket, tasks, onDone }: BatchProps) {
   const [batch] = useState(() => new Batch());
   const [closer] = useState(() => new AbortController());
   const isRunning = useStore(batch.phase) !== "ended";
   useStore(batch.redraws);
   useUnsaved(isRunning);
-  const tally = () => `${verb} ${plural(batch.doneCount, "file")}`;
+  const tally = () => {
+    const { files, folders } = batch.done;
+    return `${verb} ${files === 0 && folders > 0 ? plural(folders, "folder") : plural(files, "file")}`;
+  };
   const finish = () => {
     announceChange();
     if (batch.leftovers.length > 0 || batch.gap || closer.signal.aborted) return;
@@ -94,13 +96,13 @@ export function BatchDialog({ title, verb, bucket, tasks, onDone, onClose }: Bat
         </Button>
       )}
       {conflictCount > 0 && <Button onClick={replace}>Replace {plural(conflictCount, "existing file")}</Button>}
-      <Button variant="primary" onClick={onClose}>
+      <Button variant="primary" onClick={onDone}>
         Done
       </Button>
     </>
   );
   return (
-    <Dialog wide title={title} description={`${tally()}.`} footer={footer} onClose={onClose}>
+    <Dialog wide title={title} description={`${tally()}.`} footer={footer} onClose={onDone}>
       <Leftovers batch={batch} verb={verb} />
     </Dialog>
   );

@@ -31,7 +31,8 @@ const STOPPED = new Error("You stopped before its turn.");
 export class Batch {
   readonly phase = new Store<"new" | "running" | "ended">("new");
   readonly redraws = new Store(0);
-  doneCount = 0;
+  /** An object whose key ends with a slash only stands for a folder. */
+  readonly done = { files: 0, folders: 0 };
   leftovers: Leftover[] = [];
   /** Why files may remain that are not among the leftovers. */
   gap?: Error;
@@ -72,7 +73,7 @@ export class Batch {
       try {
         attempt.signal.throwIfAborted();
         await next.value.run(attempt);
-        this.doneCount++;
+        this.done[next.value.key.endsWith("/") ? "folders" : "files"]++;
       } catch (thrown) {
         this.leftovers.push({ task: next.value, error: thrown === attempt.signal.reason ? STOPPED : asError(thrown) });
       }

@@ -60,11 +60,12 @@ export function MoveDialog({ kind, folder, entries, onDone, onClose }: MoveProps
   const title = `${kind} ${oldName ?? (entries.length > 1 ? plural(entries.length, "item") : "all items")}`;
   if (running) {
     const { verb, act } = KINDS[kind];
-    return <BatchDialog {...{ title, verb, onDone, onClose }} bucket={target.bucket} tasks={(signal) => tasksOf(running, act, signal)} />;
+    return <BatchDialog {...{ title, verb, onDone }} bucket={target.bucket} tasks={(signal) => tasksOf(running, act, signal)} />;
   }
 
   const isBadName = Boolean(newName) && (name.includes("/") || hasOddSegment(name));
-  const problem = planProblem(plan);
+  const isBadPath = target !== start && target.prefix !== "" && hasOddSegment(target.prefix.slice(0, -1));
+  const problem = isBadPath ? "A folder's name cannot be empty, “.” or “..”." : planProblem(plan);
   const isUntouched = target === start && newName === undefined;
   const shownProblem = (isSubmitted || !isUntouched) && problem;
   const submit = () => (problem ? setSubmitted(true) : setRunning(plan));

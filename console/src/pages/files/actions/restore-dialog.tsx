@@ -44,15 +44,11 @@ export function RestoreDialog({ bucket, entries, onDone, onClose }: RestoreProps
   const [isRunning, setRunning] = useState(!entries.some(({ isFolder }) => isFolder));
   const deleted = useLoad(async (signal) => (isRunning ? [] : firstDeleted(bucket, entries, signal)), []);
   const sinceMs = since ? new Date(since).getTime() : 0;
-  const [only] = entries;
-  const title = `Restore ${only && entries.length === 1 ? baseName(only.key) : plural(entries.length, "item")}`;
+  const [only, second] = entries;
+  const title = `Restore ${only?.key && !second ? baseName(only.key) : "deleted files"}`;
   if (isRunning)
     return (
-      <BatchDialog
-        {...{ title, bucket, onDone, onClose }}
-        verb="Restored"
-        tasks={(signal) => restoreTasks(bucket, entries, sinceMs, signal)}
-      />
+      <BatchDialog {...{ title, bucket, onDone }} verb="Restored" tasks={(signal) => restoreTasks(bucket, entries, sinceMs, signal)} />
     );
   const chosen = deleted.data?.filter(({ deletedMs }) => deletedMs >= sinceMs) ?? [];
   const isPartial = deleted.data?.length === COUNTED_MAX;

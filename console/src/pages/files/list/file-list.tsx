@@ -72,7 +72,7 @@ function SearchBar({ search, matchesStart, showsDeleted, hasVersions, link }: Li
       {(search || matchesStart) && (
         <Segmented label="Match" options={MATCHES} value={matchesStart ? "start" : ""} onChange={(match) => replace({ match })} />
       )}
-      <span class="grow" />
+      <span class="grow hide-on-phone" />
       {(hasVersions || showsDeleted) && (
         <Switch label="Show deleted" checked={showsDeleted} onChange={(isOn) => replace({ deleted: isOn ? "1" : "" })} />
       )}
@@ -84,7 +84,7 @@ function SearchBar({ search, matchesStart, showsDeleted, hasVersions, link }: Li
 function SelectionBar({ selection, items, onClear }: { selection: Selection; items: (MenuItem | false)[]; onClear: () => void }) {
   return (
     <div class="files-toolbar table-toolbar row">
-      <strong class="grow nowrap">{selection === "all" ? "All" : formatCount(selection.size)} selected</strong>
+      <strong class="files-selected">{selection === "all" ? "All" : formatCount(selection.size)} selected</strong>
       {items.map(
         (item) =>
           item && (

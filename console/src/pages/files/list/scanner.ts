@@ -25,6 +25,7 @@ export class Scanner {
   readonly state = new Store<Scan>({ phase: "running", entries: [], examinedCount: 0 });
   private stopper = new AbortController();
   private shortlist = new Shortlist(SCANNED_ROWS_MAX);
+  private examinedCount = 0;
 
   constructor(
     private readonly pages: (signal: AbortSignal) => AsyncIterable<ScannedPage>,
@@ -52,6 +53,8 @@ export class Scanner {
     this.stopper = new AbortController();
     const { signal } = this.stopper;
     this.shortlist = new Shortlist(SCANNED_ROWS_MAX, this.compare);
+    this.examinedCount = 0;
+    // The old entries stay until the first page replaces them, so the view does not flicker.
     this.state.set({ phase: "running", entries: this.state.value.entries, examinedCount: 0 });
     try {
       await this.read(signal);
@@ -61,23 +64,23 @@ export class Scanner {
   }
 
   private async read(signal: AbortSignal): Promise<void> {
-    let [examinedCount, publishedMs] = [0, 0];
+    let publishedMs = 0;
     for await (const page of this.pages(signal)) {
       signal.throwIfAborted();
-      examinedCount += page.examinedCount;
+      this.examinedCount += page.examinedCount;
       this.shortlist.add(page.entries);
       if (this.shortlist.isCut && !this.compare) break;
       const isFirstMatch = page.entries.length > 0 && this.state.value.entries.length === 0;
       if (!isFirstMatch && Date.now() - publishedMs < REDRAW_MS) continue;
-      this.publish({ examinedCount });
+      this.publish({});
       publishedMs = Date.now();
     }
     signal.throwIfAborted();
-    this.publish({ phase: "ended", examinedCount });
+    this.publish({ phase: "ended" });
   }
 
   private publish(changed: Partial<Scan>): void {
     const entries = this.shortlist.settle();
-    this.state.set({ ...this.state.value, entries, isCut: this.shortlist.isCut, ...changed });
+    this.state.set({ ...this.state.value, entries, examinedCount: this.examinedCount, isCut: this.shortlist.isCut, ...changed });
   }
 }

@@ -1,5 +1,5 @@
 // The sizes of folders. S3 keeps none, so each is the sum of a listing, which is made only when the user asks for it.
-import { asError, Store } from "../../../lib";
+import { Store } from "../../../lib";
 import type { Folder } from "../keys";
 import { allPages, type Entry } from "../objects";
 
@@ -7,6 +7,11 @@ export interface Size {
   bytes: number;
   fileCount: number;
   isFinal: boolean;
+}
+
+interface Subfolder {
+  prefix: string;
+  size: Size;
 }
 
 /** The sizes of further subfolders are not kept. */
@@ -46,15 +51,13 @@ export class FolderSizes {
   async calculate(prefix: string): Promise<void> {
     const { signal } = this.stopper;
     const total = this.begin(prefix);
-    let subfolder: { prefix: string; size: Size } | undefined;
+    let subfolder: Subfolder | undefined;
     this.redraw();
     try {
       for await (const entries of allPages({ bucket: this.folder.bucket, prefix }, false, signal)) {
         signal.throwIfAborted();
         for (const entry of entries) {
-          const below = prefix === this.folder.prefix ? entry.key.slice(0, entry.key.indexOf("/", prefix.length) + 1) : "";
-          if (subfolder && subfolder.prefix !== below) subfolder.size.isFinal = true;
-          if (subfolder?.prefix !== below) subfolder = below ? { prefix: below, size: this.begin(below) } : undefined;
+          if (prefix === this.folder.prefix) subfolder = this.subfolderOf(entry, subfolder);
           count(total, entry);
           if (subfolder) count(subfolder.size, entry);
         }
@@ -63,16 +66,24 @@ export class FolderSizes {
     } catch (thrown) {
       if (signal.aborted) return;
       this.stop();
-      throw asError(thrown);
+      throw thrown;
     }
     total.isFinal = true;
     if (subfolder) subfolder.size.isFinal = true;
     this.redraw();
   }
 
+  /** The keys of a subfolder are adjacent, so its sum is final when a key outside it follows. */
+  private subfolderOf({ key }: Entry, previous: Subfolder | undefined): Subfolder | undefined {
+    const prefix = key.slice(0, key.indexOf("/", this.folder.prefix.length) + 1);
+    if (previous?.prefix === prefix) return previous;
+    if (previous) previous.size.isFinal = true;
+    return prefix && this.sizes.size < SUBFOLDERS_MAX ? { prefix, size: this.begin(prefix) } : undefined;
+  }
+
   private begin(prefix: string): Size {
     const size = { bytes: 0, fileCount: 0, isFinal: false };
-    if (this.sizes.size < SUBFOLDERS_MAX) this.sizes.set(prefix, size);
+    this.sizes.set(prefix, size);
     return size;
   }
 

@@ -81,22 +81,27 @@ function Progress() {
   );
 }
 
-/** A refusal does not say whether the policy misses a header, so this is offered after each one. */
-function OptionsOffer() {
+/** A refusal does not say whether the policy misses a header, so the upload options are offered after each one. */
+function Failures() {
   const { view, open, close } = useDialog();
-  const bucket = [...queue.failed].find(({ error }) => hasStatus(error, 403))?.object.bucket;
-  if (!bucket) return null;
-  const retryBucket = () => retry([...queue.failed].filter(({ object }) => object.bucket === bucket));
+  const { failed } = queue;
+  const refused = [...failed].find(({ error }) => hasStatus(error, 403))?.object.bucket;
+  const retryRefused = () => retry([...failed].filter(({ object }) => object.bucket === refused));
   return (
-    <>
-      The bucket may require encryption.
+    <Notice tone="danger" title={`${plural(failed.size, "file")} failed`}>
+      {refused && "The bucket may require encryption."}
       <div class="row files-decision">
-        <Button small onClick={() => open(<UploadOptionsDialog bucket={bucket} onSaved={retryBucket} onClose={close} />)}>
-          Upload options
+        <Button small onClick={() => retry(failed)}>
+          Retry all
         </Button>
+        {refused && (
+          <Button small onClick={() => open(<UploadOptionsDialog bucket={refused} onSaved={retryRefused} onClose={close} />)}>
+            Upload options
+          </Button>
+        )}
       </div>
       {view}
-    </>
+    </Notice>
   );
 }
 
@@ -116,19 +121,7 @@ function Decisions() {
           </div>
         </Notice>
       )}
-      {failed.size > 0 && (
-        <Notice
-          tone="danger"
-          title={`${plural(failed.size, "file")} failed`}
-          action={
-            <Button small onClick={() => retry(failed)}>
-              Retry all
-            </Button>
-          }
-        >
-          <OptionsOffer />
-        </Notice>
-      )}
+      {failed.size > 0 && <Failures />}
     </>
   );
 }
