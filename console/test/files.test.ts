@@ -1,13 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { compareKeys } from "../src/pages/files/keys";
+import { overlapTest, type Plan, planProblem, targetKey } from "../src/pages/files/actions/move-plan";
+import { headerText, headerValue } from "../src/pages/files/headers";
+import { baseName, compareKeys, outermost, parentOf } from "../src/pages/files/keys";
 import { Listing } from "../src/pages/files/list/listing";
+import { nameMatcher } from "../src/pages/files/list/matcher";
+import { comparisonOf, Shortlist } from "../src/pages/files/list/order";
 import { HEIGHT_PX_MAX, rescale } from "../src/pages/files/list/scroll-scale";
 import { sniff } from "../src/pages/files/preview/sniff";
 import { crc32 } from "../src/pages/files/upload/checksum";
 import { partsOf } from "../src/pages/files/upload/parts";
-import { property } from "./property";
+import { property, type Random } from "./property";
 
 property("keys are ordered as their UTF-8 bytes are", (random) => {
   const draw = () => random.several(() => [..."a/é\uff21😀😁"][random.below(6)]).join("");
@@ -91,4 +95,70 @@ test("the first bytes decide the kind of preview", () => {
     "\x7fELF\0\0": "other",
   };
   for (const [start, kind] of Object.entries(kinds)) assert.equal(sniff(Buffer.from(start, "latin1")).kind, kind, start);
+});
+
+function drawKeys(random: Random): string[] {
+  const draw = () => random.several(() => ["a", "B", "ab"][random.below(3)]).join("/");
+  return [...new Set(random.several(draw, 20))].sort(compareKeys);
+}
+
+function foldersOf(keys: string[]): string[] {
+  return [...new Set(keys.flatMap((key) => [...key.matchAll(/\//g)].map(({ index = 0 }) => key.slice(0, index + 1))))];
+}
+
+property("a search finds each file and folder once whose name contains the text", (random) => {
+  const [keys, text, pageKeys] = [drawKeys(random), ["A", "b", "aB"][random.below(3)] as string, 1 + random.below(5)];
+  const matches = nameMatcher("top/", text);
+  const found: string[] = [];
+  for (let at = 0; at < keys.length; at += pageKeys) {
+    found.push(...matches(keys.slice(at, at + pageKeys).map((key) => ({ key: `top/${key}` }))).map(({ key }) => key.slice(4)));
+  }
+  const wanted = [...keys, ...foldersOf(keys)].filter((key) => baseName(key).toLowerCase().includes(text.toLowerCase()));
+  assert.deepEqual(found.sort(), wanted.sort());
+});
+
+property("a shortlist has the first entries of the whole order", (random) => {
+  const compare = comparisonOf({ column: "Size", sign: random.below(2) ? 1 : -1 });
+  const shortlist = new Shortlist(5, compare);
+  const pages = random.several(() => random.several(() => ({ key: "", size: random.below(30) }), 8));
+  for (const page of pages) {
+    shortlist.add(page);
+    if (random.below(2)) shortlist.settle();
+  }
+  assert.deepEqual(shortlist.settle(), pages.flat().sort(compare).slice(0, 5));
+  assert.equal(shortlist.isCut, pages.flat().length > 5);
+});
+
+property("a move writes no key twice, and none that it still has to move", (random) => {
+  const keys = drawKeys(random);
+  const [folders, all] = [
+    ["", ...foldersOf(keys)],
+    [...keys, ...foldersOf(keys)],
+  ];
+  const selected = random.several(() => all[random.below(all.length)] as string).map((key) => ({ key, isFolder: key.endsWith("/") }));
+  const destination = folders[random.below(folders.length)];
+  const unique = selected.filter(({ key }, index) => selected.findIndex((other) => other.key === key) === index);
+  const legs = outermost(unique).map(({ key, isFolder }) => ({
+    from: key,
+    to: destination + key.slice(parentOf(key).length),
+    isFolder,
+  }));
+  const plan: Plan = { sourceBucket: "one", targetBucket: "one", legs };
+  if (planProblem(plan)) return;
+  const moves = legs.flatMap((leg) =>
+    keys.filter((key) => (leg.isFolder ? key.startsWith(leg.from) : key === leg.from)).map((key) => [key, targetKey(leg, key)] as const),
+  );
+  const overlaps = overlapTest(plan);
+  const touched = [...moves.map(([from]) => from), ...moves.map(([, to]) => to).filter((to) => !overlaps(to))];
+  assert.equal(new Set(touched).size, touched.length);
+});
+
+property("metadata is shown as it was typed, however the server returns it", (random) => {
+  const text = `é${random.text()}`;
+  const bytes = Buffer.from(text);
+  const quoted = [...bytes].map((byte) => `=${byte.toString(16).padStart(2, "0")}`).join("");
+  for (const value of [headerValue(text), `=?UTF-8?B?${bytes.toString("base64")}?=`, `=?UTF-8?Q?${quoted}?= =?utf-8?q??=`]) {
+    assert.equal(headerText(value), text);
+  }
+  assert.equal(headerText("=?UTF-8?B?!?="), "=?UTF-8?B?!?=");
 });

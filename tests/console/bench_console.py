@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""Measures the console in Chromium against a real server: the tab's memory during uploads, and its frames in a huge folder.
+"""Measures the console in Chromium against a real server: the tab's memory during uploads, and its frames and searches in a huge folder.
 
-Each measurement has a new browser and a new server with one directory. A size of 0 skips it. Writes the section "Console" of the
-summary report, and fails if the tab's peak exceeds 500 MB during an upload.
+Each upload has a new browser and a new server with one directory. The search and the scrolling share theirs, but not their tab. A size
+of 0 skips a measurement. Writes the section "Console" of the summary report. Fails if the tab's peak exceeds 500 MB during an upload or
+300 MB during the search, or if the first matches take more than a second.
 """
 import argparse
 import contextlib
@@ -12,6 +13,7 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from typing import Any
 
 from console_world import ROOT, World, equal, launch, true
 from files_page import BUCKET, button, drop, names, with_bucket
@@ -22,6 +24,8 @@ sys.path.append(str(ROOT / "tools/bench"))
 import document
 
 TAB_MB_MAX = 500
+SEARCH_TAB_MB_MAX = 300
+FIRST_MATCH_MS_MAX = 1000
 STALL_MS = 100
 SAMPLE_MS = 1000
 TEXT_OF = "(selector) => document.querySelector(selector)?.textContent ?? ''"
@@ -41,6 +45,16 @@ RECORD_FRAMES = """([stepPx, jumpFrames]) => {
         requestAnimationFrame(frame);
     };
     requestAnimationFrame(frame);
+}"""
+# Returns the milliseconds from typing to the frame that shows a match.
+TIME_SEARCH = """async (text) => {
+    const field = document.querySelector("input[type=search]");
+    const began = performance.now();
+    field.value = text;
+    field.dispatchEvent(new Event("input"));
+    while (!/^[1-9][\\d,]* match/.test(document.querySelector(".files-count")?.textContent)) await new Promise(requestAnimationFrame);
+    await new Promise(requestAnimationFrame);
+    return performance.now() - began;
 }"""
 
 
@@ -114,21 +128,37 @@ def frames(watch, name, motion, seconds, is_done=lambda: True):
             sum(gap > STALL_MS for gap in gaps)]
 
 
-def scroll(count, seconds):
-    with new_world() as (world, store):
-        subprocess.run([binary(), "bench", "put", "--bucket", BUCKET, "--prefix", "huge/", "--size", "10B", "--objects", str(count),
-                        "--concurrency", "64", "--sign", "unsigned", "--keep", "--endpoint", store.url],
-                       env=store.client_environment(), stdout=subprocess.DEVNULL, check=True)
-        page = world.open(store, f"files/{BUCKET}/huge")
-        names(page).first.wait_for()
-        watch = Watch(world, page)
-        rows = [frames(watch, "100 pixels a frame, from the top", [100, 0], seconds)]
-        button(page, "List all").evaluate_all("(buttons) => buttons[0]?.click()")  # Scrolling may have listed a small folder.
-        rows.append(frames(watch, "The same while the whole folder is listed", [100, 0], 1,
-                           lambda: "so far" not in page.evaluate(TEXT_OF, ".files-count")))
-        equal(page.evaluate(TEXT_OF, ".files-count"), f"{count:,} items")
-        rows.append(frames(watch, "The same with a jump every 30 frames", [100, 30], seconds))
-        return watch.row(f"Scrolling through {count:,} objects"), rows
+def fill(store, count):
+    subprocess.run([binary(), "bench", "put", "--bucket", BUCKET, "--prefix", "huge/", "--size", "10B", "--objects", str(count),
+                    "--concurrency", "64", "--sign", "unsigned", "--keep", "--endpoint", store.url],
+                   env=store.client_environment(), stdout=subprocess.DEVNULL, check=True)
+
+
+def search(world: World, store: Any, count: int) -> tuple[list[Any], float]:
+    """Looks for the end of the first name, which keys on many pages share."""
+    page = world.open(store, f"files/{BUCKET}/huge")
+    text = names(page).first.inner_text()[-3:]
+    watch = Watch(world, page)
+    first_match_ms = page.evaluate(TIME_SEARCH, text)
+    watch.wait(lambda: "so far" not in page.evaluate(TEXT_OF, ".files-count"))
+    summary = page.evaluate(TEXT_OF, ".files-count")
+    true(summary.endswith(f"among {count:,} files"), summary)
+    row = watch.row(f"Search: {summary}")
+    world.contexts.pop().close()
+    return row, first_match_ms
+
+
+def scroll(world, store, count, seconds):
+    page = world.open(store, f"files/{BUCKET}/huge")
+    names(page).first.wait_for()
+    watch = Watch(world, page)
+    rows = [frames(watch, "100 pixels a frame, from the top", [100, 0], seconds)]
+    button(page, "List all").evaluate_all("(buttons) => buttons[0]?.click()")  # Scrolling may have listed a small folder.
+    rows.append(frames(watch, "The same while the whole folder is listed", [100, 0], 1,
+                       lambda: "so far" not in page.evaluate(TEXT_OF, ".files-count")))
+    equal(page.evaluate(TEXT_OF, ".files-count"), f"{count:,} items")
+    rows.append(frames(watch, "The same with a jump every 30 frames", [100, 30], seconds))
+    return watch.row(f"Scrolling through {count:,} objects"), rows
 
 
 def table(headers, rows):
@@ -149,18 +179,30 @@ def main():
     if options.files:
         memory.append(upload(f"Upload of {options.files:,} files of 16 KiB", options.files, 16 << 10))
     upload_peak_mb = max((peak_mb for *_, peak_mb, _ in memory), default=0)
+    search_peak_mb, first_match_ms, searching = 0, 0, []
     if options.objects:
-        row, scrolling = scroll(options.objects, options.seconds)
-        memory.append(row)
+        with new_world() as (world, store):
+            fill(store, options.objects)
+            row, first_match_ms = search(world, store, options.objects)
+            memory.append(row)
+            search_peak_mb = row[3]
+            searching = [f"The search showed its first matches {first_match_ms:,.0f} ms after the last key stroke. The goals are "
+                         f"{FIRST_MATCH_MS_MAX:,} ms and {SEARCH_TAB_MB_MAX} MB.", ""]
+            if options.seconds:
+                row, scrolling = scroll(world, store, options.objects, options.seconds)
+                memory.append(row)
     lines = ["## Console", "", document.source("make bench-console", ROOT), "",
              "The tab's memory is the peak resident size of its process, including code that it shares. The browser's is the highest sum",
              "of its processes' proportional sizes, sampled each second. Chromium draws without a GPU.", "",
              *table(["Task", "Seconds", "Tab before, MB", f"Tab's peak, MB (goal for uploads: {TAB_MB_MAX})", "Whole browser, MB"], memory),
+             *searching,
              *table(["Scrolling", "Seconds", "Frames", "Median, ms", "p99, ms", "Longest, ms", f"Over {STALL_MS} ms"], scrolling)]
     print("\n".join(lines))
     document.replace(lines)
     if upload_peak_mb > TAB_MB_MAX:
         sys.exit(f"The tab used more than {TAB_MB_MAX} MB during an upload.")
+    if search_peak_mb > SEARCH_TAB_MB_MAX or first_match_ms > FIRST_MATCH_MS_MAX:
+        sys.exit("The search missed one of its goals.")
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ bench-unknown: bench-list
 bench-backlog: build ## the backlogs of packing and garbage collection during a minute of full load (ARGS=--help)
 	@tools/bench/backlog.py $(ARGS)
 
-bench-console: build ## the console's memory in large uploads, and its frames in a folder of a million objects (ARGS=--help)
+bench-console: build ## the console's memory in large uploads, and its frames and search in a folder of a million objects (ARGS=--help)
 	@tools/install.sh browser
 	@tests/console/bench_console.py $(ARGS)
 
