@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Admin } from "../src/api";
 import { diagnose, toleranceText } from "../src/pages/cluster/diagnosis";
 import type { Cluster, ClusterNode, Disk } from "../src/pages/cluster/model";
 import { forecastSentence, growthRate, spaceOf, stripedBytes } from "../src/pages/overview/forecast";
@@ -10,11 +11,11 @@ import { property } from "./property";
 
 const DAY = 86_400;
 
-/** A mock of a 4+2 store's status, whose first disks are offline. */
+/** A mock of a 4+2 store's status, whose first disks are offline. It has only the fields that these tests need. */
 function mockStore(diskCount: number, offlineCount = 0, problems: string[] = []): Cluster {
   const disks = Array.from(
     { length: diskCount },
-    (_, index): Disk => ({
+    (_, index): Partial<Disk> => ({
       id: `${index}`,
       node: null,
       path: `/d${index}`,
@@ -58,7 +59,7 @@ function mockStore(diskCount: number, offlineCount = 0, problems: string[] = [])
     services_failing: [],
     lifecycle_asleep: [],
     lifecycle_day_waits_seconds: 0,
-  };
+  } as unknown as Cluster;
 }
 
 function stepKinds(store: Cluster): string[] {
@@ -93,7 +94,7 @@ test("the tolerance is shown once it is known, and with zones only where there a
   const data = { disks: 2, machines: 1, zones: 1 };
   assert.equal(toleranceText(store), undefined);
   store.tolerance = { data, service: { disks: 1, machines: 0, zones: 0 } };
-  store.tolerance_basis = { stripes: null, has_zones: false };
+  store.tolerance_basis = { stripes: null, has_zones: false } as Admin["Status"]["tolerance_basis"];
   assert.equal(toleranceText(store), undefined);
   store.tolerance_basis.stripes = data;
   assert.equal(toleranceText(store), "Can lose 2 disks or 1 machine without losing data; 1 disk or 0 machines without losing service.");

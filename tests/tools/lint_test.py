@@ -109,6 +109,8 @@ def tsc_and_biome_find_faults_in_the_console(repository):
     for name in ("package.json", "tsconfig.json", "biome.json"):
         repository.write(f"console/{name}", (ROOT / "console" / name).read_text())
     (repository.folder / "console" / "node_modules").symlink_to(ROOT / "console" / "node_modules")
+    # The planted file needs no generated types, and this repository has nothing to generate them from.
+    subprocess.run(["npm", "pkg", "set", "scripts.api-types=true"], cwd=repository.folder / "console", check=True)
     source = "export const isEmpty = (text%s) => text %s \"\";\n"
     repository.finds(Path("console", "src", "new.ts"), source % ("", "=="), source % (": string", "==="), "TS7006", "noDoubleEquals")
 

@@ -27,6 +27,7 @@ import source_files
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[1]
 PYTHON_TOOLS = PROJECT / "build" / "lint"
+CONSOLE_INPUTS = ("console/", "server/admin/openapi/", "tools/admin_api.py")  # the types of the admin API are generated
 SHEBANGS = {"python": re.compile(rb"#!.*\bpython"), "shell": re.compile(rb"#!.*\b(ba|da)?sh\b")}
 SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".ts": "typescript", ".tsx": "typescript"}
 MEANINGFUL_FLAG = re.compile(r"-(D|U|I|O|W(?!error$)|std|include)")
@@ -108,7 +109,7 @@ def python_checks(names: list[str], importable: list[str]) -> Iterator[Check]:
 
 def all_checks(languages: dict[str, str | None], new: dict[str, list[str]], is_quick: bool) -> Iterator[Check]:
     if new["typescript"]:
-        console = reading([name for name in languages if name.startswith("console/")])
+        console = reading([name for name in languages if name.startswith(CONSOLE_INPUTS)])
         for script in ("types", "lint"):
             yield Check(["npm", "--prefix=console", "--silent", "run", script], "", console, install_console_tools)
     if new["python"]:

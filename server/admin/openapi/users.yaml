@@ -133,7 +133,7 @@ types:
   AccessKey:
     access_key, user, name, description: string
     state: enum(enabled, disabled, expired)
-    created: time | null
+    created: time
     expires: time | null -- Null for never.
     has_policy: boolean
     last_used?: time | null -- Null for never.

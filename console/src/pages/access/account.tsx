@@ -1,8 +1,7 @@
-import { admin, can } from "../../api";
+import { type Admin, admin, can, type PostBody } from "../../api";
 import { formatCount, href, plural, useLoad } from "../../lib";
 import { Badge, Button, Card, confirm, Details, Loaded, Name, PageHeader, Stat, toast, useDialog } from "../../ui";
 import { QuotaCard } from "../buckets/settings/quota";
-import type { Account } from "./data/accounts";
 import { directory } from "./data/directory";
 import { ROOT_ACCOUNT } from "./data/model";
 import { mayOperate } from "./data/rights";
@@ -12,11 +11,11 @@ import { crumbs, showList } from "./sections";
 import { StateBadge } from "./state-badge";
 import { SuspendDialog } from "./suspend";
 
-type CountedAccount = Account & Record<"buckets" | "users" | "groups" | "roles", number>;
+type CountedAccount = Admin["AccountDetail"];
 
 function AccountMenu({ account: { name, suspended, lifecycle_paused, buckets }, reload }: { account: CountedAccount; reload: () => void }) {
   const dialog = useDialog();
-  const setState = (state: object) => admin.post("accounts/state", { name, ...state }).then(reload);
+  const setState = (state: Omit<PostBody<"accounts/state">, "name">) => admin.post("accounts/state", { name, ...state }).then(reload);
   const askToSuspend = () => dialog.open(<SuspendDialog name={name} onSuspended={reload} onClose={dialog.close} />);
   const remove = async () => {
     await admin.post("users/delete", { name, force: buckets > 0 });
@@ -96,7 +95,7 @@ function AccountCards({ account }: { account: CountedAccount }) {
 }
 
 export function AccountView({ name }: { name: string }) {
-  const load = useLoad(() => admin.get<CountedAccount>("accounts/show", { name }), [name]);
+  const load = useLoad(() => admin.get("accounts/show", { name }), [name]);
   const account = load.data;
   return (
     <>

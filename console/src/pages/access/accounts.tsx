@@ -16,7 +16,7 @@ function CreateAccountDialog() {
   const [email, setEmail] = useState("");
   const [pair, setPair] = useState<KeyPair>();
   const create = async () =>
-    setPair(await admin.post<KeyPair>("users", { name, display_name: displayName, email, policy: "aws/AdministratorAccess" }));
+    setPair(await admin.post("users", { name, display_name: displayName, email, policy: "aws/AdministratorAccess" }));
   if (pair) return <SecretDialog title={`The administrator's key for ${name}`} pair={pair} onDone={() => showCreated("accounts", name)} />;
   return (
     <FormDialog

@@ -29,7 +29,7 @@ function EntityMenu({ entity, reload }: EntityProps) {
   const { kind, name, state } = entity;
   const isSelf = entity.arn === identity().arn;
   const maySwitch = mayOperate() && kind !== "role" && !isSelf;
-  const setEnabled = (enabled: boolean) => admin.post(`${kind}s/state`, { name, enabled }).then(reload);
+  const setEnabled = (enabled: boolean) => admin.post(kind === "group" ? "groups/state" : "users/state", { name, enabled }).then(reload);
   const askToDisable = () =>
     confirm({
       title: `Disable ${name}?`,

@@ -3,7 +3,6 @@ import { admin } from "../../api";
 import { href, type Route, useLoad } from "../../lib";
 import { Button, EmptyState, Loaded, PageHeader } from "../../ui";
 import { KeyTable } from "../keys/key-table";
-import type { AccessKey } from "../keys/model";
 import { AccountView } from "./account";
 import { AccountList } from "./accounts";
 import { NewPolicy } from "./create-policy";
@@ -33,7 +32,7 @@ function Policies({ path: [id], query }: Route) {
 }
 
 function AllKeys() {
-  const keys = useLoad(() => admin.list<AccessKey>("keys", "keys"), []);
+  const keys = useLoad(() => admin.list("keys", "keys"), []);
   return (
     <>
       <SectionHeader section="keys" />

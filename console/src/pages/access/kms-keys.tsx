@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { admin, can, identity } from "../../api";
+import { type Admin, admin, can, identity } from "../../api";
 import { sentence, useLoad } from "../../lib";
 import { Badge, Button, Card, confirm, EmptyState, ErrorNotice, FormDialog, Loaded, Name, Select, Table, TextField, Time } from "../../ui";
 import { fullAlias, keyName, keyStore } from "./data/kms";
@@ -8,10 +8,7 @@ import { AccountField, NoRows, useAccountName } from "./parts";
 import { CreateButton, SectionHeader, sectionHref, showCreated, showList } from "./sections";
 import { StateBadge } from "./state-badge";
 
-interface Status {
-  cluster_key: { generation: number };
-  services: { name: string; kind: string; keys: number; error: string | null }[];
-}
+type Status = Admin["KmsStatus"];
 
 export function AliasField(field: { value: string; onChange: (value: string) => void }) {
   const error = /[^\w/-]|^(alias\/)?aws\//.test(field.value) && "Use only letters from A to Z, digits and /_- and do not start with aws/.";
@@ -122,7 +119,7 @@ function StoreCards({ status, reload }: { status: Status; reload: () => void }) 
 
 export function KmsKeyList({ isCreating }: { isCreating: boolean }) {
   const keys = useLoad(() => keyStore().list(), []);
-  const status = useLoad(async () => (isKmsOperator() ? admin.get<Status>("kms") : undefined), []);
+  const status = useLoad(async () => (isKmsOperator() ? admin.get("kms") : undefined), []);
   const accountName = useAccountName();
   return (
     <>

@@ -1,8 +1,10 @@
 // The settings of an identity provider: fields for the usual ones, and JSON for the rest.
+
 import { useRef, useState } from "preact/hooks";
+import type { Admin } from "../../api";
 import { basePath } from "../../lib";
 import { CopyField, JsonField, TextArea, TextField } from "../../ui";
-import type { ProviderType, Settings } from "./data/providers";
+import type { Settings } from "./data/providers";
 import { isOperator } from "./data/rights";
 
 interface Setting {
@@ -21,7 +23,7 @@ const ISSUER = {
   url: { label: "Issuer URL", required: true, placeholder: "https://login.example.org/realms/staff" },
   "client-id": { label: "Client IDs", required: true, hint: "The audiences whose tokens are accepted, separated by commas." },
 };
-const SETTINGS: Record<ProviderType, Record<string, Setting>> = {
+const SETTINGS: Partial<Record<Admin["ProviderType"], Record<string, Setting>>> = {
   oidc: {
     ...ISSUER,
     "console-client": {
@@ -48,9 +50,9 @@ const SETTINGS: Record<ProviderType, Record<string, Setting>> = {
   },
 };
 
-export const usualSettings = (type: ProviderType): Record<string, Setting> => (isOperator() ? (SETTINGS[type] ?? {}) : ISSUER);
+export const usualSettings = (type: Admin["ProviderType"]): Record<string, Setting> => (isOperator() ? (SETTINGS[type] ?? {}) : ISSUER);
 
-export function useSettings(type: ProviderType, initial: Settings) {
+export function useSettings(type: Admin["ProviderType"], initial: Settings) {
   const part = (isUsual: boolean) =>
     Object.fromEntries(Object.entries(initial).filter(([name]) => name in usualSettings(type) === isUsual));
   const [usual, setUsual] = useState(part(true));

@@ -19,6 +19,7 @@ const WHO = {
   oidc: { group: "Group name", user: "Subject (sub claim)" },
   ldap: { group: "Group DN", user: "User DN" },
   certificate: { group: "", user: "Common name (CN)" },
+  unknown: { group: "Group", user: "User" },
 };
 
 function MappingDialog({ provider, reload, onClose }: ProviderProps & { onClose: () => void }) {

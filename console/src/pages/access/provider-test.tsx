@@ -1,22 +1,17 @@
 import { useState } from "preact/hooks";
-import { admin } from "../../api";
+import { type Admin, admin } from "../../api";
 import { plural, sentence } from "../../lib";
 import { Card, CodeBlock, Form, Name, Notice, TextField } from "../../ui";
 import type { Provider } from "./data/providers";
 
-interface TestResult {
-  keys?: unknown[];
-  authorities?: number;
-  servers?: { url: string; error: string | null }[];
-  user?: object;
-}
+type TestResult = Partial<Admin["ProviderTest"]>;
 
 export function ProviderTest({ provider }: { provider: Provider }) {
   const [user, setUser] = useState("");
   const [result, setResult] = useState<TestResult>({});
   const test = async () => {
     setResult({});
-    setResult(await admin.post<TestResult>("idps/test", { name: provider.name, user }));
+    setResult(await admin.post("idps/test", { name: provider.name, user }));
   };
   return (
     <Card title="Test" description="The server that runs this console tries the saved settings.">

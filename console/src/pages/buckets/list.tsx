@@ -8,7 +8,7 @@ import { Features } from "./features";
 import { type Summary, withSummaries } from "./storage";
 
 async function loadRows(signal: AbortSignal): Promise<{ rows: Summary[]; isRestricted?: boolean }> {
-  if (can("cairn:SettingRead")) return { rows: await admin.list<Summary>("buckets", "buckets", {}, signal) };
+  if (can("cairn:SettingRead")) return { rows: await admin.list("buckets", "buckets", {}, signal) };
   const { places, isRestricted } = await listStartPlaces(signal);
   const rows = new Map(places.map(({ bucket, created }) => [bucket, { name: bucket, created }]));
   return { rows: await withSummaries([...rows.values()], signal), isRestricted };

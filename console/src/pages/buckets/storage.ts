@@ -1,25 +1,12 @@
 // The sizes, quotas and public access of buckets, as far as the user may see them.
-import { admin, can, consoleAction, optional } from "../../api";
+import { type Admin, admin, can, consoleAction, optional } from "../../api";
 
-export type Exposure = "public" | "conditional" | "accounts" | "private";
-export type Limits = Record<`${"max" | "soft"}_${"bytes" | "objects"}`, number | null>;
-export type Quota = Limits & { scope: string; name: string; state: "ok" | "soft" | "full"; bytes: number; objects: number };
+export type Exposure = Admin["Bucket"]["exposure"];
+export type Limits = Pick<Quota, `${"max" | "soft"}_${"bytes" | "objects"}`>;
+export type Quota = Admin["Quota"];
 
 /** An operator gets all fields from the admin API. Anybody else gets those that their rights in the bucket cover. */
-export interface Summary {
-  name: string;
-  created?: string;
-  erasure?: string;
-  objects?: number;
-  bytes?: number;
-  object_lock?: boolean;
-  versioning?: "unset" | "enabled" | "suspended";
-  /** Null if the account was deleted. */
-  owner?: string | null;
-  exposure?: Exposure;
-  acls_can_publish?: boolean;
-  quotas?: Quota[];
-}
+export type Summary = Pick<Admin["BucketDetail"], "name"> & Partial<Admin["BucketDetail"]>;
 
 const NAMES_PER_CALL = 100;
 
@@ -33,7 +20,7 @@ export async function summarize(names: string[], signal?: AbortSignal): Promise<
 }
 
 export async function loadSummary(name: string, signal?: AbortSignal): Promise<Summary | undefined> {
-  if (can("cairn:SettingRead")) return optional(admin.get<Summary>("buckets/show", { name }, signal));
+  if (can("cairn:SettingRead")) return optional(admin.get("buckets/show", { name }, signal));
   return (await summarize([name], signal))[0];
 }
 

@@ -1,19 +1,14 @@
 // Changes to disks, nodes and repair. A dry run comes first, so that the question can say what will happen.
-import { admin } from "../../api";
+import { type Admin, admin, type PostBody } from "../../api";
 import { formatBytes, plural, visibleText } from "../../lib";
 import { confirm, Details, Notice, toast } from "../../ui";
 import { timeLeft } from "./diagnosis";
 import { change } from "./load";
 import { type ClusterNode, type Disk, DOMAINS, diskName, type FailureDomains, nodeNoun } from "./model";
 
-export interface Plan {
-  bytes_to_move?: number;
-  bytes_to_rebuild?: number;
-  disks_given_up?: number;
-  unreadable_extents?: number;
-  eta_seconds?: number | null;
-  failure_domains?: FailureDomains | null;
-}
+type PlannedRoute = "repair" | "nodes/state" | "disks/state" | "machines/replace" | "machines/remove";
+/** What the dry runs of those routes and of disks/replace may report. */
+export type Plan = Partial<Omit<Admin["RepairRun"], "action"> & Pick<Admin["NodeChange"], "bytes_to_move">>;
 
 interface Wording {
   title: string;
@@ -51,8 +46,12 @@ export function PlanSummary({ plan }: { plan: Plan }) {
   );
 }
 
-async function planAndChange(route: string, body: object, { effect, done, danger = false, ...question }: Wording): Promise<void> {
-  const plan = await admin.post<Plan>(route, { ...body, dry_run: true });
+async function planAndChange<Route extends PlannedRoute>(
+  route: Route,
+  body: PostBody<Route>,
+  { effect, done, danger = false, ...question }: Wording,
+): Promise<void> {
+  const plan = (await admin.post(route, { ...body, dry_run: true })) as Plan;
   const loss = (
     <div class="stack">
       <p>{visibleText(effect)}</p>
@@ -86,7 +85,7 @@ export function pauseRepair(): Promise<boolean> {
   });
 }
 
-function stateWordings(kind: string, name: string): Record<ClusterNode["state"], Wording> {
+function stateWordings(kind: string, name: string): Record<Admin["NodeState"], Wording> {
   return {
     draining: {
       title: `Drain ${name}?`,
@@ -116,7 +115,7 @@ function stateWordings(kind: string, name: string): Record<ClusterNode["state"],
   };
 }
 
-export function setNodeState(node: ClusterNode, state: ClusterNode["state"]): Promise<void> {
+export function setNodeState(node: ClusterNode, state: Admin["NodeState"]): Promise<void> {
   return planAndChange("nodes/state", { node: node.id, state }, stateWordings(nodeNoun(node), node.name)[state]);
 }
 

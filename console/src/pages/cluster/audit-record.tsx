@@ -1,34 +1,13 @@
-import { can } from "../../api";
+import { type Admin, can } from "../../api";
 import { formatTime, href, sentence, useLoad, visibleText } from "../../lib";
 import { Button, CodeBlock, Details, Drawer, Name, Notice } from "../../ui";
 import { findAdminUser } from "../access/data/admin-directory";
 import { HttpStatus, resourceName } from "./parts";
 
-interface Decision {
-  effect: "Allow" | "Deny";
-  action: string;
-  by: string;
-  policy?: string;
-  statement?: number;
-  sid?: string;
-  reason?: string;
-}
+type Decision = NonNullable<AuditRecord["decision"]>;
 
 /** docs/features/audit.md, "Record format". Empty fields are omitted. */
-export interface AuditRecord {
-  id: string;
-  time: string;
-  node?: string;
-  operation?: string;
-  bucket?: string;
-  key?: string;
-  status?: number;
-  error?: string;
-  principal?: string;
-  access_key?: string;
-  address?: string;
-  decision?: Decision;
-}
+export type AuditRecord = Admin["AuditRecord"];
 
 const DECIDERS: Record<string, string> = { root: "the rights of root", "bucket-policy": "the bucket policy", acl: "an ACL" };
 

@@ -1,19 +1,8 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { admin, type Query } from "../../api";
+import { type Admin, admin, type Query } from "../../api";
 import { asError } from "../../lib";
-import type { AuditRecord } from "./audit-record";
-import type { SilentProcess } from "./parts";
 
-export interface Found {
-  records: AuditRecord[];
-  next: string | null;
-  searched: number;
-  unaudited: string[];
-  lost: number;
-  unreadable: number;
-  skipped_files: number;
-  silent: SilentProcess[];
-}
+export type Found = Admin["AuditPage"];
 
 const BATCH_RECORDS = 100;
 
@@ -39,7 +28,7 @@ export function useAuditSearch(filters: Query) {
     let all = found;
     const wanted = (all?.records.length ?? 0) + BATCH_RECORDS;
     do {
-      const page = await admin.get<Found>("audit", { ...filters, limit: BATCH_RECORDS, after: all?.next ?? undefined }, signal);
+      const page = await admin.get("audit", { ...filters, limit: BATCH_RECORDS, after: all?.next ?? undefined }, signal);
       signal.throwIfAborted();
       all = all ? append(all, page) : page;
       setFound(all);

@@ -1,37 +1,18 @@
 import { useState } from "preact/hooks";
-import { admin } from "../../api";
+import { type Admin, admin } from "../../api";
 import { Checkbox, FormDialog, Select, TextField } from "../../ui";
 import { useServicePicker } from "../buckets/outbound/picker";
 import { REMOTES } from "../buckets/outbound/remotes";
 import { useServices } from "../buckets/outbound/services";
 import { MEDIUM_OPTIONS, type Medium } from "./model";
 
-export interface LocalClass {
-  name: string;
-  erasure: string;
-  medium?: Medium | null;
-  losses: number;
-  overhead: number;
-}
-
-export interface RemoteClass {
-  name: string;
-  remote: string;
-  bucket: string;
-  prefix: string;
-  archive: boolean;
-  keep_deleted_seconds: number;
-  cost_per_gib_month: number | null;
-  stored_bytes: number;
-  deleted_bytes: number;
-  kept_because: string | null;
-  error: string | null;
-}
+export type LocalClass = Admin["LocalClass"];
+export type RemoteClass = Admin["RemoteClass"];
 
 interface DialogProps<Class> {
   edited?: Class;
   names: string[];
-  onSaved: (answer: { warnings?: string[] }) => unknown;
+  onSaved: (warnings?: string[]) => unknown;
   onClose: () => void;
 }
 
@@ -55,12 +36,15 @@ function NameField({ names, ...field }: { names: string[]; value: string; onChan
 export function LocalClassDialog({ edited, names, onSaved, onClose }: DialogProps<LocalClass>) {
   const [name, setName] = useState(edited?.name ?? "");
   const [erasure, setErasure] = useState(edited?.erasure ?? "");
-  const [medium, setMedium] = useState<string>(edited?.medium ?? "any");
+  const [medium, setMedium] = useState<Medium | "any">(edited?.medium ?? "any");
   const isStandard = edited?.name === "STANDARD";
   // During an upgrade, an older leader refuses any scheme for STANDARD.
   const omitsScheme = isStandard && erasure === edited.erasure;
   const unchanged = isStandard ? "Existing buckets keep their schemes." : "Existing objects do not change.";
-  const submit = async () => onSaved(await admin.post("classes", { name, medium, erasure: omitsScheme ? undefined : erasure }));
+  const submit = async () => {
+    await admin.post("classes", { name, medium, erasure: omitsScheme ? undefined : erasure });
+    await onSaved();
+  };
   return (
     <FormDialog title={edited ? "Edit local class" : "Add local class"} submitLabel="Save class" onSubmit={submit} onClose={onClose}>
       <NameField names={names} value={name} onChange={setName} disabled={Boolean(edited)} />
@@ -93,7 +77,8 @@ export function RemoteClassDialog({ edited, names, onSaved, onClose }: DialogPro
   const picker = useServicePicker(useServices(REMOTES), "Remote", "name");
   const submit = async () => {
     const amounts = { keep_deleted_seconds: Math.round(Number(days) * DAY_SECONDS), cost_per_gib_month: price ? Number(price) : null };
-    await onSaved(await admin.post("classes/remote", { name, remote, bucket, prefix, archive, ...amounts }));
+    const { warnings } = await admin.post("classes/remote", { name, remote, bucket, prefix, archive, ...amounts });
+    await onSaved(warnings);
   };
   const amount = { type: "number", min: 0, step: "any" } as const;
   return (

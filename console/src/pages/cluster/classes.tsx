@@ -1,11 +1,11 @@
 import { useState } from "preact/hooks";
-import { admin, can } from "../../api";
+import { type Admin, admin, can } from "../../api";
 import { formatBytes, plural, sentence, usePoll, visibleText } from "../../lib";
 import { Badge, Button, Card, type Column, confirm, EmptyState, Loaded, Menu, Name, Notice, Table, toast } from "../../ui";
 import { type LocalClass, LocalClassDialog, type RemoteClass, RemoteClassDialog } from "./class-dialogs";
 import { mediumLabel } from "./model";
 
-type StorageClass = LocalClass | RemoteClass;
+type StorageClass = Admin["StorageClass"];
 type Editing = { kind: "local"; edited?: LocalClass } | { kind: "remote"; edited?: RemoteClass };
 
 const isRemote = (row: StorageClass): row is RemoteClass => "remote" in row;
@@ -54,14 +54,14 @@ async function removeClass(row: StorageClass, reload: () => unknown): Promise<vo
 }
 
 export function Classes() {
-  const load = usePoll((signal) => admin.list<StorageClass>("classes", "classes", {}, signal), []);
+  const load = usePoll((signal) => admin.list("classes", "classes", {}, signal), []);
   const [editing, setEditing] = useState<Editing>();
   const [warnings, setWarnings] = useState<string[]>([]);
   const mayEdit = { local: can("cairn:SettingWrite"), remote: can("cairn:SiteWrite") };
   const names = load.data?.map((row) => row.name) ?? [];
   const onClose = () => setEditing(undefined);
-  const onSaved = async (answer: { warnings?: string[] }) => {
-    setWarnings(answer.warnings ?? []);
+  const onSaved = async (found: string[] = []) => {
+    setWarnings(found);
     onClose();
     await load.reload();
     toast("The class was saved.");

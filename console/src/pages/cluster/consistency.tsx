@@ -1,18 +1,9 @@
-import { admin, can } from "../../api";
+import { type Admin, admin, can } from "../../api";
 import { formatRelative, plural, sentence, visibleText } from "../../lib";
 import { Button, Card, Loaded, Meter, Name, Notice, Table } from "../../ui";
 import { change, useReport } from "./load";
 
-interface Check {
-  state: "none" | "running" | "done" | "failed";
-  ended_ms: number;
-  phase: string;
-  phase_done: number;
-  phase_total: number;
-  error: string | null;
-  finding_count: number;
-  findings: { text: string; todo: string }[];
-}
+type Check = Admin["Fsck"];
 
 function Outcome({ check }: { check: Check }) {
   if (check.state === "none") return <p class="muted">No check has run since the server started.</p>;
@@ -26,7 +17,7 @@ function Outcome({ check }: { check: Check }) {
     return (
       <>
         <p>Checking the {check.phase}…</p>
-        <Meter label="Progress of this phase" value={check.phase_done} max={check.phase_total} progress />
+        <Meter label="Progress of this phase" value={check.phase_done ?? 0} max={check.phase_total ?? 0} progress />
       </>
     );
   }
@@ -54,7 +45,7 @@ function Outcome({ check }: { check: Check }) {
 }
 
 export function ConsistencyCheck() {
-  const check = useReport((signal) => admin.get<Check>("fsck", {}, signal));
+  const check = useReport((signal) => admin.get("fsck", {}, signal));
   return (
     <Card
       title="Consistency check"

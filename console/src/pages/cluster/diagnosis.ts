@@ -98,7 +98,7 @@ export function timeLeft(seconds: number | null): string {
 
 /** Nothing until the leader has counted the stripes. */
 export function toleranceText({ tolerance, tolerance_basis: basis }: Cluster): string | undefined {
-  if (!tolerance || !basis?.stripes) return undefined;
+  if (!tolerance?.data || !tolerance.service || !basis?.stripes) return undefined;
   const list = ({ disks, machines, zones }: Losses) =>
     basis.has_zones
       ? `${plural(disks, "disk")}, ${plural(machines, "machine")} or ${plural(zones, "zone")}`

@@ -1,4 +1,4 @@
-import { admin, can } from "../../api";
+import { type Admin, admin, can, type PostBody } from "../../api";
 import { formatBytes, formatCount, formatTime, href, navigate, sentence, visibleText } from "../../lib";
 import {
   Badge,
@@ -23,28 +23,8 @@ import { change, useReport } from "./load";
 import type { Condition } from "./model";
 import { ConditionBadge, resourceName } from "./parts";
 
-type Place = { bucket: string; prefix: string | null } | null;
-
-interface Job {
-  id: number;
-  kind: string;
-  state: keyof typeof CONDITIONS;
-  why: string | null;
-  dry_run: boolean;
-  source: Place;
-  target: Place;
-  report: Place;
-  began: string;
-  ended: string | null;
-  seen: number;
-  done: number;
-  bytes: number;
-  failed: number;
-  failures: Record<string, number>;
-  total: number | null;
-  eta_seconds: number | null;
-  samples: (string | null)[];
-}
+type Place = Admin["JobPlace"] | null;
+type Job = Admin["Job"];
 
 const CONDITIONS = {
   preparing: { label: "Preparing", tone: "info" },
@@ -73,13 +53,13 @@ function placeName(place: Place): string {
 
 /** Unfinished jobs come first. One that ends between two pages is listed twice by the server. */
 async function listJobs(signal: AbortSignal): Promise<Job[]> {
-  const jobs = new Map((await admin.list<Job>("jobs", "jobs", {}, signal)).map((job) => [job.id, job]));
+  const jobs = new Map((await admin.list("jobs", "jobs", {}, signal)).map((job) => [job.id, job]));
   return [...jobs.values()].sort((a, b) => Number(a.ended !== null) - Number(b.ended !== null) || b.id - a.id);
 }
 
 function jobActions({ id, state }: Job): MenuItem[] {
   if (!can("cairn:JobWrite") || !["preparing", "running", "paused"].includes(state)) return [];
-  const send = (action: string) => () => change("jobs/state", { id, action });
+  const send = (action: PostBody<"jobs/state">["action"]) => () => change("jobs/state", { id, action });
   const loss = "The job cannot be resumed. What it has done is not undone, and the remaining objects stay as they are.";
   const cancel: MenuItem = {
     label: "Cancel job",

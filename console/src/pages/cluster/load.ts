@@ -1,7 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
-import { admin } from "../../api";
+import { admin, type PostBody, type PostRoute } from "../../api";
 import { type Load, Store, usePoll, useStore } from "../../lib";
-import { type Cluster, type ClusterNode, isCluster, type Status } from "./model";
+import { type Cluster, type ClusterNode, isCluster } from "./model";
 
 const POLL_MS = 3000;
 const REST_FACTOR = 5;
@@ -10,7 +10,7 @@ const changeCount = new Store(0);
 export const compareNames = new Intl.Collator("en", { numeric: true }).compare;
 
 /** Makes a change, and has every report on the screen read again. */
-export async function change(route: string, body: object = {}): Promise<void> {
+export async function change<Route extends PostRoute>(route: Route, body?: PostBody<Route>): Promise<void> {
   await admin.post(route, body);
   reloadReports();
 }
@@ -41,8 +41,8 @@ export function useReport<T>(loader: (signal: AbortSignal) => Promise<T>, interv
 
 export function useCluster(): Load<Cluster> {
   return useReport(async (signal) => {
-    const status = await admin.get<Status>("status", {}, signal);
-    const nodes = isCluster(status) ? await admin.list<ClusterNode>("nodes", "nodes", {}, signal) : [];
+    const status = await admin.get("status", {}, signal);
+    const nodes: ClusterNode[] = isCluster(status) ? await admin.list("nodes", "nodes", {}, signal) : [];
     for (const node of nodes.filter(({ role }) => role === "storage-node"))
       node.machineState = status.machines?.find(({ name }) => name === node.name)?.state;
     status.disks.sort((a, b) => compareNames(a.node ?? "", b.node ?? "") || compareNames(a.path, b.path));

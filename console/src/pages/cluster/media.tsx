@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { formatBytes, formatCount } from "../../lib";
 import { Button, FormDialog, Meter, Select, Table, toast } from "../../ui";
 import { change } from "./load";
-import { availableBytes, type Cluster, type Disk, MEDIUM_OPTIONS, mediumLabel } from "./model";
+import { availableBytes, type Cluster, type Disk, MEDIUM_OPTIONS, type Medium, mediumLabel } from "./model";
 
 export function MediaTable({ cluster: { media = [] } }: { cluster: Cluster }) {
   if (media.length < 2) return null;
@@ -27,7 +27,7 @@ export function MediaTable({ cluster: { media = [] } }: { cluster: Cluster }) {
 }
 
 function MediumDialog({ disk, onClose }: { disk: Disk; onClose: () => void }) {
-  const [medium, setMedium] = useState<string>((disk.medium_source === "command" && disk.medium) || "auto");
+  const [medium, setMedium] = useState<Medium | "auto">((disk.medium_source === "command" && disk.medium) || "auto");
   const submit = async () => {
     await change("disks/medium", { disks: [disk.id], medium });
     onClose();

@@ -1,132 +1,34 @@
-// What the admin API reports about the store (docs/reference/admin-api.md), and the words for its states.
+// What the admin API reports about the store, and the words for its states.
+import type { Admin, FromAnyRelease } from "../../api";
 import type { Tone } from "../../ui";
 
-export const MEDIA = { nvme: "NVMe", ssd: "SSD", hdd: "HDD" };
-export type Medium = keyof typeof MEDIA;
-export const MEDIUM_OPTIONS = Object.entries(MEDIA).map(([value, label]) => ({ value, label }));
+export const MEDIA: Record<Medium, string> = { nvme: "NVMe", ssd: "SSD", hdd: "HDD" };
+export type Medium = Admin["Medium"];
+export const MEDIUM_OPTIONS = Object.entries(MEDIA).map(([value, label]) => ({ value: value as Medium, label }));
 
-export interface MediumTotal {
-  medium: Medium | null;
-  disks: number;
-  disks_online: number;
-  total_bytes: number;
-  free_bytes: number;
-  dead_bytes?: number;
-  used_bytes: number;
-}
+export type MediumTotal = Admin["DiskList"]["media"][number];
+export type Disk = Admin["Disk"];
+export type Outage = Admin["AwayDisk"];
 
-export interface Disk {
-  id: string;
-  node: string | null;
-  path: string;
-  state: "online" | "full" | "fenced" | "absent";
-  placement: "in" | "draining" | "out";
-  reason: string;
-  medium?: Medium | null;
-  medium_source?: "detected" | "option" | "command" | null;
-  filesystem?: string | null;
-  total_bytes: number;
-  free_bytes: number;
-  dead_bytes?: number;
-  used_bytes: number;
-  shards: number;
-  scrub_age_seconds: number | null;
-}
-
-export interface Outage {
-  id: string;
-  given_up: boolean;
-  maintenance: boolean;
-  away_seconds: number;
-  given_up_in_seconds: number | null;
-}
-
-type MachineState = "online" | "degraded" | "offline" | "maintenance" | "draining" | "replacing" | "removing";
-
-export interface ClusterNode {
-  id: string;
-  name: string;
-  role: "metadata" | "storage-node" | "gateway";
-  state: "in" | "draining" | "maintenance" | "removed";
-  address: string;
-  zone: string;
-  rack: string;
-  version: string | null;
-  heartbeat_age_seconds: number | null;
+export type ClusterNode = Admin["Node"] & {
   /** Copied from Status.machines to the machine's storage node. */
-  machineState?: MachineState;
-}
+  machineState?: Admin["MachineState"];
+};
 
-export interface Advice {
-  id: string;
-  text: string;
-  command: string;
-}
-
-export type Strengths = { full: number; smaller_code: number; unreadable: number } & Record<string, number>;
-
-export type Losses = Record<"disks" | "machines" | "zones", number>;
-
-export interface Status {
-  state: "ok" | "degraded" | "unreadable data";
-  problems: Advice[];
-  notices: Advice[];
-  version: string;
-  erasure: string;
-  weak_bucket_count?: number;
-  weak_data_bytes?: number;
-  /** Of STANDARD. */
-  medium?: Medium | null;
-  media?: MediumTotal[];
-  buckets: number;
-  objects: number;
-  versions: number;
-  bytes: number;
-  stripes: number;
-  stripes_by_strength: Strengths;
-  /** An older leader reports neither of these. */
-  tolerance?: { data: Losses; service: Losses };
-  tolerance_basis?: { stripes: Losses | null; has_zones: boolean };
-  metadata_replicas: number;
-  metadata_replicas_behind: number;
-  repair: { queued_extents: number; rebuilt_bytes: number; failed_extents: number; eta_seconds: number | null };
-  repair_paused: boolean;
-  needs_salvage?: boolean;
-  disks: Disk[];
-  disks_away: Outage[];
-  /** Only if the cluster runs `cairn server --cluster`. */
-  machines?: { name: string; state: MachineState }[];
-  links: object | null;
-  site: Site | null;
-  quota_warnings: { scope: string; name: string; state: string }[];
-  limit_warnings: { name: string; description: string }[];
-  replication_troubled: { bucket: string; error: string | null }[];
-  targets_failing: { name: string; error: string | null }[];
-  services_failing: { kind: string; name: string; error: string }[];
-  lifecycle_asleep: unknown[];
-  lifecycle_day_waits_seconds: number;
-}
+export type Advice = Admin["Advice"];
+export type Strengths = Admin["Strength"];
+export type Losses = Admin["Tolerance"];
+export type Status = FromAnyRelease<Admin["Status"], "tolerance" | "tolerance_basis" | "weak_bucket_count" | "weak_data_bytes" | "media">;
 
 /** A single server has no nodes. */
 export interface Cluster extends Status {
   nodes: ClusterNode[];
 }
 
-/** How many placement groups would not survive the loss of one such domain. */
-type Exposure = { exposed_before: number; exposed_after: number };
-export const DOMAINS = ["node", "rack", "zone"] as const;
-export type FailureDomains = { breaks: string[] } & Record<(typeof DOMAINS)[number], Exposure>;
+export type Site = Admin["PairedSite"];
 
-export interface Rebalance {
-  stopped: boolean;
-  paused: boolean;
-  planning: boolean;
-  shards_to_move: number;
-  bytes_to_move: number;
-  moved_bytes: number;
-  eta_seconds: number | null;
-  failure_domains: FailureDomains | null;
-}
+export const DOMAINS = ["node", "rack", "zone"] as const;
+export type FailureDomains = Admin["DomainForecast"];
 
 export interface Condition {
   label: string;
@@ -249,16 +151,4 @@ export function nodeCondition(node: ClusterNode, disks: Disk[] = []): Condition 
 /** Compaction returns dead bytes when they are needed, so they count as free. */
 export function availableBytes(space: Pick<Disk, "free_bytes" | "dead_bytes">): number {
   return space.free_bytes + (space.dead_bytes ?? 0);
-}
-
-export interface Site {
-  role: string;
-  remote: string | null;
-  cursor: string | null;
-  last_contact: string | null;
-  held_by: string | null;
-  pending: number;
-  writable?: boolean;
-  step?: string | null;
-  kept?: { bucket: string; objects: number } | null;
 }

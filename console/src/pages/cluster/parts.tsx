@@ -1,12 +1,10 @@
 // Small pieces that several views share.
+import type { Admin } from "../../api";
 import { visibleText } from "../../lib";
 import { Badge, Notice } from "../../ui";
 import type { Condition } from "./model";
 
-export interface SilentProcess {
-  node: string;
-  reason: string;
-}
+export type SilentProcess = Admin["SilentProcess"];
 
 export function ConditionBadge({ label, tone }: Condition) {
   return (

@@ -1,22 +1,13 @@
 // Voters and gateways: as the roles of the machine that has their name, and as a table.
 import { useMemo } from "preact/hooks";
-import { admin } from "../../api";
+import { type Admin, admin } from "../../api";
 import type { Load } from "../../lib";
 import { Badge, Card, Loaded, Name, Table } from "../../ui";
 import { useReport } from "./load";
 import { type Cluster, type ClusterNode, type Condition, isCluster, isSilent, nodeCondition } from "./model";
 import { ConditionBadge } from "./parts";
 
-interface Member {
-  node: string;
-  name: string;
-  address: string;
-  role: "voter" | "stand-by";
-  leads: boolean;
-  reachable: boolean;
-  version: string | null;
-}
-
+type Member = Admin["Member"];
 export type Process = ReturnType<typeof memberRow>;
 
 function memberRow({ node, name, address, role, leads, reachable, version }: Member) {
@@ -25,7 +16,7 @@ function memberRow({ node, name, address, role, leads, reachable, version }: Mem
 }
 
 export function useProcesses(cluster: Cluster): Load<Process[]> {
-  const members = useReport(async (signal) => (isCluster(cluster) ? admin.list<Member>("metadata", "members", {}, signal) : []));
+  const members = useReport(async (signal) => (isCluster(cluster) ? admin.list("metadata", "members", {}, signal) : []));
   const data = useMemo(() => {
     const gateways = cluster.nodes
       .filter(({ role }) => role === "gateway")

@@ -4,23 +4,8 @@ import { Button, Card, Details, EmptyState, Loaded, Notice, Table } from "../../
 import { scrub } from "./actions";
 import { ConsistencyCheck } from "./consistency";
 import { toleranceText } from "./diagnosis";
-import {
-  type Cluster,
-  type Condition,
-  DOMAINS,
-  isCluster,
-  isOnline,
-  parseScheme,
-  type Rebalance,
-  type Strengths,
-  storageNodes,
-} from "./model";
+import { type Cluster, type Condition, DOMAINS, isCluster, isOnline, parseScheme, type Strengths, storageNodes } from "./model";
 import { ConditionBadge } from "./parts";
-
-interface Durability {
-  crowded_stripes: number;
-  classes: { class: string; stripes: number; degraded_stripes: number; stripes_by_strength: Strengths }[];
-}
 
 function missingShards(strength: string): number {
   return Number(strength.match(/^missing_(\d+)$/)?.[1] ?? 0);
@@ -36,12 +21,7 @@ function strengthCondition(strength: string): Condition {
 /** How many more disks the weakest stripe of a scheme can lose. */
 function margin(scheme: string, strengths: Strengths): Condition {
   if (strengths.unreadable > 0) return { label: "Already unreadable", tone: "danger" };
-  const worst = Math.max(
-    0,
-    ...Object.keys(strengths)
-      .filter((name) => strengths[name])
-      .map(missingShards),
-  );
+  const worst = Math.max(0, ...Object.entries(strengths).map(([name, count]) => (count ? missingShards(name) : 0)));
   const left = parseScheme(scheme).parity - worst;
   if (left <= 0) return { label: "No disk", tone: "danger" };
   if (strengths.smaller_code > 0) return { label: `At most ${plural(left, "disk")}`, tone: "warning" };
@@ -94,11 +74,11 @@ function SchemeCard({ cluster }: { cluster: Cluster }) {
 }
 
 function SafeguardsCard({ cluster }: { cluster: Cluster }) {
-  const layout = useLoad(async (signal) => (isCluster(cluster) ? admin.get<Rebalance>("rebalance", {}, signal) : null), [cluster.state]);
+  const layout = useLoad(async (signal) => (isCluster(cluster) ? admin.get("rebalance", {}, signal) : null), [cluster.state]);
   const ages = cluster.disks.filter(isOnline).map((disk) => disk.scrub_age_seconds);
   const unscrubbed = ages.filter((age) => age === null).length;
   const domains = DOMAINS.filter((domain) => domain === "node" || storageNodes(cluster).some((node) => node[domain]));
-  const spare = { node: cluster.tolerance?.service.machines, zone: cluster.tolerance?.service.zones, rack: undefined };
+  const spare = { node: cluster.tolerance?.service?.machines, zone: cluster.tolerance?.service?.zones, rack: undefined };
   const survival = (exposed: number | undefined, tolerated: number | undefined) => {
     if (exposed === undefined) return isCluster(cluster) ? "Not known" : "Not covered: all disks are in one server";
     if (exposed > 0) return "Would make some data unavailable";
@@ -144,7 +124,7 @@ function SafeguardsCard({ cluster }: { cluster: Cluster }) {
 
 /** The count reads every extent's record, so it is repeated only on request or when the health changes. */
 function SchemesCard({ cluster }: { cluster: Cluster }) {
-  const durability = useLoad((signal) => admin.get<Durability>("durability", {}, signal), [cluster.state, cluster.disks_away.length]);
+  const durability = useLoad((signal) => admin.get("durability", {}, signal), [cluster.state, cluster.disks_away.length]);
   return (
     <Card
       title="Stored data"

@@ -1,10 +1,10 @@
-import { admin, can } from "../../api";
+import { type Admin, admin, can } from "../../api";
 import { formatBytes, formatCount, plural } from "../../lib";
 import { Button, Card, confirm, Details, Loaded } from "../../ui";
 import { pauseRepair, resumeRepair } from "./actions";
 import { hasRoomToRebuild, timeLeft } from "./diagnosis";
 import { change, useReport } from "./load";
-import type { Cluster, Condition, Rebalance } from "./model";
+import type { Cluster, Condition } from "./model";
 import { ConditionBadge } from "./parts";
 import { StrengthBar } from "./redundancy";
 
@@ -51,7 +51,7 @@ export function RepairCard({ cluster }: { cluster: Cluster }) {
   );
 }
 
-function moveCondition(moves: Rebalance): Condition {
+function moveCondition(moves: Admin["Rebalance"]): Condition {
   if (moves.paused) return { label: "Paused with repair", tone: "warning" };
   if (moves.stopped) return { label: "Rebalancing stopped", tone: "warning" };
   if (moves.planning) return { label: "Planning", tone: "info" };
@@ -69,7 +69,7 @@ function stopRebalancing(): Promise<boolean> {
 }
 
 export function MovesCard() {
-  const load = useReport((signal) => admin.get<Rebalance>("rebalance", {}, signal));
+  const load = useReport((signal) => admin.get("rebalance", {}, signal));
   const toggle = load.data?.stopped ? (
     <Button small icon="play" onClick={() => change("rebalance", { action: "start" })}>
       Start rebalancing

@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { admin } from "../../api";
 import { href, navigate, useDebounced, useLoad, useRoute, visibleText } from "../../lib";
 import { FormDialog, Name, Notice, TextField, toast } from "../../ui";
-import { type Plan, PlanSummary } from "./actions";
+import { PlanSummary } from "./actions";
 import { change } from "./load";
 import { type Cluster, type Disk, diskName } from "./model";
 
@@ -11,7 +11,7 @@ function ReplaceDialog({ disk, onClose }: { disk: Disk; onClose: () => void }) {
   const settledPath = useDebounced(path, 500);
   // Only a cluster has dry runs.
   const plan = useLoad(
-    async (signal) => disk.node && admin.post<Plan>("disks/replace", { for: disk.id, path: settledPath, dry_run: true }, {}, signal),
+    async (signal) => disk.node && admin.post("disks/replace", { for: disk.id, path: settledPath, dry_run: true }, {}, signal),
     [settledPath],
   );
   const [isSubmitted, setSubmitted] = useState(false);

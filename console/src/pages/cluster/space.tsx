@@ -1,26 +1,9 @@
-import { admin } from "../../api";
+import { type Admin, admin } from "../../api";
 import { formatBytes, formatDuration, formatPercent, plural, visibleText } from "../../lib";
 import { Card, Loaded, Notice, Table } from "../../ui";
 import { useReport } from "./load";
 
-interface Part {
-  id: string;
-  group: string;
-  label: string;
-  bytes: number;
-}
-
-interface SpaceReport {
-  size_bytes: number;
-  used_bytes: number;
-  unexplained_bytes: number;
-  filesystems: number;
-  disks_missing: number;
-  counting: boolean;
-  count_age_seconds: number | null;
-  parts: Part[];
-  advice: { part: string; text: string }[];
-}
+type SpaceReport = Admin["Space"];
 
 const POLL_MS = 15_000;
 const GROUPS = [
@@ -87,7 +70,7 @@ function Parts({ report }: { report: SpaceReport }) {
 }
 
 export function Space() {
-  const load = useReport((signal) => admin.get<SpaceReport>("space", {}, signal), POLL_MS);
+  const load = useReport((signal) => admin.get("space", {}, signal), POLL_MS);
   return (
     <Loaded load={load}>
       {(report) => (

@@ -1,5 +1,5 @@
 import { useMemo, useState } from "preact/hooks";
-import { admin, can } from "../../api";
+import { type Admin, admin, can, type GetResponse } from "../../api";
 import {
   formatBytes,
   formatCount,
@@ -13,33 +13,10 @@ import {
   visibleText,
 } from "../../lib";
 import { Badge, Button, Details, Drawer, EmptyState, Loaded, Name, Notice, SearchField, Select, Table } from "../../ui";
-import { HttpStatus, RowButton, resourceName, SilentNotice, type SilentProcess } from "./parts";
+import { HttpStatus, RowButton, resourceName, SilentNotice } from "./parts";
 
-interface Line {
-  node: string;
-  time_ms: number;
-  id: string;
-  method: string;
-  op: string;
-  bucket: string;
-  key: string;
-  status: number;
-  cut: boolean;
-  code: string;
-  received: number;
-  sent: number;
-  us: number;
-  principal: string;
-  peer: string;
-}
-
-interface Trace {
-  cursor?: string;
-  more?: boolean;
-  dropped: number;
-  silent: SilentProcess[];
-  lines: Line[];
-}
+type Line = Admin["GatewayTraceLine"];
+type Trace = Omit<GetResponse<"trace/all">, "cursor" | "more"> & { cursor?: string };
 
 const LINES_MAX = 1000;
 const PAGES_PER_POLL_MAX = 10;
@@ -64,11 +41,7 @@ function traceReader(bucket: string, status: string): (signal: AbortSignal) => P
   let trace: Trace = { dropped: 0, silent: [], lines: [] };
   return async (signal) => {
     for (let count = 0; count < PAGES_PER_POLL_MAX; count++) {
-      const page = await admin.get<Trace>(
-        "trace/all",
-        { after: trace.cursor, bucket: bucket || undefined, status: status || undefined },
-        signal,
-      );
+      const page = await admin.get("trace/all", { after: trace.cursor, bucket: bucket || undefined, status: status || undefined }, signal);
       trace = { ...page, dropped: trace.dropped + page.dropped, lines: [...page.lines.reverse(), ...trace.lines].slice(0, LINES_MAX) };
       if (!page.more) break;
     }

@@ -1,24 +1,17 @@
-import { admin } from "../../api";
+import { type Admin, admin } from "../../api";
 import { formatBytes, plural } from "../../lib";
 import { confirm, Details, Table, toast } from "../../ui";
 import { timeLeft } from "./diagnosis";
 import { reloadReports } from "./load";
 
-interface Plan {
-  counting: boolean;
-  buckets: { name: string; from: string; to: string; after_bytes: number }[];
-  before_bytes: number;
-  after_bytes: number;
-  room_bytes: number;
-  eta_seconds: number;
-}
+type Plan = Admin["Upgrade"];
 
 const POLL_MS = 1000;
 
 /** A large store does nothing until it has counted its versions. */
 async function request(body: object): Promise<Plan> {
   for (;;) {
-    const plan = await admin.post<Plan>("buckets/upgrade", body);
+    const plan = await admin.post("buckets/upgrade", body);
     if (!plan.counting) return plan;
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }

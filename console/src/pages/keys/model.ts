@@ -1,20 +1,8 @@
-export interface AccessKey {
-  access_key: string;
-  user: string;
-  state: "enabled" | "disabled" | "expired";
-  created: string;
-  name?: string;
-  description?: string;
-  has_policy?: boolean;
-  /** For both, null means never, and undefined that the API does not say. */
-  expires?: string | null;
-  last_used?: string | null;
-}
+import type { Admin } from "../../api";
 
-export interface KeyPair {
-  access_key: string;
-  secret_key: string;
-}
+/** IAM tells less about a key than the admin API. For the two times, null means never, and undefined that the API does not say. */
+export type AccessKey = Pick<Admin["AccessKey"], "access_key" | "user" | "state" | "created"> & Partial<Admin["AccessKey"]>;
+export type KeyPair = Pick<Admin["KeyPair"], "access_key" | "secret_key">;
 
 /** A call is missing if the user may not make it. */
 export interface KeyCalls {

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { can } from "../../api";
+import { can, type PostBody } from "../../api";
 import { Checkbox, confirm, FormDialog, type MenuItem, TextField } from "../../ui";
 import { change } from "../cluster/load";
 import { isWorking, type Migration } from "./model";
@@ -40,7 +40,7 @@ function abandon({ remote, bucket }: Migration) {
 export function migrationActions(migration: Migration, openVerify: () => void, openFinish: () => void): MenuItem[] {
   const { remote, bucket, state } = migration;
   if (!can("cairn:SiteWrite") || migration.ended) return [];
-  const send = (action: string) => () => change("migrations/state", { remote, bucket, action });
+  const send = (action: PostBody<"migrations/state">["action"]) => () => change("migrations/state", { remote, bucket, action });
   const without = migration.without?.split(",");
   const copy: MenuItem = { label: "Copy again", icon: "refresh", onSelect: () => change("migrations", { remote, bucket, without }) };
   const verify: MenuItem = { label: "Verify", icon: "search", onSelect: openVerify };
@@ -60,7 +60,7 @@ export function VerifyDialog({ migration: { remote, bucket }, onClose }: { migra
   const [bytes, setBytes] = useState(false);
   const [place, setPlace] = useState("");
   const submit = async () => {
-    const [reportBucket, ...folders] = place
+    const [reportBucket = "", ...folders] = place
       .trim()
       .replace(/^s3:\/\//, "")
       .split("/");

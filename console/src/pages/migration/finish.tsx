@@ -12,11 +12,11 @@ const POLL_MS = 1000;
 async function recheck({ remote, bucket }: Migration, signal: AbortSignal, onProgress: (now: Migration) => void): Promise<void> {
   // If the source is down, this fails while the last comparison still counts.
   await admin.get("migrations/count", { remote, bucket }, signal);
-  let now: Migration | undefined = await admin.post<Migration>("migrations/verify", { remote, bucket });
+  let now: Migration | undefined = await admin.post("migrations/verify", { remote, bucket });
   while (now?.state === "verifying") {
     onProgress(now);
     await delay(POLL_MS);
-    now = (await admin.list<Migration>("migrations", "migrations", { remote }, signal)).find((row) => row.bucket === bucket);
+    now = (await admin.list("migrations", "migrations", { remote }, signal)).find((row) => row.bucket === bucket);
   }
   if (now?.trouble) throw new Error(`The migration was not finished: ${now.trouble}`);
 }

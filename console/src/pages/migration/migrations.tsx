@@ -97,7 +97,7 @@ function RowActions({ bucket, items: [next, ...others] }: { bucket: string; item
 }
 
 export function Migrations({ openBucket }: { openBucket?: string }) {
-  const migrations = useReport((signal) => admin.list<Migration>("migrations", "migrations", {}, signal));
+  const migrations = useReport((signal) => admin.list("migrations", "migrations", {}, signal));
   const dialog = useDialog();
   const open = migrations.data?.find(({ bucket }) => bucket === openBucket);
   const troubled = migrations.data?.filter(({ trouble }) => trouble) ?? [];

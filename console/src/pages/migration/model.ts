@@ -1,32 +1,7 @@
-export interface MigrationJob {
-  began: string;
-  ended: string | null;
-  seen: number;
-  total: number | null;
-  done: number;
-  bytes: number;
-  changed: number;
-  failed: number;
-  failures: { extra?: number };
-  eta_seconds: number | null;
-  samples: (string | null)[];
-  report: { bucket: string; prefix: string } | null;
-}
+import type { Admin } from "../../api";
 
-export interface Migration {
-  bucket: string;
-  remote: string;
-  state: keyof typeof STATES;
-  trouble: string | null;
-  started: string;
-  ended: string | null;
-  without: string | null;
-  copy: MigrationJob | null;
-  verify: MigrationJob | null;
-  proof: { proved: string[]; unproved: string[]; count_is_higher?: boolean } | null;
-  /** Only in the answer to a POST. */
-  tiers?: { class: string; bucket: string; is_certain: boolean }[];
-}
+export type MigrationJob = Admin["Job"];
+export type Migration = Admin["Migration"];
 
 export const STATES = {
   preparing: { label: "Interrupted", tone: "danger" },

@@ -1,5 +1,5 @@
 // A plan is gathered bucket by bucket, and each bucket is counted in parts.
-import { admin } from "../../api";
+import { type Admin, admin, type GetResponse } from "../../api";
 
 export interface Source {
   remote: string;
@@ -8,24 +8,8 @@ export interface Source {
   buckets: string[];
 }
 
-export interface BucketPlan {
-  bucket: string;
-  state: string | null;
-  refusal: string | null;
-  settings: string[];
-  restricts_remote: boolean;
-  quota_free_bytes?: number;
-  problems: { setting: string; reason: string; blocks: boolean }[];
-}
-
-export interface Count {
-  objects: number;
-  versions: number;
-  bytes: number;
-  archived: number;
-  unusable_ids: number;
-  next: string | null;
-}
+export type BucketPlan = GetResponse<"migrations/plan">;
+export type Count = Omit<Admin["SourceCount"], "delete_markers" | "archived_keys">;
 
 export interface Plan {
   buckets: BucketPlan[];
@@ -42,10 +26,10 @@ export function blockingSettings(plan: BucketPlan): string[] {
 }
 
 export async function loadPlan({ remote, account, buckets: named }: Source, signal: AbortSignal): Promise<Plan> {
-  const names = named.length > 0 ? named : await admin.list<string>("migrations/source", "buckets", { remote }, signal);
+  const names = named.length > 0 ? named : await admin.list("migrations/source", "buckets", { remote }, signal);
   const buckets = [];
-  for (const bucket of new Set(names)) buckets.push(await admin.get<BucketPlan>("migrations/plan", { remote, bucket, account }, signal));
-  const onDisks = (await admin.get<{ free_bytes: number }>("migrations/room", {}, signal)).free_bytes;
+  for (const bucket of new Set(names)) buckets.push(await admin.get("migrations/plan", { remote, bucket, account }, signal));
+  const onDisks = (await admin.get("migrations/room", {}, signal)).free_bytes;
   const freeBytes = buckets.reduce((least, plan) => Math.min(least, plan.quota_free_bytes ?? least), onDisks);
   return { buckets, freeBytes, isLimitedByQuota: freeBytes < onDisks };
 }
@@ -54,7 +38,7 @@ export async function loadPlan({ remote, account, buckets: named }: Source, sign
 export async function countBucket(remote: string, bucket: string, signal: AbortSignal, onCount: (sum: Count) => void): Promise<void> {
   const sum: Count = { objects: 0, versions: 0, bytes: 0, archived: 0, unusable_ids: 0, next: null };
   do {
-    const part = await admin.get<Count>("migrations/count", { remote, bucket, after: sum.next ?? undefined }, signal);
+    const part = await admin.get("migrations/count", { remote, bucket, after: sum.next ?? undefined }, signal);
     for (const name of ["objects", "versions", "bytes", "archived", "unusable_ids"] as const) sum[name] += part[name];
     sum.next = part.next;
     onCount({ ...sum });
@@ -64,7 +48,7 @@ export async function countBucket(remote: string, bucket: string, signal: AbortS
 export async function startBuckets({ remote, account }: Source, plans: BucketPlan[], paused: boolean): Promise<void> {
   const requests = plans.map((plan) => ({ remote, account, paused, bucket: plan.bucket, without: blockingSettings(plan) }));
   for (const request of requests) {
-    const now = await admin.post<BucketPlan>("migrations", { ...request, dry_run: true });
+    const now = (await admin.post("migrations", { ...request, dry_run: true })) as Admin["MigrationPlan"];
     const obstacle = now.refusal ?? now.problems.find(({ blocks }) => blocks)?.reason;
     if (obstacle) throw new Error(`Nothing was started, because the plan for ${now.bucket} has changed: ${obstacle}`);
   }

@@ -24,11 +24,11 @@ export function Proof({ migration: { proof } }: { migration: Migration }) {
 }
 
 async function loadRemains({ remote, bucket }: Migration, signal: AbortSignal): Promise<string[]> {
-  const { tiers = [] } = await admin.post<Migration>("migrations/finish", { remote, bucket, dry_run: true, force: true });
+  const { tiers = [] } = await admin.post("migrations/finish", { remote, bucket, dry_run: true, force: true });
   const texts = tiers.map((tier) => `its bucket ${tier.bucket} ${tier.is_certain ? "holds" : "may hold"} the class ${tier.class}`);
-  const names = await admin.list<string>("migrations/source", "buckets", { remote }, signal).catch(() => undefined);
+  const names = await admin.list("migrations/source", "buckets", { remote }, signal).catch(() => undefined);
   if (!names) return [...texts, "it did not list its buckets, so it may have others"];
-  const migrations = await admin.list<Migration>("migrations", "migrations", { remote }, signal);
+  const migrations = await admin.list("migrations", "migrations", { remote }, signal);
   const others = names.filter((name) => !migrations.some((row) => row.bucket === name && row.state !== "abandoned"));
   const isProved = (row: Migration) => row.state === "finished" && Boolean(row.proof?.proved?.length);
   const open = migrations.filter((row) => row.bucket !== bucket && row.state !== "abandoned" && !isProved(row));

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { admin } from "../../api";
+import { type Admin, admin, type PostBody } from "../../api";
 import { formatBytes, plural } from "../../lib";
 import { Badge, Button, Card, Field, Form, Name, Notice, Table, TextField } from "../../ui";
 
@@ -11,18 +11,8 @@ const ACTIONS = {
   ignore: { label: "Not needed", tone: "neutral" },
 } as const;
 
-interface Item {
-  kind: string;
-  name: string;
-  action: keyof typeof ACTIONS;
-  details: string[];
-}
-
-interface ImportRequest {
-  archive: string;
-  account?: string;
-  root_user?: string;
-}
+type Item = Admin["ImportItem"];
+type ImportRequest = Omit<PostBody<"migration-users">, "dry_run" | "start">;
 
 /** After the import there is no request, so that the page no longer holds the secrets. */
 interface Outcome {
@@ -40,7 +30,7 @@ async function runImport(request: ImportRequest, isDryRun: boolean): Promise<Ite
   const items: Item[] = [];
   let start: number | undefined;
   do {
-    const page = await admin.post<{ items: Item[]; next: number | null }>("migration-users", { ...request, dry_run: isDryRun, start });
+    const page = await admin.post("migration-users", { ...request, dry_run: isDryRun, start });
     items.push(...page.items);
     start = page.next ?? undefined;
   } while (start !== undefined);

@@ -6,7 +6,7 @@ const SHOWN_MAX = 5;
 const POLL_MS = 60_000;
 
 async function readLargest(signal: AbortSignal) {
-  const buckets = await admin.list<{ name: string; bytes: number }>("buckets", "buckets", {}, signal);
+  const buckets = await admin.list("buckets", "buckets", {}, signal);
   return buckets.sort((a, b) => b.bytes - a.bytes).slice(0, SHOWN_MAX);
 }
 

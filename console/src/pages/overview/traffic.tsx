@@ -1,16 +1,12 @@
 import { useState } from "preact/hooks";
-import { admin, can } from "../../api";
+import { type Admin, admin, can } from "../../api";
 import { formatCompact, formatRate, href, usePoll } from "../../lib";
 import { Button, Card, Loaded, Segmented, type Series, TimeChart } from "../../ui";
-import { SilentNotice, type SilentProcess } from "../cluster/parts";
+import { SilentNotice } from "../cluster/parts";
 
 /** Every amount is per second. */
-type Point = Record<"time_ms" | "requests" | "client_errors" | "server_errors" | "received_bytes" | "sent_bytes", number>;
-
-interface Samples {
-  points: Point[];
-  silent: SilentProcess[];
-}
+type Point = Admin["TrafficPoint"];
+type Samples = Admin["Traffic"];
 
 const POLL_MS = 2000;
 const WINDOWS = [
@@ -61,7 +57,7 @@ function Charts({ points, silent }: Samples) {
 
 export function Traffic() {
   const [seconds, setSeconds] = useState("300");
-  const samples = usePoll((signal) => admin.get<Samples>("traffic", { seconds }, signal), [seconds], POLL_MS);
+  const samples = usePoll((signal) => admin.get("traffic", { seconds: Number(seconds) }, signal), [seconds], POLL_MS);
   const actions = (
     <>
       {can("cairn:TraceRead") && (

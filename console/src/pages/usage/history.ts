@@ -1,16 +1,7 @@
 // The rows of GET /admin/v1/usage, and their sums over time.
-export interface UsageRow {
-  name: string;
-  from: string;
-  until: string;
-  bytes: number;
-  objects: number;
-  average_bytes: number;
-  peak_bytes: number;
-  gib_months: number;
-  /** The parts of these amounts that are in remote classes. */
-  tiers?: { bytes: number; gib_months: number; cost_per_gib_month: number | null }[];
-}
+import type { Admin } from "../../api";
+
+export type UsageRow = Omit<Admin["Usage"], "cost">;
 
 export function tieredBytes(row: UsageRow): number {
   return (row.tiers ?? []).reduce((sum, tier) => sum + tier.bytes, 0);

@@ -1,20 +1,13 @@
-import { admin } from "../../api";
-import type { Step, UsageRow } from "./history";
+import { type Admin, admin } from "../../api";
+import type { Step } from "./history";
 
 export type Question = { by: "bucket" | "account"; since: string; until?: string; name?: string; every?: Step };
-
-export interface Report {
-  from: string;
-  until: string;
-  cost_per_gib_month: number | null;
-  usage: UsageRow[];
-  next: string | null;
-}
+export type Report = Admin["UsagePage"];
 
 export async function readUsage(question: Question, signal?: AbortSignal): Promise<Report> {
-  const report = await admin.get<Report>("usage", question, signal);
+  const report = await admin.get("usage", question, signal);
   while (report.next !== null) {
-    const page = await admin.get<Report>("usage", { ...question, after: report.next }, signal);
+    const page = await admin.get("usage", { ...question, after: report.next }, signal);
     report.usage.push(...page.usage);
     report.next = page.next;
   }

@@ -1,16 +1,7 @@
 // Accounts, and which of them owns each bucket.
-import { admin, can, identity, listBuckets } from "../../../api";
+import { type Admin, admin, can, identity, listBuckets } from "../../../api";
 
-export interface Account {
-  name: string;
-  /** Its number. */
-  account: string;
-  canonical_id: string;
-  display_name: string;
-  email: string;
-  suspended: boolean;
-  lifecycle_paused: boolean;
-}
+export type Account = Admin["Account"];
 
 export interface OwnedBucket {
   name: string;
@@ -26,7 +17,7 @@ export async function listAccounts(): Promise<Account[]> {
 export async function listOwnedBuckets(): Promise<OwnedBucket[]> {
   if (!can("cairn:SettingRead") || !can("cairn:IdentityRead"))
     return (await listBuckets()).map(({ name }) => ({ name, account: identity().account }));
-  const [accounts, buckets] = await Promise.all([listAccounts(), admin.list<{ name: string; owner_id: string }>("buckets", "buckets")]);
+  const [accounts, buckets] = await Promise.all([listAccounts(), admin.list("buckets", "buckets")]);
   const numbers = new Map(accounts.map((account) => [account.canonical_id, account.account]));
   return buckets.map(({ name, owner_id }) => ({ name, account: numbers.get(owner_id) }));
 }

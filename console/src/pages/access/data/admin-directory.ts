@@ -1,22 +1,13 @@
 // The identities of all accounts, through the admin API.
-import { ApiError, admin, optional } from "../../../api";
-import type { KeyCalls, KeyPair } from "../../keys/model";
+import { type Admin, ApiError, admin, optional } from "../../../api";
+import type { KeyCalls } from "../../keys/model";
 import type { Directory, Entity, Holder, Kind } from "./model";
 import { mayOperate } from "./rights";
 
-interface Row {
-  name: string;
-  state: string;
-  enabled?: boolean;
-  account?: string;
-  owns_account?: boolean;
-  access_keys?: number;
-  policies?: string[];
-  inline_policies?: string[];
-  groups?: string[];
-  members?: string[];
-  max_session_seconds?: number;
-}
+/** A user, group or role. */
+type Row = { name: string; state: string } & Partial<
+  Omit<Admin["User"], "state"> & Omit<Admin["Group"], "state"> & Omit<Admin["IamRole"], "state">
+>;
 
 function entityFrom(kind: Kind, row: Row): Entity {
   return {
@@ -24,6 +15,7 @@ function entityFrom(kind: Kind, row: Row): Entity {
     // A group has no such field, but the name of a tenant's group starts with the number.
     account: row.account ?? row.name.match(/^\d{12}(?=\/)/)?.[0],
     kind,
+    created: row.created ?? undefined,
     state: row.enabled === false ? "disabled" : row.state,
     ownsAccount: row.owns_account,
     keyCount: row.access_keys,
@@ -35,21 +27,22 @@ function entityFrom(kind: Kind, row: Row): Entity {
 }
 
 async function list(kind: Kind): Promise<Entity[]> {
-  return (await admin.list<Row>(`${kind}s`, `${kind}s`)).map((row) => entityFrom(kind, row));
+  return (await admin.list(`${kind}s`, `${kind}s`)).map((row) => entityFrom(kind, row));
 }
 
-export type AdminUser = Record<"name" | "user_id" | "arn", string>;
+export type AdminUser = Pick<Admin["User"], "name" | "user_id" | "arn">;
 
 /** Users that a tenant has created through IAM are named ACCOUNT/NAME here. Any other may be in another account, so check its ARN. */
 export async function findAdminUser(account: string, name: string): Promise<AdminUser | undefined> {
-  const show = (name: string) => optional(admin.get<AdminUser>("users/show", { name }));
-  return (await show(`${account}/${name}`)) ?? show(name);
+  const show = (name: string) => optional(admin.get("users/show", { name }));
+  const user = (await show(`${account}/${name}`)) ?? (await show(name));
+  return user?.state === "damaged" ? undefined : user;
 }
 
 const naming = (holder?: Holder) => holder && { [holder.kind]: holder.name };
 
 export async function readKeyPolicy(name: string): Promise<string> {
-  return JSON.stringify((await admin.get<{ policy: object }>("keys/show", { name })).policy, null, 2);
+  return JSON.stringify((await admin.get("keys/show", { name })).policy, null, 2);
 }
 
 export function adminKeyCalls(): KeyCalls {
@@ -65,16 +58,16 @@ export const adminDirectory: Directory = {
   list,
 
   async show({ kind, name }) {
-    if (kind !== "group") return entityFrom(kind, await admin.get<Row>(`${kind}s/show`, { name }));
+    if (kind !== "group") return entityFrom(kind, await admin.get(`${kind}s/show`, { name }));
     const group = (await list(kind)).find((row) => row.name === name);
     if (!group) throw new ApiError(404, "NoSuchEntity", "This group does not exist. It may have been deleted.");
     return group;
   },
 
   createUser: (name, account, password) =>
-    admin.post<KeyPair>("users", { name, account, ...(password && { access_key: name, secret_key: password }) }),
+    admin.post("users", { name, account, ...(password && { access_key: name, secret_key: password }) }),
   createGroup: (name) => admin.post("groups", { name }),
-  createRole: async ({ hours, ...role }) => (await admin.post<Row>("roles", { ...role, max_session: `${hours}h` })).name,
+  createRole: async ({ hours, ...role }) => (await admin.post("roles", { ...role, max_session: `${hours}h` })).name,
 
   async remove({ kind, name, memberships }) {
     if (kind === "group") for (const user of memberships) await this.setMember(name, user, false);
@@ -87,7 +80,7 @@ export const adminDirectory: Directory = {
   setSessionHours: (name, hours) => admin.post("roles/trust", { name, max_session: `${hours}h` }),
 
   async readTrust(name) {
-    const { trust, revision } = await admin.get<{ trust?: object; revision: string }>("roles/show", { name });
+    const { trust, revision } = await admin.get("roles/show", { name });
     return { text: trust ? JSON.stringify(trust) : "", revision };
   },
 
@@ -96,12 +89,12 @@ export const adminDirectory: Directory = {
 
   keyCalls(user) {
     const create: KeyCalls["create"] = ({ name, seconds, policy }) =>
-      admin.post("keys/limited", { user, key_name: name, expires: seconds && `${seconds}s`, key_policy: policy });
+      admin.post("keys/limited", { user, key_name: name, expires: seconds ? `${seconds}s` : undefined, key_policy: policy });
     return { ...adminKeyCalls(), create: mayOperate() ? create : undefined };
   },
 
   async listPolicies() {
-    const rows = await admin.list<{ name: string; built_in: boolean; attached: number }>("policies", "policies");
+    const rows = await admin.list("policies", "policies");
     return rows.map((row) => ({ id: row.name, isBuiltIn: row.built_in, useCount: row.attached }));
   },
 
@@ -112,13 +105,13 @@ export const adminDirectory: Directory = {
 
   async readPolicy({ id, holder }) {
     const key = holder && `${holder.kind}/${holder.name}`;
-    const { policy, revision } = await admin.get<{ policy: object; revision: string }>("policies/show", { name: id, key });
+    const { policy, revision } = await admin.get("policies/show", { name: id, key });
     return { text: JSON.stringify(policy), revision };
   },
 
   async writePolicy({ id, holder }, { text, revision }) {
     const body = { name: id, policy: text, if_revision: revision, ...naming(holder) };
-    return { id, warnings: (await admin.post<{ warnings?: string[] }>("policies", body)).warnings };
+    return { id, warnings: (await admin.post("policies", body)).warnings };
   },
 
   removePolicy: ({ id, holder }) => admin.post("policies/delete", { name: id, ...naming(holder) }),

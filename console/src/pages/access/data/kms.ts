@@ -54,7 +54,7 @@ const aliasTaken = () => new Error("The account already has a key with this alia
 const adminKeys: KeyStore = {
   list: () => admin.list("kms/keys", "keys"),
   show: (name) => admin.get("kms/keys/show", { name }),
-  create: async (key) => (await admin.post<KmsKey>("kms/keys", { ...key, region: config().region })).id,
+  create: async (key) => (await admin.post("kms/keys", { ...key, region: config().region })).id,
   change: (key, action, days) => admin.post("kms/keys/change", { key, action, days }),
 
   async addAlias({ id, account }, alias) {
@@ -64,7 +64,7 @@ const adminKeys: KeyStore = {
   },
 
   removeAlias: ({ account }, alias) => admin.post("kms/aliases/remove", { alias, account }),
-  readPolicy: async (name) => documentFrom((await admin.get<{ policy: string }>("kms/keys/show", { name })).policy),
+  readPolicy: async (name) => documentFrom((await admin.get("kms/keys/show", { name })).policy),
   writePolicy: (key, { text, revision }) => admin.post("kms/keys/change", { key, action: "policy", policy: text, if_revision: revision }),
 };
 

@@ -10,7 +10,7 @@ const UNREADABLE =
 async function* countInStore(key: KmsKey, signal: AbortSignal): AsyncGenerator<number> {
   let after: string | undefined;
   do {
-    const page = await admin.get<{ locked_versions: number; next: string | null }>("kms/keys/locked", { name: key.id, after }, signal);
+    const page = await admin.get("kms/keys/locked", { name: key.id, after }, signal);
     yield page.locked_versions;
     after = page.next ?? undefined;
   } while (after);

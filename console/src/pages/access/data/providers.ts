@@ -1,20 +1,16 @@
 // Identity providers. IAM knows only those for OpenID Connect, and only their issuer and client IDs.
-import { admin, iam, identity } from "../../../api";
+import { type Admin, admin, iam, identity, type PostBody } from "../../../api";
 import { isOperator } from "./rights";
 
-export const PROVIDER_TYPES = { oidc: "OpenID Connect", ldap: "LDAP or Active Directory", certificate: "Client certificates" };
-export type ProviderType = keyof typeof PROVIDER_TYPES;
+export const PROVIDER_TYPES = {
+  oidc: "OpenID Connect",
+  ldap: "LDAP or Active Directory",
+  certificate: "Client certificates",
+  unknown: "Unknown",
+};
+export type ProviderType = PostBody<"idps">["type"];
 export type Settings = Record<string, string>;
-
-export interface Provider {
-  name: string;
-  type: ProviderType;
-  state: string;
-  account: string;
-  arn: string | null;
-  settings: Settings;
-  mappings?: { user?: string; group?: string; policies: string[] }[];
-}
+export type Provider = Omit<Admin["Provider"], "created"> & { mappings?: Admin["Mapping"][] };
 
 interface ProviderStore {
   list(): Promise<Provider[]>;
@@ -29,7 +25,7 @@ interface ProviderStore {
 const adminProviders: ProviderStore = {
   list: () => admin.list("idps", "providers"),
   show: (name) => admin.get("idps/show", { name }),
-  add: async (name, type, settings) => (await admin.post<Provider>("idps", { name, type, settings })).name,
+  add: async (name, type, settings) => (await admin.post("idps", { name, type, settings })).name,
   change: ({ name }, settings) => admin.post("idps/set", { name, settings }),
   remove: (name) => admin.post("idps/remove", { name }),
 };

@@ -23,20 +23,20 @@ export interface Directory {
 }
 
 async function adminDirectory(owner: string): Promise<Directory> {
-  const { account } = await admin.get<{ account: string }>("accounts/show", { name: owner });
+  const { account } = await admin.get("accounts/show", { name: owner });
   const userOf = (row: AdminUser) => ({ name: row.name, id: row.user_id, arn: row.arn });
   return {
     account,
     mayCreate: can("cairn:IdentityWrite"),
     find: (name) => findAdminUser(account, name).then((row) => row && userOf(row)),
     async create(name) {
-      const row = await admin.post<AdminUser & KeyPair>("users", { name, account: owner });
+      const row = await admin.post("users", { name, account: owner });
+      if (!("arn" in row)) throw new Error(`Somebody has just deleted the new user ${name}.`);
       return { ...userOf(row), keys: { access_key: row.access_key, secret_key: row.secret_key } };
     },
     discard: ({ name }) => admin.post("users/delete", { name, force: false }),
     addPolicy: (user, name, policy) => admin.post("policies", { user: user.name, name, policy }),
-    allows: async ({ name }, action, resource) =>
-      (await admin.post<{ allowed: boolean }>("policies/simulate", { user: name, action, resource })).allowed,
+    allows: async ({ name }, action, resource) => (await admin.post("policies/simulate", { user: name, action, resource })).allowed,
   };
 }
 

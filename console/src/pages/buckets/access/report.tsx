@@ -1,19 +1,10 @@
-import { admin } from "../../../api";
+import { type Admin, admin } from "../../../api";
 import { href } from "../../../lib";
 import { Badge, Button, Card, Loaded, Name, Table } from "../../../ui";
 import { type Bucket, useBucketLoad } from "../bucket";
 import { bucketArn } from "../model/policy";
 
-interface Access {
-  kind: string;
-  name: string | null;
-  may: string[];
-  on: string;
-  conditional: boolean;
-  by: string;
-  policy: string | null;
-  statement: number;
-}
+type Access = Admin["Access"];
 
 function describeSource({ by, policy, statement }: Access): string {
   return `${by}${policy ? ` ${policy}` : ""}${statement ? `, statement ${statement}` : ""}`;
@@ -37,7 +28,7 @@ function whoCell({ kind, name }: Access) {
 }
 
 export function ReportCard({ bucket }: { bucket: Bucket }) {
-  const load = useBucketLoad(bucket, (signal) => admin.list<Access>("access/bucket", "access", { name: bucket.name }, signal));
+  const load = useBucketLoad(bucket, (signal) => admin.list("access/bucket", "access", { name: bucket.name }, signal));
   const simulator = href(["access", "simulator"], { action: "s3:GetObject", resource: `${bucketArn(bucket.name)}/example` });
   return (
     <Card

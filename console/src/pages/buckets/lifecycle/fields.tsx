@@ -9,7 +9,7 @@ import type { LifecycleDraft } from "../model/lifecycle";
 const DAYS = { type: "number", min: 1, required: true } as const;
 
 async function loadClasses(signal: AbortSignal): Promise<string[]> {
-  const classes = can("cairn:SettingRead") ? await admin.list<{ name: string }>("classes", "classes", {}, signal) : [];
+  const classes = can("cairn:SettingRead") ? await admin.list("classes", "classes", {}, signal) : [];
   return [...new Set([...classes.map(({ name }) => name), "STANDARD_IA", "GLACIER_IR"])].filter((name) => name !== "STANDARD");
 }
 

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { admin, can } from "../../../api";
+import { type Admin, admin, can } from "../../../api";
 import { formatBytes, formatCount, usePoll } from "../../../lib";
 import { Button, Dialog, EmptyState, ErrorNotice, Notice, Time } from "../../../ui";
 import type { Bucket, TabProps } from "../bucket";
@@ -12,13 +12,7 @@ import { LifecycleFields } from "./fields";
 import { Preview } from "./preview";
 import { reviewLifecycle } from "./review";
 
-interface Progress {
-  state: "acting" | "asleep" | "unreadable";
-  paused: boolean;
-  transitions_asleep: boolean;
-  pass_ended: string | null;
-  rules: ({ id: string } & Record<"removed" | "removed_bytes" | "moved" | "moved_bytes" | "locked" | "failed", number>)[];
-}
+type Progress = Admin["LifecycleProgress"];
 
 const KIND: RuleKind<Lifecycle, LifecycleRule, LifecycleDraft> = {
   tab: "lifecycle",
@@ -35,7 +29,7 @@ const KIND: RuleKind<Lifecycle, LifecycleRule, LifecycleDraft> = {
 
 async function loadProgress(name: string, signal: AbortSignal): Promise<Progress | null> {
   if (!can("cairn:SettingRead")) return null;
-  return (await admin.get<{ lifecycle_rules: Progress | null }>("buckets/show", { name }, signal)).lifecycle_rules;
+  return (await admin.get("buckets/show", { name }, signal)).lifecycle_rules;
 }
 
 function describeResults(progress: Progress | null | undefined, rule: LifecycleRule) {

@@ -1,19 +1,11 @@
 import { useMemo, useState } from "preact/hooks";
-import { admin, type Query, serverNow } from "../../../api";
+import { type Admin, admin, type Query, serverNow } from "../../../api";
 import { formatBytes, formatCount, formatDate, Store, useLoad, useStore } from "../../../lib";
 import { Badge, Button, EmptyState, ErrorNotice, Name, Notice, Segmented, Spinner, Stat, Table, type Tone } from "../../../ui";
 import type { Bucket } from "../bucket";
 import { LIFECYCLE, type Lifecycle } from "../model/lifecycle";
 
-interface Entry {
-  key: string;
-  action: "expire" | "remove version" | "remove delete marker" | "abort upload" | "transition";
-  when: string;
-  rule: string;
-  version_id?: string;
-  bytes?: number;
-  locked?: boolean;
-}
+type Entry = Admin["PreviewEntry"];
 
 const OUTCOMES = {
   deleted: { label: "Deleted permanently", tone: "danger" },
@@ -43,12 +35,7 @@ const SAMPLES_MAX = 1000;
 const PAGES_PER_RUN = 200;
 
 export function previewPage(name: string, rules: Lifecycle, query: Query, signal?: AbortSignal) {
-  return admin.post<{ versions: Entry[]; next: string | null }>(
-    "lifecycle/preview",
-    { rules: LIFECYCLE.print(rules) },
-    { name, ...query },
-    signal,
-  );
+  return admin.post("lifecycle/preview", { rules: LIFECYCLE.print(rules) ?? "" }, { name, ...query }, signal);
 }
 
 function outcomeOf(entry: Entry, bucket: Bucket): Outcome {

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { admin } from "../../../api";
+import { type Admin, admin } from "../../../api";
 import { FormDialog, Notice, Select, TextArea, TextField, toast, useGuardedClose } from "../../../ui";
 import { bindDraft } from "../editing/fields";
 import { wordsOf } from "../model/drafts";
@@ -8,7 +8,7 @@ import type { Service, Services } from "./services";
 interface ServiceDialogProps {
   services: Services;
   replaced?: Service;
-  onSaved?: (service: Service) => void;
+  onSaved?: (service: Admin["Target"] | Admin["Remote"]) => void;
   onClose: () => void;
 }
 
@@ -46,13 +46,9 @@ export function ServiceDialog({ services, replaced, onSaved, onClose }: ServiceD
     const filled = protocol.settings.map(({ name }) => [name, values.draft[name]]).filter(([, value]) => value);
     const settings = Object.fromEntries([["url", draft.url.trim()], ...filled, ...parseSettings(draft.further)]);
     const accounts = ["", "*"].includes(draft.accounts.trim()) ? null : wordsOf(draft.accounts);
-    const saved = await admin.post<Service>(`${noun}s`, {
-      name: draft.name,
-      kind: noun === "target" ? draft.kind : undefined,
-      settings,
-      accounts,
-      replace: Boolean(replaced),
-    });
+    const body = { name: draft.name, settings, accounts, replace: Boolean(replaced) };
+    const kind = draft.kind as Admin["TargetKind"];
+    const saved = noun === "target" ? await admin.post("targets", { ...body, kind }) : await admin.post("remotes", body);
     await services.reload();
     onSaved?.(saved);
     onClose();

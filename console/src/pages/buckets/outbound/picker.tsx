@@ -1,14 +1,14 @@
 import { useState } from "preact/hooks";
-import { can } from "../../../api";
+import { type Admin, can } from "../../../api";
 import { Button, Select, TextField } from "../../../ui";
 import type { Bound } from "../editing/fields";
 import { ServiceDialog } from "./dialog";
-import type { Service, Services } from "./services";
+import type { Services } from "./services";
 
 /** The field is for a rule's form. The dialog adds a service from there, and must be rendered outside that form. */
 export function useServicePicker(services: Services, label: string, property: "name" | "arn") {
   const { noun, writeAction } = services.kind;
-  const [adding, setAdding] = useState<{ onSaved: (service: Service) => void }>();
+  const [adding, setAdding] = useState<{ onSaved: (service: Admin["Target"] | Admin["Remote"]) => void }>();
   const field = (bound: Bound<string>) => {
     if (!can("cairn:SettingRead"))
       return (

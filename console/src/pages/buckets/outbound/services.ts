@@ -1,25 +1,8 @@
 // Remotes and event targets, which the admin API treats alike.
-import { admin, can } from "../../../api";
+import { type Admin, admin, can } from "../../../api";
 import { delay, type Load, sentence, usePoll } from "../../../lib";
 
-export interface Service {
-  name: string;
-  kind: string;
-  url: string;
-  arn: string;
-  accounts: string[] | null;
-  /** Of a remote. A secret is null. */
-  settings?: Record<string, string | null>;
-  buckets: string[];
-  waiting: number;
-  dropped: number;
-  last_delivered: string | null;
-  failing_since: string | null;
-  error: string | null;
-  tests_asked: number;
-  tests_made: number;
-  test_error: string | null;
-}
+export type Service = (Admin["ListedTarget"] | Admin["ListedRemote"]) & Partial<Pick<Admin["ListedRemote"], "settings">>;
 
 export interface ServiceSetting {
   name: string;
@@ -52,7 +35,7 @@ const TEST_POLL_MS = 500;
 const TEST_POLLS_MAX = 180;
 
 async function listServices({ noun }: ServiceKind, signal?: AbortSignal): Promise<Service[]> {
-  return can("cairn:SettingRead") ? admin.list<Service>(`${noun}s`, `${noun}s`, {}, signal) : [];
+  return can("cairn:SettingRead") ? admin.list(`${noun}s`, `${noun}s`, {}, signal) : [];
 }
 
 export function useServices(kind: ServiceKind): Services {
@@ -61,7 +44,7 @@ export function useServices(kind: ServiceKind): Services {
 
 /** A gateway runs the test in the background, and reports in the list. */
 export async function testService(kind: ServiceKind, name: string): Promise<void> {
-  const asked = await admin.post<Service>(`${kind.noun}s/test`, { name });
+  const asked = await admin.post(`${kind.noun}s/test`, { name });
   for (let poll = 0; poll < TEST_POLLS_MAX; poll++) {
     await delay(TEST_POLL_MS);
     const service = (await listServices(kind)).find((found) => found.name === name);

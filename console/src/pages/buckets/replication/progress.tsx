@@ -1,26 +1,8 @@
-import { admin, can } from "../../../api";
+import { type Admin, admin, can } from "../../../api";
 import { formatBytes, formatCount, formatDuration, plural, sentence } from "../../../lib";
 import { Badge, Button, Card, confirm, Name, Notice, Stat, Time, type Tone, toast } from "../../../ui";
 
-export interface Destination {
-  bucket: string;
-  remote: string;
-  remote_bucket: string;
-  mirror: boolean;
-  state: keyof typeof STATES;
-  pending: number;
-  pending_bytes: number;
-  failed: number;
-  lag_seconds: number;
-  late: boolean;
-  threshold_seconds: number;
-  copied: number;
-  copied_bytes: number;
-  last_copied: string | null;
-  deletes_refused: number;
-  reason: string | null;
-  error: string | null;
-}
+export type Destination = Admin["Destination"];
 
 const STATES = {
   current: { label: "Up to date", tone: "ok" },
@@ -41,7 +23,7 @@ const ADVICE: Record<string, string> = {
 };
 
 export async function loadDestinations(bucket: string, signal: AbortSignal): Promise<Destination[]> {
-  return can("cairn:StatusRead") ? admin.list<Destination>("replication", "destinations", { bucket }, signal) : [];
+  return can("cairn:StatusRead") ? admin.list("replication", "destinations", { bucket }, signal) : [];
 }
 
 function Actions({ destination: { bucket, remote, failed } }: { destination: Destination }) {

@@ -16,7 +16,7 @@ type Draft = ReturnType<typeof toDraft>;
 const AMOUNT = { type: "number", min: 0, placeholder: "None" } as const;
 
 async function loadQuotas({ scope, name }: Holder, signal?: AbortSignal): Promise<Quota[]> {
-  const quotas = await admin.list<Quota>(`quotas/${scope}`, "quotas", { name }, signal);
+  const quotas = await admin.list(`quotas/${scope}`, "quotas", { name }, signal);
   return quotas.filter((quota) => (quota.max_bytes ?? quota.soft_bytes ?? quota.max_objects ?? quota.soft_objects) !== null);
 }
 

@@ -1,25 +1,12 @@
 // Returns a folder to an earlier moment with the server's undo job. A dry run of the same job is the preview.
 import { useLayoutEffect, useState } from "preact/hooks";
-import { admin, can, hasStatus, serverNow, type Versioning } from "../../../api";
+import { type Admin, admin, can, hasStatus, serverNow, type Versioning } from "../../../api";
 import { delay, formatTime, href, localTimeValue, plural, sentence, TIME_ZONE_HINT } from "../../../lib";
 import { Badge, Button, Dialog, FormDialog, Name, Notice, Table, TextField, toast, toastError } from "../../../ui";
 import { decodeKey, type Folder, folderName, nameBelow } from "../keys";
 import { announceChange, headObject } from "../objects";
 
-interface Job {
-  id: number;
-  state: string;
-  why: string | null;
-  dry_run: boolean;
-  ended: string | null;
-  seen: number;
-  done: number;
-  changed: number;
-  failed: number;
-  failures: Record<string, number>;
-  /** Lines of the form bucket,key,version,result. */
-  samples: string[];
-}
+type Job = Admin["Job"];
 
 interface Preview {
   job: Job;
@@ -35,12 +22,12 @@ export function mayUndo(): boolean {
 
 /** The signal cancels a preview. A real undo goes on, because half of one would leave a state that never existed. */
 async function runJob(source: Folder, moment: Date, isPreview: boolean, onProgress: (job: Job) => void, signal: AbortSignal): Promise<Job> {
-  let job = await admin.post<Job>("jobs", { kind: "undo", source, time: moment.toISOString(), dry_run: isPreview });
+  let job = await admin.post("jobs", { kind: "undo", source, time: moment.toISOString(), dry_run: isPreview });
   while (!job.ended) {
     onProgress(job);
     await delay(POLL_MS);
     if (isPreview && signal.aborted) await admin.post("jobs/state", { id: job.id, action: "cancel" });
-    job = await admin.get<Job>("jobs/show", { name: job.id }, isPreview ? signal : undefined);
+    job = await admin.get("jobs/show", { name: job.id }, isPreview ? signal : undefined);
   }
   if (job.state !== "done") throw new Error(sentence(job.why ?? "The job was canceled"));
   return job;
@@ -103,7 +90,15 @@ export function UndoDialog({ folder, versioning, onClose }: { folder: Folder; ve
   const run = (isPreview: boolean) => runJob(folder, moment, isPreview, setRunning, stopper.signal);
   const showPreview = async () => {
     const job = await run(true);
-    setPreview({ job, samples: await Promise.all(job.samples.slice(0, SAMPLES_MAX).map((line) => describeSample(line, moment))) });
+    setPreview({
+      job,
+      samples: await Promise.all(
+        job.samples
+          .filter((line) => line !== null)
+          .slice(0, SAMPLES_MAX)
+          .map((line) => describeSample(line, moment)),
+      ),
+    });
   };
   const undo = async () => {
     const job = await run(false).finally(announceChange);

@@ -1,35 +1,15 @@
 // Draws where an object's shards are, from the admin API's explain route.
 import { useState } from "preact/hooks";
-import { admin, can, config } from "../../../api";
+import { type Admin, admin, can, config } from "../../../api";
 import { formatBytes, href, plural, useLoad } from "../../../lib";
 import { Badge, Button, EmptyState, Icon, Loaded, Name, Notice, Select, type Tone } from "../../../ui";
 import { baseName, type ObjectId } from "../keys";
-import { TieredPieces, type TierPlace } from "./tiered";
+import { TieredPieces } from "./tiered";
 
-interface Shard {
-  index: number;
-  kind: "data" | "parity";
-  node: string | null;
-  path: string;
-  state: "ok" | "missing" | "corrupt" | "away";
-  bytes?: number;
-}
-
-interface Extent {
-  erasure: string;
-  kind: "copies" | "cauchy" | "tiered";
-  object_offset: number;
-  length: number;
-  shards: Shard[];
-  tier?: TierPlace;
-}
-
-type MirrorState = "current" | "joining" | "failed";
-
-interface Explained {
-  extents: Extent[];
-  mirrors: { path: string; state: MirrorState }[];
-}
+type Shard = Admin["Shard"];
+type Extent = Admin["LocalExtent"];
+type MirrorState = Admin["Mirror"]["state"];
+type Explained = Admin["Explanation"];
 
 /** The route reads every shard, so for a larger object the user starts it. */
 const UNASKED_BYTES_MAX = 256 * 2 ** 20;
@@ -200,10 +180,10 @@ function InMetadata({ name, mirrors }: { name: string; mirrors: Explained["mirro
   );
 }
 
-function Places({ name, extents, mirrors }: Explained & { name: string }) {
+function Places({ name, extents, mirrors }: Pick<Explained, "extents" | "mirrors"> & { name: string }) {
   if (extents.length === 0) return <InMetadata name={name} mirrors={mirrors} />;
-  const local = extents.filter(({ kind }) => kind !== "tiered");
-  const tiered = extents.flatMap((extent) => (extent.tier ? [{ ...extent, ...extent.tier }] : []));
+  const local = extents.filter((extent) => extent.kind !== "tiered");
+  const tiered = extents.flatMap((extent) => (extent.kind === "tiered" && extent.tier ? [{ ...extent, ...extent.tier }] : []));
   return (
     <>
       {tiered.length > 0 && <TieredPieces pieces={tiered} />}
@@ -213,7 +193,7 @@ function Places({ name, extents, mirrors }: Explained & { name: string }) {
 }
 
 function Explanation({ object: { bucket, key, versionId } }: { object: ObjectId }) {
-  const explained = useLoad((signal) => admin.get<Explained>("explain", { bucket, key, "version-id": versionId }, signal), []);
+  const explained = useLoad((signal) => admin.get("explain", { bucket, key, "version-id": versionId }, signal), []);
   return (
     <Loaded load={explained}>
       {({ extents, mirrors }) => (

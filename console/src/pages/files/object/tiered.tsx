@@ -1,11 +1,8 @@
+import type { Admin } from "../../../api";
 import { formatBytes } from "../../../lib";
 import { Name, Notice, Table } from "../../../ui";
 
-export interface TierPlace {
-  remote: string;
-  bucket: string;
-  key: string;
-}
+type TierPlace = NonNullable<Admin["TieredExtent"]["tier"]>;
 
 /** The pieces of a file that are stored at a remote. */
 export function TieredPieces({ pieces }: { pieces: (TierPlace & { object_offset: number; length: number })[] }) {
