@@ -35,6 +35,9 @@ def newer_gateway(cluster):
         root = Console(cluster.shown["consoles"][0], cluster.shown).session()
         equal(root.s3("PUT", "/lake").status, 200, "S3")
         has(root.admin("status").body.decode(), "finish the upgrade")
+        cluster.cli("user", "create", "second", "--account", "root")
+        attach = "AttachUserPolicy&UserName=second&PolicyArn=arn%3Aaws%3Aiam%3A%3Aaws%3Apolicy%2FAdministrator"
+        has(root.iam(attach).body.decode(), "cairn/Administrator needs level 12")
         root.call("SignOut")
         equal(root.outcome("GetSession"), "ExpiredToken", "the sign-out")
     finally:

@@ -464,8 +464,32 @@ def rehearsal(world, second):
     third.stop()
 
 
+def paused_rules_stay_paused_after_a_promotion(world):
+    first, second = Store(world, "first", "--lifecycle-day", "2s"), Store(world, "second", "--lifecycle-day", "2s")
+    made = first.verb("account", "create", "acme")
+    client(first.port, made["access_key"], made["secret_key"]).create_bucket(Bucket="paused")
+    first.s3.create_bucket(Bucket="other")
+    first.verb("account", "suspend", "acme", "--pause-lifecycle")
+    first.s3.put_object(Bucket="paused", Key="k", Body=b"x")
+    rules = {"Rules": [{"ID": "all", "Status": "Enabled", "Filter": {}, "Expiration": {"Days": 1}}]}
+    join(first, second)
+    reached(second)
+    first.stop()
+    second.verb("site", "promote")
+    second.s3.put_object(Bucket="other", Key="k", Body=b"x")
+    for bucket in ("paused", "other"):
+        second.s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration=rules)
+    until("the later object of root's bucket has expired", lambda: second.s3.list_objects_v2(Bucket="other")["KeyCount"] == 0)
+    shown = second.verb("bucket", "show", "paused")
+    equal((shown["objects"], shown["lifecycle_rules"]["paused"]), (1, True), "the suspended account's bucket")
+    second.verb("account", "resume", "acme")
+    until("its object has expired", lambda: second.s3.list_objects_v2(Bucket="paused")["KeyCount"] == 0)
+    second.stop()
+
+
 CASES = {case.__name__: case for case in (everything_is_mirrored, a_stand_by_only_reads, it_converges_alone,
-                                          a_site_that_goes_back_destroys_nothing, the_first_site_is_lost)}
+                                          a_site_that_goes_back_destroys_nothing, the_first_site_is_lost,
+                                          paused_rules_stay_paused_after_a_promotion)}
 
 if __name__ == "__main__":
     run_cases("sites", CASES)

@@ -4,12 +4,13 @@
     tests/tenants/storage.py [CASE...]
 """
 import hashlib
+import itertools
 import json
 import re
 import sys
 from pathlib import Path
 
-from tenant_world import (Caller, allow, arns, deny, equal, has, link, member, open_bucket, outcome, policy, read, root_of, run_cases, true,
+from tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, open_bucket, outcome, policy, read, root_of, run_cases, true,
                           two_tenants, unsigned, user, verb)
 
 # isort: split
@@ -17,6 +18,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "console"))
 from cluster import with_cluster
 from console_client import FORM, Console
 from iam_world import trust
+from lifecycle import clock_ahead
 from mock_issuer import CLIENT
 
 EVERYONE = {"Principal": "*"}
@@ -40,42 +42,42 @@ def edit_policy(caller, bucket, change):
 
 
 def grant(caller, folder, **more):
-    return allow("s3:GetObject", f"arn:aws:s3:::docs/{folder}/*", Principal={"AWS": caller.keys["arn"]}, **more)
+    return allow("s3:GetObject", f"arn:aws:s3:::books/{folder}/*", Principal={"AWS": caller.keys["arn"]}, **more)
 
 
 def an_edit_keeps_a_dead_grant_dead(world):
     up, acme, beta = two_tenants(world)
-    acme.s3.create_bucket(Bucket="docs")
+    acme.s3.create_bucket(Bucket="books")
     for key in ("hr/pay", "own/a", "www/a"):
-        acme.s3.put_object(Bucket="docs", Key=key, Body=b"")
+        acme.s3.put_object(Bucket="books", Key=key, Body=b"")
     clerk, partner = user(up, "clerk", "--account=acme"), member(beta, "partner", allow("s3:*"))
-    acme.s3.put_bucket_policy(Bucket="docs", Policy=policy(grant(clerk, "hr"), grant(partner, "hr", Sid="Partner")))
+    acme.s3.put_bucket_policy(Bucket="books", Policy=policy(grant(clerk, "hr"), grant(partner, "hr", Sid="Partner")))
     verb(up, "user", "delete", "clerk")
     clerk = user(up, "clerk", "--account=acme")
 
     def reads():
-        return [read(clerk, "docs", key) == "ok" for key in ("hr/pay", "own/a")]
+        return [read(clerk, "books", key) == "ok" for key in ("hr/pay", "own/a")]
 
-    published = allow("s3:GetObject", "arn:aws:s3:::docs/www/*", **EVERYONE)
-    equal(edit_policy(acme, "docs", lambda old: [published, *old]).status, 204, "an edit of another statement")
-    equal((reads(), read(partner, "docs", "hr/pay"), unsigned(up.port, "GET", "/docs/www/a").status), ([False] * 2, "ok", 200), "after it")
+    published = allow("s3:GetObject", "arn:aws:s3:::books/www/*", **EVERYONE)
+    equal(edit_policy(acme, "books", lambda old: [published, *old]).status, 204, "an edit of another statement")
+    equal((reads(), read(partner, "books", "hr/pay"), unsigned(up.port, "GET", "/books/www/a").status), ([False] * 2, "ok", 200), "after it")
     grants = console_of(up, acme).call("ListBucketGrants", Arn=clerk.keys["arn"])["grants"]
-    equal(grants, [{"bucket": "docs", "statement": grant(clerk, "hr"), "dead": True}], "what the user's page shows")
+    equal(grants, [{"bucket": "books", "statement": grant(clerk, "hr"), "dead": True}], "what the user's page shows")
     for change in (lambda old: [*old, grant(clerk, "own", Sid="Own")], lambda _: [grant(clerk, "*")]):
-        has(edit_policy(acme, "docs", change).body.decode(), ["MalformedPolicy", "earlier holder"])
-    equal(edit_policy(acme, "docs", lambda _: [grant(clerk, "own", Sid="Own")]).status, 204, "a grant in place of the dead one")
+        has(edit_policy(acme, "books", change).body.decode(), ["MalformedPolicy", "earlier holder"])
+    equal(edit_policy(acme, "books", lambda _: [grant(clerk, "own", Sid="Own")]).status, 204, "a grant in place of the dead one")
     equal(reads(), [False, True], "after that")
 
 
 def a_refused_edit_reveals_no_user_of_another_account(world):
     _, acme, beta = two_tenants(world)
-    acme.s3.create_bucket(Bucket="docs")
-    acme.s3.put_object(Bucket="docs", Key="own/a", Body=b"")
+    acme.s3.create_bucket(Bucket="books")
+    acme.s3.put_object(Bucket="books", Key="own/a", Body=b"")
     named = {"AWS": beta.keys["arn"].replace("/beta", "/guess")}
-    acme.s3.put_bucket_policy(Bucket="docs", Policy=policy(allow("s3:GetObject", "arn:aws:s3:::docs/hr/*", Principal=named)))
+    acme.s3.put_bucket_policy(Bucket="books", Policy=policy(allow("s3:GetObject", "arn:aws:s3:::books/hr/*", Principal=named)))
     guessed = member(beta, "guess", allow("s3:*"))
-    equal(edit_policy(acme, "docs", lambda _: [grant(guessed, "own")]).status, 204, "an edit of the dead grant")
-    equal(read(guessed, "docs", "own/a"), "AccessDenied", "the later holder")
+    equal(edit_policy(acme, "books", lambda _: [grant(guessed, "own")]).status, 204, "an edit of the dead grant")
+    equal(read(guessed, "books", "own/a"), "AccessDenied", "the later holder")
 
 
 def edits_of_trust_and_key_policies_keep_dead_grants_dead(world):
@@ -111,18 +113,18 @@ def edits_of_trust_and_key_policies_keep_dead_grants_dead(world):
 
 def figures_follow_the_right_to_list(world):
     up, acme, beta = two_tenants(world)
-    for owner, bucket, size in ((acme, "docs", 10), (acme, "secret", 200), (beta, "betas", 3000)):
+    for owner, bucket, size in ((acme, "books", 10), (acme, "secret", 200), (beta, "betas", 3000)):
         owner.s3.create_bucket(Bucket=bucket)
         owner.s3.put_object(Bucket=bucket, Key="home/a", Body=b"x" * size)
     beta.s3.put_bucket_policy(Bucket="betas", Policy=policy(allow("s3:*", arns("betas"), **EVERYONE)))
     root = console_of(up, root_of(up))
-    for scope, name in (("account", "acme"), ("bucket", "docs"), ("account", "beta")):
+    for scope, name in (("account", "acme"), ("bucket", "books"), ("account", "beta")):
         equal(root.admin("quotas", {"scope": scope, "name": name, "max_bytes": 5000}).status, 200, "a quota")
 
     def seen(caller):
-        """The size of docs, the scopes of its quotas, and the size of the account."""
+        """The size of books, the scopes of its quotas, and the size of the account."""
         console = console_of(up, caller)
-        row = rows_of(console, "docs")[0]
+        row = rows_of(console, "books")[0]
         return row.get("bytes"), sorted(quota["scope"] for quota in row.get("quotas", [])), console.attempt("GetAccountUsage").get("bytes")
 
     def seen_with(*statements):
@@ -130,7 +132,7 @@ def figures_follow_the_right_to_list(world):
 
     nothing = (None, [], None)
     equal(seen(acme), (10, ["account", "bucket"], 210), "the administrator")
-    equal(seen_with(allow("s3:ListBucket", arns("docs"))), (10, ["bucket"], None), "a user with one bucket")
+    equal(seen_with(allow("s3:ListBucket", arns("books"))), (10, ["bucket"], None), "a user with one bucket")
     equal(seen_with(allow("s3:*"), deny("s3:ListBucket", arns("secret"))), (10, ["bucket"], None), "a user who lacks one bucket")
     equal(seen_with(allow("s3:ListAllMyBuckets"), allow("s3:ListBucket", Condition={"StringLike": {"s3:prefix": "home/*"}})), nothing,
           "a user with one prefix")
@@ -138,7 +140,7 @@ def figures_follow_the_right_to_list(world):
         equal(seen_with(allow("s3:*"), deny(action)), nothing, f"a Deny of {action}")
     for action in ("s3:GetBucketPolicy", "s3:GetBucketPolicyStatus"):
         denied = member(acme, action.removeprefix("s3:"), allow("s3:*"), deny(action))
-        true("exposure" not in rows_of(console_of(up, denied), "docs")[0], f"a Deny of {action} does not hide public access")
+        true("exposure" not in rows_of(console_of(up, denied), "books")[0], f"a Deny of {action} does not hide public access")
 
     console = console_of(up, acme)
     equal(rows_of(console, "betas", "missing", "x" * 999), [{"name": "betas"}, {"name": "missing"}, {"name": "x" * 999}], "other buckets")
@@ -146,7 +148,25 @@ def figures_follow_the_right_to_list(world):
     equal(([quota["name"] for quota in usage["quotas"]], [point["bytes"] for point in usage["history"]][-1], len(usage["history"])),
           (["acme"], 210, 24), "the account's usage")
     equal([console.outcome("GetAccountUsage", Days=days) for days in (0, 366, "x")], ["ValidationError"] * 3, "bad periods")
-    equal(console.outcome("ListBucketStorage", **{f"Buckets.member.{number}": "docs" for number in range(1, 102)}), "ValidationError")
+    equal(console.outcome("ListBucketStorage", **{f"Buckets.member.{number}": "books" for number in range(1, 102)}), "ValidationError")
+
+
+def history_has_only_the_own_account(world):
+    dirs, earlier = world.dirs(1), clock_ahead(world, -3 * 3600)
+    up = world.up(dirs, env=earlier)
+    keys = up.cli("account", "create", "acme", env=earlier)[1]
+    as_acme = {**earlier, "CAIRN_ACCESS_KEY": keys["access_key"], "CAIRN_SECRET_KEY": keys["secret_key"]}
+    for bucket, size, env in (("roots", 900, earlier), ("acmes", 7, as_acme)):
+        for words in (("bucket", "create", bucket), ("cp", file_of(world, "x" * size), f"s3://{bucket}/a")):
+            status, _, error = up.cli(*words, "--endpoint", f"http://127.0.0.1:{up.port}", env=env, json_wanted=False)
+            equal(status, 0, error)
+    equal(up.cli("usage", env=earlier)[0], 0, "a report, which takes a sample")
+    equal(up.stop(), 0, "exit status")
+    up = world.up(dirs)
+    acme = Caller(up.port, keys)
+    acme.s3.put_object(Bucket="acmes", Key="b", Body=b"xyz")
+    sizes = [point["bytes"] for point in console_of(up, acme).call("GetAccountUsage", Days=1)["history"]]
+    equal([size for size, _ in itertools.groupby(sizes)], [0, 7, 10], "the sizes over time")
 
 
 def public_means_what_an_anonymous_client_gets(world):
@@ -184,7 +204,7 @@ def public_means_what_an_anonymous_client_gets(world):
 def grants_are_shown_only_from_readable_policies(world):
     up, acme, beta = two_tenants(world)
     app = member(acme, "app")
-    for owner, bucket in ((acme, "docs"), (acme, "secret"), (beta, "betas")):
+    for owner, bucket in ((acme, "books"), (acme, "secret"), (beta, "betas")):
         owner.s3.create_bucket(Bucket=bucket)
         owner.s3.put_bucket_policy(Bucket=bucket, Policy=policy(allow("s3:GetObject", arns(bucket), Principal={"AWS": app.keys["arn"]})))
 
@@ -192,8 +212,8 @@ def grants_are_shown_only_from_readable_policies(world):
         answer = console_of(up, caller).attempt("ListBucketGrants", Arn=arn)
         return [row["bucket"] for row in answer["grants"]] if answer["code"] == "ok" else answer["code"]
 
-    equal([buckets(root_of(up)), buckets(acme)], [["betas", "docs", "secret"], ["docs", "secret"]], "an operator and the administrator")
-    equal(buckets(member(acme, "half", allow("iam:GetUser"), allow("s3:GetBucketPolicy", arns("docs")))), ["docs"], "one readable policy")
+    equal([buckets(root_of(up)), buckets(acme)], [["betas", "books", "secret"], ["books", "secret"]], "an operator and the administrator")
+    equal(buckets(member(acme, "half", allow("iam:GetUser"), allow("s3:GetBucketPolicy", arns("books")))), ["books"], "one readable policy")
     equal([buckets(app), buckets(beta), buckets(beta, app.keys["arn"] + "x"), buckets(member(acme, "no", allow("*"), deny("cairn:Ident*")))],
           ["AccessDenied"] * 4, "without the right, from another account, and with a Deny")
 
@@ -234,10 +254,10 @@ def through_a_gateway(cluster):
     root = Console(url, cluster.shown).session()
     keys = json.loads(root.admin("users", {"name": "acme", "policy": "aws/AdministratorAccess"}).body)
     acme = Console(url, keys).session()
-    text = policy(allow("s3:GetObject", arns("docs"), Principal={"AWS": keys["arn"]}), allow("s3:ListBucket", arns("docs"), **EVERYONE))
-    equal([acme.s3("PUT", "/docs").status, acme.s3("PUT", "/docs/a", b"four").status, acme.s3("PUT", "/docs?policy=", text.encode()).status],
+    text = policy(allow("s3:GetObject", arns("books"), Principal={"AWS": keys["arn"]}), allow("s3:ListBucket", arns("books"), **EVERYONE))
+    equal([acme.s3("PUT", "/books").status, acme.s3("PUT", "/books/a", b"four").status, acme.s3("PUT", "/books?policy=", text.encode()).status],
           [200, 200, 204], "a bucket")
-    row = rows_of(acme, "docs")[0]
+    row = rows_of(acme, "books")[0]
     equal((row["bytes"], row["exposure"], acme.call("GetAccountUsage")["bytes"], len(acme.call("ListBucketGrants", Arn=keys["arn"])["grants"])),
           (4, "public", 4, 1), "the figures")
 
@@ -249,5 +269,6 @@ def a_gateway_without_a_voter_answers(_world):
 if __name__ == "__main__":
     run_cases("storage", [an_edit_keeps_a_dead_grant_dead, a_refused_edit_reveals_no_user_of_another_account,
                           edits_of_trust_and_key_policies_keep_dead_grants_dead, figures_follow_the_right_to_list,
-                          public_means_what_an_anonymous_client_gets, grants_are_shown_only_from_readable_policies,
+                          history_has_only_the_own_account, public_means_what_an_anonymous_client_gets,
+                          grants_are_shown_only_from_readable_policies,
                           a_second_administrator_is_made_only_on_purpose, a_tenant_chooses_a_secret, a_gateway_without_a_voter_answers])
