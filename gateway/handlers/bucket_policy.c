@@ -1,8 +1,9 @@
 /*
  * PutBucketPolicy, GetBucketPolicy, DeleteBucketPolicy, GetBucketPolicyStatus.
  *
- *   Put:          READING -> (conditional: the stored policy is ASKED ->) parsed -> (public: is that allowed? ASKED ->) PROPOSED ->
- * answered Get, Status:  (the bucket's record says that there is none: answered) -> ASKED -> answered Delete:       PROPOSED -> answered
+ *   Put:          READING -> (conditional: ASKED ->) parsed -> (public: is that allowed? ASKED ->) PROPOSED -> answered
+ *   Get, Status:  (the bucket's record says that there is none: answered) -> ASKED -> answered
+ *   Delete:       PROPOSED -> answered
  *
  * The policy is returned as it was sent, to the byte. x-amz-confirm-remove-self-bucket-access changes nothing: as on AWS, a policy that
  * shuts its author out is taken, and root can always replace it. Source: S3-SURFACE 3, 4.16, 4.17.

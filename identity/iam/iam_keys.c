@@ -27,8 +27,7 @@ static bool root_key_holder_create(struct iam_call *call)
     return true;
 }
 
-/* The caller may choose the secret, but not the key's id: ids are unique in the whole store, so a refusal would reveal another account's.
- */
+/* The key's id cannot be chosen: ids are unique in the whole store, so a refusal would reveal another account's. */
 static bool secret_take(struct iam_call *call)
 {
     struct users_change *change = call->change;
