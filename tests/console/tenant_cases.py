@@ -238,7 +238,8 @@ def access_logs_and_inventories_are_set_up(world):
         fill(dialog(page), {"Name": name, "Destination bucket": "logs"})
         world.check(page, f"tenant-inventory-{name}")
         finish(page)
-        until("the inventory is written", lambda name=name: it.owner.s3.list_objects_v2(Bucket="logs", Prefix=f"photos/{name}/")["KeyCount"])
+        until("the inventory is written",
+              lambda name=name: it.owner.s3.list_objects_v2(Bucket="logs", Prefix=f"photos/{name}/")["KeyCount"])
         act_from_menu(page, "Edit", {"Format": "Parquet"}, f"Actions for {name}")
         stored = it.owner.s3.get_bucket_inventory_configuration(**PHOTOS, Id=name)["InventoryConfiguration"]
         equal(stored["Destination"]["S3BucketDestination"],

@@ -10,8 +10,8 @@ import re
 import sys
 from pathlib import Path
 
-from tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, open_bucket, outcome, policy, read, root_of, run_cases, true,
-                          two_tenants, unsigned, user, verb)
+from tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, open_bucket, outcome, policy, read, root_of,
+                          run_cases, true, two_tenants, unsigned, user, verb)
 
 # isort: split
 sys.path.append(str(Path(__file__).resolve().parents[1] / "console"))
@@ -60,7 +60,8 @@ def an_edit_keeps_a_dead_grant_dead(world):
 
     published = allow("s3:GetObject", "arn:aws:s3:::books/www/*", **EVERYONE)
     equal(edit_policy(acme, "books", lambda old: [published, *old]).status, 204, "an edit of another statement")
-    equal((reads(), read(partner, "books", "hr/pay"), unsigned(up.port, "GET", "/books/www/a").status), ([False] * 2, "ok", 200), "after it")
+    equal(reads(), [False, False], "the new holder of the name")
+    equal((read(partner, "books", "hr/pay"), unsigned(up.port, "GET", "/books/www/a").status), ("ok", 200), "the other statements")
     grants = console_of(up, acme).call("ListBucketGrants", Arn=clerk.keys["arn"])["grants"]
     equal(grants, [{"bucket": "books", "statement": grant(clerk, "hr"), "dead": True}], "what the user's page shows")
     for change in (lambda old: [*old, grant(clerk, "own", Sid="Own")], lambda _: [grant(clerk, "*")]):
@@ -214,7 +215,8 @@ def grants_are_shown_only_from_readable_policies(world):
 
     equal([buckets(root_of(up)), buckets(acme)], [["betas", "books", "secret"], ["books", "secret"]], "an operator and the administrator")
     equal(buckets(member(acme, "half", allow("iam:GetUser"), allow("s3:GetBucketPolicy", arns("books")))), ["books"], "one readable policy")
-    equal([buckets(app), buckets(beta), buckets(beta, app.keys["arn"] + "x"), buckets(member(acme, "no", allow("*"), deny("cairn:Ident*")))],
+    denied = member(acme, "denied", allow("*"), deny("cairn:IdentityRead"))
+    equal([buckets(app), buckets(beta), buckets(beta, app.keys["arn"] + "x"), buckets(denied)],
           ["AccessDenied"] * 4, "without the right, from another account, and with a Deny")
 
 
@@ -255,11 +257,10 @@ def through_a_gateway(cluster):
     keys = json.loads(root.admin("users", {"name": "acme", "policy": "aws/AdministratorAccess"}).body)
     acme = Console(url, keys).session()
     text = policy(allow("s3:GetObject", arns("books"), Principal={"AWS": keys["arn"]}), allow("s3:ListBucket", arns("books"), **EVERYONE))
-    equal([acme.s3("PUT", "/books").status, acme.s3("PUT", "/books/a", b"four").status, acme.s3("PUT", "/books?policy=", text.encode()).status],
-          [200, 200, 204], "a bucket")
-    row = rows_of(acme, "books")[0]
-    equal((row["bytes"], row["exposure"], acme.call("GetAccountUsage")["bytes"], len(acme.call("ListBucketGrants", Arn=keys["arn"])["grants"])),
-          (4, "public", 4, 1), "the figures")
+    writes = (("/books", b""), ("/books/a", b"four"), ("/books?policy=", text.encode()))
+    equal([acme.s3("PUT", target, body).status for target, body in writes], [200, 200, 204], "a bucket")
+    row, grants = rows_of(acme, "books")[0], acme.call("ListBucketGrants", Arn=keys["arn"])["grants"]
+    equal((row["bytes"], row["exposure"], acme.call("GetAccountUsage")["bytes"], len(grants)), (4, "public", 4, 1), "the figures")
 
 
 def a_gateway_without_a_voter_answers(_world):

@@ -112,7 +112,7 @@ static void a_record_of_a_newer_program_says_so(void **state)
     (void)state;
     struct enc record = ENC_INIT, text = ENC_INIT;
     struct identity found;
-    static const char newer[] = "\x05 and a secret";
+    static const char newer[] = "\x06 and a secret";
     sealed_box_close(key, nonce, slice_str("user/ann"), slice_str(newer), &record);
     assert_int_equal(identity_record_open(slice_str("user/ann"), enc_slice(&record), key, &text, &found), ERRC_FORMAT);
     assert_int_equal(text.len, 0); /* nothing is left of what it cannot tell from a secret */
