@@ -137,6 +137,7 @@ struct server {
     _Atomic(struct server_jobs *) jobs;             /* server_jobs.h */
     _Atomic(struct server_journal *) journal;       /* server_journal.h */
     struct server_logs *logs;                       /* server_logs.h; NULL in a storage node */
+    struct sign_in_guard *sign_ins;                 /* of all ports; NULL in a storage node */
     struct survey_desk *surveys;                    /* cluster/survey_desk.h */
 
     struct http_tls *tls;

@@ -128,6 +128,21 @@ void audit_line_write_admin(struct enc *out, struct env *env, const char *node, 
     json_line_end(out, json);
 }
 
+void audit_line_write_sign_in(struct enc *out, struct env *env, const char *node, const struct sign_in_record *record)
+{
+    json_t *json = line_begin_now(env, node, "sign-in");
+    text_set(json, "operation", slice_str("SignIn"));
+    text_set(json, "protocol", slice_str(record->protocol));
+    number_set(json, "status", 403);
+    text_set(json, "error", slice_str(record->reason));
+    text_set(json, "access_key", record->name);
+    text_set(json, "address", record->address);
+    if (record->skipped > 0) {
+        number_set(json, "skipped", record->skipped);
+    }
+    json_line_end(out, json);
+}
+
 void audit_line_write_lost(struct enc *out, struct env *env, const char *node, uint64_t count)
 {
     json_t *json = line_begin_now(env, node, "lost");

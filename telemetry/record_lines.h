@@ -18,11 +18,18 @@ struct admin_record {
     struct slice principal; /* ARN; empty: none signed */
 };
 
+struct sign_in_record {
+    const char *protocol, *reason;
+    struct slice name, address;
+    uint64_t skipped; /* failures before this one that have no record */
+};
+
 void access_line_write(struct enc *out, const struct request_record *record);
 
 /* `node`: the name of this process. */
 void audit_line_write(struct enc *out, const char *node, const struct request_record *record);
 void audit_line_write_admin(struct enc *out, struct env *env, const char *node, const struct admin_record *record);
+void audit_line_write_sign_in(struct enc *out, struct env *env, const char *node, const struct sign_in_record *record);
 void audit_line_write_lost(struct enc *out, struct env *env, const char *node, uint64_t count);
 struct slice audit_line_id(struct slice line); /* of one that was written here */
 

@@ -50,7 +50,7 @@ static enum s3_error form_judge(struct form_run *run, const struct auth_claim *c
     }
     run->result.form = AUTH_FORM_POST;
     run->result.is_v2 = claim->is_v2;
-    run->result.access_key = claim->access_key;
+    run->result.access_key = run->result.tried_key = claim->access_key;
     memcpy(run->result.date, claim->date, sizeof(run->result.date));
     return code;
 }
@@ -144,6 +144,7 @@ enum s3_error auth_form_check(const struct auth_config *config, const struct s3_
         *ret = run.result;
         run.result.principal = NULL; /* the reference went along */
     }
+    ret->tried_key = run.result.tried_key;
     auth_result_wipe(&run.result);
     return code;
 }

@@ -14,8 +14,8 @@
  * form       whole up to its file, with names put in
  * request    for its bucket and arena
  * ret_range  sizes that the file may have
- * Errors     those of auth_claim_form(), of auth_form_policy_check(), and the last five of S3-SURFACE 2.8; on one, *ret is
- *            not written
+ * Errors     those of auth_claim_form(), of auth_form_policy_check(), and the last five of S3-SURFACE 2.8; on one, only
+ *            ret->tried_key is written
  */
 MUST_CHECK enum s3_error auth_form_check(const struct auth_config *config, const struct s3_form *form, const struct s3_request *request,
                                          uint64_t wall_ms, struct auth_result *ret, struct auth_form_range *ret_range,

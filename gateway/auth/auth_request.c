@@ -372,6 +372,7 @@ static enum s3_error run_judge(struct auth_run *run, const struct auth_identity 
                                struct slice to_sign)
 {
     run->result.principal = identity->principal;
+    run->result.tried_key = run->claim.access_key;
     if (identity->refusal != S3_ERROR_NONE) {
         return auth_identity_refuse(identity, run->claim.access_key, run->err);
     }
@@ -530,6 +531,7 @@ enum s3_error auth_check(const struct auth_config *config, struct s3_request *re
         *ret = run.result;
         run.result.principal = NULL; /* the reference went along */
     }
+    ret->tried_key = run.result.tried_key;
     auth_result_wipe(&run.result);
     return code;
 }

@@ -81,6 +81,7 @@ enum auth_payload {
 struct auth_result {
     enum auth_form form;                  /* NONE: anonymous */
     struct slice access_key;              /* view of the arena; anonymous: empty */
+    struct slice tried_key;               /* likewise: the key whose signature was compared. It is also written on an error */
     struct principal *principal;          /* a reference */
     bool is_v2;                           /* signature version 2 */
     bool has_unsigned_acl;                /* of a PutObject, which must be refused unless its bucket ignores the header */
@@ -110,7 +111,7 @@ static inline bool auth_payload_has_chunk_signatures(enum auth_payload payload)
 /*
  * request  parsed by s3_request_parse()
  * wall_ms  now, milliseconds since 1970 UTC
- * Errors   those of S3-SURFACE 2.1-2.8 and 2.10; on an error *ret is not written.
+ * Errors   those of S3-SURFACE 2.1-2.8 and 2.10; on an error only ret->tried_key is written.
  */
 MUST_CHECK enum s3_error auth_check(const struct auth_config *config, struct s3_request *request,
                                     uint64_t wall_ms, struct auth_result *ret,

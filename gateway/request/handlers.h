@@ -52,6 +52,7 @@ struct edge_cache;
 struct fair_lane;
 struct migration_caller;
 struct request_record;
+struct sign_in_guard;
 struct span_sink;
 struct transform_caller;
 
@@ -68,6 +69,7 @@ struct gateway_config {
     struct edge_cache *edge_cache;        /* NULL: none, like the next (docs/features/caching.md) */
     struct edge_answers *edge_answers;
     struct fair_lane *costly_lane; /* request_offload.h. NULL: such work runs on the loops */
+    struct sign_in_guard *sign_ins; /* NULL: failed sign-ins are neither counted nor slowed */
     bool any_region;
     bool answers_as_minio;                /* --compat minio or minio-exact */
     bool is_minio_exact;

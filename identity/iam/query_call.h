@@ -29,6 +29,8 @@ enum query_flag {
     QUERY_RECORDED = 4,        /* it changes something, or gives keys: a line in the log and the audit */
     QUERY_ENDS_ITSELF = 8,     /* it calls `end`, before it returns or later and from any thread */
     QUERY_NEEDS_NO_RIGHT = 16, /* every caller with valid keys may */
+    QUERY_QUEUES = 32,         /* it waits for a rate limit, instead of being refused */
+    QUERY_UNRATED = 64,        /* it takes access away, which no rate limit may hold up */
 };
 
 /* Only the tag keys of resources, which are policies and providers, are case-sensitive. */

@@ -8,6 +8,7 @@
 #include "common/io/log.h"
 #include "common/messages/cluster_messages.h"
 #include "gateway/auth/auth_request.h"
+#include "gateway/request/access/sign_in_guard.h"
 #include "gateway/s3/s3_request.h"
 #include "gateway/s3/s3_uri.h"
 #include "server/admin/admin_audit.h"
@@ -101,26 +102,44 @@ bool admin_host_is_bucket(const struct server *server, struct http_request *http
     return s3_request_parse(&view, config, &http->arena, &info) != S3_ERROR_NONE || view.is_virtual_hosted;
 }
 
+/* This port cannot hold a request. False: the attempt would have to wait, so it must be answered like a wrong one. */
+static bool root_attempt_judge(struct server *server, struct sign_in_guard *guard, const struct http_request *http, struct slice key,
+                               enum s3_error code)
+{
+    if (code != S3_ERROR_NONE && code != S3_ERROR_SIGNATURE_DOES_NOT_MATCH) {
+        return true; /* users' keys cannot be checked yet */
+    }
+    const struct sign_in_attempt attempt = { SIGN_IN_ADMIN, code == S3_ERROR_NONE ? SIGN_IN_SIGNED : SIGN_IN_WRONG_SECRET, key,
+                                             http_client_address(http) };
+    const struct sign_in_verdict verdict = sign_in_guard_judge(guard, &attempt, env_now_ns(server->env));
+    return verdict.delay_ms == 0 && !verdict.is_withheld;
+}
+
 /* The same choke point as on the S3 port. True: the head is signed with the root keys, for a body that has this hash. */
-static bool head_authenticate(struct server *server, struct http_request *http, uint8_t ret_sha256[SHA256_BYTES])
+static bool head_authenticate(struct server *server, struct sign_in_guard *guard, struct http_request *http,
+                              uint8_t ret_sha256[SHA256_BYTES])
 {
     struct s3_error_info info = S3_ERROR_INFO_INIT;
     struct s3_request view;
     struct auth_result auth;
-    if (admin_request_view(server, http, &http->arena, &view, &info) != S3_ERROR_NONE ||
-        auth_check(&server->admin.auth, &view, env_wall_ms(server->env), &auth, &info) != S3_ERROR_NONE) {
+    if (admin_request_view(server, http, &http->arena, &view, &info) != S3_ERROR_NONE) {
         return false;
     }
-    bool ok = auth.principal->kind == PRINCIPAL_ROOT && auth.payload == AUTH_PAYLOAD_SHA256;
+    const enum s3_error code = auth_check(&server->admin.auth, &view, env_wall_ms(server->env), &auth, &info);
+    const bool may_tell = root_attempt_judge(server, guard, http, auth.tried_key, code);
+    if (code != S3_ERROR_NONE) {
+        return false;
+    }
+    bool ok = may_tell && auth.principal->kind == PRINCIPAL_ROOT && auth.payload == AUTH_PAYLOAD_SHA256;
     memcpy(ret_sha256, auth.payload_sha256, SHA256_BYTES);
     auth_result_wipe(&auth);
     return ok;
 }
 
-bool admin_authenticate(struct server *server, struct admin_call *call)
+bool admin_authenticate(struct server *server, struct sign_in_guard *guard, struct admin_call *call)
 {
     uint8_t signed_hash[SHA256_BYTES], hash[SHA256_BYTES];
-    if (!head_authenticate(server, call->http, signed_hash)) {
+    if (!head_authenticate(server, guard, call->http, signed_hash)) {
         return false;
     }
     sha256_once(call->request.body.data, call->request.body.len, hash);

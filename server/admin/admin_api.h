@@ -19,6 +19,7 @@
 
 struct meta_cluster_reply;
 struct server;
+struct sign_in_guard;
 
 /* What answers the admin port, on the admin loop. */
 struct http_handler admin_api_handler(struct server *server);
@@ -29,7 +30,7 @@ MUST_CHECK enum s3_error admin_request_view(const struct server *server, const s
                                             struct s3_request *ret, struct s3_error_info *info);
 bool admin_host_is_bucket(const struct server *server, struct http_request *http);
 /* For a voter that still waits for its quorum (others: admin_gate.h). Is the request, body included, signed with the root keys? */
-bool admin_authenticate(struct server *server, struct admin_call *call);
+bool admin_authenticate(struct server *server, struct sign_in_guard *guard, struct admin_call *call);
 
 /* A verb that needs the map of the cluster. */
 typedef unsigned admin_with_map(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json,

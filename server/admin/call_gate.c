@@ -109,13 +109,14 @@ static enum s3_error signature_check(struct call_gate *entry, struct auth_identi
     }
     struct s3_error_info info = S3_ERROR_INFO_INIT;
     struct s3_request view;
-    struct auth_result auth;
+    struct auth_result auth = { .form = AUTH_FORM_NONE };
     struct arena arena;
     arena_init(&arena, ARENA_BYTES);
     enum s3_error code = admin_request_view(entry->server, entry->gate.http, &arena, &view, &info);
     if (code == S3_ERROR_NONE) {
         code = auth_check(&config, &view, env_wall_ms(entry->server->env), &auth, &info);
     }
+    gate_note_signature(&entry->gate, slice_str(text_keep(entry, auth.tried_key)), auth.form);
     if (code == S3_ERROR_NONE) {
         code = caller_take(entry, &auth);
         auth_result_wipe(&auth);
@@ -202,6 +203,16 @@ static void record(struct gate *gate, unsigned status)
 
 /* ---- the two ways in ---- */
 
+enum sign_in_protocol call_gate_protocol(const struct call_gate *entry)
+{
+    for (enum sign_in_protocol protocol = 0; entry->service != NULL && protocol < SIGN_IN_PROTOCOLS; protocol++) {
+        if (strcmp(entry->service, sign_in_protocol_name(protocol)) == 0) {
+            return protocol;
+        }
+    }
+    return SIGN_IN_ADMIN;
+}
+
 /* From `parse` on, the protocol itself keeps the process from stopping. */
 static void on_signed_body(void *data, struct admin_call *call)
 {
@@ -212,6 +223,11 @@ static void on_signed_body(void *data, struct admin_call *call)
     switch (entry->protocol->parse(entry)) {
     case GATE_PARSE_SIGNED:
         entry->gate.holds_large_body = call->request.body.len > SMALL_BODY_BYTES;
+        entry->gate.protocol = call_gate_protocol(entry);
+        entry->gate.waits_for_rate = entry->rating == GATE_RATE_QUEUES;
+        if (entry->rating == GATE_RATE_EXEMPT) {
+            entry->gate.rated_by = NULL;
+        }
         gate_admit(&entry->gate);
         return;
     case GATE_PARSE_FAILED:
@@ -239,6 +255,9 @@ void call_gate_enter(struct call_gate *entry, struct http_request *http)
         .http = http,
         .directory = { users_directory_is_current, server->context.identities, users_directory_accounts(server->context.identities) },
         .rated_by = entry->is_admin_port ? NULL : server->s3.gateway,
+        .sign_ins = entry->relayed == NULL ? server->sign_ins : NULL,
+        .protocol = SIGN_IN_ADMIN,
+        .env = server->env,
         .access_key = slice_str(""),
     };
     if (!signs_body(entry)) {

@@ -26,9 +26,15 @@ enum gate_parse {
     GATE_PARSE_FAILED,
 };
 
+enum gate_rating {
+    GATE_RATE_REFUSES,
+    GATE_RATE_QUEUES,
+    GATE_RATE_EXEMPT,
+};
+
 /* A protocol has either `parse` or `authorize`. */
 struct call_protocol {
-    /* If the signature covers the body itself. It sets entry->service. Each action then authorizes itself. */
+    /* If the signature covers the body itself. It sets entry->service and entry->rating. Each action then authorizes itself. */
     enum gate_parse (*parse)(struct call_gate *entry);
     uint32_t body_bytes_max; /* with `parse`; the request must state its length */
     /* If the head is signed with the body's hash. A caller who is refused has no body read. */
@@ -46,6 +52,7 @@ struct call_gate {
     bool is_admin_port;
     struct admin_call *relayed; /* NULL: the body has to be read. Only with `authorize` */
     const char *service; /* of the signature's scope */
+    enum gate_rating rating; /* what a rate limit does to the call */
     char *secret;        /* if set, gets the secret key that signed: AUTH_SECRET_BYTES_MAX + 1 bytes, which the protocol wipes */
 
     /* Written by call_gate.c. */
@@ -54,6 +61,8 @@ struct call_gate {
     uint8_t body_sha256[SHA256_BYTES];
 };
 
+/* Under which name failed sign-ins of this call are counted. */
+enum sign_in_protocol call_gate_protocol(const struct call_gate *entry);
 void call_gate_enter(struct call_gate *entry, struct http_request *http);
 
 #endif

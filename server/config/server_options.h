@@ -97,6 +97,7 @@ struct server_options {
     bool any_region;
     const char *signature_v2;        /* "on" or "off" */
     const char *minio_admin;         /* likewise */
+    const char *slow_failed_sign_ins; /* likewise */
     const char *compat;              /* NULL: not given; compat_mode.h has the stored one */
     const char *bucket_defaults;     /* "classic" or "aws" */
     const char *bucket_etag;         /* "md5" or "opaque" */

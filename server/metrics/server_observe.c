@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/http/http_tls.h"
 #include "gateway/data/cluster_map_disks.h"
+#include "gateway/request/access/sign_in_guard.h"
 #include "identity/store/users_directory.h"
 #include "kms/kms.h"
 #include "replication/site/site_watch.h"
@@ -405,6 +406,9 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
     kms_metrics_write(&server->context, text);
     server_journal_metrics_write(atomic_load(&server->journal), text);
     server_logs_metrics_write(server->logs, text);
+    if (server->sign_ins != NULL) {
+        sign_in_guard_metrics_write(server->sign_ins, text);
+    }
     data_write(server, text);
     server_poll_view_free(view);
     mem_free(view);

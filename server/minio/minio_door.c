@@ -4,6 +4,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "gateway/request/access/sign_in_guard.h"
 #include "gateway/s3/s3_request.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_gate.h"
@@ -58,6 +59,8 @@ struct door_call {
     struct arena arena;
     struct timer timer; /* of the wait for the metadata */
     struct task task;   /* to the admin loop and back */
+    struct timer sign_in_timer;
+    bool is_root; /* by its token for metrics */
     struct enc text;
     uint8_t standard_medium;
     bool metadata_answers; /* it has, in time */
@@ -201,15 +204,10 @@ static void metrics_make(struct task *task)
     executor_post(call->http->executor, &call->task);
 }
 
-static void metrics(struct door_call *call)
+static void metrics_begin(struct door_call *call)
 {
     struct server *server = call->door->server;
-    struct slice authorization = http_header_find(call->http, "Authorization");
-    struct slice token = is_bearer(authorization) ? slice_skip(authorization, strlen(BEARER)) : SLICE_EMPTY;
-    const bool is_root =
-        !server->context.refuses_root &&
-        minio_token_valid(token, server->credentials.access_key, server->credentials.secret_key, env_wall_ms(server->env) / 1000);
-    if (!server->options.minio.metrics_are_public && !is_root) {
+    if (!server->options.minio.metrics_are_public && !call->is_root) {
         LOG_WARN(log_event("admin_refused"), log_text("peer", call->http->peer), log_text("path", call->path->path));
         reply(call, 403, "text/plain",
               slice_str("access denied: use a token from 'mc admin prometheus generate', created with the root keys\n"));
@@ -219,6 +217,38 @@ static void metrics(struct door_call *call)
     (void)atomic_fetch_add(&server->admin.verbs, 1);
     const bool blocks = call->path->write != NULL ? call->path->blocks : minio_metrics_v3_blocks(admin_target_path(call->http->target));
     executor_post(blocks ? server->admin_jobs : loop_executor(server->admin.loop), &call->task);
+}
+
+static void on_token_judged(struct task *task)
+{
+    struct door_call *call = container_of(task, struct door_call, sign_in_timer.task);
+    struct server *server = call->door->server;
+    metrics_begin(call);
+    (void)atomic_fetch_sub(&server->admin.verbs, 1);
+}
+
+/* The token is signed with root's secret, so a wrong one is a guess at that secret. */
+static void metrics(struct door_call *call)
+{
+    struct server *server = call->door->server;
+    const struct slice authorization = http_header_find(call->http, "Authorization");
+    if (server->options.minio.metrics_are_public || server->context.refuses_root || !is_bearer(authorization)) {
+        metrics_begin(call);
+        return;
+    }
+    call->is_root = minio_token_valid(slice_skip(authorization, strlen(BEARER)), server->credentials.access_key,
+                                      server->credentials.secret_key, env_wall_ms(server->env) / 1000);
+    proxy_headers_apply(&(struct proxy_trust){ server->options.trusted_proxies, server->options.client_address_header }, call->http);
+    const struct sign_in_attempt attempt = { SIGN_IN_ADMIN, call->is_root ? SIGN_IN_SIGNED : SIGN_IN_WRONG_SECRET,
+                                             slice_str(server->credentials.access_key), http_client_address(call->http) };
+    const struct sign_in_verdict verdict = sign_in_guard_judge(server->sign_ins, &attempt, env_now_ns(server->env));
+    if (verdict.is_withheld) {
+        reply(call, 503, "text/plain", slice_str(SIGN_IN_REFUSAL "\n"));
+        return;
+    }
+    (void)atomic_fetch_add(&server->admin.verbs, 1); /* the loop must outlive the timer */
+    call->sign_in_timer.task.run = on_token_judged;
+    timer_start(call->http->executor, &call->sign_in_timer, verdict.delay_ms);
 }
 
 /* ---- the admin API ---- */

@@ -15,12 +15,14 @@
 #include "server/admin/admin_audit.h"
 #include "server/admin/call_gate.h"
 #include "server/s3_port/kms_door.h"
+#include "server/s3_port/provider_sign_in.h"
 #include "server/server.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <time.h>
 
+#define QUERY_NO_LEADER         "Try again: the access key cannot be looked up, because the metadata has no leader or cannot be reached"
 #define FORM_TYPE "application/x-www-form-urlencoded"
 #define BODY_BYTES_MAX (128u << 10)
 #define ARENA_BYTES             (64u << 20) /* never reached: a body, and what some records make */
@@ -51,7 +53,7 @@ struct door_call {
     struct query_door *door;
     struct admin_call *received;
     struct fair_call turn;
-    bool has_run;
+    bool needs_record;
     struct timer timer;        /* its task also takes the call back to its loop */
     struct timer client_check; /* runs from the call's entry into its lane until it is back */
 };
@@ -196,7 +198,7 @@ static void record_write(struct query_call *call, unsigned status)
 static void on_record(struct call_gate *passage, unsigned status)
 {
     struct door_call *at = container_of(passage, struct door_entry, passage)->at;
-    if (at != NULL && at->has_run && (at->call.action->flags & QUERY_RECORDED) != 0) {
+    if (at != NULL && at->needs_record) {
         record_write(&at->call, status);
     }
 }
@@ -204,7 +206,10 @@ static void on_record(struct call_gate *passage, unsigned status)
 static void action_end(struct query_call *call)
 {
     struct door_call *at = container_of(call, struct door_call, call);
-    at->has_run = true;
+    at->needs_record = (call->action->flags & QUERY_RECORDED) != 0;
+    if (at->needs_record && (call->action->flags & QUERY_UNSIGNED) != 0) {
+        at->needs_record = provider_sign_in_judge(call, call_gate_protocol(container_of(at->received->gate, struct call_gate, gate)));
+    }
     at->received->gate->is_authorized = call->has_asked_policies || (call->action->flags & (QUERY_UNSIGNED | QUERY_NEEDS_NO_RIGHT)) != 0;
     if (!at->received->gate->is_authorized) { /* an error that the action has set stays */
         (void)query_fail(call, 500, "ServiceFailure", "The action did not check the caller's rights");
@@ -355,6 +360,14 @@ static struct door_call *call_begin(const struct door_entry *entry, struct admin
     return at;
 }
 
+static enum gate_rating rating_of(const struct query_action *action)
+{
+    if ((action->flags & QUERY_UNRATED) != 0) {
+        return GATE_RATE_EXEMPT;
+    }
+    return (action->flags & QUERY_QUEUES) != 0 ? GATE_RATE_QUEUES : GATE_RATE_REFUSES;
+}
+
 static enum gate_parse on_body(struct call_gate *passage)
 {
     struct door_entry *entry = container_of(passage, struct door_entry, passage);
@@ -365,6 +378,7 @@ static enum gate_parse on_body(struct call_gate *passage)
         return GATE_PARSE_FAILED;
     }
     passage->service = call->service->name;
+    passage->rating = rating_of(call->action);
     return (call->action->flags & QUERY_UNSIGNED) != 0 ? GATE_PARSE_UNSIGNED : GATE_PARSE_SIGNED;
 }
 
@@ -388,7 +402,7 @@ static void on_gate_end(struct call_gate *passage)
         (void)query_fail(call, 400, "Throttling", "%s", passage->gate.message);
         break;
     case GATE_UNAVAILABLE:
-        (void)query_fail(call, 503, "ServiceUnavailable", "Try again: the access key cannot be looked up in the metadata");
+        (void)query_fail(call, 503, "ServiceUnavailable", "%s", QUERY_NO_LEADER);
         break;
     case GATE_TOO_LARGE:
         (void)query_fail(call, 413, "ValidationError", "The request must have a Content-Length of at most %u KiB", BODY_BYTES_MAX >> 10);

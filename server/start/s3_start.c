@@ -4,6 +4,7 @@
 #include "common/io/host_resources.h"
 #include "common/io/log.h"
 #include "common/io/thread_priority.h"
+#include "gateway/request/access/gate.h"
 #include "gateway/request/access/limits_watch.h"
 #include "gateway/request/request_offload.h"
 #include "identity/store/users_directory.h"
@@ -28,7 +29,7 @@
 #include <unistd.h>
 
 #define DRAIN_MS 30000
-#define LEFT_MS 2000
+#define LEFT_MS      (GATE_WAIT_MS_MAX + 1000)
 #define LEFT_STEP_MS 10
 
 enum errc server_probe_front(struct server *server, struct error *e)
@@ -148,6 +149,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
         .edge_cache = server->s3.edge_cache,
         .edge_answers = server->s3.edge_answers,
         .accounts = users_directory_accounts(server->context.identities),
+        .sign_ins = server->sign_ins,
         .any_region = options->any_region,
         .accepts_signature_v2 = strcmp(options->signature_v2, "on") == 0,
         .answers_as_minio = server->context.answers_as_minio,

@@ -20,6 +20,7 @@
 #include "server/admin/buckets/limits_end.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/admin/live/survey_topics.h"
+#include "server/admin/security/sign_in_report.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/keys/dir_keys.h"
@@ -470,6 +471,9 @@ enum errc server_start(const struct server_options *options, struct server **ret
     server->context.root = principal_root(slice_str(ACCOUNT_ROOT), slice_str(ACCOUNT_ROOT_NAME));
     (void)pthread_mutex_init(&server->dirs_lock, NULL);
     (void)pthread_mutex_init(&server->context.identities_lock, NULL);
+    if (options->command != SERVER_STORAGE_NODE) {
+        server->sign_ins = sign_in_report_guard_create(server, true);
+    }
     const server_step *steps = alone;
     if (options->command != SERVER_ALL) {
         server->cluster = mem_zalloc(sizeof(*server->cluster));
@@ -677,6 +681,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     } else {
         data_dirs_close(&server->dirs);
     }
+    sign_in_guard_destroy(server->sign_ins);
     key_keeper_destroy(server->keeper);
     mem_wipe(&server->credentials, sizeof(server->credentials));
     principal_unref(server->context.root);

@@ -6,6 +6,7 @@
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_call.h"
 #include "server/admin/cluster/quorum_view.h"
+#include "server/admin/security/sign_in_report.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/keys/key_keeper.h"
 #include "server/server.h"
@@ -23,6 +24,7 @@
 struct waiting_port {
     struct server *server;
     struct cluster_duty duty; /* on admin_jobs */
+    struct sign_in_guard *sign_ins; /* its own, because the audit has not started */
     bool has_waited;
     struct loop *loop;
     struct http_front *front;
@@ -38,13 +40,15 @@ static void json_reply(struct admin_call *call, unsigned status, json_t *json)
 
 static void on_call(void *data, struct admin_call *call)
 {
-    struct server *server = data;
+    struct waiting_port *port = data;
+    struct server *server = port->server;
     const struct slice path = call->request.path;
     if (slice_equal_str(path, "/healthz")) {
         admin_call_reply(call, 200, "text/plain", slice_str("ok\n"));
     } else if (slice_equal_str(path, "/readyz")) {
         admin_call_reply(call, 503, "text/plain", slice_str("not ready\n"));
-    } else if (slice_equal_str(path, "/admin/v1/metadata") && atomic_load(&server->keeper->is_open) && admin_authenticate(server, call)) {
+    } else if (slice_equal_str(path, "/admin/v1/metadata") && atomic_load(&server->keeper->is_open) &&
+               admin_authenticate(server, port->sign_ins, call)) {
         json_reply(call, 200, quorum_view_json(server));
     } else {
         char *text = quorum_view_waiting_text(server);
@@ -68,7 +72,7 @@ static enum errc front_open(struct waiting_port *port, struct error *e)
         .address = server_address_listen_host(&server->options.admin_listen),
         .port = server->options.admin_listen.port,
         .tls = server->tls,
-        .handler = { on_request, admin_call_bad, server },
+        .handler = { on_request, admin_call_bad, port },
         .connections_max = CONNECTIONS_MAX,
         .idle_deadline_ms = IDLE_MS,
         .body_deadline_ms = IDLE_MS,
@@ -99,6 +103,7 @@ enum errc waiting_port_begin(struct server *server, struct error *e)
 {
     struct waiting_port *port = mem_zalloc(sizeof(*port));
     port->server = server;
+    port->sign_ins = sign_in_report_guard_create(server, false);
     server->cluster->waiting_port = port;
     server_admin_auth_prepare(server);
     cluster_duty_init(&port->duty, server->admin_jobs, on_duty);
@@ -128,6 +133,7 @@ void waiting_port_end(struct server *server)
         loop_stop(port->loop);
         loop_destroy(port->loop);
     }
+    sign_in_guard_destroy(port->sign_ins);
     mem_free(port);
     server->cluster->waiting_port = NULL;
 }

@@ -16,6 +16,7 @@ from counter import NeedsPrivilege, equal, true
 from s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
 from waiting import PATIENCE_SECONDS, until
 
+SERVER_ARGS = ["--slow-failed-sign-ins", "off"]
 B = "auth-matrix"
 OTHER = "auth-other"
 STREAM = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD"

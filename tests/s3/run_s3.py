@@ -55,7 +55,7 @@ def main():
         sys.exit(f"no area and no case is called {' or '.join(sorted(wanted))}")
     counter = Counter("s3 on a cluster" if cluster else "s3 under ASan" if asan else "s3")
     counter.case("the botocore that was asked for", sdk.say_version)
-    args = ["--domain", "s3.cairn.test", "--website-domain", WEBSITE_DOMAIN]
+    args = ["--domain", "s3.cairn.test", "--website-domain", WEBSITE_DOMAIN, "--slow-failed-sign-ins", "off"]
     website = free_ports(1)[0]
     with Balanced(args) if cluster else Server(args=args + ["--website-listen", f"127.0.0.1:{website}"]) as server:
         if cluster:

@@ -25,7 +25,7 @@ class Victim:
     """The account acme. Its things are called `theirs` or `victim`, and hold SECRET wherever they can."""
 
     def __init__(self, world):
-        self.up, self.owner, beta = two_tenants(world)
+        self.up, self.owner, beta = two_tenants(world, "--slow-failed-sign-ins", "off")
         self.account = account_of(self.owner)
         self.operations = [row for row in rows("victim") if row.offered and row.name not in NOT_OF_THE_BUCKET]
         suspended = user(self.up, "gone", "--policy", "aws/AdministratorAccess")

@@ -11,24 +11,91 @@
 
 static atomic_uint waiting_bodies;
 
-/* The rate comes after the signature, so that nobody can use up another caller's. */
-static enum gate_verdict verdict_of(struct gate *gate)
+static void verdict_give(struct gate *gate, enum gate_verdict verdict)
 {
-    if (gate->auth_error == S3_ERROR_SLOW_DOWN) {
-        return GATE_UNAVAILABLE;
+    gate->verdict = verdict;
+    gate->steps->on_verdict(gate);
+}
+
+static void gate_wait(struct gate *gate, uint64_t wait_ms, void (*next)(struct task *task))
+{
+    gate->timer = (struct timer){ .task.run = next };
+    if (wait_ms == 0) {
+        next(&gate->timer.task);
+    } else {
+        timer_start(gate->http->executor, &gate->timer, wait_ms);
     }
+}
+
+static void on_rate_paid(struct task *task)
+{
+    verdict_give(container_of(task, struct gate, timer.task), GATE_PASSED);
+}
+
+/* The rate comes after the signature, so that nobody can use up another caller's. */
+static void on_sign_in_judged(struct task *task)
+{
+    struct gate *gate = container_of(task, struct gate, timer.task);
+    uint64_t wait_ms = 0;
     if (gate->auth_error != S3_ERROR_NONE) {
-        return GATE_UNAUTHENTICATED;
+        verdict_give(gate, GATE_UNAUTHENTICATED);
+        return;
     }
     ASSERT(gate->principal != NULL);
-    return gate->rated_by == NULL || request_rate_admits(gate) ? GATE_PASSED : GATE_THROTTLED;
+    if (gate->rated_by != NULL && !request_rate_admits(gate, &wait_ms)) {
+        verdict_give(gate, GATE_THROTTLED);
+        return;
+    }
+    gate_wait(gate, wait_ms, on_rate_paid);
+}
+
+static enum sign_in_result sign_in_result_of(const struct gate *gate)
+{
+    switch (gate->auth_error) {
+    case S3_ERROR_SIGNATURE_DOES_NOT_MATCH:
+        return SIGN_IN_WRONG_SECRET;
+    case S3_ERROR_INVALID_ACCESS_KEY_ID:
+        return SIGN_IN_UNKNOWN_KEY;
+    case S3_ERROR_INVALID_TOKEN:
+    case S3_ERROR_EXPIRED_TOKEN:
+        return SIGN_IN_BAD_TOKEN;
+    default: /* an error that follows a right signature gives the secret away, just as a success does */
+        return gate->proves_secret ? SIGN_IN_PROVED : SIGN_IN_SIGNED;
+    }
+}
+
+/* The secrets of temporary keys are random, so their holders never wait. */
+static struct sign_in_verdict sign_in_judge(struct gate *gate)
+{
+    const bool is_session = gate->auth_error == S3_ERROR_NONE && gate->principal->session != NULL;
+    if (gate->sign_ins == NULL || gate->tried_key.len == 0 || is_session) {
+        return (struct sign_in_verdict){ .delay_ms = 0 };
+    }
+    const struct sign_in_attempt attempt = { gate->protocol, sign_in_result_of(gate), gate->tried_key, http_client_address(gate->http) };
+    return sign_in_guard_judge(gate->sign_ins, &attempt, env_now_ns(gate->env));
 }
 
 static void admission_end(struct gate *gate, enum s3_error auth_error)
 {
     gate->auth_error = auth_error;
-    gate->verdict = verdict_of(gate);
-    gate->steps->on_verdict(gate);
+    if (auth_error == S3_ERROR_SLOW_DOWN) {
+        verdict_give(gate, GATE_UNAVAILABLE);
+        return;
+    }
+    const struct sign_in_verdict verdict = sign_in_judge(gate);
+    if (verdict.is_withheld) {
+        gate->message = SIGN_IN_REFUSAL;
+        gate->retry_after_s = SIGN_IN_DELAY_MS_MAX / 1000;
+        verdict_give(gate, GATE_THROTTLED);
+        return;
+    }
+    gate_wait(gate, verdict.delay_ms, on_sign_in_judged);
+}
+
+void gate_note_signature(struct gate *gate, struct slice tried_key, enum auth_form signed_as)
+{
+    gate->tried_key = tried_key;
+    gate->proves_secret = signed_as == AUTH_FORM_HEADER;
 }
 
 /* On the directory's executor. */

@@ -1,7 +1,8 @@
 /*
  * gate - the steps that the requests of every protocol pass: S3, IAM, STS, KMS, `mc admin`, site messages and the admin API.
  *
- *   gate_admit():  authenticate -> (the key is not known here: read the identities, authenticate again) -> rate -> on_verdict
+ *   gate_admit():  authenticate -> (the key is not known here: read the identities, authenticate again) -> [wait, after
+ *                  failed sign-ins] -> rate -> [wait, for the console] -> on_verdict
  *   the protocol:  authorize -> act
  *   gate_leave():  check that a success was authorized -> audit record
  *
@@ -12,7 +13,11 @@
 #ifndef GATEWAY_REQUEST_ACCESS_GATE_H
 #define GATEWAY_REQUEST_ACCESS_GATE_H
 
+#include "gateway/request/access/sign_in_guard.h"
 #include "gateway/request/handlers.h"
+
+#define GATE_WAIT_MS_MAX      (SIGN_IN_DELAY_MS_MAX + GATE_RATE_WAIT_MS_MAX)
+#define GATE_RATE_WAIT_MS_MAX 2000
 
 struct gate;
 
@@ -20,13 +25,14 @@ enum gate_verdict {
     GATE_PASSED,
     GATE_UNAUTHENTICATED, /* see auth_error */
     GATE_DENIED,
-    GATE_THROTTLED,   /* by a rate, or by the memory budget */
+    GATE_THROTTLED,   /* by a rate, by the memory budget, or after failed sign-ins */
     GATE_UNAVAILABLE, /* the identities cannot be read; see `refreshed` */
     GATE_TOO_LARGE,
 };
 
 struct gate_steps {
-    /* On success it sets gate->principal and gate->access_key. SlowDown: more identities have to be read. */
+    /* It calls gate_note_signature(), and on success sets gate->principal and gate->access_key. SlowDown: more identities have to be read.
+     */
     enum s3_error (*authenticate)(struct gate *gate);
     /* Optional, and tried first: the same for keys that are known while the metadata is down. */
     enum s3_error (*authenticate_offline)(struct gate *gate);
@@ -46,6 +52,10 @@ struct gate {
     struct http_request *http;
     struct gate_directory directory;
     struct gateway *rated_by; /* NULL: no rates. The admin port has none, so that the operator can always change them */
+    bool waits_for_rate;      /* instead of being refused, like every request of a console session */
+    struct sign_in_guard *sign_ins; /* NULL: another process has already judged the request */
+    enum sign_in_protocol protocol;
+    struct env *env;
     bool holds_large_body;    /* outside the memory budget, so only few such requests may wait for the identities */
 
     struct principal *principal; /* borrowed; NULL if unknown */
@@ -58,13 +68,18 @@ struct gate {
     uint32_t retry_after_s;
     enum errc refreshed;
 
+    struct slice tried_key;
+    bool proves_secret;
     struct task task;
+    struct timer timer;
     unsigned rounds;
     bool has_left;
 };
 
 /* Calls on_verdict once, now or later. A browser's form is admitted again when its fields have named the caller. */
 void gate_admit(struct gate *gate);
+/* For `authenticate`. tried_key must last as long as the gate. signed_as: NONE if the signature was not accepted. */
+void gate_note_signature(struct gate *gate, struct slice tried_key, enum auth_form signed_as);
 /* Once, before the answer is complete. status 0: the client left first. On the thread that works on the request. */
 void gate_leave(struct gate *gate, unsigned status);
 

@@ -174,14 +174,23 @@ static struct his his_find(const struct rate_meters *meters, struct rate_caller 
     return his;
 }
 
-static struct rate_verdict his_judge(const struct his *his, enum rate_kind kind)
+/* The tokens that a meter must hold to admit a new request or transfer. */
+static double tokens_needed(enum rate_kind kind, double speed, uint64_t credit_ns)
+{
+    if (kind != RATE_REQUESTS) {
+        return -speed * RATE_DEBT_MS / 1000;
+    }
+    const double credit = speed * (double)credit_ns / NS_PER_S;
+    return 1 - (credit < RATE_QUEUE_MAX ? credit : RATE_QUEUE_MAX);
+}
+
+static struct rate_verdict his_judge(const struct his *his, enum rate_kind kind, uint64_t credit_ns)
 {
     struct rate_verdict verdict = { .refused = false };
     for (unsigned i = 0; i < his->count; i++) {
         struct meter *meter = his->of[i].meter;
         uint64_t per_second = his->of[i].per_second;
-        double least = kind == RATE_REQUESTS ? 1 : -meter_speed(meter, per_second) * RATE_DEBT_MS / 1000;
-        uint64_t wait_ns = meter_wait_ns(meter, per_second, least);
+        uint64_t wait_ns = meter_wait_ns(meter, per_second, tokens_needed(kind, meter_speed(meter, per_second), credit_ns));
         meter->held_back = meter->held_back || wait_ns > 0;
         meter->refused += wait_ns > 0;
         if (wait_ns > verdict.wait_ns) {
@@ -220,8 +229,8 @@ static struct rate_verdict his_charge(const struct his *his, uint64_t amount, bo
     return verdict;
 }
 
-static struct rate_verdict take(struct rate_meters *meters, struct rate_caller caller, enum rate_kind kind, uint64_t amount,
-                                bool is_first, uint64_t now_ns)
+static struct rate_verdict take(struct rate_meters *meters, struct rate_caller caller, enum rate_kind kind, uint64_t amount, bool is_first,
+                                uint64_t credit_ns, uint64_t now_ns)
 {
     ASSERT(amount > 0);
     (void)pthread_mutex_lock(&meters->lock);
@@ -229,8 +238,8 @@ static struct rate_verdict take(struct rate_meters *meters, struct rate_caller c
     for (unsigned i = 0; i < his.count; i++) {
         meter_fill(his.of[i].meter, his.of[i].per_second, now_ns);
     }
-    struct rate_verdict verdict = is_first ? his_judge(&his, kind) : (struct rate_verdict){ .refused = false };
-    verdict = verdict.refused ? verdict : his_charge(&his, amount, is_first);
+    struct rate_verdict verdict = is_first ? his_judge(&his, kind, credit_ns) : (struct rate_verdict){ .refused = false };
+    verdict = verdict.refused ? verdict : his_charge(&his, amount, is_first && credit_ns == 0);
     (void)pthread_mutex_unlock(&meters->lock);
     return verdict;
 }
@@ -238,13 +247,18 @@ static struct rate_verdict take(struct rate_meters *meters, struct rate_caller c
 struct rate_verdict rate_meters_begin(struct rate_meters *meters, struct rate_caller caller, enum rate_kind kind, uint64_t amount,
                                       uint64_t now_ns)
 {
-    return take(meters, caller, kind, amount, true, now_ns);
+    return take(meters, caller, kind, amount, true, 0, now_ns);
+}
+
+struct rate_verdict rate_meters_queue(struct rate_meters *meters, struct rate_caller caller, uint64_t wait_ns_max, uint64_t now_ns)
+{
+    return take(meters, caller, RATE_REQUESTS, 1, true, wait_ns_max, now_ns);
 }
 
 struct rate_verdict rate_meters_buy(struct rate_meters *meters, struct rate_caller caller, enum rate_kind kind, uint64_t amount,
                                     uint64_t now_ns)
 {
-    return take(meters, caller, kind, amount, false, now_ns);
+    return take(meters, caller, kind, amount, false, 0, now_ns);
 }
 
 void rate_meters_return(struct rate_meters *meters, struct rate_caller caller, enum rate_kind kind, uint64_t amount)

@@ -18,6 +18,7 @@
 #define RATE_DEBT_MS 1000
 #define RATE_LOTS_PER_SECOND 20
 #define RATE_LOT_BYTES_MIN   1024
+#define RATE_QUEUE_MAX       32
 
 struct rate_meters;
 
@@ -45,6 +46,8 @@ void rate_meters_lift(struct rate_meters *meters);
 /* A request, or the first bytes of a transfer that has `amount` (above 0) to go; may be refused. */
 struct rate_verdict rate_meters_begin(struct rate_meters *meters, struct rate_caller caller, enum rate_kind kind, uint64_t amount,
                                       uint64_t now_ns);
+/* A request on credit, which waits for verdict.wait_ns. It is refused if that would exceed wait_ns_max, or RATE_QUEUE_MAX others wait. */
+struct rate_verdict rate_meters_queue(struct rate_meters *meters, struct rate_caller caller, uint64_t wait_ns_max, uint64_t now_ns);
 /* Further bytes; never refused. */
 struct rate_verdict rate_meters_buy(struct rate_meters *meters, struct rate_caller caller, enum rate_kind kind, uint64_t amount,
                                     uint64_t now_ns);

@@ -11,6 +11,7 @@ static enum s3_error check_form(struct request *r)
     struct auth_form_range range;
     struct auth_result auth;
     enum s3_error code = auth_form_check(&r->gateway->auth[r->http->loop_index], body->form, &r->s3, r->wall_ms, &auth, &range, &r->err);
+    r->auth.tried_key = auth.tried_key;
     if (code == S3_ERROR_NONE) {
         auth_result_wipe(&r->auth);
         r->auth = auth;
@@ -50,6 +51,7 @@ static enum s3_error authenticate(struct gate *gate)
     struct request *r = container_of(gate, struct request, gate);
     r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;
     const enum s3_error code = check_signature(r);
+    gate_note_signature(gate, r->auth.tried_key, code == S3_ERROR_NONE ? r->auth.form : AUTH_FORM_NONE);
     gate->principal = r->auth.principal;
     gate->access_key = r->auth.access_key;
     return code;
@@ -87,7 +89,10 @@ void request_gate_init(struct request *r)
     r->gate = (struct gate){ .steps = &steps,
                              .http = r->http,
                              .directory = { config->identities_are_current, config->identities.data, config->accounts },
-                             .rated_by = r->gateway };
+                             .rated_by = r->gateway,
+                             .sign_ins = config->sign_ins,
+                             .protocol = SIGN_IN_S3,
+                             .env = config->env };
 }
 
 void request_authenticate(struct request *r, request_step *next)

@@ -48,15 +48,26 @@ static uint32_t retry_after_s(const struct rate_verdict *verdict)
     return wait_s < RETRY_AFTER_S_MAX ? (uint32_t)wait_s : RETRY_AFTER_S_MAX;
 }
 
-bool request_rate_admits(struct gate *gate)
+/* The console queues for the rate. If it only tried again, a busy application would take every request before it. */
+static struct rate_verdict request_count(const struct gate *gate)
 {
-    struct gateway *gateway = gate->rated_by;
-    if (!rate_meters_any(gateway->rates)) {
+    const struct session_token *session = gate->principal->session;
+    const struct rate_caller caller = rate_caller_of(gate->principal, gate->access_key);
+    if (gate->waits_for_rate || (session != NULL && session->use == SESSION_FOR_CONSOLE)) {
+        return rate_meters_queue(gate->rated_by->rates, caller, GATE_RATE_WAIT_MS_MAX * NS_PER_MS, env_now_ns(gate->env));
+    }
+    return rate_meters_begin(gate->rated_by->rates, caller, RATE_REQUESTS, 1, env_now_ns(gate->env));
+}
+
+bool request_rate_admits(struct gate *gate, uint64_t *ret_wait_ms)
+{
+    *ret_wait_ms = 0;
+    if (!rate_meters_any(gate->rated_by->rates)) {
         return true;
     }
-    const struct rate_verdict verdict = rate_meters_begin(gateway->rates, rate_caller_of(gate->principal, gate->access_key), RATE_REQUESTS,
-                                                          1, env_now_ns(gateway->config.env));
+    const struct rate_verdict verdict = request_count(gate);
     if (!verdict.refused) {
+        *ret_wait_ms = verdict.wait_ns / NS_PER_MS;
         return true;
     }
     const char *text = refusal_text(&gate->http->arena, RATE_REQUESTS, &verdict);

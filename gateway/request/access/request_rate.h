@@ -24,8 +24,8 @@ struct request_rate {
     void *data;
 };
 
-/* Counts one request of any protocol. False: the gate's message and retry_after_s are set. */
-MUST_CHECK bool request_rate_admits(struct gate *gate);
+/* Counts one request of any protocol, which may go on after *ret_wait_ms. False: the gate's message and retry_after_s are set. */
+MUST_CHECK bool request_rate_admits(struct gate *gate, uint64_t *ret_wait_ms);
 /* Counts one more request of r's caller, if the rate allows it. */
 MUST_CHECK bool request_rate_admits_another(struct request *r);
 /* Before the body of an object or a part is read, or so many bytes of one are sent. False: the request is refused. */

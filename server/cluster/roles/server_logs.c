@@ -102,6 +102,15 @@ void server_logs_admin(struct server_logs *logs, const struct admin_record *reco
     }
 }
 
+void server_logs_sign_in(struct server_logs *logs, const struct sign_in_record *record)
+{
+    struct enc line = ENC_INIT;
+    if (server_logs_audits(logs)) {
+        audit_line_write_sign_in(&line, logs->server->env, logs->shop.name, record);
+        audit_add(logs, &line);
+    }
+}
+
 /* ---- metrics ---- */
 
 void server_logs_metrics_write(const struct server_logs *logs, struct enc *text)

@@ -20,6 +20,7 @@ bool server_logs_audits(const struct server_logs *logs);
 struct span_sink *server_logs_spans(const struct server_logs *logs); /* NULL: none */
 void server_logs_record(void *logs, const struct request_record *record); /* gateway_config.record */
 void server_logs_admin(struct server_logs *logs, const struct admin_record *record);
+void server_logs_sign_in(struct server_logs *logs, const struct sign_in_record *record);
 
 /* These take NULL. The first two deliver what waits: after the last S3 request, and after the last admin verb. */
 void server_logs_stop_buckets(struct server_logs *logs);

@@ -177,6 +177,10 @@ static void record_print(const json_t *record)
     const json_t *decision = json_object_get(record, "decision");
     (void)printf("%s  %-12s %-15s %3lld  %s%s", format_text(record, "time"), who_of(record), format_text(record, "address"),
                  format_number(record, "status"), format_text(record, "operation"), has(record, "kind", "source") ? " from" : "");
+    if (has(record, "kind", "sign-in")) {
+        field_print(" to ", record, "protocol");
+        field_print(" as ", record, "access_key");
+    }
     field_print(" ", record, "bucket");
     field_print("/", record, "key");
     field_print(format_flag(record, "delete_marker") ? "  delete marker " : "  version ", record, "version_id");
