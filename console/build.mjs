@@ -16,6 +16,17 @@ const CONTENT_TYPES = {
   ".woff2": "font/woff2",
 };
 
+/** uPlot builds a number format from the browser's language as it loads, which throws for "C". The console is in English anyway. */
+const plotInEnglish = {
+  name: "plot-in-english",
+  setup: (bundler) =>
+    bundler.onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => {
+      const source = readFileSync(path, "utf8");
+      if (!source.includes("nav.language")) throw new Error("uPlot has changed: check how it chooses a locale.");
+      return { contents: source.replaceAll("nav.language", '"en"') };
+    }),
+};
+
 const { outputFiles, metafile } = await build({
   entryPoints: [ENTRY],
   outdir: "assets",
@@ -26,6 +37,7 @@ const { outputFiles, metafile } = await build({
   format: "esm",
   target: ["chrome114", "firefox125", "safari17"],
   loader: { ".svg": "file", ".woff2": "file" },
+  plugins: [plotInEnglish],
   metafile: true,
   write: false,
 }).catch(() => process.exit(1)); // esbuild has printed the errors.

@@ -63,6 +63,7 @@ struct http_request {
     struct slice forwarded_address; /* empty: the peer is the client */
     bool client_uses_tls;
     bool is_sandboxed; /* a browser must neither store the response nor run anything in it */
+    bool is_download;  /* with is_sandboxed: a success is sent as application/octet-stream, which browsers never open as a page */
 
     /* The handler's, NULL at first. on_closed: the client is gone; not called after release. */
     void *user;

@@ -118,19 +118,27 @@ size_t response_format(struct front_loop *owner, const struct http_response *res
     return (size_t)(at - head);
 }
 
+static bool header_is(const struct http_header *header, const char *name)
+{
+    return header->name.len == strlen(name) && strncasecmp((const char *)header->name.data, name, header->name.len) == 0;
+}
+
 /* Gives the headers, which `response` then borrows. */
-static struct http_header *sandbox_headers_add(struct http_response *response)
+static struct http_header *sandbox_headers_add(struct http_response *response, bool is_download)
 {
     static const char *const added[][2] = { { "Cache-Control", "no-store" },
                                             { "Content-Security-Policy", "sandbox; default-src 'none'; frame-ancestors 'none'" },
-                                            { "X-Content-Type-Options", "nosniff" } };
-    const size_t added_count = sizeof(added) / sizeof(added[0]);
+                                            { "X-Content-Type-Options", "nosniff" },
+                                            { "Content-Type", "application/octet-stream" } }; /* only of a download */
+    const size_t added_count = sizeof(added) / sizeof(added[0]) - (is_download ? 0 : 1);
     struct http_header *headers = mem_alloc((response->header_count + added_count) * sizeof(*headers));
     for (size_t i = 0; i < response->header_count; i++) {
-        const struct slice name = response->headers[i].name;
-        const bool is_replaced =
-            name.len == strlen("Cache-Control") && strncasecmp((const char *)name.data, "Cache-Control", name.len) == 0;
-        headers[i] = (struct http_header){ is_replaced ? slice_str("X-Cairn-Cache-Control") : name, response->headers[i].value };
+        headers[i] = response->headers[i];
+        if (header_is(&headers[i], "Cache-Control")) {
+            headers[i].name = slice_str("X-Cairn-Cache-Control");
+        } else if (is_download && header_is(&headers[i], "Content-Type")) {
+            headers[i].name = slice_str("X-Cairn-Content-Type");
+        }
     }
     for (size_t i = 0; i < added_count; i++) {
         headers[response->header_count++] = (struct http_header){ slice_str(added[i][0]), slice_str(added[i][1]) };
@@ -160,7 +168,7 @@ void http_respond(struct http_request *req, const struct http_response *response
         self->close_after = true;
     }
     struct http_response sent = *response;
-    struct http_header *headers = req->is_sandboxed ? sandbox_headers_add(&sent) : NULL;
+    struct http_header *headers = req->is_sandboxed ? sandbox_headers_add(&sent, req->is_download && sent.status < 300) : NULL;
     self->head_len = response_format(self->conn->owner, &sent, self->out_chunked, !self->close_after, req->minor_version, &self->head);
     mem_free(headers);
 }

@@ -486,6 +486,27 @@ bool access_denies(const struct access_question *question, const struct access_n
 
 /* ---- what is not about buckets ---- */
 
+static bool any_denies(const struct policy *const *policies, size_t count, const struct policy_request *request)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (policy_evaluate(policies[i], request).effect == POLICY_DENY) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool access_is_denied(const struct policy_request *request)
+{
+    const struct principal *principal = request->principal;
+    for (size_t kind = 0; kind < PRINCIPAL_LIMITS; kind++) {
+        if (any_denies(principal->limits[kind].policies, principal->limits[kind].count, request)) {
+            return true;
+        }
+    }
+    return any_denies(principal->policies, principal->policy_count, request);
+}
+
 bool access_allows(const struct policy_request *request, struct access_ground *ret_ground)
 {
     char action[ACTION_BYTES_MAX];

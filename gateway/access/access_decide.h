@@ -106,6 +106,8 @@ bool access_denies(const struct access_question *question, const struct access_n
 
 /* An action of IAM, STS or the admin port. Root may; others need an Allow of their policies within their limits. ret_ground may be NULL. */
 bool access_allows(const struct policy_request *request, struct access_ground *ret_ground);
+/* Whether one of those policies denies it explicitly. Where two actions permit the same effect, a Deny of either must win. */
+bool access_is_denied(const struct policy_request *request);
 /*
  * May he, or whom request->provider vouches for, do this to the role (request->resource) of that account? The trust policy has to allow it;
  * unless it names him and he is of that account, his own policies too.

@@ -4,6 +4,7 @@
 #include "common/base/list.h"
 #include "gateway/access/principal_builder.h"
 #include "gateway/access/session_revocation.h"
+#include "gateway/access/share_links.h"
 #include "gateway/access/text_list.h"
 #include "gateway/s3/s3_time.h"
 
@@ -96,6 +97,17 @@ static const struct identity_key *key_use(struct built_principal *built, const s
         principal_limit(built, PRINCIPAL_KEY_POLICY, identity_entry_of(user)->of_keys[i]);
     }
     return &user->keys[i];
+}
+
+static bool is_revoked_link(struct identity_set *set, const struct session_token *session)
+{
+    char name[SHARE_LINKS_NAME_BYTES];
+    struct share_link link;
+    if (session->use != SESSION_FOR_LINK || session->sign_in.len == 0) {
+        return false;
+    }
+    const struct identity *list = identity_set_find(set, IDENTITY_REVOCATIONS, share_links_name(session, name));
+    return list == NULL || !share_links_find(list->text, session->sign_in, &link);
 }
 
 static struct built_principal *session_build(struct identity_set *set, struct identity_entry *entry, const struct session_token *session);
@@ -267,7 +279,7 @@ static struct built_principal *session_build(struct identity_set *set, struct id
     if (has_signed_out(set, session)) {
         built->expires_ms = 1; /* an expiry, unlike a revocation, does not stop the session's jobs (author.h) */
     }
-    built->is_refused = built->is_refused || !stands;
+    built->is_refused = is_revoked_link(set, session) || built->is_refused || !stands;
     return built;
 }
 

@@ -134,11 +134,7 @@ _Static_assert(OWNED_BYTES_MAX + SESSION_REVOCATIONS_BYTES_MAX < IDENTITY_RECORD
 static void path_write(const struct session_token *session, struct enc *path)
 {
     uint8_t hash[SHA256_BYTES];
-    enc_bytes(path, session->source_id);
-    enc_bytes(path, session->provider_id);
-    enc_bytes(path, session->subject);
-    sha256_once(path->data, path->len, hash);
-    enc_reset(path);
+    session_owner_hash(session, hash);
     enc_u8(path, session->kind == SESSION_USER && session->source.len == 0 ? OWNER_ROOT : OWNER_OTHER);
     enc_raw(path, hash, OWNER_HASH_BYTES);
     enc_raw(path, session->sign_in.data, session->sign_in.len);

@@ -7,6 +7,7 @@
 
 #define TOKEN_VERSION 1
 #define TOKEN_VERSION_CONSOLE 2
+#define TOKEN_VERSION_LINK    3
 #define NUMBERS_BYTES_MAX 256 /* and the lengths of the texts */
 #define BOX_NAME "session"
 
@@ -19,6 +20,24 @@ static void own_key(const uint8_t key[SEALED_BOX_KEY_BYTES], struct slice access
     hmac_sha256(slice_of(key, SEALED_BOX_KEY_BYTES), access_key, ret_key);
 }
 
+void session_owner_hash(const struct session_token *session, uint8_t ret_hash[SHA256_BYTES])
+{
+    struct enc owner = ENC_INIT;
+    enc_bytes(&owner, session->source_id);
+    enc_bytes(&owner, session->provider_id);
+    enc_bytes(&owner, session->subject);
+    sha256_once(owner.data, owner.len, ret_hash);
+    enc_free(&owner);
+}
+
+static uint8_t version_of(const struct session_token *session)
+{
+    if (session->use == SESSION_FOR_STS) {
+        return TOKEN_VERSION;
+    }
+    return session->bucket_id != 0 ? TOKEN_VERSION_LINK : TOKEN_VERSION_CONSOLE;
+}
+
 void session_token_encode(const struct session_token *in, struct enc *text)
 {
     size_t bytes = NUMBERS_BYTES_MAX + in->sign_in.len + in->parent_hash.len;
@@ -27,7 +46,7 @@ void session_token_encode(const struct session_token *in, struct enc *text)
 #undef X
     (void)enc_reserve(text, bytes); /* no copy of the secret is left behind by a block that grew */
     enc_reset(text);
-    enc_u8(text, in->use == SESSION_FOR_STS ? TOKEN_VERSION : TOKEN_VERSION_CONSOLE);
+    enc_u8(text, version_of(in));
     enc_u8(text, (uint8_t)in->kind);
     enc_uint(text, in->issued_ms);
     enc_uint(text, in->expires_ms);
@@ -40,6 +59,9 @@ void session_token_encode(const struct session_token *in, struct enc *text)
         enc_bytes(text, in->sign_in);
         enc_uint(text, in->ends_ms);
         enc_bytes(text, in->parent_hash);
+    }
+    if (version_of(in) == TOKEN_VERSION_LINK) {
+        enc_uint(text, in->bucket_id);
     }
 }
 
@@ -75,7 +97,7 @@ enum errc session_token_decode(struct slice text, struct session_token *ret)
 {
     struct dec dec = dec_of(text);
     const uint8_t version = dec_u8(&dec);
-    if (version != TOKEN_VERSION && version != TOKEN_VERSION_CONSOLE) {
+    if (version < TOKEN_VERSION || version > TOKEN_VERSION_LINK) {
         return ERRC_FORMAT;
     }
     const uint8_t kind = dec_u8(&dec);
@@ -86,8 +108,11 @@ enum errc session_token_decode(struct slice text, struct session_token *ret)
 #define X(member) ret->member = dec_bytes(&dec);
     TEXTS(X)
 #undef X
-    if (version == TOKEN_VERSION_CONSOLE) {
+    if (version >= TOKEN_VERSION_CONSOLE) {
         console_fields_decode(&dec, ret);
+    }
+    if (version == TOKEN_VERSION_LINK) {
+        ret->bucket_id = dec_uint(&dec);
     }
     const bool fits = kind >= SESSION_USER && kind < SESSION_KIND_END && ret->account.len == ACCOUNT_NUMBER_BYTES &&
                       (ret->secret_key.len == 0) == (ret->use == SESSION_FOR_OWN_KEYS) &&

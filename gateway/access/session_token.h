@@ -7,6 +7,7 @@
 #define GATEWAY_ACCESS_SESSION_TOKEN_H
 
 #include "common/base/crypto/sealed_box.h"
+#include "common/base/digest.h"
 
 #define SESSION_KEY_PREFIX "ASIA"
 #define SESSION_TOKEN_BYTES_MAX 12288 /* as text: with a signature and a long key it fits the head of a request */
@@ -51,9 +52,10 @@ struct session_token {
     struct slice source_identity;
     struct slice claims;           /* pairs: condition keys; those of one name follow one another */
     enum session_use use;
-    struct slice sign_in;     /* a random id that all renewals of a console session share */
+    struct slice sign_in;     /* a random id that all renewals of a console session share; a link's id in share_links.h, or empty */
     uint64_t ends_ms;         /* no renewal lasts beyond this */
     struct slice parent_hash; /* SHA-256 of parent_key's secret, so that a new secret ends the session; may be empty */
+    uint64_t bucket_id;       /* the only bucket that a link opens; 0 in links from before format level 12 */
 };
 
 /* Does the session (NULL: none) stand in for its parent_key, with exactly the same rights? */
@@ -61,6 +63,9 @@ static inline bool session_acts_as_key(const struct session_token *session)
 {
     return session != NULL && session->use != SESSION_FOR_STS && session->kind == SESSION_USER;
 }
+
+/* The same for all sessions of one user, of one person at a provider, or of root. */
+void session_owner_hash(const struct session_token *session, uint8_t ret_hash[SHA256_BYTES]);
 
 /* The plaintext of a token. `text` must be empty, and the decoded session borrows it. */
 void session_token_encode(const struct session_token *in, struct enc *text);

@@ -64,27 +64,6 @@ static bool context_value(void *data, struct slice key, struct policy_values *re
     return false;
 }
 
-static bool any_denies(const struct policy *const *policies, size_t count, const struct policy_request *request)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (policy_evaluate(policies[i], request).effect == POLICY_DENY) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_denied(const struct policy_request *request)
-{
-    const struct principal *principal = request->principal;
-    for (size_t kind = 0; kind < PRINCIPAL_LIMITS; kind++) {
-        if (any_denies(principal->limits[kind].policies, principal->limits[kind].count, request)) {
-            return true;
-        }
-    }
-    return any_denies(principal->policies, principal->policy_count, request);
-}
-
 /* An Allow of either action is enough, and a Deny of either refuses. */
 static bool either_allows(struct policy_request own, const char *minio_action, bool needs_allow, struct access_ground *ret_ground)
 {
@@ -94,9 +73,9 @@ static bool either_allows(struct policy_request own, const char *minio_action, b
     minio.action = slice_str(minio_action);
     minio.resource = slice_str(MINIO_ACTION_RESOURCE);
     if (access_allows(&own, ret_ground)) {
-        return !is_denied(&minio);
+        return !access_is_denied(&minio);
     }
-    return (needs_allow ? access_allows(&minio, NULL) : !is_denied(&minio)) && !is_denied(&own);
+    return (needs_allow ? access_allows(&minio, NULL) : !access_is_denied(&minio)) && !access_is_denied(&own);
 }
 
 static bool allows(const struct call_gate *entry, const struct principal *principal, struct admin_need need,

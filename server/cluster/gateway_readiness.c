@@ -22,12 +22,18 @@ static bool may_serve_stale_reads(struct server *server)
     return bytes > 0;
 }
 
+bool gateway_readiness_lacks_leader(struct server *server)
+{
+    return server->options.command == SERVER_GATEWAY && server_ready(server) &&
+           env_now_ns(server->env) > atomic_load(&server->cluster->leader_heard_ns) + LEADER_SILENT_NS;
+}
+
 const char *gateway_readiness_obstacle(struct server *server)
 {
     if (server->options.command != SERVER_GATEWAY || !server_ready(server) || may_serve_stale_reads(server)) {
         return NULL;
     }
-    if (env_now_ns(server->env) > atomic_load(&server->cluster->leader_heard_ns) + LEADER_SILENT_NS) {
+    if (gateway_readiness_lacks_leader(server)) {
         return "metadata: no leader answers this gateway";
     }
     if (link_watch_lacks_storage(server->cluster->link_watch)) {

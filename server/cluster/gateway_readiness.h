@@ -6,9 +6,13 @@
 #ifndef SERVER_CLUSTER_GATEWAY_READINESS_H
 #define SERVER_CLUSTER_GATEWAY_READINESS_H
 
+#include <stdbool.h>
+
 struct server;
 
 void gateway_readiness_leader_heard(struct server *server);
+/* No leader has answered this running gateway for longer than an election takes. False in other processes. */
+bool gateway_readiness_lacks_leader(struct server *server);
 /* Why the gateway cannot serve, as a line for /readyz. NULL if it can, and in other processes. */
 const char *gateway_readiness_obstacle(struct server *server);
 

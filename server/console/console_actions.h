@@ -48,6 +48,13 @@ console_action console_bucket_grants_list;
 /* console_link.c */
 console_action console_link_create;
 
+/* console_link_list.c */
+struct share_link;
+console_action console_links_list, console_link_revoke;
+/* Both change the caller's list. The change is in force at every gateway when the call is answered. */
+bool console_link_enter(struct query_call *call, const struct share_link *link);
+bool console_link_remove(struct query_call *call, struct slice id);
+
 /* console_keys.c */
 console_action console_keys_list, console_key_create, console_key_update, console_key_delete;
 /* Why the user may not do to their own keys what this IAM action does. NULL: they may. */

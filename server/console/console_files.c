@@ -32,11 +32,12 @@ static const char *policy_source(struct arena *arena, const char *url)
 static const char *policy_text(struct arena *arena, const char *s3_url)
 {
     const char *s3 = policy_source(arena, s3_url);
-    return arena_format(arena,
-                        "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self' data: %s; media-src %s; "
-                        "frame-src %s; connect-src 'self' %s; form-action %s; base-uri 'none'; frame-ancestors 'none'; "
-                        "require-trusted-types-for 'script'; trusted-types 'none'",
-                        s3, s3, s3, s3, s3);
+    return arena_format(
+        arena,
+        "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self' data: %s; media-src 'self' %s; "
+        "frame-src 'self' %s; connect-src 'self' %s; form-action 'self' %s; base-uri 'none'; frame-ancestors 'none'; "
+        "require-trusted-types-for 'script'; trusted-types 'none'",
+        s3, s3, s3, s3, s3);
 }
 
 static bool bytes_append(void *out, struct slice bytes)

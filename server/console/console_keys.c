@@ -14,21 +14,42 @@ struct key_change {
     struct query_call *call;
 };
 
+static enum policy_effect action_effect(struct query_call *call, const struct principal *principal, const char *action,
+                                        struct slice resource)
+{
+    struct policy_request request = query_request(call, action, resource);
+    request.principal = principal;
+    if (access_allows(&request, NULL)) {
+        return POLICY_ALLOW;
+    }
+    return access_is_denied(&request) ? POLICY_DENY : POLICY_NONE;
+}
+
 /* Uses the same condition keys as IAM, and removes them afterwards because the call may ask about other resources. */
-static bool iam_would_allow(struct query_call *call, struct identity_set *set, const struct principal *principal, const char *action)
+static enum policy_effect iam_effect(struct query_call *call, struct identity_set *set, const struct principal *principal,
+                                     const char *action)
 {
     const struct session_token *session = principal->session;
     const struct identity *user = session_acts_as_key(session) ? identity_set_find(set, IDENTITY_USER, session->source) : NULL;
-    if (user == NULL) {
-        return false;
+    if (user == NULL) { /* IAM allows nothing to a federated user, but a Deny counts */
+        return action_effect(call, principal, action, principal->arn) == POLICY_DENY ? POLICY_DENY : POLICY_NONE;
     }
     const size_t context_bytes = call->context.len;
     query_context_add(call, "aws:ResourceAccount", SLICE_EMPTY, user->account);
     iam_entity_context_add(call, set, user);
-    const bool is_allowed = console_allows(call, principal, action, principal->arn);
+    const enum policy_effect effect = action_effect(call, principal, action, principal->arn);
     call->context.len = context_bytes;
     call->values = NULL;
-    return is_allowed;
+    return effect;
+}
+
+/* Outside root's account, this action permits nothing. */
+static enum policy_effect operator_effect(struct query_call *call, const struct principal *principal)
+{
+    if (!slice_equal_str(principal->account.number, ACCOUNT_ROOT)) {
+        return POLICY_NONE;
+    }
+    return action_effect(call, principal, operator_action_text(MAY_IDENTITY_WRITE), slice_str("*"));
 }
 
 const char *console_keys_refusal(struct query_call *call, struct identity_set *set, const struct principal *principal,
@@ -36,19 +57,23 @@ const char *console_keys_refusal(struct query_call *call, struct identity_set *s
 {
     const struct session_token *session = principal->session;
     const struct identity_key *key = console_parent_key(set, session);
-    const bool has_own_right = console_allows(call, principal, operator_action_text(MAY_OWN_KEY_WRITE), slice_str("*"));
+    const enum policy_effect as_owner = action_effect(call, principal, operator_action_text(MAY_OWN_KEY_WRITE), slice_str("*"));
+    const enum policy_effect as_operator = operator_effect(call, principal), by_iam = iam_effect(call, set, principal, iam_action);
     if (session->kind == SESSION_EXTERNAL && strcmp(iam_action, "iam:CreateAccessKey") == 0 &&
         federated_keys_seconds_max(set, session) == 0) {
         return "Access keys are turned off for users of your identity provider.";
     }
-    if (console_may_operate(call, principal, operator_action_text(MAY_IDENTITY_WRITE)) ||
-        iam_would_allow(call, set, principal, iam_action)) {
+    if (as_owner == POLICY_DENY || as_operator == POLICY_DENY || by_iam == POLICY_DENY) {
+        return "One of your policies explicitly denies managing your own access keys.";
+    }
+    if (as_operator == POLICY_ALLOW || by_iam == POLICY_ALLOW) {
         return NULL;
     }
     if (principal->limits[PRINCIPAL_KEY_POLICY].applies || (key != NULL && key->expires_ms != 0)) {
         return "You signed in with a key that is restricted or expires. Such a key cannot manage other keys.";
     }
-    return has_own_right ? NULL : "To manage your own access keys, ask an administrator for a policy that allows cairn:OwnKeyWrite.";
+    return as_owner == POLICY_ALLOW ? NULL
+                                    : "To manage your own access keys, ask an administrator for a policy that allows cairn:OwnKeyWrite.";
 }
 
 static bool authorize(struct query_call *call, struct identity_set *set, const char *iam_action)

@@ -1,8 +1,10 @@
 #include "server/console/console_port.h"
 
 #include "common/base/assert.h"
+#include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "server/admin/admin_api.h"
+#include "server/cluster/gateway_readiness.h"
 #include "server/config/public_url.h"
 #include "server/console/console_actions.h"
 #include "server/console/console_files.h"
@@ -14,10 +16,13 @@
 #include <inttypes.h>
 
 #define BROWSER_HOST_HEADER "X-Cairn-Browser-Host" /* the real Host of a call */
+#define ADDRESS_CHECK_TARGET "/?cairn-address-check"
+#define STORE_MARK_BYTES     8
 
 struct console_port {
     struct server *server;
     atomic_bool is_open;
+    char store_mark[2 * STORE_MARK_BYTES + 1]; /* the same at all gateways of one store; set before is_open */
     struct server_address address, s3_address; /* with the ports that they got; set before is_open */
 };
 
@@ -116,7 +121,8 @@ static void call_serve(struct server *server, struct http_request *http, struct 
         return;
     }
     request_rewrite(http, route.target);
-    if (route.kind == CONSOLE_S3) {
+    http->is_download = route.kind == CONSOLE_DOWNLOAD;
+    if (route.kind == CONSOLE_S3 || route.kind == CONSOLE_DOWNLOAD) {
         const struct http_handler gateway = gateway_handler(server->s3.gateway);
         gateway.on_request(gateway.data, http);
     } else if (route.kind != CONSOLE_ADMIN) {
@@ -126,13 +132,21 @@ static void call_serve(struct server *server, struct http_request *http, struct 
     }
 }
 
+static const char *flag_text(bool flag)
+{
+    return flag ? "true" : "false";
+}
+
 static void info_serve(const struct console_port *console, struct http_request *http)
 {
-    const struct server *server = console->server;
+    struct server *server = console->server;
     reply(http, 200, "Content-Type", "application/json",
-          arena_format(&http->arena, "{\"version\":\"%s\",\"region\":\"%s\",\"time_ms\":%" PRIu64 ",\"s3_url\":\"%s\",\"is_cluster\":%s}",
+          arena_format(&http->arena,
+                       "{\"version\":\"%s\",\"region\":\"%s\",\"time_ms\":%" PRIu64
+                       ",\"s3_url\":\"%s\",\"is_cluster\":%s,\"is_s3_url_set\":%s,\"store\":\"%s\",\"lacks_leader\":%s}",
                        CAIRN_VERSION, server->options.region, env_wall_ms(server->env), console_port_s3_url(console, http, &http->arena),
-                       server->context.is_cluster ? "true" : "false"));
+                       flag_text(server->context.is_cluster), flag_text(server->options.s3_url != NULL), console->store_mark,
+                       flag_text(gateway_readiness_lacks_leader(server))));
 }
 
 static void on_request(void *data, struct http_request *http)
@@ -177,6 +191,14 @@ static bool is_browser_at_root(const struct console_port *console, struct http_r
            slice_starts(http_header_find(http, "User-Agent"), slice_str("Mozilla/")) && !admin_host_is_bucket(console->server, http);
 }
 
+/* If the browser came by another port number than the server's, the console's number is probably mapped too. */
+static bool came_by_mapped_port(const struct console_port *console, struct http_request *http)
+{
+    const struct slice authority = http_header_find(http, "Host"), host = public_url_host(authority);
+    const struct slice port = slice_skip(authority, host.len);
+    return host.len > 0 && port.len > 0 && !slice_equal_str(port, arena_format(&http->arena, ":%u", console->s3_address.port));
+}
+
 static void browser_redirect(const struct console_port *console, struct http_request *http)
 {
     const char *url = console->server->options.console_url;
@@ -188,15 +210,35 @@ static void browser_redirect(const struct console_port *console, struct http_req
               "To open it from here, start the server with --console-listen, or with --console-url if it is behind a proxy.\n");
         return;
     }
+    if (url == NULL && came_by_mapped_port(console, http)) {
+        reply(http, 403, "Content-Type", "text/plain",
+              arena_format(&http->arena,
+                           "This is the S3 port of Cairn, mapped to another number. The web console is at the address that leads to the "
+                           "server's port %u.\nTo be sent there from here, start the server with --console-url.\n",
+                           console->address.port));
+        return;
+    }
     if (url == NULL) {
         url = listener_url(console, &console->address, host, &http->arena);
     }
     reply(http, 307, "Location", arena_format(&http->arena, "%s%s", url, url[strlen(url) - 1] == '/' ? "" : "/"), "");
 }
 
+/* Tells the page that the S3 address leads to this store, and which Host arrives: signatures fail if a proxy changes it. */
+static void address_check_serve(const struct console_port *console, struct http_request *http)
+{
+    const struct slice host = http_header_find(http, "Host");
+    reply(http, 200, "Access-Control-Allow-Origin", "*",
+          arena_format(&http->arena, "%s %.*s", console->store_mark, (int)host.len, host.len > 0 ? (const char *)host.data : ""));
+}
+
 static void on_s3_request(void *data, struct http_request *http)
 {
     struct console_port *console = data;
+    if (slice_equal_str(http->target, ADDRESS_CHECK_TARGET) && slice_equal_str(http->method, "GET") && atomic_load(&console->is_open)) {
+        address_check_serve(console, http);
+        return;
+    }
     if (is_browser_at_root(console, http) && atomic_load(&console->is_open)) {
         browser_redirect(console, http);
         return;
@@ -231,6 +273,9 @@ void console_port_open(struct console_port *console)
     console->address.port = http_front_port(server->s3.console != NULL ? server->s3.console : server->admin.front);
     console->s3_address = server->options.s3_listen;
     console->s3_address.port = http_front_port(server->s3.front);
+    uint8_t mark[STORE_MARK_BYTES];
+    credentials_derive(&server->credentials, "console address check", mark, sizeof(mark));
+    hex_encode(mark, sizeof(mark), console->store_mark);
     atomic_store(&console->is_open, true);
 }
 

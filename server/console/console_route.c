@@ -5,9 +5,11 @@
 
 struct console_route console_route_of(struct slice target)
 {
-    static const char *const calls[] = {
-        [CONSOLE_S3] = "/api/s3?/", [CONSOLE_AWS] = "/api/aws?/", [CONSOLE_ADMIN] = "/api/admin?/", [CONSOLE_ACTION] = "/api/console?/"
-    };
+    static const char *const calls[] = { [CONSOLE_S3] = "/api/s3?/",
+                                         [CONSOLE_DOWNLOAD] = "/api/download?/",
+                                         [CONSOLE_AWS] = "/api/aws?/",
+                                         [CONSOLE_ADMIN] = "/api/admin?/",
+                                         [CONSOLE_ACTION] = "/api/console?/" };
     for (enum console_route_kind kind = CONSOLE_S3; kind <= CONSOLE_ACTION; kind++) {
         if (slice_starts(target, slice_str(calls[kind]))) {
             return (struct console_route){ kind, slice_skip(target, strlen(calls[kind]) - 1) };
@@ -23,6 +25,18 @@ struct console_route console_route_of(struct slice target)
     return (struct console_route){ slice_equal_str(path, "/api/info") ? CONSOLE_INFO : CONSOLE_UNKNOWN, SLICE_EMPTY };
 }
 
+static bool target_has(const struct http_request *http, const char *text)
+{
+    return memmem(http->target.data, http->target.len, text, strlen(text)) != NULL;
+}
+
+/* This only keeps the route to its purpose. What protects the origin is that the response can never be a page. */
+static const char *download_refusal(const struct http_request *http)
+{
+    const bool reads = slice_equal_str(http->method, "GET") || (slice_equal_str(http->method, "POST") && target_has(http, "cairn-archive"));
+    return reads && target_has(http, "X-Amz-Signature=") ? NULL : "This address serves only presigned downloads.";
+}
+
 const char *console_route_refusal(enum console_route_kind kind, const struct http_request *http)
 {
     const bool is_post = slice_equal_str(http->method, "POST");
@@ -34,6 +48,9 @@ const char *console_route_refusal(enum console_route_kind kind, const struct htt
     }
     if (is_post && s3_name_starts(http_header_find(http, "Content-Type"), "multipart/form-data")) {
         return "The console does not accept form uploads. Use the S3 port.";
+    }
+    if (kind == CONSOLE_DOWNLOAD) {
+        return download_refusal(http);
     }
     if (kind != CONSOLE_ACTION && !slice_starts(http_header_find(http, "Authorization"), slice_str("AWS4-HMAC-SHA256 "))) {
         return "The console accepts only requests with Signature Version 4 in the Authorization header.";

@@ -7,7 +7,16 @@
 #define CONSOLE_SIGNED_HOST   "console.invalid"
 #define CONSOLE_CALLBACK_PATH "/oauth_callback"
 
-enum console_route_kind { CONSOLE_UNKNOWN, CONSOLE_FILE, CONSOLE_INFO, CONSOLE_S3, CONSOLE_AWS, CONSOLE_ADMIN, CONSOLE_ACTION };
+enum console_route_kind {
+    CONSOLE_UNKNOWN,
+    CONSOLE_FILE,
+    CONSOLE_INFO,
+    CONSOLE_S3,
+    CONSOLE_DOWNLOAD,
+    CONSOLE_AWS,
+    CONSOLE_ADMIN,
+    CONSOLE_ACTION,
+};
 
 struct console_route {
     enum console_route_kind kind;
@@ -15,7 +24,7 @@ struct console_route {
 };
 
 struct console_route console_route_of(struct slice target);
-/* Why a call may not be passed to its API; NULL: it may. Nothing that a link or a form can send is ever passed to S3. */
+/* Why a call may not be passed to its API; NULL: it may. What a link or a form can send reaches S3 only as a download. */
 const char *console_route_refusal(enum console_route_kind kind, const struct http_request *http);
 
 #endif

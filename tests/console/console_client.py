@@ -1,11 +1,13 @@
 """Speaks the protocol of docs/internals/console.md without a browser. botocore makes the signatures."""
+import contextlib
 import http.client
 import json
 import sys
+import threading
 import urllib.parse
 from pathlib import Path
 
-from botocore.auth import S3SigV4Auth
+from botocore.auth import S3SigV4Auth, S3SigV4QueryAuth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
@@ -15,6 +17,7 @@ sys.path += [str(ROOT / "tests" / folder) for folder in ("clients/lib", "server"
 
 from counter import equal  # noqa: E402
 from s3http import Response  # noqa: E402
+from waiting import until  # noqa: E402
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 
@@ -37,11 +40,18 @@ class Console:
     def __init__(self, url, keys=None, tls=None):
         self.url, self.keys, self.tls = url, keys, tls
 
+    def credentials(self):
+        return Credentials(self.keys["access_key"], self.keys["secret_key"], self.keys.get("session_token"))
+
+    def presign(self, method, target):
+        request = AWSRequest(method, "http://console.invalid" + target)
+        S3SigV4QueryAuth(self.credentials(), "s3", "us-east-1").add_auth(request)
+        return request.url.removeprefix("http://console.invalid")
+
     def send(self, api, service, method, target, body=b"", headers=None):
         request = AWSRequest(method, "http://console.invalid" + target, headers, body)
         if self.keys:
-            keys = Credentials(self.keys["access_key"], self.keys["secret_key"], self.keys.get("session_token"))
-            S3SigV4Auth(keys, service, "us-east-1").add_auth(request)
+            S3SigV4Auth(self.credentials(), service, "us-east-1").add_auth(request)
         return fetch(f"{self.url}api/{api}?{target}", method, body, dict(request.headers), self.tls)
 
     def s3(self, method, target, body=b"", headers=None):
@@ -68,3 +78,23 @@ class Console:
 
     def session(self, action="SignIn", **params):
         return Console(self.url, self.call(action, **params), self.tls)
+
+
+@contextlib.contextmanager
+def busy_application(s3):
+    """Keeps the client's account at its rate limit, from the first refusal on."""
+    is_throttled, is_done = threading.Event(), threading.Event()
+
+    def work():
+        while not is_done.wait(0.005):
+            if s3.request("GET", "/").code == "SlowDown":
+                is_throttled.set()
+
+    worker = threading.Thread(target=work)
+    worker.start()
+    try:
+        until("the application is throttled", is_throttled.is_set)
+        yield
+    finally:
+        is_done.set()
+        worker.join()

@@ -110,7 +110,7 @@ def a_failed_download_leaves_the_console_open(world):
     store = world.server(disks=1)
     with_bucket(store, {"notes": b"hello"})
     page = world.open(store, f"files/{BUCKET}")
-    page.route(lambda url: url.startswith(store.url), lambda route: route.abort())  # a mock of a firewall
+    page.route(lambda url: url.startswith(f"{store.url}/{BUCKET}"), lambda route: route.abort())  # a mock of a filtering proxy
     choose(page, "Actions for notes", "Download")
     expect(page.get_by_role("alert")).to_contain_text(f"The download did not start. Files come from {store.url}.")
 

@@ -1,6 +1,9 @@
 """What the cases and the benchmark of the Files page share."""
 from pathlib import Path
 
+import struct
+import zlib
+
 from console_world import equal, expect
 
 BUCKET = "media"
@@ -59,3 +62,11 @@ def drop(page, *paths):
     data = {"items": [], "files": [str(path) for path in paths], "dragOperationsMask": 1}
     for step in ("dragEnter", "dragOver", "drop"):
         devtools.send("Input.dispatchDragEvent", {"type": step, "x": 500, "y": 300, "data": data})
+
+
+def picture():
+    """A PNG file of one black pixel."""
+    def chunk(body):
+        return struct.pack(">I", len(body) - 4) + body + struct.pack(">I", zlib.crc32(body))
+    parts = (b"IHDR" + struct.pack(">2I5B", 1, 1, 8, 0, 0, 0, 0), b"IDAT" + zlib.compress(b"\0\0"), b"IEND")
+    return b"\x89PNG\r\n\x1a\n" + b"".join(map(chunk, parts))

@@ -59,10 +59,11 @@ def a_session_reaches_every_api(world):
     audit = Path(world.base, "audit.json")
     up = world.up(world.dirs(1), "--audit-file", str(audit))
     page = fetch(url_of(up))
-    has(page.headers["Content-Security-Policy"], ["default-src 'none'; script-src 'self';", f"frame-src http://127.0.0.1:{up.port};"])
+    has(page.headers["Content-Security-Policy"], ["default-src 'none'; script-src 'self';", f"frame-src 'self' http://127.0.0.1:{up.port};"])
     script = url_of(up) + re.search(r'src="([^"]+)"', page.body.decode()).group(1)
     equal(gzip.decompress(fetch(script, headers={"Accept-Encoding": "gzip"}).body), fetch(script).body, "both encodings")
     equal(fetch(f"http://127.0.0.1:{up.port}/", headers=BROWSER).headers["Location"], url_of(up), "where a browser is sent")
+    has(fetch(f"http://127.0.0.1:{up.port}/", headers={**BROWSER, "Host": "nas:19000"}).body.decode(), "mapped to another number")
     equal(fetch(f"http://127.0.0.1:{up.port}/").code, "AccessDenied", "another anonymous client")
     equal(Console(url_of(up), {"access_key": up.access, "secret_key": "wrong"}).outcome("SignIn"), "SignatureDoesNotMatch")
 
@@ -95,6 +96,11 @@ def objects_never_become_documents(world):
         has(fetch(api + target, headers=headers).body.decode(), "in the Authorization header")
     has(root.s3("POST", "/open", b"", {"Content-Type": "multipart/form-data; boundary=x"}).body.decode(), "form uploads")
     equal([fetch(url_of(up) + "open/page").status, root.s3("OPTIONS", "/open").status], [404, 403], "a plain path, and a preflight")
+    download = url_of(up) + "api/download?"
+    for query in ("", "?response-content-type=text%2Fhtml"):
+        saved = fetch(download + root.presign("GET", f"/open/page{query}"))
+        equal((saved.body, saved.headers.get_all("Content-Type")), (b"<p>", ["application/octet-stream"]), "a download")
+    equal([fetch(download + "/open/page").status, fetch(download + root.presign("PUT", "/open/new"), "PUT").status], [403, 403])
     headers = root.s3("GET", "/open/page").headers
     equal((headers.get_all("Cache-Control"), headers["X-Cairn-Cache-Control"]), (["no-store"], "public, max-age=60"), "caching")
     has(headers["Content-Security-Policy"], "sandbox;")

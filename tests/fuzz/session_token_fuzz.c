@@ -1,11 +1,12 @@
 /*
  * Fuzz target: tokens of sessions. The input as a token's text opens nothing. Sealed as a gateway would, it is a session or is refused;
- * a session is made a principal, and read as revocations too.
+ * a session is made a principal, and read as revocations and as a list of share links too.
  */
 #include "common/base/base64.h"
 #include "common/base/digest.h"
 #include "gateway/access/identity_login.h"
 #include "gateway/access/session_revocation.h"
+#include "gateway/access/share_links.h"
 
 #include <stdlib.h>
 
@@ -36,6 +37,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (identity_login_session(set, slice_str(ACCESS_KEY), slice_of(data, size), 0, &login) != LOGIN_BAD_TOKEN) {
         abort();
     }
+    share_links_copy(slice_of(data, size), slice_str("id"), 0, &token);
+    if (token.len > size) {
+        abort();
+    }
+    enc_reset(&token);
     token_make(config.token_key, slice_of(data, size), &token);
     if (identity_login_session(set, slice_str(ACCESS_KEY), enc_slice(&token), 0, &login) == LOGIN_OK) {
         (void)session_is_revoked(login.principal->session, slice_of(data, size));

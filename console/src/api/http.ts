@@ -1,5 +1,6 @@
 // One HTTP exchange with the console's own origin.
-import { errorFromResponse, unreachableError } from "./errors";
+import { ApiError, errorFromResponse, unreachableError } from "./errors";
+import { whileThrottled } from "./throttle";
 
 export interface Exchange {
   method: string;
@@ -51,8 +52,14 @@ function asSent({ "cache-control": cacheControl, ...others }: Record<string, str
   return cacheControl === undefined ? others : { ...others, "x-cairn-cache-control": cacheControl };
 }
 
-/** The URL is relative to the page, which may be under a proxy's path. Any status but success throws an ApiError. */
-export async function exchange(url: string, options: Exchange): Promise<Response> {
+async function failureOf(response: Response): Promise<ApiError> {
+  const body = await response.text();
+  const isHeadSlowedDown = !body && response.status === 503 && response.headers.has("retry-after");
+  if (isHeadSlowedDown) return new ApiError(503, "SlowDown", "The server is busy, or a rate limit was reached. Try again in a moment.");
+  return errorFromResponse(response.status, body);
+}
+
+async function exchangeOnce(url: string, options: Exchange): Promise<Response> {
   options.signal?.throwIfAborted();
   const headers = new Headers(asSent(options.headers)); // An invalid header throws here, and is not mistaken for a network failure.
   const sending = options.onProgress ? upload(url, options) : fetch(url, { ...options, headers, cache: "no-store" });
@@ -61,6 +68,11 @@ export async function exchange(url: string, options: Exchange): Promise<Response
     throw unreachableError();
   });
   followClock(response);
-  if (!response.ok) throw errorFromResponse(response.status, await response.text());
+  if (!response.ok) throw await failureOf(response);
   return response;
+}
+
+/** The URL is relative to the page, which may be under a proxy's path. Any status but success throws an ApiError. */
+export function exchange(url: string, options: Exchange): Promise<Response> {
+  return whileThrottled(() => exchangeOnce(url, options));
 }

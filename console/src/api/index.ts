@@ -6,6 +6,7 @@ export { isReachable, loadChunk, reconnect } from "./connection";
 export { ApiError, hasStatus, optional } from "./errors";
 export { serverNow } from "./http";
 export * from "./s3";
+export { isDeadForOthers, s3Address, s3AddressTested, testS3Address } from "./s3-address";
 export { can, currentSession, type Identity, identity } from "./session";
 export { objectPath, type Query, sha256Base64, sha256Hex, uriEncode } from "./sigv4";
 export * from "./xml";

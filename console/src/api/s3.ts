@@ -2,7 +2,9 @@ import { config, s3Endpoint } from "./config";
 import { errorFromResponse, hasStatus } from "./errors";
 import { type Exchange, serverNow } from "./http";
 import { request } from "./request";
+import { s3Address } from "./s3-address";
 import { currentSession } from "./session";
+import { SIGNED_HOST } from "./signed";
 import { objectPath, type Query, sha256Base64, signQuery } from "./sigv4";
 import { parseXml, type XmlElement } from "./xml";
 
@@ -32,12 +34,17 @@ export async function s3Xml(method: string, options: S3Options = {}): Promise<Xm
   return root;
 }
 
-/** A URL on the S3 port, for a download or a preview. It stops working when the session's keys do, so it is not a share link. */
+/**
+ * A URL for a download or a preview. It stops working when the session's keys do, so it is not a share link.
+ * Await s3AddressTested() first. If that address does not work, the URL leads through the console's own, which shows no documents.
+ */
 export function presign({ bucket, key, query = {} }: S3Target, { method = "GET", expiresSeconds = 3600 } = {}): string {
-  const { origin, host } = new URL(s3Endpoint());
+  const direct = new URL(s3Endpoint());
   const path = objectPath(bucket, key);
+  const [start, host] =
+    s3Address.value === "works" ? [direct.origin + path, direct.host] : [`api/download?${path.replaceAll("%2F", "/")}`, SIGNED_HOST];
   const signable = { method, host, path, query, service: "s3", region: config().region, timeMs: serverNow() };
-  return `${origin}${path}?${signQuery(signable, currentSession().keys, expiresSeconds)}`;
+  return `${start}?${signQuery(signable, currentSession().keys, expiresSeconds)}`;
 }
 
 export async function listBuckets(signal?: AbortSignal): Promise<{ name: string; created: string }[]> {

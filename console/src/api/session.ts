@@ -3,10 +3,11 @@
 import { basePath, delay, stored } from "../lib/browser";
 import { hasUnfinishedWork, reloadWithoutAsking } from "../lib/router";
 import { Store } from "../lib/store";
-import { ApiError } from "./errors";
+import { ApiError, hasStatus } from "./errors";
 import { serverNow } from "./http";
 import { type Identity, readIdentity, renewSession, revokeSession, type Session } from "./session-calls";
 import type { Keys } from "./sigv4";
+import { isThrottled } from "./throttle";
 
 export type { Identity };
 
@@ -74,7 +75,12 @@ function forgetSession(): void {
 }
 
 function isRefusal(error: unknown): boolean {
-  return error instanceof ApiError && [400, 401, 403].includes(error.status) && error.code !== "RequestTimeTooSkewed";
+  return hasStatus(error, 400, 401, 403) && !isThrottled(error) && !["RequestTimeTooSkewed", "RequestExpired"].includes(error.code);
+}
+
+/** Other refusals can pass: the keys of a disabled user work again when the user is enabled. */
+function hasEndedForGood(error: unknown): boolean {
+  return error instanceof ApiError && error.code === "ExpiredToken";
 }
 
 /** Set when the keys could not be revoked, for the sign-in page to say so. */
@@ -90,7 +96,7 @@ export async function wouldSignOutLoseWork(): Promise<boolean> {
 }
 
 export async function signOut(): Promise<void> {
-  await revokeSession(currentSession().keys).catch((error) => isRefusal(error) || wasNotRevoked.write(true));
+  await revokeSession(currentSession().keys).catch((error) => hasEndedForGood(error) || wasNotRevoked.write(true));
   tell({ kind: "signed-out" });
   forgetSession();
 }

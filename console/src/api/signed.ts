@@ -4,7 +4,7 @@ import { type Exchange, exchange, serverNow } from "./http";
 import { encodeQuery, type Keys, type Query, sha256Hex, signHeaders, UNSIGNED_PAYLOAD } from "./sigv4";
 
 /** A proxy may change the host and add a path, so neither is part of the signature. */
-const SIGNED_HOST = "console.invalid";
+export const SIGNED_HOST = "console.invalid";
 const ENDPOINTS = { s3: "s3", iam: "aws", kms: "aws", admin: "admin", console: "console" };
 
 export interface Call extends Exchange {

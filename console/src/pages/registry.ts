@@ -47,6 +47,14 @@ export const PAGES: Page[] = [
     load: () => import("./storage"),
   },
   {
+    id: "links",
+    title: "My share links",
+    icon: "link",
+    group: "Storage",
+    isVisible: () => true,
+    load: () => import("./links"),
+  },
+  {
     id: "access",
     title: "Access",
     icon: "shield",

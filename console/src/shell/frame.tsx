@@ -1,6 +1,7 @@
 import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 import { isOutdated, isReachable, loadChunk } from "../api/connection";
-import { asError, href, navigate, type Route, useLoad, useRoute, useStore } from "../lib";
+import { throttledCalls } from "../api/throttle";
+import { asError, href, navigate, type Route, useDebounced, useLoad, useRoute, useStore } from "../lib";
 import { PAGES, type Page } from "../pages/registry";
 import { Button, Card, EmptyState, Loading, Notice, PageHeader } from "../ui";
 import { panels } from "./panels";
@@ -17,12 +18,20 @@ function ReloadButton() {
 function Banner() {
   const reachable = useStore(isReachable);
   const outdated = useStore(isOutdated);
+  const isThrottled = useDebounced(useStore(throttledCalls) > 0, 1000);
   if (!reachable) {
     return (
       <div class="banner">
         <Notice tone="warning" title="The server is not responding">
           It may be restarting. Your work is kept, and the console will reconnect by itself.
         </Notice>
+      </div>
+    );
+  }
+  if (isThrottled) {
+    return (
+      <div class="banner">
+        <Notice title="Waiting for the server">It is busy, or your account has reached its rate limit. The console keeps trying.</Notice>
       </div>
     );
   }

@@ -1,8 +1,9 @@
 import { useLayoutEffect, useState } from "preact/hooks";
+import { config, readConfig } from "../api/config";
 import { goToProvider, openProviderTab } from "../api/openid";
 import { beginSession, identity, signOut, wasNotRevoked } from "../api/session";
 import { listProviders, type Provider, signInWithKeys, signInWithLdap } from "../api/session-calls";
-import { stored, useLoad } from "../lib";
+import { stored, useLoad, usePoll } from "../lib";
 import { Button, Card, Dialog, ErrorNotice, Form, Name, Notice, type Option, Segmented, Select, TextField } from "../ui";
 import { Logo } from "./logo";
 
@@ -10,6 +11,7 @@ const METHODS = [
   { value: "keys", label: "Access keys" },
   { value: "ldap", label: "LDAP" },
 ] as const;
+const LEADER_CHECK_MS = 3000;
 const lastMethod = stored<"keys" | "ldap">("localStorage", "sign-in-method");
 
 function choices(providers: Provider[] | undefined, type: Provider["type"]): Option<string>[] {
@@ -43,14 +45,24 @@ function LdapForm({ directories }: { directories: Option<string>[] }) {
   );
 }
 
+function NoLeaderNotice() {
+  return (
+    <Notice tone="warning" title="The cluster has no leader, or this gateway cannot reach it">
+      Nobody can sign in here until that is fixed. An operator can find the cause with <code>cairn status</code>.
+    </Notice>
+  );
+}
+
 function Methods({ onOpenId }: { onOpenId: (provider: string) => unknown }) {
-  const providers = useLoad(listProviders, []);
+  const lacksLeader = usePoll(readConfig, [], config().is_cluster ? LEADER_CHECK_MS : 0).data?.lacks_leader ?? config().lacks_leader;
+  const providers = useLoad(listProviders, [lacksLeader]);
   const directories = choices(providers.data, "ldap");
   const issuers = choices(providers.data, "oidc");
   const [method, setMethod] = useState(lastMethod.read() ?? "keys");
   useLayoutEffect(() => lastMethod.write(method), [method]);
   return (
     <div class="sign-in-methods stack">
+      {lacksLeader && <NoLeaderNotice />}
       {directories.length > 0 && <Segmented label="How to sign in" options={METHODS} value={method} onChange={setMethod} />}
       {directories.length > 0 && method === "ldap" ? <LdapForm directories={directories} /> : <KeysForm />}
       {issuers.length > 0 && <div class="divider muted small">or</div>}
@@ -59,7 +71,7 @@ function Methods({ onOpenId }: { onOpenId: (provider: string) => unknown }) {
           <Name value={`Continue with ${label}`} />
         </Button>
       ))}
-      {providers.error && (
+      {providers.error && !lacksLeader && (
         <Notice
           tone="warning"
           title="Other ways to sign in could not be loaded"

@@ -10,6 +10,7 @@ export * from "./indicators";
 export * from "./json-editor";
 export * from "./layout";
 export * from "./menu";
+export * from "./s3-address";
 export * from "./states";
 export * from "./table";
 export * from "./tag-fields";

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "gateway/access/acl.h"
 #include "gateway/access/bucket_compat.h"
+#include "gateway/access/session_token.h"
 #include "gateway/keys/key_wrap.h"
 #include "gateway/request/access/access_cache.h"
 #include "gateway/request/access/access_moved.h"
@@ -17,10 +18,12 @@
 #include "gateway/request/read_events.h"
 #include "gateway/request/request_end.h"
 #include "gateway/request/request_migration.h"
+#include "gateway/s3/s3_time.h"
 
 #define CACHED_DOCUMENTS (ACCESS_DOCUMENTS | META_DOC_BIT(META_DOC_NOTIFICATION))
 #define ACCESS_SETTINGS  (META_DOC_BIT(META_DOC_IGNORES_ACLS) | META_DOC_BIT(META_DOC_MINIO_ACCESS))
 #define PRESUMED_SEQ     UINT64_MAX /* a real null version has the imported_seq 0 */
+#define LINK_DATE_MARGIN_MS 2000       /* a URL's date has whole seconds, from another clock */
 
 static void check_decide(struct request *r);
 
@@ -404,10 +407,35 @@ bool access_is_foreign(const struct principal *principal, struct slice bucket_ow
     return principal->kind != PRINCIPAL_ROOT && !slice_equal(principal->account.canonical_id, bucket_owner);
 }
 
+/*
+ * A link must not pass to a later bucket of the same name. A share link names its bucket. Of an older one, and of a URL with which root
+ * reaches into a tenant's bucket, only the date is known.
+ */
+static bool link_predates_bucket(const struct request *r, const struct meta_bucket *bucket)
+{
+    const struct principal *caller = r->auth.principal;
+    uint64_t signed_ms;
+    if (r->auth.form != AUTH_FORM_PRESIGNED || bucket->id == 0) {
+        return false;
+    }
+    const bool is_link = caller->session != NULL && caller->session->use == SESSION_FOR_LINK;
+    if (is_link && caller->session->bucket_id != 0) {
+        return caller->session->bucket_id != bucket->id;
+    }
+    const bool is_root_elsewhere = caller->kind == PRINCIPAL_ROOT && !slice_equal(caller->account.canonical_id, bucket->owner);
+    return (is_link || (is_root_elsewhere && caller->session == NULL)) && s3_time_parse_basic(slice_str(r->auth.date), &signed_ms) &&
+           bucket->created_ms >= signed_ms + LINK_DATE_MARGIN_MS;
+}
+
 /* The buckets of a deleted or suspended account are closed, whatever they grant. Its own principals cannot sign in anyway. */
 static void owner_check(struct request *r)
 {
     struct access_check *check = r->checking;
+    if (link_predates_bucket(r, &check->bucket)) {
+        check->why = "the link is older than the bucket";
+        check_end(check, false);
+        return;
+    }
     if (check->bucket.id == 0 || !access_is_foreign(r->auth.principal, check->bucket.owner) || request_config(r)->accounts.find == NULL) {
         check_end(check, true);
         return;

@@ -1,8 +1,8 @@
 // Marks the files and folders that an anonymous client can download. The server decides that, as it would for the client's request.
 import { useRef } from "preact/hooks";
-import { consoleAction, objectPath, s3Endpoint } from "../../api";
-import { useDebounced, useLoad, useStore } from "../../lib";
-import { Badge, CopyField, Notice } from "../../ui";
+import { consoleAction, isDeadForOthers, objectPath, s3Address, s3Endpoint } from "../../api";
+import { copyText, useDebounced, useLoad, useStore } from "../../lib";
+import { Badge, CopyField, Notice, S3AddressNotice, toast } from "../../ui";
 import type { ObjectId } from "./keys";
 import { changes } from "./objects";
 
@@ -26,8 +26,15 @@ export function useExposures(bucket: string, keys: string[]) {
   return { of: (key: string) => known.current?.get(key), error };
 }
 
-export function publicUrl({ bucket, key }: ObjectId): string {
+function publicUrl({ bucket, key }: ObjectId): string {
   return s3Endpoint() + objectPath(bucket, key);
+}
+
+export async function copyPublicUrl(object: ObjectId): Promise<void> {
+  if (isDeadForOthers(s3Address.value))
+    throw new Error(`The URL was not copied, because ${s3Endpoint()} does not lead to this store. Open the file to see what to do.`);
+  await copyText(publicUrl(object));
+  toast("The public URL was copied.");
 }
 
 export function PublicBadge({ exposure }: { exposure: Exposure | undefined }) {
@@ -49,5 +56,10 @@ export function PublicUrl({ object }: { object: ObjectId }) {
     exposure === "public"
       ? "Anyone can download this file without signing in."
       : "Clients that meet a condition of the bucket's policy, such as an address, can download this file without signing in.";
-  return <CopyField label="Public URL" value={publicUrl(object)} hint={hint} />;
+  return (
+    <>
+      <CopyField label="Public URL" value={publicUrl(object)} hint={hint} />
+      <S3AddressNotice />
+    </>
+  );
 }

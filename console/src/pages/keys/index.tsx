@@ -1,6 +1,6 @@
-import { config, consoleAction, identity, s3Endpoint } from "../../api";
+import { config, consoleAction, identity } from "../../api";
 import { href, sentence, useLoad } from "../../lib";
-import { Button, Card, CopyField, Notice, PageHeader, useDialog } from "../../ui";
+import { Button, Card, CopyField, EndpointField, Notice, PageHeader, useDialog } from "../../ui";
 import { CreateKeyDialog } from "./create-key";
 import { KeyTable } from "./key-table";
 import type { AccessKey, KeyCalls } from "./model";
@@ -50,7 +50,7 @@ export default function KeysPage() {
       {showsKeys && <KeyTable load={{ ...own, data: own.data?.keys }} calls={refusal && kind !== "federated" ? {} : OWN_KEYS} />}
       <Card title="Connect an application" description="An S3 client needs these settings in addition to a key.">
         <div class="columns">
-          <CopyField label="S3 endpoint" value={s3Endpoint()} />
+          <EndpointField label="S3 endpoint" />
           <CopyField label="S3 region" value={config().region} />
         </div>
       </Card>

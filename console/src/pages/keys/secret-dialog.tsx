@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { config, s3Endpoint } from "../../api";
 import { useUnsaved } from "../../lib";
-import { Button, CopyButton, CopyField, Dialog, SecretOnce } from "../../ui";
+import { Button, CopyButton, CopyField, Dialog, EndpointField, SecretOnce } from "../../ui";
 import type { KeyPair } from "./model";
 
 interface SecretDialogProps {
@@ -15,7 +15,7 @@ interface SecretDialogProps {
 export function ConnectionFields({ bucket }: { bucket?: string }) {
   return (
     <>
-      <CopyField label="Endpoint" value={s3Endpoint()} hint="If the application asks, choose path-style addressing." />
+      <EndpointField label="Endpoint" hint="If the application asks, choose path-style addressing." />
       <div class="columns narrow">
         {bucket && <CopyField label="Bucket" value={bucket} />}
         <CopyField label="Region" value={config().region} />

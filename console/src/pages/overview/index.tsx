@@ -1,7 +1,7 @@
 import { useMemo } from "preact/hooks";
 import { can } from "../../api";
 import { formatBytes, formatCount, formatPercent, href, plural } from "../../lib";
-import { Badge, PageHeader, Stat } from "../../ui";
+import { Badge, PageHeader, S3AddressNotice, Stat } from "../../ui";
 import { Health } from "../cluster/health";
 import { useCluster } from "../cluster/load";
 import { type Cluster, isCluster, isOnline, parseScheme, storageNodes } from "../cluster/model";
@@ -89,6 +89,7 @@ export default function OverviewPage() {
         actions={cluster && <span class="muted small">Cairn {cluster.version}</span>}
       />
       <Health load={load} />
+      <S3AddressNotice />
       {cluster && <Dashboard cluster={cluster} />}
     </>
   );

@@ -1,7 +1,20 @@
 import { useState } from "preact/hooks";
 import { hasStatus, objectPath, s3Endpoint, s3Xml } from "../../../api";
 import { asError, useLoad } from "../../../lib";
-import { Button, Card, confirm, ErrorNotice, FormDialog, Name, Notice, RadioGroup, Table, TextField, toast } from "../../../ui";
+import {
+  Button,
+  Card,
+  confirm,
+  ErrorNotice,
+  FormDialog,
+  Name,
+  Notice,
+  RadioGroup,
+  S3AddressNotice,
+  Table,
+  TextField,
+  toast,
+} from "../../../ui";
 import { folderError, typedFolder } from "../../access/data/policy-text";
 import type { Bucket } from "../bucket";
 import { Lines } from "../editing/cells";
@@ -56,6 +69,7 @@ function Publish({ bucket, directory, onClose }: Props & { onClose: () => void }
         Anyone who can reach the server will be able to download present and future objects under{" "}
         <Name wrap mono value={`${s3Endpoint()}${objectPath(bucket.name, prefix)}`} />. This does not let them list or change objects.
       </Notice>
+      <S3AddressNotice />
     </FormDialog>
   );
 }

@@ -1,6 +1,6 @@
-import { can, config, s3Endpoint, s3Xml } from "../../../api";
+import { can, config, s3Xml } from "../../../api";
 import { formatBytes, formatCount, formatDate, href, useLoad } from "../../../lib";
-import { Button, Card, CopyField, Name, Notice, Stat } from "../../../ui";
+import { Button, Card, CopyField, EndpointField, Name, Notice, Stat } from "../../../ui";
 import { type Bucket, type TabProps, unlessDenied } from "../bucket";
 import type { Quota, Summary } from "../storage";
 import { DeleteCard } from "./delete";
@@ -81,7 +81,7 @@ export function SettingsTab({ bucket }: TabProps) {
         {bucket.may("GetBucketTagging") && <TagsCard bucket={bucket} />}
         <Card title="Connection" description="An S3 client needs these, the bucket's name and its keys.">
           <div class="columns narrow">
-            <CopyField label="Endpoint" value={s3Endpoint()} />
+            <EndpointField label="Endpoint" />
             <CopyField label="Region" value={config().region} />
           </div>
         </Card>

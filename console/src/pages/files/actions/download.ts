@@ -1,5 +1,5 @@
 // The browser itself downloads from the S3 port, so the bytes never pass through the tab's memory.
-import { presign, s3Endpoint, uriEncode } from "../../../api";
+import { presign, s3Address, s3AddressTested, s3Endpoint, uriEncode } from "../../../api";
 import { formatCount, randomId } from "../../../lib";
 import { toast } from "../../../ui";
 import { baseName, type Folder, folderName, folderOf, type ObjectId } from "../keys";
@@ -15,6 +15,7 @@ export function attachment(key: string): string {
 }
 
 export function addressAdvice(): string {
+  if (s3Address.value !== "works") return "";
   return `Files come from ${s3Endpoint()}. If this browser cannot use that address, an administrator can set another with --s3-url.`;
 }
 
@@ -29,8 +30,6 @@ function post(url: string, names: string, frame: HTMLIFrameElement): void {
 
 /** A frame is used because an error page would otherwise replace the console and end its uploads. The signal reports a failure. */
 async function save(url: string, names?: string): Promise<AbortSignal> {
-  if (location.protocol === "https:" && url.startsWith("http:"))
-    throw new Error(`An https page cannot download over http. ${addressAdvice()}`);
   const failure = new AbortController();
   const frame = Object.assign(document.createElement("iframe"), { hidden: true, name: randomId() });
   frame.sandbox.add("allow-downloads");
@@ -52,6 +51,7 @@ async function save(url: string, names?: string): Promise<AbortSignal> {
 /** The frame cannot say why it was refused, so both kinds of download first make a call that can. */
 export async function downloadObject(object: ObjectId): Promise<void> {
   if (needsRestore(await headObject(object))) throw new Error(`${baseName(object.key)} is archived. Open it and restore it first.`);
+  await s3AddressTested();
   await save(
     presign(
       targetOf(object, { "response-content-disposition": attachment(object.key), "response-content-type": "application/octet-stream" }),
@@ -65,6 +65,7 @@ export async function downloadFolder({ bucket, prefix }: Folder, names?: string)
   if (entries.length === 0) throw new Error("This folder has no files to download.");
   const id = randomId();
   const target = { bucket, query: { "cairn-archive": "", prefix, "x-cairn-archive-id": id } };
+  await s3AddressTested();
   const failure = await save(presign(target, { method: names === undefined ? "GET" : "POST" }), names);
   watchArchive(id, `${folderName({ bucket, prefix: folderOf(prefix) })}.zip`, failure);
 }

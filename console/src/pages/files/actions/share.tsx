@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
-import { consoleAction, serverNow } from "../../../api";
-import { formatDuration, formatTime } from "../../../lib";
-import { Button, Checkbox, CopyField, Dialog, FormDialog, Notice, Select } from "../../../ui";
+import { consoleAction, isDeadForOthers, s3Address, serverNow, testS3Address } from "../../../api";
+import { formatDuration, formatTime, href } from "../../../lib";
+import { Button, Checkbox, CopyField, Dialog, FormDialog, Notice, S3AddressNotice, Select } from "../../../ui";
 import { baseName, type ObjectId } from "../keys";
 import { headObject } from "../objects";
 import { attachment } from "./download";
@@ -18,6 +18,8 @@ export function ShareDialog({ object, onClose }: { object: ObjectId; onClose: ()
   const [link, setLink] = useState<{ url: string; expiresMs: number; isShortened: boolean }>();
   const title = `Share ${baseName(object.key)}`;
   const create = async () => {
+    if (s3Address.value !== "works" && isDeadForOthers(await testS3Address()))
+      throw new Error("No link was created, because its address would not work.");
     await headObject(object); // A link to a file that the user cannot read would fail only for its recipient.
     const wantedMs = serverNow() + 1000 * Number(seconds);
     const { url, expires_ms } = await consoleAction<{ url: string; expires_ms: number }>("CreateShareLink", {
@@ -45,6 +47,10 @@ export function ShareDialog({ object, onClose }: { object: ObjectId; onClose: ()
           value={link.url}
           hint={`It works until ${formatTime(link.expiresMs)}, even after you sign out, unless you lose access to the file.`}
         />
+        <p class="muted small">
+          You can revoke it under <a href={href(["links"])}>My share links</a>.
+        </p>
+        <S3AddressNotice />
         {link.isShortened && (
           <Notice tone="warning">The link expires earlier than you asked, because it cannot outlast your own access.</Notice>
         )}
@@ -64,6 +70,7 @@ export function ShareDialog({ object, onClose }: { object: ObjectId; onClose: ()
       onSubmit={create}
       onClose={onClose}
     >
+      <S3AddressNotice />
       <Select label="Expires after" options={LIFETIMES} value={seconds} onChange={setSeconds} />
       <Checkbox label="Open in the browser instead of downloading" checked={isInline} onChange={setInline} />
     </FormDialog>

@@ -1,6 +1,5 @@
 // What can be done with one row or with a selection, and the dialogs for it.
-import { copyText } from "../../../lib";
-import { type MenuItem, toast, useDialog } from "../../../ui";
+import { type MenuItem, useDialog } from "../../../ui";
 import { DeleteDialog } from "../actions/delete-dialog";
 import { downloadEntries } from "../actions/download";
 import { MoveDialog, type MoveKind } from "../actions/move-dialog";
@@ -8,7 +7,7 @@ import { RestoreDialog } from "../actions/restore-dialog";
 import { ShareDialog } from "../actions/share";
 import type { Folder } from "../keys";
 import type { Entry } from "../objects";
-import { publicUrl } from "../public";
+import { copyPublicUrl } from "../public";
 import type { Rights } from "../rights";
 
 interface ActionContext {
@@ -61,7 +60,7 @@ export function useEntryActions({ folder, listedPrefix, rights, showsDeleted, on
 
   const linksTo = ({ key, isFolder, isDeleted }: Entry, isPublic: boolean): Items => {
     if (isFolder || isDeleted) return [];
-    const copyUrl = () => copyText(publicUrl({ bucket, key })).then(() => toast("The public URL was copied."));
+    const copyUrl = () => copyPublicUrl({ bucket, key });
     return [
       Boolean(rights.GetObject) && {
         label: "Share",

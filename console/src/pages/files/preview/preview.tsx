@@ -2,9 +2,9 @@
 // port, with a content type from the table in sniff.ts.
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { loadChunk, presign, s3 } from "../../../api";
-import { asError, formatBytes, formatCount, plural, sentence, useLoad, visibleText } from "../../../lib";
-import { Button, EmptyState, Loaded, Name } from "../../../ui";
+import { loadChunk, presign, s3, s3Address, s3AddressTested } from "../../../api";
+import { asError, formatBytes, formatCount, plural, sentence, useLoad, useStore, visibleText } from "../../../lib";
+import { Button, EmptyState, Loaded, Name, S3AddressNotice } from "../../../ui";
 import { addressAdvice, attachment } from "../actions/download";
 import { baseName, type ObjectId } from "../keys";
 import { sizeOf, targetOf } from "../objects";
@@ -137,6 +137,13 @@ function Content({ start, ...props }: PreviewProps & { start: Uint8Array }) {
   if (format.kind === "parquet") return <Parquet {...props} />;
   if (format.kind === "pdf" && !navigator.pdfViewerEnabled)
     return <NoPreview>This browser has no PDF viewer. Download the file to open it.</NoPreview>;
+  if (format.kind === "pdf" && s3Address.value !== "works")
+    return (
+      <>
+        <NoPreview>A PDF file can be shown only from the S3 address. Download it to open it.</NoPreview>
+        <S3AddressNotice />
+      </>
+    );
   if (format.kind === "picture" && sizeOf(props.head) > PICTURE_BYTES_MAX)
     return <NoPreview>This picture is too large. Download it to open it.</NoPreview>;
   if (format.kind !== "text") return <Media object={props.object} format={format} />;
@@ -148,6 +155,10 @@ function Content({ start, ...props }: PreviewProps & { start: Uint8Array }) {
 }
 
 export function Preview(props: PreviewProps) {
-  const start = useLoad(async (signal) => (props.head.get("content-length") === "0" ? new Uint8Array() : readStart(props, signal)), []);
-  return <Loaded load={start}>{(bytes) => <Content {...props} start={bytes} />}</Loaded>;
+  const start = useLoad(async (signal) => {
+    await s3AddressTested();
+    return props.head.get("content-length") === "0" ? new Uint8Array() : readStart(props, signal);
+  }, []);
+  const address = useStore(s3Address);
+  return <Loaded load={start}>{(bytes) => <Content key={address} {...props} start={bytes} />}</Loaded>;
 }
