@@ -25,9 +25,9 @@ ELSEWHERE = {
     "POST machines/replace": "supervised",
     "POST master-key/deal": "master_key",
     "POST master-key/split": "master_key",
-    "POST metadata/promote": "voters",
-    "POST metadata/remove": "voters",
-    "POST recovery/check": "master_key",
+    "POST metadata/promote": "master_key",
+    "POST metadata/remove": "master_key",
+    "POST recovery/check": "site_roles",
 }
 
 

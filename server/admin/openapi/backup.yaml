@@ -8,8 +8,8 @@ description: |
   3. It polls that route with the index of step 1 as `index` until `ready` is true.
   4. It reads each file from `metadata/checkpoint/bytes` of the same voter.
 
-  If no such voter delivers the files, `metadata/checkpoint` and `metadata/checkpoint/piece` do steps 3 and 4 through the leader. A checkpoint
-  is kept for two minutes after each read, as far as `--metadata-retention` allows.
+  If no such voter delivers the files, `metadata/checkpoint` and `metadata/checkpoint/piece` do steps 3 and 4 through the leader.
+  A checkpoint is kept for two minutes after each read, as far as `--metadata-retention` allows.
 routes:
   GET metadata/checkpoint:
     summary: Requests a checkpoint for a backup.

@@ -122,7 +122,7 @@ types:
     scrub_age_seconds: integer | null -- The time since the last complete scrub, or null if there was none.
     scrub_overdue_seconds: integer -- The time since the current scrub should have been complete, or 0.
   AwayDisk:
-    (about): An offline disk of a cluster.
+    (about): An offline disk.
     (include): DiskPlace
     given_up: boolean -- Whether it is marked as failed.
     maintenance: boolean

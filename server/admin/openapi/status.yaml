@@ -39,6 +39,7 @@ types:
     text: string
     command: string -- What to run next.
 
+  # Every integer at the top of the status belongs here, because storage/status returns them all.
   StatusTotals:
     buckets, versions, uploads, extents, stripes: integer
     objects: integer -- Current versions only.
