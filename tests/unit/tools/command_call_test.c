@@ -85,6 +85,13 @@ static void examples(void **state)
         { "metadata backup --to ./b", "metadata backup: --to=./b" },
         { "token create --role r --expires 2h", "token create: --role=r --expires=120" },
         { "lifecycle preview b --days 36h", "--days: 36h is not a whole number of days" },
+        { "cp -rq a b", "cp: a b --recursive= --quiet=" },
+        { "cp -- -rq b", "cp: -rq b" },
+        { "cp -rx a b", "unknown option '-rx'" },
+        { "cp -rq=1 a b", "unknown option '-rq'" },
+        { "cp -quiet a b", "unknown option '-quiet'. Did you mean '--quiet'?" },
+        { "cp a b --content-type -rq", "cp: a b --content-type=-rq" },
+        { "bucket -yy delete b", "bucket delete: b --yes= --yes=" },
         { "login --duration 1h", "login: --duration=3600" },
         /* What earlier releases accepted, and what they refused. */
         { "token create --role r --expires 5", "token create: --role=r --expires=5" },
@@ -207,12 +214,76 @@ static void any_line_is_accepted_or_explained(void **state)
     }
 }
 
+static void letters_of(const struct command *row, char letters[COMMAND_OPTIONS_MAX + 1])
+{
+    const struct command_option_list options = command_options_of(row);
+    for (unsigned i = 0; i < options.count; i++) {
+        const char *alias = options.items[i]->alias;
+        if (alias != NULL && alias[1] != '-') {
+            assert_int_equal(strlen(alias), 2);
+            assert_string_equal(options.items[i]->value, "");
+            *letters++ = alias[1];
+        }
+    }
+    *letters = '\0';
+}
+
+/* The group stands before the last word of the command's name, or after its arguments. */
+static char *outcome_with(const struct command *row, const struct enc *group, bool is_early)
+{
+    const char *last = command_last_word(row);
+    const int early_len = is_early && last != row->name ? (int)group->len : 0;
+    char *line = mem_format("%.*s%.*s %s a b %.*s", (int)(last - row->name), row->name, early_len, (const char *)group->data, last,
+                            (int)group->len - early_len, (const char *)group->data);
+    char *outcome = outcome_of(line);
+    mem_free(line);
+    return outcome;
+}
+
+static void letter_group_check(const struct command *row, const char *letters, uint64_t *random)
+{
+    struct enc joined = ENC_INIT, apart = ENC_INIT;
+    enc_u8(&joined, '-');
+    for (uint64_t left = 2 + fixture_random(random) % 20; left > 0; left--) {
+        const char letter = letters[fixture_random(random) % strlen(letters)];
+        enc_u8(&joined, (uint8_t)letter);
+        enc_format(&apart, "-%c ", letter);
+    }
+    const bool is_early = fixture_random(random) % 2 == 0;
+    char *of_joined = outcome_with(row, &joined, is_early), *of_apart = outcome_with(row, &apart, is_early);
+    assert_string_equal(of_joined, of_apart);
+    joined.data[1 + fixture_random(random) % (joined.len - 1)] = 'Z';
+    char *of_wrong = outcome_with(row, &joined, false);
+    if (strstr(of_wrong, "unknown") != of_wrong) {
+        fail_msg("a wrong letter for '%s' gives \"%s\"", row->name, of_wrong);
+    }
+    mem_free(of_wrong);
+    mem_free(of_joined);
+    mem_free(of_apart);
+    enc_free(&joined);
+    enc_free(&apart);
+}
+
+static void joined_letters_mean_the_same_as_single_ones(void **state)
+{
+    (void)state;
+    uint64_t random = 41;
+    for (const struct command *row = command_table; row->name != NULL; row++) {
+        char letters[COMMAND_OPTIONS_MAX + 1];
+        letters_of(row, letters);
+        for (unsigned round = 0; round < 20 && row->kind == COMMAND_KIND_PARSED; round++) {
+            letter_group_check(row, letters, &random);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(examples),
         cmocka_unit_test(the_table_is_well_formed),
         cmocka_unit_test(every_valid_line_comes_back),
+        cmocka_unit_test(joined_letters_mean_the_same_as_single_ones),
         cmocka_unit_test(any_line_is_accepted_or_explained),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,6 +17,23 @@ static struct slice option_name(const char *word)
     return slice_of(word, strcspn(word, "="));
 }
 
+static const struct command_option *letter_find(const struct command *command, char letter)
+{
+    const char name[] = { '-', letter };
+    return command_family_option_find(command, slice_of(name, sizeof(name)));
+}
+
+/* Several short options in one word, such as -rq. Short options take no value. */
+static bool is_letter_group(const struct command *command, const char *word)
+{
+    for (const char *letter = word + 1; *letter != '\0'; letter++) {
+        if (letter_find(command, *letter) == NULL) {
+            return false;
+        }
+    }
+    return strlen(word) > strlen("-r");
+}
+
 /* Marks the words of the command's name in `is_name`. Returns the word that should have been a subcommand but is none, or NULL. */
 static const char *command_locate(struct command_call *call, bool *is_name)
 {
@@ -31,7 +48,9 @@ static const char *command_locate(struct command_call *call, bool *is_name)
         if (!is_option(word)) {
             return word;
         }
-        const struct command_option *option = command_family_option_find(call->command, option_name(word));
+        const struct command_option *option = is_letter_group(call->command, word)
+                                                  ? letter_find(call->command, word[1])
+                                                  : command_family_option_find(call->command, option_name(word));
         if (option == NULL || call->command->kind == COMMAND_KIND_PROGRAM) {
             break;
         }
@@ -56,11 +75,11 @@ static bool is_repeatable(const struct command *command, const char *name)
     return command_list_has(slice_str(command->repeatable), ' ', name) || command_option_find(command_table, slice_str(name)) != NULL;
 }
 
-/* Reads the option at *at, and moves *at to its value if that is the next word. */
-static enum errc option_take(struct command_call *call, int *at, struct error *e)
+/* Reads `word`, which stands at *at, and moves *at to its value if that is the next word. */
+static enum errc option_take(struct command_call *call, const char *word, int *at, struct error *e)
 {
     const struct command *command = call->command;
-    const char *word = call->argv[*at], *equals = strchr(word, '=');
+    const char *equals = strchr(word, '=');
     const struct command_option *own = command_option_find(command, option_name(word));
     const struct command_option *option = own != NULL ? own : command_family_option_find(command, option_name(word));
     if (option == NULL || (own == NULL && command->kind == COMMAND_KIND_PARSED && !is_tolerated(command, option->name))) {
@@ -84,6 +103,20 @@ static enum errc option_take(struct command_call *call, int *at, struct error *e
     return ERRC_OK;
 }
 
+static enum errc options_take(struct command_call *call, int *at, struct error *e)
+{
+    const char *word = call->argv[*at];
+    if (!is_letter_group(call->command, word)) {
+        return option_take(call, word, at, e);
+    }
+    for (const char *letter = word + 1; *letter != '\0'; letter++) {
+        if (option_take(call, (const char[]){ '-', *letter, '\0' }, at, e) != ERRC_OK) {
+            return ERRC_INVALID;
+        }
+    }
+    return ERRC_OK;
+}
+
 static enum errc words_take(struct command_call *call, const bool *is_name, struct error *e)
 {
     bool takes_options = true;
@@ -99,7 +132,7 @@ static enum errc words_take(struct command_call *call, const bool *is_name, stru
             break;
         } else if (strcmp(word, "--") == 0) {
             takes_options = false;
-        } else if (option_take(call, &at, e) != ERRC_OK) {
+        } else if (options_take(call, &at, e) != ERRC_OK) {
             return ERRC_INVALID;
         }
     }
@@ -190,12 +223,22 @@ static enum errc line_take(struct command_call *call, bool *is_name, struct erro
     return values_normalize(call, e);
 }
 
+static size_t options_count_max(int argc, char **argv)
+{
+    size_t count = 0;
+    for (int at = 0; at < argc; at++) {
+        const bool may_be_group = argv[at][0] == '-' && argv[at][1] != '-';
+        count += may_be_group ? strlen(argv[at]) : 1;
+    }
+    return count;
+}
+
 enum errc command_call_parse(struct command_call *call, int argc, char **argv, struct error *e)
 {
     const size_t capacity = (size_t)argc + 1;
     *call = (struct command_call){ .command = command_table, .argc = argc, .argv = argv, .tail_at = argc };
     call->arguments = mem_zalloc(capacity * sizeof(call->arguments[0]));
-    call->given = mem_zalloc(capacity * sizeof(call->given[0]));
+    call->given = mem_zalloc((options_count_max(argc, argv) + 1) * sizeof(call->given[0]));
     bool *is_name = mem_zalloc(capacity * sizeof(is_name[0]));
     const enum errc rc = line_take(call, is_name, e);
     mem_free(is_name);
@@ -206,6 +249,8 @@ void command_call_done(struct command_call *call)
 {
     for (int i = 0; i < call->argc; i++) {
         mem_free(call->arguments[i]);
+    }
+    for (unsigned i = 0; i < call->given_count; i++) {
         mem_free(call->given[i].value);
     }
     mem_free(call->arguments);

@@ -10,7 +10,7 @@ struct command_option {
     const char *name;  /* with its dashes; NULL ends a list */
     const char *value; /* the placeholder of its value; empty for a switch */
     const char *help;
-    const char *alias; /* another spelling, such as "-r", or NULL */
+    const char *alias; /* another spelling, or NULL. Only a switch can have a short one, such as "-r" */
     bool is_required;
 };
 
