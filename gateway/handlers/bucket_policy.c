@@ -68,12 +68,19 @@ static void block_known(struct request *r)
     }
 }
 
+/* An edit may leave a deleted user's statement in place, where it stays dead. Otherwise that statement would block every revocation. */
+static bool was_named_before(const struct request *r, struct slice name)
+{
+    struct slice text = ((const struct put_state *)r->state)->former;
+    return policy_mark_take(&text) && name_pins_find(name_pins_take(&text), name).is_set;
+}
+
 /* While one is missing all are taken, so that the others are asked for with him. */
 static bool principal_exists(void *data, struct slice name)
 {
     struct request *r = data;
     return request_account(r, ACCOUNT_BY_PRINCIPAL, name) != NULL || request_accounts_missing(r) ||
-           request_config(r)->accounts.find == NULL;
+           request_config(r)->accounts.find == NULL || was_named_before(r, name);
 }
 
 static const struct principal *holder_find(void *data, struct slice arn)
