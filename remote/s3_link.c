@@ -215,7 +215,7 @@ static struct http_call http_call_make(struct s3_link *link, struct s3_call *cal
         .body = call->body,
         .read_bytes = call->length,
         .expects_continue = call->length >= CONTINUE_BYTES_MIN,
-        .keys = &config->keys,
+        .keys = config->is_anonymous ? NULL : &config->keys,
         .service = "s3",
         .read_sha256 = call->read_sha256,
         .deadline_ns = call->may_trickle ? http_deadline_ns(TRICKLE_MS_MAX) : 0,

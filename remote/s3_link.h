@@ -23,6 +23,7 @@ struct s3_link_config {
     const char *endpoint;        /* http[s]://HOST[:PORT] */
     struct aws_keys keys;
     struct http_route route;
+    bool is_anonymous; /* requests are not signed */
     bool uses_virtual_hosts;
     bool pays_requests; /* it accepts the charges of Requester Pays buckets */
     enum http_retry retry;

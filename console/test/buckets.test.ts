@@ -58,6 +58,18 @@ property("a quota is not rounded by its form", (random) => {
   assert.equal(bytesOf(sizeOf(bytes)), bytes);
 });
 
+property("taking back a right also ends it in folders", (random) => {
+  const user = { id: `AIDA${random.below(1000)}`, arn: "arn:aws:iam::000000000000:user/app" };
+  const statements = ["Read", "List", "Write"].map((kind) => ({
+    Sid: `CairnAllowFolder${kind}0123456789abcdef${user.id}`,
+    Effect: "Allow",
+    Principal: { AWS: user.arn },
+  }));
+  assert.deepEqual(grantsOf(statements), []);
+  assert.deepEqual(withoutRights(statements, user, ["read"]), statements.slice(2));
+  assert.deepEqual(withoutRights(statements, { ...user, id: `${user.id}0` }, RIGHTS), statements);
+});
+
 property("grants change only their own statements", (random) => {
   const foreign = publicStatement("photos", random.text());
   const expected = new Set<string>();

@@ -78,7 +78,7 @@ static bool meta_decode_word(struct slice *text, uint8_t *out, size_t *len)
 }
 
 /* A value that is a sequence of encoded words becomes their text; any other stays as it is. */
-static bool meta_decode(struct arena *arena, struct slice value, struct slice *ret_value)
+bool s3_meta_decode(struct arena *arena, struct slice value, struct slice *ret_value)
 {
     *ret_value = value;
     if (!s3_name_starts(value, "=?UTF-8?")) {
@@ -173,7 +173,7 @@ static enum s3_error meta_add(const struct s3_request *request, struct s3_object
     }
     char *lower = is_minio ? arena_format(request->arena, S3_MINIO_META_STORED_PREFIX "%.*s", (int)name.len, (const char *)name.data)
                            : arena_strndup(request->arena, name.data, name.len);
-    if (lower == NULL || (decodes && !meta_decode(request->arena, value, &value))) {
+    if (lower == NULL || (decodes && !s3_meta_decode(request->arena, value, &value))) {
         return meta_too_large(err);
     }
     for (size_t i = 0; lower[i] != '\0'; i++) {

@@ -13,6 +13,9 @@
 /* Whether a header can carry the value without RFC 2047, as MinIO sends it. */
 bool s3_meta_fits_header(struct slice value);
 
+/* Undoes RFC 2047. Any other value stays as it is. False: the arena is full. */
+bool s3_meta_decode(struct arena *arena, struct slice value, struct slice *ret_value);
+
 /* Fills headers->meta and meta_count. MetadataTooLarge, InvalidArgument. */
 MUST_CHECK enum s3_error s3_meta_read(const struct s3_request *request, struct s3_object_headers *headers,
                                       struct s3_error_info *err);

@@ -14,7 +14,7 @@ from waiting import until
 
 REFERENCE = Path(__file__).parents[2] / "docs/reference/cli.md"
 # What is typed before Tab, and what the last word becomes.
-COMPLETIONS = [("stat", "status"), ("kms key sche", "schedule-delete"), ("--admin 127.0.0.1:1 user dis", "disable"),
+COMPLETIONS = [("statu", "status"), ("kms key sche", "schedule-delete"), ("--admin 127.0.0.1:1 user dis", "disable"),
                ("user add ann --disp", "--display-name"), ("quota set acc", "account"), ("usage --by pre", "prefix"),
                ("inventory ", "list"), ("help durab", "durability"), ("server --s3-li", "--s3-listen"),
                ("policy put p only-", "only-file.json"), ("metadata --data only-", "only-file.json")]

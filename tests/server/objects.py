@@ -7,7 +7,6 @@ import base64
 import hashlib
 import json
 import os
-import random
 import re
 import signal
 import struct
@@ -17,28 +16,16 @@ import urllib.request
 from pathlib import Path
 
 from server_world import ROOT, NeedsPrivilege, binary, equal, has, run_cases, true
-from objects_world import Shell, relay, serve
+from objects_world import LARGE, PART, Shell, configure, digest, relay, serve
 from query_api import query
 from waiting import PATIENCE_SECONDS, until
 
-PART = 5 << 20
-LARGE = random.Random(40).randbytes(2 * PART + 17)
 CP = "cairn cp --part-size 5MiB"
 
 
 def fetch(url):
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url) as answer:
         return answer.read(), answer.headers["Content-Type"]
-
-
-def digest(name, data):
-    return base64.b64encode(hashlib.new(name, data).digest()).decode()
-
-
-def configure(sh, path, setting, document, headers=None):
-    body = document.encode()
-    answer = sh.s3.request("PUT", path, setting, body, {"content-md5": digest("md5", body), **(headers or {})})
-    true(answer.status in (200, 204), f"PUT {setting}: {answer.body}")
 
 
 def damaged(data):
@@ -61,7 +48,8 @@ def the_page_works_as_typed(world):
             equal(fetch(screen.split()[-1]), (b"a photo", "image/jpeg"), "the link")
     has(screen, ["(100%)", "Copied 1 file, 7 B", "  2026/a.jpg", "photos/2026/a.jpg\r", "X-Amz-Expires=604800", "secret key",
                  "can read and can write", "can read and cannot write", "cannot read and cannot write", "Expiration.Days: 90",
-                 "Event: s3:ObjectCreated:*", "delete-marker", "removes 1 object (", "with 4 object versions"])
+                 "Event: s3:ObjectCreated:*", "delete-marker", "removes 1 object (", "with 7 object versions",
+                 "Moved 1 file", "Anyone can download"])
     sh.run("cmp copy.jpg photos/2026/a.jpg; diff -r restored photos/2026")
     equal([entry["name"] for entry in sh.json("cairn ls")["entries"]], ["box"], "buckets")
 
@@ -431,11 +419,11 @@ def mistakes_are_named(world):
     sh = Shell(world)
     sh.write("d/f")
     sh.put("d/k")
-    usage = {"cp d/f": "missing", "cp d/f g": "s3://", "cp s3://box/d/k s3://box/j": "batch copy", "cp d s3://box": "-r",
+    usage = {"cp d/f": "missing", "cp d/f g": "s3://", "cp s3://box/d/k s3://box/d/": "same object", "cp d s3://box": "-r",
              "cp s3://box/d/ .": "-r", "cp - s3://box/": "no name", "cp a b s3://box/k": "slash", "cp d/f f s3://box": "overwrite",
              "cp -r d d s3://box": "one source", "cp -r s3://box -": "folder", "cp -r s3://box ''": "empty",
              "cp d/f s3://box --parallel 0": "1 to 64", "cp d/f s3://box --part-size 1MiB": "5MiB", "cp s3://box/d/k - --json": "--json",
-             "cp d/f s3://box --version-id v": "download", "cp s3://box/d/k . --content-type t": "uploads", "cat box": "is a bucket",
+             "cp d/f s3://box --version-id v": "one object", "cp s3://box/d/k . --content-type t": "downloads", "cat box": "is a bucket",
              "cp d/f s3://box/.": "literally", "cp -r d s3://box/./": "literally", "cp d/f s3://box//d/": "literally",
              "cp s3://box/d/k S3://box/j": "looks like a URL", "cp s3://box/d/k s3:/box/j": "looks like a URL",
              "cp s3://box/d/k g --version-id ''": "empty", "cat box/d/k --version-id ''": "empty", "share box/d/k --version-id ''": "empty",

@@ -1,17 +1,26 @@
-"""A server with a user's shell in front of it, and mocks of a faulty network and of a webhook, for objects.py."""
+"""A server with a user's shell in front of it, and mocks of a faulty network and of a webhook, for the tests of object commands."""
+import base64
 import contextlib
+import hashlib
 import http.client
 import http.server
 import json
 import os
 import pty
+import random
+import re
 import shlex
 import subprocess
 import threading
+import urllib.parse
 from pathlib import Path
 
-from server_world import binary, equal, has
+from server_world import ROOT, binary, equal, has, true
 from waiting import PATIENCE_SECONDS
+
+PART = 5 << 20
+LARGE = random.Random(40).randbytes(2 * PART + 17)
+AWKWARD = ["a b+c%20?#&<é>", "-rf", "deep/er/\x1b[2J\n", " space ", "star*", "back\\slash", "${x}", "quote'\"", "\uffff"]
 
 
 class Shell:
@@ -62,6 +71,10 @@ class Shell:
         os.close(ours)
         return screen.decode()
 
+    def type_page(self, path):
+        """Runs the examples of a page of the manual, and returns the screen."""
+        return "".join(map(self.on_terminal, re.findall(r"```sh\n(.*?)```", Path(ROOT, path).read_text(), re.S)))
+
     def write(self, name, data=b"x"):
         path = self.home / name
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -78,10 +91,46 @@ class Shell:
     def keys(self, arguments="-r box"):
         return [entry["key"] for entry in self.json(f"cairn ls {arguments}")["entries"]]
 
+    def store(self, place, objects, headers=None):
+        """`place` is BUCKET/ or BUCKET/FOLDER/."""
+        bucket, folder = place.split("/", 1)
+        for name, data in objects.items():
+            equal(self.s3.put(bucket, folder + name, data, headers).status, 200, f"PUT {name!r}")
+
+    def contents(self, place):
+        bucket, folder = place.split("/", 1)
+        listing = self.s3.request("GET", f"/{bucket}", f"list-type=2&encoding-type=url&prefix={urllib.parse.quote(folder, '')}")
+        equal((listing.status, listing.value("IsTruncated")), (200, "false"), "ListObjectsV2")
+        return {key[len(folder):]: self.s3.get(bucket, key).body for key in map(urllib.parse.unquote_plus, listing.values("Key"))}
+
     def uploads(self):
         answer = self.s3.request("GET", "/box", "uploads")
         equal(answer.status, 200, "ListMultipartUploads")
         return answer.values("UploadId")
+
+
+def digest(name, data):
+    return base64.b64encode(hashlib.new(name, data).digest()).decode()
+
+
+def configure(sh, path, setting, document, headers=None):
+    body = document.encode()
+    answer = sh.s3.request("PUT", path, setting, body, {"content-md5": digest("md5", body), **(headers or {})})
+    true(answer.status in (200, 204), f"PUT {setting}: {answer.body}")
+
+
+def as_each_role(sh):
+    """Gives the shell the keys of root, of a tenant, and of a user with one folder in turn. Yields two empty places of each."""
+    acme = sh.json("cairn account create acme")
+    sh.run("cairn bucket create box2")
+    sh.run("cairn bucket create acme1; cairn bucket create acme2; cairn bucket create team1; cairn bucket create team2", user=acme)
+    ann = sh.json("cairn bucket allow team1 --user ann --prefix home/ann --read --write")
+    sh.run("cairn bucket allow team2 --user ann --prefix shared --read --write")
+    root = {"access_key": sh.up.access, "secret_key": sh.up.secret}
+    for user, first, second in ((root, "box/", "box2/"), (acme, "acme1/", "acme2/"), (ann, "team1/home/ann/", "team2/shared/")):
+        sh.env |= {"CAIRN_ACCESS_KEY": user["access_key"], "CAIRN_SECRET_KEY": user["secret_key"]}
+        sh.s3 = sh.up.s3(user["access_key"], user["secret_key"])
+        yield first, second
 
 
 def serve(handle):

@@ -21,7 +21,7 @@ UNSAFE = re.compile("[\x00-\x09\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e
 # These run a process or work on the operator's own files and keys. They print nothing that a user has stored.
 WITHOUT_USERS_TEXT = {"server", "cluster", "storage-node", "gateway", "login", "recovery", "credentials", "bench", "version", "help",
                       "completion", "profile"}
-OBJECT_COMMANDS = {"ls", "cp", "cat", "rm", "share", "event"}  # these have a case of their own
+OBJECT_COMMANDS = {"ls", "cp", "mv", "du", "find", "stat", "cat", "rm", "share", "event"}  # these have a case of their own
 
 
 def keys_of(up):
@@ -97,6 +97,7 @@ def other_commands():
         ["status"], ["top", "--once", "--interval", "1s"], ["durability"], ["fsck"], ["usage"], ["session", "list-revoked"],
         ["support", "bundle"], ["token", "create", "--role", "gateway"], ["explain", "lake", "absent" + KEY],
         ["class", "set", "COLD", "--remote", KEY, "--bucket", "tier"], ["metadata", "backup-destinations"],
+        ["space"], ["machine", "list"], ["compat", "set", "absent" + KEY, "--access", "aws"],
     ]
 
 
@@ -141,6 +142,9 @@ def object_commands_escape_users_text(world):
     commands = [
         (0, "ls", "held"), (0, "ls", "-r", "--versions", "held"), (1, "ls", f"held/absent{KEY}"), (0, "share", f"held/{KEY}"),
         (1, "cp", "-r", "s3://held", "copies"), (0, "cp", "-r", links, "s3://held"), (1, "cat", f"held/absent{KEY}"),
+        (1, "mv", "-r", "s3://held", "s3://hooked"), (0, "du", "held", "--depth", "3"), (0, "find", "held"), (0, "stat", f"held/{KEY}"),
+        (0, "bucket", "allow", "held", "--user", "reader", "--read", "--prefix", rule), (0, "bucket", "grants", "held"),
+        (0, "bucket", "allow", "held", "--public", "--prefix", "FORGED" + rule),
         (1, "rm", f"held/absent{KEY}"), (1, "rm", "--all-versions", "--yes", f"held/{KEY}"),
         (1, "bucket", "delete", "held", "--force", "--yes"), (2, "bucket", "create", KEY), (1, "bucket", "deny", "lake", "--user", KEY),
         (0, "bucket", "allow", "sealed", "--user", "app", "--read"), (0, "lifecycle", "list", "lake"),

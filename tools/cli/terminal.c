@@ -13,6 +13,18 @@ char *terminal_text(const char *text, size_t len)
     return (char *)out.data;
 }
 
+json_t *terminal_json_string(struct slice bytes)
+{
+    const char *text = bytes.len > 0 ? (const char *)bytes.data : "";
+    json_t *json = json_stringn(text, bytes.len);
+    if (json == NULL) {
+        char *escaped = terminal_text(text, bytes.len);
+        json = json_string(escaped);
+        mem_free(escaped);
+    }
+    return json;
+}
+
 /* A user can name a tag "Statement", but its value is then a string. */
 static bool is_policy(const json_t *json)
 {

@@ -6,11 +6,15 @@
 #ifndef TOOLS_CLI_TERMINAL_H
 #define TOOLS_CLI_TERMINAL_H
 
+#include "common/base/slice.h"
+
 #include <jansson.h>
 #include <stdio.h>
 
 /* The text as safe_text_terminal() writes it. The caller frees it with mem_free(). */
 char *terminal_text(const char *text, size_t len);
+/* A JSON string of any bytes, such as a file's name. It is escaped only if it is not UTF-8. */
+json_t *terminal_json_string(struct slice bytes);
 /*
  * A new value in which every string and every member's name is escaped. Policy documents are the exception: what is printed of
  * them must be fit to be put again, so they stay as they are and are printed with terminal_json_print().

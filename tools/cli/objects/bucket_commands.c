@@ -1,10 +1,72 @@
-/* `cairn bucket create` and `cairn bucket delete` */
+/* `cairn bucket create`, `delete` and `versioning` */
 #include "common/base/mem.h"
 #include "gateway/s3/documents/s3_xml_write.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/objects/dialog.h"
 #include "tools/cli/objects/removal.h"
+
+/* ---- versioning ---- */
+
+static enum errc versioning_put(struct s3_session *session, const char *bucket, const char *status, struct error *e)
+{
+    struct s3_call request;
+    s3_call_for_setting(&request, "PUT", bucket, "versioning");
+    request.body =
+        slice_str(arena_format(&request.arena, "<VersioningConfiguration><Status>%s</Status></VersioningConfiguration>", status));
+    const enum errc rc = s3_session_run(session, &request, e);
+    s3_call_end(&request);
+    return rc;
+}
+
+/* The states have the names that `cairn bucket list` shows. */
+static enum errc versioning_get(struct s3_session *session, const char *bucket, const char **ret_state, struct error *e)
+{
+    struct s3_call request;
+    struct s3_xml_node *root;
+    s3_call_for_setting(&request, "GET", bucket, "versioning");
+    const enum errc rc = s3_session_run_xml(session, &request, "VersioningConfiguration", &root, e);
+    const struct slice status = s3_xml_child_text(root, "Status");
+    *ret_state = "unset";
+    if (status.len > 0) {
+        *ret_state = slice_equal_str(status, "Enabled") ? "enabled" : "suspended";
+    }
+    s3_call_end(&request);
+    return rc;
+}
+
+static void format_versioning(const json_t *json)
+{
+    const char *state = format_text(json, "versioning"), *bucket = format_text(json, "bucket");
+    if (strcmp(state, "unset") == 0) {
+        (void)printf("Versioning has never been enabled for the bucket %s.\n", bucket);
+    } else {
+        (void)printf("Versioning is %s for the bucket %s.%s\n", state, bucket,
+                     strcmp(state, "suspended") == 0 ? " Existing versions are kept." : "");
+    }
+}
+
+static enum errc versioning_run(const struct command_call *call, struct s3_session *session, struct error *e)
+{
+    const char *change = call->arguments[1];
+    const bool enables = change != NULL && strcmp(change, "enable") == 0;
+    const char *state = enables ? "enabled" : "suspended";
+    struct object_url url;
+    if (object_url_parse_bucket(call->arguments[0], &url, e) != ERRC_OK) {
+        return e->code;
+    }
+    const enum errc rc = change != NULL ? versioning_put(session, url.bucket, enables ? "Enabled" : "Suspended", e)
+                                        : versioning_get(session, url.bucket, &state, e);
+    if (rc == ERRC_OK) {
+        (void)admin_answer_print(call, json_pack("{s:s,s:s}", "bucket", url.bucket, "versioning", state), format_versioning);
+    }
+    return rc;
+}
+
+int bucket_versioning_command(const struct command_call *call)
+{
+    return s3_session_command(call, versioning_run);
+}
 
 /* ---- create ---- */
 
@@ -43,16 +105,6 @@ static enum errc bucket_put(struct s3_session *session, const struct object_url 
     return rc;
 }
 
-static enum errc versioning_enable(struct s3_session *session, const char *bucket, struct error *e)
-{
-    struct s3_call request;
-    s3_call_for_setting(&request, "PUT", bucket, "versioning");
-    request.body = slice_str("<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
-    const enum errc rc = s3_session_run(session, &request, e);
-    s3_call_end(&request);
-    return rc == ERRC_OK ? rc : error_wrap(e, "the bucket was created, but without versioning");
-}
-
 static void format_created(const json_t *json)
 {
     (void)printf("Created the bucket %s%s%s.\n", format_text(json, "bucket"), format_flag(json, "versioning") ? " with versioning" : "",
@@ -67,8 +119,8 @@ static enum errc create_run(const struct command_call *call, struct s3_session *
         bucket_put(session, &url, has_lock, e) != ERRC_OK) {
         return e->code;
     }
-    if (has_versions && !has_lock && versioning_enable(session, url.bucket, e) != ERRC_OK) {
-        return e->code;
+    if (has_versions && !has_lock && versioning_put(session, url.bucket, "Enabled", e) != ERRC_OK) {
+        return error_wrap(e, "the bucket was created, but without versioning");
     }
     json_t *result = json_pack("{s:s,s:b,s:b}", "bucket", url.bucket, "versioning", has_versions, "object_lock", has_lock);
     (void)admin_answer_print(call, result, format_created);
@@ -93,7 +145,7 @@ static enum errc content_refuse(void *data, const struct listed_entry *entry, st
 static enum errc deletion_confirm(const struct command_call *call, struct s3_session *session, struct removal *removal, struct error *e)
 {
     const struct object_listing listing = { removal->url, LISTING_TREE, true, command_has(call, "--force") ? removal_add : content_refuse,
-                                            removal };
+                                            .data = removal };
     if (object_listing_run(session, &listing, e) != ERRC_OK) {
         return e->code;
     }

@@ -8,7 +8,8 @@
 #include "common/base/mem.h"
 #include "remote/remote_answer.h"
 #include "tools/cli/objects/download_check.h"
-#include "tools/cli/objects/local_file.h"
+#include "tools/cli/objects/move_source.h"
+#include "tools/cli/objects/object_head.h"
 
 #include <inttypes.h>
 #include <sys/param.h>
@@ -19,7 +20,7 @@ struct file_download {
     int root_fd;
     char *path;
     bool is_listed;
-    char *etag; /* NULL until the first answer */
+    char *etag, *modified; /* NULL until the first answer */
     uint64_t size_bytes;
 
     pthread_mutex_t lock; /* of what follows */
@@ -151,7 +152,17 @@ static void range_deliver(struct range *range, struct s3_session *session)
     mem_free(range->buffer);
 }
 
-static void download_release(struct file_download *download)
+static void source_remove(struct file_download *download, struct s3_session *session)
+{
+    struct error e = ERROR_INIT;
+    if (local_file_sync_name(&download->file, &e) != ERRC_OK) {
+        copy_item_fail(&download->item, &e);
+        return;
+    }
+    move_source_delete(&download->item, session, &download->url, slice_str(download->etag), slice_str(download->modified));
+}
+
+static void download_release(struct file_download *download, struct s3_session *session)
 {
     struct copy_item *item = &download->item;
     struct error e = ERROR_INIT;
@@ -161,6 +172,9 @@ static void download_release(struct file_download *download)
     if (!item->has_failed && local_file_commit(&download->file, &e) != ERRC_OK) {
         copy_item_fail(item, &e);
     }
+    if (!item->has_failed && item->batch->options.is_move) {
+        source_remove(download, session);
+    }
     if (!item->has_failed && download->check.expected.kind == CHECKSUM_NONE) {
         item->batch->unverified_count++;
     }
@@ -168,6 +182,7 @@ static void download_release(struct file_download *download)
     download_check_done(&download->check);
     copy_item_end(item, download->size_bytes);
     mem_free(download->etag);
+    mem_free(download->modified);
     mem_free(download->path);
     mem_free(download);
 }
@@ -184,7 +199,7 @@ static void range_run(struct s3_session *session, void *data)
     }
     s3_call_end(&request);
     range_deliver(range, session);
-    download_release(range->download);
+    download_release(range->download, session);
     mem_free(range);
 }
 
@@ -192,6 +207,14 @@ static bool is_whole_object(const struct range *first, struct s3_call *answer)
 {
     const char *whole = arena_format(&answer->arena, "bytes 0-%" PRIu64 "/%" PRIu64, first->received_bytes - 1, first->received_bytes);
     return answer->status == 200 || slice_equal_str(s3_call_answer_header(answer, "Content-Range"), whole);
+}
+
+static enum errc version_note(struct file_download *download, const struct s3_call *answer, struct error *e)
+{
+    const struct slice etag = s3_call_answer_header(answer, "ETag"), modified = s3_call_answer_header(answer, "Last-Modified");
+    download->etag = mem_strndup((const char *)etag.data, etag.len);
+    download->modified = mem_format("%.*s", (int)modified.len, (const char *)modified.data);
+    return download->item.batch->options.is_move ? move_source_lock_check(answer, e) : ERRC_OK;
 }
 
 /* Only an answer about the whole object has its checksum. */
@@ -203,6 +226,9 @@ static enum errc object_describe(struct file_download *download, struct s3_sessi
     if (rc == ERRC_OK && !remote_answer_number(s3_call_answer_header(&request, "Content-Length"), &download->size_bytes)) {
         rc = error_set(e, ERRC_CORRUPT, "the server did not report the object's size");
     }
+    if (rc == ERRC_OK && download->etag == NULL) {
+        rc = version_note(download, &request, e);
+    }
     download_check_init(&download->check, &request);
     s3_call_end(&request);
     return rc;
@@ -211,8 +237,9 @@ static enum errc object_describe(struct file_download *download, struct s3_sessi
 static enum errc first_answer_read(const struct range *first, struct s3_session *session, struct s3_call *answer, struct error *e)
 {
     struct file_download *download = first->download;
-    const struct slice etag = s3_call_answer_header(answer, "ETag");
-    download->etag = mem_strndup((const char *)etag.data, etag.len);
+    if (version_note(download, answer, e) != ERRC_OK) {
+        return e->code;
+    }
     if (!is_whole_object(first, answer)) {
         return object_describe(download, session, e);
     }
@@ -230,6 +257,8 @@ static enum errc first_range_fetch(struct range *first, struct s3_session *sessi
     } else if (request.status == 416) { /* an empty object has no first byte */
         error_clear(e);
         rc = object_describe(first->download, session, e);
+    } else if (!first->download->is_listed) {
+        object_name_explain(session, &first->download->url, "add -r to 'cairn cp' or 'cairn mv'", e);
     }
     first->size_bytes = MIN(first->size_bytes, first->download->size_bytes);
     s3_call_end(&request);
@@ -254,7 +283,7 @@ static void download_run(struct s3_session *session, void *data)
     const uint64_t range_bytes = item->batch->options.part_bytes;
     struct range first = { .download = download, .size_bytes = range_bytes };
     struct error e = ERROR_INIT;
-    if (first_range_fetch(&first, session, &e) != ERRC_OK || destination_open(download, &e) != ERRC_OK) {
+    if (copy_item_goes_on(item) && (first_range_fetch(&first, session, &e) != ERRC_OK || destination_open(download, &e) != ERRC_OK)) {
         copy_item_fail(item, &e);
     }
     if (!download->is_listed) {
@@ -266,7 +295,7 @@ static void download_run(struct s3_session *session, void *data)
         *range = (struct range){ .download = download, .offset = offset, .size_bytes = MIN(range_bytes, download->size_bytes - offset) };
         copy_item_submit(item, session, range_run, range);
     }
-    download_release(download);
+    download_release(download, session);
 }
 
 void file_download_start(struct copy_batch *batch, const struct download_order *order)
@@ -281,6 +310,7 @@ void file_download_start(struct copy_batch *batch, const struct download_order *
         .turn_changed = PTHREAD_COND_INITIALIZER,
         .file = LOCAL_FILE_INIT,
     };
+    download->file.keeps_existing = batch->options.keeps_existing;
     copy_item_init(&download->item, batch, mem_format("s3://%s/%s", order->url->bucket, order->url->key));
     if (order->is_listed && order->listed_bytes <= batch->options.part_bytes) {
         task_pool_submit(batch->pool, batch->main_session, download_run, download);

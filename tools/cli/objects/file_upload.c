@@ -6,8 +6,9 @@
 
 #include "common/base/checksum.h"
 #include "common/base/mem.h"
-#include "gateway/s3/documents/s3_xml_write.h"
 #include "tools/cli/objects/media_type.h"
+#include "tools/cli/objects/move_source.h"
+#include "tools/cli/objects/multipart.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -15,8 +16,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PARTS_MAX       10000
-#define UPLOAD_CHECKSUM CHECKSUM_CRC64NVME
 #define READ_BYTES      (64u << 10)
 #define POLL_MS         100
 
@@ -36,7 +35,7 @@ struct file_upload {
     int fd;
     struct stat opened;
     bool is_stream;
-    char *upload_id; /* NULL: a single PutObject */
+    struct multipart multipart; /* without an ID: a single PutObject */
     struct part *first, *last;
     unsigned part_count;
     uint64_t size_bytes; /* of the parts so far */
@@ -116,7 +115,7 @@ static bool part_append(struct file_upload *upload)
     upload->last = part;
 
     const uint64_t file_bytes = S_ISREG(upload->opened.st_mode) ? (uint64_t)upload->opened.st_size : 0;
-    const uint64_t part_bytes = MAX(upload->item.batch->options.part_bytes, file_bytes / PARTS_MAX + 1);
+    const uint64_t part_bytes = multipart_part_bytes(upload->item.batch, file_bytes);
     if (upload->is_stream) {
         stream_fill(part, part_bytes);
     } else {
@@ -138,88 +137,38 @@ static void object_headers(const struct file_upload *upload, struct s3_call *req
     }
 }
 
-static void checksum_attach(struct s3_call *request, const struct checksum_value *checksum)
+static void parts_begin(struct file_upload *upload, struct s3_session *session)
 {
-    char text[CHECKSUM_TEXT_BYTES];
-    s3_call_header(request, checksum_header(checksum->kind), slice_of(text, checksum_format(checksum, text)));
-}
-
-static void multipart_create(struct file_upload *upload, struct s3_session *session)
-{
-    struct error e = ERROR_INIT;
     struct s3_call request;
-    s3_call_for(&request, "POST", &upload->url);
-    s3_call_param(&request, "uploads", SLICE_EMPTY);
-    s3_call_header(&request, "x-amz-checksum-algorithm", slice_str(checksum_name(UPLOAD_CHECKSUM)));
+    multipart_create_init(&upload->multipart, &request);
     object_headers(upload, &request);
-    request.result_element = "UploadId";
-    if (s3_session_run_to_end(session, &request, &e) == ERRC_OK) { /* without its ID the upload could not be aborted */
-        const struct slice id = s3_call_answer_text(&request, "UploadId");
-        upload->upload_id = mem_strndup((const char *)id.data, id.len);
-    } else {
-        copy_item_fail(&upload->item, &e);
-    }
+    multipart_create(&upload->multipart, session, &request);
     s3_call_end(&request);
 }
 
-static void parts_write(const struct file_upload *upload, struct enc *out, struct checksum_value *ret_whole)
+static void parts_complete(struct file_upload *upload, struct s3_session *session)
 {
+    struct enc parts = ENC_INIT;
     struct checksum_fold fold;
-    checksum_fold_init(&fold, UPLOAD_CHECKSUM, CHECKSUM_FULL_OBJECT);
-    s3_xml_root(out, "CompleteMultipartUpload");
+    struct checksum_value whole;
+    checksum_fold_init(&fold, MULTIPART_CHECKSUM, CHECKSUM_FULL_OBJECT);
     for (const struct part *part = upload->first; part != NULL; part = part->next) {
         checksum_fold_part(&fold, part->checksum.bytes, part->size_bytes);
-        s3_xml_open(out, "Part");
-        s3_xml_element_u64(out, "PartNumber", part->number);
-        s3_xml_element_str(out, "ETag", part->etag);
-        s3_xml_close(out, "Part");
+        multipart_part_list(&parts, part->number, part->etag);
     }
-    s3_xml_close(out, "CompleteMultipartUpload");
-    checksum_fold_final(&fold, ret_whole);
+    checksum_fold_final(&fold, &whole);
+    multipart_complete(&upload->multipart, session, enc_slice(&parts), &whole);
+    enc_free(&parts);
 }
 
-static void multipart_complete(struct file_upload *upload, struct s3_session *session)
-{
-    struct error e = ERROR_INIT;
-    struct enc body = ENC_INIT;
-    struct checksum_value whole;
-    struct s3_call request;
-    parts_write(upload, &body, &whole);
-    s3_call_for(&request, "POST", &upload->url);
-    s3_call_param(&request, "uploadId", slice_str(upload->upload_id));
-    s3_call_header(&request, "x-amz-checksum-type", slice_str(checksum_type_name(CHECKSUM_FULL_OBJECT)));
-    checksum_attach(&request, &whole);
-    request.body = enc_slice(&body);
-    request.result_element = "ETag";
-    request.may_trickle = true;
-    if (s3_session_run_to_end(session, &request, &e) != ERRC_OK) {
-        copy_item_fail(&upload->item, &e);
-    }
-    s3_call_end(&request);
-    enc_free(&body);
-}
-
-static void multipart_abort(struct file_upload *upload, struct s3_session *session)
-{
-    struct error e = ERROR_INIT;
-    struct s3_call request;
-    s3_call_for(&request, "DELETE", &upload->url);
-    s3_call_param(&request, "uploadId", slice_str(upload->upload_id));
-    if (s3_session_run_to_end(session, &request, &e) != ERRC_OK && request.status != 404) {
-        (void)error_wrap(&e, "an unfinished upload remains (see --abort-uploads of 'cairn lifecycle add')");
-        copy_batch_warn(upload->item.batch, upload->item.name, e.text);
-    }
-    s3_call_end(&request);
-}
-
-static void multipart_end(struct file_upload *upload, struct s3_session *session)
+static void parts_end(struct file_upload *upload, struct s3_session *session)
 {
     unchanged_check(upload);
     if (copy_item_goes_on(&upload->item)) {
-        multipart_complete(upload, session);
+        parts_complete(upload, session);
     }
     if (upload->item.has_failed) {
-        multipart_abort(upload, session);
+        multipart_abort(&upload->multipart, session);
     }
 }
 
@@ -228,8 +177,11 @@ static void upload_release(struct file_upload *upload, struct s3_session *sessio
     if (!copy_item_release(&upload->item)) {
         return;
     }
-    if (upload->upload_id != NULL) {
-        multipart_end(upload, session);
+    if (upload->multipart.id != NULL) {
+        parts_end(upload, session);
+    }
+    if (upload->item.batch->options.is_move && !upload->item.has_failed) {
+        move_source_unlink(&upload->item, &upload->opened, upload->size_bytes);
     }
     copy_item_end(&upload->item, upload->size_bytes);
     while (upload->first != NULL) {
@@ -239,7 +191,7 @@ static void upload_release(struct file_upload *upload, struct s3_session *sessio
         mem_free(part);
     }
     (void)close(upload->fd);
-    mem_free(upload->upload_id);
+    mem_free(upload->multipart.id);
     mem_free(upload);
 }
 
@@ -266,13 +218,13 @@ static void part_sum(struct part *part)
 {
     uint8_t bytes[READ_BYTES];
     struct checksum sum;
-    checksum_init(&sum, UPLOAD_CHECKSUM);
+    checksum_init(&sum, MULTIPART_CHECKSUM);
     for (uint64_t at = 0; at < part->size_bytes && !part->upload->item.has_failed;) {
         const size_t len = part_read(part, at, bytes, sizeof(bytes));
         checksum_update(&sum, bytes, len);
         at += len;
     }
-    part->checksum = (struct checksum_value){ .kind = UPLOAD_CHECKSUM, .type = CHECKSUM_FULL_OBJECT };
+    part->checksum = (struct checksum_value){ .kind = MULTIPART_CHECKSUM, .type = CHECKSUM_FULL_OBJECT };
     checksum_final(&sum, part->checksum.bytes);
     checksum_done(&sum);
 }
@@ -280,14 +232,14 @@ static void part_sum(struct part *part)
 static void part_request(struct part *part, struct s3_call *request)
 {
     const struct file_upload *upload = part->upload;
-    s3_call_for(request, "PUT", &upload->url);
-    if (upload->upload_id != NULL) {
-        s3_call_param(request, "partNumber", slice_str(arena_format(&request->arena, "%u", part->number)));
-        s3_call_param(request, "uploadId", slice_str(upload->upload_id));
+    if (upload->multipart.id != NULL) {
+        multipart_part_init(&upload->multipart, request, part->number);
     } else {
+        s3_call_for(request, "PUT", &upload->url);
         object_headers(upload, request);
+        copy_item_guard(&upload->item, request);
     }
-    checksum_attach(request, &part->checksum);
+    multipart_checksum_attach(request, &part->checksum);
     request->length = part->size_bytes;
     request->read = body_read;
     request->rewind = body_rewind;
@@ -303,8 +255,9 @@ static void part_send(struct part *part, struct s3_session *session)
     if (s3_session_run(session, &request, &e) == ERRC_OK) {
         const struct slice etag = s3_call_answer_header(&request, "ETag");
         part->etag = mem_format("%.*s", (int)etag.len, (const char *)etag.data);
-    } else {
+    } else if (request.status != 412 || !S_ISDIR(part->upload->opened.st_mode)) { /* folders merge */
         unchanged_check(part->upload); /* explains a wrong checksum better than the server can */
+        copy_refusal_explain(&request, &e);
         copy_item_fail(&part->upload->item, &e);
     }
     s3_call_end(&request);
@@ -327,6 +280,7 @@ void file_upload_start(struct copy_batch *batch, int fd, const char *name, const
     static const struct error too_long = { .code = ERRC_LIMIT, .text = "the stream needs over 10,000 parts: use a larger --part-size" };
     struct file_upload *upload = mem_alloc(sizeof(*upload));
     *upload = (struct file_upload){ .url = *url, .fd = fd };
+    upload->multipart = (struct multipart){ .item = &upload->item, .url = &upload->url };
     copy_item_init(&upload->item, batch, mem_strdup(name));
     if (fstat(fd, &upload->opened) != 0) {
         read_fail(upload, errno);
@@ -339,8 +293,8 @@ void file_upload_start(struct copy_batch *batch, int fd, const char *name, const
     for (bool has_more = true; has_more && copy_item_goes_on(&upload->item);) {
         has_more = part_append(upload);
         if (has_more && upload->part_count == 1) {
-            multipart_create(upload, batch->main_session);
-        } else if (has_more && upload->part_count == PARTS_MAX) {
+            parts_begin(upload, batch->main_session);
+        } else if (has_more && upload->part_count == MULTIPART_PARTS_MAX) {
             copy_item_fail(&upload->item, &too_long);
         }
         copy_item_submit(&upload->item, batch->main_session, part_run, upload->last);

@@ -121,6 +121,9 @@ static enum errc temporary_create(struct local_file *file, const char *name, str
     if (replaces && !S_ISREG(old.st_mode)) {
         return error_set(e, ERRC_EXISTS, "'%.100s' is a folder, a symbolic link or a special file, and was not replaced", name);
     }
+    if (replaces && file->keeps_existing) {
+        return error_set(e, ERRC_EXISTS, COPY_EXISTS_TEXT);
+    }
     uint64_t random;
     env_random(env_real(), &random, sizeof(random));
     file->name = mem_strdup(name);
@@ -178,17 +181,63 @@ enum errc local_file_write(struct local_file *file, struct slice bytes, struct e
     return ERRC_OK;
 }
 
+/* Returns 0, or -1 with errno. */
+static int final_name_give(const struct local_file *file)
+{
+    const unsigned flags = file->keeps_existing ? RENAME_NOREPLACE : 0;
+    const int result = renameat2(file->folder_fd, file->temporary_name, file->folder_fd, file->name, flags);
+    if (result == 0 || errno != EINVAL || flags == 0) {
+        return result;
+    }
+    if (linkat(file->folder_fd, file->temporary_name, file->folder_fd, file->name, 0) != 0) { /* NFS lacks the flag */
+        return -1;
+    }
+    return unlinkat(file->folder_fd, file->temporary_name, 0);
+}
+
 enum errc local_file_commit(struct local_file *file, struct error *e)
 {
     if (file->temporary_name == NULL) {
         return ERRC_OK;
     }
-    if (fsync(file->fd) != 0 || renameat(file->folder_fd, file->temporary_name, file->folder_fd, file->name) != 0) {
-        return error_set_sys(e, errno, "cannot save '%.100s'", file->name);
+    if (fsync(file->fd) != 0 || final_name_give(file) != 0) {
+        return errno == EEXIST ? error_set(e, ERRC_EXISTS, COPY_EXISTS_TEXT) : error_set_sys(e, errno, "cannot save '%.100s'", file->name);
     }
     mem_free(file->temporary_name);
     file->temporary_name = NULL;
     return ERRC_OK;
+}
+
+/* Replaces *fd by its parent. False at the top of the file system, or below a folder that cannot be read and so was not made by us. */
+static bool folder_leave(int *fd)
+{
+    struct stat inner, outer;
+    const int parent = openat(*fd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (parent < 0) {
+        return false;
+    }
+    const bool is_higher =
+        fstat(*fd, &inner) == 0 && fstat(parent, &outer) == 0 && inner.st_dev == outer.st_dev && inner.st_ino != outer.st_ino;
+    (void)close(*fd);
+    *fd = parent;
+    return is_higher;
+}
+
+/* Another worker may just have created any of the folders. */
+enum errc local_file_sync_name(const struct local_file *file, struct error *e)
+{
+    int fd = openat(file->folder_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) {
+        return error_set_sys(e, errno, "it was copied, but its folder cannot be opened to sync it");
+    }
+    enum errc rc = ERRC_OK;
+    do {
+        if (fsync(fd) != 0 && errno != EINVAL) { /* some file systems cannot sync a folder */
+            rc = error_set_sys(e, errno, "it was copied, but its folder cannot be synced");
+        }
+    } while (rc == ERRC_OK && folder_leave(&fd));
+    (void)close(fd);
+    return rc;
 }
 
 void local_file_close(struct local_file *file)

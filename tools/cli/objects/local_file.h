@@ -5,10 +5,13 @@
 #include "common/base/error.h"
 #include "common/base/slice.h"
 
+#define COPY_EXISTS_TEXT "the destination already exists; --overwrite replaces it"
+
 struct local_file {
     int fd;
     int folder_fd;
     char *name, *temporary_name; /* NULL for a stream */
+    bool keeps_existing;         /* set before it is opened */
 };
 
 #define LOCAL_FILE_INIT                                                                                                                    \
@@ -27,6 +30,8 @@ MUST_CHECK enum errc local_file_open(struct local_file *file, const char *path, 
 MUST_CHECK enum errc local_file_open_below(struct local_file *file, int root_fd, const char *key, struct error *e);
 MUST_CHECK enum errc local_file_write(struct local_file *file, struct slice bytes, struct error *e);
 MUST_CHECK enum errc local_file_commit(struct local_file *file, struct error *e);
+/* Puts the name of a committed file, and those of its folders, on stable storage. */
+MUST_CHECK enum errc local_file_sync_name(const struct local_file *file, struct error *e);
 /* Removes the file unless it was committed. Call it also after a failed open. */
 void local_file_close(struct local_file *file);
 

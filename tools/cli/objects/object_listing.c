@@ -27,6 +27,7 @@ static enum errc entry_visit(const struct object_listing *listing, const struct 
     if (!found->is_prefix) {
         s3_time_iso(found->mtime_ms, modified);
         entry.modified = modified;
+        entry.modified_ms = found->mtime_ms;
         entry.kind = found->is_marker ? LISTED_DELETE_MARKER : LISTED_OBJECT;
     }
     if (entry.kind == LISTED_OBJECT) {
@@ -49,7 +50,7 @@ enum errc object_listing_run(struct s3_session *session, const struct object_lis
         struct remote_page page;
         S3_CALL(request, "GET", slice_str(listing->url->bucket), SLICE_EMPTY);
         remote_listing_ask(&asked, &request);
-        enum errc rc = s3_session_run(session, &request, e);
+        enum errc rc = listing->outlasts_interrupt ? s3_session_run_to_end(session, &request, e) : s3_session_run(session, &request, e);
         if (rc == ERRC_OK) {
             rc = remote_listing_read(&asked, enc_slice(&request.answer), &request.arena, &page, e);
         }
@@ -63,4 +64,53 @@ enum errc object_listing_run(struct s3_session *session, const struct object_lis
             return rc;
         }
     }
+}
+
+struct counted_listing {
+    const struct object_listing *inner;
+    uint64_t entry_count;
+};
+
+static enum errc entry_count(void *data, const struct listed_entry *entry, struct error *e)
+{
+    struct counted_listing *counted = data;
+    counted->entry_count++;
+    return counted->inner->visit(counted->inner->data, entry, e);
+}
+
+enum errc object_listing_run_named(struct s3_session *session, const struct object_listing *listing, struct error *e)
+{
+    struct object_url url = *listing->url;
+    struct counted_listing counted = { .inner = listing };
+    struct object_listing step = { &url, LISTING_KEY, listing->has_versions, entry_count, .data = &counted };
+    if (!object_key_is_folder(url.key) && object_listing_run(session, &step, e) != ERRC_OK && e->code != ERRC_DENIED) {
+        return e->code;
+    }
+    error_clear(e); /* a policy may allow the prefix only with its slash */
+    object_url_make_folder(&url);
+    step.scope = listing->scope;
+    if (strlen(url.key) <= S3_KEY_BYTES_MAX && object_listing_run(session, &step, e) != ERRC_OK) {
+        return e->code;
+    }
+    if (counted.entry_count == 0 && url.key[0] != '\0') {
+        return error_set(e, ERRC_NOT_FOUND, "there is no object or folder s3://%s/%.100s%s", url.bucket, listing->url->key,
+                         object_key_wildcard_hint(url.key));
+    }
+    return ERRC_OK;
+}
+
+enum errc bucket_listing_run(struct s3_session *session, bucket_visit_fn visit, void *data, struct error *e)
+{
+    struct s3_xml_node *root;
+    S3_CALL(request, "GET", slice_str(""), SLICE_EMPTY);
+    enum errc rc = s3_session_run_xml(session, &request, "ListAllMyBucketsResult", &root, e);
+    if (rc == ERRC_DENIED) {
+        return error_wrap(e, "these keys may not list buckets; name one, as in 'cairn ls s3://BUCKET'");
+    }
+    const struct s3_xml_node *node = s3_xml_child(s3_xml_child(root, "Buckets"), "Bucket");
+    for (; node != NULL && rc == ERRC_OK; node = s3_xml_again(node)) {
+        rc = visit(data, text_of(&request.arena, s3_xml_child_text(node, "Name"), ""),
+                   text_of(&request.arena, s3_xml_child_text(node, "CreationDate"), ""), e);
+    }
+    return rc;
 }

@@ -10,7 +10,7 @@ enum listed_kind { LISTED_OBJECT, LISTED_FOLDER, LISTED_DELETE_MARKER };
 struct listed_entry {
     enum listed_kind kind;
     const char *key, *modified, *etag, *storage_class, *version_id;
-    uint64_t size_bytes;
+    uint64_t size_bytes, modified_ms;
     bool is_latest;
 };
 
@@ -20,14 +20,22 @@ enum listing_scope {
     LISTING_TREE,   /* all keys that begin with it */
 };
 
+typedef enum errc (*listing_visit_fn)(void *data, const struct listed_entry *entry, struct error *e); /* an error ends the listing */
+
 struct object_listing {
     const struct object_url *url;
     enum listing_scope scope;
     bool has_versions;
-    enum errc (*visit)(void *data, const struct listed_entry *entry, struct error *e); /* an error ends the listing */
+    listing_visit_fn visit;
     void *data;
+    bool outlasts_interrupt;
 };
 
 MUST_CHECK enum errc object_listing_run(struct s3_session *session, const struct object_listing *listing, struct error *e);
+/* For a name as it was typed, which can be an object, a folder, or both. The scope applies to the folder. NOT_FOUND: it is neither. */
+MUST_CHECK enum errc object_listing_run_named(struct s3_session *session, const struct object_listing *listing, struct error *e);
+
+typedef enum errc (*bucket_visit_fn)(void *data, const char *name, const char *created, struct error *e);
+MUST_CHECK enum errc bucket_listing_run(struct s3_session *session, bucket_visit_fn visit, void *data, struct error *e);
 
 #endif

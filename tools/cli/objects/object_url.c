@@ -87,3 +87,8 @@ bool object_key_fits_xml(const char *key)
     }
     return strstr(key, "\xef\xbf\xbe") == NULL && strstr(key, "\xef\xbf\xbf") == NULL; /* U+FFFE and U+FFFF */
 }
+
+const char *object_key_wildcard_hint(const char *key)
+{
+    return strpbrk(key, "*?") != NULL ? " ('*' and '?' are not wildcards here: see 'cairn find --help')" : "";
+}

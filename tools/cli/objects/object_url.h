@@ -25,5 +25,7 @@ const char *object_key_last_name(const char *key);
 bool object_key_is_safe_path(const char *key);
 /* False if XML would turn it into another key. */
 bool object_key_fits_xml(const char *key);
+/* A remark for the end of a message about a missing key, or "". */
+const char *object_key_wildcard_hint(const char *key);
 
 #endif

@@ -16,6 +16,7 @@
 #define LIST_PROBLEM    "cannot keep the list of keys in a temporary file (set TMPDIR)"
 
 struct batch {
+    char bucket[S3_BUCKET_BYTES_MAX + 1];
     struct enc body;
     unsigned key_count;
 };
@@ -40,7 +41,8 @@ enum errc removal_add(void *data, const struct listed_entry *entry, struct error
     if (removal->list == NULL) {
         removal->list = list_create();
     }
-    if (removal->list == NULL || fprintf(removal->list, "%s%c%s%c", entry->key, '\0', version_id, '\0') < 0) {
+    if (removal->list == NULL ||
+        fprintf(removal->list, "%s%c%s%c%s%c", removal->url->bucket, '\0', entry->key, '\0', version_id, '\0') < 0) {
         return error_set_sys(e, errno, LIST_PROBLEM);
     }
     removal->listed_count++;
@@ -55,10 +57,11 @@ char *removal_describe(const struct removal *removal)
                       dialog_plural(removal->listed_count), amount_text_size(removal->listed_bytes, amount));
 }
 
-enum errc removal_run_one(struct removal *removal, struct s3_session *session, const char *key, const char *version_id, struct error *e)
+enum errc removal_run_one(struct removal *removal, struct s3_session *session, const struct removal_key *key, struct error *e)
 {
+    const char *version_id = key->version_id;
     struct s3_call request;
-    s3_call_init(&request, "DELETE", slice_str(removal->url->bucket), slice_str(key));
+    s3_call_init(&request, "DELETE", slice_str(key->bucket), slice_str(key->key));
     if (version_id[0] != '\0') {
         s3_call_param(&request, "versionId", slice_str(version_id));
     }
@@ -73,7 +76,7 @@ enum errc removal_run_one(struct removal *removal, struct s3_session *session, c
     return rc;
 }
 
-static void results_count(struct removal *removal, const struct s3_xml_node *results)
+static void results_count(struct removal *removal, const char *bucket, const struct s3_xml_node *results)
 {
     for (const struct s3_xml_node *node = s3_xml_child(results, "Deleted"); node != NULL; node = s3_xml_again(node)) {
         removal->removed_count++;
@@ -81,8 +84,7 @@ static void results_count(struct removal *removal, const struct s3_xml_node *res
     }
     for (const struct s3_xml_node *node = s3_xml_child(results, "Error"); node != NULL; node = s3_xml_again(node)) {
         const struct slice key = s3_xml_child_text(node, "Key"), message = s3_xml_child_text(node, "Message");
-        dialog_say("s3://%s/%.*s: %.*s", removal->url->bucket, (int)key.len, (const char *)key.data, (int)message.len,
-                   (const char *)message.data);
+        dialog_say("s3://%s/%.*s: %.*s", bucket, (int)key.len, (const char *)key.data, (int)message.len, (const char *)message.data);
     }
 }
 
@@ -93,65 +95,79 @@ static enum errc batch_send(struct removal *removal, struct s3_session *session,
     uint8_t md5[MD5_BYTES];
     s3_xml_close(&batch->body, "Delete");
     digest_once(DIGEST_MD5, batch->body.data, batch->body.len, md5);
-    s3_call_for_setting(&request, "POST", removal->url->bucket, "delete");
+    s3_call_for_setting(&request, "POST", batch->bucket, "delete");
     s3_call_md5(&request, md5);
     request.body = enc_slice(&batch->body);
     const enum errc rc = s3_session_run_xml(session, &request, "DeleteResult", &results, e);
-    results_count(removal, results);
+    results_count(removal, batch->bucket, results);
     s3_call_end(&request);
     enc_reset(&batch->body);
     batch->key_count = 0;
     return rc;
 }
 
-static void batch_add(struct batch *batch, const char *key, const char *version_id)
+static void batch_add(struct batch *batch, const struct removal_key *key)
 {
     if (batch->key_count++ == 0) {
+        (void)snprintf(batch->bucket, sizeof(batch->bucket), "%s", key->bucket);
         s3_xml_root(&batch->body, "Delete");
     }
     s3_xml_open(&batch->body, "Object");
-    s3_xml_element_str(&batch->body, "Key", key);
-    if (version_id[0] != '\0') {
-        s3_xml_element_str(&batch->body, "VersionId", version_id);
+    s3_xml_element_str(&batch->body, "Key", key->key);
+    if (key->version_id[0] != '\0') {
+        s3_xml_element_str(&batch->body, "VersionId", key->version_id);
     }
     s3_xml_close(&batch->body, "Object");
 }
 
-static enum errc key_remove(struct removal *removal, struct s3_session *session, struct batch *batch, const char *key,
-                            const char *version_id, struct error *e)
+static enum errc key_remove(struct removal *removal, struct s3_session *session, struct batch *batch, const struct removal_key *key,
+                            struct error *e)
 {
-    if (object_key_fits_xml(key)) {
-        batch_add(batch, key, version_id);
+    if (batch->key_count > 0 && strcmp(batch->bucket, key->bucket) != 0 && batch_send(removal, session, batch, e) != ERRC_OK) {
+        return e->code;
+    }
+    if (object_key_fits_xml(key->key)) {
+        batch_add(batch, key);
         const bool is_full = batch->key_count == BATCH_KEYS_MAX || batch->body.len >= BATCH_BYTES_MAX;
         return is_full ? batch_send(removal, session, batch, e) : ERRC_OK;
     }
-    if (removal_run_one(removal, session, key, version_id, e) == ERRC_DENIED) {
-        dialog_say("s3://%s/%s: %s", removal->url->bucket, key, e->text);
+    if (removal_run_one(removal, session, key, e) == ERRC_DENIED) {
+        dialog_say("s3://%s/%s: %s", key->bucket, key->key, e->text);
         error_clear(e);
     }
     return e->code;
 }
 
+struct list_field {
+    char *text;
+    size_t capacity;
+};
+
+static bool field_read(FILE *list, struct list_field *field)
+{
+    // NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): the list is created before the first key is counted
+    return getdelim(&field->text, &field->capacity, '\0', list) >= 0;
+}
+
 static enum errc list_remove(struct removal *removal, struct s3_session *session, struct error *e)
 {
     struct batch batch = { .key_count = 0 };
-    char *key = NULL, *version_id = NULL;
-    size_t key_capacity = 0, version_capacity = 0;
+    struct list_field bucket = { .text = NULL }, key = { .text = NULL }, version_id = { .text = NULL };
     enum errc rc = ERRC_OK;
     for (uint64_t i = 0; i < removal->listed_count && rc == ERRC_OK; i++) {
-        // NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): the list is created before the first key is counted
-        if (getdelim(&key, &key_capacity, '\0', removal->list) < 0 || getdelim(&version_id, &version_capacity, '\0', removal->list) < 0) {
-            rc = error_set_sys(e, errno, LIST_PROBLEM);
+        if (field_read(removal->list, &bucket) && field_read(removal->list, &key) && field_read(removal->list, &version_id)) {
+            rc = key_remove(removal, session, &batch, &(struct removal_key){ bucket.text, key.text, version_id.text }, e);
         } else {
-            rc = key_remove(removal, session, &batch, key, version_id, e);
+            rc = error_set_sys(e, errno, LIST_PROBLEM);
         }
     }
     if (rc == ERRC_OK && batch.key_count > 0) {
         rc = batch_send(removal, session, &batch, e);
     }
     enc_free(&batch.body);
-    free(key);
-    free(version_id);
+    free(bucket.text);
+    free(key.text);
+    free(version_id.text);
     return rc;
 }
 

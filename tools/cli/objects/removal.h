@@ -10,10 +10,14 @@
 
 #include <stdio.h>
 
+struct removal_key {
+    const char *bucket, *key, *version_id; /* the last may be empty */
+};
+
 struct removal {
-    const struct object_url *url;
+    const struct object_url *url; /* whose bucket the next keys are in */
     bool has_versions;
-    FILE *list; /* key and version ID, each terminated; NULL while it is empty */
+    FILE *list; /* bucket, key and version ID, each terminated; NULL while it is empty */
     uint64_t listed_count, listed_bytes;
     uint64_t removed_count, failed_count;
     uint64_t marked_count; /* of the removed objects, those that a new delete marker hides */
@@ -25,9 +29,8 @@ MUST_CHECK enum errc removal_add(void *data, const struct listed_entry *entry, s
 char *removal_describe(const struct removal *removal);
 /* Reports each key that the server refuses, goes on with the others, and then fails. */
 MUST_CHECK enum errc removal_run(struct removal *removal, struct s3_session *session, struct error *e);
-/* Deletes one key without a list, and counts it. The version may be empty. */
-MUST_CHECK enum errc removal_run_one(struct removal *removal, struct s3_session *session, const char *key, const char *version_id,
-                                     struct error *e);
+/* Deletes one key without a list, and counts it. */
+MUST_CHECK enum errc removal_run_one(struct removal *removal, struct s3_session *session, const struct removal_key *key, struct error *e);
 void removal_done(struct removal *removal);
 
 #endif

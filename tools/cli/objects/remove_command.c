@@ -3,16 +3,63 @@
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/objects/dialog.h"
+#include "tools/cli/objects/object_head.h"
 #include "tools/cli/objects/removal.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* The arguments, in order and without those that another one covers. */
+struct targets {
+    struct object_url *urls;
+    unsigned count;
+    bool are_folders;
+};
 
 struct search {
     const char *version_id; /* NULL: the current version */
     bool is_found;
 };
 
-static const char *wildcard_hint(const char *key)
+static int url_compare(const void *a, const void *b)
 {
-    return strchr(key, '*') != NULL ? " (a '*' in a key is not a wildcard)" : "";
+    const struct object_url *left = a, *right = b;
+    const int order = strcmp(left->bucket, right->bucket);
+    return order != 0 ? order : strcmp(left->key, right->key);
+}
+
+/* In a versioned bucket, a key that is removed twice would get two delete markers. */
+static void duplicates_drop(struct targets *targets)
+{
+    qsort(targets->urls, targets->count, sizeof(targets->urls[0]), url_compare);
+    unsigned kept = 1;
+    for (unsigned i = 1; i < targets->count; i++) {
+        const struct object_url *last = &targets->urls[kept - 1], *url = &targets->urls[i];
+        const bool is_inside = strcmp(last->bucket, url->bucket) == 0 && slice_starts(slice_str(url->key), slice_str(last->key));
+        if (targets->are_folders ? !is_inside : url_compare(last, url) != 0) {
+            targets->urls[kept++] = *url;
+        }
+    }
+    targets->count = kept;
+}
+
+static enum errc targets_read(const struct command_call *call, struct targets *targets, struct error *e)
+{
+    for (unsigned i = 0; i < targets->count; i++) {
+        struct object_url *url = &targets->urls[i];
+        const char *text = call->arguments[i];
+        if ((targets->are_folders ? object_url_parse(text, url, e) : object_url_parse_object(text, url, e)) != ERRC_OK) {
+            return e->code;
+        }
+        if (url->key[0] == '\0' && targets->count > 1) { /* as in `rm -r s3://box/my photos`, without quotes */
+            return error_set(e, ERRC_INVALID, "'%s' is a whole bucket, which can only be emptied by a command of its own", text);
+        }
+        if (targets->are_folders) {
+            object_url_make_folder(url);
+        }
+    }
+    duplicates_drop(targets);
+    return ERRC_OK;
 }
 
 static enum errc entry_match(void *data, const struct listed_entry *entry, struct error *e)
@@ -26,43 +73,91 @@ static enum errc entry_match(void *data, const struct listed_entry *entry, struc
 }
 
 /* DeleteObject succeeds for a missing key, which would hide a typing error and leave a delete marker. */
-static enum errc one_remove(const struct command_call *call, struct s3_session *session, struct removal *removal, struct error *e)
+static enum errc presence_check(struct s3_session *session, const struct object_url *url, const char *version_id, struct error *e)
 {
-    struct search search = { .version_id = command_value(call, "--version-id") };
-    const struct object_listing listing = { removal->url, LISTING_KEY, search.version_id != NULL, entry_match, &search };
-    const enum errc rc = object_listing_run(session, &listing, e);
-    if (rc != ERRC_OK && rc != ERRC_DENIED) { /* keys that may delete need not be allowed to list */
-        return rc;
+    struct search search = { .version_id = version_id };
+    const struct object_listing listing = { url, LISTING_KEY, version_id != NULL, entry_match, .data = &search };
+    if (object_listing_run(session, &listing, e) == ERRC_DENIED) { /* keys that may delete need not be allowed to list */
+        error_clear(e);
+        return ERRC_OK;
     }
-    error_clear(e);
-    if (rc == ERRC_OK && !search.is_found && search.version_id != NULL) {
-        return error_set(e, ERRC_NOT_FOUND, "%.150s has no such version: see 'cairn ls --versions'", call->arguments[0]);
+    if (e->code != ERRC_OK || search.is_found) {
+        return e->code;
     }
-    if (rc == ERRC_OK && !search.is_found) {
-        return error_set(e, ERRC_NOT_FOUND, "there is no object %.150s; to remove a folder, add -r%s", call->arguments[0],
-                         wildcard_hint(removal->url->key));
+    if (version_id != NULL) {
+        return error_set(e, ERRC_NOT_FOUND, "it has no such version: see 'cairn ls --versions'");
     }
-    return removal_run_one(removal, session, removal->url->key, search.version_id != NULL ? search.version_id : "", e);
+    if (object_name_is_folder(session, url)) {
+        return error_set(e, ERRC_NOT_FOUND, "this is a folder: add -r");
+    }
+    return error_set(e, ERRC_NOT_FOUND, "there is no such object%s", object_key_wildcard_hint(url->key));
 }
 
-static enum errc many_remove(const struct command_call *call, struct s3_session *session, struct removal *removal, struct error *e)
+static enum errc one_remove(struct s3_session *session, struct removal *removal, const char *version_id, struct error *e)
 {
     const struct object_url *url = removal->url;
-    const bool is_recursive = command_has(call, "--recursive");
-    const char *relation = is_recursive ? "under" : "at";
-    const struct object_listing listing = { url, is_recursive ? LISTING_TREE : LISTING_KEY, removal->has_versions, removal_add, removal };
+    if (presence_check(session, url, version_id, e) != ERRC_OK) {
+        removal->failed_count++;
+        return e->code;
+    }
+    return removal_run_one(removal, session, &(struct removal_key){ url->bucket, url->key, version_id != NULL ? version_id : "" }, e);
+}
+
+static enum errc each_remove(const struct command_call *call, struct s3_session *session, const struct targets *targets,
+                             struct removal *removal, struct error *e)
+{
+    struct error problem = ERROR_INIT;
+    for (unsigned i = 0; i < targets->count && problem.code != ERRC_UNAVAILABLE; i++) {
+        error_clear(&problem);
+        removal->url = &targets->urls[i];
+        if (one_remove(session, removal, command_value(call, "--version-id"), &problem) != ERRC_OK) {
+            dialog_say("s3://%s/%s: %s", removal->url->bucket, removal->url->key, problem.text);
+        }
+    }
+    removal->failed_count = targets->count - removal->removed_count;
+    if (removal->failed_count > 0) {
+        return error_set(e, ERRC_IO, "%" PRIu64 " of %u could not be removed", removal->failed_count, targets->count);
+    }
+    return ERRC_OK;
+}
+
+/* Appends the target to `places`, for the question. */
+static enum errc target_list(struct s3_session *session, struct removal *removal, bool is_folder, struct enc *places, struct error *e)
+{
+    const struct object_url *url = removal->url;
+    const char *relation = is_folder ? "under" : "at";
+    const uint64_t count_before = removal->listed_count;
+    const struct object_listing listing = { url, is_folder ? LISTING_TREE : LISTING_KEY, removal->has_versions, removal_add,
+                                            .data = removal };
     if (object_listing_run(session, &listing, e) != ERRC_OK) {
         return e->code;
     }
-    if (removal->listed_count == 0 && url->key[0] != '\0') {
-        return error_set(e, ERRC_NOT_FOUND, "there are no objects %s s3://%s/%s%s", relation, url->bucket, url->key,
-                         wildcard_hint(url->key));
+    if (removal->listed_count == count_before && url->key[0] != '\0') {
+        return error_set(e, ERRC_NOT_FOUND, "there are no objects %s s3://%s/%.100s%s", relation, url->bucket, url->key,
+                         object_key_wildcard_hint(url->key));
     }
-    char *amount = removal_describe(removal);
-    char *what = mem_format("%s %s s3://%s/%s%s", amount, relation, url->bucket, url->key, removal->has_versions ? ", permanently" : "");
-    const enum errc rc = dialog_confirm(call, what, e);
-    mem_free(what);
-    mem_free(amount);
+    enc_format(places, "%s s3://%s/%s", places->len == 0 ? relation : ",", url->bucket, url->key);
+    return ERRC_OK;
+}
+
+static enum errc many_remove(const struct command_call *call, struct s3_session *session, const struct targets *targets,
+                             struct removal *removal, struct error *e)
+{
+    struct enc places = ENC_INIT;
+    enum errc rc = ERRC_OK;
+    for (unsigned i = 0; i < targets->count && rc == ERRC_OK; i++) {
+        removal->url = &targets->urls[i];
+        rc = target_list(session, removal, targets->are_folders, &places, e);
+    }
+    if (rc == ERRC_OK) {
+        char *amount = removal_describe(removal);
+        char *what =
+            mem_format("%s %.*s%s", amount, (int)places.len, (const char *)places.data, removal->has_versions ? ", permanently" : "");
+        rc = dialog_confirm(call, what, e);
+        mem_free(what);
+        mem_free(amount);
+    }
+    enc_free(&places);
     return rc == ERRC_OK ? removal_run(removal, session, e) : rc;
 }
 
@@ -79,19 +174,17 @@ static enum errc rm_run(const struct command_call *call, struct s3_session *sess
 {
     const bool is_recursive = command_has(call, "--recursive"), takes_all_versions = command_has(call, "--all-versions");
     const char *version_id = command_value(call, "--version-id");
-    if (version_id != NULL && (is_recursive || takes_all_versions)) {
-        return error_set(e, ERRC_INVALID, "--version-id names one version, and cannot be combined with -r or --all-versions");
+    if (version_id != NULL && (is_recursive || takes_all_versions || call->argument_count > 1)) {
+        return error_set(e, ERRC_INVALID, "--version-id names one version, and cannot be combined with -r, --all-versions or several keys");
     }
-    struct object_url url;
-    enum errc rc = is_recursive ? object_url_parse(call->arguments[0], &url, e) : object_url_parse_object(call->arguments[0], &url, e);
-    if (rc != ERRC_OK) {
-        return rc;
+    struct targets targets = { mem_alloc(call->argument_count * sizeof(struct object_url)), call->argument_count, is_recursive };
+    struct removal removal = { .has_versions = takes_all_versions || version_id != NULL };
+    enum errc rc = targets_read(call, &targets, e);
+    if (rc == ERRC_OK && (is_recursive || takes_all_versions)) {
+        rc = many_remove(call, session, &targets, &removal, e);
+    } else if (rc == ERRC_OK) {
+        rc = each_remove(call, session, &targets, &removal, e);
     }
-    if (is_recursive) {
-        object_url_make_folder(&url);
-    }
-    struct removal removal = { .url = &url, .has_versions = takes_all_versions || version_id != NULL };
-    rc = is_recursive || takes_all_versions ? many_remove(call, session, &removal, e) : one_remove(call, session, &removal, e);
     if (rc == ERRC_OK || removal.removed_count > 0 || (call->json && removal.failed_count > 0)) {
         json_t *totals =
             json_pack("{s:I,s:I,s:I,s:b}", "removed", (json_int_t)removal.removed_count, "failed", (json_int_t)removal.failed_count,
@@ -99,6 +192,7 @@ static enum errc rm_run(const struct command_call *call, struct s3_session *sess
         (void)admin_answer_print(call, totals, format_removed);
     }
     removal_done(&removal);
+    mem_free(targets.urls);
     return rc;
 }
 

@@ -30,6 +30,12 @@ void s3_session_open(struct s3_session *session, const struct connection *connec
     session->link = s3_link_create(&session->config);
 }
 
+void s3_session_open_anonymous(struct s3_session *session, const struct connection *connection)
+{
+    s3_session_open(session, connection);
+    session->config.is_anonymous = true;
+}
+
 void s3_session_close(struct s3_session *session)
 {
     s3_link_destroy(session->link);

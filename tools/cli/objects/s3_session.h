@@ -16,6 +16,7 @@ struct s3_session {
 };
 
 void s3_session_open(struct s3_session *session, const struct connection *connection);
+void s3_session_open_anonymous(struct s3_session *session, const struct connection *connection);
 void s3_session_close(struct s3_session *session);
 
 typedef enum errc (*s3_command_fn)(const struct command_call *call, struct s3_session *session, struct error *e);

@@ -1,10 +1,12 @@
 /* No list of files is kept. For the progress line, a first pass only adds up the sizes. */
 #include "tools/cli/objects/tree_copy.h"
 
+#include "common/base/mem.h"
 #include "tools/cli/objects/file_download.h"
 #include "tools/cli/objects/file_upload.h"
 #include "tools/cli/objects/local_file.h"
 #include "tools/cli/objects/object_listing.h"
+#include "tools/cli/objects/store_copy.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,6 +17,8 @@ struct tree {
     const struct object_url *folder;
     const char *path;
     int *root_fd;
+    const struct object_url *destination; /* within the store */
+    uint64_t listed_count;
 };
 
 /* ---- upload ---- */
@@ -49,6 +53,9 @@ static enum errc entry_upload(const struct tree *tree, FTSENT *entry, struct err
     case FTS_NS:
         return error_set_sys(e, entry->fts_errno, "cannot read it");
     default:
+        if (tree->batch->options.is_move) {
+            return error_set(e, ERRC_UNSUPPORTED, "it is a symbolic link or a special file");
+        }
         tree->batch->skipped_count++;
         copy_batch_warn(tree->batch, entry->fts_path, "skipped, because it is a symbolic link or a special file");
         return ERRC_OK;
@@ -77,7 +84,7 @@ static enum errc folder_walk(const struct tree *tree, char *path, enum errc (*vi
         if (visit(tree, entry, &problem) != ERRC_OK) {
             copy_batch_fail(tree->batch, entry->fts_path, &problem);
         }
-        rc = copy_batch_check(tree->batch, e);
+        rc = visit == entry_measure ? copy_batch_check(tree->batch, e) : copy_batch_walk_check(tree->batch, e);
     }
     if (rc == ERRC_OK && errno != 0) { /* fts_read() clears it at the regular end */
         rc = error_set_sys(e, errno, "cannot read all of '%.100s'", path);
@@ -95,7 +102,7 @@ enum errc tree_copy_upload(struct copy_batch *batch, char *path, const struct ob
     return folder_walk(&tree, path, entry_upload, e);
 }
 
-/* ---- download ---- */
+/* ---- from the store ---- */
 
 static enum errc object_measure(void *data, const struct listed_entry *entry, struct error *e)
 {
@@ -106,7 +113,8 @@ static enum errc object_measure(void *data, const struct listed_entry *entry, st
 
 static enum errc object_download(void *data, const struct listed_entry *entry, struct error *e)
 {
-    const struct tree *tree = data;
+    struct tree *tree = data;
+    tree->listed_count++;
     const char *relative = entry->key + strlen(tree->folder->key);
     struct object_url url = *tree->folder;
     if (object_url_append(&url, relative, e) != ERRC_OK) {
@@ -117,20 +125,63 @@ static enum errc object_download(void *data, const struct listed_entry *entry, s
     }
     const struct download_order order = { &url, *tree->root_fd, relative, .is_listed = true, .listed_bytes = entry->size_bytes };
     file_download_start(tree->batch, &order);
-    return copy_batch_check(tree->batch, e);
+    return copy_batch_walk_check(tree->batch, e);
+}
+
+/* From a/ to the top of the bucket, a/a/x would become a/x: it could replace a key that has not left yet, or be listed once more. */
+static enum errc target_make(const struct tree *tree, const char *relative, struct object_url *ret, struct error *e)
+{
+    *ret = *tree->destination;
+    if (object_url_append(ret, relative, e) != ERRC_OK) {
+        return e->code;
+    }
+    if (strcmp(ret->bucket, tree->folder->bucket) == 0 && slice_starts(slice_str(ret->key), slice_str(tree->folder->key))) {
+        return error_set(e, ERRC_CONFLICT, "its new key would be inside the source folder: go through a folder with another name");
+    }
+    return ERRC_OK;
+}
+
+static enum errc object_copy(void *data, const struct listed_entry *entry, struct error *e)
+{
+    struct tree *tree = data;
+    tree->listed_count++;
+    const char *relative = entry->key + strlen(tree->folder->key);
+    struct object_url source = *tree->folder, target;
+    struct error problem = ERROR_INIT;
+    if (object_url_append(&source, relative, &problem) == ERRC_OK && target_make(tree, relative, &target, &problem) == ERRC_OK) {
+        store_copy_start(tree->batch, &(struct store_copy_order){ &source, &target, .is_listed = true, .listed_bytes = entry->size_bytes });
+    } else {
+        char *name = mem_format("s3://%s/%s", source.bucket, entry->key);
+        copy_batch_fail(tree->batch, name, &problem);
+        mem_free(name);
+    }
+    return copy_batch_walk_check(tree->batch, e);
+}
+
+static enum errc objects_walk(struct tree *tree, listing_visit_fn visit, struct error *e)
+{
+    const struct copy_batch *batch = tree->batch;
+    const struct object_url *folder = tree->folder;
+    struct object_listing listing = { .url = folder, .scope = LISTING_TREE, .visit = object_measure, .data = tree };
+    if (batch->options.shows_progress && object_listing_run(batch->main_session, &listing, e) != ERRC_OK) {
+        return e->code;
+    }
+    listing.visit = visit;
+    listing.outlasts_interrupt = batch->options.is_move;
+    const enum errc rc = object_listing_run(batch->main_session, &listing, e);
+    if (rc == ERRC_OK && tree->listed_count == 0 && folder->key[0] != '\0') {
+        return error_set(e, ERRC_NOT_FOUND, "there are no objects under s3://%s/%s%s", folder->bucket, folder->key,
+                         object_key_wildcard_hint(folder->key));
+    }
+    return rc;
 }
 
 enum errc tree_copy_download(struct copy_batch *batch, const struct object_url *folder, const char *path, int *root_fd, struct error *e)
 {
-    struct tree tree = { batch, folder, path, root_fd };
-    struct object_listing listing = { .url = folder, .scope = LISTING_TREE, .visit = object_measure, .data = &tree };
-    if (batch->options.shows_progress && object_listing_run(batch->main_session, &listing, e) != ERRC_OK) {
-        return e->code;
-    }
-    listing.visit = object_download;
-    const enum errc rc = object_listing_run(batch->main_session, &listing, e);
-    if (rc == ERRC_OK && *root_fd < 0 && folder->key[0] != '\0') {
-        return error_set(e, ERRC_NOT_FOUND, "there are no objects under s3://%s/%s", folder->bucket, folder->key);
-    }
-    return rc;
+    return objects_walk(&(struct tree){ .batch = batch, .folder = folder, .path = path, .root_fd = root_fd }, object_download, e);
+}
+
+enum errc tree_copy_within(struct copy_batch *batch, const struct object_url *folder, const struct object_url *destination, struct error *e)
+{
+    return objects_walk(&(struct tree){ .batch = batch, .folder = folder, .destination = destination }, object_copy, e);
 }

@@ -9,5 +9,8 @@ MUST_CHECK enum errc tree_copy_upload(struct copy_batch *batch, char *path, cons
 /* *root_fd is -1 at first, and is opened for the first object. The caller closes it when the batch has ended. */
 MUST_CHECK enum errc tree_copy_download(struct copy_batch *batch, const struct object_url *folder, const char *path, int *root_fd,
                                         struct error *e);
+/* Both keys are empty or end in a slash, and the destination is not inside the folder. */
+MUST_CHECK enum errc tree_copy_within(struct copy_batch *batch, const struct object_url *folder, const struct object_url *destination,
+                                      struct error *e);
 
 #endif

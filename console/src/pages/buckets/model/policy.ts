@@ -1,4 +1,4 @@
-// The statements that the forms write. Grants must match those of tools/cli/objects/grant_commands.c.
+// The statements that the forms write. Grants must match those of tools/cli/objects/grant_statement.c.
 import { folderPattern } from "../../access/data/policy-text";
 import { isSame } from "./drafts";
 import { type Format, parseObject } from "./formats";
@@ -95,9 +95,15 @@ export function grantOf(statement: Statement): (Grantee & { right: Right }) | un
   return right && arn && !other ? { id: sid.slice(SID_PREFIX[right].length), arn, right } : undefined;
 }
 
-export function grantsOf(statements: Statement[]): Grant[] {
+/** Also recognizes the statements of `cairn bucket allow --prefix`, which the forms remove but do not write. */
+export function anyGrantOf(statement: Statement): ReturnType<typeof grantOf> {
+  const [, kind, id] = /^CairnAllowFolder(Read|List|Write)[0-9a-f]{16}(AIDA.*)$/.exec(statement.Sid ?? "") ?? [];
+  return grantOf(id ? { ...statement, Sid: SID_PREFIX[kind === "Write" ? "write" : "read"] + id } : statement);
+}
+
+export function grantsOf(statements: Statement[], recognize = grantOf): Grant[] {
   const grants = new Map<string, Grant>();
-  for (const { id, arn, right } of statements.flatMap((statement) => grantOf(statement) ?? []))
+  for (const { id, arn, right } of statements.flatMap((statement) => recognize(statement) ?? []))
     grants.set(id, { id, arn, rights: [...(grants.get(id)?.rights ?? []), right] });
   return [...grants.values()];
 }
@@ -115,7 +121,7 @@ export function withRights(statements: Statement[], bucket: string, user: Grante
 
 export function withoutRights(statements: Statement[], user: Grantee, rights: Right[]): Statement[] {
   return statements.filter((statement) => {
-    const grant = grantOf(statement);
+    const grant = anyGrantOf(statement);
     return grant?.id !== user.id || !rights.includes(grant.right);
   });
 }
