@@ -4,7 +4,7 @@ import { config } from "./config";
 
 export type S3Address = "untested" | "works" | "unreachable" | "blocked-as-http" | "another-service" | "host-changed";
 
-const TIMEOUT_MS = 5000;
+const TIMEOUT_MS = 10_000;
 
 export const s3Address = new Store<S3Address>("untested");
 let lastTest: Promise<S3Address> | undefined;

@@ -7,7 +7,7 @@ import { Notice } from "./states";
 
 const SET_ADDRESS = (
   <>
-    An administrator can give the server its public S3 address with <code>--s3-url</code>.
+    An administrator can give the server its public S3 address with <code class="nowrap">--s3-url</code>.
   </>
 );
 
