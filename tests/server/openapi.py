@@ -21,8 +21,8 @@ VALIDATOR = "openapi-spec-validator==0.9.0"
 # Routes that need a lost disk, a lost machine or several voters, and the suites that call them successfully.
 ELSEWHERE = {
     "POST disks/replace": "disks",
-    "POST machines/remove": "supervised",
-    "POST machines/replace": "supervised",
+    "POST machines/remove": "console_cluster",
+    "POST machines/replace": "console_cluster",
     "POST master-key/deal": "master_key",
     "POST master-key/split": "master_key",
     "POST metadata/promote": "master_key",

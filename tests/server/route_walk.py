@@ -21,6 +21,8 @@ from waiting import until
 
 PREFIX = "/admin/v1/"
 POLICY = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]})
+BUCKET_POLICY = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject",
+                                                                   "Resource": "arn:aws:s3:::photos/public/*"}]})
 RULES = ("<LifecycleConfiguration><Rule><ID>old</ID><Filter/><Status>Enabled</Status><Expiration><Days>30</Days></Expiration></Rule>"
          "</LifecycleConfiguration>")
 VERSIONING = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
@@ -160,6 +162,7 @@ def identities(api: Api) -> None:
     api.post("groups/state", name="staff", enabled=True)
     api.post("policies/attach", name="all", group="staff")
     api.post("policies/bound", name="all", user="ann")
+    api.configure("photos", "policy=", BUCKET_POLICY)
     api.post("policies/simulate", user="bob", action="s3:GetObject", resource="arn:aws:s3:::photos/cat", context={"aws:UserAgent": "x"})
     api.post("roles", name="reader", trust_user="ann", policy="all")
     api.post("roles/trust", name="reader", max_session="2h")

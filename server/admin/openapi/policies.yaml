@@ -147,7 +147,7 @@ types:
     policies: PolicyVerdict[]
   PolicyVerdict:
     policy: string
-    of: enum(user, group, role, boundary, key)
+    of: enum(user, group, role, boundary, key, bucket)
     name: string -- Of the holder.
     says: enum(nothing, allow, deny)
     limit?: true -- It marks a boundary or the policy of an access key.
