@@ -26,6 +26,7 @@ import document
 TAB_MB_MAX = 500
 SEARCH_TAB_MB_MAX = 300
 FIRST_MATCH_MS_MAX = 1000
+SEARCH_TEXT = "777"  # The names are numbers, so every page has a match.
 STALL_MS = 100
 SAMPLE_MS = 1000
 TEXT_OF = "(selector) => document.querySelector(selector)?.textContent ?? ''"
@@ -135,11 +136,10 @@ def fill(store, count):
 
 
 def search(world: World, store: Any, count: int) -> tuple[list[Any], float]:
-    """Looks for the end of the first name, which keys on many pages share."""
     page = world.open(store, f"files/{BUCKET}/huge")
-    text = names(page).first.inner_text()[-3:]
+    names(page).first.wait_for()
     watch = Watch(world, page)
-    first_match_ms = page.evaluate(TIME_SEARCH, text)
+    first_match_ms = page.evaluate(TIME_SEARCH, SEARCH_TEXT)
     watch.wait(lambda: "so far" not in page.evaluate(TEXT_OF, ".files-count"))
     summary = page.evaluate(TEXT_OF, ".files-count")
     true(summary.endswith(f"among {count:,} files"), summary)
