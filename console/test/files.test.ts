@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
+import { buildXml } from "../src/api/xml";
 import { overlapTest, type Plan, planProblem, targetKey } from "../src/pages/files/actions/move-plan";
 import { headerText, headerValue } from "../src/pages/files/headers";
 import { baseName, compareKeys, outermost, parentOf } from "../src/pages/files/keys";
@@ -8,6 +9,7 @@ import { Listing } from "../src/pages/files/list/listing";
 import { nameMatcher } from "../src/pages/files/list/matcher";
 import { comparisonOf, Shortlist } from "../src/pages/files/list/order";
 import { HEIGHT_PX_MAX, rescale } from "../src/pages/files/list/scroll-scale";
+import { parseListing } from "../src/pages/files/list-xml";
 import { sniff } from "../src/pages/files/preview/sniff";
 import { crc32 } from "../src/pages/files/upload/checksum";
 import { partsOf } from "../src/pages/files/upload/parts";
@@ -161,4 +163,22 @@ property("metadata is shown as it was typed, however the server returns it", (ra
     assert.equal(headerText(value), text);
   }
   assert.equal(headerText("=?UTF-8?B?!?="), "=?UTF-8?B?!?=");
+});
+
+property("a listing is read as it was written, and one that was cut is refused", (random) => {
+  const rows = random.several(() => ({ key: random.text(), versionId: random.text(), size: random.below(100) }));
+  const Version = rows.map(({ key, versionId, size }) => ({
+    Owner: { DisplayName: "</Version><Key>other</Key>" },
+    Key: encodeURIComponent(key),
+    VersionId: versionId,
+    Size: size,
+  }));
+  const xml = buildXml("ListVersionsResult", { Version, IsTruncated: true });
+  const { entries, rest } = parseListing(xml);
+  assert.deepEqual(
+    entries.map(({ key, versionId, size }) => ({ key, versionId, size })),
+    rows,
+  );
+  assert.equal(rest.text("IsTruncated"), "true");
+  assert.throws(() => parseListing(xml.slice(0, random.below(xml.length))));
 });

@@ -17,6 +17,7 @@ from typing import Any
 
 from console_world import ROOT, World, equal, launch, true
 from files_page import BUCKET, button, drop, names, with_bucket
+from plain_tab import PlainTab
 from server import binary
 
 sys.path.append(str(ROOT / "tools/bench"))
@@ -136,15 +137,16 @@ def fill(store, count):
 
 
 def search(world: World, store: Any, count: int) -> tuple[list[Any], float]:
-    page = world.open(store, f"files/{BUCKET}/huge")
-    names(page).first.wait_for()
+    page = PlainTab(world.browser, f"{store.console_url}#/files/{BUCKET}/huge")
+    page.sign_in(store.root_keys)
+    page.wait_for(".files-scroller .row-link")
     watch = Watch(world, page)
     first_match_ms = page.evaluate(TIME_SEARCH, SEARCH_TEXT)
     watch.wait(lambda: "so far" not in page.evaluate(TEXT_OF, ".files-count"))
     summary = page.evaluate(TEXT_OF, ".files-count")
     true(summary.endswith(f"among {count:,} files"), summary)
     row = watch.row(f"Search: {summary}")
-    world.contexts.pop().close()
+    page.close()
     return row, first_match_ms
 
 
@@ -193,7 +195,8 @@ def main():
                 memory.append(row)
     lines = ["## Console", "", document.source("make bench-console", ROOT), "",
              "The tab's memory is the peak resident size of its process, including code that it shares. The browser's is the highest sum",
-             "of its processes' proportional sizes, sampled each second. Chromium draws without a GPU.", "",
+             "of its processes' proportional sizes, sampled each second. Chromium draws without a GPU. Except in the search, the tab",
+             "also holds Playwright's copies of the responses.", "",
              *table(["Task", "Seconds", "Tab before, MB", f"Tab's peak, MB (goal for uploads: {TAB_MB_MAX})", "Whole browser, MB"], memory),
              *searching,
              *table(["Scrolling", "Seconds", "Frames", "Median, ms", "p99, ms", "Longest, ms", f"Over {STALL_MS} ms"], scrolling)]

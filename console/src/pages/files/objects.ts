@@ -1,7 +1,8 @@
 // The S3 calls that several parts of the page share.
-import { type Query, type S3Target, s3, s3Xml, type Tag, type XmlElement } from "../../api";
+import { type Query, type S3Target, s3, s3Xml, type Tag } from "../../api";
 import { Store } from "../../lib";
 import { decodeKey, type Folder, type ObjectId } from "./keys";
+import { parseListing } from "./list-xml";
 
 export interface Entry {
   key: string;
@@ -21,8 +22,6 @@ export interface Listed {
   next?: Query;
 }
 
-const ENTRY_ELEMENTS = ["Contents", "CommonPrefixes", "Version", "DeleteMarker"];
-
 /** Counts the changes that this tab has made, so that what is on the screen can follow them. */
 export const changes = new Store(0);
 
@@ -34,25 +33,11 @@ export function targetOf({ bucket, key, versionId }: ObjectId, query?: Query): S
   return { bucket, key, query: { versionId, ...query } };
 }
 
-function entryOf({ name, children }: XmlElement): Entry {
-  const field = (wanted: string) => children.find((child) => child.name === wanted)?.value;
-  if (name === "CommonPrefixes") return { key: decodeKey(field("Prefix") ?? ""), isFolder: true };
-  const isDeleted = name === "DeleteMarker";
-  return {
-    key: decodeKey(field("Key") ?? ""),
-    isDeleted,
-    isOld: field("IsLatest") === "false",
-    versionId: field("VersionId"),
-    size: isDeleted ? undefined : Number(field("Size")),
-    modified: field("LastModified"),
-  };
-}
-
 export async function listPage(bucket: string, withVersions: boolean, query: Query, signal?: AbortSignal): Promise<Listed> {
   const kind = withVersions ? { versions: "" } : { "list-type": 2 };
-  const page = await s3Xml("GET", { bucket, query: { ...kind, ...query, "encoding-type": "url" }, signal });
-  // A substring keeps its whole string in memory, so without the copy one row would hold on to the text of its page.
-  const entries = structuredClone(page.children.filter(({ name }) => ENTRY_ELEMENTS.includes(name)).map(entryOf));
+  const response = await s3("GET", { bucket, query: { ...kind, ...query, "encoding-type": "url" }, signal });
+  // Chromium frees the buffer behind text() only in a full collection, which lets a long search grow the tab by 200 MB.
+  const { entries, rest: page } = parseListing(new TextDecoder().decode(await response.arrayBuffer()));
   if (page.text("IsTruncated") !== "true") return { entries };
   if (!withVersions) return { entries, next: { "continuation-token": page.text("NextContinuationToken") } };
   return {

@@ -108,7 +108,7 @@ export async function* tasksOf(plan: Plan, act: (step: Step) => Promise<void>, s
   });
   for (const leg of plan.legs) {
     for await (const entries of batchesOf(plan.sourceBucket, [{ key: leg.from, isFolder: leg.isFolder }], false, signal)) {
-      for (const { key } of entries) yield taskOf(key, targetKey(leg, key));
+      for (const { key } of structuredClone(entries)) yield taskOf(key, targetKey(leg, key));
     }
   }
 }

@@ -28,7 +28,7 @@ export async function* deletedFiles(bucket: string, entries: Entry[], signal: Ab
     for (const version of versions) {
       if (!version.isOld) marker = version.isDeleted ? version : undefined;
       if (version.isDeleted || version.key !== marker?.key) continue;
-      yield { version, deletedMs: Date.parse(marker.modified ?? "") };
+      yield { version: structuredClone(version), deletedMs: Date.parse(marker.modified ?? "") };
       marker = undefined;
     }
   }

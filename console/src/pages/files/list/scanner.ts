@@ -68,7 +68,7 @@ export class Scanner {
     for await (const page of this.pages(signal)) {
       signal.throwIfAborted();
       this.examinedCount += page.examinedCount;
-      this.shortlist.add(page.entries);
+      this.shortlist.add(structuredClone(page.entries));
       if (this.shortlist.isCut && !this.compare) break;
       const isFirstMatch = page.entries.length > 0 && this.state.value.entries.length === 0;
       if (!isFirstMatch && Date.now() - publishedMs < REDRAW_MS) continue;

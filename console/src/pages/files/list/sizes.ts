@@ -83,7 +83,7 @@ export class FolderSizes {
 
   private begin(prefix: string): Size {
     const size = { bytes: 0, fileCount: 0, isFinal: false };
-    this.sizes.set(prefix, size);
+    this.sizes.set(structuredClone(prefix), size);
     return size;
   }
 
