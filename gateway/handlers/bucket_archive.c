@@ -431,6 +431,10 @@ static void archive_begin(struct request *r)
         return;
     }
     memory_count(archive);
+    if (archive->counted_bytes > DIRECTORY_EXEMPT_BYTES && !directory_has_room(archive)) {
+        request_fail_with(r, S3_ERROR_SLOW_DOWN, "Too many large archives are being downloaded. Try again later.");
+        return;
+    }
     head_send(archive);
     archive_step(archive);
 }
