@@ -52,6 +52,10 @@ def places_follow_the_policies(world: Any) -> None:
     for name, (statements, wanted) in cases.items():
         equal(places(console_of(up, member(acme, name, *statements))), wanted, name)
 
+    granted = verb(up, "bucket", "allow", "homes", "--user", "app", "--prefix", "home/app", "--read", "--write",
+                   "--endpoint", f"http://127.0.0.1:{up.port}")
+    equal(places(console_of(up, Caller(up.port, granted))), ["homes/home/app/"], "a folder from `cairn bucket allow`")
+
     blinded = console_of(up, member(acme, "blinded", allow("s3:*", arns("books")), deny("s3:ListAllMyBuckets")))
     equal((blinded.outcome("ListPlaces"), places(blinded, Bucket="books")), ("AccessDenied", ["books/"]), "an explicit Deny")
     equal([blinded.outcome("ListPlaces", Bucket=name) for name in ("", "a/b", "x" * 300)], ["ValidationError"] * 3, "bad names")

@@ -307,6 +307,7 @@ def copies_keep_metadata_and_tags(world: Any) -> None:
     configure(sh, "/other", "policy", json.dumps(policy))
     sh.run("cairn bucket allow box --user app --write")
     sh.run(f"{MV} s3://other/large s3://box", 1, "cannot read its tags", user=app)
+    sh.run("cairn mv s3://other/small s3://box", 1, "AccessDenied", user=app)
     sh.run(f"{CP} s3://other/large s3://box", says="the copy has none", user=app)
 
 

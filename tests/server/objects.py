@@ -3,8 +3,6 @@
 
     tests/server/objects.py [CASE...]
 """
-import base64
-import hashlib
 import json
 import os
 import re

@@ -23,13 +23,15 @@ struct model {
     bool is_granted[GRANTEE_COUNT][GRANT_RIGHT_COUNT][FOLDER_COUNT];
 };
 
-static unsigned index_of(const char *text, const char *const *texts)
+static unsigned index_of(const char *text, const char *const *texts, unsigned count)
 {
-    unsigned at = 0;
-    while (text == NULL ? texts[at] != NULL : texts[at] == NULL || strcmp(texts[at], text) != 0) {
-        at++;
+    for (unsigned at = 0; at < count; at++) {
+        if (text == texts[at] || (text != NULL && texts[at] != NULL && strcmp(texts[at], text) == 0)) {
+            return at;
+        }
     }
-    return at;
+    fail_msg("'%s' was never granted", text);
+    return 0;
 }
 
 static void model_check(const json_t *statements, const struct model *model)
@@ -38,7 +40,8 @@ static void model_check(const json_t *statements, const struct model *model)
     for (size_t i = 0; i < json_array_size(statements); i++) {
         struct grant_terms terms;
         assert_true(grant_statement_read(json_array_get(statements, i), "box", &terms));
-        found.is_granted[index_of(terms.user_id, user_ids)][terms.right][index_of(terms.place.key, folders)] = true;
+        const unsigned grantee = index_of(terms.user_id, user_ids, GRANTEE_COUNT);
+        found.is_granted[grantee][terms.right][index_of(terms.place.key, folders, FOLDER_COUNT)] = true;
         for (size_t earlier = 0; earlier < i; earlier++) {
             assert_false(json_equal(json_array_get(statements, earlier), json_array_get(statements, i)));
         }

@@ -131,10 +131,11 @@ static enum errc statements_change(void *data, json_t *statements, struct error 
     if (grant->is_new_user && inheritance_check(grant, statements, e) != ERRC_OK) {
         return e->code;
     }
+    void (*apply)(json_t *, const struct grant_terms *) = grant->allows ? grant_statements_add : grant_statements_remove;
     for (enum grant_right right = 0; right < GRANT_RIGHT_COUNT; right++) {
         const struct grant_terms terms = { right, format_text(grant->user, "user_id"), format_text(grant->user, "arn"), grant->url };
         if (grant->is_chosen[right]) {
-            (grant->allows ? grant_statements_add : grant_statements_remove)(statements, &terms);
+            apply(statements, &terms);
         }
     }
     return ERRC_OK;
