@@ -3,8 +3,6 @@
 #include "common/base/digest.h"
 #include "common/base/hex.h"
 
-#define CLOCK_MARGIN_MS UINT64_C(3600000) /* a gateway whose clock is a little ahead must not end other links early */
-
 struct slice share_links_name(const struct session_token *session, char ret_name[SHARE_LINKS_NAME_BYTES])
 {
     const size_t prefix_bytes = strlen(SHARE_LINKS_NAME_PREFIX);
@@ -50,10 +48,10 @@ void share_link_append(const struct share_link *link, struct enc *out)
     enc_uint(out, link->expires_ms);
 }
 
-void share_links_copy(struct slice text, struct slice except_id, uint64_t now_ms, struct enc *out)
+void share_links_copy(struct slice text, struct slice except_id, uint64_t after_ms, struct enc *out)
 {
     for (struct share_link link; share_links_next(&text, &link);) {
-        if (link.expires_ms + CLOCK_MARGIN_MS > now_ms && !slice_equal(link.id, except_id)) {
+        if (link.expires_ms > after_ms && !slice_equal(link.id, except_id)) {
             share_link_append(&link, out);
         }
     }

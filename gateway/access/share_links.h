@@ -27,7 +27,7 @@ struct slice share_links_name(const struct session_token *session, char ret_name
 bool share_links_next(struct slice *rest, struct share_link *ret);
 bool share_links_find(struct slice text, struct slice id, struct share_link *ret);
 void share_link_append(const struct share_link *link, struct enc *out);
-/* Appends the entries that have not expired, except the one with this id. */
-void share_links_copy(struct slice text, struct slice except_id, uint64_t now_ms, struct enc *out);
+/* Appends the entries that expire after this time, except the one with this id. */
+void share_links_copy(struct slice text, struct slice except_id, uint64_t after_ms, struct enc *out);
 
 #endif

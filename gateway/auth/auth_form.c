@@ -49,6 +49,7 @@ static enum s3_error form_judge(struct form_run *run, const struct auth_claim *c
         auth_text_show(run->err, run->arena, "StringToSign", "StringToSignBytes", run->policy);
     }
     run->result.form = AUTH_FORM_POST;
+    run->result.secret_bytes = identity->secret_len;
     run->result.is_v2 = claim->is_v2;
     run->result.access_key = run->result.tried_key = claim->access_key;
     memcpy(run->result.date, claim->date, sizeof(run->result.date));

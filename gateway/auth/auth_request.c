@@ -373,6 +373,7 @@ static enum s3_error run_judge(struct auth_run *run, const struct auth_identity 
 {
     run->result.principal = identity->principal;
     run->result.tried_key = run->claim.access_key;
+    run->result.secret_bytes = identity->secret_len;
     if (identity->refusal != S3_ERROR_NONE) {
         return auth_identity_refuse(identity, run->claim.access_key, run->err);
     }

@@ -83,6 +83,7 @@ struct auth_result {
     struct slice access_key;              /* view of the arena; anonymous: empty */
     struct slice tried_key;               /* likewise: the key whose signature was compared. It is also written on an error */
     struct principal *principal;          /* a reference */
+    size_t secret_bytes;                  /* the length of the secret that signed */
     bool is_v2;                           /* signature version 2 */
     bool has_unsigned_acl;                /* of a PutObject, which must be refused unless its bucket ignores the header */
     enum auth_payload payload;

@@ -48,7 +48,7 @@ struct archive {
     struct slice prefix, folder_name;
     size_t folder_bytes; /* of the prefix, through its last slash */
     struct archive_selection selection;
-    size_t selection_bytes;
+    struct archive_selection_share selection_share;
     size_t begun_count; /* of the selection's names */
     struct enc item;    /* the prefix that is being listed, or the selected file's key */
     bool is_file_due;   /* `item` is that of a file that has not been read yet */
@@ -113,7 +113,7 @@ static void archive_flush(struct archive *archive)
 
 static void memory_count(struct archive *archive)
 {
-    const size_t bytes = archive->selection_bytes + archive->zip.entries.len;
+    const size_t bytes = archive->zip.entries.len;
     (void)atomic_fetch_add(&directories_bytes, bytes - archive->counted_bytes);
     archive->counted_bytes = bytes;
 }
@@ -368,6 +368,7 @@ static void archive_cleanup(struct request *r)
         archive->outcome.phase = ARCHIVE_CUT;
     }
     archive_outcome_put(archive->caller, archive->id, &archive->outcome);
+    archive_selection_release(&archive->selection_share);
     (void)atomic_fetch_sub(&directories_bytes, archive->counted_bytes);
     page_release(&archive->page);
     principal_unref(archive->caller);
@@ -430,11 +431,6 @@ static void archive_begin(struct request *r)
         item_begin(archive, SLICE_EMPTY);
         return;
     }
-    memory_count(archive);
-    if (archive->counted_bytes > DIRECTORY_EXEMPT_BYTES && !directory_has_room(archive)) {
-        request_fail_with(r, S3_ERROR_SLOW_DOWN, "Too many large archives are being downloaded. Try again later.");
-        return;
-    }
     head_send(archive);
     archive_step(archive);
 }
@@ -447,7 +443,10 @@ static void on_selection(struct request *r)
         request_fail(r);
         return;
     }
-    archive->selection_bytes = r->scratch.used_bytes - before_bytes;
+    if (!archive_selection_admit(r->auth.principal->account.number, r->scratch.used_bytes - before_bytes, &archive->selection_share)) {
+        request_fail_with(r, S3_ERROR_SLOW_DOWN, "Too many large selections are being downloaded. Try again when one has finished.");
+        return;
+    }
     /* A download can take hours, and must not hold the memory that the documents of all requests share. */
     upload_body_done(&r->body);
     r->body = (struct upload_body){ .seen_bytes = r->body.seen_bytes };

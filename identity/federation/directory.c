@@ -312,7 +312,8 @@ static enum errc password_check(struct link *link, const char *dn, const char *p
     return code == LDAP_SUCCESS ? service_bind(link, e) : error_set(e, ERRC_DENIED, NOT_HIM);
 }
 
-static enum errc person_find(struct link *link, const char *user, const char *password, json_t **ret_person, struct error *e)
+static enum errc person_find(struct link *link, const char *user, const char *password, json_t **ret_person, struct enc *ret_dn,
+                             struct error *e)
 {
     const char *pattern = provider_text(link->provider, "user-filter"), *dn = NULL;
     json_t *found = json_object(), *groups = json_array(), *name = NULL;
@@ -326,6 +327,10 @@ static enum errc person_find(struct link *link, const char *user, const char *pa
     if (rc != ERRC_UNAVAILABLE && (only == NULL || json_unpack(json_object_iter_value(only), "[s,o]", &dn, &name) != 0)) {
         rc = error_set(e, ERRC_DENIED, "%s",
                        password != NULL ? NOT_HIM : "user-filter matches no user with this name under user-base, or more than one");
+    }
+    if (rc == ERRC_OK && ret_dn != NULL) {
+        enc_reset(ret_dn);
+        enc_format(ret_dn, "%s", json_object_iter_key(only));
     }
     user = json_is_string(name) ? json_string_value(name) : user;
     rc = rc == ERRC_OK && password != NULL ? password_check(link, dn, password, e) : rc;
@@ -341,7 +346,8 @@ static enum errc person_find(struct link *link, const char *user, const char *pa
 
 /* ---- all servers ---- */
 
-enum errc directory_person(const struct provider *provider, const char *user, const char *password, json_t **ret_person, struct error *e)
+enum errc directory_person(const struct provider *provider, const char *user, const char *password, json_t **ret_person, struct enc *ret_dn,
+                           struct error *e)
 {
     static atomic_uint hints[HINTS]; /* which server answered last; providers that share one only try another first */
     struct slice urls[PROVIDER_SERVERS_MAX], rest = slice_str(provider->url);
@@ -366,7 +372,7 @@ enum errc directory_person(const struct provider *provider, const char *user, co
         struct link link;
         error_clear(e);
         rc = link_open(&link, provider, urls[(first + i) % count], e);
-        rc = rc == ERRC_OK ? person_find(&link, user, password, ret_person, e) : rc;
+        rc = rc == ERRC_OK ? person_find(&link, user, password, ret_person, ret_dn, e) : rc;
         link_close(&link);
         if (rc == ERRC_UNAVAILABLE) {
             LOG_WARN(log_event("provider_unreachable"), log_slice("provider", provider->record->name), log_text("reason", e->text));

@@ -17,10 +17,11 @@
 /*
  * password    NULL: he is only looked up
  * ret_person  {"dn", "name", "groups": [DN]}; gives
+ * ret_dn      gets the DN of whoever has the name, even if the password is wrong; may be NULL
  * Errors      DENIED: no such person, or not his password; UNAVAILABLE; CONFLICT: he is in too many groups
  */
 MUST_CHECK enum errc directory_person(const struct provider *provider, const char *user, const char *password, json_t **ret_person,
-                                      struct error *e);
+                                      struct enc *ret_dn, struct error *e);
 /* Does this one server let the service in, and know the bases? */
 MUST_CHECK enum errc directory_server_try(const struct provider *provider, struct slice url, struct error *e);
 

@@ -71,6 +71,7 @@ struct query_call {
     struct enc out;
     uint64_t wait_ms;                 /* before the answer leaves: a change is in force at every gateway by then */
     struct slice given;               /* for the record: whom keys were given to */
+    struct slice tried_person;        /* the DN whose password was tried */
     unsigned status;
     const char *code;
     char message[QUERY_MESSAGE_BYTES];

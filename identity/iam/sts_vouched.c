@@ -204,6 +204,7 @@ bool vouched_by_directory(struct vouched *vouched)
     struct error e = ERROR_INIT;
     const char *user, *password = query_text(call, "LDAPPassword");
     json_t *person = NULL;
+    struct enc dn = ENC_INIT;
     unsigned turn;
     if (!query_text_check(call, "LDAPUsername", 1, USER_CHARACTERS_MAX, NULL, &user)) {
         return false;
@@ -216,8 +217,9 @@ bool vouched_by_directory(struct vouched *vouched)
     }
     enum errc rc = provider_turn_take(&vouched->provider, &turn, &e);
     if (rc == ERRC_OK) {
-        rc = directory_person(&vouched->provider, user, password != NULL ? password : "", &person, &e);
+        rc = directory_person(&vouched->provider, user, password != NULL ? password : "", &person, &dn, &e);
         provider_turn_end(turn);
+        call->tried_person = query_keep(call, &dn);
     }
     const bool ok = rc == ERRC_OK                              ? person != NULL && person_issue(vouched, person)
                     : rc == ERRC_DENIED || rc == ERRC_CONFLICT ? vouched_fail(vouched, 403, "AccessDenied", e.text)

@@ -71,15 +71,19 @@ static enum machine_growth attributes_growth(const struct meta_version_set *set)
     return adds_tags || adds_grants ? GROWTH_ORDINARY : GROWTH_ESSENTIAL;
 }
 
-/* Records are encrypted, so a revocation looks like any other change of a record that exists. It must always work. */
-static enum machine_growth identity_growth(struct machine *machine, struct slice name, bool is_put)
+/*
+ * Records are encrypted, so a revocation looks like any other change of a record that exists. It must always work. A list of share links
+ * is the exception: every user can make it grow, and a revocation shrinks it.
+ */
+static enum machine_growth identity_growth(struct machine *machine, struct slice name, bool is_put, size_t record_bytes)
 {
     struct key key;
     struct enc record = ENC_INIT;
     key_table_raw(&key, TABLE_IDENTITY, name.data, name.len);
     const bool is_new = is_put && machine->kv->vt->get(machine->kv, key_slice(&key), false, &record, NULL) == ERRC_NOT_FOUND;
+    const bool adds_link = is_put && slice_starts(name, slice_str(META_REVOCATIONS_PREFIX "links-")) && record_bytes > record.len;
     enc_free(&record);
-    return is_new ? GROWTH_ESSENTIAL : GROWTH_NONE;
+    return is_new || adds_link ? GROWTH_ESSENTIAL : GROWTH_NONE;
 }
 
 /* There is no default case, so that the compiler asks for a decision about each new command. */
@@ -113,9 +117,10 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_MIGRATION_PUT:
         return command->migration_put.key_count > 0 ? GROWTH_ESSENTIAL : GROWTH_NONE;
     case META_CMD_IDENTITY_PUT:
-        return identity_growth(machine, command->identity_put.access_key, !command->identity_put.remove);
+        return identity_growth(machine, command->identity_put.access_key, !command->identity_put.remove, 0);
     case META_CMD_IDENTITY_SET:
-        return identity_growth(machine, command->identity_set.name, command->identity_set.step == META_IDENTITY_PUT);
+        return identity_growth(machine, command->identity_set.name, command->identity_set.step == META_IDENTITY_PUT,
+                               command->identity_set.record.len);
     case META_CMD_BUCKET_DELETE:
     case META_CMD_BUCKET_VERSIONING:
     case META_CMD_BUCKET_CLASS:

@@ -116,7 +116,7 @@ static enum s3_error signature_check(struct call_gate *entry, struct auth_identi
     if (code == S3_ERROR_NONE) {
         code = auth_check(&config, &view, env_wall_ms(entry->server->env), &auth, &info);
     }
-    gate_note_signature(&entry->gate, slice_str(text_keep(entry, auth.tried_key)), auth.form);
+    gate_note_signature(&entry->gate, slice_str(text_keep(entry, auth.tried_key)), code == S3_ERROR_NONE ? &auth : NULL);
     if (code == S3_ERROR_NONE) {
         code = caller_take(entry, &auth);
         auth_result_wipe(&auth);

@@ -7,6 +7,7 @@
 
 #define ID_BYTES_MAX    64
 #define SWEPT_LISTS_MAX 4
+#define KEPT_MS         (30 * UINT64_C(86400000)) /* after expiry, so that a clock that is ahead for a while destroys no link */
 
 struct list_change {
     struct query_call *call;
@@ -14,7 +15,7 @@ struct list_change {
     struct slice removed_id;
 };
 
-/* Finds a list in which every link has expired. */
+/* Finds a list in which every link expired long ago. */
 struct sweep {
     struct users_change *change;
     unsigned seen_count;
@@ -34,6 +35,11 @@ static bool link_is_visible(const struct query_call *call, const struct share_li
     return !caller->limits[PRINCIPAL_KEY_POLICY].applies || slice_equal(link->parent_key, caller->session->parent_key);
 }
 
+static uint64_t forgotten_until_ms(const struct users_change *change)
+{
+    return change->now_ms > KEPT_MS ? change->now_ms - KEPT_MS : 0;
+}
+
 static bool on_swept_list(void *data, const struct identity *list)
 {
     struct sweep *sweep = data;
@@ -42,7 +48,7 @@ static bool on_swept_list(void *data, const struct identity *list)
     if (!slice_starts(list->name, slice_str(SHARE_LINKS_NAME_PREFIX))) {
         return false;
     }
-    share_links_copy(list->text, SLICE_EMPTY, sweep->change->now_ms, &alive);
+    share_links_copy(list->text, SLICE_EMPTY, forgotten_until_ms(sweep->change), &alive);
     if (alive.len == 0 && list->damage == ERRC_OK && !slice_equal(list->name, sweep->change->target.name)) {
         sweep->found = arena_copy(&asked->call->arena, list->name);
     }
@@ -73,6 +79,18 @@ static struct slice expired_list_find(struct users_change *change)
     return sweep.found;
 }
 
+/* False: the new list is too long. */
+static bool list_rewrite(struct users_change *change, struct slice text, uint64_t after_ms)
+{
+    const struct list_change *asked = change->data;
+    enc_reset(&change->list);
+    share_links_copy(text, asked->removed_id, after_ms, &change->list);
+    if (asked->added != NULL) {
+        share_link_append(asked->added, &change->list);
+    }
+    return change->list.len <= SHARE_LINKS_BYTES_MAX;
+}
+
 static enum errc list_decide(struct users_change *change)
 {
     const struct list_change *asked = change->data;
@@ -82,11 +100,7 @@ static enum errc list_decide(struct users_change *change)
         (void)query_fail(asked->call, 404, "NoSuchEntity", "You have no such link. It may have expired or been revoked.");
         return ERRC_DENIED;
     }
-    share_links_copy(text, asked->removed_id, change->now_ms, &change->list);
-    if (asked->added != NULL) {
-        share_link_append(asked->added, &change->list);
-    }
-    if (change->list.len > SHARE_LINKS_BYTES_MAX) {
+    if (!list_rewrite(change, text, forgotten_until_ms(change)) && !list_rewrite(change, text, change->now_ms)) {
         (void)query_fail(asked->call, 409, "LimitExceeded", "You have too many share links. Revoke some, or wait until they expire.");
         return ERRC_DENIED;
     }

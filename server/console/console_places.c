@@ -117,9 +117,7 @@ static bool bucket_visit(struct places *places, struct slice bucket)
 static bool account_may_be_searched(struct query_call *call)
 {
     const struct policy_request request = query_request(call, "s3:ListAllMyBuckets", slice_str(ACCESS_TRIAL_ARN_PREFIX "*"));
-    struct access_ground ground;
-    return access_allows(&request, &ground) || ground.statement == 0 ||
-           query_deny(call, "s3:ListAllMyBuckets", request.resource, ground.why);
+    return !access_is_denied(&request) || query_deny(call, "s3:ListAllMyBuckets", request.resource, "a policy denies it explicitly");
 }
 
 static bool account_visit(struct places *places)

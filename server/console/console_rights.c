@@ -16,9 +16,8 @@ bool console_allows(struct query_call *call, const struct principal *principal, 
 bool console_denies(struct query_call *call, const struct principal *principal, const char *action, struct slice resource)
 {
     struct policy_request request = query_request(call, action, resource);
-    struct access_ground ground = { .by = ACCESS_UNDECIDED };
     request.principal = principal;
-    return !access_allows(&request, &ground) && ground.by == ACCESS_BY_USER_POLICY;
+    return access_is_denied(&request);
 }
 
 bool console_may_operate(struct query_call *call, const struct principal *principal, const char *operator_action)

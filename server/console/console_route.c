@@ -25,18 +25,6 @@ struct console_route console_route_of(struct slice target)
     return (struct console_route){ slice_equal_str(path, "/api/info") ? CONSOLE_INFO : CONSOLE_UNKNOWN, SLICE_EMPTY };
 }
 
-static bool target_has(const struct http_request *http, const char *text)
-{
-    return memmem(http->target.data, http->target.len, text, strlen(text)) != NULL;
-}
-
-/* This only keeps the route to its purpose. What protects the origin is that the response can never be a page. */
-static const char *download_refusal(const struct http_request *http)
-{
-    const bool reads = slice_equal_str(http->method, "GET") || (slice_equal_str(http->method, "POST") && target_has(http, "cairn-archive"));
-    return reads && target_has(http, "X-Amz-Signature=") ? NULL : "This address serves only presigned downloads.";
-}
-
 const char *console_route_refusal(enum console_route_kind kind, const struct http_request *http)
 {
     const bool is_post = slice_equal_str(http->method, "POST");
@@ -50,7 +38,7 @@ const char *console_route_refusal(enum console_route_kind kind, const struct htt
         return "The console does not accept form uploads. Use the S3 port.";
     }
     if (kind == CONSOLE_DOWNLOAD) {
-        return download_refusal(http);
+        return NULL; /* the gateway decides, once it knows the operation */
     }
     if (kind != CONSOLE_ACTION && !slice_starts(http_header_find(http, "Authorization"), slice_str("AWS4-HMAC-SHA256 "))) {
         return "The console accepts only requests with Signature Version 4 in the Authorization header.";

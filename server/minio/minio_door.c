@@ -238,6 +238,10 @@ static void metrics(struct door_call *call)
     }
     call->is_root = minio_token_valid(slice_skip(authorization, strlen(BEARER)), server->credentials.access_key,
                                       server->credentials.secret_key, env_wall_ms(server->env) / 1000);
+    if (call->is_root && strlen(server->credentials.secret_key) >= SIGN_IN_LONG_SECRET_BYTES) {
+        metrics_begin(call);
+        return;
+    }
     proxy_headers_apply(&(struct proxy_trust){ server->options.trusted_proxies, server->options.client_address_header }, call->http);
     const struct sign_in_attempt attempt = { SIGN_IN_ADMIN, call->is_root ? SIGN_IN_SIGNED : SIGN_IN_WRONG_SECRET,
                                              slice_str(server->credentials.access_key), http_client_address(call->http) };

@@ -3,23 +3,6 @@
 #include "common/http/http_request.h"
 #include "server/server.h"
 
-#include <ctype.h>
-
-#define NAME_PREFIX "ldap:" /* keeps a person apart from an access key of the same name */
-
-/* Directories ignore case and spaces, so other spellings must not count as other names. */
-static struct slice person_name(struct query_call *call, const char *user)
-{
-    struct enc name = ENC_INIT;
-    enc_raw(&name, NAME_PREFIX, strlen(NAME_PREFIX));
-    for (const char *at = user; *at != '\0'; at++) {
-        if (!isspace((unsigned char)*at)) {
-            enc_u8(&name, (uint8_t)tolower((unsigned char)*at));
-        }
-    }
-    return query_keep(call, &name);
-}
-
 static bool is_callers_fault(const struct query_call *call)
 {
     return call->status < 500 && strcmp(call->code, "Throttling") != 0 && strcmp(call->code, "IDPCommunicationError") != 0;
@@ -33,9 +16,13 @@ bool provider_sign_in_judge(struct query_call *call, enum sign_in_protocol proto
         return true;
     }
     struct sign_in_attempt attempt = { protocol, SIGN_IN_BAD_TOKEN, SLICE_EMPTY, http_client_address(call->http) };
-    if (user != NULL) {
-        attempt.name = person_name(call, user);
+    if (call->tried_person.len > 0) { /* not the typed name, of which a directory accepts endless spellings */
+        attempt.name =
+            slice_str(arena_format(&call->arena, "ldap:%.*s", (int)call->tried_person.len, (const char *)call->tried_person.data));
         attempt.result = has_failed ? SIGN_IN_WRONG_SECRET : SIGN_IN_PROVED;
+    } else if (user != NULL) {
+        attempt.name = slice_str(user);
+        attempt.result = SIGN_IN_UNKNOWN_KEY;
     }
     const struct sign_in_verdict verdict =
         sign_in_guard_judge(server_of(call->process)->sign_ins, &attempt, env_now_ns(call->process->env));

@@ -66,8 +66,14 @@ def every_protocol_records_a_wrong_secret(world):
     has(world.cairn("audit", "find", "--user", up.access, "--refused", str(audit)).stdout, f"SignIn to console as {up.access}  wrong_secret")
 
 
+def with_password(world):
+    """A server behind a proxy, whose root secret is short enough to be guessed."""
+    world.keys = ("admin", "winter-2040")
+    return world.up(world.dirs(1), *BEHIND_PROXY, env={"CAIRN_ROOT_ACCESS_KEY": world.keys[0], "CAIRN_ROOT_SECRET_KEY": world.keys[1]})
+
+
 def guessing_is_slowed_but_the_user_gets_in(world):
-    up = world.up(world.dirs(1), *BEHIND_PROXY)
+    up = with_password(world)
     equal(list_from(up, "192.0.2.1", up.access, up.secret).status, 200, "from the office")
     for address in ("192.0.2.1", "192.0.2.66"):
         before = delayed(up)
@@ -88,12 +94,25 @@ def a_flood_is_refused_and_logged_in_bounds(world):
         equal({done.result().code for done in flood}, {"SignatureDoesNotMatch", "SlowDown"}, "the guesses")
         equal(failures(up), 600, "the count")
         true(up.log.count("sign_in_failed") < 60, f"{up.log.count('sign_in_failed')} lines")
-        before = delayed(up)
+        before, nobody = delayed(up), Console(url_of(up), {"access_key": "nobody", "secret_key": "x"})
         for _ in range(8):
             pool.submit(list_from, up, "192.0.2.66", up.access, "last")
-            pool.submit(Console(url_of(up), {"access_key": "nobody", "secret_key": "x"}).admin, "status", None, {"X-Forwarded-For": "192.0.2.66"})
+            pool.submit(nobody.admin, "status", None, {"X-Forwarded-For": "192.0.2.66"})
         until("guesses wait", lambda: delayed(up) > before)
         equal(up.stop(), 0, "the exit status of a stop while they wait")
+
+
+def a_flood_locks_nobody_out_at_its_own_address(world):
+    up = with_password(world)
+    generated = verb(up, "account", "create", "acme")
+    for address, access, secret in (("172.17.0.1", up.access, up.secret), ("192.0.2.66", generated["access_key"], generated["secret_key"])):
+        presigned = f"http://127.0.0.1:{up.port}" + up.s3(access, secret).presign("GET", "/", 600)
+        with ThreadPoolExecutor(64) as pool:
+            before = counter(up, "cairn_sign_ins_slowed_total", result="refused")
+            for _ in range(1000):
+                pool.submit(list_from, up, address, access, "wrong")
+            until("guesses are refused", lambda seen=before: counter(up, "cairn_sign_ins_slowed_total", result="refused") > seen)
+            equal([fetch(presigned, headers={"X-Forwarded-For": address}).status, list_from(up, address, access, secret).status], [200, 200])
 
 
 def slowing_can_be_turned_off(world):
@@ -107,13 +126,15 @@ def ldap_passwords_are_guarded_under_any_spelling(world):
     up, _ = lake(world)
     with Slapd(world) as slapd:
         verb(up, "idp", "add", "corp", "ldap", slapd.url, *slapd.settings, "policy=bobs")
-        for name in ("bob", "BOB", " Bob") * 5:
+        equal(ldap(up, "my-password", "bob")["Code"], "AccessDenied", "swapped fields")
+        true("name=my-..." in up.log and "my-password" not in up.log, "what is logged of an unknown name")
+        for name in ("bob", "BOB", "bob\u00a0") * 5:
             equal(ldap(up, name, "wrong")["Code"], "AccessDenied", name)
         before = delayed(up)
         true(before > 0, "no guess waited")
         equal(Console(url_of(up)).outcome("SignInWithLdap", LDAPUsername="bob", LDAPPassword="password of bob"), "ok", "the right password")
         equal((delayed(up), failures(up, protocol="sts", reason="wrong_secret")), (before + 1, 15), "the counters")
-    has(up.log, "name=ldap:bob")
+    true(re.search('name="?ldap:[^ ]*bob', up.log), "the log does not name the person")
 
 
 def the_console_queues_for_a_rate_and_signs_out_despite_it(world):
@@ -139,8 +160,8 @@ def a_deny_of_either_action_stops_own_keys(world):
 
 
 CASES = [every_protocol_records_a_wrong_secret, guessing_is_slowed_but_the_user_gets_in, a_flood_is_refused_and_logged_in_bounds,
-         slowing_can_be_turned_off, ldap_passwords_are_guarded_under_any_spelling, the_console_queues_for_a_rate_and_signs_out_despite_it,
-         a_deny_of_either_action_stops_own_keys]
+         a_flood_locks_nobody_out_at_its_own_address, slowing_can_be_turned_off, ldap_passwords_are_guarded_under_any_spelling,
+         the_console_queues_for_a_rate_and_signs_out_despite_it, a_deny_of_either_action_stops_own_keys]
 
 if __name__ == "__main__":
     run_cases("console_guards", {case.__name__: case for case in CASES})

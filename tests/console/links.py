@@ -72,28 +72,34 @@ def a_link_never_opens_a_later_bucket(world):
     equal(fetch(f"http://127.0.0.1:{up.port}" + s3.presign("GET", "/lake/plan", 600)).body, b"private", "root's new URL")
 
 
+def share_days_later(world, days):
+    library, seconds = f"{world.base}/clock_shift.so", days * 86400
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, ROOT / "tests/chaos/clock_shift.c"], check=True)
+    up = world.up(world.dirs(1), env={"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(seconds), "ASAN_OPTIONS": "verify_asan_link_order=0"})
+    with mock.patch.object(botocore.auth, "SIGV4_TIMESTAMP", time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() + seconds))):
+        root = as_root(up)
+        root.call("RevokeShareLink", LinkId=share(root, "ann/a")["id"])
+    equal(up.stop(), 0, "exit status")
+
+
 def a_full_list_refuses_and_expired_lists_go(world):
     up, _ = lake(world)
     users = [as_user(up, f"user{number}", allow("s3:*")) for number in range(2)]
     kept = share(users[1], "bob/a", DurationSeconds=604800)["url"]
     count = 0
-    while users[0].outcome("CreateShareLink", Bucket="lake", Key="k" * 1024, DurationSeconds=60) == "ok":
+    while users[0].outcome("CreateShareLink", Bucket="lake", Key="k" * 1024, DurationSeconds=3600) == "ok":
         count += 1
     true(200 < count < 250, f"{count} links with the longest keys")
     has(users[0].attempt("CreateShareLink", Bucket="lake", Key="k" * 1024)["error"], "too many share links")
     equal(up.stop(), 0, "exit status")
     equal(stored_lists(world), 2, "the lists")
 
-    library = f"{world.base}/clock_shift.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, ROOT / "tests/chaos/clock_shift.c"], check=True)
-    later = world.up(world.dirs(1), env={"LD_PRELOAD": library, "CLOCK_SHIFT_S": "7200", "ASAN_OPTIONS": "verify_asan_link_order=0"})
-    with mock.patch.object(botocore.auth, "SIGV4_TIMESTAMP", time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() + 7200))):
-        root = as_root(later)
-        root.call("RevokeShareLink", LinkId=share(root, "ann/a")["id"])
+    for days, wanted in ((8, 2), (31, 1)):
+        share_days_later(world, days)
+        equal(stored_lists(world), wanted, f"the lists after {days} days")
+    up = world.up(world.dirs(1))
     host = kept.split("/")[2]
-    equal(fetch(kept.replace(host, f"127.0.0.1:{later.port}"), headers={"Host": host}).status, 200, "a link that has not expired")
-    equal(later.stop(), 0, "exit status")
-    equal(stored_lists(world), 1, "the lists that are left")
+    equal(fetch(kept.replace(host, f"127.0.0.1:{up.port}"), headers={"Host": host}).status, 200, "a link when the clock is right again")
 
 
 def at_every_gateway(cluster):

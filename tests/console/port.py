@@ -100,6 +100,7 @@ def objects_never_become_documents(world):
     for query in ("", "?response-content-type=text%2Fhtml"):
         saved = fetch(download + root.presign("GET", f"/open/page{query}"))
         equal((saved.body, saved.headers.get_all("Content-Type")), (b"<p>", ["application/octet-stream"]), "a download")
+    equal([fetch(download + target).status for target in ("/open/page?x-X-Amz-Signature=1", root.presign("GET", "/open"))], [403, 403])
     equal([fetch(download + "/open/page").status, fetch(download + root.presign("PUT", "/open/new"), "PUT").status], [403, 403])
     headers = root.s3("GET", "/open/page").headers
     equal((headers.get_all("Cache-Control"), headers["X-Cairn-Cache-Control"]), (["no-store"], "public, max-age=60"), "caching")

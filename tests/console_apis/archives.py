@@ -28,14 +28,14 @@ REPORT = "CAIRN-ERRORS.txt"
 LARGE = bytes(range(256)) * (128 << 10)  # 32 MiB: more than the sockets can buffer
 
 
-def begin(caller, prefix="", form=None):
+def begin(caller, prefix="", form=None, bucket="shop"):
     method = "GET" if form is None else "POST"
     query = f"cairn-archive=&prefix={quote(prefix)}&x-cairn-archive-id=one"
     query += f"&X-Amz-Security-Token={quote(caller.token)}" if caller.token else ""
     connection = http.client.HTTPConnection("127.0.0.1", caller.port, timeout=120)
     connection.connect()
     connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 256 << 10)
-    connection.request(method, link(caller).presign(method, "/shop", 600, query=query), form)
+    connection.request(method, link(caller).presign(method, f"/{bucket}", 600, query=query), form)
     return connection.getresponse()
 
 
@@ -150,6 +150,20 @@ def a_selection_has_each_object_once(world):
                      deny("s3:GetObject", "arn:aws:s3:::shop/d/many/1"))
     equal([begin(analyst, "", "name=d/").status, begin(beta, "d/", "name=a").status], [403] * 2, "without the right to list")
     equal(refusals(entries(begin(analyst, "d/", "name=many/1&name=many/2"))), {"d/many/1": "AccessDenied"}, "the report")
+
+
+def large_selections_use_up_only_their_own_account(world):
+    _, acme, beta = two_tenants(world)
+    form = "name=a&" + "&".join(f"name=b{number:0900}" for number in range(8000))
+    for caller, bucket in ((acme, "shop"), (beta, "other")):
+        caller.s3.create_bucket(Bucket=bucket)
+        link(caller).put(bucket, "a", LARGE)
+    unread = [begin(acme, "", form) for _ in range(5)]
+    equal(([response.status for response in unread[:2]], unread[-1].status), ([200, 200], 503), "one account's downloads")
+    equal((begin(beta, "", form, bucket="other").status, begin(acme, "", "name=a").status), (200, 200), "another account, and a small one")
+    for response in unread:
+        response.close()
+    until("the memory is given back", lambda: begin(acme, "", form).status == 200)
 
 
 def the_outcome_is_told_to_its_sign_in(world):
@@ -274,6 +288,7 @@ def beyond_four_gibibytes(world):
 
 if __name__ == "__main__":
     run_cases("archives", [a_folder_comes_back_whole, names_stay_inside_the_folder, each_object_is_authorized,
-                           a_selection_has_each_object_once, the_outcome_is_told_to_its_sign_in,
+                           a_selection_has_each_object_once, large_selections_use_up_only_their_own_account,
+                           the_outcome_is_told_to_its_sign_in,
                            a_listing_url_does_not_open_an_archive, changes_during_a_download, a_rate_slows_it_down, damage_is_never_hidden,
                            a_download_lasts_as_long_as_its_sign_in, beyond_four_gibibytes])

@@ -7,6 +7,8 @@ export interface Exchange {
   headers?: Record<string, string>;
   body?: string | Blob;
   signal?: AbortSignal;
+  /** It is not repeated when it is throttled. */
+  isSentOnce?: boolean;
   onProgress?: (sentBytes: number) => void;
 }
 
@@ -74,5 +76,5 @@ async function exchangeOnce(url: string, options: Exchange): Promise<Response> {
 
 /** The URL is relative to the page, which may be under a proxy's path. Any status but success throws an ApiError. */
 export function exchange(url: string, options: Exchange): Promise<Response> {
-  return whileThrottled(() => exchangeOnce(url, options));
+  return options.isSentOnce ? exchangeOnce(url, options) : whileThrottled(() => exchangeOnce(url, options));
 }

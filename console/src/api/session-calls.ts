@@ -47,7 +47,8 @@ const WRONG_KEYS = ["InvalidAccessKeyId", "InvalidClientTokenId", "SignatureDoes
 
 /** Without keys, the call is not signed. */
 export async function callAction<T>(action: string, parameters: Query = {}, keys?: Keys): Promise<T> {
-  const call = formCall("console", action, parameters);
+  // A directory may lock an account after a few wrong passwords.
+  const call = { ...formCall("console", action, parameters), isSentOnce: action === "SignInWithLdap" };
   return (await (keys ? sendSigned(call, keys) : send(call))).json();
 }
 

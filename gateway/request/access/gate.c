@@ -64,11 +64,9 @@ static enum sign_in_result sign_in_result_of(const struct gate *gate)
     }
 }
 
-/* The secrets of temporary keys are random, so their holders never wait. */
 static struct sign_in_verdict sign_in_judge(struct gate *gate)
 {
-    const bool is_session = gate->auth_error == S3_ERROR_NONE && gate->principal->session != NULL;
-    if (gate->sign_ins == NULL || gate->tried_key.len == 0 || is_session) {
+    if (gate->sign_ins == NULL || gate->tried_key.len == 0 || gate->has_long_secret) {
         return (struct sign_in_verdict){ .delay_ms = 0 };
     }
     const struct sign_in_attempt attempt = { gate->protocol, sign_in_result_of(gate), gate->tried_key, http_client_address(gate->http) };
@@ -92,10 +90,11 @@ static void admission_end(struct gate *gate, enum s3_error auth_error)
     gate_wait(gate, verdict.delay_ms, on_sign_in_judged);
 }
 
-void gate_note_signature(struct gate *gate, struct slice tried_key, enum auth_form signed_as)
+void gate_note_signature(struct gate *gate, struct slice tried_key, const struct auth_result *accepted)
 {
     gate->tried_key = tried_key;
-    gate->proves_secret = signed_as == AUTH_FORM_HEADER;
+    gate->proves_secret = accepted != NULL && accepted->form == AUTH_FORM_HEADER;
+    gate->has_long_secret = accepted != NULL && accepted->secret_bytes >= SIGN_IN_LONG_SECRET_BYTES;
 }
 
 /* On the directory's executor. */

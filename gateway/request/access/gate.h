@@ -69,7 +69,7 @@ struct gate {
     enum errc refreshed;
 
     struct slice tried_key;
-    bool proves_secret;
+    bool proves_secret, has_long_secret;
     struct task task;
     struct timer timer;
     unsigned rounds;
@@ -78,8 +78,8 @@ struct gate {
 
 /* Calls on_verdict once, now or later. A browser's form is admitted again when its fields have named the caller. */
 void gate_admit(struct gate *gate);
-/* For `authenticate`. tried_key must last as long as the gate. signed_as: NONE if the signature was not accepted. */
-void gate_note_signature(struct gate *gate, struct slice tried_key, enum auth_form signed_as);
+/* For `authenticate`. tried_key must last as long as the gate. accepted: NULL if the signature was not. */
+void gate_note_signature(struct gate *gate, struct slice tried_key, const struct auth_result *accepted);
 /* Once, before the answer is complete. status 0: the client left first. On the thread that works on the request. */
 void gate_leave(struct gate *gate, unsigned status);
 

@@ -46,14 +46,23 @@ static void refuse(struct request *r)
     }
 }
 
+static bool is_presigned_download(const struct request *r)
+{
+    return r->auth.form == AUTH_FORM_PRESIGNED &&
+           (r->s3.operation == S3_OPERATION_GET_OBJECT || r->s3.operation == S3_OPERATION_GET_BUCKET_ARCHIVE);
+}
+
 static enum s3_error authenticate(struct gate *gate)
 {
     struct request *r = container_of(gate, struct request, gate);
     r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;
     const enum s3_error code = check_signature(r);
-    gate_note_signature(gate, r->auth.tried_key, code == S3_ERROR_NONE ? r->auth.form : AUTH_FORM_NONE);
+    gate_note_signature(gate, r->auth.tried_key, code == S3_ERROR_NONE ? &r->auth : NULL);
     gate->principal = r->auth.principal;
     gate->access_key = r->auth.access_key;
+    if (code == S3_ERROR_NONE && r->http->is_download && !is_presigned_download(r)) {
+        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED, "This address serves only presigned downloads.");
+    }
     return code;
 }
 

@@ -26,9 +26,11 @@
 #define KNOWN_HOURS 24
 #define HOUR_MASK   UINT64_C(0xfffff) /* the low bits of a known client's slot; the others are those of its tag */
 
-enum tag_kind { TAG_CLIENT, TAG_ADDRESS, TAG_REPORTS };
+#define PRIVATE_RANGES "127.0.0.0/8,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,100.64.0.0/10,::1/128,fc00::/7,fe80::/10"
 
-/* A count that falls at a constant rate is the time at which it reaches zero. So is a place among those that wait. */
+enum tag_kind { TAG_CLIENT, TAG_ADDRESS, TAG_REPORTS, TAG_TURNS };
+
+/* A count that falls at a constant rate is the time at which it reaches zero. */
 struct tally {
     uint64_t tag;
     uint64_t zero_ns;
@@ -40,7 +42,7 @@ struct sign_in_guard {
 
     pthread_mutex_t lock; /* of the rest */
     struct tally tallies[TALLY_SETS][TALLY_WAYS];
-    struct tally waiting[SIGN_IN_WAITING_MAX];
+    uint64_t waiting_until_ns[SIGN_IN_WAITING_MAX];
     struct tally all_reports;
     uint64_t skipped;
     uint64_t failures[SIGN_IN_PROTOCOLS][SIGN_IN_FAILURES];
@@ -156,41 +158,54 @@ static uint32_t delay_ms_of(struct sign_in_guard *guard, uint64_t tag, uint64_t 
     return delay_ms < SIGN_IN_DELAY_MS_MAX ? (uint32_t)delay_ms : SIGN_IN_DELAY_MS_MAX;
 }
 
-/* A place stays taken if its client leaves, so leaving early gains no further attempt. */
-static bool place_take(struct sign_in_guard *guard, uint64_t client, uint32_t delay_ms, uint64_t now_ns)
+static bool turn_take(struct sign_in_guard *guard, uint64_t client, uint64_t now_ns)
 {
-    struct tally *vacant = NULL;
-    unsigned own_count = 0;
-    for (struct tally *place = guard->waiting; place < guard->waiting + SIGN_IN_WAITING_MAX; place++) {
-        if (place->zero_ns <= now_ns) {
-            vacant = place;
-        } else if (place->tag == client) {
-            own_count++;
-        }
-    }
-    if (vacant == NULL || own_count >= SIGN_IN_WAITING_OF_NAME_MAX) {
+    struct tally *turns = tally_take(guard, hash_add(client, TAG_TURNS));
+    if (tally_count(turns, SIGN_IN_TURN_MS * NS_PER_MS, now_ns) >= SIGN_IN_BURST_MAX) {
         return false;
     }
-    *vacant = (struct tally){ client, now_ns + delay_ms * NS_PER_MS };
+    tally_raise(turns, SIGN_IN_TURN_MS * NS_PER_MS, SIGN_IN_BURST_MAX, now_ns);
     return true;
 }
 
-/* The delay is found before a failure is counted, so that it is the same for a right and a wrong guess. */
-static struct sign_in_verdict slow_down(struct sign_in_guard *guard, uint64_t client, uint64_t address, bool is_wrong, uint64_t now_ns)
+/* The places only bound the memory of waiting requests. Whoever fills them all can hurry others, but cannot get them refused. */
+static bool place_take(struct sign_in_guard *guard, uint32_t delay_ms, uint64_t now_ns)
 {
+    for (unsigned i = 0; i < SIGN_IN_WAITING_MAX; i++) {
+        if (guard->waiting_until_ns[i] <= now_ns) {
+            guard->waiting_until_ns[i] = now_ns + delay_ms * NS_PER_MS;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool address_is_private(struct slice address)
+{
+    struct policy_range range;
+    return !policy_range_parse(address, &range) || policy_ranges_hold(slice_str(PRIVATE_RANGES), range.address);
+}
+
+/* The delay is found before a failure is counted, so that it is the same for a right and a wrong guess. */
+static struct sign_in_verdict slow_down(struct sign_in_guard *guard, const struct sign_in_attempt *attempt, uint64_t of_address,
+                                        uint64_t now_ns)
+{
+    const uint64_t client = client_tag(of_address, attempt->name), address = hash_add(of_address, TAG_ADDRESS);
     const uint32_t client_ms = delay_ms_of(guard, client, SIGN_IN_FREE_FAILURES, now_ns);
     const uint32_t address_ms = delay_ms_of(guard, address, ADDRESS_FREE_FAILURES, now_ns);
+    const uint32_t delay_ms = client_ms > address_ms ? client_ms : address_ms;
+    const bool is_wrong = attempt->result < SIGN_IN_FAILURES;
     if (is_wrong) {
         tally_raise(tally_take(guard, client), FORGOTTEN_NS, SIGN_IN_FREE_FAILURES + FAILURES_TO_MAX_DELAY, now_ns);
         tally_raise(tally_take(guard, address), FORGOTTEN_NS, ADDRESS_FREE_FAILURES + FAILURES_TO_MAX_DELAY, now_ns);
     }
-    if (client_ms == 0 && (!is_wrong || address_ms == 0)) {
-        return (struct sign_in_verdict){ .delay_ms = 0 };
-    }
-    const uint32_t delay_ms = client_ms > address_ms ? client_ms : address_ms;
-    if (!place_take(guard, client, delay_ms, now_ns)) {
+    if (client_ms > 0 && !turn_take(guard, client, now_ns) && (is_wrong || !address_is_private(attempt->address))) {
         guard->withheld++;
         return (struct sign_in_verdict){ .is_withheld = true };
+    }
+    const bool must_wait = client_ms > 0 || (is_wrong && address_ms > 0);
+    if (!must_wait || !place_take(guard, delay_ms, now_ns)) {
+        return (struct sign_in_verdict){ .delay_ms = 0 };
     }
     guard->delayed++;
     return (struct sign_in_verdict){ .delay_ms = delay_ms };
@@ -232,7 +247,7 @@ struct sign_in_verdict sign_in_guard_judge(struct sign_in_guard *guard, const st
     struct sign_in_verdict verdict = { .delay_ms = 0 };
     if (guard->config.slows_down && !is_spared) {
         (void)pthread_mutex_lock(&guard->lock);
-        verdict = slow_down(guard, client, hash_add(of_address, TAG_ADDRESS), has_failed, now_ns);
+        verdict = slow_down(guard, attempt, of_address, now_ns);
         (void)pthread_mutex_unlock(&guard->lock);
     }
     if (has_failed) {

@@ -2,8 +2,9 @@
  * sign_in_guard - counts and reports failed sign-ins of every protocol, and slows down those who keep guessing a secret.
  *
  * Delaying only the failures would not stop guessing: a client could take every slow response for a "no". So after repeated failures of
- * one name from one address, all its attempts wait alike, and only so many at a time. The rightful user is spared: nothing waits for
- * failures from other addresses, nor after the secret has been shown from this one. docs/concepts/security.md has the figures.
+ * one name from one address, all its attempts wait alike, and only so many a second get an answer. The rightful user is spared: nothing
+ * waits for failures from other addresses, nor after the secret has been shown from this one. At a private address, which may be a proxy's,
+ * a right secret is never refused. docs/concepts/security.md has the figures.
  *
  * The time is an argument. Thread: any; a caller who has shown the secret before takes no lock. Memory: fixed.
  */
@@ -14,8 +15,10 @@
 
 #define SIGN_IN_DELAY_MS_MAX        2000
 #define SIGN_IN_FREE_FAILURES       10 /* of one name from one address */
-#define SIGN_IN_WAITING_OF_NAME_MAX 32 /* likewise */
-#define SIGN_IN_WAITING_MAX         256
+#define SIGN_IN_BURST_MAX           32 /* of its further attempts; after those, one is answered in each turn */
+#define SIGN_IN_TURN_MS             250
+#define SIGN_IN_WAITING_MAX         256 /* further attempts are answered without their delay */
+#define SIGN_IN_LONG_SECRET_BYTES   32  /* nobody guesses such a secret, so the attempts of its holder need not be judged */
 #define SIGN_IN_REFUSAL             "There have been too many failed sign-ins from this address. Try again in a few seconds."
 
 enum sign_in_protocol { SIGN_IN_S3, SIGN_IN_ADMIN, SIGN_IN_CONSOLE, SIGN_IN_IAM, SIGN_IN_STS, SIGN_IN_KMS, SIGN_IN_PROTOCOLS };
@@ -38,7 +41,7 @@ struct sign_in_attempt {
 
 struct sign_in_verdict {
     uint32_t delay_ms; /* before the client may learn the result */
-    bool is_withheld;  /* too many attempts are waiting: refuse it at once with SIGN_IN_REFUSAL, right or wrong */
+    bool is_withheld;  /* there are too many attempts: refuse it at once with SIGN_IN_REFUSAL, right or wrong */
     bool is_reported;  /* it has failed, and was passed to `report` */
 };
 

@@ -105,7 +105,7 @@ static bool on_person_mapping(void *policies, const struct identity *mapping)
 static enum errc person_test(struct identity_set *set, const struct provider *provider, const char *user, json_t *json, struct error *e)
 {
     json_t *person = NULL;
-    const enum errc rc = directory_person(provider, user, NULL, &person, e);
+    const enum errc rc = directory_person(provider, user, NULL, &person, NULL, e);
     if (rc != ERRC_OK) {
         return rc;
     }

@@ -121,12 +121,30 @@ static void a_flood_learns_little_and_logs_little(void **state)
             (void)attempt(SIGN_IN_UNKNOWN_KEY, name, GUESSER);
         }
     }
-    assert_in_range(answered, SIGN_IN_FREE_FAILURES, 50 + SIGN_IN_WAITING_OF_NAME_MAX * SECONDS * 1000 / SIGN_IN_DELAY_MS_MAX);
+    assert_in_range(answered, SIGN_IN_FREE_FAILURES, SIGN_IN_FREE_FAILURES + SIGN_IN_BURST_MAX + SECONDS * 1000 / SIGN_IN_TURN_MS);
     assert_true(passes_at_once(SIGN_IN_PROVED, "root", "192.0.2.2"));
     assert_true(passes_at_once(SIGN_IN_PROVED, "neighbour", GUESSER));
     assert_in_range(reported, 20, 30);
     assert_true(attempt(SIGN_IN_WRONG_SECRET, "root", "192.0.2.3").is_reported);
     assert_int_equal(reported + skipped, SECONDS * PER_SECOND + 1);
+}
+
+static void a_flood_locks_nobody_out_behind_a_proxy_or_elsewhere(void **state)
+{
+    static const char *const proxies[] = { "127.0.0.1", "172.17.0.1", "::ffff:10.0.0.1", "fd00::1" };
+    char name[16];
+    (void)state;
+    for (size_t proxy = 0; proxy < sizeof(proxies) / sizeof(proxies[0]); proxy++) {
+        for (unsigned i = 0; i < 1000; i++) {
+            (void)snprintf(name, sizeof(name), "%u", i);
+            (void)attempt(SIGN_IN_UNKNOWN_KEY, name, proxies[proxy]);
+            (void)attempt(SIGN_IN_WRONG_SECRET, "root", proxies[proxy]);
+            assert_false(attempt(SIGN_IN_SIGNED, "root", proxies[proxy]).is_withheld);
+        }
+        assert_true(attempt(SIGN_IN_WRONG_SECRET, "root", proxies[proxy]).is_withheld);
+    }
+    guess(SIGN_IN_FREE_FAILURES + 5, "root", "192.0.2.2"); /* typing mistakes, while all places are taken */
+    assert_false(attempt(SIGN_IN_PROVED, "root", "192.0.2.2").is_withheld);
 }
 
 static void bad_tokens_are_reported_but_never_wait(void **state)
@@ -147,6 +165,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_rightful_user_is_spared, guard_open, guard_close),
         cmocka_unit_test_setup_teardown(one_ipv6_network_is_one_address, guard_open, guard_close),
         cmocka_unit_test_setup_teardown(a_flood_learns_little_and_logs_little, guard_open, guard_close),
+        cmocka_unit_test_setup_teardown(a_flood_locks_nobody_out_behind_a_proxy_or_elsewhere, guard_open, guard_close),
         cmocka_unit_test_setup_teardown(bad_tokens_are_reported_but_never_wait, guard_open, guard_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
