@@ -372,12 +372,23 @@ def an_object_above_five_gibibytes(world: Any) -> None:
     equal(sh.s3.get("other", "moved", {"range": "bytes=-100"}).body, piece[-100:], "its end")
 
 
+def a_bucket_that_trims_slashes_merges_no_sources(world: Any) -> None:
+    sh = Shell(world)
+    sh.run("cairn compat set box --slashes trim; cairn bucket create other")
+    sh.store("box/", {"a//a/x": b"1", "a/x": b"2"})
+    sh.run("cairn mv -r --overwrite s3://box/a s3://box", 1, "not moved: s3://box/a//a/x")
+    equal(sh.contents("box/"), {"a//a/x": b"1", "x": b"2"}, "within the bucket")
+    sh.store("other/", {"/y": b"3", "y": b"4"})
+    sh.run("cairn mv -r --overwrite s3://other s3://box", 1, "not moved: s3://other//y")
+    equal((sh.contents("other/"), sh.contents("box/")["y"]), ({"/y": b"3"}, b"4"), "from another bucket")
+
+
 CASES = {case.__name__: case for case in (
     an_object_above_five_gibibytes, a_kill_after_any_request_loses_nothing, trees_move_every_way, a_move_overwrites_nothing_unasked,
     a_name_that_is_taken_meanwhile_is_kept, a_source_that_changes_is_kept, a_lost_answer_loses_nothing,
     a_stopped_move_says_that_its_list_is_cut, locks_quotas_and_rights_stop_single_files, folders_merge_and_never_enter_themselves,
     local_oddities_stay, copies_keep_metadata_and_tags, copies_stay_encrypted, a_customer_key_allows_only_renames,
-    an_object_in_too_many_pieces_is_copied, the_page_works_as_typed)}
+    an_object_in_too_many_pieces_is_copied, a_bucket_that_trims_slashes_merges_no_sources, the_page_works_as_typed)}
 
 if __name__ == "__main__":
     run_cases("object_moves", CASES)

@@ -135,8 +135,14 @@ static enum errc target_make(const struct tree *tree, const char *relative, stru
     if (object_url_append(ret, relative, e) != ERRC_OK) {
         return e->code;
     }
-    if (strcmp(ret->bucket, tree->folder->bucket) == 0 && slice_starts(slice_str(ret->key), slice_str(tree->folder->key))) {
+    const bool is_same_bucket = strcmp(ret->bucket, tree->folder->bucket) == 0;
+    if (is_same_bucket && slice_starts(slice_str(ret->key), slice_str(tree->folder->key))) {
         return error_set(e, ERRC_CONFLICT, "its new key would be inside the source folder: go through a folder with another name");
+    }
+    /* In a bucket that trims slashes, /x means x. That could be inside the source folder, or be the new key of another source. */
+    const struct copy_options *options = &tree->batch->options;
+    if (ret->key[0] == '/' && (is_same_bucket || (options->is_move && !options->keeps_existing))) {
+        return error_set(e, ERRC_CONFLICT, "its new key would begin with a slash, which a bucket may drop: give it a name of its own");
     }
     return ERRC_OK;
 }
