@@ -43,8 +43,21 @@ static void duplicates_drop(struct targets *targets)
     targets->count = kept;
 }
 
+/* Without quotes, `rm s3://box/my photos/a.jpg` would reach the bucket photos. Only argv still shows how each argument was written. */
+static bool has_mixed_spellings(const struct command_call *call)
+{
+    unsigned url_count = 0;
+    for (int at = 0; at < call->argc; at++) {
+        url_count += object_url_has_scheme(call->argv[at]);
+    }
+    return url_count > 0 && url_count < call->argument_count;
+}
+
 static enum errc targets_read(const struct command_call *call, struct targets *targets, struct error *e)
 {
+    if (has_mixed_spellings(call)) {
+        return error_set(e, ERRC_INVALID, "only some of the names begin with s3://: put a key that has spaces in quotes");
+    }
     for (unsigned i = 0; i < targets->count; i++) {
         struct object_url *url = &targets->urls[i];
         const char *text = call->arguments[i];
