@@ -89,6 +89,21 @@ def deny_takes_back_folders(world: Any) -> None:
     equal(sh.s3.request("GET", "/box", "policy").code, "NoSuchBucketPolicy", "after a deny without a prefix")
 
 
+def rights_to_smaller_parts_are_not_concealed(world: Any) -> None:
+    sh = Shell(world)
+    sh.put("a", "www/k", "www/sub/k")
+    sh.run("cairn bucket allow box --user app --write --prefix www; cairn bucket allow box --user other --read --write --prefix x")
+    has(sh.run("cairn bucket allow box --user app --read"), "write, with these possible exceptions:\n  write  box/www/*  (bucket policy)\n")
+    sh.run("cairn bucket allow box --public --prefix www/sub")
+    equal(sh.json("cairn bucket deny box --user app")["exceptions"], [{"right": "read", "on": "box/www/sub/*", "by": "public access"}])
+    has(sh.run("cairn bucket deny box --user app --prefix www2"), "app cannot read and cannot write.\n")
+
+    sh.run("cairn bucket deny box --public --prefix www 2>warnings; test ! -s warnings")
+    policy_put(sh, to_everyone("Allow", "www/sub/*", Sid="ByHand"), to_everyone("Deny", "a"))
+    sh.run("cairn bucket deny box --public --prefix www", says="statement 1 of the policy is addressed to everyone")
+    sh.run("cairn bucket deny box --public --prefix www2 2>warnings; test ! -s warnings")
+
+
 def public_is_what_an_anonymous_client_gets(world: Any) -> None:
     sh = Shell(world)
     acme = sh.json("cairn account create acme")
@@ -212,7 +227,7 @@ def no_edit_revives_a_dead_grant(world: Any) -> None:
 CASES = {case.__name__: case for case in (
     the_page_works_as_typed, a_folder_grant_ends_at_its_folder, a_prefix_that_could_mean_something_else_is_refused,
     deny_takes_back_folders, public_is_what_an_anonymous_client_gets, a_public_access_block_is_named, other_causes_are_reported,
-    buckets_with_minios_rules, a_concurrent_edit_is_not_lost, no_edit_revives_a_dead_grant)}
+    buckets_with_minios_rules, a_concurrent_edit_is_not_lost, no_edit_revives_a_dead_grant, rights_to_smaller_parts_are_not_concealed)}
 
 if __name__ == "__main__":
     run_cases("object_grants", CASES)

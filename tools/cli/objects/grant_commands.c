@@ -3,7 +3,9 @@
  *
  * A right is a statement in the bucket's policy, so it ends with the bucket.
  */
+#include "common/base/mem.h"
 #include "tools/cli/admin_format.h"
+#include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/objects/dialog.h"
 #include "tools/cli/objects/grant_statement.h"
@@ -169,6 +171,58 @@ static enum errc right_simulate(const struct grant *grant, const struct right *r
     return rc;
 }
 
+/* Whether a row of the access report gives the right. Listing is left out, because the report does not say for which folder it holds. */
+static bool row_gives(const json_t *row, enum grant_right right)
+{
+    const json_t *may = json_object_get(row, "may");
+    for (size_t i = 0; i < json_array_size(may); i++) {
+        const struct slice word = slice_str(json_string_value(json_array_get(may, i)));
+        if (slice_equal_str(word, rights[right].name) || (right == GRANT_WRITE && slice_equal_str(word, "delete"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* NULL if the row is about somebody else. */
+static const char *row_source(const struct grant *grant, const json_t *row)
+{
+    const char *kind = format_text(row, "kind");
+    if (strcmp(kind, "everybody") == 0 || strcmp(kind, "every account") == 0) {
+        return "public access";
+    }
+    const bool is_own = strcmp(kind, "user") == 0 && strcmp(format_text(row, "name"), format_text(grant->user, "name")) == 0;
+    return is_own ? format_text(row, "by") : NULL;
+}
+
+/* The simulation tries one key. A right that it denies may still hold for other keys, or under conditions. */
+static enum errc exceptions_find(const struct grant *grant, json_t *result, struct error *e)
+{
+    json_auto_t *report = NULL;
+    char *target = mem_format("/admin/v1/access/bucket?name=%s", grant->url.bucket);
+    const enum errc rc = admin_pages_join(&grant->call->connection, target, &report, e);
+    mem_free(target);
+    if (rc != ERRC_OK) {
+        return error_wrap(e, "the policy was saved, but its effect could not be checked");
+    }
+    const json_t *rows = json_object_get(report, "access");
+    json_t *exceptions = json_array();
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        const char *source = row_source(grant, row), *on = format_text(row, "on");
+        if (source == NULL || !grant_pattern_may_reach(on, &grant->url)) {
+            continue;
+        }
+        for (enum grant_right right = 0; right < GRANT_RIGHT_COUNT; right++) {
+            if (!format_flag(result, rights[right].name) && row_gives(row, right)) {
+                (void)json_array_append_new(exceptions, json_pack("{s:s,s:s,s:s}", "right", rights[right].name, "on", on, "by", source));
+            }
+        }
+    }
+    (void)json_object_set_new(result, "exceptions", exceptions);
+    return ERRC_OK;
+}
+
 static enum errc denial_check(const struct grant *grant, const struct right *right, const json_t *result, struct error *e)
 {
     if (format_flag(result, right->name)) {
@@ -192,11 +246,18 @@ static void format_result(const json_t *json)
                      format_text(json, "user"), format_text(json, "access_key"), format_text(json, "secret_key"),
                      format_text(json, "endpoint"), format_text(json, "region"));
     }
-    if (json_object_get(json, "write") != NULL) {
-        const char *prefix = format_text(json, "prefix");
-        (void)printf("In the %s%s%s%s, %s %s read and %s write.\n", prefix[0] != '\0' ? "folder s3://" : "bucket ",
-                     format_text(json, "bucket"), prefix[0] != '\0' ? "/" : "", prefix, format_text(json, "user"),
-                     format_flag(json, "read") ? "can" : "cannot", format_flag(json, "write") ? "can" : "cannot");
+    const json_t *exceptions = json_object_get(json, "exceptions");
+    if (exceptions == NULL) { /* the check has failed */
+        return;
+    }
+    const char *prefix = format_text(json, "prefix");
+    (void)printf("In the %s%s%s%s, %s %s read and %s write%s\n", prefix[0] != '\0' ? "folder s3://" : "bucket ",
+                 format_text(json, "bucket"), prefix[0] != '\0' ? "/" : "", prefix, format_text(json, "user"),
+                 format_flag(json, "read") ? "can" : "cannot", format_flag(json, "write") ? "can" : "cannot",
+                 json_array_size(exceptions) > 0 ? ", with these possible exceptions:" : ".");
+    for (size_t i = 0; i < json_array_size(exceptions); i++) {
+        const json_t *row = json_array_get(exceptions, i);
+        (void)printf("  %-5s  %s  (%s)\n", format_text(row, "right"), format_text(row, "on"), format_text(row, "by"));
     }
 }
 
@@ -231,6 +292,9 @@ static enum errc result_print(const struct grant *grant, struct error *e)
     enum errc rc = ERRC_OK;
     for (size_t i = 0; i < GRANT_RIGHT_COUNT && rc == ERRC_OK; i++) {
         rc = right_simulate(grant, &rights[i], result, e);
+    }
+    if (rc == ERRC_OK) {
+        rc = exceptions_find(grant, result, e);
     }
     if (rc == ERRC_OK) {
         rc = effect_check(grant, result, e);

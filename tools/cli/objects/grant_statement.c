@@ -154,6 +154,47 @@ bool grant_statement_read(const json_t *statement, const char *bucket, struct gr
     return false;
 }
 
+bool grant_pattern_may_reach(const char *pattern, const struct object_url *place)
+{
+    char path[sizeof(place->bucket) + sizeof(place->key)];
+    (void)snprintf(path, sizeof(path), "%s/%s", place->bucket, place->key);
+    const struct slice literal = slice_of(pattern, strcspn(pattern, "*?$"));
+    return slice_starts(literal, slice_str(path)) || (pattern[literal.len] != '\0' && slice_starts(slice_str(path), literal));
+}
+
+/* A member of a statement is one text or a list of them. NULL after the last. */
+static const char *text_at(const json_t *value, size_t index)
+{
+    return json_string_value(index == 0 && !json_is_array(value) ? value : json_array_get(value, index));
+}
+
+static bool names_everyone(const json_t *statement)
+{
+    const json_t *principal = json_object_get(statement, "Principal");
+    const json_t *names = json_is_object(principal) ? json_object_get(principal, "AWS") : principal;
+    for (size_t i = 0; text_at(names, i) != NULL; i++) {
+        if (strcmp(text_at(names, i), "*") == 0) {
+            return true;
+        }
+    }
+    return principal == NULL; /* it has NotPrincipal */
+}
+
+bool grant_statement_may_publish(const json_t *statement, const struct object_url *place)
+{
+    if (!text_is(json_object_get(statement, "Effect"), "Allow") || !names_everyone(statement)) {
+        return false;
+    }
+    const json_t *resources = json_object_get(statement, "Resource");
+    for (size_t i = 0; text_at(resources, i) != NULL; i++) {
+        const char *arn = text_at(resources, i);
+        if (!slice_starts(slice_str(arn), slice_str(BUCKET_ARN)) || grant_pattern_may_reach(arn + strlen(BUCKET_ARN), place)) {
+            return true;
+        }
+    }
+    return resources == NULL; /* it has NotResource */
+}
+
 /* ---- writing ---- */
 
 static json_t *objects_arn(const struct object_url *place)

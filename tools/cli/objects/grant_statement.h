@@ -24,6 +24,10 @@ MUST_CHECK enum errc grant_place_read(const char *bucket, const char *prefix, bo
 
 /* False for a statement that somebody else has written. The terms borrow from it. */
 bool grant_statement_read(const json_t *statement, const char *bucket, struct grant_terms *ret);
+/* Whether a pattern such as BUCKET/www* could match a key in the place. Only its text before the first wildcard or variable counts. */
+bool grant_pattern_may_reach(const char *pattern, const struct object_url *place);
+/* Whether the statement allows something to everyone, perhaps in the place. Its actions and conditions are not evaluated. */
+bool grant_statement_may_publish(const json_t *statement, const struct object_url *place);
 /* Appends the statements that are missing. */
 void grant_statements_add(json_t *statements, const struct grant_terms *terms);
 /* Removes this grantee's statements for the right in the place, and in the folders below it. */

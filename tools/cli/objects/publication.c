@@ -23,6 +23,7 @@ struct publication {
     bool allows;
     struct grant_owner owner; /* its account is NULL without the admin API */
     bool has_wider_grant;
+    size_t other_statement;   /* the number, from 1, of one that may keep something in the place public; or 0 */
     struct object_url sample; /* its key is empty if no object could be found */
     enum exposure exposure;
     struct error refusal;
@@ -73,6 +74,16 @@ static bool public_grant_covers(const json_t *statements, const struct object_ur
     return false;
 }
 
+static size_t public_statement_find(const json_t *statements, const struct object_url *place)
+{
+    for (size_t i = 0; i < json_array_size(statements); i++) {
+        if (grant_statement_may_publish(json_array_get(statements, i), place)) {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
 static enum errc statements_change(void *data, json_t *statements, struct error *e)
 {
     struct publication *publication = data;
@@ -84,6 +95,7 @@ static enum errc statements_change(void *data, json_t *statements, struct error 
     } else {
         grant_statements_remove(statements, &publication->terms);
         publication->has_wider_grant = public_grant_covers(statements, &publication->terms.place);
+        publication->other_statement = public_statement_find(statements, &publication->terms.place);
     }
     return ERRC_OK;
 }
@@ -163,6 +175,9 @@ static enum errc denial_check(const struct publication *publication, struct erro
     }
     if (place->key[0] == '\0' && bucket_flag(publication->session, place->bucket, "policyStatus", "IsPublic")) {
         return error_set(e, ERRC_CONFLICT, "the bucket's policy still has a public statement that 'cairn bucket allow' has not written");
+    }
+    if (publication->other_statement > 0) { /* only one object was tested */
+        dialog_say("statement %zu of the policy is addressed to everyone, and may keep objects here public", publication->other_statement);
     }
     return ERRC_OK;
 }
