@@ -242,14 +242,15 @@ def a_rename_survives_a_lost_response(world: World) -> None:
 def everything_in_a_folder_of_several_pages_is_moved(world: World) -> None:
     store = world.server(disks=1)
     files = [f"{number:04}" for number in range(1010)]
-    s3 = with_bucket(store, {f"old/{name}": b"" for name in files})
+    s3 = with_bucket(store, {f"old/{name}": b"" for name in ["", *files]})
     page = world.open(store, f"files/{BUCKET}/old")
     page.get_by_label("Select all").click()
     expect(page.get_by_text("All selected")).to_be_visible()
     button(page, "Move").click()
-    submit(page, "Move", f"{BUCKET}/new")
+    submit(page, "Move", BUCKET)  # The folder's own marker would have an empty key there.
     expect(page.get_by_text("Moved 1,010 files.")).to_be_visible(timeout=300_000)
-    equal(s3.list_all(BUCKET), [f"new/{name}" for name in files])
+    expect(dialog(page, "Move")).to_be_hidden()
+    equal(s3.list_all(BUCKET), [*files, "old/"])
 
 
 def a_gateway_of_a_cluster_does_the_same(world: World) -> None:

@@ -103,12 +103,17 @@ export async function* tasksOf(plan: Plan, act: (step: Step) => Promise<void>, s
     run: async (attempt) => {
       const problem = keyProblem(to) || (overlaps(to) && "Its new place is inside the selection. Choose another destination.");
       if (problem) throw new Error(problem);
+      if (to === "") throw new Error("It has no name of its own, so it cannot go to the top of a bucket.");
       await act({ ...attempt, source: { bucket: plan.sourceBucket, key }, target: { bucket: plan.targetBucket, key: to } });
     },
   });
   for (const leg of plan.legs) {
     for await (const entries of batchesOf(plan.sourceBucket, [{ key: leg.from, isFolder: leg.isFolder }], false, signal)) {
-      for (const { key } of structuredClone(entries)) yield taskOf(key, targetKey(leg, key));
+      for (const { key, size } of structuredClone(entries)) {
+        const to = targetKey(leg, key);
+        // A folder's marker has no counterpart at the top of a bucket.
+        if (to !== "" || size) yield taskOf(key, to);
+      }
     }
   }
 }
