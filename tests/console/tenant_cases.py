@@ -116,6 +116,11 @@ def unfinished_uploads_are_listed_and_aborted(world):
     act(page, "Abort ann/big")
     equal(uploads(it.owner), ["hr/big"], "what the user left")
 
+    it.owner.s3.create_multipart_upload(Bucket="logs", Key="half")
+    page = world.open(it.store, "files/logs", keys_of(it.owner))
+    link(page, "unfinished uploads").click()
+    expect(row(page, "half")).to_be_visible()
+
 
 def publishing_a_folder_revives_no_grant(world):
     it = research(world)

@@ -1,7 +1,8 @@
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
-import { formatCount, navigate, type Route, useDebounced } from "../../../lib";
+import { s3Xml, useAllowed } from "../../../api";
+import { formatCount, href, navigate, type Route, useDebounced, useLoad } from "../../../lib";
 import { Button, EmptyState, ErrorNotice, Loading, type MenuItem, SearchField, Segmented, Switch } from "../../../ui";
-import { outermost } from "../keys";
+import { arnOf, outermost } from "../keys";
 import { announceChange, changes, type Entry } from "../objects";
 import type { Rights } from "../rights";
 import { pickFiles } from "../upload/sources";
@@ -39,6 +40,20 @@ function NoMatches({ source }: Rows) {
   );
 }
 
+/** Their parts count toward quotas, although no row shows them. */
+function UnfinishedUploads({ bucket }: { bucket: string }) {
+  const may = useAllowed({ list: ["s3:ListBucketMultipartUploads", arnOf(bucket)] });
+  const query = { uploads: "", "max-uploads": 1, "encoding-type": "url" };
+  const { data } = useLoad(async (signal) => (may.list ? s3Xml("GET", { bucket, query, signal }) : undefined), [bucket, may.list]);
+  if (!data?.one("Upload")) return null;
+  return (
+    <>
+      {" "}
+      The bucket still has <a href={href(["buckets", bucket, "uploads"])}>unfinished uploads</a>, which take space.
+    </>
+  );
+}
+
 function NoFiles({ folder, rights }: ListProps) {
   return (
     <EmptyState
@@ -53,6 +68,7 @@ function NoFiles({ folder, rights }: ListProps) {
       }
     >
       {rights.PutObject && "Drop files or folders here to upload them."}
+      {!folder.prefix && <UnfinishedUploads bucket={folder.bucket} />}
     </EmptyState>
   );
 }
