@@ -64,8 +64,10 @@ property("taking back a right also ends it in folders", (random) => {
     Sid: `CairnAllowFolder${kind}0123456789abcdef${user.id}`,
     Effect: "Allow",
     Principal: { AWS: user.arn },
+    Resource: ["arn:aws:s3:::photos", ...(kind === "List" ? [] : ["arn:aws:s3:::photos/a/b/*"])],
+    Condition: kind === "List" ? { StringLike: { "s3:prefix": "a/b/*" } } : undefined,
   }));
-  assert.deepEqual(grantsOf(statements), []);
+  assert.deepEqual(grantsOf(statements), [{ ...user, rights: [], folders: new Map([["a/b/", new Set(RIGHTS)]]) }]);
   assert.deepEqual(withoutRights(statements, user, ["read"]), statements.slice(2));
   assert.deepEqual(withoutRights(statements, { ...user, id: `${user.id}0` }, RIGHTS), statements);
 });

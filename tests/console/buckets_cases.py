@@ -434,6 +434,20 @@ def grants_match_those_of_the_command(world):
     true("backup" not in [user["name"] for user in store.admin("GET", "users")["users"]], "the unused user is deleted")
 
 
+def grants_for_folders_are_shown_and_removed(world):
+    store = with_bucket(world)
+    for options in (("--prefix", "www", "--read", "--write"), ("--prefix", "<b>/x", "--read")):
+        store.cli("bucket", "allow", "photos", "--user", "editor", *options, "--endpoint", store.url)
+    page = world.open(store, "buckets/photos/access")
+    for text in ("www/ (read and write)", "<b>/x/ (read)"):
+        expect(page.get_by_role("table", name="Applications")).to_contain_text(text)
+    world.check(page, "buckets-folder-grants")
+    choose(page, "editor", "Remove all access")
+    finish(page, "Remove access")
+    shows(page, "No application has been given access here")
+    equal(read(store, "policy").status, 404, "the policy")
+
+
 def a_new_application_can_use_the_buckets_kms_key(world):
     store = world.server(disks=1)
     owner = new_user(store, "research", policy="aws/AdministratorAccess")
@@ -543,4 +557,4 @@ if __name__ == "__main__":
     run_cases("console_buckets", [
         buckets_are_created_and_deleted, settings_take_effect, lifecycle_is_previewed_before_it_is_saved, conflicting_edits_lose_no_work,
         replication_shows_its_lag, events_reach_a_new_target, grants_match_those_of_the_command, a_folder_is_made_public,
-        each_user_sees_what_they_may_do, a_new_application_can_use_the_buckets_kms_key])
+        each_user_sees_what_they_may_do, a_new_application_can_use_the_buckets_kms_key, grants_for_folders_are_shown_and_removed])

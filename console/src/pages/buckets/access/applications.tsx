@@ -2,12 +2,18 @@ import { useState } from "preact/hooks";
 import { href, navigate } from "../../../lib";
 import { Badge, Button, Card, confirm, EmptyState, Menu, type MenuItem, Name, Notice, Table, toast } from "../../../ui";
 import type { Bucket } from "../bucket";
+import { Lines } from "../editing/cells";
 import { bucketArn, RIGHTS, type Right, userName, withoutRights } from "../model/policy";
 import { GiveAccess } from "./give-access";
 import { allowUser, changeStatements, checkEffect } from "./grants";
 import type { Application, PolicyState } from "./policy-state";
 
 const LABELS = { read: "Read", write: "Write" };
+
+function foldersCell({ folders }: Application) {
+  const describe = (rights: Set<Right>) => RIGHTS.filter((right) => rights.has(right)).join(" and ");
+  return <Lines lines={[...folders].map(([folder, rights]) => `${folder} (${describe(rights)})`)} />;
+}
 
 export function ApplicationsCard({ bucket, applications, directory }: PolicyState & { bucket: Bucket }) {
   const [isGiving, setGiving] = useState(false);
@@ -35,7 +41,7 @@ export function ApplicationsCard({ bucket, applications, directory }: PolicyStat
       return row.rights.length > 1 && { label: `Remove ${right} access`, icon: "close", onSelect: () => revoke(row, [right]) };
     if (!directory || !user) return false;
     return {
-      label: `Add ${right} access`,
+      label: `Add ${right} access${row.folders.size > 0 ? " to the whole bucket" : ""}`,
       icon: "plus",
       onSelect: () => allowUser(bucket.name, directory, user, [right]).then(() => report(row, [right], true)),
     };
@@ -102,6 +108,7 @@ export function ApplicationsCard({ bucket, applications, directory }: PolicyStat
             ),
           },
           { header: "Rights", cell: rightsCell },
+          ...(applications.some(({ folders }) => folders.size > 0) ? [{ header: "Rights in folders", cell: foldersCell }] : []),
         ]}
         empty={
           <EmptyState icon="key" title="No application has been given access here">

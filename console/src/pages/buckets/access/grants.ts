@@ -6,7 +6,6 @@ import { keyUseStatement, policyText } from "../../access/data/policy-text";
 import { changeDocument } from "../documents";
 import {
   allowsPrincipal,
-  anyGrantOf,
   bucketArn,
   type Grantee,
   grantsOf,
@@ -43,8 +42,7 @@ export async function findGrantee(directory: Directory, { id, arn }: Grantee): P
 /** The server refuses a policy that names a deleted user, and would pass the right to a new user of the same name. */
 async function withoutStaleGrants(directory: Directory, statements: Statement[]): Promise<Statement[]> {
   let kept = statements;
-  for (const grant of grantsOf(statements, anyGrantOf))
-    if (!(await findGrantee(directory, grant))) kept = withoutRights(kept, grant, RIGHTS);
+  for (const grant of grantsOf(statements)) if (!(await findGrantee(directory, grant))) kept = withoutRights(kept, grant, RIGHTS);
   return kept;
 }
 

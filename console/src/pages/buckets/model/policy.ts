@@ -10,7 +10,7 @@ export interface Statement {
   NotPrincipal?: Statement["Principal"];
   Action?: string | string[];
   Resource?: string | string[];
-  Condition?: object;
+  Condition?: Record<string, Record<string, string | string[]>>;
 }
 
 export type Policy = { Version?: string; Statement?: Statement | Statement[] };
@@ -21,7 +21,8 @@ export interface Grantee {
   arn: string;
 }
 
-export type Grant = Grantee & { rights: Right[] };
+/** `rights` hold in the whole bucket. */
+export type Grant = Grantee & { rights: Right[]; folders: Map<string, Set<Right>> };
 
 export const POLICY: Format<Policy> = {
   subresource: "policy",
@@ -33,6 +34,7 @@ export const POLICY: Format<Policy> = {
 
 export const RIGHTS: Right[] = ["read", "write"];
 const SID_PREFIX = { read: "CairnAllowRead", write: "CairnAllowWrite" };
+const GRANT_SID = /^CairnAllow(?:(Read|Write)|Folder(Read|List|Write)[0-9a-f]{16})(AIDA.*)$/;
 const ACTIONS = {
   read: [
     "s3:GetObject",
@@ -87,24 +89,32 @@ export function allowsPrincipal(statement: Statement, arn: string): boolean {
   return allowedPrincipals(statement).some((named) => named.toLowerCase() === arn.toLowerCase());
 }
 
-/** Undefined for a statement that was written by hand, or that someone has extended to further users. */
-export function grantOf(statement: Statement): (Grantee & { right: Right }) | undefined {
-  const sid = statement.Sid ?? "";
-  const right = RIGHTS.find((name) => sid.startsWith(`${SID_PREFIX[name]}AIDA`));
+/** The folder that a statement of `cairn bucket allow --prefix` applies to. */
+function grantedFolder({ Resource, Condition }: Statement): string {
+  const listed = listOf(Condition?.StringLike?.["s3:prefix"])[0];
+  const pattern = listed ?? (listOf(Resource).at(-1) ?? "").replace(/^[^/]*\//, "");
+  return pattern.replace(/\*$/, "");
+}
+
+/**
+ * Undefined for a statement that was written by hand, or that someone has extended to further users. The forms show and remove the grants
+ * for a folder, but do not write them.
+ */
+export function grantOf(statement: Statement): (Grantee & { right: Right; folder?: string }) | undefined {
+  const [, kind, folderKind, id] = GRANT_SID.exec(statement.Sid ?? "") ?? [];
   const [arn, other] = allowedPrincipals(statement);
-  return right && arn && !other ? { id: sid.slice(SID_PREFIX[right].length), arn, right } : undefined;
+  if (!id || !arn || other) return undefined;
+  return { id, arn, right: (kind ?? folderKind) === "Write" ? "write" : "read", folder: folderKind && grantedFolder(statement) };
 }
 
-/** Also recognizes the statements of `cairn bucket allow --prefix`, which the forms remove but do not write. */
-export function anyGrantOf(statement: Statement): ReturnType<typeof grantOf> {
-  const [, kind, id] = /^CairnAllowFolder(Read|List|Write)[0-9a-f]{16}(AIDA.*)$/.exec(statement.Sid ?? "") ?? [];
-  return grantOf(id ? { ...statement, Sid: SID_PREFIX[kind === "Write" ? "write" : "read"] + id } : statement);
-}
-
-export function grantsOf(statements: Statement[], recognize = grantOf): Grant[] {
+export function grantsOf(statements: Statement[]): Grant[] {
   const grants = new Map<string, Grant>();
-  for (const { id, arn, right } of statements.flatMap((statement) => recognize(statement) ?? []))
-    grants.set(id, { id, arn, rights: [...(grants.get(id)?.rights ?? []), right] });
+  for (const { id, arn, right, folder } of statements.flatMap((statement) => grantOf(statement) ?? [])) {
+    const grant: Grant = grants.get(id) ?? { id, arn, rights: [], folders: new Map() };
+    if (folder === undefined) grant.rights.push(right);
+    else grant.folders.set(folder, new Set(grant.folders.get(folder)).add(right));
+    grants.set(id, grant);
+  }
   return [...grants.values()];
 }
 
@@ -121,7 +131,7 @@ export function withRights(statements: Statement[], bucket: string, user: Grante
 
 export function withoutRights(statements: Statement[], user: Grantee, rights: Right[]): Statement[] {
   return statements.filter((statement) => {
-    const grant = anyGrantOf(statement);
+    const grant = grantOf(statement);
     return grant?.id !== user.id || !rights.includes(grant.right);
   });
 }
