@@ -172,11 +172,18 @@ class Taken:
         is_whole(self.cluster.admin_addresses(), self.said)
 
 
+def ids_are_kept(cluster, said):
+    """Only a gateway may get a new id, which it does once the set's certificates have been expired for a day."""
+    ids = ids_of(cluster)
+    new_gateways = {node["id"] for node in cluster.cli("node", "list", "--json")["nodes"] if node["role"] == "gateway"} - set(said["nodes"])
+    equal((sorted(set(ids["nodes"]) - new_gateways), ids["disks"]), (said["nodes"], said["disks"]), "nobody joined as somebody else")
+
+
 def cluster_set(golden, kind):
     with addresses(), Taken(golden, kind) as taken:
         cluster, said = taken.cluster, taken.said
         taken.up()
-        equal(ids_of(cluster), {name: said[name] for name in ("nodes", "disks")}, "nobody joined as somebody else")
+        ids_are_kept(cluster, said)
         s3 = taken.s3()
         all_is_there(s3, said)
         taken.is_whole()
