@@ -63,7 +63,8 @@ def every_protocol_records_a_wrong_secret(world):
     records = [record for record in map(json.loads, audit.read_text().splitlines()) if record["kind"] == "sign-in"]
     equal([record["protocol"] for record in records], [protocol for protocol, _ in attempts] + ["s3", "sts"], "the audit")
     true(up.secret not in audit.read_text() + up.log, "a secret was recorded")
-    has(world.cairn("audit", "find", "--user", up.access, "--refused", str(audit)).stdout, f"SignIn to console as {up.access}  wrong_secret")
+    found = world.cairn("audit", "find", "--user", up.access, "--refused", str(audit)).stdout
+    has(found, f"SignIn to console as {up.access}  wrong_secret")
 
 
 def with_password(world):
@@ -112,7 +113,8 @@ def a_flood_locks_nobody_out_at_its_own_address(world):
             for _ in range(1000):
                 pool.submit(list_from, up, address, access, "wrong")
             until("guesses are refused", lambda seen=before: counter(up, "cairn_sign_ins_slowed_total", result="refused") > seen)
-            equal([fetch(presigned, headers={"X-Forwarded-For": address}).status, list_from(up, address, access, secret).status], [200, 200])
+            equal(fetch(presigned, headers={"X-Forwarded-For": address}).status, 200, f"a presigned URL from {address}")
+            equal(list_from(up, address, access, secret).status, 200, f"a signed request from {address}")
 
 
 def slowing_can_be_turned_off(world):
