@@ -330,7 +330,9 @@ def the_console_can_have_its_own_port(world):
     up.stop()
     up = world.up(dirs, "--console-address", f":{port}", "--tls-self-signed", admin=f":{port}")
     tls = ssl.create_default_context(cafile=re.search(r"certificate\s+(\S+)", up.out).group(1))
-    has(link(as_root(up, tls=tls), "key"), f"https://127.0.0.1:{up.port}/lake/key?")
+    root = as_root(up, tls=tls)
+    equal(root.s3("PUT", "/lake").status, 200, "a bucket for the link")
+    has(link(root, "key"), f"https://127.0.0.1:{up.port}/lake/key?")
 
 
 def only_native_options_stop_the_start(world):
