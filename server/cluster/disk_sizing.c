@@ -22,12 +22,13 @@ static unsigned clamp(uint64_t value, unsigned least, unsigned most)
     return value < most ? (unsigned)value : most;
 }
 
+/* An unknown medium is mostly a cloud volume or an array, which needs several reads at once to reach its rate. */
 static unsigned readers_max(uint8_t medium)
 {
     if (medium == MEDIUM_NVME) {
         return READERS_NVME_MAX;
     }
-    return medium == MEDIUM_SSD ? READERS_SSD_MAX : READERS_MIN;
+    return medium == MEDIUM_HDD ? READERS_MIN : READERS_SSD_MAX;
 }
 
 struct node_disk_options disk_sizing(struct host_resources host, unsigned disk_count, uint8_t medium)

@@ -26,7 +26,8 @@ static void readers_follow_the_medium(void **state)
     assert_int_equal(disk_sizing(large, 24, MEDIUM_NVME).reader_threads, 16);
     assert_int_equal(disk_sizing(large, 24, MEDIUM_SSD).reader_threads, 8);
     assert_int_equal(disk_sizing(large, 24, MEDIUM_HDD).reader_threads, 2);
-    assert_int_equal(disk_sizing(large, 24, MEDIUM_ANY).reader_threads, 2);
+    assert_int_equal(disk_sizing(large, 24, MEDIUM_ANY).reader_threads, 8);
+    assert_int_equal(disk_sizing(small, 6, MEDIUM_ANY).reader_threads, 2);
     assert_int_equal(disk_sizing(small, 6, MEDIUM_NVME).reader_threads, 2);
 }
 
