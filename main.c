@@ -7,6 +7,7 @@
 #include "server/config/minio_line.h"
 #include "server/config/option_rows.h"
 #include "server/datadir/core_files.h"
+#include "server/start/core_sizing.h"
 #include "server/start/server_command.h"
 #include "server/supervisor/supervisor_command.h"
 #include "tools/cli/admin_run.h"
@@ -127,12 +128,9 @@ static int help_run(int argc, char **argv)
     return status;
 }
 
-/* Each heap of its own that glibc gives a thread keeps what it once held; a server has few threads that allocate much. */
-#define HEAPS_MAX 2
-
 int main(int argc, char **argv)
 {
-    (void)mallopt(M_ARENA_MAX, HEAPS_MAX); /* refused: more memory, no harm */
+    (void)mallopt(M_ARENA_MAX, CORE_SIZING_ARENAS_MIN); /* each keeps what it once held; servers choose their own number */
     core_files_forbid();
     if (argc < 2) {
         command_overview_print(stderr, false);

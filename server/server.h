@@ -25,7 +25,7 @@
 #include <jansson.h>
 #include <stdatomic.h>
 
-#define SERVER_LOOPS_MAX 64
+#define SERVER_LOOPS_MAX              256
 #define SERVER_AGAIN_SIGNAL SIGUSR2 /* to the process: stop in order, and begin anew */
 #define SERVER_SCRUB_BYTES_PER_SECOND (8u << 20) /* by disk, at least: 1 TB in a day and a half */
 

@@ -145,6 +145,19 @@ target_compile_options(cairn_counted PRIVATE ${CAIRN_WARNINGS})
 target_link_options(cairn_counted PRIVATE LINKER:--wrap=crc32c,--wrap=crc32c_update)
 target_link_libraries(cairn_counted PRIVATE ${program_libraries})
 
+# The program with a record of the locks that it takes, for budgets/lock_budgets.py. Its objects take the place of the libraries'.
+get_property(modules GLOBAL PROPERTY CAIRN_MODULES)
+set(module_sources "")
+foreach(module ${modules})
+    get_target_property(sources ${module} SOURCES)
+    list(APPEND module_sources ${sources})
+endforeach()
+execute_process(COMMAND grep -ls spin_lock_take ${module_sources} OUTPUT_VARIABLE spinning OUTPUT_STRIP_TRAILING_WHITESPACE)
+string(REPLACE "\n" ";" spinning "${spinning}")
+add_executable(cairn_locks EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/main.c budgets/lock_counter.c ${spinning})
+target_compile_options(cairn_locks PRIVATE ${CAIRN_WARNINGS} "SHELL:-include tests/budgets/lock_counter.h" -fno-optimize-sibling-calls)
+target_link_libraries(cairn_locks PRIVATE ${program_libraries})
+
 # What a placement costs, for `make bench-placement`.
 add_executable(bench_placement EXCLUDE_FROM_ALL bench/placement_cost.c)
 target_compile_options(bench_placement PRIVATE ${CAIRN_WARNINGS})

@@ -1,11 +1,14 @@
 #include "common/base/buffer.h"
 
 #include "common/base/assert.h"
+#include "common/base/buffer_idle.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/base/memory_limit.h"
+#include "common/base/thread_shard.h"
 
 #include <pthread.h>
+#include <sys/param.h>
 
 #define CLASS_FIRST_BITS 12   /* 4 KiB */
 #define CLASS_COUNT 11        /* to 4 MiB */
@@ -14,41 +17,86 @@
 #define PAGE_BYTES_MAX ((size_t)64 << 10) /* of any processor */
 #define REGION_BYTES BUFFER_CAPACITY_MAX
 #define REGION_BLOCKS_MAX (REGION_BYTES >> (CLASS_FIRST_BITS + CLASS_OF_REGIONS))
-#define FREE_BYTES_MAX (128u << 20) /* recycled memory kept: blocks of the heap and whole regions */
+#define KEPT_BYTES_USUAL  (128u << 20) /* recycled memory: blocks of the heap and whole regions */
+#define KEPT_POOL_BYTES   (16u << 20)  /* for each pool, where that is more */
+#define POOL_SPARE_COUNT  (KEPT_POOL_BYTES / REGION_BYTES)
+#define POOL_MEMORY_BYTES (512u << 20) /* of the process for each pool, whose partly used regions can leave 28 MiB unused */
 
 STATIC_ASSERT(1u << (CLASS_FIRST_BITS + CLASS_COUNT - 1) == BUFFER_CAPACITY_MAX, "classes end at the maximum");
-STATIC_ASSERT(CLASS_COUNT - CLASS_OF_REGIONS == 7, "a ring for each class of regions");
 STATIC_ASSERT(REGION_BLOCKS_MAX <= 64, "a region's blocks are the bits of a word");
+
+/* A thread takes buffers from the pool of its shard. They return to that pool, whichever thread frees them. */
+struct pool {
+    _Alignas(128) pthread_mutex_t lock; /* guards the lists, and is never held during an allocation or a system call */
+    struct buffer *free_blocks[CLASS_OF_REGIONS];
+    struct list regions[CLASS_COUNT - CLASS_OF_REGIONS]; /* partly used ones, by class */
+    atomic_uint_fast64_t live_bytes;
+};
 
 /*
  * Blocks of one size in huge pages: a disk that reads or writes one by O_DIRECT gets it in one piece. In scattered pages of 4 KiB it took a
- * quarter as much in a second (docs/internals/decisions.md, "Buffers in huge pages"). Everything is guarded by `lock`.
+ * quarter as much in a second (docs/internals/decisions.md, "Buffers in huge pages"). A region belongs to a pool only while blocks of it
+ * are in use, and is then guarded by the pool's lock.
  */
 struct region {
-    struct list place;        /* in `regions` of its class while blocks are free; in `spare` while all are */
+    struct pool *pool;
+    struct list place;
     uint8_t *memory;
-    uint64_t free_blocks;     /* a bit for each */
+    uint64_t free_blocks; /* a bit for each */
     uint32_t size_class;
+    bool is_idle; /* not used since buffer_idle_release() */
     struct buffer buffers[REGION_BLOCKS_MAX];
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct buffer *free_lists[CLASS_OF_REGIONS];
-#define RING(node) { &(node), &(node) }
-static struct list regions[] = { RING(regions[0]), RING(regions[1]), RING(regions[2]), RING(regions[3]), RING(regions[4]), RING(regions[5]),
-                                 RING(regions[6]) }; /* by class, from CLASS_OF_REGIONS on */
-static struct list spare = RING(spare);
-static size_t free_bytes;
-static atomic_uint_fast64_t live_bytes;
+/* A buffer outside of regions. */
+struct block {
+    struct buffer buffer;
+    struct pool *pool;
+    bool is_idle; /* likewise */
+};
 
-static void pool_lock(void)
+static struct pool pools[THREAD_SHARDS_MAX];
+static _Atomic(struct region *) spares[THREAD_SHARDS_MAX * POOL_SPARE_COUNT]; /* unused regions, which any pool may take; or NULL */
+static atomic_uint_fast64_t kept_bytes;
+
+__attribute__((constructor)) static void pools_init(void)
 {
-    (void)pthread_mutex_lock(&lock); /* cannot fail: default mutex, never locked twice here */
+    for (struct pool *pool = pools; pool < pools + THREAD_SHARDS_MAX; pool++) {
+        (void)pthread_mutex_init(&pool->lock, NULL);
+        for (uint32_t c = CLASS_OF_REGIONS; c < CLASS_COUNT; c++) {
+            list_init(&pool->regions[c - CLASS_OF_REGIONS]);
+        }
+    }
 }
 
-static void pool_unlock(void)
+static unsigned pool_count(void)
 {
-    (void)pthread_mutex_unlock(&lock);
+    return (unsigned)MAX(MIN(thread_shard_count(), memory_limit_bytes() / POOL_MEMORY_BYTES), 1);
+}
+
+static void pool_lock(struct pool *pool)
+{
+    (void)pthread_mutex_lock(&pool->lock); /* cannot fail: default mutex, never locked twice here */
+}
+
+static void pool_unlock(struct pool *pool)
+{
+    (void)pthread_mutex_unlock(&pool->lock);
+}
+
+static uint64_t kept_bytes_max(void)
+{
+    return memory_share(MAX(KEPT_BYTES_USUAL, (uint64_t)pool_count() * KEPT_POOL_BYTES), 32);
+}
+
+/* False: there is no room for so many more. */
+static bool kept_add(size_t bytes)
+{
+    const bool fits = atomic_fetch_add(&kept_bytes, bytes) + bytes <= kept_bytes_max();
+    if (!fits) {
+        atomic_fetch_sub(&kept_bytes, bytes);
+    }
+    return fits;
 }
 
 static uint32_t class_of(size_t capacity)
@@ -89,25 +137,71 @@ static void region_free(struct region *region)
     mem_free(region);
 }
 
-static struct buffer *region_take(uint32_t size_class)
+/* Each pool begins its search at another place, so it tends to get back the regions that it used last. */
+static _Atomic(struct region *) *spare_at(const struct pool *pool, size_t step, size_t count)
 {
-    pool_lock();
-    struct list *place = &regions[size_class - CLASS_OF_REGIONS];
-    if (list_empty(place)) {
-        struct list *node = list_pop(&spare);
-        struct region *fresh = node != NULL ? container_of(node, struct region, place) : region_new();
-        free_bytes -= node != NULL ? REGION_BYTES : 0;
+    return &spares[((size_t)(pool - pools) * POOL_SPARE_COUNT + step) % count];
+}
+
+static struct region *spare_take(const struct pool *pool)
+{
+    const size_t count = kept_bytes_max() / REGION_BYTES;
+    for (size_t i = 0; i < count; i++) {
+        _Atomic(struct region *) *spare = spare_at(pool, i, count);
+        struct region *region = atomic_load(spare) != NULL ? atomic_exchange(spare, NULL) : NULL;
+        if (region != NULL) {
+            atomic_fetch_sub(&kept_bytes, REGION_BYTES);
+            return region;
+        }
+    }
+    return region_new();
+}
+
+static bool spare_place(struct region *region)
+{
+    const struct pool *pool = region->pool;
+    const size_t count = kept_bytes_max() / REGION_BYTES;
+    for (size_t i = 0; i < count; i++) {
+        _Atomic(struct region *) *spare = spare_at(pool, i, count);
+        struct region *none = NULL;
+        if (atomic_load(spare) == NULL && atomic_compare_exchange_strong(spare, &none, region)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void spare_give(struct region *region)
+{
+    if (!kept_add(REGION_BYTES)) {
+        region_free(region);
+    } else if (!spare_place(region)) {
+        atomic_fetch_sub(&kept_bytes, REGION_BYTES);
+        region_free(region);
+    }
+}
+
+static struct buffer *region_take(struct pool *pool, uint32_t size_class)
+{
+    struct list *partly_used = &pool->regions[size_class - CLASS_OF_REGIONS];
+    pool_lock(pool);
+    if (list_empty(partly_used)) {
+        pool_unlock(pool);
+        struct region *fresh = spare_take(pool);
+        fresh->pool = pool;
         fresh->size_class = size_class;
         fresh->free_blocks = all_blocks(size_class);
-        list_append(place, &fresh->place);
+        fresh->is_idle = false;
+        pool_lock(pool);
+        list_prepend(partly_used, &fresh->place); /* first, because a region leaves its pool only when a block comes back */
     }
-    struct region *region = container_of(place->next, struct region, place);
+    struct region *region = container_of(partly_used->next, struct region, place);
     unsigned block = (unsigned)__builtin_ctzll(region->free_blocks);
     region->free_blocks &= region->free_blocks - 1;
     if (region->free_blocks == 0) {
         list_remove(&region->place);
     }
-    pool_unlock();
+    pool_unlock(pool);
     struct buffer *buffer = &region->buffers[block];
     buffer->data = region->memory + block * class_bytes(size_class);
     return buffer;
@@ -116,46 +210,55 @@ static struct buffer *region_take(uint32_t size_class)
 static void region_give(struct buffer *buffer)
 {
     struct region *region = buffer->region;
-    struct region *unwanted = NULL;
-    pool_lock();
+    struct pool *pool = region->pool;
+    atomic_fetch_sub(&pool->live_bytes, buffer->capacity);
+    pool_lock(pool);
     if (region->free_blocks == 0) {
-        list_prepend(&regions[region->size_class - CLASS_OF_REGIONS], &region->place);
+        list_prepend(&pool->regions[region->size_class - CLASS_OF_REGIONS], &region->place);
     }
     region->free_blocks |= 1ull << (buffer - region->buffers);
-    if (region->free_blocks == all_blocks(region->size_class)) {
+    const bool is_unused = region->free_blocks == all_blocks(region->size_class);
+    if (is_unused) {
         list_remove(&region->place);
-        if (free_bytes + REGION_BYTES <= memory_share(FREE_BYTES_MAX, 32)) {
-            list_prepend(&spare, &region->place);
-            free_bytes += REGION_BYTES;
-        } else {
-            unwanted = region;
-        }
     }
-    pool_unlock();
-    if (unwanted != NULL) {
-        region_free(unwanted);
+    pool_unlock(pool);
+    if (is_unused) {
+        spare_give(region);
     }
 }
 
 /* ---- others: small ones, which are recycled, and those above all classes ---- */
 
-static struct buffer *block_take(size_t capacity, uint32_t size_class)
+static struct block *block_of(struct buffer *buffer)
 {
-    struct buffer *buffer = NULL;
-    if (size_class != CLASS_NONE) {
-        pool_lock();
-        buffer = free_lists[size_class];
-        if (buffer != NULL) {
-            free_lists[size_class] = buffer->next_free;
-            free_bytes -= class_bytes(size_class);
-        }
-        pool_unlock();
+    return container_of(buffer, struct block, buffer);
+}
+
+static struct buffer *block_new(struct pool *pool, size_t capacity, uint32_t size_class)
+{
+    struct block *block = mem_zalloc(sizeof(*block));
+    block->pool = pool;
+    block->buffer.data = size_class != CLASS_NONE ? mem_aligned(BUFFER_ALIGNMENT, capacity) : mem_map(capacity);
+    return &block->buffer;
+}
+
+static struct buffer *block_take(struct pool *pool, size_t capacity, uint32_t size_class)
+{
+    if (size_class == CLASS_NONE) {
+        return block_new(pool, capacity, size_class);
     }
+    pool_lock(pool);
+    struct buffer *buffer = pool->free_blocks[size_class];
+    if (buffer != NULL) {
+        pool->free_blocks[size_class] = buffer->next_free;
+    }
+    pool_unlock(pool);
     if (buffer == NULL) {
-        buffer = mem_zalloc(sizeof(*buffer));
-        buffer->data = size_class != CLASS_NONE ? mem_aligned(BUFFER_ALIGNMENT, capacity) : mem_map(capacity);
+        return block_new(pool, capacity, size_class);
     }
+    atomic_fetch_sub(&kept_bytes, capacity);
     buffer->next_free = NULL;
+    block_of(buffer)->is_idle = false;
     return buffer;
 }
 
@@ -166,40 +269,78 @@ static void block_free(struct buffer *buffer)
     } else {
         mem_unmap(buffer->data, buffer->capacity);
     }
-    mem_free(buffer);
+    mem_free(block_of(buffer));
+}
+
+static void block_keep(struct buffer *buffer)
+{
+    if (buffer->size_class == CLASS_NONE || !kept_add(buffer->capacity)) {
+        block_free(buffer);
+        return;
+    }
+    struct pool *pool = block_of(buffer)->pool;
+    pool_lock(pool);
+    buffer->next_free = pool->free_blocks[buffer->size_class];
+    pool->free_blocks[buffer->size_class] = buffer;
+    pool_unlock(pool);
 }
 
 static void block_give(struct buffer *buffer)
 {
-    bool kept = false;
-    if (buffer->size_class != CLASS_NONE) {
-        pool_lock();
-        kept = free_bytes + buffer->capacity <= memory_share(FREE_BYTES_MAX, 32);
-        if (kept) {
-            buffer->next_free = free_lists[buffer->size_class];
-            free_lists[buffer->size_class] = buffer;
-            free_bytes += buffer->capacity;
-        }
-        pool_unlock();
+    atomic_fetch_sub(&block_of(buffer)->pool->live_bytes, buffer->capacity);
+    block_keep(buffer);
+}
+
+/* ---- giving memory back: what is marked as idle is freed, and the rest is marked ---- */
+
+static void spare_age(_Atomic(struct region *) *spare)
+{
+    struct region *region = atomic_exchange(spare, NULL);
+    struct region *none = NULL;
+    if (region == NULL) {
+        return;
     }
-    if (!kept) {
-        block_free(buffer);
+    const bool was_idle = region->is_idle;
+    region->is_idle = true;
+    if (was_idle || !atomic_compare_exchange_strong(spare, &none, region)) {
+        atomic_fetch_sub(&kept_bytes, REGION_BYTES);
+        region_free(region);
     }
 }
 
-/* ---- doors ---- */
+static void blocks_age(struct pool *pool, uint32_t size_class)
+{
+    pool_lock(pool);
+    struct buffer *next = pool->free_blocks[size_class];
+    pool->free_blocks[size_class] = NULL;
+    pool_unlock(pool);
+    while (next != NULL) {
+        struct block *block = block_of(next);
+        next = next->next_free;
+        atomic_fetch_sub(&kept_bytes, block->buffer.capacity);
+        if (block->is_idle) {
+            block_free(&block->buffer);
+        } else {
+            block->is_idle = true;
+            block_keep(&block->buffer);
+        }
+    }
+}
+
+/* ---- the interface ---- */
 
 struct buffer *buffer_new(size_t capacity)
 {
     uint32_t size_class = class_of(capacity);
     capacity = size_class != CLASS_NONE ? class_bytes(size_class) : (capacity + PAGE_BYTES_MAX - 1) & ~(PAGE_BYTES_MAX - 1);
     bool in_region = size_class != CLASS_NONE && size_class >= CLASS_OF_REGIONS;
-    struct buffer *buffer = in_region ? region_take(size_class) : block_take(capacity, size_class);
+    struct pool *pool = &pools[thread_shard(pool_count())];
+    struct buffer *buffer = in_region ? region_take(pool, size_class) : block_take(pool, capacity, size_class);
     buffer->capacity = capacity;
     buffer->size_class = size_class;
     buffer->len = 0;
     atomic_store(&buffer->references, 1);
-    atomic_fetch_add(&live_bytes, capacity);
+    atomic_fetch_add(&pool->live_bytes, capacity);
     return buffer;
 }
 
@@ -220,7 +361,6 @@ void buffer_unref(struct buffer *buffer)
     if (before > 1) {
         return;
     }
-    atomic_fetch_sub(&live_bytes, buffer->capacity);
     if (buffer->region != NULL) {
         region_give(buffer);
     } else {
@@ -230,23 +370,32 @@ void buffer_unref(struct buffer *buffer)
 
 uint64_t buffer_live_bytes(void)
 {
-    return atomic_load(&live_bytes);
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < THREAD_SHARDS_MAX; i++) {
+        bytes += atomic_load(&pools[i].live_bytes);
+    }
+    return bytes;
+}
+
+uint64_t buffer_idle_bytes(void)
+{
+    return atomic_load(&kept_bytes);
+}
+
+void buffer_idle_release(void)
+{
+    for (size_t i = 0; i < sizeof(spares) / sizeof(spares[0]); i++) {
+        spare_age(&spares[i]);
+    }
+    for (size_t i = 0; i < THREAD_SHARDS_MAX; i++) {
+        for (uint32_t c = 0; c < CLASS_OF_REGIONS; c++) {
+            blocks_age(&pools[i], c);
+        }
+    }
 }
 
 void buffer_trim(void)
 {
-    pool_lock();
-    struct list *node;
-    while ((node = list_pop(&spare)) != NULL) {
-        region_free(container_of(node, struct region, place));
-    }
-    for (uint32_t c = 0; c < CLASS_OF_REGIONS; c++) {
-        while (free_lists[c] != NULL) {
-            struct buffer *buffer = free_lists[c];
-            free_lists[c] = buffer->next_free;
-            block_free(buffer);
-        }
-    }
-    free_bytes = 0;
-    pool_unlock();
+    buffer_idle_release(); /* marks what the second call frees */
+    buffer_idle_release();
 }

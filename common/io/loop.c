@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/thread_shard.h"
 #include "common/io/thread_supply.h"
 #include "common/io/timer_heap.h"
 
@@ -35,6 +36,7 @@ struct loop {
     atomic_bool stopping;
     bool has_thread;
     pthread_t thread;
+    unsigned shard_number;
     char name[16];
 };
 
@@ -201,6 +203,7 @@ enum errc loop_create(struct env *env, const char *name, struct loop **ret_loop,
     }
     self->executor = (struct executor){ &loop_vt, env };
     self->tail = &self->head;
+    self->shard_number = thread_shard_loop_number_new();
     (void)pthread_mutex_init(&self->lock, NULL);
     (void)snprintf(self->name, sizeof(self->name), "%s", name);
     (void)uv_prepare_init(&self->uv, &self->prepare);
@@ -225,6 +228,7 @@ static void *loop_main(void *data)
 {
     struct loop *self = data;
     (void)pthread_setname_np(pthread_self(), self->name);
+    thread_shard_number_set(self->shard_number);
     loop_run(self);
     return NULL;
 }

@@ -140,7 +140,7 @@ enum login_outcome identity_login_key(struct identity_set *set, struct slice acc
     if (built == NULL || built->is_refused || has_ended(built->expires_ms, wall_ms)) {
         return LOGIN_UNKNOWN;
     }
-    *ret = (struct identity_login){ &built->principal, built->secret_key, &built->note_ms };
+    *ret = (struct identity_login){ &built->principal, built->secret_key, &built->note_ms, built->expires_ms };
     return LOGIN_OK;
 }
 
@@ -309,7 +309,7 @@ enum login_outcome identity_login_session(struct identity_set *set, struct slice
     if (built == NULL || built->is_refused) {
         return LOGIN_VOID;
     }
-    *ret = (struct identity_login){ &built->principal, built->secret_key, &built->note_ms };
+    *ret = (struct identity_login){ &built->principal, built->secret_key, &built->note_ms, built->expires_ms };
     return has_ended(built->expires_ms, wall_ms) ? LOGIN_EXPIRED : LOGIN_OK;
 }
 

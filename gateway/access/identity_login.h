@@ -22,6 +22,7 @@ struct identity_login {
     struct principal *principal; /* no reference */
     struct slice secret_key;     /* of the principal */
     uint64_t *note_ms;           /* the caller's, kept with the principal and 0 at first: when a use is to be noted again */
+    uint64_t expires_ms;         /* of the key; 0: never */
 };
 
 /* The time does not depend on how much of a key is right. */

@@ -14,6 +14,7 @@ struct cluster_map *cluster_map_create(const struct cluster_map_config *config)
     struct cluster_map *map = mem_zalloc(sizeof(*map));
     map->config = *config;
     map->view = map_view_create();
+    sharded_lock_init(&map->view_lock);
     spin_lock_init(&map->lock);
     list_init(&map->refresh_waits);
     list_init(&map->answer_waits);
@@ -45,20 +46,20 @@ struct cluster_id cluster_map_cluster(const struct cluster_map *map)
 
 struct map_view *cluster_map_view(struct cluster_map *map)
 {
-    spin_lock_take(&map->lock); /* or it might be freed before it is counted */
+    const unsigned shard = sharded_lock_take_own(&map->view_lock); /* or it might be freed before it is counted */
     struct map_view *view = map_view_ref(map->view);
-    spin_lock_give(&map->lock);
+    sharded_lock_give(&map->view_lock, shard);
     return view;
 }
 
 bool cluster_map_exchange(struct cluster_map *map, struct map_view *last, struct map_view *next)
 {
-    spin_lock_take(&map->lock);
+    sharded_lock_take_all(&map->view_lock);
     bool done = map->view == last;
     if (done) {
         map->view = next;
     }
-    spin_lock_give(&map->lock);
+    sharded_lock_give_all(&map->view_lock);
     map_view_unref(done ? last : next); /* the map's, or the one that nobody has seen */
     map_view_unref(last);
     return done;

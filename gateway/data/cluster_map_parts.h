@@ -8,6 +8,7 @@
 #define GATEWAY_DATA_CLUSTER_MAP_PARTS_H
 
 #include "common/base/list.h"
+#include "common/base/sharded_lock.h"
 #include "common/base/spin_lock.h"
 #include "gateway/data/cluster_map_durability.h"
 #include "gateway/data/cluster_map_links.h"
@@ -44,8 +45,10 @@ struct cluster_map {
     atomic_int watched_links;
     _Atomic uint64_t watch_due_ns;
 
-    struct spin_lock lock; /* guards everything to the blank line; held for a few steps, never for a loop over disks or groups */
+    struct sharded_lock view_lock;
     struct map_view *view; /* the newest; has a reference of ours */
+
+    struct spin_lock lock; /* guards everything to the blank line; held for a few steps, never for a loop over disks or groups */
     struct id_table node_index;
     struct list refresh_waits; /* for a query that has not begun yet */
     bool refreshing;

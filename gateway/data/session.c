@@ -10,6 +10,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/base/poll_delay.h"
+#include "common/base/sharded_lock.h"
 #include "common/base/spin_lock.h"
 
 #define RENEW_MS_DEFAULT 1000
@@ -21,13 +22,17 @@ enum session_state { SESSION_IDLE, SESSION_OPENING, SESSION_OPEN, SESSION_CLOSIN
 struct session {
     struct session_config config;
     struct spin_lock lock;          /* guards what is marked L */
-    enum session_state state;       /* L */
+    _Atomic enum session_state state; /* changes under the lock */
     _Atomic uint64_t number;        /* changes while OPENING only */
     uint64_t next, end;             /* L: range in use */
     uint64_t ahead, ahead_end;      /* L: the one behind it */
     bool reserving;                 /* L: reserve_task is posted or its call under way */
     struct list waiters;            /* L */
-    struct list reads;              /* L */
+    struct sharded_lock reads_lock;
+    struct {
+        struct list pins;
+        char gap[SHARDED_LOCK_LINE_BYTES];
+    } reads[THREAD_SHARDS_MAX]; /* each under its shard of that lock */
     _Atomic uint64_t horizon;
     _Atomic uint64_t horizon_limit; /* 0: none */
     bool reserved;                 /* the first ids */
@@ -363,7 +368,10 @@ struct session *session_create(const struct session_config *config)
     }
     spin_lock_init(&session->lock);
     list_init(&session->waiters);
-    list_init(&session->reads);
+    sharded_lock_init(&session->reads_lock);
+    for (unsigned i = 0; i < thread_shard_count(); i++) {
+        list_init(&session->reads[i].pins);
+    }
     atomic_init(&session->horizon, 0); /* nothing is known to be past yet */
     session->reserve_task.run = reserve_run;
     session->retry_timer.task.run = retry_run;
@@ -418,13 +426,7 @@ uint64_t session_number(const struct session *session)
 
 bool session_alive(const struct session *session)
 {
-    struct session *own = (struct session *)(uintptr_t)session; /* the lock is no part of the value */
-    spin_lock_take(&own->lock);
-    bool alive = own->state == SESSION_OPEN;
-    uint64_t renewed_ns = atomic_load(&own->renewed_ns);
-    alive = alive && env_now_ns(own->config.env) < renewed_ns + SESSION_LEASE_NS;
-    spin_lock_give(&own->lock);
-    return alive;
+    return session->state == SESSION_OPEN && env_now_ns(session->config.env) < atomic_load(&session->renewed_ns) + SESSION_LEASE_NS;
 }
 
 /* ---- ids ---- */
@@ -466,24 +468,33 @@ bool session_cancel_wait(struct session *session, struct session_id_wait *wait)
 
 /* ---- pins ---- */
 
+/* The address chooses the shard, because a pin may end on another thread than it began on. */
+static unsigned pin_lock(struct session *session, const struct session_read *read)
+{
+    const uint64_t mixed = (uint64_t)(uintptr_t)read * UINT64_C(0x9e3779b97f4a7c15);
+    const unsigned shard = (unsigned)((mixed >> 32) * thread_shard_count() >> 32);
+    sharded_lock_take(&session->reads_lock, shard);
+    return shard;
+}
+
 void session_read_begin(struct session *session, struct session_read *read)
 {
-    spin_lock_take(&session->lock);
+    const unsigned shard = pin_lock(session, read);
     /* Inside the lock: the collector that looks after us sees either this pin, or a read whose query is answered
      * from a state that is later than all it has been told of. */
     read->index = atomic_load(&session->config.meta->index_seen);
     read->session = session->number;
-    list_append(&session->reads, &read->node);
-    spin_lock_give(&session->lock);
+    list_append(&session->reads[shard].pins, &read->node);
+    sharded_lock_give(&session->reads_lock, shard);
 }
 
 void session_read_begin_at(struct session *session, struct session_read *read, uint64_t index)
 {
-    spin_lock_take(&session->lock);
+    const unsigned shard = pin_lock(session, read);
     read->index = index;
     read->session = session->number;
-    list_append(&session->reads, &read->node);
-    spin_lock_give(&session->lock);
+    list_append(&session->reads[shard].pins, &read->node);
+    sharded_lock_give(&session->reads_lock, shard);
 }
 
 bool session_read_alive(struct session *session, const struct session_read *read)
@@ -493,29 +504,32 @@ bool session_read_alive(struct session *session, const struct session_read *read
 
 void session_read_at(struct session *session, struct session_read *read, uint64_t index)
 {
-    spin_lock_take(&session->lock);
+    const unsigned shard = pin_lock(session, read);
     if (index > read->index) {
         read->index = index;
     }
-    spin_lock_give(&session->lock);
+    sharded_lock_give(&session->reads_lock, shard);
 }
 
 void session_read_end(struct session *session, struct session_read *read)
 {
-    spin_lock_take(&session->lock);
+    const unsigned shard = pin_lock(session, read);
     list_remove(&read->node);
-    spin_lock_give(&session->lock);
+    sharded_lock_give(&session->reads_lock, shard);
 }
 
 uint64_t session_oldest_read(struct session *session)
 {
     uint64_t oldest = UINT64_MAX;
-    spin_lock_take(&session->lock);
-    list_for_each(node, &session->reads) {
-        struct session_read *read = container_of(node, struct session_read, node);
-        oldest = read->index < oldest ? read->index : oldest;
+    sharded_lock_take_all(&session->reads_lock); /* or an index that is handed from pin to pin could be missed in both */
+    for (unsigned i = 0; i < thread_shard_count(); i++) {
+        list_for_each(node, &session->reads[i].pins)
+        {
+            const struct session_read *read = container_of(node, struct session_read, node);
+            oldest = read->index < oldest ? read->index : oldest;
+        }
     }
-    spin_lock_give(&session->lock);
+    sharded_lock_give_all(&session->reads_lock);
     return oldest;
 }
 

@@ -31,10 +31,10 @@ struct gateway {
     struct gateway_config config;
     struct block_cipher *cipher;         /* version ids */
     char canonical_id[CANONICAL_ID_BYTES + 1];
-    struct auth_config auth[GATEWAY_LOOPS_MAX]; /* by loop index: the key cache differs */
-    struct access_cache *access[GATEWAY_LOOPS_MAX]; /* likewise */
-    struct overload overload[GATEWAY_LOOPS_MAX];    /* likewise */
-    struct read_queue *reads[GATEWAY_LOOPS_MAX];    /* likewise; NULL while no read event waits */
+    struct auth_config auth[GATEWAY_LOOPS_MAX + 1];     /* by loop index, with the admin loop: the key cache differs */
+    struct access_cache *access[GATEWAY_LOOPS_MAX + 1]; /* likewise */
+    struct overload overload[GATEWAY_LOOPS_MAX + 1];    /* likewise */
+    struct read_queue *reads[GATEWAY_LOOPS_MAX + 1];    /* likewise; NULL while no read event waits */
     _Atomic uint64_t read_events_lost;
     struct data_budget documents[2];                /* upload_body.h: of users, of those without credentials */
     struct gateway_counters counters[S3_OPERATION_COUNT];

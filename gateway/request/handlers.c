@@ -18,7 +18,7 @@ static struct slice slice_or(struct slice text, const char *otherwise)
 struct gateway *gateway_create(const struct gateway_config *config)
 {
     ASSERT(config->loop_count > 0);
-    ASSERT(config->loop_count < GATEWAY_LOOPS_MAX);
+    ASSERT(config->loop_count <= GATEWAY_LOOPS_MAX);
     ASSERT(config->store != NULL);
     struct gateway *gateway = mem_zalloc(sizeof(*gateway));
     gateway->config = *config;

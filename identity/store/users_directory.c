@@ -11,6 +11,7 @@
 #include "common/io/log.h"
 #include "gateway/access/identity_login.h"
 #include "identity/store/key_use.h"
+#include "identity/store/recent_logins.h"
 #include "identity/store/root_keys.h"
 #include "identity/store/users_read.h"
 
@@ -37,8 +38,11 @@ struct users_directory {
     void (*stopped)(void *data);
     void *stopped_data;
 
+    struct recent_logins *recent; /* empty while a read may change the set */
+
     pthread_mutex_t lock;
     struct identity_set *set;
+    bool set_may_change;
     struct leased_cache cache;
     struct list waiting;           /* for the next read */
     unsigned waiting_count;
@@ -56,6 +60,7 @@ static void directory_free(struct users_directory *directory)
     void (*done)(void *data) = directory->stopped;
     void *data = directory->stopped_data;
     timer_stop(directory->config.executor, &directory->timer);
+    recent_logins_destroy(directory->recent);
     identity_set_destroy(directory->set);
     (void)pthread_mutex_destroy(&directory->lock);
     mem_free(directory);
@@ -74,6 +79,9 @@ static void list_answer(struct list *list, enum errc status)
 static void on_read(struct users_read *read)
 {
     struct users_directory *directory = read->data;
+    (void)pthread_mutex_lock(&directory->lock);
+    directory->set_may_change = false;
+    (void)pthread_mutex_unlock(&directory->lock);
     if (read->status == ERRC_OK) {
         leased_cache_renew(&directory->cache, directory->began_ns);
     }
@@ -92,6 +100,8 @@ static void read_begin(struct users_directory *directory)
     ASSERT(was_idle);
     directory->began_ns = env_now_ns(directory->config.env);
     (void)pthread_mutex_lock(&directory->lock);
+    directory->set_may_change = true;
+    recent_logins_clear(directory->recent);
     list_move_all(&directory->served, &directory->waiting);
     directory->waiting_count = 0;
     if (identity_set_bytes(directory->set) > memory_share_growing(IDENTITY_DIRECTORY_BYTES, 16)) {
@@ -148,6 +158,7 @@ struct users_directory *users_directory_start(const struct users_directory_confi
     directory->config = *config;
     directory->cache.lease_ms = IDENTITY_DIRECTORY_LEASE_MS;
     directory->set = users_set_create(config->credentials, config->root, NULL);
+    directory->recent = recent_logins_create();
     directory->timer.task.run = on_timer;
     directory->kick.run = on_kick;
     list_init(&directory->served);
@@ -279,6 +290,9 @@ static bool login(struct users_directory *directory, struct slice access_key, co
         if (wall_ms >= *found.note_ms) {
             use_note(directory, access_key, &found, wall_ms, service);
         }
+        if (token == NULL && !directory->set_may_change) {
+            recent_logins_add(directory->recent, identity_term_key(access_key), &found);
+        }
     } else if (identity_set_misses(set) != misses) {
         ret_identity->refusal = S3_ERROR_SLOW_DOWN;
     } else {
@@ -290,12 +304,24 @@ static bool login(struct users_directory *directory, struct slice access_key, co
     return outcome == LOGIN_OK && !is_turned_off;
 }
 
+static bool login_again(struct users_directory *directory, struct slice access_key, struct auth_identity *ret_identity)
+{
+    struct principal *principal = NULL;
+    struct slice secret = SLICE_EMPTY;
+    if (!recent_logins_find(directory->recent, identity_term_key(access_key), env_wall_ms(directory->config.env), &principal, &secret)) {
+        return false;
+    }
+    identity_fill(secret, principal, ret_identity);
+    principal_unref(principal);
+    return true;
+}
+
 static bool key_find(void *data, struct slice access_key, struct auth_identity *ret_identity)
 {
     struct users_directory *directory = data;
     const struct credentials *root = directory->config.credentials;
     if (!slice_equal_str(access_key, root->access_key)) {
-        return login(directory, access_key, NULL, ret_identity);
+        return login_again(directory, access_key, ret_identity) || login(directory, access_key, NULL, ret_identity);
     }
     if (directory->config.refuses_root) {
         root_refuse(ret_identity);

@@ -93,7 +93,7 @@ enum errc read_bucket(struct reader *r, struct meta_bucket *ret_bucket)
         return ERRC_OK;
     }
     enum errc rc = bucket_read(r, ret_bucket);
-    if (rc == ERRC_OK) {
+    if (rc == ERRC_OK && !r->skips_cache) { /* a put holds up all readers */
         read_cache_put(&r->m->cache, tag, generation, enc_slice(&r->name));
     }
     return rc;

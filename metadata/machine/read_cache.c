@@ -4,17 +4,17 @@
 
 void read_cache_init(struct read_cache *cache)
 {
-    spin_lock_init(&cache->lock);
+    sharded_lock_init(&cache->lock);
 }
 
 void read_cache_resize(struct read_cache *cache, uint32_t slot_count)
 {
     struct read_cache_slot *slots = mem_zalloc(slot_count * sizeof(*slots));
-    spin_lock_take(&cache->lock);
+    sharded_lock_take_all(&cache->lock);
     struct read_cache_slot *previous = cache->slots;
     cache->slots = slots;
     cache->slot_count = slot_count;
-    spin_lock_give(&cache->lock);
+    sharded_lock_give_all(&cache->lock);
     mem_free(previous);
 }
 
@@ -25,9 +25,9 @@ void read_cache_done(struct read_cache *cache)
 
 void read_cache_clear(struct read_cache *cache)
 {
-    spin_lock_take(&cache->lock);
+    sharded_lock_take_all(&cache->lock);
     cache->generation++;
-    spin_lock_give(&cache->lock);
+    sharded_lock_give_all(&cache->lock);
 }
 
 uint64_t read_cache_tag(struct slice name, uint64_t id)
@@ -47,12 +47,12 @@ static struct read_cache_slot *slot_of(struct read_cache *cache, uint64_t tag)
 bool read_cache_get(struct read_cache *cache, uint64_t tag, struct enc *ret_value, uint64_t *ret_generation)
 {
     uint8_t *copy = enc_reserve(ret_value, READ_CACHE_BYTES); /* no allocation while the lock is held */
-    spin_lock_take(&cache->lock);
+    const unsigned shard = sharded_lock_take_own(&cache->lock);
     const struct read_cache_slot *slot = slot_of(cache, tag);
     *ret_generation = cache->generation;
     size_t len = slot->tag == tag && slot->generation == cache->generation ? slot->len : 0;
     memcpy(copy, slot->bytes, len);
-    spin_lock_give(&cache->lock);
+    sharded_lock_give(&cache->lock, shard);
     ret_value->len -= READ_CACHE_BYTES - len;
     return len > 0;
 }
@@ -62,7 +62,7 @@ void read_cache_put(struct read_cache *cache, uint64_t tag, uint64_t generation,
     if (value.len > READ_CACHE_BYTES) {
         return;
     }
-    spin_lock_take(&cache->lock);
+    sharded_lock_take_all(&cache->lock);
     if (cache->generation == generation) {
         struct read_cache_slot *slot = slot_of(cache, tag);
         slot->generation = generation;
@@ -70,5 +70,5 @@ void read_cache_put(struct read_cache *cache, uint64_t tag, uint64_t generation,
         slot->len = (uint16_t)value.len;
         memcpy(slot->bytes, value.data, value.len);
     }
-    spin_lock_give(&cache->lock);
+    sharded_lock_give_all(&cache->lock);
 }

@@ -4,13 +4,13 @@
  * Filled by queries, emptied by the writing thread before and after it writes a batch that changes a
  * bucket. A query may fill in only what it read since the last emptying (generation), so that nothing
  * read before a write stays behind it. Counters are not in these records.
- * Thread: any; a spin lock held for a copy of some 300 bytes.
+ * Thread: any; a sharded lock held for a copy of some 300 bytes.
  */
 #ifndef METADATA_MACHINE_READ_CACHE_H
 #define METADATA_MACHINE_READ_CACHE_H
 
 #include "common/base/codec.h"
-#include "common/base/spin_lock.h"
+#include "common/base/sharded_lock.h"
 
 #include <stdatomic.h>
 
@@ -24,7 +24,7 @@ struct read_cache_slot {
 };
 
 struct read_cache {
-    struct spin_lock lock;
+    struct sharded_lock lock;
     uint64_t generation;
     struct read_cache_slot *slots;
     uint32_t slot_count;

@@ -7,6 +7,7 @@
 #ifndef METADATA_VOTER_VOTER_PARTS_H
 #define METADATA_VOTER_VOTER_PARTS_H
 
+#include "common/base/sharded_lock.h"
 #include "common/base/spin_lock.h"
 #include "metadata/log/checkpoint_stage.h"
 #include "metadata/log/log_reader.h"
@@ -131,7 +132,7 @@ struct voter_pipeline {
 
 /* The live state: queries hold a reference while they read, so it can be replaced under them. Written by voter_store.c. */
 struct voter_stores {
-    struct spin_lock lock;         /* of `now`: held for a pointer copy only */
+    struct sharded_lock lock;      /* of `now`: held for a pointer copy only */
     struct voter_store *now;       /* NULL: none is open */
     struct voter_store *retired;   /* dropped, until the last query has let go of it */
     uint64_t unread_ns;            /* when a query first could not read `now`; 0: all can */

@@ -13,12 +13,12 @@
 
 struct voter_store *voter_store_acquire(struct voter *voter)
 {
-    spin_lock_take(&voter->stores.lock);
+    const unsigned shard = sharded_lock_take_own(&voter->stores.lock);
     struct voter_store *store = voter->stores.now;
     if (store != NULL) {
         atomic_fetch_add(&store->references, 1);
     }
-    spin_lock_give(&voter->stores.lock);
+    sharded_lock_give(&voter->stores.lock, shard);
     return store;
 }
 
@@ -34,10 +34,10 @@ void voter_store_release(struct voter_store *store)
 static void store_switch(struct voter *voter, struct voter_store *store)
 {
     ASSERT(voter->pipeline.first == NULL);
-    spin_lock_take(&voter->stores.lock);
+    sharded_lock_take_all(&voter->stores.lock);
     struct voter_store *old = voter->stores.now;
     voter->stores.now = store;
-    spin_lock_give(&voter->stores.lock);
+    sharded_lock_give_all(&voter->stores.lock);
     voter->stores.unread_ns = 0;
     if (old != NULL && old->unreadable) {
         atomic_store(&old->retired, true); /* while an audit has it open, no state can be made in its DIR */
@@ -48,10 +48,10 @@ static void store_switch(struct voter *voter, struct voter_store *store)
 bool voter_store_drop(struct voter *voter)
 {
     ASSERT(voter->pipeline.first == NULL);
-    spin_lock_take(&voter->stores.lock);
+    sharded_lock_take_all(&voter->stores.lock);
     voter->stores.retired = voter->stores.now != NULL ? voter->stores.now : voter->stores.retired;
     voter->stores.now = NULL;
-    spin_lock_give(&voter->stores.lock);
+    sharded_lock_give_all(&voter->stores.lock);
     if (voter->stores.retired != NULL && atomic_load(&voter->stores.retired->references) > 1) {
         atomic_store(&voter->stores.retired->retired, true); /* a query ends soon, an audit looks at this */
         return false;

@@ -200,7 +200,7 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
       .help = "disk space for --cache; the cache also uses a thousandth of this size in memory",
       .more = "Changing the size empties the cache." },
     { "threads", "N", OPTION_NUMBER, .commands = SERVER_FRONT | SERVER_STORAGE_NODE, TO(threads), .least = "1", .most = "256",
-      .help = "number of event loops for network traffic", .otherwise = "one for each core", .example = "4" },
+      .help = "number of event loops for network traffic", .otherwise = "one for each core, up to 64", .example = "4" },
     { "forbid-targets", "RANGES", OPTION_RANGES, .commands = ADMIN_PORT, TO(forbid_targets),
       .help = "never send events to addresses in these ranges", .otherwise = "none", .example = "169.254.0.0/16,fe80::/10" },
     { "tenant-issuer-proxy", "URL", OPTION_PROXY, .commands = ADMIN_PORT, TO(tenant_issuer_proxy), .otherwise = "none",

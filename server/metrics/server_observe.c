@@ -1,6 +1,7 @@
 /* What /metrics and `cairn status` say of the composition: disks, metadata, repair; S3 counters are the gateway's. */
 #include "server/metrics/server_observe.h"
 #include "common/base/buffer.h"
+#include "common/base/buffer_idle.h"
 #include "common/base/build_id.h"
 #include "common/base/mem.h"
 #include "common/http/http_tls.h"
@@ -239,6 +240,7 @@ static void data_write(struct server *server, struct enc *text)
         background_progress(background, &progress);
     }
     single(text, "cairn_buffers_bytes", "gauge", "Payload buffers in use.", buffer_live_bytes());
+    single(text, "cairn_buffers_idle_bytes", "gauge", "Payload buffers that are kept for reuse.", buffer_idle_bytes());
     single(text, "cairn_upload_budget_bytes", "gauge", "Memory budget for uploads.", server->store.write_budget.limit_bytes);
     single(text, "cairn_download_budget_bytes", "gauge", "Memory budget for downloads.",
            server->store.read_budget.limit_bytes + server->store.small_read_budget.limit_bytes);

@@ -1,9 +1,11 @@
 /* Start and end of the S3 port: loops, gateway, listeners. */
+#include "common/base/assert.h"
 #include "common/base/crypto/hash_feed.h"
 #include "common/base/mem.h"
 #include "common/io/host_resources.h"
 #include "common/io/log.h"
 #include "common/io/thread_priority.h"
+#include "common/io/thread_supply.h"
 #include "gateway/request/access/gate.h"
 #include "gateway/request/access/limits_watch.h"
 #include "gateway/request/request_offload.h"
@@ -20,12 +22,14 @@
 #include "server/s3_port/site_door.h"
 #include "server/server.h"
 #include "server/start/access_log.h"
+#include "server/start/core_sizing.h"
 #include "server/start/server_steps.h"
 #include "service/wait.h"
 #include "tiering/remote_tiers.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define DRAIN_MS 30000
@@ -192,9 +196,9 @@ enum errc server_step_gateway(struct server *server, struct error *e)
 
 unsigned server_threads(const struct server *server)
 {
-    const struct host_resources host = host_resources();
-    unsigned count = server->options.threads > 0 ? server->options.threads : host_core_count(&host);
-    return count < SERVER_LOOPS_MAX ? count : SERVER_LOOPS_MAX;
+    const unsigned count = core_sizing(host_resources(), server->options.threads).loop_count;
+    ASSERT(count <= SERVER_LOOPS_MAX); /* the option's range */
+    return count;
 }
 
 enum errc server_loops_start(struct server *server, const char *name, unsigned count, struct loop **loops, unsigned *ret_count,
@@ -216,7 +220,7 @@ enum errc server_step_loops(struct server *server, struct error *e)
     unsigned count = server_threads(server);
     if (count > 1) {
         server->s3.hashing = server->env->vt->executor_create(server->env, "hash", count);
-        hash_feed_use_pool(server->s3.hashing, count);
+        hash_feed_use_pool(server->s3.hashing, MIN(count, thread_supply_pool_max()));
     }
     const enum errc rc = server_admin_loop_start(server, e);
     if (rc != ERRC_OK) {

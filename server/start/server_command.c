@@ -1,6 +1,8 @@
 #include "server/start/server_command.h"
 
+#include "common/base/buffer_idle.h"
 #include "common/base/memory_limit.h"
+#include "common/base/thread_shard.h"
 #include "common/io/host_resources.h"
 #include "common/io/log.h"
 #include "common/io/thread_supply.h"
@@ -11,12 +13,14 @@
 #include "server/datadir/dir_owner.h"
 #include "server/server.h"
 #include "server/start/certificate_watch.h"
+#include "server/start/core_sizing.h"
 #include "server/start/server_lifecycle.h"
 #include "server/start/service_notify.h"
 #include "server/start/start_watch.h"
 #include "server/start/stop_watch.h"
 
 #include <errno.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,6 +33,7 @@
 
 #define BASE_THREADS   28u
 #define DISK_THREADS   7u
+#define BUFFER_IDLE_S  10
 #define OPEN_FILES_MIN 64u /* libuv aborts if it cannot make its first descriptors */
 
 /* Connections, segments and tables are all open files: take what the machine allows. */
@@ -39,6 +44,14 @@ static void file_limit_raise(void)
         limit.rlim_cur = limit.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &limit); /* refused: the old limit stays, and accept() copes */
     }
+}
+
+/* Before a second thread allocates, after which glibc ignores a new limit on arenas. */
+static void cores_prepare(const struct server_options *options)
+{
+    const struct core_sizing sizing = core_sizing(host_resources(), options->threads);
+    thread_shard_count_set(sizing.loop_count);
+    (void)mallopt(M_ARENA_MAX, (int)sizing.arena_count); /* refused by other allocators */
 }
 
 static enum errc limits_prepare(const struct server_options *options, struct error *e)
@@ -68,14 +81,20 @@ static void signals_block(sigset_t *ret_set)
     (void)sigaction(SIGPIPE, &ignore, NULL);
 }
 
-/* The one that ends the process. */
+/* Returns the signal that ends the process. Meanwhile it watches the certificate and frees idle buffers. */
 static int signals_serve(struct server *server, const sigset_t *set, struct certificate_watch *certificate)
 {
-    const struct timespec pause = { .tv_sec = CERTIFICATE_LOOK_S };
     int number = 0;
+    time_t waited_s = 0;
     while (number <= 0 || number == SIGHUP) {
         const bool looks_again = certificate_watch_look(certificate, server, number == SIGHUP);
-        number = sigtimedwait(set, NULL, looks_again ? &pause : NULL);
+        const struct timespec pause = { .tv_sec = looks_again ? CERTIFICATE_LOOK_S : BUFFER_IDLE_S };
+        number = sigtimedwait(set, NULL, &pause);
+        waited_s += pause.tv_sec;
+        if (waited_s >= BUFFER_IDLE_S) {
+            buffer_idle_release();
+            waited_s = 0;
+        }
     }
     return number;
 }
@@ -89,6 +108,7 @@ static int serve(const struct server_options *options)
     file_limit_raise();
     host_memory_override(options->memory_bytes);
     memory_limit_set(host_resources().memory_bytes);
+    cores_prepare(options);
     signals_block(&set);
     struct server *server = NULL;
     struct start_watch watch;

@@ -91,6 +91,34 @@ def pools_give_threads_back(world):
     until("the pools have shrunk", lambda: pool_threads() == 2)
 
 
+def arena_count(up):
+    """Besides the main one, glibc reserves 64 MiB at a multiple of that for each arena, of which the unused end is inaccessible."""
+    ends = re.findall(r"^(\w+)-\w+ rw-p 0+ 00:00 0 *\n\w+-(\w+) ---p ", Path(f"/proc/{up.process.pid}/maps").read_text(), re.M)
+    return 1 + sum(int(start, 16) % (64 * MIB) == 0 and int(end, 16) - int(start, 16) == 64 * MIB for start, end in ends)
+
+
+def all_threads_that_are_asked_for_serve(world):
+    up = world.up(world.dirs(1), "--threads", "256", "--memory", "4GiB")
+    equal(sum(name.startswith("s3-") for name in thread_names(up)), 256, "event loops")
+    up.s3().make_bucket("bucket")
+    with contextlib.ExitStack() as stack:  # each connection gets a loop of its own
+        for number in range(256):
+            s3 = stack.enter_context(contextlib.closing(up.s3()))
+            equal(s3.put("bucket", str(number), BODY[:20000]).status, 200, "PUT")
+            true(s3.get("bucket", str(number)).body == BODY[:20000], "GET returns what was put")
+    if not re.search(rb"__[at]san_init", Path(f"/proc/{up.process.pid}/exe").read_bytes()):  # sanitizers replace malloc
+        equal(arena_count(up), 8, "malloc arenas")
+    equal(up.stop(), 0, "exit status")
+
+
+def idle_buffers_are_given_back(world):
+    up = world.up(world.dirs(3))
+    up.s3().make_bucket("bucket")
+    round_trips(up, 16)
+    true(metric(up, "cairn_buffers_idle_bytes") >= 4 * MIB, "buffers are kept for the next request")
+    until("the buffers are freed", lambda: metric(up, "cairn_buffers_idle_bytes") < 4 * MIB)
+
+
 def clients_leave_descriptors_to_the_disks(world):
     up = world.up(world.dirs(4), wrap=["prlimit", "--nofile=512"])
     s3 = up.s3()
@@ -140,4 +168,4 @@ def budgets_follow_the_memory(world):
 if __name__ == "__main__":
     run_cases("resource_limits", {case.__name__: case for case in (
         serves_without_new_threads, a_start_with_too_few_tasks_is_refused, pools_give_threads_back, clients_leave_descriptors_to_the_disks,
-        survives_without_descriptors, budgets_follow_the_memory)})
+        survives_without_descriptors, budgets_follow_the_memory, all_threads_that_are_asked_for_serve, idle_buffers_are_given_back)})

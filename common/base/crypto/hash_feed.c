@@ -10,6 +10,7 @@
 #include "common/base/crypto/hash_kernel.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/thread_shard.h"
 
 #include <pthread.h>
 
@@ -17,7 +18,9 @@
 #define PASS_BYTES_MAX   (64u << 10)
 #define WAKE_BYTES_MIN   (512u << 10) /* pending in each lane; less is not worth a context switch */
 #define TURN_PASSES      4            /* a few tenths of a millisecond, then the executor's other tasks run */
-#define WORKERS_MAX      32           /* of one queue */
+#define GROUP_THREADS    4            /* of the pool, and so event loops, for each group */
+#define GROUPS_MAX       64
+#define WORKERS_MAX      4            /* of one queue */
 #define SHA256_LANES_MAX 8            /* With more, each stream would be far slower than it is alone. */
 
 struct hash_run {
@@ -41,11 +44,12 @@ struct hash_track {
 
 struct hash_feed {
     struct hash_feed_params params;
+    struct hash_group *group;
     struct chunk_hasher *chunks;
     struct task turn;
     struct timer patience;
     bool patience_runs;
-    /* The rest is guarded by the lock. The numbers are offsets in the stream. */
+    /* The rest is guarded by the group's lock. The numbers are offsets in the stream. */
     struct hash_track tracks[HASH_KIND_COUNT];
     size_t track_count;
     uint64_t added;
@@ -58,11 +62,13 @@ struct hash_feed {
 
 struct hash_worker {
     struct task task;
+    struct hash_group *group;
     struct hash_queue *queue; /* NULL unless it is posted or running */
 };
 
 /* Tracks that can share a pass. */
 struct hash_queue {
+    struct hash_group *group;
     size_t lanes; /* 0 before the first use */
     bool is_long;
     struct list waiting; /* oldest first */
@@ -72,20 +78,26 @@ struct hash_queue {
     size_t worker_count;
 };
 
-/* Guards what follows. It is never held while hashing, and is taken before the locks of buffers and executors. */
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct hash_queue short_queues[HASH_KIND_COUNT], long_queues[HASH_KIND_COUNT];
-static struct executor *worker_pool;
-static size_t worker_count_max; /* for each queue */
+/* The streams of a few event loops. More loops would fill the lanes sooner, but would also wait for the same lock. */
+struct hash_group {
+    pthread_mutex_t lock; /* guards the rest. It is never held while hashing, and is taken before the locks of buffers and executors */
+    struct hash_queue short_queues[HASH_KIND_COUNT], long_queues[HASH_KIND_COUNT];
+    struct executor *worker_pool;
+    size_t worker_count_max; /* for each queue */
+};
 
-static void feeds_lock(void)
+static struct hash_group groups[GROUPS_MAX] = { { .lock = PTHREAD_MUTEX_INITIALIZER } };
+static size_t ready_group_count = 1; /* those whose locks are initialized */
+static atomic_uint group_count = 1;  /* those that get new feeds */
+
+static void group_lock(struct hash_group *group)
 {
-    (void)pthread_mutex_lock(&lock); /* cannot fail: default mutex, never locked twice here */
+    (void)pthread_mutex_lock(&group->lock); /* cannot fail: default mutex, never locked twice here */
 }
 
-static void feeds_unlock(void)
+static void group_unlock(struct hash_group *group)
 {
-    (void)pthread_mutex_unlock(&lock);
+    (void)pthread_mutex_unlock(&group->lock);
 }
 
 static uint64_t smaller(uint64_t a, uint64_t b)
@@ -98,11 +110,12 @@ static uint64_t larger(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-static struct hash_queue *queue_for(enum hash_kind kind, bool is_long)
+static struct hash_queue *queue_for(struct hash_group *group, enum hash_kind kind, bool is_long)
 {
-    struct hash_queue *queue = is_long ? &long_queues[kind] : &short_queues[kind];
+    struct hash_queue *queue = is_long ? &group->long_queues[kind] : &group->short_queues[kind];
     if (queue->lanes == 0) {
         queue->lanes = smaller(hash_lanes(kind), kind == HASH_SHA256 ? SHA256_LANES_MAX : HASH_LANES_MAX);
+        queue->group = group;
         queue->is_long = is_long;
         list_init(&queue->waiting);
     }
@@ -111,7 +124,7 @@ static struct hash_queue *queue_for(enum hash_kind kind, bool is_long)
 
 static bool queue_uses_pool(const struct hash_queue *queue)
 {
-    return queue->is_long && worker_pool != NULL;
+    return queue->is_long && queue->group->worker_pool != NULL;
 }
 
 /* ---- tracks ---- */
@@ -274,9 +287,10 @@ static void pass_run(struct hash_track *first)
         lens[i] = smaller(bytes.len, bytes_max);
         inputs[i] = (struct hash_input){ &tracks[i]->stream, slice_of(bytes.data, lens[i]) };
     }
-    feeds_unlock();
+    struct hash_group *group = first->queue->group;
+    group_unlock(group);
     hash_streams_update(inputs, count);
-    feeds_lock();
+    group_lock(group);
     for (size_t i = 0; i < count; i++) {
         run_advance(tracks[i], lens[i]);
         track_settle(tracks[i]);
@@ -315,28 +329,29 @@ static bool queue_needs_worker(const struct hash_queue *queue, size_t other_work
 static void on_work(struct task *task)
 {
     struct hash_worker *worker = container_of(task, struct hash_worker, task);
-    feeds_lock();
+    struct hash_group *group = worker->group;
+    group_lock(group);
     struct hash_queue *queue = worker->queue;
     while (queue_needs_worker(queue, queue->worker_count - 1, 1)) {
         pass_run(container_of(queue->waiting.next, struct hash_track, place));
     }
     queue->worker_count--;
     worker->queue = NULL;
-    feeds_unlock();
+    group_unlock(group);
 }
 
 static void queue_start_worker_if_needed(struct hash_queue *queue)
 {
-    if (queue->worker_count >= worker_count_max || !queue_needs_worker(queue, queue->worker_count, WAKE_BYTES_MIN)) {
+    if (queue->worker_count >= queue->group->worker_count_max || !queue_needs_worker(queue, queue->worker_count, WAKE_BYTES_MIN)) {
         return;
     }
     struct hash_worker *worker = queue->workers;
     while (worker->queue != NULL) {
         worker++;
     }
-    *worker = (struct hash_worker){ .task.run = on_work, .queue = queue };
+    *worker = (struct hash_worker){ .task.run = on_work, .group = queue->group, .queue = queue };
     queue->worker_count++;
-    executor_post(worker_pool, &worker->task);
+    executor_post(queue->group->worker_pool, &worker->task);
 }
 
 /* Starts whatever a change of the feed has made necessary. */
@@ -353,14 +368,15 @@ static void feed_changed(struct hash_feed *feed)
 static void on_turn(struct task *task)
 {
     struct hash_feed *feed = container_of(task, struct hash_feed, turn);
-    feeds_lock();
+    struct hash_group *group = feed->group;
+    group_lock(group);
     for (unsigned i = 0; i < TURN_PASSES && feed_own_work(feed) != NULL; i++) {
         pass_run(feed_own_work(feed));
     }
     feed->turn_posted = false;
     if (feed->is_ended) {
         feed_free_if_unused(feed);
-        feeds_unlock();
+        group_unlock(group);
         return;
     }
     const uint64_t hashed = feed_hashed(feed);
@@ -371,7 +387,7 @@ static void on_turn(struct task *task)
         feed->wanted_first = feed->wanted_last;
     }
     feed_changed(feed);
-    feeds_unlock();
+    group_unlock(group);
     feed->params.on_hashed(feed->params.data);
 }
 
@@ -384,21 +400,34 @@ static void on_patience_over(struct task *task)
 
 /* ---- the interface ---- */
 
-void hash_feed_use_pool(struct executor *pool, unsigned thread_count)
+static void group_use_pool(struct hash_group *group, struct executor *pool, size_t thread_count)
 {
-    ASSERT(pool == NULL || thread_count >= HASH_KIND_COUNT);
-    feeds_lock();
-    worker_pool = pool;
-    worker_count_max = smaller(thread_count / HASH_KIND_COUNT, WORKERS_MAX);
+    group_lock(group);
+    group->worker_pool = pool;
+    group->worker_count_max = smaller(thread_count / HASH_KIND_COUNT, WORKERS_MAX);
     for (enum hash_kind kind = 0; kind < HASH_KIND_COUNT; kind++) {
-        list_for_each(node, &queue_for(kind, true)->waiting)
+        list_for_each(node, &queue_for(group, kind, true)->waiting)
         {
             struct hash_feed *feed = container_of(node, struct hash_track, place)->feed;
             feed->urgent = feed->added;
             feed_changed(feed);
         }
     }
-    feeds_unlock();
+    group_unlock(group);
+}
+
+/* A worker keeps its thread while it has work, so the groups together must not have more workers than the pool has threads. */
+void hash_feed_use_pool(struct executor *pool, unsigned thread_count)
+{
+    ASSERT(pool == NULL || thread_count >= HASH_KIND_COUNT);
+    const unsigned count = (unsigned)smaller(larger(thread_count / GROUP_THREADS, 1), GROUPS_MAX);
+    for (; ready_group_count < count; ready_group_count++) {
+        (void)pthread_mutex_init(&groups[ready_group_count].lock, NULL);
+    }
+    for (size_t i = 0; i < ready_group_count; i++) {
+        group_use_pool(&groups[i], i < count ? pool : NULL, thread_count / count);
+    }
+    atomic_store(&group_count, count);
 }
 
 bool hash_feed_pays_off(enum hash_kind kind)
@@ -412,16 +441,17 @@ static void track_open(struct hash_feed *feed, enum hash_kind kind)
     track->feed = feed;
     hash_stream_init(&track->stream, kind);
     list_init(&track->place);
-    feeds_lock();
-    track->queue = queue_for(kind, feed->params.length >= HASH_FEED_LONG_BYTES);
+    group_lock(feed->group);
+    track->queue = queue_for(feed->group, kind, feed->params.length >= HASH_FEED_LONG_BYTES);
     track_settle(track);
-    feeds_unlock();
+    group_unlock(feed->group);
 }
 
 struct hash_feed *hash_feed_new(const struct hash_feed_params *params)
 {
     struct hash_feed *feed = mem_zalloc(sizeof(*feed));
     feed->params = *params;
+    feed->group = &groups[thread_shard(atomic_load(&group_count))];
     feed->chunks = params->hashes_chunks ? chunk_hasher_new() : NULL;
     feed->turn.run = on_turn;
     feed->patience.task.run = on_patience_over;
@@ -453,12 +483,13 @@ void hash_feed_end(struct hash_feed *feed)
         timer_stop(feed->params.executor, &feed->patience);
     }
     chunk_hasher_free(feed->chunks);
-    feeds_lock();
+    struct hash_group *group = feed->group;
+    group_lock(group);
     feed->is_ended = true;
     feed->wanted_last = 0;
     feed_drop(feed);
     feed_free_if_unused(feed);
-    feeds_unlock();
+    group_unlock(group);
 }
 
 struct chunk_hasher *hash_feed_chunks(const struct hash_feed *feed)
@@ -468,7 +499,7 @@ struct chunk_hasher *hash_feed_chunks(const struct hash_feed *feed)
 
 void hash_feed_add(struct hash_feed *feed, struct buffer *buffer, struct slice bytes)
 {
-    feeds_lock();
+    group_lock(feed->group);
     feed->added += bytes.len;
     for (size_t i = 0; i < feed->track_count; i++) {
         run_append(&feed->tracks[i], buffer, bytes);
@@ -477,7 +508,7 @@ void hash_feed_add(struct hash_feed *feed, struct buffer *buffer, struct slice b
         }
     }
     feed_changed(feed);
-    feeds_unlock();
+    group_unlock(feed->group);
     if (feed->chunks != NULL) {
         chunk_hasher_add(feed->chunks, buffer, bytes);
     }
@@ -488,9 +519,9 @@ void hash_feed_drop(struct hash_feed *feed)
     if (feed->chunks != NULL) {
         chunk_hasher_flush(feed->chunks);
     }
-    feeds_lock();
+    group_lock(feed->group);
     feed_drop(feed);
-    feeds_unlock();
+    group_unlock(feed->group);
 }
 
 uint64_t hash_feed_added(const struct hash_feed *feed)
@@ -516,13 +547,13 @@ bool hash_feed_want(struct hash_feed *feed, uint64_t bytes)
     if (feed->chunks != NULL && chunk_hasher_hashed_bytes(feed->chunks) < bytes) {
         chunk_hasher_flush(feed->chunks);
     }
-    feeds_lock();
+    group_lock(feed->group);
     const bool is_hashed = feed_hashed(feed) >= bytes;
     if (!is_hashed) {
         feed_await(feed, bytes);
     }
     const bool waits_for_others = !is_hashed && bytes > feed->urgent && queue_uses_pool(feed->tracks[0].queue);
-    feeds_unlock();
+    group_unlock(feed->group);
     if (waits_for_others && !feed->patience_runs) {
         feed->patience_runs = true;
         timer_start(feed->params.executor, &feed->patience, HASH_FEED_PATIENCE_MS);
@@ -532,10 +563,10 @@ bool hash_feed_want(struct hash_feed *feed, uint64_t bytes)
 
 void hash_feed_hurry(struct hash_feed *feed)
 {
-    feeds_lock();
+    group_lock(feed->group);
     feed->urgent = larger(feed->urgent, feed->wanted_last);
     feed_changed(feed);
-    feeds_unlock();
+    group_unlock(feed->group);
 }
 
 void hash_feed_final(struct hash_feed *feed, enum hash_kind kind, uint8_t *ret_bytes)

@@ -18,8 +18,8 @@ class TlsS3(S3):
 
 
 class TlsServer(Server):
-    def __init__(self, args=(), wrap=(), env=None):
-        super().__init__(args=args, wrap=wrap, env=env)
+    def __init__(self, args=(), wrap=(), env=None, disks=6):
+        super().__init__(disks=disks, args=args, wrap=wrap, env=env)
         self.cert, key = os.path.join(self.base, "cert.pem"), os.path.join(self.base, "key.pem")
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", key,
                         "-out", self.cert, "-days", "2", "-subj", "/CN=tests", "-addext", "subjectAltName=IP:127.0.0.1"],

@@ -3,6 +3,7 @@
 #include "common/base/digest.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/thread_shard.h"
 #include "tests/lib/turn_env.h"
 
 #include <semaphore.h>
@@ -118,6 +119,7 @@ static void streams_run(struct executor *pool)
             .seed = i + 1, .over = &over, .fate = (enum fate)(i / THREADS % 3), .executor = executors[i % THREADS], .begin.run = on_begin
         };
         upload->has_sha = i % 4 == 0;
+        thread_shard_number_set(i % THREADS); /* as if its executor made the feed */
         upload->feed = hash_feed_new(&(struct hash_feed_params){ .executor = upload->executor,
                                                                  .length = BUFFERS * BUFFER_BYTES,
                                                                  .computes = { [HASH_MD5] = true, [HASH_SHA256] = upload->has_sha },
@@ -163,6 +165,14 @@ static void a_pool_takes_part(void **state)
     (void)state;
     struct executor *pool = env_real()->vt->executor_create(env_real(), "hash", 4);
     hash_feed_use_pool(pool, 4);
+    streams_run(pool);
+}
+
+static void groups_share_a_larger_pool(void **state)
+{
+    (void)state;
+    struct executor *pool = env_real()->vt->executor_create(env_real(), "hash", 8);
+    hash_feed_use_pool(pool, 8);
     streams_run(pool);
 }
 
@@ -283,10 +293,15 @@ static void a_stream_outlives_the_pool(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(streams_of_threads_share_the_lanes),       cmocka_unit_test(a_pool_takes_part),
-        cmocka_unit_test(a_stream_waits_until_the_other_has_bytes), cmocka_unit_test(a_stream_does_not_wait_for_one_that_failed),
-        cmocka_unit_test(a_blocked_stream_does_not_wait),           cmocka_unit_test(a_complete_stream_does_not_wait),
-        cmocka_unit_test(the_wait_for_a_silent_stream_is_limited),  cmocka_unit_test(a_stream_outlives_the_pool),
+        cmocka_unit_test(streams_of_threads_share_the_lanes),
+        cmocka_unit_test(a_pool_takes_part),
+        cmocka_unit_test(groups_share_a_larger_pool),
+        cmocka_unit_test(a_stream_waits_until_the_other_has_bytes),
+        cmocka_unit_test(a_stream_does_not_wait_for_one_that_failed),
+        cmocka_unit_test(a_blocked_stream_does_not_wait),
+        cmocka_unit_test(a_complete_stream_does_not_wait),
+        cmocka_unit_test(the_wait_for_a_silent_stream_is_limited),
+        cmocka_unit_test(a_stream_outlives_the_pool),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

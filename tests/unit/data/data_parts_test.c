@@ -1,6 +1,7 @@
 /*
  * data_parts_test - session, cluster map and budget by themselves.
  */
+#include "common/base/thread_shard.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
 #include "tests/lib/data_world.h"
@@ -287,6 +288,23 @@ static void a_session_that_cannot_renew_cuts_its_reads(void **state)
     (void)turn_env_run(&world.env, NULL, NULL, 3000);
     assert_true(session_read_alive(world.session, &read)); /* still open at the service, so the pin held */
     session_read_end(world.session, &read);
+    data_world_close(&world);
+}
+
+static void the_oldest_pin_is_found_in_any_shard(void **state)
+{
+    (void)state;
+    open_world(2);
+    struct session_read pins[40];
+    for (unsigned i = 0; i < 40; i++) {
+        session_read_begin_at(world.session, &pins[i], i);
+    }
+    for (unsigned i = 0; i < 40; i++) {
+        thread_shard_number_set(i); /* it ends on another thread */
+        assert_int_equal(session_oldest_read(world.session), i);
+        session_read_end(world.session, &pins[i]);
+    }
+    assert_int_equal(session_oldest_read(world.session), UINT64_MAX);
     data_world_close(&world);
 }
 
@@ -633,10 +651,12 @@ int main(void)
         cmocka_unit_test(a_session_is_not_closed_while_a_renewal_is_under_way),
         cmocka_unit_test(a_session_that_cannot_renew_cuts_its_reads),
         cmocka_unit_test(pins_hold_the_horizon_back),
+        cmocka_unit_test(the_oldest_pin_is_found_in_any_shard),
         cmocka_unit_test(places_use_every_disk_and_follow_health),
         cmocka_unit_test(a_replaced_disk_and_an_older_map),
         cmocka_unit_test(disks_that_were_removed_leave_room_for_others),
         cmocka_unit_test(groups_that_are_left_out_are_told_of_once),
     };
+    thread_shard_count_set(5);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

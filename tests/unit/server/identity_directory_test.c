@@ -170,6 +170,28 @@ static void a_disabled_user_ends_within_a_second(void **state)
     assert_int_equal(key_read("KEY-ANN"), S3_ERROR_INVALID_ACCESS_KEY_ID);
 }
 
+static void a_key_in_use_expires_to_the_millisecond(void **state)
+{
+    (void)state;
+    const uint64_t expires_ms = env_wall_ms(&env.env) + 2000;
+    const struct identity ann = {
+        .kind = IDENTITY_USER,
+        .name = slice_str("ann"),
+        .id = slice_str("AIDA"),
+        .account = slice_str("123456789012"),
+        .owns_account = true,
+        .key_count = 1,
+        .keys = { { .access_key = slice_str("KEY-ANN"), .secret_key = slice_str("secret"), .expires_ms = expires_ms } },
+    };
+    identity_voter_put(&service, &ann);
+    time_pass(1000);
+    assert_int_equal(key_read("KEY-ANN"), S3_ERROR_NONE);
+    env.now_ns += (expires_ms - 1 - env_wall_ms(&env.env)) * 1000000; /* no read runs meanwhile */
+    assert_int_equal(key_ask("KEY-ANN"), S3_ERROR_NONE);
+    env.now_ns += 1000000;
+    assert_int_equal(key_ask("KEY-ANN"), S3_ERROR_INVALID_ACCESS_KEY_ID);
+}
+
 /* What it knows counts for a second after the look that brought it, however long the metadata are silent. */
 static void what_it_knows_grows_old(void **state)
 {
@@ -341,11 +363,9 @@ static void more_keys_than_one_query_takes_are_read_in_one_look(void **state)
 int main(void)
 {
     const struct CMUnitTest always[] = {
-        CASE(a_new_key_is_known_after_one_look),
-        CASE(a_disabled_user_ends_within_a_second),
-        CASE(what_it_knows_grows_old),
-        CASE(what_has_not_changed_is_not_read_again),
-        CASE(strangers_do_not_make_it_ask_more),
+        CASE(a_new_key_is_known_after_one_look),         CASE(a_disabled_user_ends_within_a_second),
+        CASE(a_key_in_use_expires_to_the_millisecond),   CASE(what_it_knows_grows_old),
+        CASE(what_has_not_changed_is_not_read_again),    CASE(strangers_do_not_make_it_ask_more),
         CASE(without_metadata_it_goes_by_what_it_knows),
     };
     const struct CMUnitTest unindexed[] = { CASE(a_change_while_it_reads_is_read_too), CASE(the_index_comes_while_it_runs) };

@@ -1,5 +1,6 @@
 /* Loops ask who a key belongs to while its record changes under them; under ThreadSanitizer too. */
 #include "common/base/list.h"
+#include "common/base/thread_shard.h"
 #include "identity/store/users_directory.h"
 #include "identity/store/users_read.h"
 #include "tests/lib/identity_voter.h"
@@ -151,5 +152,6 @@ int main(void)
         cmocka_unit_test_prestate(askers_never_see_a_record_that_is_gone, &indexed),
         cmocka_unit_test_prestate(askers_never_see_a_record_that_is_gone, &older),
     };
+    thread_shard_count_set(3);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,175 @@
+#!/usr/bin/env python3
+"""The process-wide locks that one PUT and one GET take in `cairn server`, against the budget below.
+
+    tests/budgets/lock_budgets.py [WORD...]      only the rows that hold each WORD: lock_budgets.py GET 4KiB
+
+Requests take turns on all event loops, with different keys, on a store that has four times as many disks as a stripe. A lock is
+process-wide if nearly every request takes it all the same. The lock of one loop, disk or shard is taken by only some of them.
+"""
+import mmap
+import os
+import struct
+import subprocess
+import sys
+import tempfile
+from collections import Counter, defaultdict
+from functools import cache
+from pathlib import Path
+from typing import NamedTuple
+
+sys.dont_write_bytecode = True
+ROOT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests" / "clients" / "lib")]
+
+import counter  # noqa: E402
+from counter import equal, true  # noqa: E402
+from meters import Clock, each_thread  # noqa: E402
+from run_budgets import LIBRARY, need_library  # noqa: E402
+from server import Server  # noqa: E402
+from tls_server import TlsServer  # noqa: E402
+
+PROGRAM = Path(LIBRARY).with_name("cairn_locks")
+LOOPS = 12
+DISKS = 24
+REQUESTS = 24
+NEARLY_ALL = 21
+SIZES = {"4KiB": 4 << 10, "256KiB": 256 << 10, "8MiB": 8 << 20}  # in the metadata, in the disks' logs, in their data segments
+
+# How many process-wide locks each source file or library may take. docs/internals/many-cores.md says why these remain.
+COMMIT = {"executor_threads.c": 4, "librocksdb": 2, "machine.c": 1, "voter.c": 1, "voter_read.c": 1}
+PUTS = {"4KiB": COMMIT, "256KiB": COMMIT | {"session.c": 1}, "8MiB": COMMIT | {"session.c": 1, "executor_threads.c": 5}}
+BUDGETS = {
+    **{(verb, size): PUTS[size] for verb in ("PUT", "TLS-PUT") for size in SIZES},
+    **{(verb, size): {} for verb in ("GET", "TLS-GET") for size in SIZES},
+    ("SSE-PUT", "256KiB"): PUTS["256KiB"],
+    ("SSE-GET", "256KiB"): {},
+    ("ROOT-GET", "256KiB"): {},  # the others are signed by a user
+}
+
+
+class Taken(NamedTuple):
+    thread: int
+    lock: int
+    caller: int
+
+
+class LockLog:
+    """Reads what lock_counter.c writes."""
+    COUNT = struct.Struct("Q")
+    ENTRY = struct.Struct("3Q")
+    ENTRIES = 1 << 20
+
+    def __init__(self, folder):
+        path = Path(folder, "locks")
+        with open(path, "w+b") as f:
+            f.truncate(self.COUNT.size + self.ENTRIES * self.ENTRY.size)
+            self.memory = mmap.mmap(f.fileno(), 0, access=mmap.ACCESS_READ)
+        self.environment = {"CAIRN_LOCK_LOG": str(path)}
+
+    def count(self):
+        return self.COUNT.unpack_from(self.memory)[0]
+
+    def during(self, send):
+        first = self.count()
+        send()
+        return [Taken(*self.ENTRY.unpack_from(self.memory, self.COUNT.size + number % self.ENTRIES * self.ENTRY.size))
+                for number in range(first, self.count())]
+
+
+@cache
+def place_of(pid, address):
+    """The source file of an address in the program, or the name of its library."""
+    bases = {}
+    for line in Path(f"/proc/{pid}/maps").read_text().splitlines():
+        words = line.split()
+        start, end = (int(word, 16) for word in words[0].split("-"))
+        base = bases.setdefault(words[-1], start)
+        if start <= address < end and Path(words[-1]).name != PROGRAM.name:
+            return Path(words[-1]).name.partition(".")[0]
+        if start <= address < end:
+            found = subprocess.run(["addr2line", "-se", PROGRAM, hex(address - base - 1)], capture_output=True, text=True, check=True)
+            return found.stdout.partition(":")[0]
+    raise LookupError(hex(address))
+
+
+def process_wide(series):
+    """{lock: how often a request takes it, as the lower quartile}"""
+    counts = [Counter(taken.lock for taken in request) for request in series]
+    requests = Counter(lock for count in counts for lock in count)
+    return {lock: sorted(count[lock] for count in counts)[len(counts) // 4] for lock in requests if requests[lock] >= NEARLY_ALL}
+
+
+class Store:
+    def __init__(self, server, log):
+        self.pid, self.log = server.process.pid, log
+        self.connections = [server.s3() for _ in range(LOOPS)]  # a new connection goes to the loop that has the fewest
+        self.root = server.access, server.secret
+        keys = server.cli("user", "create", "ann", "--account", "root", "--policy", "readwrite")
+        self.user = keys["access_key"], keys["secret_key"]
+        self.sign_as(self.user)
+        for s3 in self.connections:
+            equal(s3.request("GET", "/").status, 200, "ListBuckets")
+        equal(self.connections[0].make_bucket("locks").status, 200, "make bucket")
+
+    def sign_as(self, keys):
+        for s3 in self.connections:
+            s3.access, s3.secret = keys
+
+    def series(self, verb, size, prefix):
+        """What each request takes. All use one bucket, so a lock for each bucket counts as process-wide."""
+        body = os.urandom(SIZES[size])
+        headers = {"x-amz-server-side-encryption": "AES256"} if prefix.startswith("SSE-") else None
+
+        def send(number):
+            s3, key = self.connections[number % LOOPS], f"{prefix}-{size}-{number}"
+            equal((s3.put("locks", key, body, headers) if verb.endswith("PUT") else s3.get("locks", key)).status, 200, verb)
+        return [self.log.during(lambda: send(number)) for number in range(REQUESTS)]  # noqa: B023
+
+    def steady_series(self, verb, size):
+        self.sign_as(self.root if verb.startswith("ROOT-") else self.user)
+        self.series("PUT", size, verb)
+        if verb.endswith("GET"):
+            self.series(verb, size, verb)
+        return self.series(verb, size, verb if verb.endswith("GET") else f"{verb}-new")
+
+    def check(self, verb, size):
+        series = self.steady_series(verb, size)
+        names = {thread: name.strip() for thread, name in each_thread(self.pid, "comm")}
+        entries = [taken for request in series for taken in request]
+        of_loops = [taken for taken in entries if names.get(taken.thread, "").startswith("s3-")]
+        equal(len({taken.thread for taken in of_loops}), LOOPS, "loops that took locks")
+        shared = process_wide(series)
+        found = defaultdict(list)
+        for lock, times in shared.items():
+            found[min(place_of(self.pid, caller) for caller in {taken.caller for taken in entries if taken.lock == lock})].append(times)
+        print(f"{verb} {size}: {len(shared)} process-wide locks, taken {sum(shared.values())} times; "
+              f"event loops take {len(shared.keys() & {taken.lock for taken in of_loops})} of them")
+        for place, times in sorted(found.items()):
+            print(f"  {place}: {' + '.join(map(str, times))}")
+        over = {place: len(times) for place, times in found.items() if len(times) > BUDGETS[verb, size].get(place, 0)}
+        true(not over, f"takes more process-wide locks than its budget: {over}")
+        equal(sorted(found), sorted(BUDGETS[verb, size]), "where they are taken (lower the budget, unless the counter has missed them)")
+
+
+def main():
+    rows = [row for row in BUDGETS if set(sys.argv[1:]) <= set(row)]
+    cases = counter.Counter("lock budgets")
+    need_library()
+    os.environ["CAIRN_BINARY"] = str(PROGRAM)
+    for server_class in Server, TlsServer:
+        chosen = [row for row in rows if row[0].startswith("TLS-") == (server_class is TlsServer)]
+        if not chosen:
+            continue
+        with tempfile.TemporaryDirectory(prefix="cairn-budgets-") as folder:
+            log, clock = LockLog(folder), Clock(folder, LIBRARY)
+            options = ["--threads", str(LOOPS), "--erasure", "4+2", "--memory", "4GiB"]
+            with server_class(disks=DISKS, args=options, env=clock.environment | log.environment) as server:
+                store = Store(server, log)
+                clock.stop()
+                for verb, size in chosen:
+                    cases.case(f"{verb} {size}", store.check, verb, size)
+    cases.finish()
+
+
+if __name__ == "__main__":
+    main()
