@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/io/certificate_parts.h"
 #include "common/io/tls_record.h"
+#include "common/io/tls_stream_parts.h"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -27,6 +28,9 @@ static SSL_CTX *side_create(bool server)
     (void)SSL_CTX_set_options(ctx, SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET);
     (void)SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS); /* idle connections stay small */
     (void)SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
+    if (server) {
+        stream_plain_allow(ctx);
+    }
     if (SSL_CTX_set_min_proto_version(ctx, TLS1_3_VERSION) != 1 || SSL_CTX_set_num_tickets(ctx, 0) != 1 || !tls_records_offer(ctx)) {
         SSL_CTX_free(ctx);
         return NULL;

@@ -3,6 +3,7 @@
  */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/io/local_socket.h"
 #include "common/io/tls_stream.h"
 #include "common/io/tls_stream_parts.h"
 
@@ -29,6 +30,8 @@ struct tls_listener {
     unsigned taker_count, taker_next;
     unsigned port;
     uv_tcp_t tcp;
+    uv_tcp_t local; /* the Unix socket, if there is one */
+    unsigned handle_count;
 };
 
 /* An accepted socket on its way to another loop. */
@@ -83,15 +86,32 @@ static void address_text(const struct sockaddr *address, char text[TLS_ADDRESS_B
 
 /* ---- listening ---- */
 
-static void stream_give(const struct taker *taker, struct tls_stream *stream)
+/* False: the peer has gone, or may not use the Unix socket. */
+static bool peer_note(struct tls_stream *stream)
 {
     struct sockaddr_storage peer;
-    int len = sizeof(peer);
+    int len = sizeof(peer), fd = -1, pid = 0;
     if (uv_tcp_getpeername(&stream->tcp, (struct sockaddr *)&peer, &len) != 0) {
+        return false;
+    }
+    stream->is_local = peer.ss_family == AF_UNIX;
+    if (!stream->is_local) {
+        address_text((const struct sockaddr *)&peer, stream->address);
+        return true;
+    }
+    if (uv_fileno((uv_handle_t *)&stream->tcp, &fd) != 0 || !local_socket_adopt(fd, &pid)) {
+        return false;
+    }
+    (void)snprintf(stream->address, sizeof(stream->address), "local:%d", pid);
+    return true;
+}
+
+static void stream_give(const struct taker *taker, struct tls_stream *stream)
+{
+    if (!peer_note(stream)) {
         tls_stream_close(stream);
         return;
     }
-    address_text((const struct sockaddr *)&peer, stream->address);
     stream_connected(stream);
     taker->accept(taker->data, stream);
 }
@@ -155,13 +175,34 @@ void tls_listener_share(struct tls_listener *self, struct loop *loop, void *data
 static void on_listener_closed(uv_handle_t *handle)
 {
     struct tls_listener *self = handle->data;
-    mem_free(self->takers);
-    mem_free(self);
+    if (--self->handle_count == 0) {
+        mem_free(self->takers);
+        mem_free(self);
+    }
 }
 
 void tls_listener_close(struct tls_listener *self)
 {
+    uv_close((uv_handle_t *)&self->local, on_listener_closed);
     uv_close((uv_handle_t *)&self->tcp, on_listener_closed);
+}
+
+static void listener_handle_init(struct tls_listener *self, struct loop *loop, uv_tcp_t *handle)
+{
+    const int failed = uv_tcp_init(loop_uv(loop), handle);
+    ASSERT(failed == 0);
+    handle->data = self;
+    self->handle_count++;
+}
+
+/* False: the socket is closed. */
+static bool handle_open(uv_tcp_t *handle, int fd)
+{
+    if (fd >= 0 && uv_tcp_open(handle, fd) != 0) {
+        (void)close(fd);
+        return false;
+    }
+    return fd >= 0;
 }
 
 static int listener_bind(struct tls_listener *self, const struct sockaddr *address)
@@ -178,6 +219,9 @@ static int listener_bind(struct tls_listener *self, const struct sockaddr *addre
     if (failed == 0) {
         self->port = ntohs(bound.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&bound)->sin6_port
                                                        : ((struct sockaddr_in *)&bound)->sin_port);
+    }
+    if (failed == 0 && handle_open(&self->local, local_socket_bind((struct sockaddr *)&bound))) {
+        (void)uv_listen((uv_stream_t *)&self->local, BACKLOG, on_connection); /* without it, clients use TCP */
     }
     return failed;
 }
@@ -199,9 +243,8 @@ enum errc tls_listener_open(struct loop *loop, struct tls_context *context, cons
     }
     struct tls_listener *self = mem_zalloc(sizeof(*self));
     taker_add(self, (struct taker){ .loop = loop, .context = context, .accept = accept, .data = data });
-    failed = uv_tcp_init(loop_uv(loop), &self->tcp);
-    ASSERT(failed == 0);
-    self->tcp.data = self;
+    listener_handle_init(self, loop, &self->tcp);
+    listener_handle_init(self, loop, &self->local);
     failed = listener_bind(self, lookup.addrinfo->ai_addr);
     uv_freeaddrinfo(lookup.addrinfo);
     if (failed != 0) {
@@ -236,7 +279,12 @@ static void on_connect(uv_connect_t *request, int status)
 static void connect_to(struct tls_stream *self, const struct sockaddr *address)
 {
     address_text(address, self->address);
+    self->is_local = self->route == TLS_ROUTE_NEAREST && handle_open(&self->tcp, local_socket_connect(address));
     self->connect_request.data = self;
+    if (self->is_local) {
+        on_connect(&self->connect_request, 0);
+        return;
+    }
     int failed = uv_tcp_connect(&self->connect_request, &self->tcp, address, on_connect);
     if (failed != 0) {
         stream_fail(self, ERRC_UNAVAILABLE, failed, "cannot connect");
@@ -278,10 +326,11 @@ static void connect_begin(struct tls_stream *self, const char *address)
     self->lookup = name_lookup_start(loop_executor(self->loop), host, port, on_lookup, self);
 }
 
-struct tls_stream *tls_stream_connect(struct loop *loop, struct tls_context *context, const char *address,
+struct tls_stream *tls_stream_connect(struct loop *loop, struct tls_context *context, const char *address, enum tls_route route,
                                       const struct tls_stream_events *events, void *data)
 {
     struct tls_stream *self = stream_create(loop, context, false);
+    self->route = route;
     self->events = events;
     self->data = data;
     (void)snprintf(self->address, sizeof(self->address), "%s", address);

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/io/certificate_parts.h"
+#include "common/io/local_socket.h"
 #include "common/io/tls_stream_parts.h"
 
 #include <netinet/tcp.h>
@@ -15,6 +16,8 @@
 
 #define GATHER_BYTES 4096u             /* smaller parts share a record, copied */
 #define SENDS_MAX 8                    /* blocks in a row, before other streams of the loop have their turn */
+#define PLAIN_PARTS_MAX  64                   /* in one system call */
+#define PLAIN_COPY_BYTES 8192u                /* read into the block at a time; a target with this much room is read into directly */
 
 /* ---- blocks ---- */
 
@@ -97,6 +100,57 @@ static void bio_method_create(void)
     (void)BIO_meth_set_write(bio_method, bio_write);
     (void)BIO_meth_set_read(bio_method, bio_read);
     (void)BIO_meth_set_ctrl(bio_method, bio_control);
+}
+
+/* ---- agreeing on plain bytes ---- */
+
+/* The socket's binding as a list of one ALPN protocol. Returns its length, or 0 if there is none. */
+static unsigned plain_protocol(const struct tls_stream *self, uint8_t ret_list[1 + LOCAL_BINDING_BYTES])
+{
+    char *binding = (char *)ret_list + 1;
+    int fd = -1;
+    if (!self->is_local || uv_fileno((const uv_handle_t *)&self->tcp, &fd) != 0 ||
+        !local_socket_binding(fd, SSL_is_server(self->ssl) == 1, binding)) {
+        return 0;
+    }
+    ret_list[0] = (uint8_t)strlen(binding);
+    return 1u + ret_list[0];
+}
+
+static void plain_offer(struct tls_stream *self)
+{
+    uint8_t list[1 + LOCAL_BINDING_BYTES];
+    const unsigned len = plain_protocol(self, list);
+    if (len > 0) {
+        (void)SSL_set_alpn_protos(self->ssl, list, len); /* without it the stream is encrypted */
+    }
+}
+
+/* Both ends sign the offer and the answer. A relay has two sockets, whose bindings differ, so it gets to see only records. */
+static int on_plain_offered(SSL *ssl, const uint8_t **ret_name, uint8_t *ret_len, const uint8_t *offer, unsigned offer_len, void *data)
+{
+    (void)data;
+    uint8_t list[1 + LOCAL_BINDING_BYTES];
+    const unsigned len = plain_protocol(BIO_get_data(SSL_get_rbio(ssl)), list);
+    if (len == 0 || len != offer_len || memcmp(list, offer, len) != 0) {
+        return SSL_TLSEXT_ERR_NOACK;
+    }
+    *ret_name = offer + 1;
+    *ret_len = offer[0];
+    return SSL_TLSEXT_ERR_OK;
+}
+
+void stream_plain_allow(SSL_CTX *server)
+{
+    SSL_CTX_set_alpn_select_cb(server, on_plain_offered, NULL);
+}
+
+static bool plain_is_agreed(const struct tls_stream *self)
+{
+    const uint8_t *name;
+    unsigned len = 0;
+    SSL_get0_alpn_selected(self->ssl, &name, &len);
+    return self->is_local && len > 0;
 }
 
 /* ---- life ---- */
@@ -300,8 +354,16 @@ static struct slice record_take(struct tls_stream *self, uint8_t gathered[TLS_RE
     return slice_of(gathered, len);
 }
 
-/* Encrypts one record. False when nothing is left to encrypt. */
-static bool stream_encrypt(struct tls_stream *self)
+static void writes_end(struct list *ended)
+{
+    while (!list_empty(ended)) {
+        struct tls_write *write = container_of(list_pop(ended), struct tls_write, link);
+        write->done(write, ERRC_OK);
+    }
+}
+
+/* Moves one record's worth into the block, encrypted unless the stream is plain. False when nothing is left. */
+static bool stream_gather(struct tls_stream *self)
 {
     uint8_t gathered[TLS_RECORD_BYTES];
     struct list ended;
@@ -310,13 +372,69 @@ static bool stream_encrypt(struct tls_stream *self)
     if (record.len > 0) {
         size_t room;
         uint8_t *end = output_end(self, &room);
-        self->output->len += tls_record_seal(&self->records, record, end);
+        if (self->is_plain) {
+            memcpy(end, record.data, record.len);
+            self->output->len += record.len;
+        } else {
+            self->output->len += tls_record_seal(&self->records, record, end);
+        }
     }
-    while (!list_empty(&ended)) {
-        struct tls_write *write = container_of(list_pop(&ended), struct tls_write, link);
-        write->done(write, ERRC_OK);
-    }
+    writes_end(&ended);
     return record.len > 0;
+}
+
+/* What waits, where it lies. Returns how many parts. */
+static unsigned plain_parts(struct tls_stream *self, uv_buf_t ret_parts[PLAIN_PARTS_MAX])
+{
+    unsigned count = 0;
+    for (struct list *node = self->writes.next; node != &self->writes && count < PLAIN_PARTS_MAX; node = node->next) {
+        const struct tls_write *write = container_of(node, struct tls_write, link);
+        for (unsigned i = write->at; i < write->count && count < PLAIN_PARTS_MAX; i++) {
+            const size_t offset = i == write->at ? write->offset : 0;
+            if (write->parts[i].len > offset) {
+                ret_parts[count++] =
+                    uv_buf_init((char *)(uintptr_t)write->parts[i].data + offset, (unsigned)(write->parts[i].len - offset));
+            }
+        }
+    }
+    return count;
+}
+
+/* The socket has taken so many bytes of what waits. */
+static void plain_advance(struct tls_stream *self, size_t len)
+{
+    struct list ended;
+    list_init(&ended);
+    self->plain_bytes -= len;
+    for (struct tls_write *write = write_first(self); write != NULL; write = write_first(self)) {
+        const size_t rest = write_rest(write).len, taken = rest < len ? rest : len;
+        if (rest == 0) {
+            list_remove(&write->link);
+            list_append(&ended, &write->link);
+        } else if (taken == 0) {
+            break;
+        } else {
+            write->started = true;
+            write->offset += taken;
+            len -= taken;
+        }
+    }
+    writes_end(&ended);
+}
+
+/* libuv waits for room only on behalf of a write, so when the socket is full, the next record's worth goes through the block. */
+static void plain_send(struct tls_stream *self)
+{
+    uv_buf_t parts[PLAIN_PARTS_MAX];
+    const unsigned count = plain_parts(self, parts);
+    const int sent = count > 0 ? uv_try_write((uv_stream_t *)&self->tcp, parts, count) : 0;
+    if (sent == UV_EAGAIN) {
+        (void)stream_gather(self);
+    } else if (sent < 0) {
+        stream_fail(self, ERRC_IO, sent, "connection lost");
+    } else {
+        plain_advance(self, (size_t)sent);
+    }
 }
 
 static bool can_send(const struct tls_stream *self)
@@ -346,25 +464,36 @@ static void drained(struct tls_stream *self)
     }
 }
 
+static bool has_output(const struct tls_stream *self)
+{
+    return self->output != NULL && self->output->len > 0;
+}
+
+static bool has_record_room(const struct tls_stream *self)
+{
+    return self->output == NULL || self->output->capacity - self->output->len >= TLS_RECORD_ROOM;
+}
+
 static void stream_flush(struct tls_stream *self)
 {
     if (self->flushing || !can_send(self)) {
         return;
     }
     self->flushing = true;
-    bool plain = tls_records_begun(&self->records);
     for (unsigned i = 0; can_send(self); i++) {
-        while (plain && (self->output == NULL || self->output->capacity - self->output->len >= TLS_RECORD_ROOM) &&
-               stream_encrypt(self)) {
+        while (tls_records_begun(&self->records) && has_record_room(self) && stream_gather(self)) {
         }
-        if (!can_send(self) || self->flying != NULL || self->output == NULL || self->output->len == 0) {
+        const bool has_plain = self->is_plain && !list_empty(&self->writes);
+        if (!can_send(self) || self->flying != NULL || (!has_output(self) && !has_plain)) {
             break;
         }
         if (i == SENDS_MAX) {
             turn_post(self);
             break;
         }
-        if (!stream_send(self)) {
+        if (!has_output(self)) {
+            plain_send(self);
+        } else if (!stream_send(self)) {
             break;
         }
     }
@@ -411,7 +540,7 @@ size_t tls_stream_waiting_bytes(const struct tls_stream *self)
 size_t tls_stream_undelivered_bytes(const struct tls_stream *self)
 {
     int fd = -1, in_socket = 0;
-    if (uv_fileno((const uv_handle_t *)&self->tcp, &fd) != 0 || ioctl(fd, TIOCOUTQ, &in_socket) != 0) {
+    if (self->is_local || uv_fileno((const uv_handle_t *)&self->tcp, &fd) != 0 || ioctl(fd, TIOCOUTQ, &in_socket) != 0) {
         in_socket = 0;
     }
     const size_t encrypted =
@@ -470,7 +599,12 @@ static void stream_handshake(struct tls_stream *self)
     ERR_clear_error();
     int done = SSL_do_handshake(self->ssl);
     if (done == 1) {
-        tls_records_begin(&self->records, self->ssl);
+        self->is_plain = plain_is_agreed(self);
+        if (self->is_plain) {
+            tls_records_done(&self->records);
+        } else {
+            tls_records_begin(&self->records, self->ssl);
+        }
         self->state = STREAM_OPEN;
         self->events->opened(self->data);
     } else {
@@ -484,6 +618,11 @@ static void stream_handshake(struct tls_stream *self)
 /* The next record's data, as self->plain. False: it has not come, or the stream ends. */
 static bool record_open(struct tls_stream *self, uint8_t *target, size_t room)
 {
+    if (self->is_plain) {
+        self->plain = slice_of(self->input->data + self->input_at, self->input->len - self->input_at);
+        self->input_at = self->input->len;
+        return true;
+    }
     struct tls_record record;
     enum errc rc = tls_record_open(&self->records, self->input->data + self->input_at, self->input->len - self->input_at, target, room,
                                    &record, &self->reason);
@@ -549,12 +688,28 @@ static bool input_is_wanted(const struct tls_stream *self)
     return self->input == NULL || self->starved;
 }
 
+/* Where the next bytes of a plain stream go without a copy; NULL if they go through the block. */
+static uint8_t *plain_target(struct tls_stream *self, size_t *ret_room)
+{
+    if (!self->is_plain || self->state != STREAM_OPEN || self->paused) {
+        return NULL;
+    }
+    uint8_t *target = self->events->target(self->data, ret_room);
+    return *ret_room >= PLAIN_COPY_BYTES ? target : NULL;
+}
+
 /* The beginning of a record moves to the front of its block, so that each read has nearly all of it. */
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret)
 {
     struct tls_stream *self = handle->data;
     (void)suggested;
     ASSERT(input_is_wanted(self));
+    size_t room;
+    uint8_t *target = plain_target(self, &room);
+    if (target != NULL) {
+        *ret = uv_buf_init((char *)target, (unsigned)room);
+        return;
+    }
     if (self->input == NULL) {
         self->input = buffer_new(TLS_BLOCK_BYTES);
     }
@@ -562,7 +717,8 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret)
     input->len -= self->input_at;
     memmove(input->data, input->data + self->input_at, self->input_at > 0 ? input->len : 0);
     self->input_at = 0;
-    *ret = uv_buf_init((char *)input->data + input->len, (unsigned)(input->capacity - input->len));
+    room = self->is_plain ? PLAIN_COPY_BYTES : input->capacity - input->len;
+    *ret = uv_buf_init((char *)input->data + input->len, (unsigned)room);
 }
 
 static void on_bytes(uv_stream_t *tcp, ssize_t len, const uv_buf_t *block)
@@ -581,6 +737,8 @@ static void on_bytes(uv_stream_t *tcp, ssize_t len, const uv_buf_t *block)
         stream_read(self);
     } else if (len < 0) {
         stream_fail(self, ERRC_IO, (int)len, "connection lost");
+    } else if (len > 0 && self->input == NULL) {
+        self->events->received(self->data, (size_t)len);
     } else if (len > 0) {
         self->input->len += (size_t)len;
         self->starved = false;
@@ -635,7 +793,7 @@ void tls_stream_resume(struct tls_stream *self)
 
 /* ---- the peer ---- */
 
-void stream_connected(struct tls_stream *self)
+static void tcp_options_set(struct tls_stream *self)
 {
     int fd = -1;
     unsigned user_timeout_ms = TLS_USER_TIMEOUT_MS;
@@ -644,7 +802,21 @@ void stream_connected(struct tls_stream *self)
     if (uv_fileno((const uv_handle_t *)&self->tcp, &fd) == 0) {
         (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &user_timeout_ms, sizeof(user_timeout_ms));
     }
+}
+
+void stream_connected(struct tls_stream *self)
+{
+    if (!self->is_local) {
+        tcp_options_set(self);
+    } else if (SSL_is_server(self->ssl) == 0) {
+        plain_offer(self);
+    }
     self->state = STREAM_HANDSHAKE;
+}
+
+bool tls_stream_is_local(const struct tls_stream *self)
+{
+    return self->is_local;
 }
 
 const char *tls_stream_address(const struct tls_stream *self)

@@ -6,6 +6,8 @@
  * stops the peer. Writing: a `struct tls_write` is a list of slices that stay where they are until `done`; they are
  * encrypted as the socket takes them, so at most two blocks of TLS_BLOCK_BYTES wait in the stream. How much plain
  * text waits behind them is for the owner to bound (tls_stream_waiting_bytes()).
+ * Within one machine a stream may use a Unix socket instead (local_socket.h). If its handshake shows that nobody is between the two
+ * ends, the bytes that follow are not encrypted, and go straight from the slices to the socket and from there to the target.
  * A stream ends with one call of `closed`, later than the call that caused it; nothing is called after it.
  * Thread: the loop's, for everything here. Memory: a stream frees itself after `closed`.
  */
@@ -43,7 +45,7 @@ struct tls_stream_events {
 struct tls_write {
     const struct slice *parts; /* borrowed until done */
     unsigned count;
-    void (*done)(struct tls_write *write, enum errc status); /* OK: encrypted. Once, never from tls_stream_write() */
+    void (*done)(struct tls_write *write, enum errc status); /* OK: taken. Once, never from tls_stream_write() */
     bool started;              /* some of it may have reached the peer */
     /* the stream's */
     struct list link;
@@ -63,8 +65,10 @@ void tls_listener_share(struct tls_listener *listener, struct loop *loop, void *
 unsigned tls_listener_port(const struct tls_listener *listener);
 void tls_listener_close(struct tls_listener *listener); /* frees it; streams live on */
 
+enum tls_route { TLS_ROUTE_NEAREST, TLS_ROUTE_TCP };
+
 /* Begins to connect; names are looked up. What goes wrong is told by `closed`. Deadlines are the owner's. */
-struct tls_stream *tls_stream_connect(struct loop *loop, struct tls_context *context, const char *address,
+struct tls_stream *tls_stream_connect(struct loop *loop, struct tls_context *context, const char *address, enum tls_route route,
                                       const struct tls_stream_events *events, void *data);
 /* An accepted stream gets its owner. */
 void tls_stream_start(struct tls_stream *stream, const struct tls_stream_events *events, void *data);
@@ -74,7 +78,7 @@ void tls_stream_write(struct tls_stream *stream, struct tls_write *write);
 bool tls_stream_take_back(struct tls_stream *stream, struct tls_write *write);
 /* Plain and encrypted bytes that the socket has not taken yet. */
 size_t tls_stream_waiting_bytes(const struct tls_stream *stream);
-/* Those, and the bytes that the peer has not acknowledged. It costs a system call. */
+/* Those, and the bytes that have not reached the peer's kernel. It costs a system call. */
 size_t tls_stream_undelivered_bytes(const struct tls_stream *stream);
 /* TCP's smoothed estimate; 0 if there is none. */
 uint32_t tls_stream_round_trip_us(const struct tls_stream *stream);
@@ -89,7 +93,8 @@ void tls_stream_reset(struct tls_stream *stream);
 /* Reads no more, sends what waits and an end, gives the peer TLS_LINGER_MS to read it, then closes. */
 void tls_stream_finish(struct tls_stream *stream);
 
-const char *tls_stream_address(const struct tls_stream *stream); /* of the peer: "ADDR:PORT" */
+const char *tls_stream_address(const struct tls_stream *stream); /* of the peer: "ADDR:PORT", or "local:PID" */
+bool tls_stream_is_local(const struct tls_stream *stream);       /* on a Unix socket */
 /* Who the peer's verified certificate names. NOT_FOUND if it has shown none, DENIED if it names nobody. */
 MUST_CHECK enum errc tls_stream_peer(const struct tls_stream *stream, struct certificate_identity *ret, struct error *e);
 

@@ -24,7 +24,9 @@ struct tls_stream {
     void *data;
     enum stream_state state;
     struct error reason; /* why it ends */
-    uv_tcp_t tcp;
+    uv_tcp_t tcp;        /* libuv takes any stream socket for one */
+    bool is_local;       /* it is a Unix socket */
+    bool is_plain;       /* the handshake has agreed on doing without records */
     SSL *ssl;                   /* does the handshake */
     struct tls_records records; /* and these the rest */
     char address[TLS_ADDRESS_BYTES];
@@ -51,14 +53,17 @@ struct tls_stream {
     bool turn_posted;
 
     /* connecting */
+    enum tls_route route;
     struct name_lookup *lookup; /* NULL: none is running */
     uv_connect_t connect_request;
     bool tcp_closed;
 };
 
 struct tls_stream *stream_create(struct loop *loop, struct tls_context *context, bool server);
-/* TCP is there: options, address, handshake. */
+/* The socket is connected: options, then the handshake. */
 void stream_connected(struct tls_stream *self);
+/* Lets a server's streams agree on plain bytes. */
+void stream_plain_allow(SSL_CTX *server);
 /* Ends the stream; the first reason counts. */
 void stream_fail(struct tls_stream *self, enum errc code, int uv_code, const char *what);
 

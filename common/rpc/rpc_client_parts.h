@@ -70,6 +70,7 @@ struct link {
     enum link_state state;
     bool retired;        /* gets no more calls */
     bool silent;         /* a call ended without a sign of the peer: what it was sent may be on its way still */
+    bool has_verdict;    /* the peer has refused it or stayed silent, which TCP would not change */
     struct tls_stream *stream;
     struct rpc_served peer; /* role and node, from its certificate */
     uint16_t peer_level;    /* from its HELLO */
@@ -103,6 +104,7 @@ struct rpc_client {
     uint64_t id_count;
 
     uint64_t next_try_ns; /* no attempt to connect before */
+    uint64_t tcp_until_ns; /* the peer's Unix socket has failed, and is not tried before */
     uint32_t backoff_ms;  /* 0: the last attempt succeeded */
     struct error last_error;
     uint64_t refusal_logged_ns; /* 0: never */

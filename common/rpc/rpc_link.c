@@ -11,6 +11,7 @@
 #include <string.h>
 
 #define REFUSAL_LOG_NS UINT64_C(60000000000)
+#define TCP_ONLY_NS    UINT64_C(60000000000)
 
 static void link_fail(struct link *self, const struct error *reason)
 {
@@ -44,6 +45,15 @@ void link_settle(struct link *self)
     } else {
         tls_stream_finish(self->stream);
     }
+}
+
+/* Any process of our user can take the name of a Unix socket, so after a failure there the port gets its turn. If that fails too, the
+ * peer is down, and its socket may work when it is back. Returns whether TCP is next. */
+static bool route_switch(struct link *self)
+{
+    const bool was_local = tls_stream_is_local(self->stream);
+    self->client->tcp_until_ns = was_local ? env_now_ns(self->client->config.env) + TCP_ONLY_NS : 0;
+    return was_local;
 }
 
 /* ---- HELLO ---- */
@@ -147,6 +157,7 @@ static void hello_received(struct link *self, const struct rpc_frame *frame)
     uint16_t version;
     if (frame->header.status != ERRC_OK) {
         (void)error_set(&e, (enum errc)frame->header.status, "refused by the peer: %s", frame->text);
+        self->has_verdict = true;
         refusal_take(self, frame, &e);
     } else if (self->state != LINK_GREETING) {
         (void)error_set(&e, ERRC_INVALID, "unexpected HELLO");
@@ -229,6 +240,7 @@ static void on_closed(void *data, const struct error *reason)
     struct lane *lane = self->lane;
     bool was_ready = self->state == LINK_READY;
     const struct error *why = self->reason.code != ERRC_OK ? &self->reason : reason;
+    const bool tries_tcp = !was_ready && !self->has_verdict && route_switch(self);
     self->stream = NULL;
     self->state = LINK_CLOSED;
     timer_stop(client->executor, &self->clock);
@@ -237,7 +249,7 @@ static void on_closed(void *data, const struct error *reason)
     if (was_ready) {
         (void)atomic_fetch_sub(&client->connections, 1);
         client_link_lost(client, self, why);
-    } else if (!client->destroying) {
+    } else if (!client->destroying && !tries_tcp) {
         client_connect_failed(client, why);
     }
     rpc_reader_done(&self->reader);
@@ -257,6 +269,8 @@ static void on_clock(struct task *task)
     if (self->state != LINK_READY) {
         (void)error_set(&e, ERRC_UNAVAILABLE, "%s within %u ms",
                         self->state == LINK_CONNECTING ? "no connection" : "no HELLO", self->client->config.connect_ms);
+        self->has_verdict = true;
+        (void)route_switch(self);
         link_fail(self, &e);
         return;
     }
@@ -282,7 +296,8 @@ void link_create(struct rpc_client *client, struct lane *lane)
     self->own_epoch = rpc_epoch();
     self->generation = tls_context_generation(client->config.tls);
     timer_start(client->executor, &self->clock, client->config.connect_ms);
-    self->stream = tls_stream_connect(client->config.loop, client->config.tls, client->address, &stream_events, self);
+    const enum tls_route route = env_now_ns(client->config.env) < client->tcp_until_ns ? TLS_ROUTE_TCP : TLS_ROUTE_NEAREST;
+    self->stream = tls_stream_connect(client->config.loop, client->config.tls, client->address, route, &stream_events, self);
 }
 
 void link_send(struct link *self, struct client_call *call)

@@ -28,6 +28,7 @@ BODY = os.urandom(MIB << 20)
 WIRE = {"PUT": 1.5, "GET": 1, "ranges": 1}  # bytes between gateway and storage nodes for each of the object, at 4+2
 INTO_CELLS = {"PUT": 1, "GET": 0, "ranges": 0}  # copies
 RESTS = 1 / 3  # of the bytes on the wire: a read of 64 KiB or more may end in a record of 16 KiB, which is moved to the front
+LOCAL_RESTS = 1 / 16  # on a Unix socket: the first 8 KiB of each payload, and its end
 CALLS_A_MIB = 32  # of the gateway's loops to the nodes, for each on the wire; one for each record would be 64
 RANGE_BYTES = 4 << 20
 CHECKS_MAX = 1.5  # of each byte of a GET, with room for hedged reads; a check at the node too would make it 2
@@ -48,7 +49,7 @@ def sender(s3, verb):
     return lambda: true(s3.get("budgets", "k").body == BODY, "GET")
 
 
-def copies(memory, cluster, s3, verb):
+def copies(memory, cluster, s3, verb, rests):
     names = {thread: name for process in cluster.shown["processes"] for thread, name in threads(process["pid"]).items()}
     found = []
     for _ in range(3):
@@ -56,7 +57,7 @@ def copies(memory, cluster, s3, verb):
         sender(s3, verb)()
         found.append(sum(count for (what, _), count in (memory.read(names) - before).items() if what == "copied") / len(BODY))
     print(f"{verb}: each byte is copied {min(found):.2f} times")
-    true(min(found) <= INTO_CELLS[verb] + RESTS * WIRE[verb], f"each byte is copied {min(found):.2f} times")
+    true(min(found) <= INTO_CELLS[verb] + rests * WIRE[verb], f"each byte is copied {min(found):.2f} times")
 
 
 def calls(meter, cluster, s3, verb):
@@ -80,21 +81,26 @@ def checks(crc_file: Path, s3: S3) -> None:
     true(1 <= min(found) <= CHECKS_MAX, f"each byte is checked {min(found):.2f} times")
 
 
-def main():
-    counter = Counter("cluster budgets")
-    need_library()
+def run_cases(counter, transport, local_sockets, rests):
     with tempfile.TemporaryDirectory(prefix="cairn-budgets-") as folder:
         memory = Memory(folder, LIBRARY)
         crc_file = Path(folder, "crc")
         crc_file.write_bytes(bytes(8))
-        environment = memory.server["env"] | {"CAIRN_CRC_COUNTER": str(crc_file)}
+        environment = memory.server["env"] | {"CAIRN_CRC_COUNTER": str(crc_file), "CAIRN_LOCAL_SOCKETS": local_sockets}
         with Cluster("--voters", "1", "--disks", "1", "--gateways", "1", program=PROGRAM, environment=environment) as cluster:
             s3 = S3("127.0.0.1", int(cluster.url.rpartition(":")[2]), cluster.shown["access_key"], cluster.shown["secret_key"])
             equal(s3.make_bucket("budgets").status, 200, "make bucket")
             for verb in WIRE:
-                counter.case(f"{verb}: copies", copies, memory, cluster, s3, verb)
-                counter.case(f"{verb}: calls", calls, Calls(folder), cluster, s3, verb)
-            counter.case("GET: checksums", checks, crc_file, s3)
+                counter.case(f"{verb} over {transport}: copies", copies, memory, cluster, s3, verb, rests)
+                counter.case(f"{verb} over {transport}: calls", calls, Calls(folder), cluster, s3, verb)
+            counter.case(f"GET over {transport}: checksums", checks, crc_file, s3)
+
+
+def main():
+    counter = Counter("cluster budgets")
+    need_library()
+    run_cases(counter, "TLS", "off", RESTS)
+    run_cases(counter, "Unix sockets", "on", LOCAL_RESTS)
     counter.finish()
 
 

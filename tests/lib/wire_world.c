@@ -138,7 +138,7 @@ unsigned wire_world_refused(struct wire_world *world, struct error *ret_last)
     (void)pthread_mutex_lock(&world->lock);
     unsigned refused = world->refused;
     if (refused > 0) {
-        ASSERT(strncmp(world->refused_address, "127.0.0.1:", 10) == 0);
+        ASSERT(strncmp(world->refused_address, "127.0.0.1:", 10) == 0 || strncmp(world->refused_address, "local:", 6) == 0);
     }
     if (ret_last != NULL) {
         *ret_last = world->refused_reason;

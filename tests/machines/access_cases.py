@@ -10,7 +10,7 @@ import tempfile
 import threading
 from pathlib import Path
 
-from client import BUCKET, Client
+from client import BUCKET, STREAMED, Client
 from cluster import ADMIN_PORT
 from counter import equal
 from founding_cases import refusal
@@ -19,7 +19,7 @@ from import_paths import ROOT
 from network import CLIENT_NETWORK
 from rig import ACCESS_KEY, SECRET_KEY
 from supervised import SUPERVISOR_PORT, assert_unformatted, await_log, insert, pull, running_machines, stopped_machines
-from survival import assert_ok
+from survival import assert_ok, assert_readable, store
 from waiting import until
 
 sys.path.append(str(ROOT / "tests" / "encryption"))
@@ -198,6 +198,21 @@ def any_machine_answers_every_admin_command():
         equal(len(found), 1, "records of one change")
 
 
+def loopback_bytes(machine):
+    shown = subprocess.run([*machine.network.prefix, "ip", "-json", "-stats", "link", "show", "lo"], capture_output=True, check=True)
+    return json.loads(shown.stdout)[0]["stats64"]["tx"]["bytes"]
+
+
+def shards_for_the_same_machine_bypass_tcp():
+    """Through TCP, half of each object's size would cross the loopback interface in each direction."""
+    with running_machines("2,2,2") as cluster:
+        machine, shapes = cluster.machines[0], [STREAMED] * 10
+        bytes_before = loopback_bytes(machine)
+        assert_readable([machine], store([machine], shapes))
+        share = (loopback_bytes(machine) - bytes_before) / sum(shape.size for shape in shapes)
+        assert share < 0.02, f"{share:.2f} of the objects' size crossed the loopback interface"
+
+
 CASES = [no_single_disk_reveals_a_secret, a_key_file_replaces_the_shares, the_root_keys_rotate_machine_by_machine,
          a_key_service_replaces_the_shares_machine_by_machine, a_proof_is_useless_on_another_connection,
-         any_machine_answers_every_admin_command]
+         any_machine_answers_every_admin_command, shards_for_the_same_machine_bypass_tcp]

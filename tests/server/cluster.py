@@ -443,7 +443,7 @@ def joins(cluster):
     equal(known_nodes(cluster), nodes, "nodes after a late join")
     refusals = [line for line in cluster.log("voter1").splitlines() if "event=join_refused" in line or "event=rpc_refused" in line]
     for reason in ("unknown to this cluster", "used by another process", "has expired", "unknown ca"):
-        true(any(reason in line and "peer=127.0.0.1:" in line for line in refusals), f"no refusal '{reason}' with its peer: {refusals}")
+        true(any(reason in line and "peer=local:" in line for line in refusals), f"no refusal '{reason}' with its peer: {refusals}")
     for process in cluster.state()["processes"]:  # all but the first voter were started with --token
         with open(f"/proc/{process['pid']}/cmdline", encoding="utf-8") as file:
             true("cairn-token" not in file.read(), f"the command line of {process['name']} has a token")
@@ -508,7 +508,7 @@ def copies(cluster):
         for _ in range(2):  # the first attempt leaves nothing that lets the second one pass
             has(said(argv), [f"runs at {process['listen']}", "copy"], f"a copy of {name}")
         refusal = [line for line in cluster.log(name).splitlines() if "own node id" in line]
-        true(refusal and "peer=127.0.0.1:" in refusal[0], f"{name} does not say whom it has refused: {refusal}")
+        true(refusal and "peer=local:" in refusal[0], f"{name} does not say whom it has refused: {refusal}")
     equal(known_nodes(cluster), before, "nodes")
     # Nobody listens for a gateway's id: the voter hears that there are two, says so, and goes on with the first.
     gateway = cluster.process("gateway1")

@@ -3,6 +3,7 @@
  */
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/io/local_socket.h"
 #include "tests/lib/waiting.h"
 #include "tests/lib/wire_raw.h"
 #include "tests/lib/wire_world.h"
@@ -339,5 +340,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_queue_that_moves_is_no_timeout, open_impatient_world, close_world),
         cmocka_unit_test_setup_teardown(a_queue_that_stands_still_times_out, open_impatient_world, close_world),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const int local_failures = cmocka_run_group_tests_name("Unix sockets", tests, NULL, NULL);
+    (void)setenv(LOCAL_SOCKET_VARIABLE, "off", 1);
+    return local_failures + cmocka_run_group_tests_name("TCP", tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
  */
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/io/local_socket.h"
 #include "tests/lib/waiting.h"
 #include "tests/lib/wire_raw.h"
 #include "tests/lib/wire_world.h"
@@ -568,5 +569,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(strangers_give_way, open_small_world, close_world),
         cmocka_unit_test_setup_teardown(expected_peers_do_not_displace_one_another, open_small_world, close_world),
     };
+    (void)setenv(LOCAL_SOCKET_VARIABLE, "off", 1); /* rpc_local_test.c has the refusals on a Unix socket */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

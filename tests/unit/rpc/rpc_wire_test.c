@@ -3,6 +3,7 @@
  */
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/io/local_socket.h"
 #include "tests/lib/waiting.h"
 #include "tests/lib/wire_raw.h"
 #include "tests/lib/wire_world.h"
@@ -519,5 +520,7 @@ int main(void)
         cmocka_unit_test(idle_connections_end),
         cmocka_unit_test(order_is_kept),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const int local_failures = cmocka_run_group_tests_name("Unix sockets", tests, NULL, NULL);
+    (void)setenv(LOCAL_SOCKET_VARIABLE, "off", 1);
+    return local_failures + cmocka_run_group_tests_name("TCP", tests, NULL, NULL);
 }
