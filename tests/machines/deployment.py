@@ -17,11 +17,11 @@ def running_cluster(layout, is_healthy=True, **rig_options):
         cluster = Cluster(rig)
         _start_voters(cluster)
         for machine in cluster.machines:
-            _join(cluster, machine, "storage-node")
+            join(cluster, machine, "storage-node")
         disk_count = sum(map(len, layout.disks_mib))
         until("all disks have joined", lambda: len(cluster.query("disk", "list")["disks"]) == disk_count)
         for machine in cluster.machines:
-            _join(cluster, machine, "gateway")
+            join(cluster, machine, "gateway")
         cluster.command("recovery", "export", cluster.voters[0].folder / "recovery.txt")
         cluster.await_connected()
         if is_healthy:
@@ -50,12 +50,12 @@ def _start_voters(cluster):
     first.start("metadata")
     cluster.await_status("the first voter answers", lambda status: status.fields)
     for voter in cluster.voters[1:]:
-        _join(cluster, voter, "metadata")
+        join(cluster, voter, "metadata")
         until(f"{voter} has caught up and is promoted",
               lambda voter=voter: cluster.try_command("metadata", "promote", voter.name).returncode == 0)
 
 
-def _join(cluster, machine, role):
+def join(cluster, machine, role):
     token = machine.folder / f"{role}.token"
     token.touch(0o600)
     token.write_text(cluster.command("token", "create", "--role", role))

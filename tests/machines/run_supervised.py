@@ -9,11 +9,12 @@ import import_paths  # noqa: F401
 import access_cases
 import founding_cases
 import healing_cases
+import repair_traffic
 from counter import Counter, choose
 
 if __name__ == "__main__":
     counter = Counter("supervised")
-    cases = {case.__name__: case for module in (healing_cases, access_cases, founding_cases) for case in module.CASES}
+    cases = {case.__name__: case for module in (healing_cases, access_cases, founding_cases, repair_traffic) for case in module.CASES}
     for name in choose(list(cases), sys.argv[1:]):
         counter.case(name, cases[name])
     counter.finish()
