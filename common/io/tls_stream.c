@@ -6,6 +6,7 @@
 #include "common/io/local_socket.h"
 #include "common/io/tls_stream_parts.h"
 
+#include <linux/pkt_sched.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <pthread.h>
@@ -555,6 +556,16 @@ uint32_t tls_stream_round_trip_us(const struct tls_stream *self)
     socklen_t len = sizeof(info);
     return uv_fileno((const uv_handle_t *)&self->tcp, &fd) == 0 && getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 ? info.tcpi_rtt
                                                                                                                            : 0;
+}
+
+void tls_stream_prioritize(struct tls_stream *self)
+{
+    const int priority = TC_PRIO_INTERACTIVE; /* the highest that needs no capability */
+    int fd = -1;
+    if (!self->has_priority && uv_fileno((const uv_handle_t *)&self->tcp, &fd) == 0) {
+        (void)setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &priority, sizeof(priority));
+    }
+    self->has_priority = true;
 }
 
 /* ---- reading ---- */

@@ -83,6 +83,9 @@ size_t tls_stream_undelivered_bytes(const struct tls_stream *stream);
 /* TCP's smoothed estimate; 0 if there is none. */
 uint32_t tls_stream_round_trip_us(const struct tls_stream *stream);
 
+/* From now on its packets go ahead of others in this machine's queue, if that has bands. Only the first call costs anything. */
+void tls_stream_prioritize(struct tls_stream *stream);
+
 void tls_stream_pause(struct tls_stream *stream);
 void tls_stream_resume(struct tls_stream *stream);
 

@@ -45,6 +45,7 @@ struct tls_stream {
     struct buffer *flying;  /* being written by libuv; NULL when nothing is */
     uv_write_t write_request;
     bool flushing;
+    bool has_priority;
     bool shut;
     uv_shutdown_t shutdown_request;
     struct timer linger;

@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_client_parts.h"
 #include "common/rpc/rpc_epoch.h"
+#include "common/rpc/rpc_urgency.h"
 
 #include <string.h>
 
@@ -41,6 +42,7 @@ void client_call_detach(struct client_call *self)
     self->link = NULL;
     if (link != NULL) {
         link->call_count--;
+        link->long_count -= self->is_long ? 1 : 0;
         link->call_bytes -= self->bytes;
         if (self->writing && tls_stream_take_back(link->stream, &self->write)) {
             self->writing = false;
@@ -167,8 +169,11 @@ static struct link *lane_follow(struct lane *lane, struct rpc_client *client, ui
     return link == NULL && order != 0 ? link_with(&client->retired, lane, order) : link;
 }
 
-static bool link_is_freer(const struct link *a, const struct link *b)
+static bool link_is_freer(const struct link *a, const struct link *b, const struct client_call *call)
 {
+    if (!call->is_long && (a->long_count == 0) != (b->long_count == 0)) {
+        return a->long_count == 0;
+    }
     const uint64_t load_a = a->call_bytes + a->call_count, load_b = b->call_bytes + b->call_count;
     return load_a != load_b ? load_a < load_b : a->last_call_id < b->last_call_id;
 }
@@ -177,7 +182,7 @@ static bool link_is_freer(const struct link *a, const struct link *b)
  * The ready link with the least load. Equals take turns, which spreads the work over the server's loops. A lane without calls uses its
  * first link, so that the others close when they are no longer needed. Those with an older certificate than ours are retired.
  */
-static struct link *lane_pick(struct lane *lane, struct rpc_client *client)
+static struct link *lane_pick(struct lane *lane, struct rpc_client *client, const struct client_call *call)
 {
     struct link *first = NULL, *best = NULL;
     bool is_busy = false;
@@ -191,7 +196,7 @@ static struct link *lane_pick(struct lane *lane, struct rpc_client *client)
             }
         } else if (link->state == LINK_READY) {
             first = first != NULL ? first : link;
-            if (best == NULL || link_is_freer(link, best)) {
+            if (best == NULL || link_is_freer(link, best, call)) {
                 best = link;
             }
             is_busy = is_busy || link->call_count > 0;
@@ -238,6 +243,21 @@ static void call_send(struct client_call *self, struct link *link)
     link_send(link, self);
 }
 
+/* A short transfer that would wait behind long ones takes the connection for small calls. If that is not ready, it will be for the next. */
+static struct link *link_past_long_calls(struct link *link, const struct client_call *call)
+{
+    if (call->is_long || link->long_count == 0) {
+        return link;
+    }
+    struct rpc_client *client = link->client;
+    struct lane *small = &client->lanes[RPC_LANE_SMALL];
+    struct link *other = lane_pick(small, client, call);
+    if (other == NULL && !lane_is_connecting(small) && can_connect(client)) {
+        link_create(client, small);
+    }
+    return other != NULL ? other : link;
+}
+
 void lane_pump(struct lane *lane, struct rpc_client *client)
 {
     while (!list_empty(&lane->waiting)) {
@@ -247,7 +267,7 @@ void lane_pump(struct lane *lane, struct rpc_client *client)
             call_send(call, link);
             continue;
         }
-        link = lane_pick(lane, client);
+        link = lane_pick(lane, client, call);
         bool wants_more = link == NULL || (link->call_count > 0 && lane->link_count < lane->links_max);
         if (wants_more && !lane_is_connecting(lane)) {
             if (can_connect(client)) {
@@ -259,7 +279,7 @@ void lane_pump(struct lane *lane, struct rpc_client *client)
         if (link == NULL) {
             return; /* goes on when the link is ready or has failed */
         }
-        call_send(call, link);
+        call_send(call, link_past_long_calls(link, call));
     }
 }
 
@@ -303,6 +323,7 @@ void client_link_lost(struct rpc_client *client, struct link *link, const struct
         }
     }
     link->call_count = 0;
+    link->long_count = 0;
     link->call_bytes = 0;
 }
 
@@ -425,6 +446,7 @@ static void call_begin(struct rpc_client *client, struct rpc_call *call)
         timer_start(client->executor, &self->timer, client_left_ms(client, call->deadline_ns));
     }
     struct lane *lane = &client->lanes[self->info != NULL ? self->info->lane : RPC_LANE_SMALL];
+    self->is_long = lane == &client->lanes[RPC_LANE_BULK] && !rpc_urgency_is_short(call);
     list_append(&lane->waiting, &self->node);
     lane_pump(lane, client);
 }

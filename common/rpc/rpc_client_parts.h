@@ -27,6 +27,7 @@ struct client_call {
     uint64_t end_offset; /* of its request, counted as link.flow.queued_bytes is */
     uint64_t moved_ns;   /* its start, or its last progress */
     bool repeated;
+    bool is_long;                       /* of the bulk lane, and not short (rpc_urgency.h) */
     bool writing;                       /* the stream has `write` */
     struct timer timer;
     uint32_t slot;                      /* in client.slots */
@@ -65,6 +66,7 @@ struct link {
     struct list node;    /* in lane.links or client.retired */
     struct list calls;   /* struct client_call */
     unsigned call_count;
+    unsigned long_count; /* of those */
     uint64_t call_bytes;
     uint64_t last_call_id; /* ids grow: the lowest has waited longest for a call */
     enum link_state state;

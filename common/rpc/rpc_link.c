@@ -6,6 +6,7 @@
 #include "common/io/log.h"
 #include "common/rpc/rpc_client_parts.h"
 #include "common/rpc/rpc_epoch.h"
+#include "common/rpc/rpc_urgency.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -306,6 +307,7 @@ void link_send(struct link *self, struct client_call *call)
     call->link = self;
     list_append(&self->calls, &call->node);
     self->call_count++;
+    self->long_count += call->is_long ? 1 : 0;
     self->last_call_id = call->id;
     self->call_bytes += call->bytes;
     call->sent_ns = env_now_ns(self->client->config.env);
@@ -318,5 +320,8 @@ void link_send(struct link *self, struct client_call *call)
         header.deadline_ms = left_ms > 0 ? left_ms : 1; /* 0 is for none; its timer is about to run */
     }
     rpc_frame_header_encode(&header, call->prefix.data);
+    if (rpc_urgency_has_priority(call->info)) {
+        tls_stream_prioritize(self->stream);
+    }
     tls_stream_write(self->stream, &call->write);
 }

@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_epoch.h"
 #include "common/rpc/rpc_server_parts.h"
+#include "common/rpc/rpc_urgency.h"
 
 #include <stdio.h>
 
@@ -95,6 +96,9 @@ struct rpc_request *request_begin(struct rpc_connection *connection, const struc
         }
     } else {
         weight_set(request, request_weight(connection, header, info));
+        if (rpc_urgency_has_priority(info)) {
+            tls_stream_prioritize(connection->stream);
+        }
     }
     return request;
 }
