@@ -2,16 +2,17 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/base/thread_shard.h"
 
 #include <openssl/evp.h>
 
 #include <stdatomic.h>
 
 #define HMAC_BLOCK_BYTES_MAX 128 /* of SHA-512 */
-/* Contexts that wait for their next use; more than this many at once are simply freed. */
-#define DIGEST_POOL_SLOTS 64
+/* Contexts that wait for their next use in each shard of threads; more than this many at once are simply freed. */
+#define DIGEST_POOL_SLOTS 32
 
-static _Atomic(EVP_MD_CTX *) digest_pool[DIGEST_POOL_SLOTS];
+static _Alignas(128) _Atomic(EVP_MD_CTX *) digest_pools[THREAD_SHARDS_MAX][DIGEST_POOL_SLOTS];
 static _Atomic(EVP_MD *) digest_algorithms[DIGEST_KIND_COUNT];
 
 static const struct {
@@ -48,9 +49,10 @@ static const EVP_MD *digest_algorithm(enum digest_kind kind)
 
 static EVP_MD_CTX *digest_take(void)
 {
+    _Atomic(EVP_MD_CTX *) *pool = digest_pools[thread_shard(thread_shard_count())];
     for (size_t i = 0; i < DIGEST_POOL_SLOTS; i++) {
-        if (atomic_load_explicit(&digest_pool[i], memory_order_relaxed) != NULL) {
-            EVP_MD_CTX *context = atomic_exchange(&digest_pool[i], NULL);
+        if (atomic_load_explicit(&pool[i], memory_order_relaxed) != NULL) {
+            EVP_MD_CTX *context = atomic_exchange(&pool[i], NULL);
             if (context != NULL) {
                 return context;
             }
@@ -63,10 +65,10 @@ static EVP_MD_CTX *digest_take(void)
 
 static void digest_give(EVP_MD_CTX *context)
 {
+    _Atomic(EVP_MD_CTX *) *pool = digest_pools[thread_shard(thread_shard_count())];
     for (size_t i = 0; i < DIGEST_POOL_SLOTS; i++) {
         EVP_MD_CTX *empty = NULL;
-        if (atomic_load_explicit(&digest_pool[i], memory_order_relaxed) == NULL &&
-            atomic_compare_exchange_strong(&digest_pool[i], &empty, context)) {
+        if (atomic_load_explicit(&pool[i], memory_order_relaxed) == NULL && atomic_compare_exchange_strong(&pool[i], &empty, context)) {
             return;
         }
     }

@@ -9,13 +9,14 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <string.h>
 
 struct tls_context {
+    _Atomic uint64_t generation; /* read for each call; rises after the change */
     pthread_mutex_t lock; /* guards what follows */
     SSL_CTX *server;      /* NULL when pinned */
     SSL_CTX *client;
-    uint64_t generation;
     uint8_t ca_hash[SHA256_BYTES]; /* pinned; fixed */
 };
 
@@ -199,18 +200,13 @@ enum errc tls_context_trust(struct tls_context *context, const struct tls_materi
 enum errc tls_context_reload(struct tls_context *context, const struct tls_material *material, struct error *e)
 {
     const enum errc rc = tls_context_trust(context, material, e);
-    (void)pthread_mutex_lock(&context->lock);
-    context->generation += rc == ERRC_OK ? 1 : 0;
-    (void)pthread_mutex_unlock(&context->lock);
+    (void)atomic_fetch_add(&context->generation, rc == ERRC_OK ? 1 : 0);
     return rc;
 }
 
 uint64_t tls_context_generation(struct tls_context *context)
 {
-    (void)pthread_mutex_lock(&context->lock);
-    uint64_t generation = context->generation;
-    (void)pthread_mutex_unlock(&context->lock);
-    return generation;
+    return atomic_load(&context->generation);
 }
 
 struct ssl_ctx_st *tls_context_get(struct tls_context *context, bool server)
