@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The process-wide locks that one PUT and one GET take in `cairn server`, against the budget below.
+"""The process-wide locks that one PUT and one GET take in `cairn server` and in a gateway, against the budget below.
 
     tests/budgets/lock_budgets.py [WORD...]      only the rows that hold each WORD: lock_budgets.py GET 4KiB
 
@@ -8,28 +8,33 @@ process-wide if nearly every request takes it all the same. The lock of one loop
 """
 import mmap
 import os
+import shlex
 import struct
 import subprocess
 import sys
 import tempfile
 from collections import Counter, defaultdict
-from functools import cache
+from contextlib import contextmanager
+from functools import cache, partial
 from pathlib import Path
 from typing import NamedTuple
 
 sys.dont_write_bytecode = True
 ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / "clients" / "lib")]
+sys.path[:0] = [str(ROOT / "tests" / "clients" / "lib"), str(ROOT / "tools" / "bench")]
 
 import counter  # noqa: E402
 from counter import equal, true  # noqa: E402
+from local_cluster import Cluster  # noqa: E402
 from meters import Clock, each_thread  # noqa: E402
 from run_budgets import LIBRARY, need_library  # noqa: E402
+from s3http import S3  # noqa: E402
 from server import Server  # noqa: E402
 from tls_server import TlsServer  # noqa: E402
 
 PROGRAM = Path(LIBRARY).with_name("cairn_locks")
 LOOPS = 12
+OPTIONS = ["--threads", str(LOOPS), "--memory", "4GiB"]
 DISKS = 24
 REQUESTS = 24
 NEARLY_ALL = 21
@@ -38,12 +43,15 @@ SIZES = {"4KiB": 4 << 10, "256KiB": 256 << 10, "8MiB": 8 << 20}  # in the metada
 # How many process-wide locks each source file or library may take. docs/internals/many-cores.md says why these remain.
 COMMIT = {"executor_threads.c": 4, "librocksdb": 2, "machine.c": 1, "voter.c": 1, "voter_read.c": 1}
 PUTS = {"4KiB": COMMIT, "256KiB": COMMIT | {"session.c": 1}, "8MiB": COMMIT | {"session.c": 1, "executor_threads.c": 5}}
+TO_VOTER = {"metadata_failover.c": 1, "loop.c": 1, "buffer.c": 1}  # the last two are those of the thread rpc-out
 BUDGETS = {
     **{(verb, size): PUTS[size] for verb in ("PUT", "TLS-PUT") for size in SIZES},
     **{(verb, size): {} for verb in ("GET", "TLS-GET") for size in SIZES},
     ("SSE-PUT", "256KiB"): PUTS["256KiB"],
     ("SSE-GET", "256KiB"): {},
     ("ROOT-GET", "256KiB"): {},  # the others are signed by a user
+    ("GATEWAY-PUT", "4KiB"): TO_VOTER,
+    ("GATEWAY-GET", "4KiB"): TO_VOTER,
 }
 
 
@@ -100,11 +108,11 @@ def process_wide(series):
 
 
 class Store:
-    def __init__(self, server, log):
-        self.pid, self.log = server.process.pid, log
-        self.connections = [server.s3() for _ in range(LOOPS)]  # a new connection goes to the loop that has the fewest
-        self.root = server.access, server.secret
-        keys = server.cli("user", "create", "ann", "--account", "root", "--policy", "readwrite")
+    def __init__(self, pid, log, connect, cli):
+        self.pid, self.log = pid, log
+        self.connections = [connect() for _ in range(LOOPS)]  # a new connection goes to the loop that has the fewest
+        self.root = self.connections[0].access, self.connections[0].secret
+        keys = cli("user", "create", "ann", "--account", "root", "--policy", "readwrite")
         self.user = keys["access_key"], keys["secret_key"]
         self.sign_as(self.user)
         for s3 in self.connections:
@@ -151,23 +159,45 @@ class Store:
         equal(sorted(found), sorted(BUDGETS[verb, size]), "where they are taken (lower the budget, unless the counter has missed them)")
 
 
+@contextmanager
+def single_server(server_class, folder):
+    log, clock = LockLog(folder), Clock(folder, LIBRARY)
+    with server_class(disks=DISKS, args=[*OPTIONS, "--erasure", "4+2"], env=clock.environment | log.environment) as server:
+        store = Store(server.process.pid, log, server.s3, server.cli)
+        clock.stop()
+        yield store
+
+
+@contextmanager
+def gateway(folder):
+    log, clock, program = LockLog(folder), Clock(folder, LIBRARY), Path(folder, "cairn")
+    variables = shlex.join(f"{name}={value}" for name, value in (clock.environment | log.environment).items())
+    command = shlex.quote(str(PROGRAM))
+    program.write_text(f'#!/bin/sh\n[ "$1" != gateway ] || exec env {variables} {command} "$@" {shlex.join(OPTIONS)}\n'
+                       f'exec {command} "$@"\n')
+    program.chmod(0o700)
+    with Cluster("--voters", "1", "--disks", "1", "--gateways", "1", program=str(program)) as cluster:
+        process = next(process for process in cluster.shown["processes"] if process["role"] == "gateway")
+        port, keys = int(cluster.url.rpartition(":")[2]), (cluster.shown["access_key"], cluster.shown["secret_key"])
+        store = Store(process["pid"], log, lambda: S3("127.0.0.1", port, *keys), cluster.cli)
+        clock.stop()
+        yield store
+        cluster.tool("kill", process["name"])  # an orderly stop needs its timers
+
+
 def main():
-    rows = [row for row in BUDGETS if set(sys.argv[1:]) <= set(row)]
     cases = counter.Counter("lock budgets")
     need_library()
     os.environ["CAIRN_BINARY"] = str(PROGRAM)
-    for server_class in Server, TlsServer:
-        chosen = [row for row in rows if row[0].startswith("TLS-") == (server_class is TlsServer)]
-        if not chosen:
-            continue
-        with tempfile.TemporaryDirectory(prefix="cairn-budgets-") as folder:
-            log, clock = LockLog(folder), Clock(folder, LIBRARY)
-            options = ["--threads", str(LOOPS), "--erasure", "4+2", "--memory", "4GiB"]
-            with server_class(disks=DISKS, args=options, env=clock.environment | log.environment) as server:
-                store = Store(server, log)
-                clock.stop()
-                for verb, size in chosen:
-                    cases.case(f"{verb} {size}", store.check, verb, size)
+    starts = {"": partial(single_server, Server), "TLS": partial(single_server, TlsServer), "GATEWAY": gateway}
+    rows = defaultdict(list)
+    for verb, size in BUDGETS:
+        if set(sys.argv[1:]) <= {verb, size}:
+            rows[starts.get(verb.partition("-")[0], starts[""])].append((verb, size))
+    for start, chosen in rows.items():
+        with tempfile.TemporaryDirectory(prefix="cairn-budgets-") as folder, start(folder) as store:
+            for verb, size in chosen:
+                cases.case(f"{verb} {size}", store.check, verb, size)
     cases.finish()
 
 

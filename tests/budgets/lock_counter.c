@@ -29,7 +29,10 @@ static struct lock_log *lock_log;
 __attribute__((constructor)) static void log_open(void)
 {
     const char *path = getenv("CAIRN_LOCK_LOG");
-    const int fd = path != NULL ? open(path, O_RDWR | O_CLOEXEC) : -1;
+    if (path == NULL) { /* not the process that is measured */
+        return;
+    }
+    const int fd = open(path, O_RDWR | O_CLOEXEC);
     lock_log = mmap(NULL, sizeof(*lock_log), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (lock_log == MAP_FAILED) {
         abort();
