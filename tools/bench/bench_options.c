@@ -16,13 +16,6 @@ struct option_row {
     option_apply apply;
 };
 
-static const char *const op_names[] = { "put", "get", "list", "delete", "stat", "mixed" };
-
-const char *bench_op_name(enum bench_op op)
-{
-    return op_names[op];
-}
-
 static enum errc parse_count(const char *text, uint64_t max, uint64_t *ret, struct error *e)
 {
     char *end = NULL;
@@ -282,7 +275,7 @@ enum errc bench_options_parse(const struct command_call *call, struct bench_opti
     options.prepared = command_has(call, "--prepared");
     options.verify = command_has(call, "--verify");
     options.json = call->json;
-    while (options.op < BENCH_MIXED && strcmp(op_names[options.op], call->arguments[0]) != 0) {
+    while (options.op < BENCH_MIXED && strcmp(bench_op_name(options.op), call->arguments[0]) != 0) {
         options.op++;
     }
     for (size_t i = 0; i < ROW_COUNT && rc == ERRC_OK; i++) {

@@ -62,7 +62,11 @@ struct bench_options {
     bool json;
 };
 
-const char *bench_op_name(enum bench_op op);
+static inline const char *bench_op_name(enum bench_op op)
+{
+    static const char *const names[] = { "put", "get", "list", "delete", "stat", "mixed" };
+    return names[op];
+}
 
 MUST_CHECK enum errc bench_options_parse(const struct command_call *call, struct bench_options *ret_options, struct error *e);
 

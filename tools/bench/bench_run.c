@@ -5,22 +5,20 @@
 #include "common/base/assert.h"
 #include "common/base/env.h"
 #include "common/base/mem.h"
+#include "tools/bench/bench_phase.h"
 #include "tools/bench/bench_process.h"
 #include "tools/bench/bench_report.h"
 #include "tools/cli/command/command_functions.h"
 
 #include <inttypes.h>
 #include <netdb.h>
-#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <time.h>
 #include <unistd.h>
 
-#define SAMPLE_MS 100
 #define PREPARE_CONCURRENCY_MAX 64u
 
 struct bench {
@@ -30,6 +28,7 @@ struct bench {
     int server_pid;            /* 0: not local or not visible */
     uint64_t server_peak_bytes; /* of the phase that runs */
     uint64_t written;          /* objects 0..written-1 are there and are ours to delete */
+    const char *progress_name; /* of the phase that runs; NULL: there is no terminal */
 };
 
 struct phase {
@@ -50,63 +49,24 @@ static double cpu_seconds_own(void)
            (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
 }
 
-static void progress_show(const struct phase *phase, struct bench_job *job, double seconds)
+static void progress_show(const char *name, struct bench_job *job, double seconds)
 {
     uint64_t done = atomic_load(&job->done);
     double mib = (double)atomic_load(&job->moved_bytes) / (1024.0 * 1024.0);
-    (void)fprintf(stderr, "\r%s: %" PRIu64 " requests, %.0f/s, %.1f MiB/s, %.0f s \033[K", phase->name, done,
-                  (double)done / seconds, mib / seconds, seconds);
+    (void)fprintf(stderr, "\r%s: %" PRIu64 " requests, %.0f/s, %.1f MiB/s, %.0f s \033[K", name, done, (double)done / seconds,
+                  mib / seconds, seconds);
 }
 
-/* Watches the workers: a line of progress, the server's memory. Ends when `running` is 0. */
-static void workers_watch(struct bench *bench, const struct phase *phase, struct bench_job *job,
-                          atomic_uint *running, uint64_t start_ns)
+/* Samples the server's memory, and shows the progress. */
+static void phase_watch(void *data, struct bench_job *job, double seconds)
 {
-    bool terminal = isatty(STDERR_FILENO) == 1;
-    while (atomic_load(running) > 0) {
-        const struct timespec pause = { .tv_nsec = SAMPLE_MS * 1000000 };
-        struct bench_process_sample sample;
-        (void)nanosleep(&pause, NULL);
-        if (bench->server_pid != 0 && bench_process_read(bench->server_pid, &sample) &&
-            sample.rss_bytes > bench->server_peak_bytes) {
-            bench->server_peak_bytes = sample.rss_bytes;
-        }
-        if (terminal) {
-            progress_show(phase, job, (double)(env_now_ns(env_real()) - start_ns) / 1e9);
-        }
+    struct bench *bench = data;
+    struct bench_process_sample sample;
+    if (bench->server_pid != 0 && bench_process_read(bench->server_pid, &sample) && sample.rss_bytes > bench->server_peak_bytes) {
+        bench->server_peak_bytes = sample.rss_bytes;
     }
-    if (terminal) {
-        (void)fprintf(stderr, "\r\033[K");
-    }
-}
-
-struct worker_thread {
-    struct bench_worker worker;
-    pthread_t thread;
-    atomic_uint *running;
-};
-
-static void *worker_thread_run(void *data)
-{
-    struct worker_thread *thread = data;
-    (void)bench_worker_run(&thread->worker);
-    atomic_fetch_sub(thread->running, 1);
-    return NULL;
-}
-
-static void result_merge(struct bench_result *target, const struct bench_result *source)
-{
-    for (unsigned i = 0; i < BENCH_OP_COUNT; i++) {
-        bench_histogram_merge(&target->latency[i], &source->latency[i]);
-        target->ok[i] += source->ok[i];
-    }
-    target->sent_bytes += source->sent_bytes;
-    target->received_bytes += source->received_bytes;
-    target->keys += source->keys;
-    target->refused += source->refused;
-    target->failed += source->failed;
-    if (target->failure[0] == '\0') {
-        memcpy(target->failure, source->failure, sizeof(target->failure));
+    if (bench->progress_name != NULL) {
+        progress_show(bench->progress_name, job, seconds);
     }
 }
 
@@ -116,35 +76,17 @@ static double phase_run(struct bench *bench, const struct phase *phase, struct b
     struct bench_job job = { .options = &bench->options, .body = &bench->body, .address = bench->address,
                              .op = phase->op, .requests = phase->requests, .objects = phase->objects,
                              .random = phase->random, .next_put = phase->objects };
-    unsigned threads = bench->options.threads < phase->concurrency ? bench->options.threads : phase->concurrency;
-    struct worker_thread *all = mem_zalloc(threads * sizeof(all[0]));
-    atomic_uint running = threads;
-    uint64_t start_ns = env_now_ns(env_real());
-    job.deadline_ns = phase->duration_ms != 0 ? start_ns + phase->duration_ms * 1000000u : 0;
-    for (unsigned i = 0; i < threads; i++) {
-        all[i].worker.job = &job;
-        all[i].worker.index = i;
-        all[i].worker.connections = phase->concurrency / threads + (i < phase->concurrency % threads);
-        all[i].running = &running;
-        int rc = pthread_create(&all[i].thread, NULL, worker_thread_run, &all[i]);
-        if (rc != 0) {
-            (void)fprintf(stderr, "cairn bench: cannot start %u threads: %s\n", threads, strerror(rc));
-            _Exit(1);
-        }
+    bench->progress_name = isatty(STDERR_FILENO) == 1 ? phase->name : NULL;
+    const double seconds =
+        bench_phase_run(&(struct bench_phase){ phase->concurrency, phase->duration_ms, phase_watch, bench }, &job, result);
+    if (bench->progress_name != NULL) {
+        (void)fprintf(stderr, "\r\033[K");
     }
-    workers_watch(bench, phase, &job, &running, start_ns);
-    for (unsigned i = 0; i < threads; i++) {
-        (void)pthread_join(all[i].thread, NULL);
-        result_merge(result, &all[i].worker.result);
-    }
-    uint64_t last_ns = atomic_load(&job.last_ns); /* the watcher notices the end up to SAMPLE_MS late */
-    double seconds = last_ns > start_ns ? (double)(last_ns - start_ns) / 1e9 : 0;
     if (phase->op == BENCH_MIXED || phase->op == BENCH_PUT) {
         uint64_t handed = phase->op == BENCH_PUT ? atomic_load(&job.next) : atomic_load(&job.next_put);
         uint64_t limit = phase->op == BENCH_PUT && phase->requests != 0 ? phase->requests : handed;
         bench->written = handed < limit ? handed : limit;
     }
-    mem_free(all);
     return seconds;
 }
 

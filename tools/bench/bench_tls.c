@@ -48,16 +48,22 @@ static enum errc host_require(struct bench_tls_context *context, const char *hos
     return ERRC_OK;
 }
 
-enum errc bench_tls_context_create(const char *host, const char *ca_file, struct bench_tls_context **ret_context, struct error *e)
+struct bench_tls_context *bench_tls_context_create_for_self(void)
 {
     struct bench_tls_context *context = mem_zalloc(sizeof(*context));
     context->ssl = SSL_CTX_new(TLS_client_method());
     ASSERT(context->ssl != NULL);
-    SSL_CTX_set_verify(context->ssl, SSL_VERIFY_PEER, NULL);
     (void)SSL_CTX_set_min_proto_version(context->ssl, TLS1_2_VERSION);
     (void)SSL_CTX_set_ciphersuites(context->ssl, CIPHER_SUITES);
     /* HTTP's framing detects a response that was cut short. */
     (void)SSL_CTX_set_options(context->ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
+    return context;
+}
+
+enum errc bench_tls_context_create(const char *host, const char *ca_file, struct bench_tls_context **ret_context, struct error *e)
+{
+    struct bench_tls_context *context = bench_tls_context_create_for_self();
+    SSL_CTX_set_verify(context->ssl, SSL_VERIFY_PEER, NULL);
     enum errc rc = trust_load(context->ssl, ca_file, e);
     if (rc == ERRC_OK) {
         rc = host_require(context, host, e);

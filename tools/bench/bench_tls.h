@@ -1,7 +1,7 @@
 /*
  * bench_tls - the client's side of TLS on a non-blocking socket, with few system calls.
  *
- * The server's certificate and name are always verified. The caller must ignore SIGPIPE.
+ * The server's certificate and name are verified, unless a gateway calls itself. The caller must ignore SIGPIPE.
  * Thread: a context is shared by all workers; a session belongs to one.
  */
 #ifndef TOOLS_BENCH_BENCH_TLS_H
@@ -20,6 +20,8 @@ enum bench_handshake { BENCH_HANDSHAKE_DONE, BENCH_HANDSHAKE_READS, BENCH_HANDSH
 /* Trusts the system's authorities, and those in `ca_file` unless it is NULL. Borrows `host`. INVALID: the file or the host is unusable. */
 MUST_CHECK enum errc bench_tls_context_create(const char *host, const char *ca_file, struct bench_tls_context **ret_context,
                                               struct error *e);
+/* Verifies nothing. It is for a gateway that calls its own listening socket, which its certificate need not name. */
+struct bench_tls_context *bench_tls_context_create_for_self(void);
 void bench_tls_context_destroy(struct bench_tls_context *context);
 
 /* Borrows the connected socket. */

@@ -6,7 +6,7 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
+#include <string.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
@@ -79,9 +79,14 @@ static void mixed_choose(struct worker_state *state, struct bench_request *reque
     }
 }
 
+static bool is_canceled(const struct bench_job *job)
+{
+    return job->is_canceled != NULL && atomic_load(job->is_canceled);
+}
+
 static bool is_over(const struct bench_job *job)
 {
-    return job->deadline_ns != 0 && env_now_ns(env_real()) >= job->deadline_ns;
+    return is_canceled(job) || (job->deadline_ns != 0 && env_now_ns(env_real()) >= job->deadline_ns);
 }
 
 /* False: the job is done. */
@@ -280,7 +285,7 @@ static void refused_repeat(struct worker_state *state)
         struct bench_connection *connection = &state->connections[i];
         if (connection->again_ns != 0 && now >= connection->again_ns) {
             state->refused--;
-            connection_next(state, connection, !is_over(state->job));
+            connection_next(state, connection, state->job->leaves_no_gaps || !is_over(state->job));
         }
     }
 }
@@ -290,7 +295,7 @@ static void loop_run(struct worker_state *state)
     struct epoll_event events[EVENTS_PER_WAIT];
     uint64_t checked_ns = env_now_ns(env_real());
     uint64_t looked_ns = checked_ns;
-    while (state->active > 0) {
+    while (state->active > 0 && !is_canceled(state->job)) {
         int count = epoll_wait(state->epoll, events, EVENTS_PER_WAIT, state->refused > 0 ? LOOK_MS : WAIT_MS);
         ASSERT(count >= 0 || errno == EINTR);
         for (int i = 0; i < count; i++) {
@@ -315,8 +320,9 @@ void *bench_worker_run(void *data)
     state.random = 0x2545f4914f6cdd1dull * (worker->index + 1u);
     state.epoll = epoll_create1(EPOLL_CLOEXEC);
     if (state.epoll < 0) {
-        perror("cairn bench: cannot watch connections");
-        _Exit(1);
+        worker->result.failed = 1;
+        (void)snprintf(worker->result.failure, sizeof(worker->result.failure), "cannot watch connections: %s", strerror(errno));
+        return NULL;
     }
     state.scratch = mem_alloc(SCRATCH_BYTES);
     state.connections = mem_zalloc(worker->connections * sizeof(state.connections[0]));
@@ -329,6 +335,7 @@ void *bench_worker_run(void *data)
     }
     loop_run(&state);
     for (unsigned i = 0; i < worker->connections; i++) {
+        bench_connection_close(&state.connections[i]);
         bench_upload_done(&state.connections[i].upload);
     }
     mem_free(state.connections);

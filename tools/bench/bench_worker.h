@@ -26,6 +26,8 @@ struct bench_job {
     uint64_t deadline_ns;     /* no request begins later; 0: none */
     uint64_t objects;         /* get, stat, list, mixed: which there are */
     bool random;              /* choose objects at random instead of in turn */
+    bool leaves_no_gaps;      /* a request that got SlowDown is repeated even after the deadline */
+    const atomic_bool *is_canceled; /* once it is set, requests under way are dropped; may be NULL */
     atomic_uint_fast64_t next;      /* requests handed out */
     atomic_uint_fast64_t next_put;  /* mixed: index of the next new object */
     atomic_uint_fast64_t done;      /* requests answered well */
