@@ -95,9 +95,10 @@ cairn_module(cairn_backup FOLDERS backup LINK cairn_metadata cairn_remote_pool c
 cairn_module(cairn_server FOLDERS server server/config server/datadir server/cluster server/cluster/keys server/cluster/roles server/fsck
                                   server/cluster/links server/cluster/safety
                                   server/metrics server/admin server/admin/buckets server/admin/cluster server/admin/live server/admin/security
-                                  server/admin/migration server/admin/space server/console server/minio server/s3_port server/start
+                                  server/admin/migration server/admin/space server/admin/speedtest
+                                  server/console server/minio server/s3_port server/start
              LINK cairn_backup cairn_tiering cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote cairn_user_import
-                  cairn_migration cairn_replication PkgConfig::ARGON2)
+                  cairn_migration cairn_replication cairn_tools PkgConfig::ARGON2)
 cairn_module(cairn_supervisor FOLDERS server/supervisor server/supervisor/peers LINK cairn_tools cairn_server)
 cairn_module(cairn_key_tools FOLDERS tools/cli/keys server/restore LINK cairn_supervisor)
 

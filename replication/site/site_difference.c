@@ -8,6 +8,7 @@
 #include "kms/kms_record.h"
 #include "replication/site/site_kept.h"
 #include "service/json_set.h"
+#include "service/speedtest_bucket.h"
 
 #include <stdio.h>
 
@@ -393,7 +394,7 @@ unsigned site_difference_next(const struct site_comparison *comparison, struct s
     if (meta_call_query(process, &call, &query, e) != ERRC_OK) {
         return 503;
     }
-    if (list->outcome == META_NO_BUCKET || strcmp(position->bucket, kept.name) == 0) {
+    if (list->outcome == META_NO_BUCKET || strcmp(position->bucket, kept.name) == 0 || speedtest_bucket_is(process, &list->bucket)) {
         return next_bucket_find(process, position, e);
     }
     if (list->outcome != META_OK || (list->truncated && list->count == 0)) {

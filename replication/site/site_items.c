@@ -12,6 +12,7 @@
 #include "replication/site/site_kept.h"
 #include "service/default_scheme.h"
 #include "service/service_context.h"
+#include "service/speedtest_bucket.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -227,7 +228,7 @@ static unsigned buckets_read(struct service_context *process, struct site_items 
     struct enc value = ENC_INIT;
     while (meta_pages_next(process, &pages, e)) {
         for (uint32_t i = 0; i < page->count; i++) {
-            if (slice_equal_str(page->buckets[i].name, kept.name)) {
+            if (slice_equal_str(page->buckets[i].name, kept.name) || speedtest_bucket_is(process, &page->buckets[i])) {
                 continue;
             }
             enc_reset(&value);

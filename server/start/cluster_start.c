@@ -22,6 +22,7 @@
 #include "server/cluster/roles/server_disks.h"
 #include "server/cluster/roles/server_logs.h"
 #include "server/cluster/roles/server_node.h"
+#include "server/cluster/survey_desk.h"
 #include "server/cluster/voter_links.h"
 #include "server/compat_mode.h"
 #include "server/config/minio_restrictions.h"
@@ -133,6 +134,7 @@ static void port_open_there(void *data)
         node_fence_init(&cluster->fence, &cluster->permits.channel);
         rpc_server_route_parallel(cluster->port, RPC_SERVICE_NODE, RPC_SERVICE_LAST(RPC_SERVICE_NODE), &cluster->fence.channel);
         rpc_server_route(cluster->port, RPC_ADMIN_REQUEST, RPC_ADMIN_REQUEST, &cluster->service);
+        rpc_server_route(cluster->port, RPC_SURVEY_ASK, RPC_SURVEY_ASK, survey_desk_channel(server->surveys));
         rpc_server_route(cluster->port, RPC_KEY_COPY_PUT, RPC_KEY_COPY_LIST, &cluster->service);
         rpc_server_route(cluster->port, RPC_RESTORE_SURVEY, RPC_RESTORE_FENCE, &cluster->service);
     }

@@ -21,6 +21,8 @@
 #include "server/admin/buckets/quota_rows.h"
 #include "server/admin/live/survey_topics.h"
 #include "server/admin/security/sign_in_report.h"
+#include "server/admin/speedtest/speedtest_agent.h"
+#include "server/admin/speedtest/speedtest_desk.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/keys/dir_keys.h"
@@ -495,6 +497,9 @@ enum errc server_start(const struct server_options *options, struct server **ret
     if (server->voter != NULL) { /* only now: what a start has to write may use the reserve */
         server->space = space_watch_start(server);
     }
+    if (server->voter != NULL && (server->options.command & SERVER_ONCE) == 0) {
+        speedtest_desk_open(server);
+    }
     atomic_store(&server->context.ready, true);
     (void)pthread_mutex_lock(&server->dirs_lock); /* the banners describe the directories, which a command may replace by now */
     if (server->cluster != NULL) {
@@ -598,6 +603,8 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
 {
     atomic_store(&server->context.ready, false);
     kms_hurry(&server->context);
+    stop_watch_step(watch, "a speed test");
+    speedtest_agent_stop();
     stop_watch_step(watch, "requests under way");
     server_jobs_retire(atomic_load(&server->jobs));
     server_s3_drain(server);
@@ -619,6 +626,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
         metadata_client_hurry(&server->meta, env_now_ns(server->env) + LAST_CALLS_NS);
     }
     stop_watch_step(watch, "jobs of the admin port");
+    speedtest_desk_close();
     if (server->completions != NULL) {
         wait_run(server->completions, jobs_end_there, server);
     }

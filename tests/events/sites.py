@@ -487,9 +487,25 @@ def paused_rules_stay_paused_after_a_promotion(world):
     second.stop()
 
 
+def a_speedtest_is_not_mirrored(world):
+    first, second = Store(world, "first"), Store(world, "second")
+    join(first, second)
+    words = ["speedtest", "s3", "--size", "1KiB", "--concurrency", "1", "--force"]
+    tester = world.spawn_any([*words, "--duration", "60s", "--admin", f"127.0.0.1:{first.up.admin_port}"],
+                             env={"CAIRN_ACCESS_KEY": first.keys[0], "CAIRN_SECRET_KEY": first.keys[1]})
+    until("the test bucket exists", lambda: buckets_of(first))
+    reached(first)
+    equal((len(buckets_of(first)), buckets_of(second)), (1, []), "buckets")
+    second.remote("back", first.url, first.keys, "--accounts", "root")
+    first.verb("site", "switch", "--reverse-remote", "back", "--yes")
+    tester.stop()
+    until("the former primary removes the test bucket", lambda: not buckets_of(first))
+    equal(first.verb(*words)["skipped"], [{"part": "s3", "reason": "this site takes no writes from clients"}], "at the standby")
+
+
 CASES = {case.__name__: case for case in (everything_is_mirrored, a_stand_by_only_reads, it_converges_alone,
                                           a_site_that_goes_back_destroys_nothing, the_first_site_is_lost,
-                                          paused_rules_stay_paused_after_a_promotion)}
+                                          paused_rules_stay_paused_after_a_promotion, a_speedtest_is_not_mirrored)}
 
 if __name__ == "__main__":
     run_cases("sites", CASES)

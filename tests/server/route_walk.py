@@ -100,6 +100,9 @@ def reports(api: Api) -> None:
     api.post("fsck")
     until("fsck has ended", lambda: api.get("fsck")["state"] == "done")
     api.post("scrub")
+    api.post("speedtest", duration_ms=1000, object_bytes=1 << 20, space_bytes=16 << 20, force=True)
+    until("the speed test has ended", lambda: api.get("speedtest")["state"] != "running")
+    api.post("speedtest/stop")
     for action in ("pause", "resume"):
         api.post("repair", action=action)
     api.post("repair", action="run", dry_run=True)

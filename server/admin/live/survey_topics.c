@@ -1,6 +1,7 @@
 #include "server/admin/live/survey_topics.h"
 
 #include "server/admin/space/disk_survey.h"
+#include "server/admin/speedtest/speedtest_agent.h"
 #include "server/cluster/file_identity.h"
 #include "server/fsck/fsck.h"
 #include "server/server.h"
@@ -32,8 +33,8 @@ static const struct survey_topic identity_topic = { .name = FILE_IDENTITY_SURVEY
 
 static const struct survey_topic *topic_find(const char *name)
 {
-    static const struct survey_topic *const topics[] = { &traffic_topic,  &trace_topic,       &audit_topic, &fsck_topic,
-                                                         &identity_topic, &voter_space_topic, NULL };
+    static const struct survey_topic *const topics[] = { &traffic_topic,  &trace_topic,       &audit_topic,     &fsck_topic,
+                                                         &identity_topic, &voter_space_topic, &speedtest_topic, NULL };
     for (size_t i = 0; name != NULL && topics[i] != NULL; i++) {
         if (strcmp(name, topics[i]->name) == 0) {
             return topics[i];
