@@ -168,6 +168,15 @@ add_executable(bench_floor bench/floor.c)
 target_compile_options(bench_floor PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(bench_floor PRIVATE cairn_erasure OpenSSL::Crypto)
 
+# The model of a hard disk, for `make bench-peers`.
+pkg_check_modules(FUSE3 QUIET IMPORTED_TARGET fuse3)
+if(FUSE3_FOUND)
+    add_executable(bench_hard_disk bench/hard_disk.c)
+    target_compile_options(bench_hard_disk PRIVATE ${CAIRN_WARNINGS})
+    target_compile_definitions(bench_hard_disk PRIVATE _GNU_SOURCE _FILE_OFFSET_BITS=64)
+    target_link_libraries(bench_hard_disk PRIVATE PkgConfig::FUSE3)
+endif()
+
 # What planning the placement groups costs, for `make bench-layout`.
 add_executable(bench_layout bench/layout_time.c lib/layout_world.c)
 target_compile_options(bench_layout PRIVATE ${CAIRN_WARNINGS})

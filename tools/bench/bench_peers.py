@@ -27,9 +27,10 @@ import peers_report
 import warp
 from counter import Skip
 from peers import NODE_ADDRESSES, Cairn, CairnCluster, Minio, MinioCluster, Peer, SeaweedFs
+from peers_hardware import CairnDevices, CairnMachines, MinioDevices, MinioMachines, isolate
 from peers_loads import Sample, Settings
 from peers_results import OTHER_BUILD, Results, Turn, figure
-from peers_rows import APPLICATIONS, GROUPS, SYNCS, WARP_GROUPS, Group, Row
+from peers_rows import APPLICATIONS, GROUPS, HARDWARE_GROUPS, SYNCS, WARP_GROUPS, Group, Row
 from process import run
 
 FLOOR_PROGRAM = os.path.join(ROOT, "build", "release", "tests", "bench_floor")
@@ -61,6 +62,7 @@ class Comparison:
         if "seconds" in turn.sample:
             rate, cpu = self.results.rate(row, turn.server)[turn.round], self.results.cpu(row, turn.server)[turn.round]
             outcome = f"{figure(rate)} {row.unit.rate}, {figure(cpu)} {row.unit.cpu}"
+            outcome += "".join(f", {figure(turn.sample[each.upper] / turn.sample[each.lower])} {each.label}" for each in row.quotients)
         print(f"{time.monotonic() - self.began:4.0f} s  round {turn.round}  {turn.server:12}  {row.name:36}  {outcome}", flush=True)
 
     def measure(self, row: Row, server: Peer, number: int) -> Turn:
@@ -69,7 +71,7 @@ class Comparison:
         return Turn(row.name, server.name, number, sample, failure)
 
     def missing_rows(self, group: Group, server: Peer, number: int) -> list[Row]:
-        if isinstance(server, CairnCluster | MinioCluster) != group.is_cluster:
+        if server.setup != group.setup:
             return []
         return [row for row in group.rows
                 if number not in self.results.samples(row, server.name) and (server.has_parity or not row.needs_parity)]
@@ -78,6 +80,7 @@ class Comparison:
     def launched(self, group: Group, server: Peer) -> Iterator[str]:
         """Yields why the launch failed, or an empty text."""
         with tempfile.TemporaryDirectory(dir=self.settings.inputs) as folder:
+            server.hardware = group.hardware
             try:
                 yield failure_of(lambda: server.begin_start(folder, group.is_https))
             finally:
@@ -133,18 +136,22 @@ def parse_options() -> argparse.Namespace:
 
 
 def chosen_groups(options: argparse.Namespace) -> list[Group]:
+    is_root = os.geteuid() == 0 and INSIDE not in os.environ
+    if not is_root:
+        print("The rows for machines and disks need root, and are left out.", file=sys.stderr)
     groups = [dataclasses.replace(group, rows=[row for row in group.rows if re.search(options.only, row.name)])
-              for group in (SYNCS, *GROUPS, *(WARP_GROUPS if options.warp else []))]
+              for group in (SYNCS, *GROUPS, *(HARDWARE_GROUPS if is_root else []), *(WARP_GROUPS if options.warp else []))]
     if not any(group.rows for group in groups):
         raise SystemExit(f"no row matches '{options.only}'")
     return [group for group in groups if group.rows]
 
 
 def chosen_servers(options: argparse.Namespace) -> list[Peer]:
-    servers: list[Peer] = [server for server in (Cairn(), CairnCluster(), Minio(), MinioCluster(), SeaweedFs())
-                           if options.server is None or server.name.lower() in options.server]
+    ours = (Cairn, CairnCluster, CairnMachines, CairnDevices)
+    every: list[Peer] = [*(kind() for kind in ours), Minio(), MinioCluster(), MinioMachines(), MinioDevices(), SeaweedFs()]
+    servers = [server for server in every if options.server is None or server.name.lower() in options.server]
     if options.before:
-        servers += [Cairn(OTHER_BUILD, options.before), CairnCluster(OTHER_BUILD, options.before)]
+        servers += [kind(OTHER_BUILD, options.before) for kind in ours]
     return servers
 
 
@@ -158,9 +165,11 @@ def install_clients(options: argparse.Namespace, groups: list[Group]) -> dict[st
 
 def enter_namespace() -> None:
     """Starts this script again in a network of its own: MinIO's nodes refuse loopback addresses, and no program can reach the internet."""
-    if INSIDE not in os.environ:
+    if INSIDE not in os.environ and os.geteuid() == 0:
+        isolate()
+    elif INSIDE not in os.environ:
         os.environ[INSIDE] = "1"
-        os.execvp("unshare", ["unshare", "--net", *([] if os.geteuid() == 0 else ["--map-root-user"]), sys.executable, *sys.argv])
+        os.execvp("unshare", ["unshare", "--net", "--map-root-user", sys.executable, *sys.argv])
     run(["ip", "link", "set", "lo", "up"], None)
     for address in NODE_ADDRESSES:
         run(["ip", "address", "add", f"{address}/32", "dev", "lo"], None)

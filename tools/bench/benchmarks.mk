@@ -69,9 +69,11 @@ bench-node: ## the start of a disk with 300,000 segments, and the shares of a no
 	@tools/build.sh release cairn node_scale_test
 	@tests/recovery/large_nodes.py a_disk_with_300000_segments_opens_few two_loops_share_a_gateways_traffic
 
-bench-peers: ## Cairn beside MinIO, SeaweedFS and the processor's floor (about 18 minutes; ARGS=--help)
-	@tools/install.sh build bench
+bench-peers: ## Cairn beside MinIO, SeaweedFS and the processor's floor (about 40 minutes; ARGS=--help)
+	@tools/install.sh build bench machines
 	@tools/build.sh release cairn bench_floor
+	@cmake build/release >/dev/null # finds FUSE if it has just been installed
+	@tools/build.sh release bench_hard_disk
 	@tools/bench/bench_peers.py $(ARGS)
 
 bench-placement: ## CPU time of choosing an extent's disks, at 6, 4,096 and 32,768 disks

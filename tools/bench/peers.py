@@ -9,6 +9,7 @@ import subprocess
 import sys
 import urllib.request
 from pathlib import Path
+from typing import Any
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
@@ -37,8 +38,11 @@ class Peer:
     program: str
     has_parity = True
     starts_slowly = False
+    setup = "server"  # it runs the groups of rows that name this
+    hardware: Any = None  # the group's, for the servers of peers_hardware.py
 
     def __init__(self) -> None:
+        self.hosts = ["127.0.0.1"]
         self.access, self.secret = "BENCH" + secrets.token_hex(6).upper(), secrets.token_hex(20)
         self.processes: list[subprocess.Popen[bytes]] = []
 
@@ -91,13 +95,23 @@ class Peer:
     def pids(self) -> list[int]:
         return [process.pid for process in self.processes]
 
+    def hardware_counters(self) -> dict[str, float]:
+        return {}
+
+    def forget_cached_data(self) -> None:
+        raise NotImplementedError
+
+    @property
+    def urls(self) -> list[str]:
+        return [f"{'https' if self.https else 'http'}://{host}:{self.port}" for host in self.hosts]
+
     @property
     def url(self) -> str:
-        return f"{'https' if self.https else 'http'}://127.0.0.1:{self.port}"
+        return self.urls[0]
 
     def s3(self) -> S3:
         if not self.https:
-            return S3("127.0.0.1", self.port, self.access, self.secret)
+            return S3(self.hosts[0], self.port, self.access, self.secret)
         s3 = TlsS3("127.0.0.1", self.port, self.access, self.secret)
         s3.context = ssl.create_default_context(cafile=self.cert)
         return s3
@@ -122,6 +136,8 @@ class Peer:
 
 
 class Cairn(Peer):
+    options: tuple[str, ...] = ()
+
     def __init__(self, name: str = "Cairn", program: str | None = None) -> None:
         super().__init__()
         self.name, self.program = name, os.path.abspath(program or binary())
@@ -134,10 +150,10 @@ class Cairn(Peer):
     def launch(self) -> None:
         self.admin = f"127.0.0.1:{free_port()}"
         for disk in self.disks:
-            disk.mkdir()
+            disk.mkdir(exist_ok=True)
         tls = [f"--tls-cert={self.cert}", f"--tls-key={self.key}"] if self.https else []
-        self.spawn([self.program, "server", "--s3-listen", f"127.0.0.1:{self.port}", "--admin-listen", self.admin, *tls, *self.disks],
-                   {"CAIRN_ROOT_ACCESS_KEY": self.access, "CAIRN_ROOT_SECRET_KEY": self.secret})
+        self.spawn([self.program, "server", "--s3-listen", f"127.0.0.1:{self.port}", "--admin-listen", self.admin, *tls, *self.options,
+                    *self.disks], {"CAIRN_ROOT_ACCESS_KEY": self.access, "CAIRN_ROOT_SECRET_KEY": self.secret})
 
     def lose_disks(self, count: int) -> None:
         """Until the server has noticed, it could still read the files that it has open."""
@@ -147,6 +163,7 @@ class Cairn(Peer):
 
 
 class CairnCluster(Cairn):
+    setup = "cluster"
     cluster: Cluster | None = None
 
     def launch(self) -> None:
@@ -174,17 +191,30 @@ class Minio(Peer):
         self.program = gomod.build("minio", "github.com/minio/minio", self.version)
         return self.version
 
+    def variables(self) -> dict[str, str]:
+        return {"MINIO_ROOT_USER": self.access, "MINIO_ROOT_PASSWORD": self.secret, "MINIO_STORAGE_CLASS_STANDARD": "EC:2",
+                "MINIO_KMS_SECRET_KEY": self.master_key, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off",
+                "MINIO_CI_CD": "1"}  # else it refuses directories on the disk of the system
+
     def spawn_node(self, address: str, disks: list[str]) -> None:
-        self.spawn([self.program, "server", "--quiet", "--address", address, "--certs-dir", self.cert.parent, *disks],
-                   {"MINIO_ROOT_USER": self.access, "MINIO_ROOT_PASSWORD": self.secret, "MINIO_STORAGE_CLASS_STANDARD": "EC:2",
-                    "MINIO_KMS_SECRET_KEY": self.master_key, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off",
-                    "MINIO_CI_CD": "1"})  # else it refuses directories on the disk of the system
+        self.spawn([self.program, "server", "--quiet", "--address", address, "--certs-dir", self.cert.parent, *disks], self.variables())
+
+    @staticmethod
+    def is_healthy(host: str, port: int) -> bool:
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        try:
+            opener.open(f"http://{host}:{port}/minio/health/cluster?maintenance=true", timeout=5).close()
+        except OSError:
+            return False
+        return True
 
     def launch(self) -> None:
         self.spawn_node(f"127.0.0.1:{self.port}", [str(disk) for disk in self.disks])
 
 
 class MinioCluster(Minio):
+    setup = "cluster"
+
     def launch(self) -> None:
         self.ports = [self.port, *free_ports(DISKS - 1)]
         disks = [f"http://{address}:{port}{disk}" for address, port, disk in zip(NODE_ADDRESSES, self.ports, self.disks, strict=True)]
@@ -192,13 +222,7 @@ class MinioCluster(Minio):
             self.spawn_node(f":{port}", disks)
 
     def is_ready(self) -> bool:
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        try:
-            for port in self.ports:
-                opener.open(f"http://127.0.0.1:{port}/minio/health/cluster?maintenance=true", timeout=5).close()
-        except OSError:
-            return False
-        return super().is_ready()
+        return all(self.is_healthy("127.0.0.1", port) for port in self.ports) and super().is_ready()
 
 
 class SeaweedFs(Peer):

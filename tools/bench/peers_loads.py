@@ -6,6 +6,8 @@ import re
 import subprocess
 import time
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -45,7 +47,7 @@ def counters(server: Peer) -> Sample:
     lines = [line.split() for pid in server.pids for line in Path(f"/proc/{pid}/io").read_text().splitlines()]
     return {"seconds": time.monotonic(), "server_cpu": sum(map(process_seconds, server.pids)),
             "client_cpu": times.children_user + times.children_system,
-            "disk_read": sum(int(value) for name, value in lines if name == "read_bytes:")}
+            "disk_read": sum(int(value) for name, value in lines if name == "read_bytes:"), **server.hardware_counters()}
 
 
 def run_client(server: Peer, command: Sequence[str | Path], cwd: Path | None = None) -> str:
@@ -83,6 +85,7 @@ class Load:
         report = json.loads(output)
         require(report["requests"] > 0, "no request succeeded")
         return {**sample, "amount": self.amount(report["requests"]), "seconds": report["seconds"], "refused": report["refused"],
+                "requests": report["requests"], "bytes": report["requests"] * self.size,
                 "client_cpu": report["client_cpu_seconds"], "p99_ms": report["latency"][report["operation"]]["p99_ms"]}, report
 
     def verify(self, server: Peer, prefix: str, count: int) -> None:
@@ -122,6 +125,33 @@ class Load:
         self.fill(server, settings)
         server.lose_disks(2)
         return self.get(server, settings)
+
+    def at_once(self, server: Peer, operation: str, count: int, urls: list[str]) -> Sample:
+        """At each of those gateways, a client transfers `count` objects of its own, each once."""
+        words = [f"--objects={count}", *(["--prepared", "--verify"] if operation == "get" else [])]
+        os.sync()
+        before = counters(server)
+        with ThreadPoolExecutor(len(urls)) as pool:
+            commands = [self.command(operation, f"once{place}", f"--endpoint={url}", *words) for place, url in enumerate(urls)]
+            reports = [json.loads(output) for output in pool.map(partial(run_client, server), commands)]
+        requests = sum(report["requests"] for report in reports)
+        require(requests == count * len(urls), f"only {requests} requests succeeded")
+        return {**{name: value - before[name] for name, value in counters(server).items()}, "amount": self.amount(requests),
+                "requests": requests, "bytes": requests * self.size, "seconds": max(report["seconds"] for report in reports),
+                "refused": sum(report["refused"] for report in reports),
+                "p99_ms": max(report["latency"][operation]["p99_ms"] for report in reports)}
+
+    def once(self, operation: str, server: Peer, settings: Settings) -> Sample:
+        """A fixed amount of work on limited hardware. A single connection uses one gateway, and more use all. GETs are cold on devices."""
+        count, urls = settings.scaled(self.objects), server.urls if self.connections > 1 else server.urls[:1]
+        mark = server.folder / f"once-{self.size}"
+        if operation == "get" and not mark.exists():
+            self.at_once(server, "put", count, urls)
+        if operation == "get" and server.setup == "devices":
+            server.forget_cached_data()
+        sample = self.at_once(server, operation, count, urls)
+        mark.touch()
+        return {**sample, "least_seconds": server.hardware.least_seconds(operation, sample["bytes"])}
 
     def list_keys(self, server: Peer, settings: Settings) -> Sample:
         """With --objects=1, every page starts after the first key."""

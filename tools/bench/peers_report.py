@@ -24,8 +24,8 @@ def spread(series: Series) -> str:
     return figure(median(series)) + extremes
 
 
-def verdict(series: Series, meets: Callable[[float, float], bool], target: float) -> str:
-    if not series:
+def verdict(series: Series, meets: Callable[[float, float], bool], target: float | None) -> str:
+    if not series or target is None:
         return NOTHING
     return f"{target:g}: {'met' if meets(median(series), target) else '**missed**'}"
 
@@ -59,6 +59,20 @@ def targets_section(results: Results, rows: list[Row]) -> list[str]:
     if kept := ratios(results.rate(GET_ENCRYPTED, OURS), results.rate(GET_HTTP, OURS)):
         lines += [f"Encrypted GETs ran at {spread(kept)} of the plain rate (at least {verdict(kept, operator.ge, ENCRYPTED_TARGET)}).", ""]
     return lines
+
+
+def quotients_table(results: Results, rows: list[Row]) -> list[str]:
+    servers = [server for server in (OTHER_BUILD, OURS, REFERENCE) if server in results.servers]
+    cells = []
+    for row, quotient in ((row, quotient) for row in rows for quotient in row.quotients):
+        ours = results.quotient(row, OURS, quotient)
+        relative = ratios(ours, results.quotient(row, REFERENCE, quotient))
+        judged = relative if quotient.is_relative else ours
+        cells.append([row.name, quotient.label, *(spread(results.quotient(row, server, quotient)) for server in servers), spread(relative),
+                      verdict(judged, operator.ge, quotient.at_least), verdict(judged, operator.le, quotient.at_most)])
+    lines = table(["Workload", "Figure", *servers, f"Cairn ÷ {REFERENCE}", "At least", "At most"], cells, 2)
+    return lines and [*lines, "The hard disks are a model. Such a row has met its target if either its rate or its share has.",
+                      f"The bound for flushes is a multiple of {REFERENCE}'s figure.", ""]
 
 
 def floor_section(results: Results, rows: list[Row]) -> list[str]:
@@ -124,6 +138,7 @@ def page(results: Results) -> str:
     rows = [row for section in results.sections().values() for row in section]
     sections = {"Failures (†)": failures_table(results), SYNCS.title: servers_table(results),
                 **{title: rates_table(results, section) for title, section in results.sections().items()},
-                "Targets": targets_section(results, rows), "The floor": floor_section(results, rows),
+                "Targets": targets_section(results, rows), "Links and disks": quotients_table(results, rows),
+                "The floor": floor_section(results, rows),
                 "Compared with the earlier build": other_build_table(results, rows), "All figures": details_table(results, rows)}
     return "\n".join([*introduction(results), *(line for title, body in sections.items() if body for line in (f"## {title}", "", *body))])

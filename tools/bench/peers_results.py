@@ -5,7 +5,7 @@ import statistics
 from pathlib import Path
 
 from peers_loads import Sample
-from peers_rows import GROUPS, WARP_GROUPS, Row
+from peers_rows import GROUPS, HARDWARE_GROUPS, WARP_GROUPS, Quotient, Row
 
 OURS, REFERENCE, OTHER_BUILD = "Cairn", "MinIO", "Cairn before"
 
@@ -45,7 +45,7 @@ class Results:
         """The rows that were tried, under their groups' titles."""
         tried = {turn.row for turn in self.turns}
         sections: dict[str, list[Row]] = {}
-        for group in GROUPS + WARP_GROUPS:
+        for group in GROUPS + HARDWARE_GROUPS + WARP_GROUPS:
             sections.setdefault(group.title, []).extend(row for row in group.rows if row.name in tried)
         return {title: rows for title, rows in sections.items() if rows}
 
@@ -66,6 +66,9 @@ class Results:
 
     def cpu(self, row: Row, server: str) -> Series:
         return self.per_amount(row, server, "server_cpu", row.unit.cpu_scale)
+
+    def quotient(self, row: Row, server: str, quotient: Quotient) -> Series:
+        return ratios(self.series(row, server, quotient.upper), self.series(row, server, quotient.lower))
 
     def step(self, name: str) -> Series:
         return {number: floor[name] for number, floor in enumerate(self.floors)}
