@@ -235,8 +235,9 @@ static uint32_t shards_fetch(struct disk_calls *calls, struct shards *shards, un
         for (; calls->count < missing && next < shards->count; next++) {
             const struct roster_disk *disk = extent->place.disks[next];
             if (disk != NULL) {
-                node_shard_read_encode(&disk_calls_add(calls, RPC_NODE_SHARD_FETCH, disk, next)->head,
-                                       &(struct node_shard_read){ disk->id, extent->id, (uint8_t)next, 0, shards->geometry.stripe_count });
+                node_shard_read_encode(
+                    &disk_calls_add(calls, RPC_NODE_SHARD_FETCH, disk, next)->head,
+                    &(struct node_shard_read){ disk->id, extent->id, (uint8_t)next, 0, shards->geometry.stripe_count, 0 });
             }
         }
         (void)disk_calls_run(calls, NULL);

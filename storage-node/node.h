@@ -37,6 +37,7 @@ struct node_disk_options {       /* a zero means the default */
     uint64_t space_wait_ms;      /* 8,000: a disk is full once it has had no room, and nothing to compact, for so long */
     unsigned segment_files_max;  /* 2,048: open files of segments that are only read; more for a second */
     uint64_t scrub_period_ms;    /* none: the scrub speeds up to complete each pass within this time of the previous one */
+    bool is_hard_disk;           /* bytes are cheap and seeks are dear: README.md, "Hard disks" */
     bool buffered_only;          /* never O_DIRECT, even where the probe says that it works */
 };
 

@@ -84,13 +84,15 @@ struct node_disk *disk_create(struct node *node, const struct node_config *confi
     disk->data_executor = vt->executor_create(disk->env, "disk-data", 1);
     disk->care_executor = vt->executor_create(disk->env, "disk-care", 1);
     disk->readers = vt->executor_create(disk->env, "disk-read", disk->options.reader_threads);
+    disk->run_executor = disk->options.is_hard_disk ? vt->executor_create(disk->env, "disk-runs", 1) : NULL;
     data_init(disk);
     return disk;
 }
 
 void disk_end_threads(struct node_disk *disk)
 {
-    struct executor **executors[] = { &disk->readers, &disk->data_executor, &disk->care_executor, &disk->log_executor };
+    struct executor **executors[] = { &disk->run_executor, &disk->readers, &disk->data_executor, &disk->care_executor,
+                                      &disk->log_executor };
     ASSERT(atomic_load(&disk->closed));
     for (unsigned i = 0; i < sizeof(executors) / sizeof(executors[0]); i++) {
         if (*executors[i] != NULL) {

@@ -4,6 +4,7 @@
  *   log       serial: appends to the log, writes the index, owns counters   (node_log, node_replay)
  *   data      serial: streams large shards                                  (node_data)
  *   readers   pool: reads that must wait for the disk                       (node_read)
+ *   runs      serial, only on hard disks: long reads, in turns              (node_read)
  *   care      serial: identity, space, punching, compaction, scrub          (node_care, _admit, _compact, _scrub)
  *   home      the node's: ticks, callbacks; never blocks                    (node)
  *
@@ -180,6 +181,7 @@ struct care_state {                    /* care executor */
     struct index_scrub scrub;
     struct index_pace pace;
     uint64_t scrub_step_ns; /* when the next step is due at the present rate */
+    uint64_t scrub_seen_work, scrub_seen_ns; /* the disk's client reads and syncs at the last step, and its time */
     uint64_t scrub_saved_ns, scrub_flushed_ns;
     struct node_op *verifies[VERIFY_ROUND_MAX]; /* SHARD_VERIFY calls that wait for the next round */
     unsigned verify_count;
@@ -196,7 +198,7 @@ struct node_disk {
     struct disk_id id;
     struct node_disk_options options;  /* with defaults filled in */
     char *path, *segments_path, *index_path;
-    struct executor *log_executor, *data_executor, *care_executor, *readers;
+    struct executor *log_executor, *data_executor, *care_executor, *readers, *run_executor;
 
     atomic_int state;                  /* enum disk_state; ABSENT until open */
     atomic_bool fencing;               /* the first to set it writes `reason` */
@@ -223,6 +225,7 @@ struct node_disk {
     atomic_uint_fast64_t scrub_shards, scrub_bytes;     /* looked at in the pass under way */
     atomic_uint_fast64_t scrub_rate, scrub_due_wall_ms; /* node_scrub_view */
     atomic_uint_fast64_t scrub_freed_cost;              /* of the shards that were freed since the scrub's last step */
+    _Atomic uint64_t client_reads;                      /* that had to wait for the disk */
     atomic_uint_fast64_t damage_count;
     _Atomic uint64_t compacted_bytes; /* node_log_view */
 
@@ -240,6 +243,10 @@ struct node_disk {
     struct data_state data;
     struct care_state care;
     struct admission admission;
+    struct last_run { /* run executor */
+        struct shard_name name;
+        uint64_t first, end; /* bytes of the shard */
+    } last_run;
 };
 
 /* node_disk.c */

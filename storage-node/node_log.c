@@ -22,7 +22,8 @@
 #define ZERO_AHEAD_AFTER_FRAMES 32          /* of those in a row: a long frame would overwrite the zeros without gaining from them */
 #define LARGE_FRAME_MIN (128u << 10)  /* past the page cache from here on: docs/internals/decisions.md, "Large frames" */
 #define DIRECT_BYTES (1u << 20)       /* of a large frame, written at once */
-STATIC_ASSERT(ZERO_AHEAD_FRAME_MAX < LARGE_FRAME_MIN, "no zeros are written behind a large frame");
+#define HARD_DISK_ZERO_AHEAD_BYTES     (4u << 20)
+#define HARD_DISK_ZERO_AHEAD_FRAME_MAX (1536u << 10)      /* a hard disk writes so much in the time of a journal commit */
 #define NAME_SLOTS 4096               /* at least twice the names of a frame */
 #define NAMES_PER_FRAME_MAX 2000
 
@@ -615,12 +616,12 @@ static enum errc log_write_direct(struct node_disk *disk, struct segment *segmen
     return rc;
 }
 
-/* bytes: of the frame; what is written with it may be more (frame_zero_ahead). */
+/* bytes: of the frame; zero_bytes: what is written behind it (frame_zero_ahead). */
 static enum errc log_sync(struct node_disk *disk, struct segment *segment, const struct iovec *iov, unsigned count, uint64_t bytes,
-                          struct error *e)
+                          uint64_t zero_bytes, struct error *e)
 {
     bool direct = bytes >= LARGE_FRAME_MIN && segment->direct != NULL && segment->end % DATA_ALIGN == 0;
-    enum errc rc = direct ? log_write_direct(disk, segment, iov, bytes, e)
+    enum errc rc = direct ? log_write_direct(disk, segment, iov, bytes + zero_bytes, e)
                           : disk->env->vt->pwritev(disk->env, segment->file, iov, count, segment->end, e);
     disk->log.leftover = rc == ERRC_NO_SPACE;
     if (rc == ERRC_OK) {
@@ -639,7 +640,7 @@ enum errc log_seal(struct node_disk *disk, struct segment *segment, struct error
     uint8_t *bytes = mem_zalloc(FRAME_ALIGN);
     frame_put_header(disk, FRAME_SEAL, FRAME_HEADER_BYTES, 0, bytes);
     struct iovec part = { .iov_base = bytes, .iov_len = FRAME_ALIGN };
-    enum errc rc = log_sync(disk, segment, &part, 1, FRAME_ALIGN, e);
+    enum errc rc = log_sync(disk, segment, &part, 1, FRAME_ALIGN, 0, e);
     mem_free(bytes);
     if (rc != ERRC_OK) {
         return rc;
@@ -702,25 +703,36 @@ static void frame_fix(struct node_disk *disk, struct frame *frame)
 }
 
 /* The first write to a preallocated block changes the file's extents, which costs each short frame a journal
- * commit of the file system. Zeros written ahead of the log pay that once for many frames. */
-static void frame_zero_ahead(struct log_state *log, uint64_t bytes)
+ * commit of the file system. Zeros written ahead of the log pay that once for many frames. Returns how many follow this frame. */
+static uint64_t frame_zero_ahead(struct node_disk *disk, uint64_t bytes)
 {
-    static const uint8_t zeros[ZERO_AHEAD_BYTES];
+    struct log_state *log = &disk->log;
     struct segment *active = log->active;
-    uint64_t end = active->end + bytes;
-    if (bytes > ZERO_AHEAD_FRAME_MAX) {
+    const bool is_hard_disk = disk->options.is_hard_disk;
+    const uint64_t end = active->end + bytes;
+    if (bytes > (is_hard_disk ? HARD_DISK_ZERO_AHEAD_FRAME_MAX : ZERO_AHEAD_FRAME_MAX)) {
         log->frames_until_zeros = ZERO_AHEAD_AFTER_FRAMES;
     }
-    if (log->frames_until_zeros > 0) {
-        log->frames_until_zeros--;
-        return;
+    const bool is_paused = log->frames_until_zeros > 0;
+    log->frames_until_zeros -= is_paused;
+    if (end <= active->zeroed_end) {
+        /* Zeros that bypassed the page cache would have to be read back to complete the frame's last block. */
+        return is_hard_disk ? align_up(end, DATA_ALIGN) - end : 0;
     }
-    if (end <= active->zeroed_end || end >= active->size) {
-        return;
+    if (is_paused) {
+        return 0;
     }
-    uint64_t ahead = active->size - end < ZERO_AHEAD_BYTES ? active->size - end : ZERO_AHEAD_BYTES;
-    parts_add(log, zeros, 0, (size_t)ahead);
-    active->zeroed_end = end + ahead;
+    const uint64_t step_bytes = is_hard_disk ? HARD_DISK_ZERO_AHEAD_BYTES : ZERO_AHEAD_BYTES;
+    active->zeroed_end = end + step_bytes < active->size ? end + step_bytes : active->size;
+    return active->zeroed_end - end;
+}
+
+static void parts_add_zeros(struct log_state *log, uint64_t bytes)
+{
+    static uint8_t zeros[ZERO_AHEAD_BYTES]; /* not const, which would store it in the binary */
+    for (uint64_t done = 0; done < bytes; done += sizeof(zeros)) {
+        parts_add(log, zeros, 0, bytes - done < sizeof(zeros) ? (size_t)(bytes - done) : sizeof(zeros));
+    }
 }
 
 /*
@@ -752,11 +764,10 @@ static enum errc frame_append(struct node_disk *disk, struct frame *frame, struc
     }
     uint64_t bytes = frame_length(disk, log->active->end, frame->used_bytes);
     stage_zeros(log, (size_t)(bytes - frame->used_bytes));
-    if (!disk->pins_extents) {
-        frame_zero_ahead(log, bytes);
-    }
+    const uint64_t zero_bytes = disk->pins_extents ? 0 : frame_zero_ahead(disk, bytes);
+    parts_add_zeros(log, zero_bytes);
     frame_fix(disk, frame);
-    rc = log_sync(disk, log->active, log->iov, log->part_count, bytes, e);
+    rc = log_sync(disk, log->active, log->iov, log->part_count, bytes, zero_bytes, e);
     log->position.seq++; /* also of a frame that failed: its remains must not pass for the next one */
     if (rc != ERRC_OK) {
         return rc;

@@ -20,6 +20,10 @@
 #define PREFETCH_BYTES_MAX        (16u << 20) /* of one call */
 #define PREFETCH_READ_BYTES       (2u << 20)
 #define PREFETCH_QUEUE_BYTES_MAX  (8u << 20) /* about eight large reads; repairs wait behind every prefetch that is accepted */
+#define RUN_BYTES_MAX             (UINT64_C(16) << 20) /* a hard disk then spends an eighth of its time on seeks */
+#define RUN_BYTES_MIN             (UINT64_C(1) << 20)
+#define RUN_ROUND_BYTES           (UINT64_C(128) << 20) /* one run for each download that waits: less than a second */
+#define DOWNLOAD_QUEUE_BYTES      (UINT64_C(1) << 20)   /* about what the reads of one download add to read_queue_bytes */
 #define LEVEL_RECHECKS            11u /* gateways ask again with SHARD_FETCH when a cell does not match its checksum */
 
 static enum errc file_read(struct node_disk *disk, struct env_file *file, void *target, size_t len,
@@ -277,6 +281,8 @@ bool read_from_memory(struct node_op *op)
     return read_try(op, true, &ignored) == ERRC_OK;
 }
 
+static void long_read_run(struct task *task);
+
 void read_start(struct node_op *op)
 {
     struct error e = ERROR_INIT;
@@ -286,9 +292,12 @@ void read_start(struct node_op *op)
         node_op_finish(op, rc);
         return;
     }
-    op->task.run = read_run; /* not in memory, or bad news that deserve a second look */
+    /* It is not in memory, or it is bad news that deserves a second look. */
+    const bool is_long = op->disk->run_executor != NULL && op->m.read.further_cells > 0;
+    atomic_fetch_add(&op->disk->client_reads, 1);
+    op->task.run = is_long ? long_read_run : read_run;
     if (node_op_await(op)) {
-        executor_post(op->disk->readers, &op->task);
+        executor_post(is_long ? op->disk->run_executor : op->disk->readers, &op->task);
     }
 }
 
@@ -303,11 +312,11 @@ void read_fetch(struct node_op *op)
 
 /* ---- prefetching ---- */
 
-/* Reads and discards the bytes, unless the last one is in memory already. */
+/* Reads and discards the bytes, unless the last one is in memory already. Looking for it would move the arm of a hard disk there. */
 static enum errc prefetch_piece(const struct shard_place *place, uint64_t offset, size_t len, struct error *e)
 {
     uint8_t last;
-    if (file_read(place->disk, place->cells->file, &last, 1, offset + len - 1, true, e) == ERRC_OK) {
+    if (!place->disk->options.is_hard_disk && file_read(place->disk, place->cells->file, &last, 1, offset + len - 1, true, e) == ERRC_OK) {
         return ERRC_OK;
     }
     struct buffer *scratch = buffer_new(len);
@@ -316,11 +325,8 @@ static enum errc prefetch_piece(const struct shard_place *place, uint64_t offset
     return rc;
 }
 
-static enum errc prefetch_cells(const struct shard_place *place, const struct node_shard_read *message, struct error *e)
+static enum errc prefetch_bytes(const struct shard_place *place, uint64_t first, uint64_t end, struct error *e)
 {
-    const uint64_t first = (uint64_t)message->first_cell * place->entry.cell_bytes;
-    const uint64_t bytes = (uint64_t)message->cell_count * place->entry.cell_bytes;
-    uint64_t end = first + (bytes < PREFETCH_BYTES_MAX ? bytes : PREFETCH_BYTES_MAX);
     if (end > place->entry.shard_bytes) {
         end = place->entry.shard_bytes;
     }
@@ -331,27 +337,66 @@ static enum errc prefetch_cells(const struct shard_place *place, const struct no
     return rc;
 }
 
-/* What looks like damage may be a shard that has just moved, so it is left to the read that follows. */
-static void prefetch_run(struct task *task)
+static enum errc prefetch_cells(const struct shard_place *place, const struct node_shard_read *message, struct error *e)
 {
-    struct node_op *op = container_of(task, struct node_op, task);
+    const uint64_t first = (uint64_t)message->first_cell * place->entry.cell_bytes;
+    const uint64_t bytes = (uint64_t)message->cell_count * place->entry.cell_bytes;
+    return prefetch_bytes(place, first, first + (bytes < PREFETCH_BYTES_MAX ? bytes : PREFETCH_BYTES_MAX), e);
+}
+
+/* Runs end at multiples of their length, so the second read that a download has in flight finds its run done. */
+static enum errc prefetch_long_run(const struct shard_place *place, const struct node_shard_read *message, struct error *e)
+{
+    struct last_run *last = &place->disk->last_run;
+    const uint64_t download_count = atomic_load(&place->disk->read_queue_bytes) / DOWNLOAD_QUEUE_BYTES;
+    uint64_t run_bytes = RUN_BYTES_MAX;
+    while (run_bytes > RUN_BYTES_MIN && run_bytes * download_count > RUN_ROUND_BYTES) {
+        run_bytes /= 2;
+    }
+    const uint64_t first = (uint64_t)message->first_cell * place->entry.cell_bytes;
+    if (shard_name_equal(&last->name, &place->name) && first > last->first && first < last->end) {
+        return ERRC_OK;
+    }
+    const uint64_t wanted_end = first + ((uint64_t)message->cell_count + message->further_cells) * place->entry.cell_bytes;
+    const uint64_t run_end = align_up(first + 1, run_bytes);
+    *last = (struct last_run){ place->name, first, run_end < wanted_end ? run_end : wanted_end };
+    return prefetch_bytes(place, last->first, last->end, e);
+}
+
+/* What looks like damage may be a shard that has just moved, so it is left to the read that follows. It does not touch the call. */
+static enum errc shard_load(const struct node_op *op,
+                            enum errc (*load)(const struct shard_place *place, const struct node_shard_read *message, struct error *e))
+{
     struct shard_place place = { .disk = op->disk, .name = { .extent = op->m.read.extent, .index = op->m.read.index } };
     if (atomic_load(&op->disk->closing) || !disk_readable(op->disk)) {
-        node_op_finish(op, ERRC_CANCELED);
-        return;
+        return ERRC_CANCELED;
     }
+    struct error e = ERROR_INIT;
     struct enc memory = ENC_INIT;
     const unsigned slot = grace_enter(op->disk->segments);
-    enum errc rc = place_find(&place, &memory, &op->error);
+    enum errc rc = place_find(&place, &memory, &e);
     if (rc == ERRC_OK) {
-        rc = prefetch_cells(&place, &op->m.read, &op->error);
+        rc = load(&place, &op->m.read, &e);
     }
     grace_leave(op->disk->segments, slot);
     enc_free(&memory);
     if (rc == ERRC_IO) {
-        disk_fence(op->disk, &op->error, "read");
+        disk_fence(op->disk, &e, "read");
     }
-    node_op_finish(op, rc);
+    return rc;
+}
+
+static void prefetch_run(struct task *task)
+{
+    struct node_op *op = container_of(task, struct node_op, task);
+    node_op_finish(op, shard_load(op, prefetch_cells));
+}
+
+/* Downloads take turns at a hard disk, and leave its readers free for short reads. */
+static void long_read_run(struct task *task)
+{
+    (void)shard_load(container_of(task, struct node_op, task), prefetch_long_run);
+    read_run(task);
 }
 
 /* Like repairs, prefetches leave the disk's readers free for clients that are waiting. */

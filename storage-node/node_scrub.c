@@ -22,6 +22,8 @@
 #define STEP_COST_MAX     (32u << 20)          /* repair waits for the same executor */
 #define RATE_MAX          (UINT64_C(16) << 30) /* bytes a second: more than any disk delivers */
 #define WORK_PER_REST     3                    /* however late it is, the scrub leaves the disk alone for a quarter of the time */
+#define BUSY_GAP_NS       UINT64_C(500000000)  /* a disk is busy if it reads for clients, or syncs, more often than this */
+#define BUSY_RATE_DIVISOR 16                   /* of the least rate, while others use the disk */
 
 struct scrub_save {
     struct log_op log;
@@ -127,12 +129,24 @@ static void pace_update(struct node_disk *disk)
     pace->done_cost = excess(pace->done_cost, atomic_exchange(&disk->scrub_freed_cost, 0));
 }
 
-static uint64_t pace_rate(const struct node_disk *disk)
+static bool disk_was_busy(struct node_disk *disk)
+{
+    struct care_state *care = &disk->care;
+    const uint64_t work = atomic_load(&disk->client_reads) + atomic_load(&disk->fsync_count), now_ns = env_now_ns(disk->env);
+    const bool was_busy = work - care->scrub_seen_work > 1 + (now_ns - care->scrub_seen_ns) / BUSY_GAP_NS;
+    care->scrub_seen_work = work;
+    care->scrub_seen_ns = now_ns;
+    return was_busy;
+}
+
+/* Beside clients, the scrub does little more than its deadline requires. */
+static uint64_t pace_rate(struct node_disk *disk)
 {
     const struct care_state *care = &disk->care;
     if (disk->options.scrub_period_ms == 0) {
         return care->scrub_bytes_per_second;
     }
+    const uint64_t least_rate = disk_was_busy(disk) ? care->scrub_bytes_per_second / BUSY_RATE_DIVISOR + 1 : care->scrub_bytes_per_second;
     const uint64_t total_cost = atomic_load(&disk->segments->live_bytes) + atomic_load(&disk->shard_count) * FIND_BYTES;
     const uint64_t aim_ms = care->pace.since_wall_ms + disk->options.scrub_period_ms * AIM_PERCENT / 100;
     const uint64_t left_ms = excess(aim_ms, env_wall_ms(disk->env));
@@ -140,7 +154,7 @@ static uint64_t pace_rate(const struct node_disk *disk)
     if (needed > RATE_MAX) {
         return RATE_MAX;
     }
-    return needed > care->scrub_bytes_per_second ? needed : care->scrub_bytes_per_second;
+    return needed > least_rate ? needed : least_rate;
 }
 
 /* The time for reading, and for waiting behind other work, is part of the step's time. */

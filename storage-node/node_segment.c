@@ -5,6 +5,7 @@
 #include "storage-node/node_disk.h"
 
 #define SEGMENT_BYTES_FIRST (4ull << 20)
+#define FIRST_SEGMENT_DISK_DIVISOR 65536 /* a large disk can afford to begin with more */
 #define SEGMENT_WRITES_MIN 4 /* like the one that a new segment is made for: a file costs two syncs */
 #define SEGMENT_FALLBACK_BYTES (1u << 20) /* a smaller preallocation is tried down to this */
 #define DATA_SEGMENTS_OF_FULL_DISK 16384
@@ -373,7 +374,9 @@ static uint64_t segment_bytes_max(const struct node_disk *disk, enum segment_kin
 
 uint64_t segment_bytes_next(const struct node_disk *disk, enum segment_kind kind, uint64_t last_bytes, uint64_t bytes_min)
 {
-    uint64_t bytes = last_bytes > 0 ? align_up(last_bytes + last_bytes / 4, SEGMENT_BYTES_MIN) : SEGMENT_BYTES_FIRST;
+    const uint64_t share = align_up(atomic_load(&disk->total_bytes) / FIRST_SEGMENT_DISK_DIVISOR, SEGMENT_BYTES_MIN);
+    const uint64_t first_bytes = share > SEGMENT_BYTES_FIRST ? share : SEGMENT_BYTES_FIRST;
+    uint64_t bytes = last_bytes > 0 ? align_up(last_bytes + last_bytes / 4, SEGMENT_BYTES_MIN) : first_bytes;
     uint64_t some = align_up(SEGMENT_WRITES_MIN * bytes_min, SEGMENT_BYTES_MIN);
     bytes = bytes > some ? bytes : some;
     uint64_t most = segment_bytes_max(disk, kind);

@@ -110,10 +110,30 @@ static FIELDS(node_shard_commit,
     BYTES(node_shard_commit, footer, SHARD_FOOTER_BYTES_MAX));
 static FIELDS(node_shard_name, NAME_FIELDS(node_shard_name));
 
+static void further_cells_encode(struct enc *enc, const void *in)
+{
+    const struct node_shard_read *message = in;
+    if (message->further_cells != 0) {
+        enc_u32(enc, message->further_cells);
+    }
+}
+
+static void further_cells_decode(struct dec *dec, void *ret)
+{
+    struct node_shard_read *message = ret;
+    if (dec_left(dec) > 0) {
+        message->further_cells = dec_u32(dec);
+        dec->failed |= message->further_cells == 0;
+    }
+}
+
+static const struct fields further_cells_fields = { .encode = further_cells_encode, .decode = further_cells_decode };
+
 static FIELDS(node_shard_read,
     NAME_FIELDS(node_shard_read),
     UINT(node_shard_read, first_cell),
-    UINT(node_shard_read, cell_count));
+    UINT(node_shard_read, cell_count),
+    SAME(further_cells));
 
 static bool read_has_whole_crcs(const void *message)
 {

@@ -74,6 +74,7 @@ struct node_shard_read {
     uint8_t index;
     uint32_t first_cell;
     uint32_t cell_count;
+    uint32_t further_cells; /* that the caller will ask for next. Only in a cluster of level 12 */
 };
 struct node_shard_read_reply {
     struct slice cell_crcs;

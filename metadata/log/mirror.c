@@ -19,6 +19,7 @@
 #define SEGMENT_FORMAT 1
 #define RECORD_MAGIC 0x31524c43u /* "CLR1" */
 #define ZERO_STEPS_PER_SEGMENT 32
+#define FIRST_ZEROS_DIVISOR    64
 #define ZERO_AHEAD_WRITE_MAX (64u << 10) /* longer writes do not gain enough to pay for writing every block twice */
 
 enum { DIR_MIRROR = 1, DIR_COUNTED = 2 };
@@ -259,14 +260,15 @@ static enum errc segment_reachable(const struct mirror *mirror, struct error *e)
 }
 
 /* A sync is much cheaper if the file does not grow, so a short write at its end is followed by zeros for the next writes to replace.
- * Loading cuts them off like a torn write. A full segment has none left, and a short one gets none, so they never outweigh the records. */
+ * Loading cuts them off like a torn write. A full segment has none left, and a short one gets few, so they never outweigh the records. */
 static enum errc zeros_write_ahead(struct mirror *mirror, size_t written_bytes, struct error *e)
 {
     static uint8_t zeros[LOG_SEGMENT_BYTES / ZERO_STEPS_PER_SEGMENT]; /* not const, which would store it in the binary */
-    const uint64_t step = mirror->segment_bytes / ZERO_STEPS_PER_SEGMENT;
-    const uint64_t end = mirror->segment_end + written_bytes;
+    const uint64_t end = mirror->segment_end + written_bytes, whole_step = mirror->segment_bytes / ZERO_STEPS_PER_SEGMENT;
+    const uint64_t step = end < whole_step ? end : whole_step;
     ASSERT(step <= sizeof(zeros));
-    if (written_bytes > ZERO_AHEAD_WRITE_MAX || end <= mirror->zeros_end || end < step || end >= mirror->segment_bytes) {
+    if (written_bytes > ZERO_AHEAD_WRITE_MAX || end <= mirror->zeros_end || step < whole_step / FIRST_ZEROS_DIVISOR ||
+        end >= mirror->segment_bytes) {
         return ERRC_OK;
     }
     mirror->zeros_end = end + step < mirror->segment_bytes ? end + step : mirror->segment_bytes;

@@ -37,6 +37,7 @@ struct node_disk_options disk_sizing(struct host_resources host, unsigned disk_c
     return (struct node_disk_options){
         .index_cache_bytes = clamp(host.memory_bytes / MEMORY_DIVISOR / shares, CACHE_BYTES_MIN, CACHE_BYTES_MAX),
         .index_memtable_bytes = clamp(host.memory_bytes / MEMTABLE_DIVISOR / shares, MEMTABLE_BYTES_MIN, MEMTABLE_BYTES_MAX),
+        .is_hard_disk = medium == MEDIUM_HDD,
         .logged_bytes_max = LOGGED_BYTES_MAX,
         .reader_threads = clamp(host_core_count(&host) * READERS_PER_CORE / shares, READERS_MIN, readers_max(medium)),
         .segment_files_max = clamp(host.open_files / 2 / shares, SEGMENT_FILES_MIN, SEGMENT_FILES_MAX),

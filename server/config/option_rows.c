@@ -76,7 +76,7 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
       .example = "100GiB" },
     { "scrub-every", "DURATION", OPTION_DURATION, .commands = SERVER_ALL | SERVER_STORAGE_NODE, TO(scrub_every_s), .least = "5s",
       .most = "365d", .initial = "14d", .help = "time within which the scrub reads and verifies all data on each disk",
-      .more = "The scrub reads at least 8 MiB/s, so disks with little data finish sooner." },
+      .more = "On an idle disk, the scrub reads at least 8 MiB/s, so disks with little data finish sooner." },
     { "lifecycle-day", "DURATION", OPTION_DURATION, .commands = SERVER_ALL | SERVER_METADATA, TO(lifecycle_day_s), .least = "1s",
       .most = "24h", .initial = "24h",
       .help = "length of a day in lifecycle rules; shorten it only for tests, because objects then expire sooner",

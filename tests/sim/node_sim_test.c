@@ -6,7 +6,7 @@
  * Method: by seed, random puts (also of freed names), streams, frees and reads against one node on a simulated machine; at a random
  * change of the disk a crash clone is taken; the run ends there for the model. The clone is started, checked
  * against the model, and the run goes on in it. A failure prints its seed; NODE_SIM_SEED=n runs that one,
- * NODE_SIM_RUNS=n so many. Every third seed has a file system that cannot punch holes.
+ * NODE_SIM_RUNS=n so many. Every third seed has a file system that cannot punch holes, and two in five a hard disk.
  *
  * The other cases overwrite shards on a disk that is nearly full, and cut the power at its changes in turn: at each one with
  * NODE_SIM_STRIDE=1.
@@ -53,7 +53,7 @@ struct world {
     struct test_shard shards[SHARDS_MAX];
     uint32_t count;
     bool syncs_fail;
-    bool lacks_holes;
+    bool lacks_holes, is_hard_disk;
     uint64_t segment_bytes;
     uint32_t logged_bytes_max;
     /* the crash */
@@ -113,7 +113,10 @@ static enum disk_state world_open(struct world *world, bool damaged)
     struct node_disk_config disk = {
         .id = world->client.disk,
         .path = DIR_PATH,
-        .options = { .segment_bytes = world->segment_bytes, .segment_files_max = 2, .logged_bytes_max = world->logged_bytes_max },
+        .options = { .segment_bytes = world->segment_bytes,
+                     .segment_files_max = 2,
+                     .logged_bytes_max = world->logged_bytes_max,
+                     .is_hard_disk = world->is_hard_disk },
     };
     struct node_config config = {
         .env = env,
@@ -348,6 +351,7 @@ static void run_seed(uint64_t seed)
 {
     struct world *world = world_create(seed, DISK_BYTES, seed % 4 == 0 ? 4u << 20 : 256u << 10, seed % 3 == 0);
     world->logged_bytes_max = seed % 2 == 0 ? 128u << 10 : 0; /* from the next start on */
+    world->is_hard_disk = seed % 5 < 2;
     for (unsigned life = 0; life < LIVES; life++) {
         world_life(world);
         if (env_sim_random(world->sim) % 4 == 0) {

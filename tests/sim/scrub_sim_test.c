@@ -152,6 +152,26 @@ static void writers_do_not_delay_it(void **state)
     }
 }
 
+static uint64_t shards_checked_in_a_minute(bool with_writer)
+{
+    const uint64_t before = view().shards, end_ms = env_wall_ms(env_sim_env(sim)) + 60000;
+    while (env_wall_ms(env_sim_env(sim)) < end_ms) {
+        env_sim_run_ms(sim, 100); /* or until the next timer */
+        for (unsigned i = 0; with_writer && i < 5; i++) {
+            put();
+        }
+    }
+    return view().shards - before;
+}
+
+static void it_gives_way_to_clients_and_resumes(void **state)
+{
+    (void)state;
+    assert_int_equal(node_scrub_start(client.node, client.disk, 128u << 10), ERRC_OK); /* two shards a second */
+    assert_in_range(shards_checked_in_a_minute(true), 6, 30);
+    assert_in_range(shards_checked_in_a_minute(false), 90, 130);
+}
+
 static void a_late_pass_says_so_until_it_ends(void **state)
 {
     (void)state;
@@ -190,6 +210,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(downtime_is_made_up_for, setup, teardown),
         cmocka_unit_test_setup_teardown(a_power_cut_loses_minutes_of_progress, setup, teardown),
         cmocka_unit_test_setup_teardown(writers_do_not_delay_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(it_gives_way_to_clients_and_resumes, setup, teardown),
         cmocka_unit_test_setup_teardown(a_late_pass_says_so_until_it_ends, setup, teardown),
         cmocka_unit_test_setup_teardown(it_flushes_nothing_on_a_disk_that_others_have_filled, setup, teardown),
     };

@@ -72,6 +72,13 @@ static void every_message_round_trips(void **state)
     ROUND_TRIP(node_shard_name, &name);
     struct node_shard_read read = { .index = 2, .first_cell = 1, .cell_count = 3 };
     ROUND_TRIP(node_shard_read, &read);
+    struct enc long_read = ENC_INIT;
+    struct node_shard_read long_decoded;
+    read.further_cells = 120;
+    node_shard_read_encode(&long_read, &read);
+    assert_int_equal(node_shard_read_decode(enc_slice(&long_read), &long_decoded), ERRC_OK);
+    assert_int_equal(long_decoded.further_cells, 120);
+    enc_free(&long_read);
     struct node_shard_read_reply read_reply = { .cell_crcs = slice_of(crcs, 12), .cell_bytes = 64 };
     ROUND_TRIP(node_shard_read_reply, &read_reply);
     struct node_shard_stat_reply stat = { .header = header_example(), .segment = 1ull << 40, .offset = 4096 };
