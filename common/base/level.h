@@ -17,6 +17,7 @@
 #define LEVEL_MINIO    11u /* read events, disabled groups, MinIO's forms of policies and lifecycle rules */
 #define LEVEL_MACHINES 12u /* surviving the loss of a machine, and changing the default erasure scheme */
 #define LEVEL_MINIO_EXACT 12u /* MinIO's behavior as bucket settings */
+#define LEVEL_RUNS        12u /* a read of a shard says how much more of it is wanted */
 
 unsigned level_ours(void);
 

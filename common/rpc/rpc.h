@@ -71,6 +71,7 @@ struct rpc_call {
         uint32_t us;    /* from the whole request to the answer; 0: no other process has answered, or it does not say */
         uint8_t role;   /* enum cluster_role */
         struct node_id node;
+        bool is_local; /* that process runs on this machine, and no link is in between */
     } served;
 
     /* the transport's and service's */

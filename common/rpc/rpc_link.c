@@ -105,7 +105,8 @@ static enum errc peer_check(struct link *self, struct error *e)
         id_hex(config->node.bytes, wanted);
         return error_set(e, ERRC_DENIED, "it is node %s, not %s", found, wanted);
     }
-    self->peer = (struct rpc_served){ .role = (uint8_t)identity.role, .node = identity.node };
+    self->peer =
+        (struct rpc_served){ .role = (uint8_t)identity.role, .node = identity.node, .is_local = tls_stream_is_local(self->stream) };
     return ERRC_OK;
 }
 

@@ -46,6 +46,8 @@ struct cluster_map_shard {
     bool writable;                 /* ONLINE, the disk is IN */
     bool removed;                  /* the map says that it never comes back */
     bool primary;                  /* of the group */
+    bool is_local;                 /* its node is another process of this machine */
+    bool reads_runs;               /* its node understands node_shard_read.further_cells */
 };
 
 /* Where the shards of a stored extent should not be: bits by shard index. */

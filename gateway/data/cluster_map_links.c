@@ -30,7 +30,30 @@ static void link_unlock(struct cluster_map *map, struct cluster_map_node *node)
         atomic_fetch_add(&map->watched_links, is_watched ? 1 : -1);
     }
     atomic_store(&link->condition, link->health.condition);
+    atomic_store(&link->round_trip_ns, link->health.least_transit_ns);
     spin_lock_give(&link->lock);
+}
+
+uint64_t cluster_map_links_round_trip_ns(const struct cluster_map_shard *shards, unsigned count)
+{
+    uint64_t longest_ns = 0;
+    for (unsigned i = 0; i < count; i++) {
+        const uint64_t round_trip_ns = shards[i].link != NULL ? atomic_load(&shards[i].link->link.round_trip_ns) : 0;
+        longest_ns = round_trip_ns > longest_ns ? round_trip_ns : longest_ns;
+    }
+    return longest_ns;
+}
+
+void cluster_map_link_set_local(struct cluster_map_node *node, bool is_local)
+{
+    if (node != NULL && atomic_load(&node->link.is_local) != is_local) { /* every call comes here, and a store would be shared by all */
+        atomic_store(&node->link.is_local, is_local);
+    }
+}
+
+void cluster_map_set_nodes_read_runs(struct cluster_map *map, bool nodes_read_runs)
+{
+    atomic_store(&map->nodes_read_runs, nodes_read_runs);
 }
 
 enum link_condition cluster_map_link_condition(const struct cluster_map_node *node)

@@ -28,6 +28,11 @@ void cluster_map_links_watch(struct cluster_map *map);
 /* `node` is from struct cluster_map_shard, and may be NULL. */
 enum link_condition cluster_map_link_condition(const struct cluster_map_node *node);
 void cluster_map_link_fail(struct cluster_map *map, struct cluster_map_node *node, enum link_condition condition);
+void cluster_map_link_set_local(struct cluster_map_node *node, bool is_local); /* from an answer */
+/* The longest among the links to these shards, when nothing queues. 0: unknown, or there is no link. */
+uint64_t cluster_map_links_round_trip_ns(const struct cluster_map_shard *shards, unsigned count);
+/* Whether all nodes understand node_shard_read.further_cells. At first they do not. */
+void cluster_map_set_nodes_read_runs(struct cluster_map *map, bool nodes_read_runs);
 /* Sends a small question, and then a probe. */
 void cluster_map_link_test(struct cluster_map *map, struct cluster_map_node *node);
 /* The parameters are those of link_health_transfer(). */

@@ -123,6 +123,7 @@ static void question_done(struct rpc_call *call)
     bool silent = call->status == ERRC_TIMEOUT || (call->status == ERRC_UNAVAILABLE && waited);
     if (call->status == ERRC_OK) {
         space_note(map, node->id, enc_slice(&call->reply));
+        cluster_map_link_set_local(node, call->served.is_local);
     }
     rpc_call_release(call);
     if (silent || !refused) {

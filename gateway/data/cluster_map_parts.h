@@ -18,7 +18,8 @@
 /* Written by cluster_map_links.c. */
 struct node_link {
     _Atomic enum link_condition condition; /* that of `health` */
-    atomic_bool is_watched, is_probed;
+    _Atomic uint64_t round_trip_ns;        /* likewise */
+    atomic_bool is_watched, is_probed, is_local;
     struct spin_lock lock; /* guards the rest */
     struct link_health health;
     bool is_refused; /* it refuses connections, as during a restart, which earns no period of avoidance */
@@ -41,7 +42,7 @@ struct cluster_map {
     _Atomic uint64_t disk_returns;
     _Atomic uint64_t fill;                    /* counts the changes of their free bytes */
     _Atomic uint64_t groups_compared;         /* by placements that drawing did not settle */
-    atomic_bool counts_only_disks;
+    atomic_bool counts_only_disks, nodes_read_runs;
     atomic_int watched_links;
     _Atomic uint64_t watch_due_ns;
 

@@ -3,6 +3,9 @@
 #include "common/base/assert.h"
 #include "common/messages/node_messages.h"
 
+#define READS_PER_HEDGE  64
+#define HEDGE_CREDIT_MAX (64 * READS_PER_HEDGE) /* for the reads that are under way when a disk or a machine stops */
+
 struct data_config data_config_default(void)
 {
     return (struct data_config){
@@ -42,6 +45,8 @@ void data_store_init(struct data_store *store, struct env *env, const struct dat
     data_budget_init(&store->copy_budget, UINT64_MAX / 2);
     atomic_init(&store->copy_count, 0);
     atomic_init(&store->read_latency_ns, 0);
+    atomic_init(&store->local_read_latency_ns, 0);
+    atomic_init(&store->hedge_credit, HEDGE_CREDIT_MAX);
     atomic_init(&store->reads_decoded, 0);
     atomic_init(&store->reads_hedged, 0);
     atomic_init(&store->extents_degraded, 0);
@@ -57,6 +62,33 @@ uint64_t data_store_hedge_ns(const struct data_store *store)
     uint64_t least_ns = store->config.hedge_ms_min * UINT64_C(1000000);
     uint64_t slow_ns = 4 * atomic_load_explicit(&store->read_latency_ns, memory_order_relaxed);
     return slow_ns > least_ns ? slow_ns : least_ns;
+}
+
+/* Over about sixteen reads. A lost update between threads does no harm. */
+static void average_add(_Atomic uint64_t *average, uint64_t sample)
+{
+    const uint64_t last = atomic_load_explicit(average, memory_order_relaxed);
+    atomic_store_explicit(average, last == 0 ? sample : last - last / 16 + sample / 16, memory_order_relaxed);
+}
+
+void data_store_read_note(struct data_store *store, uint64_t latency_ns, bool is_local)
+{
+    average_add(&store->read_latency_ns, latency_ns);
+    if (is_local) {
+        average_add(&store->local_read_latency_ns, latency_ns);
+    }
+    if (atomic_load(&store->hedge_credit) < HEDGE_CREDIT_MAX) {
+        atomic_fetch_add(&store->hedge_credit, 1);
+    }
+}
+
+bool data_store_hedge_take(struct data_store *store)
+{
+    if (atomic_load(&store->hedge_credit) < READS_PER_HEDGE) {
+        return false;
+    }
+    atomic_fetch_sub(&store->hedge_credit, READS_PER_HEDGE); /* a race leaves a small debt */
+    return true;
 }
 
 bool data_store_bypasses_packer(const struct data_store *store, uint64_t bytes, unsigned class_k)

@@ -19,7 +19,7 @@ struct data_config {
     uint32_t copies_bytes_max;    /* objects up to here are 1+m whole copies */
     uint32_t put_bytes_max;       /* shards up to here go by one SHARD_PUT; at most SHARD_PUT_BYTES_MAX */
     uint32_t write_window_bytes;  /* buffers of one upload, with parity: one fills, one is hashed, two are written while a disk syncs */
-    uint32_t read_window_bytes;   /* read ahead of one download */
+    uint32_t read_window_bytes;   /* read ahead of one download. Both windows grow with distance: transfer_window.h */
     uint64_t write_budget_bytes;  /* buffers of all uploads together */
     uint64_t read_budget_bytes;   /* of all downloads: apart, or copies (which are both) could wait for one another */
     uint32_t call_timeout_ms;     /* that a call to a node may go without progress, and an extent may wait for safe disks */
@@ -58,6 +58,8 @@ struct data_store {
     void *shard_failed_data;
     bool ended;                   /* the nodes' channels are gone: calls end with CANCELED. Set where the store is used last */
     _Atomic uint64_t read_latency_ns; /* moving average of shard reads: the hedge delay grows from it */
+    _Atomic uint64_t local_read_latency_ns; /* the same of other processes of this machine */
+    _Atomic int32_t hedge_credit;           /* in reads */
     _Atomic uint64_t reads_decoded;   /* stripes that needed parity: metrics */
     _Atomic uint64_t reads_hedged;
     _Atomic uint64_t last_request_ms;  /* in the shards of the latest object that may have several extents */
@@ -72,5 +74,8 @@ struct data_budget *data_store_read_budget(struct data_store *store, uint64_t by
 bool data_store_bypasses_packer(const struct data_store *store, uint64_t bytes, unsigned class_k);
 /* After so long a read of a shard is late: others are asked as well. */
 uint64_t data_store_hedge_ns(const struct data_store *store);
+void data_store_read_note(struct data_store *store, uint64_t latency_ns, bool is_local); /* of one that succeeded */
+/* Whether one more late read may be repeated elsewhere. When many are late, the hardware is busy, and more reads would make that worse. */
+bool data_store_hedge_take(struct data_store *store);
 
 #endif

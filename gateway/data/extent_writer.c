@@ -214,7 +214,8 @@ static bool batch_ready(struct extent_writer *writer)
     uint64_t bytes = write_batch_bytes(&writer->geometry, stripe, writer->batch_cells);
     if (!writer->budget_held) {
         /* One batch may always be there, so that a window smaller than a batch does not stop the stream. */
-        if (window->used_bytes > 0 && window->used_bytes + bytes > window->limit_bytes) {
+        if (window->used_bytes > 0 && window->used_bytes + bytes > window->limit_bytes &&
+            !transfer_window_allows(&window->growth, window->used_bytes + bytes - window->limit_bytes, writer->budget)) {
             return false;
         }
         window->used_bytes += bytes;
@@ -254,6 +255,8 @@ static void batches_trim(struct extent_writer *writer)
         node = node->next;
         bool is_taken = writer->state == EXTENT_DONE || (write_batch_full(batch) && ((batch->answered | gone) & all) == all);
         if (!writer->keeps_data && is_taken && batch_hashed(writer, batch)) {
+            const uint64_t round_trip_ns = cluster_map_links_round_trip_ns(writer->where, shard_count(writer));
+            transfer_window_note(&writer->params.window->growth, batch->budget_bytes, round_trip_ns, env_now_ns(writer->store->env));
             batch_drop(writer, batch);
             writer->dropped = true;
         }

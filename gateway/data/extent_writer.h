@@ -17,6 +17,7 @@
 
 #include "common/base/span.h"
 #include "gateway/data/data_store.h"
+#include "gateway/data/transfer_window.h"
 
 struct hash_feed;
 
@@ -24,6 +25,7 @@ struct hash_feed;
 struct write_window {
     uint64_t used_bytes;
     uint64_t limit_bytes;
+    struct transfer_window growth;
 };
 
 enum extent_writer_state { EXTENT_NAMING, EXTENT_FILLING, EXTENT_STORING, EXTENT_DONE, EXTENT_FAILED };

@@ -24,8 +24,10 @@
 #include "common/base/mem.h"
 #include "common/base/memory_limit.h"
 #include "gateway/data/bundle.h"
+#include "gateway/data/cluster_map_links.h"
 #include "gateway/data/read_unit.h"
 #include "gateway/data/tier_io.h"
+#include "gateway/data/transfer_window.h"
 #include "gateway/data/unit_opener.h"
 
 #define UNIT_BYTES_MAX (2u << 20)     /* data of one unit */
@@ -58,6 +60,7 @@ struct object_reader {
     enum reader_pace pace;
     struct list units;                /* in order */
     uint64_t unit_bytes;              /* data of all units: read ahead */
+    struct transfer_window window;
     struct read_unit *pending;        /* planned, waits for the budget */
     enum errc status;
     struct error error;
@@ -294,6 +297,15 @@ static void tick_arm(struct object_reader *reader)
     }
 }
 
+/* The stored byte of the unit's extent at which this read will leave it. */
+static uint64_t run_end_of(const struct object_reader *reader, const struct read_unit *unit)
+{
+    const struct meta_data_extent *ref = container_of(unit->extent, struct meta_data_extent, extent);
+    const uint64_t wanted_bytes = reader->end - ref->object_offset;
+    const uint64_t end = ref->offset + (wanted_bytes < ref->length ? wanted_bytes : ref->length);
+    return ref->extent.transform.kind == TRANSFORM_SEALED ? sealed_stored_bytes(end) : end;
+}
+
 static void unit_begin(struct object_reader *reader, struct read_unit *unit)
 {
     reader->pending = NULL;
@@ -303,6 +315,7 @@ static void unit_begin(struct object_reader *reader, struct read_unit *unit)
         return;
     }
     read_unit_hurry(unit);
+    read_unit_choose(unit, run_end_of(reader, unit));
     if (reader->pace != PACE_AHEAD) {
         read_unit_take_from_memory(unit);
     }
@@ -595,7 +608,9 @@ static bool window_has_room(const struct object_reader *reader)
     }
     const struct extent *head = unit_head(reader)->extent, *last = container_of(reader->units.prev, struct read_unit, node)->extent;
     if (!extent_is_tiered(head)) {
-        return reader->unit_bytes < reader->store->config.read_window_bytes;
+        const uint64_t fixed_bytes = reader->store->config.read_window_bytes;
+        return reader->unit_bytes < fixed_bytes ||
+               transfer_window_allows(&reader->window, reader->unit_bytes + UNIT_BYTES_MAX - fixed_bytes, &reader->store->read_budget);
     }
     return extent_is_tiered(last) && reader->unit_bytes < TIER_WINDOW_BYTES && !tier_is_crowded(reader, last);
 }
@@ -655,6 +670,11 @@ struct object_reader *object_reader_open(struct data_store *store, const struct 
 
 static void head_finish(struct object_reader *reader)
 {
+    const struct read_unit *head = unit_head(reader);
+    if (reader->pace == PACE_AHEAD && reader->planned < reader->end) {
+        const uint64_t round_trip_ns = cluster_map_links_round_trip_ns(head->where, (unsigned)head->extent->code.k + head->extent->code.m);
+        transfer_window_note(&reader->window, head->end - head->first, round_trip_ns, env_now_ns(reader->store->env));
+    }
     aead_free(reader->opener);
     reader->opener = NULL;
     unit_drop(reader, unit_head(reader));

@@ -11,7 +11,7 @@
  * waits in memory (all of it, of a small object) and becomes an extent of its own.
  *
  * Thread: the executor given at open (serial) calls everything and gets every callback.
- * Memory: push copies; at most config.write_window_bytes of one stream are held, counted in the budget.
+ * Memory: push copies; one stream holds config.write_window_bytes and what transfer_window.h adds, counted in the budget.
  */
 #ifndef GATEWAY_DATA_OBJECT_WRITER_H
 #define GATEWAY_DATA_OBJECT_WRITER_H

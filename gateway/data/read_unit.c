@@ -8,10 +8,12 @@
 #include "erasure/erasure_codec.h"
 #include "gateway/data/bundle.h"
 #include "gateway/data/shard_call.h"
+#include "gateway/data/shard_choice.h"
 #include "gateway/data/tier_read.h"
 
 #define LIMITED_MAX 200 /* asks of a full node, one a tick, before its shard counts as unavailable */
 #define LOOKUP_NS UINT64_C(1000000000) /* that a cache's disk is waited for */
+#define FORCED_HEDGE_NS UINT64_C(1000000000) /* a read that is so much later than late is hedged even without credit */
 
 static void unit_step(struct read_unit *unit);
 static void shard_ask(struct read_unit *unit, unsigned shard, uint32_t first, uint32_t end);
@@ -164,14 +166,6 @@ static enum errc reply_check(const struct read_unit *unit, const struct shard_ca
     return ERRC_OK;
 }
 
-/* Moving average over about sixteen reads; a lost update between threads does no harm. */
-static void latency_note(struct data_store *store, uint64_t sample_ns)
-{
-    uint64_t average = atomic_load_explicit(&store->read_latency_ns, memory_order_relaxed);
-    average = average == 0 ? sample_ns : average - average / 16 + sample_ns / 16;
-    atomic_store_explicit(&store->read_latency_ns, average, memory_order_relaxed);
-}
-
 static void shard_good(struct read_unit *unit, struct shard_call *call)
 {
     struct unit_shard *s = &unit->shards[call->shard];
@@ -193,7 +187,7 @@ static void read_done(struct shard_call *call)
     }
     if (rc == ERRC_OK) {
         shard_good(unit, call);
-        latency_note(unit->store, env_now_ns(unit->store->env) - call->started_ns);
+        data_store_read_note(unit->store, env_now_ns(unit->store->env) - call->started_ns, unit->where[call->shard].is_local);
     } else if (call->status == ERRC_OK && call->call.method == RPC_NODE_SHARD_READ && !call->call.reply_checked) {
         s->is_rechecked = true;
         shard_ask(unit, call->shard, s->ask_first, s->ask_end);
@@ -226,6 +220,9 @@ static struct shard_call *read_call_new(struct read_unit *unit, unsigned shard, 
         .first_cell = first,
         .cell_count = end - first,
     };
+    if ((unit->chosen >> shard & 1) != 0 && unit->where[shard].reads_runs && unit->run_end > end) {
+        message.further_cells = unit->run_end - end;
+    }
     node_shard_read_encode(&call->head, &message);
     return call;
 }
@@ -373,8 +370,9 @@ static enum errc unit_decode(struct read_unit *unit, uint32_t sources, uint32_t 
 {
     unsigned source = (unsigned)__builtin_ctz(sources);
     decode_targets(unit, lost, source, first, end);
-    unit->decoded = true;
-    atomic_fetch_add(&unit->store->reads_decoded, end - first);
+    if ((lost & ~unit->spared) != 0) {
+        atomic_fetch_add(&unit->store->reads_decoded, end - first);
+    }
     if (unit->extent->code.matrix == MATRIX_COPIES) {
         return ERRC_OK;
     }
@@ -429,6 +427,19 @@ static void late_note(const struct read_unit *unit)
     }
 }
 
+/* The budget counts only the wanted cells, and a slow client may keep the unit for long. */
+static void sources_release(struct read_unit *unit)
+{
+    for (unsigned i = 0; i < shard_count(unit); i++) {
+        struct unit_shard *s = &unit->shards[i];
+        if (!wanted(s)) {
+            buffer_unref(s->buffer);
+            s->buffer = NULL;
+            s->have_first = s->have_end = 0;
+        }
+    }
+}
+
 static void unit_recover(struct read_unit *unit, uint32_t lost, uint32_t first, uint32_t end)
 {
     unsigned coming = 0;
@@ -452,6 +463,7 @@ static void unit_recover(struct read_unit *unit, uint32_t lost, uint32_t first, 
     }
     late_note(unit);
     enum errc rc = unit_decode(unit, sources, lost, first, end);
+    sources_release(unit);
     unit->state = rc == ERRC_OK ? UNIT_READY : UNIT_FAILED;
     unit->status = rc;
 }
@@ -547,6 +559,45 @@ void read_unit_hurry(struct read_unit *unit)
             shard_ask(unit, i, s->want_first, s->want_end);
             s->state = UNIT_LATE; /* nobody waits for it */
         }
+    }
+}
+
+/* Only then do any k shards have no more bytes than the wanted ones. */
+static bool wants_whole_stripes(const struct read_unit *unit)
+{
+    for (unsigned i = 1; i < unit->geometry.code.k; i++) {
+        if (unit->shards[i].want_first != unit->shards[0].want_first || unit->shards[i].want_end != unit->shards[0].want_end) {
+            return false;
+        }
+    }
+    return wanted(&unit->shards[0]);
+}
+
+static void local_parity_use(struct read_unit *unit)
+{
+    const unsigned k = unit->geometry.code.k;
+    for (unsigned i = k; i < shard_count(unit); i++) {
+        if ((unit->chosen >> i & 1) != 0 && unit->where[i].is_local && unit->shards[i].state == UNIT_UNTRIED) {
+            shard_ask(unit, i, unit->shards[0].want_first, unit->shards[0].want_end);
+        }
+    }
+    for (unsigned i = 0; i < k; i++) {
+        if ((unit->chosen >> i & 1) == 0 && unit->shards[i].state == UNIT_UNTRIED && !unit->where[i].slow) {
+            unit->shards[i].state = UNIT_DOUBTED;
+            unit->spared |= 1U << i;
+        }
+    }
+}
+
+void read_unit_choose(struct read_unit *unit, uint64_t run_end)
+{
+    if (extent_is_tiered(unit->extent)) {
+        return;
+    }
+    unit->chosen = shard_choice(unit->store, unit->extent, unit->where);
+    unit->run_end = geometry_piece_at(&unit->geometry, run_end - 1, 1).stripe + 1;
+    if (unit->chosen >> unit->geometry.code.k != 0 && wants_whole_stripes(unit)) {
+        local_parity_use(unit);
     }
 }
 
@@ -677,7 +728,8 @@ static bool shard_tick(struct read_unit *unit, unsigned shard, uint64_t now_ns, 
         shard_bad(unit, shard, ERRC_TIMEOUT);
         return true;
     }
-    if (s->state == UNIT_ASKED && now_ns - s->asked_ns > hedge_ns) {
+    const uint64_t waited_ns = now_ns - s->asked_ns;
+    if (s->state == UNIT_ASKED && waited_ns > hedge_ns && (waited_ns - hedge_ns > FORCED_HEDGE_NS || data_store_hedge_take(unit->store))) {
         s->state = UNIT_LATE;
         if (unit->store->map != NULL) {
             cluster_map_disk_waits(unit->store->map, unit->where[shard].disk); /* or the next reads would be late as well */

@@ -5,10 +5,10 @@
  *
  * Each shard stands somewhere in
  *   UNTRIED -> READING -> GOOD | BAD          READING -> LATE (a call under way that nobody waits for any more) -> GOOD
- *   DOUBTED: its disk is said to be out of service, or is slow and the owner in a hurry; asked only when nothing else is left
- *   MARKED: the record says that it is missing, which nobody may have looked at since; asked last of all
- * and one function (unit_step) looks at all of them after every event: wanted shards that are bad, late, doubted or
- * marked are made from any k good ones; shards are asked until k are good or none is left.
+ *   DOUBTED: its disk is said to be out of service, or is slow and the owner in a hurry, or parity is nearer; asked only when nothing else
+ * is left MARKED: the record says that it is missing, which nobody may have looked at since; asked last of all and one function (unit_step)
+ * looks at all of them after every event: wanted shards that are bad, late, doubted or marked are made from any k good ones; shards are
+ * asked until k are good or none is left.
  *
  * Every cell is checked against the CRC32C that came with it, unless a node of this process has just done so (rpc.h), and the reply
  * against the extent's record before use. A node in another process may leave the check to us, so a wrong answer is asked for once more
@@ -64,7 +64,9 @@ struct read_unit {
     struct list calls;
     uint64_t first, end;           /* the owner's: object offsets that it holds */
     uint64_t budget_bytes;         /* the owner's */
-    bool decoded;                  /* parity was used */
+    uint32_t chosen;               /* bits of shard_choice(); 0 unless read_unit_choose() was called */
+    uint32_t spared;               /* bits of the data shards that are decoded although nothing is wrong with them */
+    uint32_t run_end;              /* the owner will want the stripes up to here next */
     bool verify;                   /* the owner's, before the start: what is decoded is checked; INTERNAL: it was wrong */
     bool fetches;                  /* likewise: it asks by SHARD_FETCH */
     struct span_context span;      /* likewise: of which its calls are parts */
@@ -93,6 +95,8 @@ void read_unit_want(struct read_unit *unit, unsigned shard, uint32_t first, uint
 uint64_t read_unit_bytes(const struct read_unit *unit);
 /* Before the start: does without slow disks where others have all that is wanted. For who would rather decode than wait. */
 void read_unit_hurry(struct read_unit *unit);
+/* After that, for an owner that goes on to the stored byte `run_end`: prefers this machine's shards, and lets disks read ahead. */
+void read_unit_choose(struct read_unit *unit, uint64_t run_end);
 /* Before the start: takes the cells that a node of this process has in memory. If they suffice, the start makes the unit READY. */
 void read_unit_take_from_memory(struct read_unit *unit);
 /* Start and tick may change the state at once, without on_change: the owner looks. */

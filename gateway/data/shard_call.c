@@ -65,6 +65,9 @@ static void link_note(const struct shard_call *call)
     if (!was_answered && (rpc->status == ERRC_UNAVAILABLE || rpc->status == ERRC_TIMEOUT)) {
         cluster_map_link_test(call->store->map, call->link);
     }
+    if (was_answered) {
+        cluster_map_link_set_local(call->link, rpc->served.is_local);
+    }
     if (was_answered && rpc->status == ERRC_OK && rpc->payload_count > 0) {
         const uint64_t took_ns = env_now_ns(call->store->env) - call->started_ns, served_ns = rpc->served.us * UINT64_C(1000);
         cluster_map_link_transfer(call->store->map, call->link, rpc->payloads[0]->len, took_ns > served_ns ? took_ns - served_ns : 1);

@@ -2,6 +2,7 @@
 
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/shard_call.h"
+#include "gateway/data/shard_choice.h"
 
 /* The stripe that holds a byte of the object. */
 static uint32_t stripe_at(const struct meta_data_extent *ref, uint64_t object_offset)
@@ -13,7 +14,6 @@ static uint32_t stripe_at(const struct meta_data_extent *ref, uint64_t object_of
     return (uint32_t)(offset / ((uint64_t)ref->extent.code.k * ref->extent.code.cell_bytes));
 }
 
-/* A reader will use the first k shards that are available. */
 static void extent_prefetch(struct data_store *store, struct executor *executor, const struct meta_data_extent *ref,
                             struct byte_range range)
 {
@@ -24,9 +24,9 @@ static void extent_prefetch(struct data_store *store, struct executor *executor,
     }
     struct node_shard_read message = { .extent = extent->id, .first_cell = stripe_at(ref, range.first) };
     message.cell_count = stripe_at(ref, range.end - 1) + 1 - message.first_cell;
-    unsigned asked_count = 0;
-    for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m && asked_count < extent->code.k; i++) {
-        if (!where[i].readable || where[i].slow || (extent->missing >> i & 1) != 0) {
+    const uint32_t chosen = shard_choice(store, extent, where);
+    for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m; i++) {
+        if ((chosen >> i & 1) == 0) {
             continue;
         }
         struct shard_call *call = shard_call_new(store, executor, RPC_NODE_SHARD_PREFETCH, &where[i], i, NULL, NULL);
@@ -34,7 +34,6 @@ static void extent_prefetch(struct data_store *store, struct executor *executor,
         message.index = (uint8_t)i;
         node_shard_read_encode(&call->head, &message);
         shard_call_start(call, where[i].channel);
-        asked_count++;
     }
 }
 

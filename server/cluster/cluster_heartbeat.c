@@ -17,6 +17,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "gateway/data/cluster_map_durability.h"
+#include "gateway/data/cluster_map_links.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_hand.h"
 #include "server/cluster/damage_report.h"
@@ -82,6 +83,7 @@ static void map_follow(struct cluster_heartbeat *beat, struct rpc_channel *leade
 {
     struct server *server = beat->server;
     cluster_map_set_counts_machines(server->map, !reply->counts_only_disks);
+    cluster_map_set_nodes_read_runs(server->map, reply->nodes_read_runs);
     beat->leader = leader;
     beat->follows_changes = reply->offers_changes;
     if (!reply->offers_changes) {

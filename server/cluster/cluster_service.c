@@ -341,6 +341,7 @@ static enum errc beat(struct server *server, struct rpc_call *call)
     if (call->peer->role == ROLE_GATEWAY && reply->leads) {
         cluster_away_fill(server, call->peer->level, reply);
         reply->counts_only_disks = call->peer->level >= LEVEL_MACHINES && !cluster_map_counts_machines(server->map);
+        reply->nodes_read_runs = call->peer->level >= LEVEL_RUNS && voter_level(server->voter) >= LEVEL_RUNS;
         reply->has_questions = server->surveys != NULL && survey_desk_has_questions(server->surveys, call->peer->node);
     }
     (void)pthread_mutex_lock(&server->cluster->guard);

@@ -12,6 +12,7 @@
 #include "common/http/http_client_chain.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
+#include "gateway/data/cluster_map_links.h"
 #include "identity/store/users_lookup.h"
 #include "kms/kms.h"
 #include "kms/kms_record.h"
@@ -272,6 +273,7 @@ static enum errc start_node(struct server *server, struct error *e)
                                             .meta = &server->meta, .cluster = server->dirs.cluster };
     memcpy(server->node_id.bytes, server->dirs.cluster.bytes, ID_BYTES); /* one node, named like its cluster */
     server->map = server->context.map = cluster_map_create(&map);
+    cluster_map_set_nodes_read_runs(server->map, true);
     enum errc rc = server_step_node(server, e);
     if (rc == ERRC_OK) {
         cluster_map_set_node(server->map, server->node_id, key_copy_service_own_node(server));
