@@ -61,7 +61,8 @@ static bool is_own_address(const struct sockaddr *address)
     if (fd < 0) {
         return false;
     }
-    struct sockaddr_storage source = { .ss_family = AF_UNSPEC };
+    struct sockaddr_in6 source; /* the larger kind */
+    memset(&source, 0, sizeof(source));
     socklen_t len = address->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
     const bool is_routed = connect(fd, address, len) == 0 && getsockname(fd, (struct sockaddr *)&source, &len) == 0;
     (void)close(fd);
