@@ -71,7 +71,9 @@ static struct buffer *zeros(size_t len)
 static void assert_answered(struct wire_call *call, uint16_t method, const char *head)
 {
     wire_call_start(call, &world, client, method, head, 30000);
-    assert_int_equal(wire_call_wait(call), ERRC_OK);
+    if (wire_call_wait(call) != ERRC_OK) {
+        fail_msg("%s", call->call.error.text);
+    }
     rpc_call_release(&call->call);
 }
 
@@ -81,7 +83,7 @@ static void small_things_pass_blocked_shards(void **state)
     static struct wire_call blockers[3];
     assert_answered(&(struct wire_call){ 0 }, RPC_NODE_SHARD_STAT, "e");
     for (unsigned i = 0; i < 3; i++) { /* the second waits behind the first, and opens the connection for the third */
-        wire_call_start(&blockers[i], &world, client, RPC_NODE_SHARD_WRITE, "hold", 0);
+        wire_call_start(&blockers[i], &world, client, RPC_NODE_SHARD_WRITE, i == 1 ? "e" : "hold", 0);
         WAIT_UNTIL(connections() == (i == 0 ? 2 : 1 + BULK_CONNECTIONS));
     }
     WAIT_UNTIL(atomic_load(&world.calls) == 1 + BULK_CONNECTIONS);
