@@ -368,7 +368,8 @@ static void shard_write(struct extent_writer *writer, unsigned shard, struct wri
     node_shard_write_encode(&call->head, &message);
     shard_call_payload(call, batch->buffers[shard]);
     call->first_cell = batch->first_stripe;
-    call->call.order = load_be64(writer->extent.id.bytes + 8) + 1; /* cells are taken in order */
+    /* A shard's cells are taken in order. Other shards may use other connections, each of which has a limited window. */
+    call->call.order = load_be64(writer->extent.id.bytes + 8) * CODE_SHARDS_MAX + shard + 1;
     batch->sent |= 1u << shard;
     writer->shards[shard].writes++;
     shard_call_start(call, writer->where[shard].channel);

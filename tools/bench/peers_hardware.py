@@ -29,7 +29,7 @@ HARD_DISK_PROGRAM = os.path.join(ROOT, "build", "release", "tests", "bench_hard_
 
 @dataclasses.dataclass(frozen=True)
 class Machines:
-    """Network namespaces with two disks in memory each. Clients have a network of their own, without limits."""
+    """Network namespaces with two disks each, which are folders. Clients have a network of their own, without limits."""
     count: int
     round_trip_ms: int = 0
     mbit: int = 0
@@ -78,6 +78,10 @@ class OnMachines(OnHardware):
         self.rig = self.parts.enter_context(rig.Rig(Layout(",".join([str(DISKS_PER_MACHINE)] * self.hardware.count)), self.program))
         self.access, self.secret, self.port = rig.ACCESS_KEY, rig.SECRET_KEY, S3_PORT
         self.hosts = [machine.network.client_address for machine in self.rig.machines]
+        for disk in (disk for machine in self.rig.machines for disk in machine.disks):  # tmpfs has neither direct nor non-blocking reads
+            folder = self.folder / f"{disk.parent.name}-{disk.name}"
+            folder.mkdir(mode=0o700)
+            run(["mount", "--bind", folder, disk], None)
         if self.hardware.round_trip_ms:
             self.parts.enter_context(apart(self.rig.machines, self.hardware.round_trip_ms))
         if self.hardware.mbit:
