@@ -57,10 +57,10 @@ struct data_budget *data_store_read_budget(struct data_store *store, uint64_t by
     return bytes <= SMALL_READ_BYTES ? &store->small_read_budget : &store->read_budget;
 }
 
-uint64_t data_store_hedge_ns(const struct data_store *store)
+uint64_t data_store_hedge_ns(const struct data_store *store, bool is_local)
 {
     uint64_t least_ns = store->config.hedge_ms_min * UINT64_C(1000000);
-    uint64_t slow_ns = 4 * atomic_load_explicit(&store->read_latency_ns, memory_order_relaxed);
+    uint64_t slow_ns = 4 * atomic_load_explicit(is_local ? &store->local_read_latency_ns : &store->read_latency_ns, memory_order_relaxed);
     return slow_ns > least_ns ? slow_ns : least_ns;
 }
 
@@ -73,10 +73,7 @@ static void average_add(_Atomic uint64_t *average, uint64_t sample)
 
 void data_store_read_note(struct data_store *store, uint64_t latency_ns, bool is_local)
 {
-    average_add(&store->read_latency_ns, latency_ns);
-    if (is_local) {
-        average_add(&store->local_read_latency_ns, latency_ns);
-    }
+    average_add(is_local ? &store->local_read_latency_ns : &store->read_latency_ns, latency_ns);
     if (atomic_load(&store->hedge_credit) < HEDGE_CREDIT_MAX) {
         atomic_fetch_add(&store->hedge_credit, 1);
     }

@@ -58,7 +58,7 @@ struct data_store {
     void *shard_failed_data;
     bool ended;                   /* the nodes' channels are gone: calls end with CANCELED. Set where the store is used last */
     _Atomic uint64_t read_latency_ns; /* moving average of shard reads: the hedge delay grows from it */
-    _Atomic uint64_t local_read_latency_ns; /* the same of other processes of this machine */
+    _Atomic uint64_t local_read_latency_ns; /* those from other processes of this machine count here instead */
     _Atomic int32_t hedge_credit;           /* in reads */
     _Atomic uint64_t reads_decoded;   /* stripes that needed parity: metrics */
     _Atomic uint64_t reads_hedged;
@@ -73,7 +73,7 @@ struct data_budget *data_store_read_budget(struct data_store *store, uint64_t by
 /* Whether a new object must not be inline, because it would add to a backlog of the packer that has reached its limit. */
 bool data_store_bypasses_packer(const struct data_store *store, uint64_t bytes, unsigned class_k);
 /* After so long a read of a shard is late: others are asked as well. */
-uint64_t data_store_hedge_ns(const struct data_store *store);
+uint64_t data_store_hedge_ns(const struct data_store *store, bool is_local);
 void data_store_read_note(struct data_store *store, uint64_t latency_ns, bool is_local); /* of one that succeeded */
 /* Whether one more late read may be repeated elsewhere. When many are late, the hardware is busy, and more reads would make that worse. */
 bool data_store_hedge_take(struct data_store *store);

@@ -281,9 +281,8 @@ static void tick_run(struct task *task)
     struct object_reader *reader =
         container_of(container_of(task, struct timer, task), struct object_reader, tick_timer);
     uint64_t now_ns = env_now_ns(reader->store->env);
-    uint64_t hedge_ns = data_store_hedge_ns(reader->store);
     list_for_each(node, &reader->units) {
-        read_unit_tick(container_of(node, struct read_unit, node), now_ns, hedge_ns);
+        read_unit_tick(container_of(node, struct read_unit, node), now_ns, HEDGE_AS_MEASURED);
     }
     reader->locating = false;
     reader_plan(reader);

@@ -205,6 +205,11 @@ static void read_done(struct shard_call *call)
     }
 }
 
+static bool is_part_of_run(const struct read_unit *unit, unsigned shard, uint32_t end)
+{
+    return (unit->chosen >> shard & 1) != 0 && unit->where[shard].reads_runs && unit->run_end > end;
+}
+
 static struct shard_call *read_call_new(struct read_unit *unit, unsigned shard, uint32_t first, uint32_t end)
 {
     uint16_t method = unit->fetches || unit->shards[shard].is_rechecked ? RPC_NODE_SHARD_FETCH : RPC_NODE_SHARD_READ;
@@ -220,7 +225,7 @@ static struct shard_call *read_call_new(struct read_unit *unit, unsigned shard, 
         .first_cell = first,
         .cell_count = end - first,
     };
-    if ((unit->chosen >> shard & 1) != 0 && unit->where[shard].reads_runs && unit->run_end > end) {
+    if (is_part_of_run(unit, shard, end)) {
         message.further_cells = unit->run_end - end;
     }
     node_shard_read_encode(&call->head, &message);
@@ -713,6 +718,22 @@ static bool stalled_call_abandon(struct read_unit *unit, unsigned shard, uint64_
     return false;
 }
 
+/* A run waits for its turn at a hard disk, so it is often late without anything being wrong. */
+static bool hedge_begins(struct read_unit *unit, unsigned shard, uint64_t now_ns, uint64_t hedge_ns)
+{
+    const struct unit_shard *s = &unit->shards[shard];
+    if (hedge_ns == HEDGE_AS_MEASURED) {
+        hedge_ns = data_store_hedge_ns(unit->store, unit->where[shard].is_local);
+    }
+    if (s->state != UNIT_ASKED || now_ns - s->asked_ns <= hedge_ns) {
+        return false;
+    }
+    if (now_ns - s->asked_ns > hedge_ns + FORCED_HEDGE_NS) {
+        return true;
+    }
+    return !is_part_of_run(unit, shard, s->ask_end) && data_store_hedge_take(unit->store);
+}
+
 /* What is slow is asked of others too; what is dead is given up; full nodes are asked again. */
 static bool shard_tick(struct read_unit *unit, unsigned shard, uint64_t now_ns, uint64_t hedge_ns)
 {
@@ -728,8 +749,7 @@ static bool shard_tick(struct read_unit *unit, unsigned shard, uint64_t now_ns, 
         shard_bad(unit, shard, ERRC_TIMEOUT);
         return true;
     }
-    const uint64_t waited_ns = now_ns - s->asked_ns;
-    if (s->state == UNIT_ASKED && waited_ns > hedge_ns && (waited_ns - hedge_ns > FORCED_HEDGE_NS || data_store_hedge_take(unit->store))) {
+    if (hedge_begins(unit, shard, now_ns, hedge_ns)) {
         s->state = UNIT_LATE;
         if (unit->store->map != NULL) {
             cluster_map_disk_waits(unit->store->map, unit->where[shard].disk); /* or the next reads would be late as well */

@@ -98,7 +98,7 @@ static void call_on_done(struct rpc_call *rpc)
         call->store->shard_failed(call->store->shard_failed_data, call->disk, rpc);
     }
     if (call->tries && call->status == ERRC_OK &&
-        env_now_ns(call->store->env) - call->started_ns < data_store_hedge_ns(call->store)) {
+        env_now_ns(call->store->env) - call->started_ns < data_store_hedge_ns(call->store, rpc->served.is_local)) {
         cluster_map_disk_prompt(call->store->map, call->disk);
     }
     if (call->owner == NULL) {

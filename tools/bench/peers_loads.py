@@ -149,8 +149,8 @@ class Load:
             self.at_once(server, "put", count, urls)
         if operation == "get" and server.setup == "devices":
             server.forget_cached_data()
-        elif self.connections == 1:  # the server's connections and memory have grown before the clock starts
-            self.at_once(server, operation, count, urls)
+        elif server.setup == "machines":  # the server's connections and memory have grown before the clock starts
+            self.at_once(server, operation, count if self.connections == 1 else min(count, self.connections), urls)
         sample = self.at_once(server, operation, count, urls)
         mark.touch()
         return {**sample, "least_seconds": server.hardware.least_seconds(operation, sample["bytes"])}

@@ -137,7 +137,7 @@ def hard_disk_rows(size: str, load: Load) -> list[Row]:
             once_row(f"Hard disks: cold GET {size}", "get", load, Target(2), SHARE._replace(at_least=0.8), READ)]
 
 
-FAR_LOAD, LINK_LOAD = Load(256 * MIB, 1, 2), Load(16 * MIB, 4, 8)
+FAR_LOAD, LINK_LOAD = Load(256 * MIB, 1, 2), Load(16 * MIB, 4, 16)
 HARDWARE_GROUPS = [
     Group("Machines", setup="machines", hardware=Machines(3), rows=[
         Row("Three machines: GET 10 MiB", LARGE.get, target=Target(cpu=0.75))]),

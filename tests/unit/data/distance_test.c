@@ -81,6 +81,7 @@ static void world_open(unsigned round_trip_ms)
         const struct node_id id = { { (uint8_t)(1 + i / 2) } };
         links[i / 2] = (struct mock_link){ .channel.vt = &vt, .round_trip_ms = i / 2 == 0 ? 0 : round_trip_ms };
         world.meta_service.disks[i].node = id;
+        world.meta_service.disks[i].medium = MEDIUM_HDD;
         cluster_map_set_node(world.map, id, &links[i / 2].channel);
     }
     world.meta_service.map_changes++;
