@@ -26,7 +26,7 @@
 #include "gateway/data/edge_cache.h"
 
 #define READ_CALL_BYTES_MAX (1u << 20) /* of one shard in one call */
-#define HEDGE_AS_MEASURED 0            /* for read_unit_tick(): by data_store_hedge_ns() */
+#define HEDGE_AS_MEASURED   0          /* for read_unit_tick(): by data_store_hedge_ns() */
 
 enum read_unit_state { UNIT_READING, UNIT_READY, UNIT_FAILED };
 

@@ -27,10 +27,10 @@ import peers_report
 import warp
 from counter import Skip
 from peers import NODE_ADDRESSES, Cairn, CairnCluster, Minio, MinioCluster, Peer, SeaweedFs
-from peers_hardware import CairnDevices, CairnMachines, MinioDevices, MinioMachines, isolate
+from peers_hardware import CairnDevices, CairnMachines, CairnRepair, MinioDevices, MinioMachines, isolate
 from peers_loads import Sample, Settings
 from peers_results import OTHER_BUILD, Results, Turn, figure
-from peers_rows import APPLICATIONS, GROUPS, HARDWARE_GROUPS, SYNCS, WARP_GROUPS, Group, Row
+from peers_rows import APPLICATIONS, GROUPS, HARDWARE_GROUPS, REPAIR, SYNCS, WARP_GROUPS, Group, Row
 from process import run
 
 FLOOR_PROGRAM = os.path.join(ROOT, "build", "release", "tests", "bench_floor")
@@ -140,7 +140,7 @@ def chosen_groups(options: argparse.Namespace) -> list[Group]:
     if not is_root:
         print("The rows for machines and disks need root, and are left out.", file=sys.stderr)
     groups = [dataclasses.replace(group, rows=[row for row in group.rows if re.search(options.only, row.name)])
-              for group in (SYNCS, *GROUPS, *(HARDWARE_GROUPS if is_root else []), *(WARP_GROUPS if options.warp else []))]
+              for group in (SYNCS, *GROUPS, *([*HARDWARE_GROUPS, REPAIR] if is_root else []), *(WARP_GROUPS if options.warp else []))]
     if not any(group.rows for group in groups):
         raise SystemExit(f"no row matches '{options.only}'")
     return [group for group in groups if group.rows]
@@ -148,7 +148,8 @@ def chosen_groups(options: argparse.Namespace) -> list[Group]:
 
 def chosen_servers(options: argparse.Namespace) -> list[Peer]:
     ours = (Cairn, CairnCluster, CairnMachines, CairnDevices)
-    every: list[Peer] = [*(kind() for kind in ours), Minio(), MinioCluster(), MinioMachines(), MinioDevices(), SeaweedFs()]
+    every: list[Peer] = [*(kind() for kind in ours), CairnRepair(),
+                         Minio(), MinioCluster(), MinioMachines(), MinioDevices(), SeaweedFs()]
     servers = [server for server in every if options.server is None or server.name.lower() in options.server]
     if options.before:
         servers += [kind(OTHER_BUILD, options.before) for kind in ours]
@@ -202,7 +203,7 @@ def compare(options: argparse.Namespace, path: Path) -> int:
     enter_namespace()
     if path.exists() and not options.resume:
         path.replace(path.with_suffix(".previous.json"))
-    last_rounds = {SYNCS.title: 1, APPLICATIONS.title: options.application_rounds}
+    last_rounds = {SYNCS.title: 1, REPAIR.title: 1, APPLICATIONS.title: options.application_rounds}
     earlier_count = len(results.turns)
     with tempfile.TemporaryDirectory(prefix="bench-peers-", dir=options.data.resolve()) as folder:
         comparison = Comparison(results, path, Settings(options.seconds, options.smoke, Path(folder)), servers)

@@ -16,6 +16,7 @@ sys.path.append(os.path.join(ROOT, "tests", "machines"))
 
 import import_paths  # noqa: F401
 import network
+import repair_traffic
 import rig
 import supervised
 from distance import apart
@@ -118,6 +119,22 @@ class MinioMachines(OnMachines, Minio):
 
     def is_ready(self) -> bool:
         return all(self.is_healthy(host, S3_PORT) for host in self.hosts) and super().is_ready()
+
+
+class CairnRepair(Cairn):
+    """Its measurement builds a cluster of its own."""
+    setup = "repair"
+
+    def launch(self) -> None:
+        pass
+
+    def await_ready(self) -> None:
+        pass
+
+
+def replace_machine(_server: Peer, _settings: object) -> dict[str, float]:
+    lost_bytes = repair_traffic.LOST_BYTES
+    return {"link_bytes": repair_traffic.bytes_per_lost_byte_after_early_join() * lost_bytes, "bytes": lost_bytes}
 
 
 @contextlib.contextmanager

@@ -3,7 +3,7 @@ import operator
 from collections.abc import Callable
 
 from peers_results import OTHER_BUILD, OURS, REFERENCE, Results, Series, figure, median, ratios
-from peers_rows import BYTES, GET_ENCRYPTED, GET_HTTP, SYNCS, Row
+from peers_rows import BYTES, GET_ENCRYPTED, GET_HTTP, REPAIR, SYNCS, Row
 
 FLOOR_TARGET = 1.3
 ENCRYPTED_TARGET = 0.85
@@ -138,7 +138,8 @@ def page(results: Results) -> str:
     rows = [row for section in results.sections().values() for row in section]
     sections = {"Failures (†)": failures_table(results), SYNCS.title: servers_table(results),
                 **{title: rates_table(results, section) for title, section in results.sections().items()},
-                "Targets": targets_section(results, rows), "Links and disks": quotients_table(results, rows),
+                "Targets": targets_section(results, rows),
+                "Links and disks": quotients_table(results, [*rows, *(row for row in REPAIR.rows if results.samples(row, OURS))]),
                 "The floor": floor_section(results, rows),
                 "Compared with the earlier build": other_build_table(results, rows), "All figures": details_table(results, rows)}
     return "\n".join([*introduction(results), *(line for title, body in sections.items() if body for line in (f"## {title}", "", *body))])

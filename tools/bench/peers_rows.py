@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import peers_apps
 from peers import Peer
-from peers_hardware import Devices, Machines
+from peers_hardware import Devices, Machines, replace_machine
 from peers_loads import GIB, KIB, MIB, Load, Sample, Settings
 
 Steps = dict[str, float]  # for each step of tests/bench/floor.c, the bytes that pass through it for each byte of an object
@@ -137,6 +137,8 @@ def hard_disk_rows(size: str, load: Load) -> list[Row]:
             once_row(f"Hard disks: cold GET {size}", "get", load, Target(2), SHARE._replace(at_least=0.8), READ)]
 
 
+REPAIR = Group("Repair", setup="repair", rows=[
+    Row("Replacing one machine of three", replace_machine, quotients=(LINK_BYTES._replace(at_most=2.1),))])
 FAR_LOAD, LINK_LOAD = Load(256 * MIB, 1, 2), Load(16 * MIB, 4, 16)
 HARDWARE_GROUPS = [
     Group("Machines", setup="machines", hardware=Machines(3), rows=[
