@@ -5,11 +5,13 @@
  *               |                                                                        v
  *               +--> conditions -> range -> HEAD or nothing: answered; else object_stream
  *               +--> a transform is named or bound: object_transform
+ *               +--> a key of Veeam's that is not stored: veeam_object makes its record
  *
  * At a gateway with a cache the first answer may be one of a moment ago: edge_read.h.
  * An object that a migration has yet to copy is authorized, asked for again with the help of its source, and then authorized as it is.
  */
 #include "gateway/handlers/object_transform.h"
+#include "gateway/handlers/veeam_object.h"
 #include "gateway/request/object/archive_state.h"
 #include "gateway/request/object/edge_read.h"
 #include "gateway/request/object/expiration_header.h"
@@ -30,6 +32,8 @@
 #define GET_TRIES_MAX 3      /* after that a 503: the client's retry starts over */
 
 struct get_state {
+    struct veeam_object veeam; /* first, as veeam_object_read() requires */
+    bool is_virtual;           /* `reply` is of that object: nothing is stored */
     bool has_version;
     struct meta_version_ref version;
     struct slice range_text;     /* empty: no Range */
@@ -93,7 +97,7 @@ static void get_refuse_part(struct request *r, uint32_t count, uint32_t wanted)
 static void version_header(struct request *r, const struct get_state *state)
 {
     const struct meta_row *row = &state->reply.row;
-    if (state->reply.bucket.versioning != META_VERSIONING_UNSET) {
+    if (state->reply.bucket.versioning != META_VERSIONING_UNSET && !state->is_virtual) {
         request_header_version(r, "x-amz-version-id", row);
     }
     if (state->edge.is_found) {
@@ -144,7 +148,7 @@ static void get_headers(struct request *r, const struct get_state *state)
     object_headers_write(r, &reply->row, &reply->body, &state->overrides);
     object_attributes_headers(r, &reply->attributes);
     request_seal_headers(r, &state->stream.seal);
-    if (!state->has_version) { /* it is the current one */
+    if (!state->has_version && !state->is_virtual) { /* it is the current one */
         expiration_header(r, r->s3.key, reply->row.size, reply->row.mtime_ms, reply->attributes.tags);
     }
     checksum_headers(r, state);
@@ -347,7 +351,7 @@ static void get_opened(struct request *r)
     if (r->site != NULL && website_found(r, &state->reply.body)) {
         return;
     }
-    if (object_transform_may_apply(r) && get_transformed(r, state)) {
+    if (!state->is_virtual && object_transform_may_apply(r) && get_transformed(r, state)) {
         return;
     }
     const struct meta_row *row = &state->reply.row;
@@ -359,7 +363,7 @@ static void get_opened(struct request *r)
         return;
     }
     bool has_data = state->asked_data || state->edge.wants_all || !state->wants_data || state->range.len == 0;
-    if (has_data || migration_row_is_at_source(row)) {
+    if (has_data || state->is_virtual || migration_row_is_at_source(row)) {
         get_answer(r, state);
     } else {
         get_ask_again(r, state);
@@ -401,6 +405,20 @@ static void get_allowed(struct request *r)
     }
 }
 
+static void get_virtual_allowed(struct request *r)
+{
+    struct get_state *state = r->state;
+    edge_read_forget(r, &state->edge);
+    state->is_virtual = state->reply.outcome == META_OK;
+    if (!state->is_virtual) {
+        get_refuse(r, state);
+    } else if (state->part_number > 1) {
+        get_refuse_part(r, 0, state->part_number);
+    } else {
+        get_found(r, state);
+    }
+}
+
 static void get_source_allowed(struct request *r)
 {
     struct get_state *state = r->state;
@@ -421,6 +439,10 @@ static void get_asked(struct request *r)
     state->reply = call->op.object;
     state->edge.reply = enc_slice(&call->op.call.reply);
     object_stream_pin_at(&state->stream, state->reply.index);
+    if (!state->has_version && veeam_object_is_wanted(r, &state->reply)) {
+        veeam_object_read(r, &state->veeam, &state->reply, get_virtual_allowed);
+        return;
+    }
     access_object_read(r, &state->reply, state->reply.outcome == META_NOT_ARRIVED ? get_source_allowed : get_allowed);
 }
 

@@ -1,7 +1,7 @@
 /* The routes behind `cairn migrate plan`. The client asks bucket by bucket and adds up, so no request grows with the source. */
-#include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "gateway/events/account_use.h"
+#include "gateway/request/disk_room.h"
 #include "gateway/s3/s3_name.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/admin/migration/bucket_plan.h"
@@ -9,10 +9,6 @@
 #include "server/cluster/class_codes.h"
 #include "server/server.h"
 #include "service/json_set.h"
-
-#include <stdlib.h>
-
-#define RESERVE_DIVISOR 20 /* a disk keeps 5% free */
 
 static bool is_writable(const json_t *disk)
 {
@@ -26,7 +22,7 @@ static uint64_t disk_room(const json_t *disks, const json_t *disk)
     const json_t *filesystem = json_object_get(disk, "filesystem");
     const json_int_t room = json_integer_value(json_object_get(disk, "free_bytes")) +
                             json_integer_value(json_object_get(disk, "dead_bytes")) -
-                            json_integer_value(json_object_get(disk, "total_bytes")) / RESERVE_DIVISOR;
+                            json_integer_value(json_object_get(disk, "total_bytes")) / DISK_ROOM_RESERVE_DIVISOR;
     uint64_t sharers = 1;
     for (size_t i = 0; json_is_string(filesystem) && i < json_array_size(disks); i++) {
         const json_t *other = json_array_get(disks, i);
@@ -35,38 +31,21 @@ static uint64_t disk_room(const json_t *disks, const json_t *disk)
     return room > 0 ? (uint64_t)room / sharers : 0;
 }
 
-static int largest_first(const void *left, const void *right)
-{
-    const uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return (a < b) - (a > b);
-}
-
-/* The bytes of objects that fit. A stripe needs different disks, so one that is much larger than the others cannot be filled. */
+/* The bytes of objects that fit. */
 static uint64_t room_of(const json_t *disks, unsigned k, unsigned m, uint8_t medium)
 {
-    ASSERT(k + m > 0);
     uint64_t *rooms = mem_zalloc((json_array_size(disks) + 1) * sizeof(*rooms));
-    uint64_t rest = 0;
     size_t count = 0;
     for (size_t i = 0; i < json_array_size(disks); i++) {
         const char *name = json_string_value(json_object_get(json_array_get(disks, i), "medium"));
         const bool fits = medium == MEDIUM_ANY || (name != NULL && strcmp(name, medium_name(medium)) == 0);
         if (fits && is_writable(json_array_get(disks, i))) {
-            rooms[count] = disk_room(disks, json_array_get(disks, i));
-            rest += rooms[count++];
+            rooms[count++] = disk_room(disks, json_array_get(disks, i));
         }
     }
-    qsort(rooms, count, sizeof(*rooms), largest_first);
-    const size_t width = count < k + m ? count : k + m;
-    uint64_t depth = rest;
-    for (size_t skipped = 0; skipped < width; rest -= rooms[skipped++]) {
-        const uint64_t limit = rest / (width - skipped);
-        if (limit < depth) {
-            depth = limit;
-        }
-    }
+    const uint64_t bytes = disk_room_of_scheme(rooms, count, k, m);
     mem_free(rooms);
-    return depth * width / (k + m) * k;
+    return bytes;
 }
 
 unsigned admin_migration_room(const struct admin_query *query, json_t **ret_json, struct error *e)
