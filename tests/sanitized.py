@@ -19,7 +19,7 @@ SUITES = ["iam", "roles", "sessions", "kms", "replication", "sites",
           "applications", "outbound", "minio_scripts", "aws_answers", "objects", "admin_waits",
           "exact_mode", "minio_extensions", "minio_starts",
           "console_port", "console_archives", "console_edits", "console_live", "console_guards", "console_links", "console_places",
-          "tenant_storage", "object_moves", "object_queries", "object_grants", "veeam",
+          "tenant_storage", "object_moves", "object_queries", "object_grants", "veeam", "ransomware",
           "migration_ids", "migration_copying", "migration_read_through", "migration_users", "migration_commands",
           "tiering_moves", "tiering_collector", "tiering_reads", "tiering_restores", "tiering_other_features", "tiering_classes",
           "tier_recovery", "scheme_upgrade", "disk_restore", "remote_backup", "site_roles", "speedtest"]

@@ -398,10 +398,20 @@ def reads_while_objects_change(site):
         true(hit > miss and (unasked > 0) == (seconds > 0), "the cache did not act")
 
 
+def veeams_capacity_is_never_stale(site):
+    bucket, key = site.bucket(), ".system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c/capacity.xml"
+    ok(allow_stale(site.home, bucket, 300))
+    until("the disks report their space", lambda: site.edge.get(bucket, key).status != 503)
+    for size in 100, 200, 300:
+        ok(site.home.put(bucket, "k", bytes(size)))
+        kept(site, bucket, "k")
+        equal(ok(site.edge.get(bucket, key)).value("Used"), str(size), "Used")
+
+
 FAST = [second_reads_and_their_ranges_stay_near, changes_elsewhere_are_seen_at_once, a_bucket_may_allow_stale_reads,
         own_writes_are_seen_at_once, stale_ends_when_the_bucket_says, a_tag_that_cannot_act_is_refused,
         sealed_objects_lie_there_as_ciphertext, damage_costs_a_miss, stale_answers_end_with_their_grant_or_bucket]
 SLOW = [wrong_options_are_refused, own_changes_of_permissions_are_seen_at_once, the_cache_outlives_its_process,
         the_size_holds_and_what_is_read_stays, a_full_disk_costs_misses, the_cache_of_another_cluster_is_refused,
         versions_parts_and_packed_objects, a_stale_answer_holds_its_extents, reads_while_objects_change,
-        without_nodes_only_reads_are_served]
+        veeams_capacity_is_never_stale, without_nodes_only_reads_are_served]

@@ -12,8 +12,9 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from cluster import with_cluster
-from server_world import S3, equal, has, run_cases, true
-from objects_world import digest
+from server_world import ROOT, S3, equal, has, run_cases, true
+from objects_world import Shell, digest
+from process import need, run
 from waiting import until
 
 FOLDER = ".system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c/"
@@ -203,6 +204,16 @@ def at_a_clusters_gateways(_world):
     with_cluster(case, nodes=3, disks=1, gateways=2)
 
 
+def they_are_audited(world):
+    audit = Path(world.base, "audit.json")
+    up = world.up(world.dirs(1), "--audit-file", str(audit))
+    s3 = disks_reported(filled(up.s3(), "box"))
+    configure(s3, "/box", "versioning", VERSIONING)
+    equal(statuses(user(up, "eve --account root")), {403}, "a user without a policy")
+    equal(s3.get("box", SYSTEM, {"range": "bytes=0-4"}).body, b"<?xml", "a range")
+    until("the audit has the requests", lambda: audit.read_text().count(SYSTEM) >= 3)
+
+
 def plain_requests_that_veeam_needs(world):
     s3 = world.up(world.dirs(1)).s3()
     equal(s3.request("PUT", "/box", headers={"x-amz-bucket-object-lock-enabled": "true"}).status, 200, "CreateBucket")
@@ -228,9 +239,25 @@ def plain_requests_that_veeam_needs(world):
     equal(s3.request("GET", "/box", "prefix=parts&versions").values("Key"), [], "nothing is left of it")
 
 
+def the_page_works_as_typed(world):
+    need("aws")
+    sh = Shell(world)
+    disks_reported(sh.s3)
+    sh.env |= {"AWS_ACCESS_KEY_ID": sh.up.access, "AWS_SECRET_ACCESS_KEY": sh.up.secret, "AWS_DEFAULT_REGION": "us-east-1",
+               "AWS_EC2_METADATA_DISABLED": "true"}
+    [block] = re.findall(r"```sh\n(.*?)```", Path(ROOT, "docs/features/veeam.md").read_text(), re.S)
+    has(sh.run('aws() { command aws --endpoint-url "$CAIRN_ENDPOINT" "$@"; }\n' + block), "<Used>0</Used></CapacityInfo>")
+
+
+def the_benchmark_runs(_world):
+    printed = run([Path(ROOT, "tools/bench/veeam_load.py"), "--objects", 20, "--clients", 4, "--lock-seconds", 5], os.environ)
+    equal(printed.count(": 20 objects"), 3, printed)
+
+
 CASES = {case.__name__: case for case in (
     the_documents, ranges_and_conditions, a_stored_object_comes_first, capacity_follows_quotas, only_the_buckets_account_is_told,
-    a_migration_does_not_report_its_source, at_a_clusters_gateways, plain_requests_that_veeam_needs)}
+    a_migration_does_not_report_its_source, at_a_clusters_gateways, they_are_audited, plain_requests_that_veeam_needs,
+    the_page_works_as_typed, the_benchmark_runs)}
 
 if __name__ == "__main__":
     run_cases("veeam", CASES)

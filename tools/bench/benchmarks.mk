@@ -105,3 +105,6 @@ bench-tenants: build ## one tenant's latency beside another's costliest requests
 bench-timing: ## does the time of a refused signature depend on how much of it was right?
 	@tools/build.sh release auth_timing
 	@build/release/tests/auth_timing
+
+bench-veeam: build ## an imitation of Veeam: locked blocks of 512 KiB, longer retention, deletes by version (ARGS=--help)
+	@tools/bench/veeam_load.py $(ARGS)
