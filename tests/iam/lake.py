@@ -10,24 +10,12 @@ import subprocess
 from iam_world import ROOT_ACCOUNT, allow, policy, root_of
 
 import conda  # isort: skip
-import pypi
+import iceberg
 from process import need
-from server_world import Skip, equal, has, run_cases, true
+from server_world import equal, has, run_cases, true
 
 WRITER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "lake_writer.py")
-JARS = ("org.apache.iceberg:iceberg-spark-runtime-4.1_2.13:1.11.0", "org.apache.iceberg:iceberg-aws-bundle:1.11.0",
-        "org.xerial:sqlite-jdbc:3.46.1.3")
 WRITE_S = 900
-
-
-def jars():
-    folder = os.path.join(pypi.CACHE, "iceberg-jars")
-    paths = [os.path.join(folder, "-".join(jar.split(":")[1:]) + ".jar") for jar in JARS]
-    for jar, path in zip(JARS, paths, strict=True):
-        command = [need("mvn"), "-q", "-B", "dependency:copy", f"-Dartifact={jar}", f"-DoutputDirectory={folder}"]
-        if not os.path.exists(path) and subprocess.run(command, capture_output=True, timeout=WRITE_S, check=False).returncode != 0:
-            raise Skip(f"Maven cannot fetch {jar}")
-    return ":".join(paths)
 
 
 def writes(world, client, programs, classes=""):
@@ -56,12 +44,12 @@ def writes(world, client, programs, classes=""):
 
 
 def pyiceberg(world):
-    writes(world, "pyiceberg", pypi.environment("pyiceberg", ["pyiceberg[pyarrow,sql-sqlite]==0.12.0"]))
+    writes(world, "pyiceberg", iceberg.pyiceberg())
 
 
 def pyspark(world):
     need("java")
-    writes(world, "pyspark", conda.programs("pyspark"), jars())
+    writes(world, "pyspark", conda.programs("pyspark"), ":".join(iceberg.jars()))
 
 
 if __name__ == "__main__":

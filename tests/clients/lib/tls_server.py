@@ -18,11 +18,11 @@ class TlsS3(S3):
 
 
 class TlsServer(Server):
-    def __init__(self, args=(), wrap=(), env=None, disks=6):
+    def __init__(self, args=(), wrap=(), env=None, disks=6, names="IP:127.0.0.1"):
         super().__init__(disks=disks, args=args, wrap=wrap, env=env)
         self.cert, key = os.path.join(self.base, "cert.pem"), os.path.join(self.base, "key.pem")
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", key,
-                        "-out", self.cert, "-days", "2", "-subj", "/CN=tests", "-addext", "subjectAltName=IP:127.0.0.1"],
+                        "-out", self.cert, "-days", "2", "-subj", "/CN=tests", "-addext", "subjectAltName=" + names],
                        capture_output=True, check=True)
         self.args += ["--tls-cert", self.cert, "--tls-key", key]
         self.context = ssl.create_default_context(cafile=self.cert)
