@@ -7,6 +7,7 @@ import sys
 
 import import_paths  # noqa: F401
 import access_cases
+import distance_cases
 import founding_cases
 import healing_cases
 import repair_traffic
@@ -14,7 +15,8 @@ from counter import Counter, choose
 
 if __name__ == "__main__":
     counter = Counter("supervised")
-    cases = {case.__name__: case for module in (healing_cases, access_cases, founding_cases, repair_traffic) for case in module.CASES}
+    modules = (healing_cases, access_cases, founding_cases, repair_traffic, distance_cases)
+    cases = {case.__name__: case for module in modules for case in module.CASES}
     for name in choose(list(cases), sys.argv[1:]):
         counter.case(name, cases[name])
     counter.finish()
