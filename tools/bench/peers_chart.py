@@ -49,7 +49,7 @@ def heading(title: str, top: int) -> list[str]:
 
 def chart(results: Results) -> str:
     shapes, top = [], HEAD_HEIGHT
-    for place, (server, label) in enumerate(zip(SERVERS, LEGEND, strict=True)):
+    for place, (server, label) in enumerate(pair for pair in zip(SERVERS, LEGEND, strict=True) if pair[0] in results.servers):
         x = MARGIN + place * LEGEND_PITCH
         shapes += [bar(x, MARGIN, 10, server), text(x + 15, MARGIN + 9, label)]
     for title, rows in results.sections().items():

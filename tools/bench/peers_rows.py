@@ -73,7 +73,8 @@ def put_steps(streams: int, *hashes: str) -> Steps:
 
 
 def inner_hop(share: float) -> Steps:
-    return {"send": share, "receive": share, "cluster cipher": 2 * share}
+    """The cluster's processes share a machine, so nothing between them is encrypted."""
+    return {"send": share, "receive": share}
 
 
 STORED = 6 / 4
@@ -150,7 +151,7 @@ HARDWARE_GROUPS = [
         once_row("Four at 200 Mbit/s: PUT", "put", LINK_LOAD, None, SHARE._replace(at_least=0.9), LINK_BYTES),
         once_row("Four at 200 Mbit/s: GET", "get", LINK_LOAD, None, SHARE._replace(at_least=0.9), LINK_BYTES)]),
     Group("Machines", setup="machines", hardware=Machines(3, mbit=200), rows=[
-        once_row("Three at 200 Mbit/s: GET", "get", LINK_LOAD, None, SHARE, LINK_BYTES._replace(at_most=0.52))]),
+        once_row("Three at 200 Mbit/s: GET", "get", LINK_LOAD, None, SHARE, LINK_BYTES._replace(at_most=0.52))]),  # with packet headers
     Group("Disks", setup="devices", hardware=Devices(), rows=[
         once_row("XFS: PUT 512 KiB", "put", Load(512 * KIB, 8, 600), None, FLUSHES, WRITTEN),
         once_row("XFS: PUT 4 MiB", "put", Load(4 * MIB, 8, 120), None, FLUSHES, WRITTEN)]),
