@@ -363,7 +363,7 @@ static enum errc prefetch_long_run(const struct shard_place *place, const struct
     return prefetch_bytes(place, last->first, last->end, e);
 }
 
-/* What looks like damage may be a shard that has just moved, so it is left to the read that follows. It does not touch the call. */
+/* What looks like damage may be a shard that has just moved, so it is left to the read that follows. */
 static enum errc shard_load(const struct node_op *op,
                             enum errc (*load)(const struct shard_place *place, const struct node_shard_read *message, struct error *e))
 {
@@ -395,7 +395,10 @@ static void prefetch_run(struct task *task)
 /* Downloads take turns at a hard disk, and leave its readers free for short reads. */
 static void long_read_run(struct task *task)
 {
-    (void)shard_load(container_of(task, struct node_op, task), prefetch_long_run);
+    struct node_op *op = container_of(task, struct node_op, task);
+    if (node_op_begin(op)) {
+        (void)shard_load(op, prefetch_long_run);
+    }
     read_run(task);
 }
 

@@ -177,6 +177,19 @@ static void shard_good(struct read_unit *unit, struct shard_call *call)
     s->state = UNIT_GOOD;
 }
 
+/* The budget counts only the wanted cells, and a slow client may keep the unit for long. */
+static void sources_release(struct read_unit *unit)
+{
+    for (unsigned i = 0; i < shard_count(unit); i++) {
+        struct unit_shard *s = &unit->shards[i];
+        if (!wanted(s)) {
+            buffer_unref(s->buffer);
+            s->buffer = NULL;
+            s->have_first = s->have_end = 0;
+        }
+    }
+}
+
 static void read_done(struct shard_call *call)
 {
     struct read_unit *unit = call->owner;
@@ -197,7 +210,9 @@ static void read_done(struct shard_call *call)
         shard_bad(unit, call->shard, rc);
     }
     shard_call_free(call);
-    if (unit->state == UNIT_READING) {
+    if (unit->state == UNIT_READY) {
+        sources_release(unit);
+    } else if (unit->state == UNIT_READING) {
         unit_step(unit);
         if (unit->state != UNIT_READING) {
             unit->on_change(unit->data); /* may free the unit */
@@ -432,19 +447,6 @@ static void late_note(const struct read_unit *unit)
     }
 }
 
-/* The budget counts only the wanted cells, and a slow client may keep the unit for long. */
-static void sources_release(struct read_unit *unit)
-{
-    for (unsigned i = 0; i < shard_count(unit); i++) {
-        struct unit_shard *s = &unit->shards[i];
-        if (!wanted(s)) {
-            buffer_unref(s->buffer);
-            s->buffer = NULL;
-            s->have_first = s->have_end = 0;
-        }
-    }
-}
-
 static void unit_recover(struct read_unit *unit, uint32_t lost, uint32_t first, uint32_t end)
 {
     unsigned coming = 0;
@@ -468,7 +470,6 @@ static void unit_recover(struct read_unit *unit, uint32_t lost, uint32_t first, 
     }
     late_note(unit);
     enum errc rc = unit_decode(unit, sources, lost, first, end);
-    sources_release(unit);
     unit->state = rc == ERRC_OK ? UNIT_READY : UNIT_FAILED;
     unit->status = rc;
 }
@@ -542,6 +543,9 @@ static void unit_step(struct read_unit *unit)
         unit_recover(unit, lost, first, end);
     } else if (rest_good(unit)) {
         unit->state = UNIT_READY;
+    }
+    if (unit->state == UNIT_READY) {
+        sources_release(unit);
     }
     if (unit->state == UNIT_READY && unit->cached.cache != NULL) {
         edge_batch_write(cached_batch(unit));
@@ -721,12 +725,16 @@ static bool stalled_call_abandon(struct read_unit *unit, unsigned shard, uint64_
 /* A run waits for its turn at a hard disk, so it is often late without anything being wrong. */
 static bool hedge_begins(struct read_unit *unit, unsigned shard, uint64_t now_ns, uint64_t hedge_ns)
 {
-    const struct unit_shard *s = &unit->shards[shard];
+    struct unit_shard *s = &unit->shards[shard];
     if (hedge_ns == HEDGE_AS_MEASURED) {
         hedge_ns = data_store_hedge_ns(unit->store, unit->where[shard].is_local);
     }
     if (s->state != UNIT_ASKED || now_ns - s->asked_ns <= hedge_ns) {
         return false;
+    }
+    if (!s->is_doubted && unit->store->map != NULL) {
+        s->is_doubted = true;
+        cluster_map_disk_waits(unit->store->map, unit->where[shard].disk); /* or the next reads would be late as well */
     }
     if (now_ns - s->asked_ns > hedge_ns + FORCED_HEDGE_NS) {
         return true;
@@ -751,9 +759,6 @@ static bool shard_tick(struct read_unit *unit, unsigned shard, uint64_t now_ns, 
     }
     if (hedge_begins(unit, shard, now_ns, hedge_ns)) {
         s->state = UNIT_LATE;
-        if (unit->store->map != NULL) {
-            cluster_map_disk_waits(unit->store->map, unit->where[shard].disk); /* or the next reads would be late as well */
-        }
         atomic_fetch_add(&unit->store->reads_hedged, 1);
         return true;
     }

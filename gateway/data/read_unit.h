@@ -41,6 +41,7 @@ struct unit_shard {
     struct buffer *buffer;
     unsigned limited;              /* times that the node said LIMIT */
     bool is_rechecked;             /* an answer was wrong, so the node is asked to check the cells itself */
+    bool is_doubted;               /* an answer was late, so the node has been asked whether it is there */
     uint64_t asked_ns;
 };
 

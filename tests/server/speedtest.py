@@ -8,6 +8,7 @@ import signal
 import subprocess
 
 from server_world import ROOT, equal, has, open_files, run_cases, true
+from counter import NeedsPrivilege
 from tls_server import TlsServer
 from waiting import until
 
@@ -61,6 +62,29 @@ def everything_is_measured_and_nothing_remains(world):
     has(text, ["SYNCS/S", "GATEWAY", "Not measured: links", "Bottleneck of PUT"])
     has(progress, "[1/4] writing, reading and syncing")
     equal(up.stop(), 0, "exit status")
+
+
+def the_space_holds_on_the_disks_of_one_medium(world):
+    dirs = world.dirs(6)
+    up = world.up(["--erasure", "2+1", "--medium", "hdd", *(f"--medium=nvme:{path}" for path in dirs[:3]), *dirs])
+    until("the class has a medium", lambda: up.cli("class", "set", "STANDARD", "--medium", "nvme")[0] == 0)
+    code, report, error = up.cli("speedtest", "s3", "--duration", "30s", "--size", "4MiB", "--space", "16MiB", "--force")
+    equal(code, 0, error)
+    equal(report["put"]["gateways"][0]["objects"], 8, "objects with shards of 2 MiB")
+
+
+def a_forced_test_leaves_the_last_room_of_one_disk_alone(world):
+    dirs = world.dirs(3)
+    if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=400m,mode=700", "tmpfs", dirs[0]], capture_output=True, check=False).returncode:
+        raise NeedsPrivilege("mounting needs root")
+    try:
+        up = world.up(dirs)
+        with open(os.path.join(dirs[0], "ballast"), "wb") as ballast:
+            os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(dirs[0]).free - (36 << 20))
+        up.wait_status("it is seen", lambda status: min(disk["free_bytes"] for disk in status["disks"]) < 40 << 20)
+        has(refusal(up, "s3", *SMALL), "too little space")
+    finally:
+        subprocess.run(["umount", "--lazy", dirs[0]], check=True)
 
 
 def a_slow_disk_is_named(world):
@@ -158,7 +182,8 @@ def bad_requests_are_refused(world):
 CASES = {case.__name__: case for case in (everything_is_measured_and_nothing_remains, a_slow_disk_is_named, https_gateways_are_measured,
                                           an_interrupt_cleans_up_and_tests_do_not_overlap, a_killed_client_leaves_nothing,
                                           a_server_that_ends_cleans_up_at_its_next_start, a_bucket_of_a_user_with_that_name_is_left_alone,
-                                          refused_requests_are_reported_and_repeated, bad_requests_are_refused)}
+                                          refused_requests_are_reported_and_repeated, bad_requests_are_refused,
+                                          the_space_holds_on_the_disks_of_one_medium, a_forced_test_leaves_the_last_room_of_one_disk_alone)}
 
 if __name__ == "__main__":
     run_cases("speedtest", CASES)

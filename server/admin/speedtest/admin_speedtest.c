@@ -71,7 +71,7 @@ static enum errc disk_check(const json_t *disk, struct error *e)
 static void disk_add(const json_t *disk, struct speedtest_plan *plan, json_t *report)
 {
     const uint64_t room_bytes = speedtest_room_bytes(survey_number(disk, "total_bytes"), survey_number(disk, "free_bytes"));
-    if (room_bytes > 0 && (plan->room_bytes == 0 || room_bytes < plan->room_bytes)) {
+    if (has_text(disk, "state", "online") && room_bytes < plan->room_bytes) { /* the others get no shards */
         plan->room_bytes = room_bytes;
     }
     (void)json_array_append_new(json_object_get(report, "disks"),
@@ -126,7 +126,7 @@ static json_t *report_begin(struct env *env)
 unsigned admin_speedtest_start(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
-    struct speedtest_plan plan = { .room_bytes = 0 };
+    struct speedtest_plan plan = { .room_bytes = UINT64_MAX };
     json_auto_t *report = report_begin(server->env);
     if (plan_read(query->body, &plan, report, e) != ERRC_OK) {
         return 400;

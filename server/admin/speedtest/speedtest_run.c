@@ -144,7 +144,8 @@ static uint64_t objects_per_gateway(const struct steps *steps, unsigned gateway_
 {
     const struct speedtest_plan *plan = &steps->run->plan;
     const uint64_t data_shards = survey_number(steps->report, "data_shards"), parity_shards = survey_number(steps->report, "parity_shards");
-    const uint64_t disk_count = json_array_size(json_object_get(steps->report, "disks"));
+    json_auto_t *disks = speedtest_disks_in_use(steps->report);
+    const uint64_t disk_count = json_array_size(disks);
     const uint64_t stored_bytes = MIN(plan->room_bytes / S3_ROOM_DIVISOR, MIN(plan->space_bytes, plan->room_bytes) * disk_count);
     /* Small objects are stored as whole copies. */
     const uint64_t cost_bytes =

@@ -9,7 +9,7 @@
 struct speedtest_plan {
     bool has_disks, has_links, has_s3;
     uint64_t duration_ms, object_bytes, concurrency, space_bytes;
-    uint64_t room_bytes; /* of the fullest disk that has any */
+    uint64_t room_bytes; /* of the fullest disk that is online */
 };
 
 struct speedtest_run {

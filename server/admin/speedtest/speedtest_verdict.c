@@ -182,8 +182,7 @@ static void limit_lower(struct limit *limit, const char *kind, json_t *name, dou
     *limit = (struct limit){ kind, name, bytes_per_second };
 }
 
-/* The disks that can hold the test's objects. */
-static json_t *disks_in_use(const json_t *report)
+json_t *speedtest_disks_in_use(const json_t *report)
 {
     const json_t *disks = json_object_get(report, "disks");
     const char *medium = text_of(report, "medium");
@@ -248,7 +247,7 @@ static void links_limit(const json_t *links, const json_t *disks, const json_t *
 static void bottleneck_add(const json_t *report, const char *operation, const char *disk_field, double expansion, json_t *bottlenecks)
 {
     const json_t *measured = json_object_get(report, operation);
-    json_auto_t *disks = disks_in_use(report);
+    json_auto_t *disks = speedtest_disks_in_use(report);
     struct limit limit = { .name = NULL };
     if (number_of(measured, "bytes_per_second") <= 0) {
         return;

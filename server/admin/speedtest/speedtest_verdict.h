@@ -12,5 +12,6 @@
 /* Each returns a new array. The second needs a report of all parts. */
 json_t *speedtest_outliers(const json_t *report);
 json_t *speedtest_bottlenecks(const json_t *report);
+json_t *speedtest_disks_in_use(const json_t *report); /* those that can hold the test's objects */
 
 #endif

@@ -27,19 +27,21 @@ static struct written object;
 static struct mock_link {
     struct rpc_channel channel; /* first */
     unsigned round_trip_ms;
+    bool is_stopped; /* its disks must hang too */
     uint64_t cells_read, further_cells_max;
 } links[MACHINES];
 
 struct delayed_call {
     struct timer timer;
     struct rpc_call *call;
+    enum errc status; /* of a question whether the node is there */
 };
 
 static void call_arrive(struct task *task)
 {
     struct delayed_call *delayed = container_of(task, struct delayed_call, timer.task);
     if (delayed->call->method == RPC_NODE_DISK_STATUS) {
-        rpc_call_finish(delayed->call, ERRC_OK);
+        rpc_call_finish(delayed->call, delayed->status);
     } else {
         rpc_call_start(&world.node.channel, delayed->call);
     }
@@ -57,7 +59,9 @@ static void link_call(struct rpc_channel *channel, struct rpc_call *call)
     call->served = (struct rpc_served){ .us = 1, .is_local = link == &links[0] };
     struct delayed_call *delayed = mem_zalloc(sizeof(*delayed));
     *delayed = (struct delayed_call){ .timer.task.run = call_arrive, .call = call };
-    timer_start(&world.env.executor.executor, &delayed->timer, link->round_trip_ms);
+    const bool times_out = link->is_stopped && call->method == RPC_NODE_DISK_STATUS;
+    delayed->status = times_out ? ERRC_TIMEOUT : ERRC_OK;
+    timer_start(&world.env.executor.executor, &delayed->timer, times_out ? call->progress.stall_ms : link->round_trip_ms);
 }
 
 static uint64_t now_ms(void)
@@ -304,6 +308,19 @@ static void few_reads_are_hedged_when_many_are_late(void **state)
     assert_in_range(now_ms() - began_ms, 1000, 1300);
 }
 
+static void a_stopped_machine_with_hard_disks_delays_a_download_once(void **state)
+{
+    (void)state;
+    world_open(1);
+    cluster_map_set_nodes_read_runs(world.map, true);
+    object_write(32 * MIB);
+    links[0].is_stopped = world.node.disks[0].hangs = world.node.disks[1].hangs = true;
+    const uint64_t began_ms = now_ms();
+    range_read(0, object.length);
+    assert_in_range(now_ms() - began_ms, 1000, 1300);
+    links[0].is_stopped = false;
+}
+
 static void any_choice_has_k_usable_shards_and_the_most_local_ones(void **state)
 {
     (void)state;
@@ -361,6 +378,7 @@ int main(void)
         cmocka_unit_test_teardown(busy_local_disks_get_only_their_share, world_close),
         cmocka_unit_test_teardown(nodes_hear_how_far_the_read_goes_once_all_understand_it, world_close),
         cmocka_unit_test_teardown(few_reads_are_hedged_when_many_are_late, world_close),
+        cmocka_unit_test_teardown(a_stopped_machine_with_hard_disks_delays_a_download_once, world_close),
         cmocka_unit_test_teardown(any_choice_has_k_usable_shards_and_the_most_local_ones, world_close),
         cmocka_unit_test(a_window_never_exceeds_twice_what_the_link_holds),
     };
