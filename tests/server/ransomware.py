@@ -81,12 +81,18 @@ def the_page_survives_its_own_key(world):
         prelude = f'aws() {{ command aws --endpoint-url {url} "$@"; }}\n'  # older versions ignore AWS_ENDPOINT_URL
         return run(["bash", "-eo", "pipefail", "-c", prelude + text.replace(PAGE_URL, url)], env, cwd=home, status=status)
 
-    bucket, user, backup, renew, undo, restore = re.findall(r"```sh\n(.*?)```", Path(ROOT, "docs/operate/ransomware.md").read_text(), re.S)
+    page = Path(ROOT, "docs/operate/ransomware.md").read_text()
+    bucket, user, backup, renew, weekly, prune, undo, restore = re.findall(r"```sh\n(.*?)```", page, re.S)
     typed(bucket)
     printed = typed(user)
     keys = [re.search(rf"{name} key:?\s+(\S+)", printed, re.I).group(1) for name in ("access", "secret")]
     typed(backup, keys)
+    typed(weekly)
+    typed(prune)
+    planted = f"file://{home}/missing"  # the AWS CLI would fail to read it
+    equal(send(up.s3(*keys), "PUT", f"/backups/{planted}", "", "garbage").status, 200, "a name that is no file of restic's")
     typed(renew)
+    equal(root.delete("backups", planted).status, 204, "its removal")
     before, stored = contents(root), versions(root)
     equal([key for key in before if key.startswith("locks/")], [], "restic could remove its lock files")
     for key in before:
@@ -94,6 +100,9 @@ def the_page_survives_its_own_key(world):
 
     moment = int(time.time()) + 1
     until("the second before the attack is over", lambda: time.time() > moment + 1)
+    pack = max((key for key in before if key.startswith("data/")), key=lambda key: len(before[key]))
+    equal(send(up.s3(*keys), "PUT", f"/backups/{pack}", "", "x" * len(before[pack])).status, 200, "a quiet overwrite")
+    typed(weekly, status=1)
     misuse(up.s3(*keys), stored)
     typed("cairn quota set bucket backups --size 1")  # stands for a quota that the attacker has filled
     typed("rm -r documents; ! " + restore.splitlines()[0])
@@ -102,6 +111,7 @@ def the_page_survives_its_own_key(world):
 
     has(undo, PAGE_TIME)
     typed(undo.replace(PAGE_TIME, stamp(moment)))
+    equal(root.request("GET", "/backups", "lifecycle").status, 404, "the rules")
     equal(up.s3(*keys).get("backups", "config").status, 403, "the stolen key")
     true(contents(root) == before, "the bucket is as it was")
     typed(restore)
