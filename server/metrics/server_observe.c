@@ -248,7 +248,7 @@ static void data_write(struct server *server, struct enc *text)
            data_budget_used(&server->store.write_budget));
     single(text, "cairn_download_budget_used_bytes", "gauge", "Memory budget in use by downloads.",
            data_budget_used(&server->store.read_budget) + data_budget_used(&server->store.small_read_budget));
-    single(text, "cairn_reads_decoded_total", "counter", "Stripes that were read with the help of parity.",
+    single(text, "cairn_reads_decoded_total", "counter", "Stripes that were read from parity because a shard was lost or slow.",
            atomic_load(&server->store.reads_decoded));
     single(text, "cairn_reads_hedged_total", "counter", "Reads that fetched parity because a shard was slow.",
            atomic_load(&server->store.reads_hedged));
