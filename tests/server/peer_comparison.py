@@ -16,7 +16,7 @@ from bench_peers import Comparison
 from peers import BUCKET, Cairn
 from peers_loads import GIB, Settings
 from peers_results import Results, Turn
-from peers_rows import GET_HTTP, SMALL, Group, Row
+from peers_rows import GET_HTTP, REPAIR, SMALL, Group, Row
 
 
 def ratios_pair_the_same_rounds(_world):
@@ -30,6 +30,15 @@ def ratios_pair_the_same_rounds(_world):
                                      "| 3.00 (2.00–4.00) | 1.5: met | 0.50 (0.50–0.50) | 0.45: **missed** |",
                                      "| 0.80 | 1.00 (1.00–1.00) | 1.25 (1.25–1.25) | 1.3: met |"])
     has(list(xml.etree.ElementTree.fromstring(peers_chart.chart(results)).itertext()), ["512 MiB/s", "2.00"])
+
+
+def counts_are_judged_alone_or_beside_minio(_world):
+    flushes = {"Cairn": 70, "MinIO": 100}
+    turns = [Turn("XFS: PUT 4 MiB", server, 1, {"amount": GIB, "seconds": 1, "server_cpu": 1, "requests": 10, "flushes": count})
+             for server, count in flushes.items()]
+    turns.append(Turn(REPAIR.rows[0].name, "Cairn", 1, {"link_bytes": 205, "bytes": 100}))
+    has(peers_report.page(Results("", 2, False, dict.fromkeys(flushes, "1"), turns=turns)),
+        ["| 7.00 | 10.0 | 0.70 | – | 0.6: **missed** |", "| 2.05 | – | – | – | 2.1: met |"])
 
 
 def failures_are_saved_and_the_run_continues(world):
@@ -54,4 +63,5 @@ def failures_are_saved_and_the_run_continues(world):
 
 
 if __name__ == "__main__":
-    run_cases("peer_comparison", {case.__name__: case for case in (ratios_pair_the_same_rounds, failures_are_saved_and_the_run_continues)})
+    run_cases("peer_comparison", {case.__name__: case for case in (ratios_pair_the_same_rounds, counts_are_judged_alone_or_beside_minio,
+                                                                   failures_are_saved_and_the_run_continues)})

@@ -12,7 +12,7 @@ from peers import ROOT, Cairn, Minio, Peer
 from process import run
 from waiting import until
 
-sys.path.append(os.path.join(ROOT, "tests", "machines"))
+sys.path.insert(0, os.path.join(ROOT, "tests", "machines"))
 
 import import_paths  # noqa: F401
 import network
