@@ -707,7 +707,7 @@ def a_thread_that_cannot_be_made(world):
         if status is None:
             break
         true(status != 0, f"status 0 without thread {number}")
-        refusals += "cannot start thread" in run.log
+        refusals += "raise the limit on tasks" in run.log
     true(status is None and refusals >= 3, f"{refusals} refusals in {number} attempts")
 
 
