@@ -17,9 +17,9 @@ void edge_metrics_write(const struct gateway_config *config, struct enc *out)
         edge_cache_stats(config->edge_cache, &stats);
     }
     edge_answers_stats(config->edge_answers, &hits, &bytes);
-    metric_text_single(out, "cairn_cache_hit_bytes_total", "counter", "Bytes of objects that were read from the cache.", stats.hit_bytes);
-    metric_text_single(out, "cairn_cache_miss_bytes_total", "counter", "Object bytes fetched from storage nodes.", stats.miss_bytes);
-    metric_text_single(out, "cairn_cache_written_bytes_total", "counter", "Bytes of objects that were written to the cache.",
+    metric_text_single(out, "cairn_cache_hit_bytes_total", "counter", "Stored bytes that were read from the cache.", stats.hit_bytes);
+    metric_text_single(out, "cairn_cache_miss_bytes_total", "counter", "Stored bytes fetched from storage nodes.", stats.miss_bytes);
+    metric_text_single(out, "cairn_cache_written_bytes_total", "counter", "Stored bytes that were written to the cache.",
                        stats.written_bytes);
     metric_text_single(out, "cairn_cache_skipped_bytes_total", "counter", "Bytes not cached because the disk was too slow.",
                        stats.skipped_bytes);
