@@ -6,14 +6,18 @@ written to, started again.
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
+import contextlib
+import datetime
 import hashlib
 import os
 import shutil
 import subprocess
 import sys
+from unittest import mock
 
 from sets import HERE, S3, Set, addresses, binary, cairn, equal, ids_of, local_cluster, pattern, quote, true
 from features import DOCUMENTS, document, feature_buckets, features_are_there, jobs_go_on
+import s3http
 import scratch
 from counter import Counter, choose
 from server import Server
@@ -232,6 +236,26 @@ def backup_set(golden):
         taken.is_whole()
 
 
+@contextlib.contextmanager
+def two_days_after(golden):
+    """A set has things that rightly end with time, such as unread changes and the records of jobs, so it is always opened at the same
+    age. That is old enough for its certificates to have expired."""
+    now = datetime.datetime.now(datetime.UTC)
+    ahead = datetime.datetime.fromisoformat(golden.manifest["made"] + "T12:00:00Z") + datetime.timedelta(days=2) - now
+    with Folder() as folder:
+        library = os.path.join(folder, "clock_shift.so")
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, os.path.join(HERE, "..", "chaos", "clock_shift.c")], check=True)
+        shifted = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(int(ahead.total_seconds())),
+                   "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+        with mock.patch.dict(os.environ, shifted), mock.patch.object(s3http, "CLOCK_AHEAD", ahead):
+            yield
+
+
+def set_case(function, golden, *args):
+    with two_days_after(golden):
+        function(golden, *args)
+
+
 def main():
     counter = Counter("golden")
     sets = sorted(name for name in os.listdir(HERE) if os.path.exists(os.path.join(HERE, name, "manifest.json")))
@@ -241,7 +265,7 @@ def main():
     for name in choose([f"{commit}-{kind}" for commit in sets for kind in kinds], wanted):
         commit, _, kind = name.partition("-")
         function, *args = kinds[kind]
-        counter.case(name, function, Set(os.path.join(HERE, commit)), *args)
+        counter.case(name, set_case, function, Set(os.path.join(HERE, commit)), *args)
     counter.finish()
 
 

@@ -1,10 +1,10 @@
 """Calls of IAM and STS over a connection of s3http, where boto3 is too slow or not there."""
-import datetime
 import hashlib
 import hmac
 import urllib.parse
 
 from counter import equal
+from s3http import signing_time
 
 VERSIONS = {"iam": "2010-05-08", "sts": "2011-06-15"}
 
@@ -12,7 +12,7 @@ VERSIONS = {"iam": "2010-05-08", "sts": "2011-06-15"}
 def query(link, service, **parameters):
     """The answer, which must be 200."""
     body = urllib.parse.urlencode({"Version": VERSIONS[service], **parameters}).encode()
-    stamp, host = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ"), f"{link.host}:{link.port}"
+    stamp, host = signing_time().strftime("%Y%m%dT%H%M%SZ"), f"{link.host}:{link.port}"
     scope = f"{stamp[:8]}/us-east-1/{service}/aws4_request"
     canonical = f"POST\n/\n\nhost:{host}\nx-amz-date:{stamp}\n\nhost;x-amz-date\n{hashlib.sha256(body).hexdigest()}"
     key = ("AWS4" + link.secret).encode()

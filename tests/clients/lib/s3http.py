@@ -17,6 +17,11 @@ from xml.sax.saxutils import escape
 
 EMPTY = hashlib.sha256(b"").hexdigest()
 SAFE = "-_.~"
+CLOCK_AHEAD = datetime.timedelta()  # for a test whose servers have a shifted clock
+
+
+def signing_time():
+    return datetime.datetime.now(datetime.timezone.utc) + CLOCK_AHEAD
 
 
 class Response:
@@ -87,7 +92,7 @@ class S3:
     # ---- signing ----
     def sign(self, method, path, query, headers, payload, when=None):
         """Headers (lower-case names) with date, payload and Authorization added; path and query raw."""
-        when = when or datetime.datetime.now(datetime.timezone.utc)
+        when = when or signing_time()
         stamp = when.strftime("%Y%m%dT%H%M%SZ")
         headers = dict(headers)
         headers.setdefault("host", f"{self.host}:{self.port}")
@@ -110,7 +115,7 @@ class S3:
                 f"Signature={self.last_signature}")
 
     def presign(self, method, path, seconds, when=None, query="", payload="UNSIGNED-PAYLOAD"):
-        when = when or datetime.datetime.now(datetime.timezone.utc)
+        when = when or signing_time()
         stamp = when.strftime("%Y%m%dT%H%M%SZ")
         scope = f"{stamp[:8]}/{self.region}/s3/aws4_request"
         parts = [p for p in query.split("&") if p] + [
