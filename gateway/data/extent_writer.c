@@ -57,6 +57,7 @@ struct extent_writer {
     uint64_t earlier_filled;
     uint64_t patience_end_ns; /* until then it waits for disks, and begins again however often; 0: no trouble yet */
     bool waits_for_disks;
+    bool has_given_up;        /* its patience ended before enough disks were found */
     struct session_id_wait id_wait;
     uint64_t id_asked_ns;
     struct data_budget_wait budget_wait;
@@ -746,6 +747,7 @@ static bool writer_viable(struct extent_writer *writer)
     }
     const enum durability level = writer_durability(writer);
     if (!writer_can_restart(writer)) { /* from k shards, the owner can make a safe copy */
+        writer->has_given_up = writer->has_given_up || (!writer->dropped && level < writer_goal(writer).required);
         if (level == DURABILITY_UNREADABLE) {
             writer_fail(writer, failure_code(writer), "too few disks stored their shards");
         }
@@ -1006,6 +1008,9 @@ struct extent_writer *extent_writer_new_copy(const struct extent_writer *origina
     params.data = data;
     struct extent_writer *copy = extent_writer_new(original->store, &params);
     copy->budget = &original->store->copy_budget;
+    if (original->has_given_up) { /* the client has waited for disks once already */
+        copy->patience_end_ns = original->patience_end_ns;
+    }
     extent_writer_finish(copy, enc_slice(&original->footer));
     return copy;
 }

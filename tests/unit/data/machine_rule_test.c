@@ -157,6 +157,18 @@ static void a_write_narrows_then_waits_then_fails(void **state)
     extent_expect(2, 2, 4);
 }
 
+/* Its last attempt can end with k shards, and the copies that should make those safe must not each begin to wait again. */
+static void a_write_waits_for_a_second_machine_only_once(void **state)
+{
+    (void)state;
+    world_open(3, 2, 1, 4, 2);
+    leader_says(2, DISK_ABSENT, 50);
+    calls_end_with(1, ERRC_UNAVAILABLE, 0);
+    const uint64_t started_ns = world.env.now_ns;
+    assert_int_equal(put(SMALL_BYTES), ERRC_UNAVAILABLE);
+    assert_in_range((world.env.now_ns - started_ns) / 1000000, 20000, 25000);
+}
+
 static void disks_marked_as_failed_bring_no_exemption(void **state)
 {
     (void)state;
@@ -435,6 +447,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_teardown(name, world_close)
     const struct CMUnitTest tests[] = {
         TEST(a_write_narrows_then_waits_then_fails),
+        TEST(a_write_waits_for_a_second_machine_only_once),
         TEST(disks_marked_as_failed_bring_no_exemption),
         TEST(one_node_of_two_writes_only_on_the_leaders_word),
         TEST(an_exemption_that_ends_during_an_upload_does_not_count),
