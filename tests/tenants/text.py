@@ -20,7 +20,7 @@ KEY = "k" + HOSTILE
 UNSAFE = re.compile("[\x00-\x09\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]|^FORGED", re.M)
 # These run a process or work on the operator's own files and keys. They print nothing that a user has stored.
 WITHOUT_USERS_TEXT = {"server", "cluster", "storage-node", "gateway", "login", "recovery", "credentials", "bench", "version", "help",
-                      "completion", "profile"}
+                      "completion", "profile", "speedtest"}
 OBJECT_COMMANDS = {"ls", "cp", "mv", "du", "find", "stat", "cat", "rm", "share", "event"}  # these have a case of their own
 
 
