@@ -4,6 +4,7 @@
 #include "remote/remote_answer.h"
 
 #define OVERLAP_ROWS 4 /* the page's last entry and the next, even if the service repeats its marker */
+#define OVERLAP_PAGES_MAX 1000
 
 static bool page_has(const struct remote_page *page, struct slice key, struct slice version_id)
 {
@@ -32,11 +33,8 @@ static struct remote_listing listing_before_end(struct remote_listing listing, c
     return listing;
 }
 
-static enum errc successor_find(struct page_overlap *overlap, const struct remote_page *page, const struct remote_page *across,
-                                struct error *e)
+static void successor_note(struct page_overlap *overlap, const struct remote_page *page, const struct remote_page *across)
 {
-    ASSERT(page->count > 0);
-    ASSERT(overlap->key.len == 0);
     const struct remote_entry *last = &page->entries[page->count - 1];
     for (uint32_t i = 0; i < across->count && overlap->key.len == 0; i++) {
         const struct remote_entry *entry = &across->entries[i];
@@ -45,8 +43,30 @@ static enum errc successor_find(struct page_overlap *overlap, const struct remot
             enc_raw(&overlap->version_id, entry->version_id.data, entry->version_id.len);
         }
     }
-    const bool has_passed_last = overlap->key.len > 0 || !across->is_truncated;
-    if (has_passed_last && !page_has(across, last->key, last->version_id)) {
+}
+
+/* A truncated answer can be short or empty. It proves nothing, so the listing goes on until it has passed the end of the page. */
+static enum errc successor_find(struct page_overlap *overlap, struct remote *source, struct remote_listing listing,
+                                const struct remote_page *page, struct error *e)
+{
+    ASSERT(page->count > 0);
+    ASSERT(overlap->key.len == 0);
+    const struct remote_entry *last = &page->entries[page->count - 1];
+    REMOTE_SCRATCH(scratch);
+    bool has_seen_last = false, has_passed_last = false;
+    for (unsigned i = 0; i < OVERLAP_PAGES_MAX && !has_passed_last; i++) {
+        struct remote_page across;
+        const enum errc rc = source_list(source, &listing, &scratch, &across, e);
+        if (rc != ERRC_OK) {
+            return rc;
+        }
+        successor_note(overlap, page, &across);
+        has_seen_last = has_seen_last || page_has(&across, last->key, last->version_id);
+        has_passed_last = overlap->key.len > 0 || !across.is_truncated;
+        listing.after_key = across.next_key;
+        listing.after_version = across.next_version;
+    }
+    if (!has_passed_last || !has_seen_last) {
         return gap_report(last->key, e);
     }
     return overlap->key.len > 0 && !page->is_truncated ? gap_report(enc_slice(&overlap->key), e) : ERRC_OK;
@@ -67,11 +87,7 @@ enum errc page_overlap_check(struct page_overlap *overlap, struct remote *source
     if (page->count == 0) {
         return ERRC_OK;
     }
-    REMOTE_SCRATCH(scratch);
-    struct remote_page across;
-    const struct remote_listing short_listing = listing_before_end(*listing, page);
-    const enum errc rc = source_list(source, &short_listing, &scratch, &across, e);
-    return rc == ERRC_OK ? successor_find(overlap, page, &across, e) : rc;
+    return successor_find(overlap, source, listing_before_end(*listing, page), page, e);
 }
 
 void page_overlap_end(struct page_overlap *overlap)

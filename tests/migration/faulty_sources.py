@@ -38,11 +38,11 @@ class Healthy(MockSource):
 
 
 class Paging(Healthy):
-    """Spoils the page that has a chosen version. The variant is (how, whether that version is among the deleted keys)."""
+    """Spoils the page that has a chosen version. The variant is (how, its place among the deleted keys, or None for the victim)."""
 
     def page(self, query):
-        page, (how, is_deleted) = super().page(query), self.variant
-        chosen = self.versions[-self.page_rows - 2] if is_deleted else self.victim
+        page, (how, place) = super().page(query), self.variant
+        chosen = self.victim if place is None else self.versions[-self.page_rows - place]
         if chosen not in page.rows[page.start:page.end] or query.get("prefix"):
             return page
         changes = {"skips the next": {"resume": page.end + self.page_rows}, "repeats rows": {"resume": max(page.end - 2, 1)},

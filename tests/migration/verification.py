@@ -56,7 +56,12 @@ def judge(world, fault, variants, harmless=()):
 
 def wrong_pages(world):
     ways = ("skips the next", "repeats rows", "repeats itself", "claims to be the last", "lacks its end", "lacks its start", "is empty")
-    judge(world, Paging, itertools.product(ways, (False, True)))
+    judge(world, Paging, itertools.product(ways, (None, 2)))
+
+
+def empty_pages(world):
+    """At some of these places, the short listing across the end of the page before is empty too."""
+    judge(world, Paging, [("is empty", place) for place in range(-2, 5)])
 
 
 def omitted_versions(world):
@@ -336,7 +341,7 @@ def incomplete_documents_are_errors(world):
     has(target.text("migrate", "plan", "old", status=1), ["not a list of buckets"])
 
 
-CASES = (wrong_pages, refused_calls, ignored_parameters, omitted_versions, hidden_keys, wrong_encodings, truncated_answers,
+CASES = (wrong_pages, empty_pages, refused_calls, ignored_parameters, omitted_versions, hidden_keys, wrong_encodings, truncated_answers,
          a_served_key_outlives_a_crash, a_served_key_counts_in_a_cluster, a_new_bucket_is_noticed, refusals_are_not_absence,
          a_late_fallback_loses_no_version, a_tier_at_the_source_is_named, damage_shows_in_plans_and_reads, unchecked_contents_are_named,
          a_rolling_upgrade_claims_no_more_than_it_checks, a_hidden_marker_is_not_absence, force_shows_no_refuted_proof,
