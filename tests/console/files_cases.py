@@ -193,8 +193,9 @@ def every_row_of_a_mock_million_can_be_reached(world):
     middle = link(page, "500000")
     middle.hover()
     before = middle.bounding_box()["y"]
-    page.mouse.wheel(0, 100)
-    until("the wheel moves the rows pixel for pixel", lambda: abs(middle.bounding_box()["y"] - before + 100) <= 1)
+    # A busy Chromium drops some simulated wheel events. The list only listens to the scrolling that they cause.
+    page.locator(".files-scroller").evaluate("(list) => list.scrollBy(0, 100)")
+    until("a short scroll moves the rows pixel for pixel", lambda: abs(middle.bounding_box()["y"] - before + 100) <= 1)
     true(names(page).count() < 50, "only the rows near the view are drawn")
 
     page.locator(".files-scroller").evaluate(SCROLL_ROWS, 400)
