@@ -96,11 +96,15 @@ static enum errc add(struct voter *voter, struct raft_core_members *members, uns
 static bool has_answered_since_request(struct voter *voter, uint64_t id)
 {
     const struct voter_peer *peer = voter_peer_find(voter, id);
-    uint64_t now_ns = voter_lease_clock_ns(voter);
-    if (voter->promotion.id != id || now_ns - voter->promotion.asked_ns > PROMOTION_RETRY_NS) {
-        voter->promotion = (struct voter_promotion){ id, now_ns };
+    if (peer == NULL) {
+        return false;
     }
-    return peer != NULL && peer->acked_ns > voter->promotion.asked_ns;
+    struct voter_promotion *promotion = &voter->promotions[peer - voter->raft.others];
+    uint64_t now_ns = voter_lease_clock_ns(voter);
+    if (promotion->id != id || now_ns - promotion->asked_ns > PROMOTION_RETRY_NS) {
+        *promotion = (struct voter_promotion){ id, now_ns };
+    }
+    return peer->acked_ns > promotion->asked_ns;
 }
 
 static enum errc promote(struct voter *voter, struct raft_core_members *members, unsigned at, struct error *e)

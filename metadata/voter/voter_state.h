@@ -34,7 +34,7 @@ struct voter {
     uint64_t retention_bytes; /* 0: by the size of the state */
     struct task start_task;
 
-    struct voter_promotion promotion;
+    struct voter_promotion promotions[RAFT_MEMBERS_MAX]; /* in the order of raft.others */
     struct voter_queue queue;
     struct voter_space space;
     struct voter_raft raft;

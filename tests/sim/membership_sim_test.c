@@ -284,7 +284,7 @@ static void world_end(struct world *w)
     mem_free(w);
 }
 
-static void plan_run(struct plan plan, uint64_t seed)
+static struct world *world_begin(struct plan plan, uint64_t seed)
 {
     struct world *w = mem_alloc(sizeof(*w));
     *w = (struct world){ .plan = plan, .sim = env_sim_create(seed, DISK_BYTES) };
@@ -292,6 +292,12 @@ static void plan_run(struct plan plan, uint64_t seed)
     w->net = net_sim_create(w->sim);
     w->home = env->vt->executor_create(env, "test", 1);
     host_open(w, 0, machine_add(w), true);
+    return w;
+}
+
+static void plan_run(struct plan plan, uint64_t seed)
+{
+    struct world *w = world_begin(plan, seed);
     for (unsigned host = 1; host < plan.voters; host++) {
         host_join(w, host);
         assert_true(change_run(w, MEMBER_ADD, host, false) && change_run(w, MEMBER_PROMOTE, host, false));
@@ -332,8 +338,30 @@ static void any_majority_elects_a_leader(void **state)
     }
 }
 
+/* As the pods of the Helm chart do. A request for one standby must not restart the wait for the other's answer. */
+static void two_standbys_that_ask_in_turns_are_promoted(void **state)
+{
+    (void)state;
+    struct world *w = world_begin((struct plan){ .voters = 2 }, 1);
+    bool is_promoted[3] = { true, false, false };
+    for (unsigned host = 1; host <= 2; host++) {
+        host_join(w, host);
+        assert_true(change_run(w, MEMBER_ADD, host, false));
+    }
+    for (unsigned turn = 0; turn < 40; turn++) {
+        const unsigned host = 1 + turn % 2;
+        is_promoted[host] = is_promoted[host] || change_ask(w, commit_await(w, CHANGE_TICKS), MEMBER_PROMOTE, host) == ERRC_OK;
+        for (unsigned i = 0; i < GREETING_TICKS / 2; i++) {
+            (void)tick(w);
+        }
+    }
+    assert_true(is_promoted[1] && is_promoted[2]);
+    world_end(w);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { cmocka_unit_test(any_majority_elects_a_leader) };
+    const struct CMUnitTest tests[] = { cmocka_unit_test(two_standbys_that_ask_in_turns_are_promoted),
+                                        cmocka_unit_test(any_majority_elects_a_leader) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
