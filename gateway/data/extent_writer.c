@@ -1009,6 +1009,7 @@ struct extent_writer *extent_writer_new_copy(const struct extent_writer *origina
     struct extent_writer *copy = extent_writer_new(original->store, &params);
     copy->budget = &original->store->copy_budget;
     if (original->has_given_up) { /* the client has waited for disks once already */
+        copy->has_given_up = true;
         copy->patience_end_ns = original->patience_end_ns;
     }
     extent_writer_finish(copy, enc_slice(&original->footer));

@@ -164,9 +164,12 @@ static void a_write_waits_for_a_second_machine_only_once(void **state)
     world_open(3, 2, 1, 4, 2);
     leader_says(2, DISK_ABSENT, 50);
     calls_end_with(1, ERRC_UNAVAILABLE, 0);
-    const uint64_t started_ns = world.env.now_ns;
-    assert_int_equal(put(SMALL_BYTES), ERRC_UNAVAILABLE);
-    assert_in_range((world.env.now_ns - started_ns) / 1000000, 20000, 25000);
+    const uint64_t sizes[] = { SMALL_BYTES, LARGE_BYTES };
+    for (unsigned i = 0; i < 2; i++) {
+        const uint64_t started_ns = world.env.now_ns;
+        assert_int_equal(put(sizes[i]), ERRC_UNAVAILABLE);
+        assert_in_range((world.env.now_ns - started_ns) / 1000000, 20000, 25000);
+    }
 }
 
 static void disks_marked_as_failed_bring_no_exemption(void **state)
