@@ -51,6 +51,23 @@ class Paging(Healthy):
         return dataclasses.replace(page, **changes[how])
 
 
+class EmptyPages(Paging):
+    """With the variant "every other", it also sends empty pages that omit nothing, as AWS may."""
+
+    def listing(self, query):
+        marker = query.get("key-marker", "")
+        if self.variant != "every other" or "versions" not in query or not marker:
+            return super().listing(query)
+        version = query.get("version-id-marker", "")
+        if marker.endswith(" again"):
+            return super().listing({**query, "key-marker": marker.removesuffix(" again")})
+        return document("ListVersionsResult", f"<IsTruncated>true</IsTruncated><NextKeyMarker>{escape(marker)} again</NextKeyMarker>"
+                        + f"<NextVersionIdMarker>{version}</NextVersionIdMarker>" * bool(version))
+
+    def page(self, query):
+        return Healthy.page(self, query) if self.variant == "every other" else super().page(query)
+
+
 class Omitting(Healthy):
     """The bucket's listing of versions lacks the victim's "key", or only that "version"."""
 

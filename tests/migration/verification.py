@@ -16,7 +16,7 @@ from migration_world import MIB, CairnSource, ClusterTarget, Minio, Target, code
 # isort: split
 from bucket_comparison import assert_equals_model
 from cluster import BINARY
-from faulty_sources import ANNOUNCEMENTS, Encoding, Healthy, Hiding, Ignoring, Omitting, Paging, Refusing, Truncating
+from faulty_sources import ANNOUNCEMENTS, EmptyPages, Encoding, Healthy, Hiding, Ignoring, Omitting, Paging, Refusing, Truncating
 from mock_source import Answer, MockSource, Version, document, refusal
 from past_program import program_of
 from server_world import NeedsPrivilege
@@ -61,7 +61,7 @@ def wrong_pages(world):
 
 def empty_pages(world):
     """At some of these places, the short listing across the end of the page before is empty too."""
-    judge(world, Paging, [("is empty", place) for place in range(-2, 5)])
+    judge(world, EmptyPages, [("is empty", place) for place in range(-2, 5)], harmless=["every other"])
 
 
 def omitted_versions(world):
