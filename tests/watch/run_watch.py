@@ -6,6 +6,7 @@
 Windows, `for` and thresholds that are times are shortened (watch_world.py); nothing else of the rules is changed. Small disks are tmpfs,
 for root. CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
+import concurrent.futures
 import contextlib
 import inspect
 import json
@@ -216,7 +217,16 @@ def a_cluster_loses_processes(world):
         for name in ("node2", "node3"):
             cluster.tool("kill", name)
         prometheus.fires("CairnWritesRefused")
-        prometheus.fires("CairnRequestsFail", lambda: equal(s3.put("bucket", "k", bytes(MIB)).status, 503, "put"))
+
+        def put():
+            with contextlib.closing(cluster.s3()) as client:
+                return client.put("bucket", "k", bytes(MIB)).status
+
+        # A PUT waits 20 seconds for disks, which is longer than the shortened window. So the PUTs must overlap.
+        with concurrent.futures.ThreadPoolExecutor(64) as pool:
+            puts = []
+            prometheus.fires("CairnRequestsFail", lambda: puts.append(pool.submit(put)))
+        equal({each.result() for each in puts}, {503}, "the statuses of the PUTs")
         cluster.tool("up")
         prometheus.ends("CairnDiskDown", "CairnWritesRefused", "CairnRequestsFail", "CairnRepairStalls")
 
@@ -349,7 +359,7 @@ def limits_are_reached(world):
         prometheus.fires("CairnQuotaFull")
         equal(prometheus.query("cairn_account_bytes or cairn_bucket_bytes"), [], "names without --metrics-names")
         resource.prlimit(up.process.pid, resource.RLIMIT_NOFILE, (500, 500))
-        for _ in range(450 - len(os.listdir(f"/proc/{up.process.pid}/fd"))):
+        while len(os.listdir(f"/proc/{up.process.pid}/fd")) < 420:  # the alert fires above 400, and clients are refused from 438
             client = up.s3()
             connections.callback(client.close)
             ok(client.stat("bucket", "k"))
