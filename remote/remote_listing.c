@@ -1,5 +1,6 @@
 #include "remote/remote_listing.h"
 
+#include "common/base/crc64nvme.h"
 #include "gateway/s3/s3_time.h"
 #include "gateway/s3/s3_uri.h"
 #include "remote/remote_answer.h"
@@ -162,6 +163,24 @@ static struct slice marker_decode(struct slice raw, struct slice after, struct s
     return is_raw_lower == (slice_compare(is_raw_lower ? raw : decoded, after) > 0) ? raw : decoded;
 }
 
+static uint64_t markers_hash(const struct remote_page *page)
+{
+    const struct slice markers[] = { page->next_key, page->next_version, page->next_token };
+    uint64_t hash = 0;
+    for (size_t i = 0; i < sizeof(markers) / sizeof(markers[0]); i++) {
+        hash = crc64nvme_update(hash, &markers[i].len, sizeof(markers[i].len));
+        if (markers[i].len > 0) {
+            hash = crc64nvme_update(hash, markers[i].data, markers[i].len);
+        }
+    }
+    return hash;
+}
+
+static bool page_closes_cycle(const struct remote_listing *listing, const struct remote_page *page)
+{
+    return page->count == 0 && listing->empty_page_count > 0 && markers_hash(page) == listing->seen_markers_hash;
+}
+
 /* False: the listing does not advance. */
 static bool sequel_parse(const struct remote_listing *listing, const struct s3_xml_node *root, bool is_encoded, struct arena *scratch,
                          struct remote_page *page)
@@ -197,7 +216,7 @@ static enum errc page_parse(const struct remote_listing *listing, const struct s
     if (!flag_parse(root, "IsTruncated", &page->is_truncated)) {
         return error_set(e, ERRC_CORRUPT, "the listing does not say whether it is complete (no element IsTruncated)");
     }
-    if (page->is_truncated && !sequel_parse(listing, root, is_encoded, scratch, page)) {
+    if (page->is_truncated && (!sequel_parse(listing, root, is_encoded, scratch, page) || page_closes_cycle(listing, page))) {
         return error_set(e, ERRC_CORRUPT, "the listing does not advance");
     }
     return ERRC_OK;
@@ -244,13 +263,31 @@ enum errc remote_listing_read(const struct remote_listing *listing, struct slice
     return has_room && page_keep(arena, ret) ? ERRC_OK : error_set(e, ERRC_LIMIT, "the listing is too large");
 }
 
+/* AWS may send any number of empty pages, so they cannot be limited. Brent's method finds a cycle of any length with one saved page. */
+void remote_listing_follow(struct remote_listing *listing, const struct remote_page *page)
+{
+    listing->after_key = page->next_key;
+    listing->after_version = page->next_version;
+    listing->token = page->next_token;
+    listing->has_generations = page->has_generations;
+    if (page->count > 0) {
+        listing->empty_page_count = 0;
+        return;
+    }
+    const uint64_t count = ++listing->empty_page_count;
+    const bool is_power_of_two = (count & (count - 1)) == 0;
+    if (is_power_of_two) {
+        listing->seen_markers_hash = markers_hash(page);
+    }
+}
+
 bool remote_listing_advance(struct remote_listing *listing, const struct remote_page *page, struct arena *room)
 {
+    remote_listing_follow(listing, page);
     arena_done(room);
     arena_init(room, REMOTE_PAGE_ARENA_BYTES);
     listing->after_key = arena_copy(room, page->next_key);
     listing->after_version = arena_copy(room, page->next_version);
     listing->token = arena_copy(room, page->next_token);
-    listing->has_generations = page->has_generations;
     return page->is_truncated;
 }

@@ -33,6 +33,9 @@ struct remote_listing {
     struct slice token; /* takes the place of after_key */
     uint32_t limit;     /* 0: REMOTE_PAGE_ROWS_MAX */
     bool keeps_marker;  /* after_key is sent even if it precedes the prefix, which MinIO refuses */
+    /* remote_listing_follow() keeps these, so that empty pages that lead back to each other are noticed. */
+    uint64_t empty_page_count; /* since the last entry */
+    uint64_t seen_markers_hash;
 };
 
 struct remote_page {
@@ -51,7 +54,9 @@ void remote_listing_ask(const struct remote_listing *listing, struct s3_call *ca
 /* The page is in the arena; LIMIT: that is full. UNSUPPORTED: it has listed objects in place of versions. CORRUPT. */
 MUST_CHECK enum errc remote_listing_read(const struct remote_listing *listing, struct slice xml, struct arena *arena,
                                          struct remote_page *ret, struct error *e);
-/* Moves on to the next page, and returns whether there is one. The markers are copied to `room`, which the caller frees. */
+/* Moves on to the next page. The listing then borrows the page's markers. */
+void remote_listing_follow(struct remote_listing *listing, const struct remote_page *page);
+/* Likewise, and returns whether there is a next page. The markers are copied to `room`, which the caller frees. */
 bool remote_listing_advance(struct remote_listing *listing, const struct remote_page *page, struct arena *room);
 bool remote_entry_keep(struct arena *arena, struct remote_entry *entry); /* moves all of its texts but the key into the arena */
 

@@ -156,7 +156,10 @@ static enum errc gaps_fill(struct remote *source, struct remote_listing listing,
             return rc;
         }
     }
-    return page->is_truncated && page->count > 0 ? versions_repair(&repair, arena, page) : ERRC_OK;
+    if (page->is_truncated && page->count == 0) { /* without a last key, the places of skipped keys are unknown */
+        return error_set(e, ERRC_CORRUPT, "SeaweedFS sends an empty page in the middle of a listing, which may skip keys");
+    }
+    return page->is_truncated ? versions_repair(&repair, arena, page) : ERRC_OK;
 }
 
 /* For a null version of several chunks, the listing has an ETag of the chunks, which no other request shows. */

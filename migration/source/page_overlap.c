@@ -63,8 +63,7 @@ static enum errc successor_find(struct page_overlap *overlap, struct remote *sou
         successor_note(overlap, page, &across);
         has_seen_last = has_seen_last || page_has(&across, last->key, last->version_id);
         has_passed_last = overlap->key.len > 0 || !across.is_truncated;
-        listing.after_key = across.next_key;
-        listing.after_version = across.next_version;
+        remote_listing_follow(&listing, &across);
     }
     if (!has_passed_last || !has_seen_last) {
         return gap_report(last->key, e);

@@ -44,8 +44,7 @@ static enum errc page_turn(struct source_cursor *cursor, struct remote *source, 
     while (rc == ERRC_OK && cursor->at < cursor->page.count && is_repeated(&cursor->listing, &cursor->page.entries[cursor->at])) {
         cursor->at++;
     }
-    cursor->listing.after_key = cursor->page.next_key;
-    cursor->listing.after_version = cursor->page.next_version;
+    remote_listing_follow(&cursor->listing, &cursor->page);
     cursor->listing.limit = REMOTE_PAGE_ROWS_MAX;
     arena_done(&previous);
     return rc;

@@ -1,5 +1,6 @@
 #include "migration/source/source_list.h"
 
+#include "common/base/assert.h"
 #include "migration/source/folder_order.h"
 #include "migration/source/source_answer.h"
 #include "migration/source/source_cursor.h"
@@ -87,11 +88,20 @@ static enum errc page_fetch_wider(struct remote *source, const struct remote_lis
             return rc;
         }
         page_filter(ret, listing->prefix, has_moved ? listing->after_key : SLICE_EMPTY);
-        wider.after_key = ret->next_key;
-        wider.after_version = ret->next_version;
-        wider.token = ret->next_token;
+        remote_listing_follow(&wider, ret);
     } while (ret->count == 0 && ret->is_truncated);
     return ERRC_OK;
+}
+
+/* Keeps the first entries, and lets the listing continue after them. */
+static void page_end_at(struct remote_page *page, uint32_t count)
+{
+    ASSERT(count > 0 && count <= page->count);
+    page->count = count;
+    page->is_truncated = true;
+    page->next_token = SLICE_EMPTY;
+    page->next_key = page->entries[count - 1].key;
+    page->next_version = page->entries[count - 1].version_id;
 }
 
 /*
@@ -112,21 +122,15 @@ static enum errc end_confirm(struct remote *source, struct remote_listing listin
     listing.after_key = enc_slice(&own_marker);
     const enum errc rc = remote_list(source, &listing, arena, &again, e);
     enc_free(&own_marker);
-    if (rc == ERRC_OK && (again.count > page->count || (again.count == page->count && again.is_truncated))) {
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (again.count > page->count || (again.count == page->count && again.is_truncated)) {
         *page = again;
+    } else if (again.is_truncated) { /* a shorter page that has a sequel does not confirm the end */
+        page_end_at(page, page->count);
     }
-    return rc;
-}
-
-static void page_limit(struct remote_page *page, uint32_t limit)
-{
-    if (page->count > limit) {
-        page->count = limit;
-        page->is_truncated = true;
-        page->next_token = SLICE_EMPTY;
-        page->next_key = page->entries[limit - 1].key;
-        page->next_version = page->entries[limit - 1].version_id;
-    }
+    return ERRC_OK;
 }
 
 enum errc source_list(struct remote *source, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret,
@@ -155,7 +159,9 @@ enum errc source_list(struct remote *source, const struct remote_listing *listin
         return error_set(e, rc == ERRC_NOT_FOUND ? ERRC_UNAVAILABLE : rc, "%s", cause.text);
     }
     page_filter(ret, asked.prefix, SLICE_EMPTY);
-    page_limit(ret, asked.limit);
+    if (ret->count > asked.limit) {
+        page_end_at(ret, asked.limit);
+    }
     return ERRC_OK;
 }
 

@@ -330,6 +330,43 @@ def a_refused_confirmation_confirms_nothing(world):
     true(code_of(target.s3.list_objects, Bucket="bucket", Marker="d/1"), "the listing fails")
 
 
+def a_short_confirmation_confirms_nothing(world):
+    class EndingEarly(MockSource):
+        """After the marker "d/1", it sends two keys and claims the end. With MinIO's suffix, it sends one and has more."""
+
+        def listing(self, query):
+            return dataclasses.replace(super().listing(query), headers={"X-Xss-Protection": "1"})
+
+        def page(self, query):
+            page, marker = super().page(query), query.get("marker", "")
+            if marker.startswith("d/1[minio_cache"):
+                return dataclasses.replace(page, end=2, resume=2)
+            return dataclasses.replace(page, end=3) if marker == "d/1" else page
+    keys = [f"d/{number}" for number in range(1, 6)]
+    target = started(world, EndingEarly(world, [Version(key, [b"text"]) for key in keys]), "--paused")
+    pages = target.s3.get_paginator("list_objects").paginate(Bucket="bucket", Marker="d/1")
+    equal([row["Key"] for page in pages for row in page.get("Contents", [])], keys[1:], "the keys")
+
+
+def empty_page(marker):
+    return document("ListVersionsResult", f"<IsTruncated>true</IsTruncated><NextKeyMarker>{marker}</NextKeyMarker>")
+
+
+def empty_pages_in_a_cycle_stop_the_copy(world):
+    source = MockSource(world, [Version("key", [b"text"])])
+    target = started(world, source, "--paused")
+    source.intercept = lambda _key, query: "versions" in query and empty_page("b" if query.get("key-marker") == "a" else "a")
+    has(target.text("migrate", "start", "old", "--wait", status=1), ["the listing does not advance"])
+
+
+def an_empty_page_in_folder_order_stops_the_copy(world):
+    source = MockSource(world, [Version(key, [b"text"]) for key in ("d-1", "d/1", "d/2")])
+    source.server = "SeaweedFS"
+    target = started(world, source, "--paused")
+    source.intercept = lambda _key, query: query.keys() & {"versions", "key-marker", "delimiter"} == {"versions"} and empty_page("d/0")
+    has(target.text("migrate", "start", "old", "--wait", status=1), ["an empty page in the middle of a listing"])
+
+
 def incomplete_documents_are_errors(world):
     source = MockSource(world, [Version("key", [b"text"], tags={"a": "1", "b": "2"})])
     target = started(world, source, "--paused")
@@ -346,7 +383,8 @@ CASES = (wrong_pages, empty_pages, refused_calls, ignored_parameters, omitted_ve
          a_late_fallback_loses_no_version, a_tier_at_the_source_is_named, damage_shows_in_plans_and_reads, unchecked_contents_are_named,
          a_rolling_upgrade_claims_no_more_than_it_checks, a_hidden_marker_is_not_absence, force_shows_no_refuted_proof,
          unread_locks_are_named, a_throttled_sample_is_no_problem, a_listed_folder_must_arrive, full_metadata_serves_only_listed_keys,
-         a_refused_confirmation_confirms_nothing, incomplete_documents_are_errors, full_metadata_serves_no_new_key_after_verification)
+         a_refused_confirmation_confirms_nothing, incomplete_documents_are_errors, full_metadata_serves_no_new_key_after_verification,
+         a_short_confirmation_confirms_nothing, empty_pages_in_a_cycle_stop_the_copy, an_empty_page_in_folder_order_stops_the_copy)
 
 if __name__ == "__main__":
     run_cases("migration_verification", {case.__name__: case for case in CASES})
