@@ -3,9 +3,12 @@
 
     tests/recovery/scheme_upgrade.py [CASE...]
 """
+import contextlib
 import random
 import shutil
+import threading
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 from machine_cluster import MachineCluster
 from model import Model
@@ -173,6 +176,27 @@ def what_would_not_fit_is_refused(world):
     equal([scheme_of(server, bucket, "key00000") for bucket in ("small", "large")], ["1+1", "1+0"])
 
 
+@contextlib.contextmanager
+def slow_download(server, bucket, key, size):
+    """Reads 32 KiB/s during the block, because a client that stops reading is disconnected. Then it reads the rest, and checks it."""
+    has_ended = threading.Event()
+
+    def read(download):
+        start = b""
+        while not has_ended.wait(0.5):
+            start += download.read(16 << 10)
+        return start + download.read()
+
+    url = f"http://{server.listen}{server.s3().presign('GET', f'/{bucket}/{key}', 600)}"
+    with urllib.request.urlopen(url) as download, ThreadPoolExecutor(1) as pool:
+        body = pool.submit(read, download)
+        try:
+            yield
+        finally:
+            has_ended.set()
+        true(body.result() == body_of(key, size), "the download has other bytes")
+
+
 def a_download_outlasts_the_upgrade(world):
     """It keeps the old shards, so the disks are nearly full when the second bucket's turn comes."""
     mount_disk(world, world.folder / "server", 2000)
@@ -180,7 +204,7 @@ def a_download_outlasts_the_upgrade(world):
     make_bucket(server, "first", {"film": 70 * MIB})
     make_bucket(server, "second", {"key": MIB})
     server.up("--erasure", "2+1")
-    with urllib.request.urlopen(f"http://{server.listen}{server.s3().presign('GET', '/first/film', 600)}") as download:
+    with slow_download(server, "first", "film", 70 * MIB):
         server.run("bucket", "upgrade", "first", "--wait")
         take_space(server.home, 10)
         until("the disks are low on space", lambda: all(disk["needs_attention"] for disk in server.ask("disk", "list")["disks"]))
@@ -189,7 +213,6 @@ def a_download_outlasts_the_upgrade(world):
         checks = read_metric(server.admin, "cairn_repair_checks_total")
         until("repair has seen it", lambda: read_metric(server.admin, "cairn_repair_checks_total") > checks + 5)
         equal(scheme_of(server, "second", "key"), "1+0")
-        true(download.read() == body_of("film", 70 * MIB), "the download has other bytes")
     until("the upgrade continues", lambda: scheme_of(server, "second", "key") == "2+1")
 
 
@@ -197,12 +220,12 @@ def a_download_outlasts_two_upgrades(world):
     """The second puts some shards where the download expects those of the original scheme."""
     server, sizes = Single(world, "server", 4).up("--erasure", "1+0").up(), numbered("film", 12, 30 * MIB)
     make_bucket(server, "films", sizes)
-    downloads = {key: urllib.request.urlopen(f"http://{server.listen}{server.s3().presign('GET', f'/films/{key}', 600)}") for key in sizes}
-    for scheme in ("3+1", "2+2"):
-        server.run("class", "set", "STANDARD", scheme)
-        server.run("bucket", "upgrade", "films", "--wait")
-    for key, download in downloads.items():
-        true(download.read() == body_of(key, sizes[key]), "the download has other bytes")
+    with contextlib.ExitStack() as downloads:
+        for key, size in sizes.items():
+            downloads.enter_context(slow_download(server, "films", key, size))
+        for scheme in ("3+1", "2+2"):
+            server.run("class", "set", "STANDARD", scheme)
+            server.run("bucket", "upgrade", "films", "--wait")
 
 
 def classes_are_respected_and_a_canceled_upgrade_is_reported(world):
