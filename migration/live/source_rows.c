@@ -112,8 +112,7 @@ static enum errc page_take(struct source_rows *rows, const struct remote_page *p
         }
     }
     rows->is_last = !page->is_truncated;
-    rows->next.after_key = page->next_key;
-    rows->next.after_version = page->next_version;
+    remote_listing_follow(&rows->next, page);
     rows->next.limit = REMOTE_PAGE_ROWS_MAX;
     if (rows->is_in_marker && (rows->is_last || rows->count < page->count)) {
         start_after_marker(rows);

@@ -44,7 +44,9 @@ static enum errc page_turn(struct source_cursor *cursor, struct remote *source, 
     while (rc == ERRC_OK && cursor->at < cursor->page.count && is_repeated(&cursor->listing, &cursor->page.entries[cursor->at])) {
         cursor->at++;
     }
-    remote_listing_follow(&cursor->listing, &cursor->page);
+    if (rc == ERRC_OK) { /* the markers of a refused page are not in the arena */
+        remote_listing_follow(&cursor->listing, &cursor->page);
+    }
     cursor->listing.limit = REMOTE_PAGE_ROWS_MAX;
     arena_done(&previous);
     return rc;

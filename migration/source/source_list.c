@@ -80,6 +80,7 @@ static enum errc page_fetch_wider(struct remote *source, const struct remote_lis
     wider.prefix = source_key_plain_start(listing->prefix);
     wider.after_key = source_key_plain_start(listing->after_key);
     wider.limit = REMOTE_PAGE_ROWS_MAX;
+    wider.empty_page_count = 0; /* it may pass the same markers again */
     const bool has_moved = wider.after_key.len < listing->after_key.len;
     wider.after_version = has_moved ? SLICE_EMPTY : listing->after_version;
     do {
@@ -127,8 +128,14 @@ static enum errc end_confirm(struct remote *source, struct remote_listing listin
     }
     if (again.count > page->count || (again.count == page->count && again.is_truncated)) {
         *page = again;
-    } else if (again.is_truncated) { /* a shorter page that has a sequel does not confirm the end */
-        page_end_at(page, page->count);
+        return ERRC_OK;
+    }
+    if (!again.is_truncated) {
+        return ERRC_OK;
+    }
+    page_end_at(page, page->count); /* a shorter page that has a sequel does not confirm the end */
+    if (slice_equal(page->next_key, marker) && slice_equal(page->next_version, listing.after_version)) {
+        return error_set(e, ERRC_CORRUPT, "the listing does not advance");
     }
     return ERRC_OK;
 }

@@ -357,6 +357,23 @@ def empty_pages_in_a_cycle_stop_the_copy(world):
     target = started(world, source, "--paused")
     source.intercept = lambda _key, query: "versions" in query and empty_page("b" if query.get("key-marker") == "a" else "a")
     has(target.text("migrate", "start", "old", "--wait", status=1), ["the listing does not advance"])
+    equal(code_of(lambda: target.s3.list_object_versions(Bucket="bucket")), "ServiceUnavailable", "a client's listing")
+    has(target.text("migrate", "plan", "old", status=1), ["listing does not advance"])
+
+
+def a_repeated_marker_is_no_progress(world):
+    class Repeating(MockSource):
+        """After the marker "d/1", it sends that key again and claims the end. With MinIO's suffix, it sends an empty page."""
+
+        def listing(self, query):
+            answer = empty_page("e") if "[minio_cache" in query.get("key-marker", "") else super().listing(query)
+            return dataclasses.replace(answer, headers={"X-Xss-Protection": "1"})
+
+        def page(self, query):
+            page = super().page(query)
+            return dataclasses.replace(page, start=0, end=1) if query.get("key-marker") == "d/1" else page
+    target = started(world, Repeating(world, [Version(key, [b"text"]) for key in ("d/1", "d/2")], page_rows=1), "--paused")
+    has(target.text("migrate", "start", "old", "--wait", status=1), ["the listing does not advance"])
 
 
 def an_empty_page_in_folder_order_stops_the_copy(world):
@@ -384,7 +401,8 @@ CASES = (wrong_pages, empty_pages, refused_calls, ignored_parameters, omitted_ve
          a_rolling_upgrade_claims_no_more_than_it_checks, a_hidden_marker_is_not_absence, force_shows_no_refuted_proof,
          unread_locks_are_named, a_throttled_sample_is_no_problem, a_listed_folder_must_arrive, full_metadata_serves_only_listed_keys,
          a_refused_confirmation_confirms_nothing, incomplete_documents_are_errors, full_metadata_serves_no_new_key_after_verification,
-         a_short_confirmation_confirms_nothing, empty_pages_in_a_cycle_stop_the_copy, an_empty_page_in_folder_order_stops_the_copy)
+         a_short_confirmation_confirms_nothing, empty_pages_in_a_cycle_stop_the_copy, an_empty_page_in_folder_order_stops_the_copy,
+         a_repeated_marker_is_no_progress)
 
 if __name__ == "__main__":
     run_cases("migration_verification", {case.__name__: case for case in CASES})

@@ -100,10 +100,24 @@ static enum errc part_ask(const struct command_call *call, const char *bucket, c
     }
 }
 
+/* Takes each part in turn. A source whose pages lead back to each other would be counted for ever. */
+static enum errc cursor_check(json_t *seen_cursors, const json_t *part, struct error *e)
+{
+    const char *cursor = json_string_value(json_object_get(part, "next"));
+    if (cursor == NULL) {
+        return ERRC_OK;
+    }
+    if (json_object_get(seen_cursors, cursor) != NULL) {
+        return error_set(e, ERRC_CORRUPT, "the source's listing does not advance");
+    }
+    (void)json_object_set_new(seen_cursors, cursor, json_true());
+    return ERRC_OK;
+}
+
 static enum errc bucket_count(const struct command_call *call, const char *bucket, json_t *row, struct error *e)
 {
     const bool shows = isatty(STDERR_FILENO) && !call->json;
-    json_t *last = NULL;
+    json_t *last = NULL, *seen_cursors = json_object();
     enum errc rc;
     do {
         json_t *part = NULL;
@@ -117,8 +131,12 @@ static enum errc bucket_count(const struct command_call *call, const char *bucke
         counts_add(row, part);
         json_decref(last);
         last = part;
-    } while (json_is_string(json_object_get(last, "next")));
+        if (rc == ERRC_OK) {
+            rc = cursor_check(seen_cursors, part, e);
+        }
+    } while (rc == ERRC_OK && json_is_string(json_object_get(last, "next")));
     (void)fputs(shows ? "\r\033[K" : "", stderr);
+    json_decref(seen_cursors);
     json_decref(last);
     return rc;
 }
