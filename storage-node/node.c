@@ -112,7 +112,7 @@ void node_op_finish(struct node_op *op, enum errc rc)
     struct rpc_call *call = op->call;
     atomic_fetch_sub(op->reading ? &disk->read_queue_bytes : &disk->write_queue_bytes, op->queue_bytes);
     if (op->admitted_bytes > 0) {
-        atomic_fetch_sub(&disk->admission.promised_bytes, op->admitted_bytes);
+        admit_promise_end(disk, op->admitted_bytes);
     }
     if (call != NULL && rc != ERRC_OK && op->error.code != ERRC_OK) {
         call->error = op->error;

@@ -76,12 +76,27 @@ static uint64_t op_shard_bytes(const struct node_op *op)
 static bool room_promise(struct node_op *op)
 {
     struct admission *admission = &op->disk->admission;
-    if (atomic_fetch_add(&admission->promised_bytes, op->shard_bytes) + op->shard_bytes > room_bytes(op->disk)) {
+    const uint64_t promised_bytes = atomic_fetch_add(&admission->promised_bytes, op->shard_bytes) + op->shard_bytes;
+    if (promised_bytes + atomic_load(&admission->unseen_bytes) > room_bytes(op->disk)) {
         atomic_fetch_sub(&admission->promised_bytes, op->shard_bytes);
         return false;
     }
     op->admitted_bytes = op->shard_bytes;
     return true;
+}
+
+/* btrfs goes on reporting the old free space until it commits, which can be 30 seconds of writes later. */
+void admit_promise_end(struct node_disk *disk, uint64_t bytes)
+{
+    if (disk->pins_extents) {
+        atomic_fetch_add(&disk->admission.unseen_bytes, bytes);
+    }
+    atomic_fetch_sub(&disk->admission.promised_bytes, bytes);
+}
+
+bool admit_awaits_commit(const struct node_disk *disk)
+{
+    return disk->admission.head != NULL && atomic_load(&disk->admission.unseen_bytes) > 0;
 }
 
 static enum errc full_refusal(const struct node_disk *disk, struct error *e)

@@ -58,7 +58,7 @@ static struct open_shard *open_find(struct node_disk *disk, struct extent_id ext
 static void open_promise_reduce(struct open_shard *open, uint64_t bytes)
 {
     const uint64_t left_bytes = bytes_above(open->promised_bytes, bytes);
-    atomic_fetch_sub(&open->disk->admission.promised_bytes, open->promised_bytes - left_bytes);
+    admit_promise_end(open->disk, open->promised_bytes - left_bytes);
     open->promised_bytes = left_bytes;
 }
 

@@ -155,6 +155,7 @@ struct admission {                   /* care executor */
     _Atomic uint64_t held_bytes;     /* of their messages */
     _Atomic uint64_t held_total;     /* node_log_view */
     _Atomic uint64_t promised_bytes; /* admitted, and not yet taken from the file system */
+    _Atomic uint64_t unseen_bytes;   /* written since our last commit, on a file system that shows writes only after one */
     uint64_t stuck_ns;               /* since when there has been no room and nothing to compact; 0: that is not so */
 };
 
@@ -290,6 +291,9 @@ uint64_t node_metadata_bytes(struct node *node);
 
 /* node_admit.c */
 void admit_call(struct node_op *op);                    /* any thread; dispatches it, now or when there is room */
+/* Any thread: promised bytes have been written, or never will be. */
+void admit_promise_end(struct node_disk *disk, uint64_t bytes);
+bool admit_awaits_commit(const struct node_disk *disk); /* care executor: calls are held, perhaps only for unseen_bytes */
 void admit_release(struct node_disk *disk);             /* care executor: dispatches the held calls for which there is room */
 void admit_review(struct node_disk *disk);              /* care executor: sets FULL or ONLINE, and refuses the calls that cannot wait */
 bool admit_is_overfilled(const struct node_disk *disk); /* so far into the reserve that waiting is pointless */

@@ -132,7 +132,7 @@ struct env_vt {
     enum errc (*stat_file)(struct env *env, struct env_file *file, struct env_stat *ret, struct error *e);
     enum errc (*stat_path)(struct env *env, const char *path, struct env_stat *ret, struct error *e);
     enum errc (*space)(struct env *env, const char *path, struct env_space *ret, struct error *e);
-    /* Only where pins_extents is set: waits until space() shows what has been deleted. */
+    /* Only where pins_extents is set: waits until space() shows what has been deleted, and what has been written and synced. */
     void (*commit_frees)(struct env *env, const char *path);
     enum errc (*rename)(struct env *env, const char *source, const char *target, struct error *e);
     enum errc (*link)(struct env *env, const char *source, const char *target, struct error *e);
