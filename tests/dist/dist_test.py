@@ -5,6 +5,7 @@
 
 CAIRN_DIST_CHECKOUT=FOLDER takes a checkout in which `make dist` has already run.
 """
+import contextlib
 import hashlib
 import json
 import os
@@ -132,9 +133,16 @@ def deb_on_debian_13(dist):
     check_deb(dist, "trixie")
 
 
-def check_upgrade(dist, commit, script, *arguments):
+def released_deb(commit, script, *arguments):
     released = Path(past_program.program_of(commit)).parents[2]
-    old_deb = released / run(released / "tools" / script, *arguments).strip()
+    return released / run(released / "tools" / script, *arguments).strip()
+
+
+def last_released_deb():
+    return released_deb(LAST_RELEASE, "dist/dist.py", "deb")
+
+
+def check_upgrade(dist, old_deb):
     with dist.debian("bookworm") as system:
         system.install(old_deb)
         edited = system.sh("echo '# edited' >>/etc/cairn/cairn.ini; cat /etc/cairn/cairn.ini")
@@ -150,11 +158,33 @@ def check_upgrade(dist, commit, script, *arguments):
 
 
 def upgrade_keeps_an_edited_configuration(dist):
-    check_upgrade(dist, CONFFILE_RELEASE, "package_deb.sh")
+    check_upgrade(dist, released_deb(CONFFILE_RELEASE, "package_deb.sh"))
 
 
 def upgrade_from_the_last_release(dist):
-    check_upgrade(dist, LAST_RELEASE, "dist/dist.py", "deb")
+    check_upgrade(dist, last_released_deb())
+
+
+def run_on_machines(dist, case, first_deb, machine_count):
+    new_deb = dist.file("*_amd64.deb")
+    with contextlib.ExitStack() as stack:
+        systems = [stack.enter_context(dist.debian("bookworm")) for _ in range(machine_count)]
+        for system in systems:
+            system.install(first_deb)
+            system.install(new_deb, "--no-install-recommends --download-only")  # the test machines cannot reach Debian's archive
+        print(run_suite("tests/dist/installed_machines.py", case, new_deb, *(system.root for system in systems)))
+
+
+def three_machines_form_a_cluster(dist):
+    run_on_machines(dist, "three_machines_form_a_cluster", dist.file("*_amd64.deb"), 3)
+
+
+def a_cluster_upgrades_under_load(dist):
+    run_on_machines(dist, "a_cluster_upgrades_under_load", last_released_deb(), 3)
+
+
+def a_server_upgrades_under_load(dist):
+    run_on_machines(dist, "a_server_upgrades_under_load", last_released_deb(), 1)
 
 
 def cluster_rolls_back_before_the_level_rises(dist):
@@ -231,6 +261,7 @@ def run_suite(script, *cases, **variables):
     if not_run := re.search(r"^NOT-RUN (.*)", output, re.M):
         raise NeedsPrivilege(not_run[1])
     true(re.search(r" [1-9]\d* passed, 0 failed, 0 skipped", output), output[-2000:])
+    return output
 
 
 def image_passes_its_suite(dist):
@@ -251,6 +282,7 @@ def program_reaches_brokers_and_a_directory(dist):
 CASES = (checksums_cover_every_file, needs_only_glibc_2_34, sbom_and_licences_name_what_is_linked_in, exceptions_pass_through_the_stand_ins,
          runs_on_the_glibc_of_rhel_9, architectures_read_each_others_data, deb_on_debian_12, deb_on_debian_13,
          upgrade_keeps_an_edited_configuration, upgrade_from_the_last_release, cluster_rolls_back_before_the_level_rises,
+         three_machines_form_a_cluster, a_cluster_upgrades_under_load, a_server_upgrades_under_load,
          a_rebuild_upgrades, rpm_installs_and_goes, finds_the_certificates_of_each_distribution,
          image_has_both_architectures, image_passes_its_suite, program_passes_the_s3_suite, program_reaches_brokers_and_a_directory)
 

@@ -6,6 +6,7 @@ import random
 import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -62,13 +63,13 @@ class Dist:
         """A new copy of the smallest system that has apt."""
         if os.geteuid() != 0 or subprocess.run(["unshare", "--mount", "true"], check=False).returncode != 0:
             raise NeedsPrivilege("only root can install packages in another root")
-        clean, copy = self.scratch / release, self.scratch / "system"
+        clean, copy = self.scratch / release, Path(tempfile.mkdtemp(dir=self.scratch, prefix="system-"))
         if not clean.exists():
             sources = self.scratch / "debian.sources"
             sources.write_text(source_entry(release))
             run("mmdebstrap", "--variant=apt", "--skip=cleanup/apt/lists", "--dpkgopt=force-unsafe-io", release, clean, sources,
                 timeout=BUILD_SECONDS)
-        run("cp", "-a", clean, copy)
+        run("cp", "-a", "--no-target-directory", clean, copy)
         try:
             yield System(copy)
         finally:
