@@ -7,8 +7,6 @@ from concurrent.futures import ThreadPoolExecutor
 
 from client import BUCKET, KIB, MIB, Client, Shape, contents
 from counter import equal
-from tight_store import REPORT_SECONDS
-from waiting import until
 
 CLIENT_COUNT = 8
 # Sizes are spread evenly over the orders of magnitude between the two bounds.
@@ -68,8 +66,7 @@ class Overwrites:
     def await_collection(self):
         """The sessions of killed gateways delay it for 30 seconds, in which disks as small as these would fill."""
         self.overwrite(0.002)
-        time.sleep(REPORT_SECONDS)
-        until("the garbage is collected", lambda: self.store.metric("cairn_gc_queue_items") == 0)
+        self.store.await_status("the garbage is collected", lambda status: status["gc_items"] == 0)  # the metric lags behind
 
     def degraded_count(self):
         return self.store.metric("cairn_extents_degraded_written_total")
