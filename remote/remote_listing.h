@@ -54,7 +54,7 @@ void remote_listing_ask(const struct remote_listing *listing, struct s3_call *ca
 /* The page is in the arena; LIMIT: that is full. UNSUPPORTED: it has listed objects in place of versions. CORRUPT. */
 MUST_CHECK enum errc remote_listing_read(const struct remote_listing *listing, struct slice xml, struct arena *arena,
                                          struct remote_page *ret, struct error *e);
-/* Moves on to the next page. The listing then borrows the page's markers. */
+/* Moves on to the next page, and borrows the page's markers. After a failed read they may be freed already, so do not call it then. */
 void remote_listing_follow(struct remote_listing *listing, const struct remote_page *page);
 /* Likewise, and returns whether there is a next page. The markers are copied to `room`, which the caller frees. */
 bool remote_listing_advance(struct remote_listing *listing, const struct remote_page *page, struct arena *room);
