@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """Runs Cairn on test machines, each from its own Debian system in which dist_test.py has installed a package.
 
-    tests/dist/installed_machines.py CASE NEW_DEB SYSTEM...
+    python3 tests/dist/installed_machines.py CASE NEW_DEB SYSTEM...
 
 It is a process of its own, because a rig leaves the network for good. systemd does not run, so the test restarts the processes.
 """
