@@ -94,9 +94,11 @@ void admit_promise_end(struct node_disk *disk, uint64_t bytes)
     atomic_fetch_sub(&disk->admission.promised_bytes, bytes);
 }
 
-bool admit_awaits_commit(const struct node_disk *disk)
+/* Asking at half of the room means that the writers of a disk with plenty of it need not wait for the commit. */
+bool admit_wants_commit(const struct node_disk *disk)
 {
-    return disk->admission.head != NULL && atomic_load(&disk->admission.unseen_bytes) > 0;
+    const uint64_t unseen_bytes = atomic_load(&disk->admission.unseen_bytes);
+    return unseen_bytes > 0 && (disk->admission.head != NULL || unseen_bytes > room_bytes(disk) / 2);
 }
 
 static enum errc full_refusal(const struct node_disk *disk, struct error *e)

@@ -306,12 +306,13 @@ static void reclaim_step(struct node_disk *disk)
     care_files(disk);
     const bool has_deleted = care_reap(disk);
     const bool frees_are_hidden = has_deleted && care->drops == 0 && disk->pins_extents && admit_pressure_percent(disk) > 0;
+    const bool commits = frees_are_hidden || admit_wants_commit(disk);
     uint64_t committed_bytes = 0;
-    if (frees_are_hidden || admit_awaits_commit(disk)) {
+    if (commits) {
         committed_bytes = atomic_load(&disk->admission.unseen_bytes);
         disk->env->vt->commit_frees(disk->env, disk->path);
     }
-    if ((has_deleted || disk->admission.head != NULL) && disk_check_space(disk, &e) != ERRC_OK) {
+    if ((commits || has_deleted || disk->admission.head != NULL) && disk_check_space(disk, &e) != ERRC_OK) {
         return; /* the tick judges the disk */
     }
     atomic_fetch_sub(&disk->admission.unseen_bytes, committed_bytes); /* only now does the measurement include them */

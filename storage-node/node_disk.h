@@ -293,7 +293,7 @@ uint64_t node_metadata_bytes(struct node *node);
 void admit_call(struct node_op *op);                    /* any thread; dispatches it, now or when there is room */
 /* Any thread: promised bytes have been written, or never will be. */
 void admit_promise_end(struct node_disk *disk, uint64_t bytes);
-bool admit_awaits_commit(const struct node_disk *disk); /* care executor: calls are held, perhaps only for unseen_bytes */
+bool admit_wants_commit(const struct node_disk *disk);  /* care executor: unseen_bytes hold calls back, or soon will */
 void admit_release(struct node_disk *disk);             /* care executor: dispatches the held calls for which there is room */
 void admit_review(struct node_disk *disk);              /* care executor: sets FULL or ONLINE, and refuses the calls that cannot wait */
 bool admit_is_overfilled(const struct node_disk *disk); /* so far into the reserve that waiting is pointless */
