@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The migration page in a browser, with a second Cairn as the source. The case writes an archive in the form of MinIO's export.
+"""The migration page in a browser, with a second Cairn as the source. One case writes an archive in the form of MinIO's export.
 
     tests/console/migration_cases.py [CASE...]
 """
@@ -28,7 +28,7 @@ def user_archive():
     return {"name": "old-iam-info.zip", "mimeType": "application/zip", "buffer": packed.getvalue()}
 
 
-def plan_and_start(world, page, source):
+def show_plan(page, source):
     page.get_by_role("link", name="Plan a migration").click()
     button(page, "New remote").click()
     dialog = page.get_by_role("dialog")
@@ -39,6 +39,10 @@ def plan_and_start(world, page, source):
     button(dialog, "Add remote").click()
     expect(dialog).to_have_count(0)
     button(page, "Show plan").click()
+
+
+def plan_and_start(world, page, source):
+    show_plan(page, source)
     expect(page.get_by_text("The data fits")).to_be_visible()
     expect(page.get_by_role("checkbox", name="taken")).to_be_disabled()
     expect(button(page, "Migrate 2 buckets")).to_be_disabled()
@@ -104,4 +108,17 @@ def a_store_moves_in(world):
     equal(S3("127.0.0.1", store.s3().port, "backup", "backup-secret").get("photos", "late").body, b"late", "a read with the old keys")
 
 
-run_cases("console_migration", [a_store_moves_in])
+def a_count_that_does_not_advance_stops(world):
+    """The count's answers are a mock, of a source whose two pages lead to each other."""
+    def answer(route):
+        counts = dict.fromkeys(("objects", "versions", "bytes", "archived", "unusable_ids"), 0)
+        route.fulfill(json={**counts, "next": "b" if "after=a" in route.request.url else "a"})
+    source = world.server()
+    source.s3().make_bucket("photos")
+    page = world.open(world.server(), "migration")
+    page.route(lambda url: "migrations/count" in url, answer)
+    show_plan(page, source)
+    expect(page.get_by_text("The source's listing of photos does not advance.")).to_be_visible()
+
+
+run_cases("console_migration", [a_store_moves_in, a_count_that_does_not_advance_stops])

@@ -37,8 +37,12 @@ export async function loadPlan({ remote, account, buckets: named }: Source, sign
 /** Reports the sum so far after each part. */
 export async function countBucket(remote: string, bucket: string, signal: AbortSignal, onCount: (sum: Count) => void): Promise<void> {
   const sum: Count = { objects: 0, versions: 0, bytes: 0, archived: 0, unusable_ids: 0, next: null };
+  const seenCursors = new Set<Count["next"]>();
   do {
     const part = await admin.get("migrations/count", { remote, bucket, after: sum.next ?? undefined }, signal);
+    // A source whose pages lead back to each other would be counted for ever.
+    if (seenCursors.has(part.next)) throw new Error(`The source's listing of ${bucket} does not advance.`);
+    seenCursors.add(part.next);
     for (const name of ["objects", "versions", "bytes", "archived", "unusable_ids"] as const) sum[name] += part[name];
     sum.next = part.next;
     onCount({ ...sum });
