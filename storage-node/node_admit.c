@@ -94,11 +94,18 @@ void admit_promise_end(struct node_disk *disk, uint64_t bytes)
     atomic_fetch_sub(&disk->admission.promised_bytes, bytes);
 }
 
-/* Asking at half of the room means that the writers of a disk with plenty of it need not wait for the commit. */
+/*
+ * Asking at half of the room means that the writers of a disk with plenty of it need not wait for the commit. While calls are held, a
+ * commit that cannot admit the first one would only delay the compaction that they wait for.
+ */
 bool admit_wants_commit(const struct node_disk *disk)
 {
-    const uint64_t unseen_bytes = atomic_load(&disk->admission.unseen_bytes);
-    return unseen_bytes > 0 && (disk->admission.head != NULL || unseen_bytes > room_bytes(disk) / 2);
+    const struct admission *admission = &disk->admission;
+    const uint64_t unseen_bytes = atomic_load(&admission->unseen_bytes);
+    if (admission->head == NULL) {
+        return unseen_bytes > room_bytes(disk) / 2;
+    }
+    return unseen_bytes > 0 && atomic_load(&admission->promised_bytes) + admission->head->shard_bytes <= room_bytes(disk);
 }
 
 static enum errc full_refusal(const struct node_disk *disk, struct error *e)

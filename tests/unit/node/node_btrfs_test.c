@@ -52,6 +52,7 @@ static void mock_start(struct mock_btrfs *mock)
     mock->vt.commit_frees = mock_commit;
     mock->fault.env.vt = &mock->vt;
     node_fixture_init(&mock->node, "/dev/shm", &mock->fault.env);
+    mock->node.options.reserve_percent = 5;
     mock->node.options.space_wait_ms = 200;
     assert_int_equal(node_fixture_start(&mock->node), DISK_ONLINE);
 }
