@@ -394,7 +394,9 @@ def roll_back(cluster, old, level):
         writer.end()
     writer.check()
     both_serve(back, False)
-    equal((level_of(cluster), set(levels(cluster).values())), (level, {level}), "the levels after the rollback")
+    # The leader accepts a restarted gateway's heartbeats only once the previous process has been silent for 3.5 seconds.
+    until(lambda: f"every process is at level {level}: {levels(cluster)}", lambda: set(levels(cluster).values()) == {level})
+    equal(level_of(cluster), level, "the cluster's level after the rollback")
     equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
     equal(database_ids(cluster), databases, "the databases")
 
