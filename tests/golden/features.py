@@ -14,6 +14,8 @@ TAGGED = 40
 SSE = "x-amz-server-side-encryption"
 SEALED = pattern("sealed", 70001)  # two units; few, since ciphertext does not shrink in an archive
 PARTS = [pattern("part 1", 5 << 20), b"end"]
+TEXT = b"".join(b"line %07d\n" % (number // 500) for number in range(48000))  # three frames, which differ
+MINIO_SETTINGS = {"acls": "ignore", "access": "minio", "slashes": "trim", "upload_expiry": "24h"}
 RENAME = {"x-amz-rename-source": "before", "x-amz-client-token": "golden"}
 DOCUMENTS = {  # query -> what is put and must come back
     "cors": "<CORSConfiguration><CORSRule><AllowedOrigin>https://example.com</AllowedOrigin><AllowedMethod>GET</AllowedMethod>"
@@ -214,6 +216,20 @@ def put_level_10(s3, cli):
     return arn
 
 
+def put_level_12(s3, cli):
+    """Data that a job, a PUT and an upload have compressed; both settings for compression; MinIO's settings of a bucket."""
+    equal((s3.make_bucket("golden-compressed").status, s3.put("golden-compressed", "job", TEXT).status), (200, 200), "put")
+    cli("bucket", "compression", "golden-compressed", "on")
+    equal(job_ended(cli, cli("batch", "compress", "s3://golden-compressed"))["done"], 1, "a job that compresses")
+    answers = [s3.put("golden-compressed", "put", TEXT), s3.multipart_put("golden-compressed", "parts", [PARTS[0], TEXT])]
+    equal([answer.status for answer in answers], [200, 200], "compressed objects")
+    cli("compat", "set", "golden-compressed", *(f"--{name.replace('_', '-')}={value}" for name, value in MINIO_SETTINGS.items()))
+    cli("bucket", "compression-default", "on")
+    saved = {key: cli("explain", "golden-compressed", key)["saved_bytes"] for key in ("job", "put", "parts")}
+    true(min(saved.values()) > len(TEXT) // 2, f"the savings: {saved}")
+    return saved
+
+
 def put_features(s3, cli):
     """cli(*words): a verb's JSON."""
     said = {**put_versions(s3), **put_level_4(s3), "documents": list(TAKEN)}
@@ -234,6 +250,7 @@ def put_features(s3, cli):
     until("small objects are packed",
           lambda: all(cli("explain", "golden-packed", f"{number:03}").get("extents") for number in (0, PACKED - 1)))
     equal(s3.delete("golden-packed", "000").status, 204, "delete of a packed object")
+    said["compressed"] = put_level_12(s3, cli)  # last, since it changes the default
     said["user"] = {"access_key": user["access_key"], "secret_key": user["secret_key"]}
     return said
 
@@ -320,6 +337,19 @@ def level_10_is_there(s3, arn):
     equal(s3.request("GET", "/golden-sealed/small", "tagging=").values("Value"), ["b"], "sealed tags")
 
 
+def level_12_is_there(s3):
+    for key, body in (("job", TEXT), ("put", TEXT), ("parts", PARTS[0] + TEXT)):
+        true(s3.get("golden-compressed", key).body == body, f"compressed object {key}")
+        true(s3.get("golden-compressed", key, {"range": "bytes=-400000"}).body == body[-400000:], f"a range of compressed object {key}")
+    equal(s3.request("HEAD", "/golden-compressed//put").status, 200, "a key with a leading slash")
+
+
+def level_12_settings_are_there(cli, saved):
+    equal({key: cli("explain", "golden-compressed", key)["saved_bytes"] for key in saved}, saved, "the savings")
+    equal(cli("bucket", "show", "golden-compressed")["compat"], MINIO_SETTINGS, "MinIO's settings")
+    equal(cli("bucket", "compression-default")["compression"], "on", "the default for compression")
+
+
 def users_go_on(s3, cli, said):
     """The first change builds the index of an older set; a user of before is found by it."""
     cli("user", "create", "since", "--account", "root")
@@ -340,6 +370,8 @@ def jobs_go_on(s3, cli, said):
     if "replicas" in said.get("features", ()):
         equal([(row["remote"], row["pending"], row["pending_bytes"]) for row in cli("replication", "status")["destinations"]], [("golden", 1, 3)], "lag")
         equal([row["name"] for row in cli("transform", "list")["transforms"]], ["golden"], "transforms")
+    if "compressed" in said.get("features", ()):
+        level_12_settings_are_there(cli, said["features"]["compressed"])
     if "jobs" in said.get("features", ()):
         jobs = said["features"]["jobs"]
         equal(cli("job", "show", jobs["ended"])["done"], 1, "a job that has ended")
@@ -348,7 +380,7 @@ def jobs_go_on(s3, cli, said):
 
 
 def feature_buckets(said):
-    later = ("held", "jobs", "opaque", "journal", "replicas", "sealed")
+    later = ("held", "jobs", "opaque", "journal", "replicas", "sealed", "compressed")
     return ["golden-documents", "golden-packed", "golden-versions"] + [f"golden-{name}" for name in later if name in said]
 
 
@@ -369,6 +401,8 @@ def features_are_there(s3, said):
         level_9_is_there(s3, said["identities"])
     if "sealed" in said:
         level_10_is_there(s3, said["sealed"])
+    if "compressed" in said:
+        level_12_is_there(s3)
     equal(s3.get("golden-documents", "reduced").body, pattern("reduced", 90000), "an object of a storage class")
     for number in range(1, PACKED):
         equal(s3.get("golden-packed", f"{number:03}").body, pattern(f"packed {number}", 5000), f"packed object {number}")

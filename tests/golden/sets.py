@@ -24,7 +24,7 @@ ACCESS, SECRET = "GOLDENSETACCESSKEY01", "golden-set-secret-key-of-no-other-use-
 HOST = "127.71.76.{}"
 RPC_PORT, ADMIN_PORT = 7400, 7401
 LEFT_OUT = ("LOG", "LOCK", "log", "lock", "cluster.json.new")  # what a run writes for people, and what a start makes anew
-ARCHIVE_BYTES_MAX = 200 << 10
+ARCHIVE_BYTES_MAX = 700 << 10  # most of a cluster's is the encrypted backup of its metadata, which does not shrink
 
 
 def pattern(name, size):
