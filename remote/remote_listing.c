@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define REPEATS_MAX 2 /* MinIO starts a key again if the marker's version was deleted, and then repeats its earlier markers */
+
 struct ranked_entry {
     struct remote_entry entry;
     uint32_t position; /* in the document */
@@ -176,11 +178,6 @@ static uint64_t markers_hash(const struct remote_page *page)
     return hash;
 }
 
-static bool page_closes_cycle(const struct remote_listing *listing, const struct remote_page *page)
-{
-    return page->count == 0 && listing->empty_page_count > 0 && markers_hash(page) == listing->seen_markers_hash;
-}
-
 /* False: the listing does not advance. */
 static bool sequel_parse(const struct remote_listing *listing, const struct s3_xml_node *root, bool is_encoded, struct arena *scratch,
                          struct remote_page *page)
@@ -216,7 +213,7 @@ static enum errc page_parse(const struct remote_listing *listing, const struct s
     if (!flag_parse(root, "IsTruncated", &page->is_truncated)) {
         return error_set(e, ERRC_CORRUPT, "the listing does not say whether it is complete (no element IsTruncated)");
     }
-    if (page->is_truncated && (!sequel_parse(listing, root, is_encoded, scratch, page) || page_closes_cycle(listing, page))) {
+    if (listing->repeat_count > REPEATS_MAX || (page->is_truncated && !sequel_parse(listing, root, is_encoded, scratch, page))) {
         return error_set(e, ERRC_CORRUPT, "the listing does not advance");
     }
     return ERRC_OK;
@@ -263,21 +260,20 @@ enum errc remote_listing_read(const struct remote_listing *listing, struct slice
     return has_room && page_keep(arena, ret) ? ERRC_OK : error_set(e, ERRC_LIMIT, "the listing is too large");
 }
 
-/* AWS may send any number of empty pages, so they cannot be limited. Brent's method finds a cycle of any length with one saved page. */
+/* A listing may have any number of pages, even empty ones. Brent's method finds a cycle of any length with one saved page. */
 void remote_listing_follow(struct remote_listing *listing, const struct remote_page *page)
 {
     listing->after_key = page->next_key;
     listing->after_version = page->next_version;
     listing->token = page->next_token;
     listing->has_generations = page->has_generations;
-    if (page->count > 0) {
-        listing->empty_page_count = 0;
-        return;
-    }
-    const uint64_t count = ++listing->empty_page_count;
+    const uint64_t count = ++listing->page_count, hash = markers_hash(page);
     const bool is_power_of_two = (count & (count - 1)) == 0;
-    if (is_power_of_two) {
-        listing->seen_markers_hash = markers_hash(page);
+    if (count > 1 && hash == listing->seen_markers_hash) {
+        listing->repeat_count++;
+    } else if (is_power_of_two) {
+        listing->seen_markers_hash = hash;
+        listing->repeat_count = 0;
     }
 }
 

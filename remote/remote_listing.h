@@ -33,9 +33,10 @@ struct remote_listing {
     struct slice token; /* takes the place of after_key */
     uint32_t limit;     /* 0: REMOTE_PAGE_ROWS_MAX */
     bool keeps_marker;  /* after_key is sent even if it precedes the prefix, which MinIO refuses */
-    /* remote_listing_follow() keeps these, so that empty pages that lead back to each other are noticed. */
-    uint64_t empty_page_count; /* since the last entry */
+    /* remote_listing_follow() keeps these, so that pages that lead back to each other are noticed. */
+    uint64_t page_count;
     uint64_t seen_markers_hash;
+    uint32_t repeat_count; /* how often those markers have come again */
 };
 
 struct remote_page {

@@ -80,7 +80,7 @@ static enum errc page_fetch_wider(struct remote *source, const struct remote_lis
     wider.prefix = source_key_plain_start(listing->prefix);
     wider.after_key = source_key_plain_start(listing->after_key);
     wider.limit = REMOTE_PAGE_ROWS_MAX;
-    wider.empty_page_count = 0; /* it may pass the same markers again */
+    wider.page_count = 0; /* it may pass the same markers again */
     const bool has_moved = wider.after_key.len < listing->after_key.len;
     wider.after_version = has_moved ? SLICE_EMPTY : listing->after_version;
     do {

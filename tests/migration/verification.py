@@ -361,6 +361,19 @@ def empty_pages_in_a_cycle_stop_the_copy(world):
     has(target.text("migrate", "plan", "old", status=1), ["listing does not advance"])
 
 
+def full_pages_in_a_cycle_stop_the_copy(world):
+    class Cycling(MockSource):
+        """It ignores key markers, and starts again after the second of three versions."""
+
+        def page(self, query):
+            page, start = super().page(query), int(query.get("version-id-marker") == "v3")
+            return dataclasses.replace(page, start=start, end=start + 1, resume=start + 1) if "versions" in query else page
+    target = started(world, Cycling(world, [Version("key", [b"text"], name) for name in ("v3", "v2", "v1")]), "--paused")
+    for marker in ("a", "z"):
+        equal(code_of(target.s3.list_object_versions, Bucket="bucket", KeyMarker=marker), "ServiceUnavailable", f"a listing after {marker}")
+    has(target.text("migrate", "start", "old", "--wait", status=1), ["the listing does not advance"])
+
+
 def a_repeated_marker_is_no_progress(world):
     class Repeating(MockSource):
         """After the marker "d/1", it sends that key again and claims the end. With MinIO's suffix, it sends an empty page."""
@@ -402,7 +415,7 @@ CASES = (wrong_pages, empty_pages, refused_calls, ignored_parameters, omitted_ve
          unread_locks_are_named, a_throttled_sample_is_no_problem, a_listed_folder_must_arrive, full_metadata_serves_only_listed_keys,
          a_refused_confirmation_confirms_nothing, incomplete_documents_are_errors, full_metadata_serves_no_new_key_after_verification,
          a_short_confirmation_confirms_nothing, empty_pages_in_a_cycle_stop_the_copy, an_empty_page_in_folder_order_stops_the_copy,
-         a_repeated_marker_is_no_progress)
+         a_repeated_marker_is_no_progress, full_pages_in_a_cycle_stop_the_copy)
 
 if __name__ == "__main__":
     run_cases("migration_verification", {case.__name__: case for case in CASES})

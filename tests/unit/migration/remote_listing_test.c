@@ -137,36 +137,54 @@ static void a_token_must_advance(void **state)
     assert_int_equal(remote_listing_read(&listing, xml, &arena, &page, NULL), ERRC_CORRUPT);
 }
 
-/* Follows empty pages whose tokens count up, and go back to `cycle_start` after `token_count`. Returns how many pages were accepted. */
-static unsigned empty_pages_follow(unsigned cycle_start, unsigned token_count, unsigned pages_max)
+static bool token_follow(struct remote_listing *listing, const char *entries, unsigned token, struct arena *markers)
+{
+    REMOTE_SCRATCH(arena);
+    struct remote_page page;
+    const char *xml = arena_format(&arena,
+                                   "<ListBucketResult><IsTruncated>true</IsTruncated>%s"
+                                   "<NextContinuationToken>%u</NextContinuationToken></ListBucketResult>",
+                                   entries, token);
+    return remote_listing_read(listing, slice_str(xml), &arena, &page, NULL) == ERRC_OK && remote_listing_advance(listing, &page, markers);
+}
+
+/* Follows pages whose tokens count up, and go back to `cycle_start` after `token_count`. Returns how many pages were accepted. */
+static unsigned cycle_follow(const char *entries, unsigned cycle_start, unsigned token_count, unsigned pages_max)
 {
     REMOTE_SCRATCH(markers);
     struct remote_listing listing = { .uses_tokens = true };
     for (unsigned i = 0; i < pages_max; i++) {
-        REMOTE_SCRATCH(arena);
-        struct remote_page page;
         const unsigned token = i < token_count ? i : cycle_start + (i - cycle_start) % (token_count - cycle_start);
-        const char *xml = arena_format(&arena,
-                                       "<ListBucketResult><IsTruncated>true</IsTruncated>"
-                                       "<NextContinuationToken>%u</NextContinuationToken></ListBucketResult>",
-                                       token);
-        if (remote_listing_read(&listing, slice_str(xml), &arena, &page, NULL) != ERRC_OK) {
+        if (!token_follow(&listing, entries, token, &markers)) {
             return i;
         }
-        assert_true(remote_listing_advance(&listing, &page, &markers));
     }
     return pages_max;
 }
 
-static void empty_pages_are_followed_until_they_repeat(void **state)
+#define ONE_ENTRY "<CommonPrefixes><Prefix>a/</Prefix></CommonPrefixes>"
+
+static void pages_are_followed_until_they_cycle(void **state)
 {
     (void)state;
     for (unsigned token_count = 1; token_count <= 20; token_count++) {
         for (unsigned cycle_start = 0; cycle_start < token_count; cycle_start++) {
-            assert_in_range(empty_pages_follow(cycle_start, token_count, 100), token_count, 3 * token_count);
+            assert_in_range(cycle_follow("", cycle_start, token_count, 200), token_count, 9 * token_count);
+            assert_in_range(cycle_follow(ONE_ENTRY, cycle_start, token_count, 200), token_count, 9 * token_count);
         }
     }
-    assert_int_equal(empty_pages_follow(0, 5000, 5000), 5000);
+    assert_int_equal(cycle_follow("", 0, 5000, 5000), 5000);
+}
+
+static void a_listing_may_go_back_twice(void **state)
+{
+    static const unsigned tokens[] = { 1, 2, 1, 2, 1, 2, 3, 4, 5 };
+    REMOTE_SCRATCH(markers);
+    struct remote_listing listing = { .uses_tokens = true };
+    (void)state;
+    for (size_t i = 0; i < sizeof(tokens) / sizeof(tokens[0]); i++) {
+        assert_true(token_follow(&listing, ONE_ENTRY, tokens[i], &markers));
+    }
 }
 
 static void a_damaged_object_is_no_throttling(void **state)
@@ -185,7 +203,8 @@ int main(void)
         cmocka_unit_test(markers_skip_and_repeat_nothing),
         cmocka_unit_test(every_field_is_needed),
         cmocka_unit_test(a_token_must_advance),
-        cmocka_unit_test(empty_pages_are_followed_until_they_repeat),
+        cmocka_unit_test(pages_are_followed_until_they_cycle),
+        cmocka_unit_test(a_listing_may_go_back_twice),
         cmocka_unit_test(a_damaged_object_is_no_throttling),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
