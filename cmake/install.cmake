@@ -6,8 +6,7 @@ install(FILES deploy/systemd/cairn.sysusers DESTINATION lib/sysusers.d RENAME ca
 install(FILES deploy/debian/cairn.ini DESTINATION share/cairn)
 install(DIRECTORY deploy/helm DESTINATION share/cairn)
 install(FILES LICENSE DESTINATION ${doc})
-install(DIRECTORY docs/ DESTINATION ${doc} PATTERN man EXCLUDE)
-install(FILES README.md DESTINATION ${doc} RENAME README)
+install(DIRECTORY docs/ DESTINATION ${doc} PATTERN man EXCLUDE PATTERN *.md EXCLUDE) # install_generated.cmake has the pages
 install(FILES deploy/haproxy/haproxy.cfg DESTINATION ${doc}/examples)
 install(PROGRAMS tests/encryption/open_object.py tests/encryption/open_credentials.py DESTINATION ${doc}/examples)
 install(DIRECTORY deploy/cdn DESTINATION ${doc}/examples)

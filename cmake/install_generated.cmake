@@ -29,9 +29,10 @@ foreach(page ${pages})
     file(INSTALL "${page}" DESTINATION "${prefix}/share/man/man${section}")
 endforeach()
 
-execute_process(COMMAND python3 "${source}/tools/moved_pages.py" "${made}/moved" COMMAND_ERROR_IS_FATAL ANY)
-file(GLOB moved "${made}/moved/*")
-file(INSTALL ${moved} DESTINATION "${prefix}/share/doc/cairn" FILE_PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
+foreach(script installed_manual.py moved_pages.py)
+    execute_process(COMMAND python3 "${source}/tools/${script}" "${made}/manual" COMMAND_ERROR_IS_FATAL ANY)
+endforeach()
+file(INSTALL "${made}/manual/" DESTINATION "${prefix}/share/doc/cairn" NO_SOURCE_PERMISSIONS)
 
 # `man cairn-status` finds the page that describes that command.
 execute_process(COMMAND ${program} help --all OUTPUT_VARIABLE help COMMAND_ERROR_IS_FATAL ANY)

@@ -37,6 +37,13 @@ def refusal(function, *arguments):
     raise AssertionError(f"{function.__name__} accepted {arguments}")
 
 
+def dead_links(manual):
+    pages = [manual / "README", *manual.rglob("*.md")]
+    links = [(page, target) for page in pages for target in re.findall(r"\]\((?!\w+:)([^)#\s]+)", page.read_text())]
+    true(len(links) > 1000, f"the manual has only {len(links)} links")
+    return [f"{page.relative_to(manual)}: {target}" for page, target in links if not (page.parent / target).exists()]
+
+
 def installs_and_uninstalls(folder):
     prefix, where = folder / "staging area/opt/store", [f"DESTDIR={folder}/staging area", "PREFIX=/opt/store"]
     done = make("install", "--old-file=build", *where)
@@ -47,6 +54,7 @@ def installs_and_uninstalls(folder):
         true("cairn" in (prefix / "share" / name).read_text(), name)
     for name, successor in (("KMS.md", "features/kms.md"), ("OPERATIONS.md", "operate/alerts.md#cairndiskdown")):
         true(f"]({successor})" in (prefix / "share/doc/cairn" / name).read_text(), f"the former page {name}")
+    equal(dead_links(prefix / "share/doc/cairn"), [], "links to files that are not installed")
     true("\nExecStart=/opt/store/bin/cairn server " in (prefix / "lib/systemd/system/cairn-server.service").read_text(), "the unit's path")
     true(not (ROOT / "build/release/install_manifest.txt").exists(), "after sudo, this file would stop the user's next installation")
     (prefix / "bin/other").touch()
