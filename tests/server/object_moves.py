@@ -393,7 +393,7 @@ def an_object_above_five_gibibytes(world: Any) -> None:
     equal(sh.s3.request("POST", "/box/huge", f"uploadId={upload}", body).status, 200, "CompleteMultipartUpload")
     source = sh.json("cairn stat box/huge")["entries"][0]
     true(source["bytes"] > 5 << 30 and source["checksums"], str(source))
-    sh.run("cairn mv s3://box/huge s3://box/renamed; cairn mv s3://box/renamed s3://other/moved")
+    sh.run("cairn mv s3://box/huge s3://box/renamed; cairn mv s3://box/renamed s3://other/moved", seconds=1200)  # minutes under TSan
     copy = sh.json("cairn stat other/moved")["entries"][0]
     equal((copy["bytes"], copy["checksums"], sh.keys()), (source["bytes"], source["checksums"], ["piece"]), "the copy")
     equal(sh.s3.get("other", "moved", {"range": "bytes=-100"}).body, piece[-100:], "its end")

@@ -40,11 +40,11 @@ class Shell:
             self.env["CAIRN_CA"] = server_options[server_options.index("--tls-cert") + 1]
         self.run("cairn bucket create box")
 
-    def run(self, line, code=0, says=(), user=None):
+    def run(self, line, code=0, says=(), user=None, seconds=PATIENCE_SECONDS):
         """Returns standard output. `says` must be in standard error. `user` is an answer that has keys."""
         keys = {"CAIRN_ACCESS_KEY": user["access_key"], "CAIRN_SECRET_KEY": user["secret_key"]} if user else {}
         done = subprocess.run(["bash", "-eo", "pipefail", "-c", line], env=self.env | keys, cwd=self.home, stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
+                              capture_output=True, text=True, timeout=seconds, check=False)
         equal(done.returncode, code, f"{line}: {done.stderr}")
         has(done.stderr, says, line)
         return done.stdout
