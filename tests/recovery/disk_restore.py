@@ -59,8 +59,7 @@ def a_second_restore_continues_the_first(world):
         cluster.await_backup()
         cluster.lose_voters()
         for node in cluster.nodes:
-            node.kill().start()
-        time.sleep(3)  # they cannot become ready without a voter
+            node.kill().start().ready()
         cluster.restore_from_disks()
         cluster.salvage()
         cluster.await_writes()
