@@ -23,7 +23,7 @@ from counter import Counter, NeedsPrivilege, choose, true  # noqa: E402
 from ports import free_port  # noqa: E402
 from s3http import S3  # noqa: E402
 from server import binary, read_metric  # noqa: E402
-from waiting import until  # noqa: E402
+from waiting import PATIENCE_SECONDS, until  # noqa: E402
 
 ACCESS, SECRET = "TEST" + secrets.token_hex(8).upper(), secrets.token_hex(20)
 DAY_S = 86400
@@ -286,7 +286,7 @@ class Cluster(Store):
         for member in self.members():
             member.ready()
         self.await_writes()
-        self.run("status", "--wait", "2m")
+        self.run("status", "--wait", f"{PATIENCE_SECONDS}s")
 
     def add_voter(self):
         voter = self.join("metadata").ready()

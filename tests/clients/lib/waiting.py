@@ -1,10 +1,11 @@
 """The one way for a test to wait: for a state, and never for a number of seconds."""
+import os
 import time
 from collections.abc import Callable
 from typing import TypeVar
 
 # Only a test that fails waits this long, so the limit can be generous enough for any machine.
-PATIENCE_SECONDS = 120
+PATIENCE_SECONDS = int(os.environ.get("CAIRN_TEST_PATIENCE_SECONDS", "120"))
 
 Found = TypeVar("Found")
 
