@@ -33,6 +33,7 @@ struct remote_listing {
     struct slice token; /* takes the place of after_key */
     uint32_t limit;     /* 0: REMOTE_PAGE_ROWS_MAX */
     bool keeps_marker;  /* after_key is sent even if it precedes the prefix, which MinIO refuses */
+    uint64_t deadline_ns; /* remote_list() asks for no page after it; 0: none */
     /* remote_listing_follow() keeps these, so that pages that lead back to each other are noticed. */
     uint64_t page_count;
     uint64_t seen_markers_hash;

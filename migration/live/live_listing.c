@@ -6,19 +6,15 @@
 #include "migration/live/listing_merge.h"
 #include "migration/live/served_key.h"
 
-#define LISTING_NS_MAX UINT64_C(300000000000) /* a source could send pages for ever */
-
 static enum errc source_side(void *data, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret,
                              struct error *e)
 {
     struct live_order *live = data;
     struct remote_listing of_bucket = *listing;
     of_bucket.bucket = live->step.migration.source_bucket;
+    of_bucket.deadline_ns = live->step.queued_ns + SOURCE_LISTING_NS_MAX;
     if (atomic_load(live->order->is_abandoned)) {
         return error_set(e, ERRC_CANCELED, "the client has left");
-    }
-    if (env_now_ns(live->step.lane->process->env) - live->step.queued_ns > LISTING_NS_MAX) {
-        return error_set(e, ERRC_UNAVAILABLE, "one page of a listing has read the source of the migration for five minutes");
     }
     enum errc rc = live_step_connect(&live->step, e);
     if (rc != ERRC_OK) {

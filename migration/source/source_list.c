@@ -194,6 +194,7 @@ enum errc source_history(struct remote *source, struct slice bucket, struct slic
     cursor.listing.prefix = key;
     cursor.listing.delimiter = is_folder ? SLICE_EMPTY : slice_str("/"); /* it spares the source a walk through subfolders */
     cursor.listing.limit = HISTORY_FIRST_ROWS;
+    cursor.listing.deadline_ns = remote_now_ns(source) + SOURCE_LISTING_NS_MAX;
     cursor.only_key = key;
     const enum errc rc = source_cursor_next(&cursor, source, arena, ret, e);
     source_cursor_end(&cursor);

@@ -8,6 +8,9 @@
 
 #include "remote/pool/remote_pool.h"
 
+/* The longest that a client's request may list the source, which could send new pages for ever. */
+#define SOURCE_LISTING_NS_MAX UINT64_C(300000000000)
+
 /* Appends a struct slice with the name of each. */
 MUST_CHECK enum errc source_buckets(struct remote *source, struct arena *arena, struct enc *buckets, struct error *e);
 /* remote_list() with corrections. A source that cannot list versions is asked for its objects, which appear as null versions. */
@@ -15,7 +18,7 @@ MUST_CHECK enum errc source_list(struct remote *source, const struct remote_list
                                  struct error *e);
 /* Prepares listed versions for a bucket here. UNSUPPORTED: old versions would be lost. */
 MUST_CHECK enum errc source_versions_adopt(struct remote_page *page, bool is_versioned, struct error *e);
-/* All versions of one key, as one page. It is empty if the source has none. */
+/* All versions of one key, as one page. It is empty if the source has none. UNAVAILABLE after SOURCE_LISTING_NS_MAX. */
 MUST_CHECK enum errc source_history(struct remote *source, struct slice bucket, struct slice key, struct arena *arena,
                                     struct remote_page *ret, struct error *e);
 /* The key up to its first segment that a file system would not keep: an empty one, "." or "..". */

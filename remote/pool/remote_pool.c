@@ -274,6 +274,11 @@ const char *remote_name_of(const struct remote *remote)
     return remote->edition->name;
 }
 
+uint64_t remote_now_ns(const struct remote *remote)
+{
+    return env_now_ns(remote->pool->process->env);
+}
+
 struct s3_link_config *remote_link_config(struct remote *remote)
 {
     return &remote->config;
@@ -495,6 +500,9 @@ static enum errc page_fetch(struct remote *remote, const struct remote_listing *
     S3_CALL(call, "GET", listing->bucket, SLICE_EMPTY);
     remote_listing_ask(listing, &call);
     *ret = (struct remote_page){ .count = 0 };
+    if (listing->deadline_ns != 0 && remote_now_ns(remote) > listing->deadline_ns) {
+        return error_set(e, ERRC_UNAVAILABLE, "remote '%s': the listing has not ended in time", remote->edition->name);
+    }
     enum errc rc = remote_call(remote, &call, e);
     if (rc == ERRC_OK) {
         rc = remote_listing_read(listing, enc_slice(&call.answer), arena, ret, e);

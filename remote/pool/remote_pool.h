@@ -51,6 +51,7 @@ void remote_close(struct remote *remote);
 /* Whether this store keeps the values of user metadata exactly as the source sends them. */
 bool remote_keeps_encoded_words(const struct remote *remote);
 const char *remote_name_of(const struct remote *remote);
+uint64_t remote_now_ns(const struct remote *remote);
 struct s3_link_config *remote_link_config(struct remote *remote); /* a change of its timeout lasts until it is closed */
 unsigned remote_parallel(const struct remote *remote);
 /* From now on, its calls keep to the remote's `parallel`, and to its `bandwidth`, which `process_count` processes share. */
@@ -74,7 +75,7 @@ bool remote_was_throttled(const struct remote *remote);
 MUST_CHECK enum errc remote_call(struct remote *remote, struct s3_call *call, struct error *e);
 /* s3_call_run(), for replication, which judges and counts the answers itself. */
 MUST_CHECK enum errc remote_send(struct remote *remote, struct s3_call *call, struct error *e);
-/* One page, as the remote has listed it. */
+/* One page, as the remote has listed it. UNAVAILABLE also if the listing's deadline has passed. */
 MUST_CHECK enum errc remote_list(struct remote *remote, const struct remote_listing *listing, struct arena *arena, struct remote_page *ret,
                                  struct error *e);
 /* Like remote_call(), but returns as soon as the headers of a 2xx are there. The connection's next call ends the download. */

@@ -9,7 +9,10 @@ import itertools
 import os
 import random
 import subprocess
+import time
 
+import boto3
+import botocore.config
 import botocore.exceptions
 from migration_world import MIB, CairnSource, ClusterTarget, Minio, Target, code_of, equal, has, run_cases, true, until, versioned
 
@@ -374,6 +377,35 @@ def full_pages_in_a_cycle_stop_the_copy(world):
     has(target.text("migrate", "start", "old", "--wait", status=1), ["the listing does not advance"])
 
 
+def endless_pages_end_a_clients_request(world):
+    """Each request reaches another loop over pages. Together they take five minutes, which is the gateway's limit."""
+    source, markers = MockSource(world, [Version(key, [b"text"]) for key in ("key", "odd//key")]), itertools.count()
+    target = started(world, source, "--paused")
+
+    def endless(_key, query):
+        if "versions" not in query:
+            return None
+        if "/../" in query.get("prefix", ""):
+            return refusal(400, "XMinioInvalidResourceName")
+        time.sleep(0.5)
+        return empty_page(f"{query.get('prefix', '')}{next(markers):09}")
+
+    source.intercept = endless
+    patient = boto3.session.Session().client("s3", "us-east-1", endpoint_url=target.s3.meta.endpoint_url,
+                                             aws_access_key_id=target.keys[0], aws_secret_access_key=target.keys[1],
+                                             config=target.s3.meta.config.merge(botocore.config.Config(read_timeout=450)))
+    requests = [(patient.get_object, {"Key": "odd//key"}), (patient.delete_object_tagging, {"Key": "key"}),
+                (patient.list_object_versions, {}), (patient.list_object_versions, {"Prefix": "odd/../"})]
+    with concurrent.futures.ThreadPoolExecutor(len(requests)) as pool:
+        codes = list(pool.map(lambda request: code_of(request[0], Bucket="bucket", **request[1]), requests))
+    equal(codes, ["ServiceUnavailable"] * len(requests), "the answers")
+    pages = next(markers)
+    time.sleep(3)
+    equal(next(markers), pages + 1, "the count of pages after the last answer")
+    source.intercept = lambda _key, _query: None
+    equal(target.s3.get_object(Bucket="bucket", Key="odd//key")["Body"].read(), b"text", "a read from the recovered source")
+
+
 def a_repeated_marker_is_no_progress(world):
     class Repeating(MockSource):
         """After the marker "d/1", it sends that key again and claims the end. With MinIO's suffix, it sends an empty page."""
@@ -415,7 +447,7 @@ CASES = (wrong_pages, empty_pages, refused_calls, ignored_parameters, omitted_ve
          unread_locks_are_named, a_throttled_sample_is_no_problem, a_listed_folder_must_arrive, full_metadata_serves_only_listed_keys,
          a_refused_confirmation_confirms_nothing, incomplete_documents_are_errors, full_metadata_serves_no_new_key_after_verification,
          a_short_confirmation_confirms_nothing, empty_pages_in_a_cycle_stop_the_copy, an_empty_page_in_folder_order_stops_the_copy,
-         a_repeated_marker_is_no_progress, full_pages_in_a_cycle_stop_the_copy)
+         a_repeated_marker_is_no_progress, full_pages_in_a_cycle_stop_the_copy, endless_pages_end_a_clients_request)
 
 if __name__ == "__main__":
     run_cases("migration_verification", {case.__name__: case for case in CASES})
