@@ -37,7 +37,7 @@ def run_case(preset, suite, case):
                        "UBSAN_OPTIONS": f"{log}:print_stacktrace=1",
                        "TSAN_OPTIONS": f"{log}:suppressions={catalog.TESTS}/tsan.supp"}
         if preset == "tsan":  # it makes the servers many times slower, and several clusters share the cores
-            environment["CAIRN_TEST_PATIENCE_SECONDS"] = "600"
+            environment.setdefault("CAIRN_TEST_PATIENCE_SECONDS", "600")
         status = subprocess.run(suite.command(case), env=environment, check=False).returncode
         findings = [path.read_text(errors="replace") for path in Path(reports).iterdir()]
     if findings:
