@@ -13,7 +13,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 LINK = re.compile(r"\[([^\[\]]*)\]\((?!\w+:)([^)#\s]+)(#[^)\s]*)?\)")
 OUTSIDE_PAGES = {"README.md": "README", "SECURITY.md": "SECURITY.md"}
-INSTALLED_BY_CMAKE = ((r"docs/(?!man\b)(.*)", r"\1"), (r"LICENSE", "LICENSE"), (r"deploy/(as-code/.*\.(?:yaml|tf))", r"examples/\1"))
+INSTALLED_BY_CMAKE = ((r"docs/(?!man\b)(.*)", r"\1"), (r"LICENSE", "LICENSE"), (r"deploy/(as-code/.*\.(?:yaml|tf))", r"examples/\1"),
+                      (r"tests/encryption/(open_(?:object|credentials)\.py)", r"examples/\1"))
 
 
 def installed_path(source: str) -> str | None:

@@ -22,8 +22,8 @@ static const struct command_text texts[] = {
       "   or: cairn server [OPTION]... http://HOST{1...N}/DIR...\n"
       "Store and serve S3 objects on the given directories, each of them a disk. For a cluster, run the\n"
       "second or third form on every machine, with the same root keys in the environment.\n\n"
-      "The first start creates a store in empty directories, and creates missing ones if their parents\n"
-      "exist. Later starts accept the directories in any order. Directories added later join as\n"
+      "The first start creates a store in empty directories. It creates a missing directory if its\n"
+      "parent exists. Later starts accept the directories in any order. Directories added later join as\n"
       "new disks. Options:\n",
       "\nWithout --erasure the number of directories decides: 1 -> 1+0 (no redundancy),\n"
       "2 -> 1+1, 3 -> 2+1, 4 -> 2+2, 5 -> 3+2, 6 to 11 -> 4+2, 12 and more -> 8+4.\n"
