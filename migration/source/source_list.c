@@ -146,6 +146,9 @@ enum errc source_list(struct remote *source, const struct remote_listing *listin
     struct error cause = ERROR_INIT;
     struct remote_listing asked = *listing;
     asked.limit = listing->limit == 0 || listing->limit > REMOTE_PAGE_ROWS_MAX ? REMOTE_PAGE_ROWS_MAX : listing->limit;
+    if (asked.deadline_ns == 0) { /* one corrected page can take any number of requests */
+        asked.deadline_ns = remote_deadline_ns(source, SOURCE_LISTING_NS_MAX);
+    }
     *ret = (struct remote_page){ .count = 0 };
     if (is_past_prefix(asked.after_key, asked.prefix)) {
         return ERRC_OK;
@@ -194,7 +197,7 @@ enum errc source_history(struct remote *source, struct slice bucket, struct slic
     cursor.listing.prefix = key;
     cursor.listing.delimiter = is_folder ? SLICE_EMPTY : slice_str("/"); /* it spares the source a walk through subfolders */
     cursor.listing.limit = HISTORY_FIRST_ROWS;
-    cursor.listing.deadline_ns = remote_now_ns(source) + SOURCE_LISTING_NS_MAX;
+    cursor.listing.deadline_ns = remote_deadline_ns(source, SOURCE_LISTING_NS_MAX);
     cursor.only_key = key;
     const enum errc rc = source_cursor_next(&cursor, source, arena, ret, e);
     source_cursor_end(&cursor);

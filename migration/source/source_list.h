@@ -8,7 +8,7 @@
 
 #include "remote/pool/remote_pool.h"
 
-/* The longest that a client's request may list the source, which could send new pages for ever. */
+/* A source could send new pages for ever, so a client's listing or history is UNAVAILABLE after this. Jobs have no limit. */
 #define SOURCE_LISTING_NS_MAX UINT64_C(300000000000)
 
 /* Appends a struct slice with the name of each. */
@@ -18,7 +18,7 @@ MUST_CHECK enum errc source_list(struct remote *source, const struct remote_list
                                  struct error *e);
 /* Prepares listed versions for a bucket here. UNSUPPORTED: old versions would be lost. */
 MUST_CHECK enum errc source_versions_adopt(struct remote_page *page, bool is_versioned, struct error *e);
-/* All versions of one key, as one page. It is empty if the source has none. UNAVAILABLE after SOURCE_LISTING_NS_MAX. */
+/* All versions of one key, as one page. It is empty if the source has none. */
 MUST_CHECK enum errc source_history(struct remote *source, struct slice bucket, struct slice key, struct arena *arena,
                                     struct remote_page *ret, struct error *e);
 /* The key up to its first segment that a file system would not keep: an empty one, "." or "..". */

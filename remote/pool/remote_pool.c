@@ -274,11 +274,6 @@ const char *remote_name_of(const struct remote *remote)
     return remote->edition->name;
 }
 
-uint64_t remote_now_ns(const struct remote *remote)
-{
-    return env_now_ns(remote->pool->process->env);
-}
-
 struct s3_link_config *remote_link_config(struct remote *remote)
 {
     return &remote->config;
@@ -397,6 +392,11 @@ void remote_persist(struct remote *remote)
     remote->persists = true;
 }
 
+uint64_t remote_deadline_ns(const struct remote *remote, uint64_t duration_ns)
+{
+    return remote->persists ? 0 : env_now_ns(remote->pool->process->env) + duration_ns;
+}
+
 bool remote_was_throttled(const struct remote *remote)
 {
     return atomic_load(&remote->edition->held_until_ns) > remote->opened_ns;
@@ -500,7 +500,7 @@ static enum errc page_fetch(struct remote *remote, const struct remote_listing *
     S3_CALL(call, "GET", listing->bucket, SLICE_EMPTY);
     remote_listing_ask(listing, &call);
     *ret = (struct remote_page){ .count = 0 };
-    if (listing->deadline_ns != 0 && remote_now_ns(remote) > listing->deadline_ns) {
+    if (listing->deadline_ns != 0 && env_now_ns(remote->pool->process->env) > listing->deadline_ns) {
         return error_set(e, ERRC_UNAVAILABLE, "remote '%s': the listing has not ended in time", remote->edition->name);
     }
     enum errc rc = remote_call(remote, &call, e);

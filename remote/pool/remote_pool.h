@@ -51,7 +51,6 @@ void remote_close(struct remote *remote);
 /* Whether this store keeps the values of user metadata exactly as the source sends them. */
 bool remote_keeps_encoded_words(const struct remote *remote);
 const char *remote_name_of(const struct remote *remote);
-uint64_t remote_now_ns(const struct remote *remote);
 struct s3_link_config *remote_link_config(struct remote *remote); /* a change of its timeout lasts until it is closed */
 unsigned remote_parallel(const struct remote *remote);
 /* From now on, its calls keep to the remote's `parallel`, and to its `bandwidth`, which `process_count` processes share. */
@@ -68,6 +67,8 @@ size_t remote_replica_wait(struct remote *remote, size_t wanted);
 bool remote_retry(struct remote *remote, unsigned failures, uint64_t until_ns);
 /* From now on, its calls wait while the remote is throttling this pool, and its reads follow that rule for a few seconds. */
 void remote_persist(struct remote *remote);
+/* A listing's deadline, this long from now. There is none (0) after remote_persist(), because such calls may wait for any time. */
+uint64_t remote_deadline_ns(const struct remote *remote, uint64_t duration_ns);
 /* Since it was opened. A failure then says nothing about the object. */
 bool remote_was_throttled(const struct remote *remote);
 

@@ -396,9 +396,12 @@ def endless_pages_end_a_clients_request(world):
                                              config=target.s3.meta.config.merge(botocore.config.Config(read_timeout=450)))
     requests = [(patient.get_object, {"Key": "odd//key"}), (patient.delete_object_tagging, {"Key": "key"}),
                 (patient.list_object_versions, {}), (patient.list_object_versions, {"Prefix": "odd/../"})]
+    started_at = time.monotonic()
+
+    def outcome(request):
+        return code_of(request[0], Bucket="bucket", **request[1]), time.monotonic() - started_at >= 300
     with concurrent.futures.ThreadPoolExecutor(len(requests)) as pool:
-        codes = list(pool.map(lambda request: code_of(request[0], Bucket="bucket", **request[1]), requests))
-    equal(codes, ["ServiceUnavailable"] * len(requests), "the answers")
+        equal(list(pool.map(outcome, requests)), [("ServiceUnavailable", True)] * len(requests), "the answers, each after the limit")
     pages = next(markers)
     time.sleep(3)
     equal(next(markers), pages + 1, "the count of pages after the last answer")
