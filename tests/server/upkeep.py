@@ -189,6 +189,7 @@ def shared(cluster):
     true(sum(w["done_bytes"] for w in worked.values()) >= shown["rebuilt_bytes"] >= lost * SHARED_BYTES // 4, f"bytes: {shown}")
     has(cluster.cli("repair", "status"), ["Workers", *worked], "repair status")
     cluster.tool("start", killed)
+    until("its disk is back", lambda: len(repair(cluster)["disks_away"]) == 1)  # its shards may be rebuilt already, but the drain needs it
     cluster.await_whole()
 
     leader, leaving = leader_or_none(cluster), next(name for name in nodes[1:] if name != killed)
