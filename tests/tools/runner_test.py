@@ -187,6 +187,25 @@ def a_c_program_counts_by_its_tests(_folder):
     equal(results("notrun", ""), [("FAILED", "p")])
 
 
+def a_c_test_is_not_run_only_with_a_reason(folder):
+    def outcome(output):
+        suite = ElementTree.Element("testsuite")
+        ElementTree.SubElement(ElementTree.SubElement(suite, "testcase", name="p", status="run"), "system-out").text = output
+        report = os.path.join(folder, "report.xml")
+        ElementTree.ElementTree(suite).write(report)
+        done = subprocess.run([sys.executable, "-B", ctest_cases.__file__, "unit", report], capture_output=True, text=True, check=False)
+        reader = Reader(["unit"])
+        for line in done.stdout.splitlines():
+            list(reader.read(line))
+        (_, result), = reader.finish(done.returncode)
+        return result.not_run, result.failures
+    explained = "[ RUN      ] a\n[ NOT RUN  ] it needs root\n[  SKIPPED ] a\n"
+    bare = "[ RUN      ] b\n[  SKIPPED ] b\n"
+    equal(outcome(explained + "[  SKIPPED ] 1 test(s), listed below:\n[  SKIPPED ] a\n"), (["p.a: it needs root"], []))
+    equal(outcome(explained + bare), (["p.a: it needs root"], ["a component is missing: p.b"]))
+    equal(outcome(explained.replace(" SKIPPED ", " FAILED  ")), ([], ["p.a"]), "a teardown that fails")
+
+
 def main():
     cases = {case.__name__: case for case in (
         a_failure_shows_its_traceback_and_the_servers_log, a_case_times_out_and_the_next_one_runs,
@@ -194,7 +213,8 @@ def main():
         a_case_that_exits_halfway_fails, a_note_of_a_passing_case_is_shown, an_unfinished_line_hides_no_result,
         the_tiers_take_their_cases, a_tier_cannot_name_a_case_that_is_gone, a_daemon_ends_with_its_case, nothing_is_left_after_ctrl_c,
         nothing_is_left_after_kill_9, no_mount_is_left, two_processes_get_different_ports, every_suite_is_in_the_full_tier,
-        any_output_gives_each_test_one_result, a_c_program_counts_by_its_tests, a_divided_suite_runs_each_case_once)}
+        any_output_gives_each_test_one_result, a_c_program_counts_by_its_tests, a_divided_suite_runs_each_case_once,
+        a_c_test_is_not_run_only_with_a_reason)}
     counter = Counter("runner")
     for name in choose(cases, sys.argv[1:]):
         with tempfile.TemporaryDirectory() as folder:

@@ -5,6 +5,7 @@
  * Method: the server's loop is held up while a request waits in its socket, and the test looks at those bytes.
  */
 #include "common/io/local_socket.h"
+#include "tests/lib/not_run.h"
 #include "tests/lib/waiting.h"
 #include "tests/lib/wire_world.h"
 
@@ -244,7 +245,7 @@ static void another_users_socket_gets_no_byte(void **state)
 {
     (void)state;
     if (geteuid() != 0) {
-        skip();
+        not_run("only root can open a socket as another user");
     }
     server_open("off");
     user_become(OTHER_USER);
