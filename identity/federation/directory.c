@@ -3,6 +3,7 @@
 #include "common/base/env.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "common/io/timed_socket.h"
 #include "identity/federation/bind_guard.h"
 #include "remote/http/system_ca.h"
 #include "remote/library.h"
@@ -23,13 +24,14 @@ static void library_begin(void);
 #define FUNCTIONS(X)                                                                                                                   \
     X(ldap_initialize) X(ldap_set_option) X(ldap_get_option) X(ldap_start_tls_s) X(ldap_sasl_bind_s) X(ldap_search_ext_s)             \
     X(ldap_first_entry) X(ldap_next_entry) X(ldap_get_dn) X(ldap_get_values_len) X(ldap_value_free_len) X(ldap_msgfree) X(ldap_memfree) \
-    X(ldap_unbind_ext_s) X(ldap_err2string) X(ldap_dn_normalize)
+    X(ldap_unbind_ext_s) X(ldap_err2string) X(ldap_dn_normalize) X(ber_sockbuf_add_io)
 LIBRARY(FUNCTIONS, LIBRARY_LDAP, library_begin);
 
 struct link {
     const struct provider *provider;
     char *url;
     LDAP *ldap;
+    int fd;
     struct timeval timeout;
     uint64_t deadline_ns;
     struct ldap_conncb on_connect;
@@ -129,6 +131,39 @@ static enum errc link_fail(const struct link *link, const char *what, int code, 
                      may_be_tls ? " (does its certificate match this name, and is its CA in ca-file?)" : "");
 }
 
+static int transport_setup(Sockbuf_IO_Desc *layer, void *link)
+{
+    layer->sbiod_pvt = link;
+    return 0;
+}
+
+static int transport_control(Sockbuf_IO_Desc *layer, int option, void *value)
+{
+    return layer->sbiod_next != NULL ? LBER_SBIOD_CTRL_NEXT(layer, option, value) : 0;
+}
+
+static uint64_t transport_deadline_ns(const struct link *link)
+{
+    return timed_socket_deadline_ns((unsigned)link->timeout.tv_sec * 1000);
+}
+
+static ber_slen_t transport_read(Sockbuf_IO_Desc *layer, void *target, ber_len_t capacity)
+{
+    const struct link *link = layer->sbiod_pvt;
+    return timed_socket_receive(link->fd, target, capacity, transport_deadline_ns(link));
+}
+
+static ber_slen_t transport_write(Sockbuf_IO_Desc *layer, void *bytes, ber_len_t len)
+{
+    const struct link *link = layer->sbiod_pvt;
+    return timed_socket_send(link->fd, bytes, len, transport_deadline_ns(link));
+}
+
+/* A layer between the library's TLS and its socket. It limits each read and write, and the library never sees EINTR from them. */
+static Sockbuf_IO transport = {
+    .sbi_setup = transport_setup, .sbi_ctrl = transport_control, .sbi_read = transport_read, .sbi_write = transport_write
+};
+
 /*
  * Before anything is sent. The library heeds its timeout in the handshake of TLS only if it is told to be asynchronous, which it is not to
  * be while it connects; and never in the middle of a message.
@@ -136,14 +171,11 @@ static enum errc link_fail(const struct link *link, const char *what, int code, 
 static int on_connected(LDAP *ldap, Sockbuf *buffer, LDAPURLDesc *url, struct sockaddr *address, struct ldap_conncb *callback)
 {
     struct link *link = callback->lc_arg;
-    int fd = -1;
-    (void)buffer;
     (void)url;
     link->is_forbidden = !target_address_allowed(link->provider->forbidden, address);
     return link->is_forbidden || lib.ldap_set_option(ldap, LDAP_OPT_CONNECT_ASYNC, ON) != LDAP_OPT_SUCCESS ||
-           lib.ldap_get_option(ldap, LDAP_OPT_DESC, &fd) != LDAP_OPT_SUCCESS ||
-           setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &link->timeout, sizeof(link->timeout)) != 0 ||
-           setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &link->timeout, sizeof(link->timeout)) != 0;
+           lib.ldap_get_option(ldap, LDAP_OPT_DESC, &link->fd) != LDAP_OPT_SUCCESS ||
+           lib.ber_sockbuf_add_io(buffer, &transport, LBER_SBIOD_LEVEL_PROVIDER + 1, link) != 0;
 }
 
 static void on_disconnected(LDAP *ldap, Sockbuf *buffer, struct ldap_conncb *callback)

@@ -300,7 +300,13 @@ def certificates_become_keys(world):
 def a_person_logs_in_at_the_terminal(world):
     up, _ = lake(world)
     env = {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{up.port}", "no_proxy": "*", "BROWSER": written(world, "browser", """#!/usr/bin/python3 -I
-import sys, urllib.parse, urllib.request
+import http.client, os, signal, sys, time, urllib.parse, urllib.request
+def connect_and_interrupt(self, connect=http.client.HTTPConnection.connect):
+    connect(self)  # Ctrl-Z and fg while the command waits for a request must not lose that request.
+    for number in (signal.SIGSTOP, signal.SIGCONT, 0):
+        time.sleep(0.05)
+        os.kill(command, number)
+command, http.client.HTTPConnection.connect = os.getppid(), connect_and_interrupt
 back = dict(urllib.parse.parse_qsl(sys.argv[1]))["redirect_uri"]
 try:
     urllib.request.urlopen(back + "?code=planted&state=guessed")

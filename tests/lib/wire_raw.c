@@ -2,6 +2,8 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/io/timed_socket.h"
+#include "tests/lib/waiting.h"
 
 #include <arpa/inet.h>
 #include <openssl/pem.h>
@@ -26,14 +28,12 @@ static struct sockaddr_in loopback(const char *address)
 static int connect_try(const char *address)
 {
     struct sockaddr_in in = loopback(address);
-    struct timeval limit = { 30, 0 };
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     ASSERT(fd >= 0);
-    if (connect(fd, (struct sockaddr *)&in, sizeof(in)) != 0) {
+    if (timed_socket_connect(fd, (struct sockaddr *)&in, sizeof(in), timed_socket_deadline_ns(PATIENCE_MS)) != 0) {
         (void)close(fd);
         return -1;
     }
-    ASSERT(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)) == 0);
     return fd;
 }
 
@@ -44,12 +44,24 @@ int raw_connect(const char *address)
     return fd;
 }
 
+bool raw_send(int fd, const void *bytes, size_t len)
+{
+    for (size_t done = 0; done < len;) {
+        const ssize_t sent = timed_socket_send(fd, (const uint8_t *)bytes + done, len - done, timed_socket_deadline_ns(PATIENCE_MS));
+        if (sent < 0) {
+            return false;
+        }
+        done += (size_t)sent;
+    }
+    return true;
+}
+
 size_t raw_drain(int fd)
 {
     uint8_t block[4096];
     size_t total = 0;
     ssize_t len;
-    while ((len = recv(fd, block, sizeof(block), 0)) > 0) {
+    while ((len = timed_socket_receive(fd, block, sizeof(block), timed_socket_deadline_ns(PATIENCE_MS))) > 0) {
         total += (size_t)len;
     }
     return total;
@@ -83,6 +95,27 @@ static void certificate_use(SSL_CTX *ctx, const struct wire_ca *ca, enum cluster
     mem_free(pem);
 }
 
+/* OpenSSL calls this before and after each operation. A read or write that finds its socket ready cannot fail with EINTR. */
+static long socket_await(BIO *bio, int operation, const char *bytes, size_t len, int argi, long argl, int result, size_t *done)
+{
+    (void)bytes;
+    (void)len;
+    (void)argi;
+    (void)argl;
+    (void)done;
+    if (operation != BIO_CB_READ && operation != BIO_CB_WRITE) {
+        return result;
+    }
+    const short events = operation == BIO_CB_READ ? POLLIN : POLLOUT;
+    return timed_socket_wait((int)BIO_get_fd(bio, NULL), events, timed_socket_deadline_ns(PATIENCE_MS)) ? result : -1;
+}
+
+void raw_tls_attach(SSL *ssl, int fd)
+{
+    ASSERT(SSL_set_fd(ssl, fd) == 1);
+    BIO_set_callback_ex(SSL_get_rbio(ssl), socket_await);
+}
+
 SSL *raw_tls(const char *address, const struct wire_ca *ca, enum cluster_role role, uint8_t node, int64_t from_s,
              int64_t to_s)
 {
@@ -93,7 +126,7 @@ SSL *raw_tls(const char *address, const struct wire_ca *ca, enum cluster_role ro
     }
     SSL *ssl = SSL_new(ctx);
     SSL_CTX_free(ctx);
-    (void)SSL_set_fd(ssl, raw_connect(address));
+    raw_tls_attach(ssl, raw_connect(address));
     if (SSL_connect(ssl) != 1) {
         raw_tls_close(ssl);
         return NULL;
@@ -171,7 +204,7 @@ static bool forward(struct raw_proxy *proxy, const int pair[2], int side)
     if (on_forward != NULL) {
         on_forward((size_t)len);
     }
-    return len > 0 && send(pair[1 - side], block, (size_t)len, MSG_NOSIGNAL) == len;
+    return len > 0 && raw_send(pair[1 - side], block, (size_t)len);
 }
 
 static void pair_close(int pair[2])
@@ -226,7 +259,7 @@ static void *proxy_main(void *data)
         }
         for (unsigned i = 0; i < RAW_PROXY_PAIRS && atomic_load(&proxy->spoil); i++) {
             if (proxy->pairs[i][0] >= 0) {
-                ASSERT(send(proxy->pairs[i][0], "this is no record of TLS", 24, MSG_NOSIGNAL) == 24);
+                ASSERT(raw_send(proxy->pairs[i][0], "this is no record of TLS", 24));
             }
         }
         atomic_store(&proxy->spoil, false);

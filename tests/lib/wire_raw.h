@@ -12,9 +12,13 @@
 
 /* A TCP connection to "127.0.0.1:PORT". */
 int raw_connect(const char *address);
+/* Sends all of the bytes. Returns false if the peer has closed. */
+bool raw_send(int fd, const void *bytes, size_t len);
 /* Until the peer closes: how many bytes came (they are dropped). */
 size_t raw_drain(int fd);
 
+/* SSL_set_fd() for a blocking socket, such that no call on `ssl` fails because it was interrupted. */
+void raw_tls_attach(SSL *ssl, int fd);
 /* TLS without any check of the server, with a certificate of `ca` (NULL: none). NULL if the handshake failed. */
 SSL *raw_tls(const char *address, const struct wire_ca *ca, enum cluster_role role, uint8_t node, int64_t from_s,
              int64_t to_s);

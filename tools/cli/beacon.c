@@ -1,6 +1,7 @@
 #include "tools/cli/beacon.h"
 
 #include "common/base/env.h"
+#include "common/io/timed_socket.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -72,18 +73,31 @@ void beacon_wait(const struct beacon *beacon, unsigned seconds)
     }
 }
 
+/* Reads until the beacon closes the connection, `heard` is full, or the time is up. */
+static bool line_receive(int fd, char heard[LINE_BYTES])
+{
+    const uint64_t deadline_ns = timed_socket_deadline_ns(ANSWER_S * 1000);
+    size_t len = 0;
+    while (len < LINE_BYTES - 1) {
+        const ssize_t received = timed_socket_receive(fd, heard + len, LINE_BYTES - 1 - len, deadline_ns);
+        if (received <= 0) {
+            break;
+        }
+        len += (size_t)received;
+    }
+    return len > 0;
+}
+
 bool beacon_says(const char *address, const char *line)
 {
-    const struct timeval patience = { .tv_sec = ANSWER_S };
     char heard[LINE_BYTES] = "";
     struct addrinfo *at = address_find(address);
     if (at == NULL) {
         return false;
     }
     int fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool answers = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) == 0 &&
-                   setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) == 0 &&
-                   connect(fd, at->ai_addr, at->ai_addrlen) == 0 && recv(fd, heard, sizeof(heard) - 1, MSG_WAITALL) > 0;
+    bool answers = fd >= 0 && timed_socket_connect(fd, at->ai_addr, at->ai_addrlen, timed_socket_deadline_ns(ANSWER_S * 1000)) == 0 &&
+                   line_receive(fd, heard);
     (void)close(fd);
     freeaddrinfo(at);
     return answers && strcmp(heard, line) == 0;

@@ -4,6 +4,7 @@
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "common/io/certificate_parts.h"
+#include "common/io/timed_socket.h"
 #include "server/cluster/machine_json.h"
 #include "server/supervisor/peers/peer_socket.h"
 #include "service/json_set.h"
@@ -94,7 +95,7 @@ static bool may_repeat(const struct channel *channel, int result)
     const int reason = SSL_get_error(channel->ssl, result);
     ERR_clear_error();
     return (reason == SSL_ERROR_WANT_READ || reason == SSL_ERROR_WANT_WRITE) &&
-           peer_socket_await(channel->fd, reason == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT, channel->deadline_ns);
+           timed_socket_wait(channel->fd, reason == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT, channel->deadline_ns);
 }
 
 static bool channel_open(struct channel *channel, struct peer_tls *tls, int (*handshake)(SSL *ssl))

@@ -1,31 +1,18 @@
 #include "server/supervisor/peers/peer_socket.h"
 
-#include "common/base/env.h"
+#include "common/io/timed_socket.h"
 #include "server/config/machine_list.h"
 
 #include <errno.h>
 #include <ifaddrs.h>
 #include <netdb.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#define NS_PER_MS UINT64_C(1000000)
-
 uint64_t peer_deadline_ns(unsigned from_now_ms)
 {
-    return env_now_ns(env_real()) + from_now_ms * NS_PER_MS;
-}
-
-bool peer_socket_await(int fd, short events, uint64_t deadline_ns)
-{
-    for (uint64_t now_ns = peer_deadline_ns(0); now_ns < deadline_ns; now_ns = peer_deadline_ns(0)) {
-        if (poll(&(struct pollfd){ .fd = fd, .events = events }, 1, (int)((deadline_ns - now_ns) / NS_PER_MS) + 1) > 0) {
-            return true;
-        }
-    }
-    return false;
+    return timed_socket_deadline_ns(from_now_ms);
 }
 
 /* NULL: the name is unknown. */
@@ -45,13 +32,7 @@ static int connection_try(const struct addrinfo *target, uint64_t deadline_ns, i
     if (fd < 0) {
         return errno;
     }
-    int problem = connect(fd, target->ai_addr, target->ai_addrlen) == 0 ? 0 : errno;
-    if (problem == EINPROGRESS) {
-        problem = ETIMEDOUT;
-        if (peer_socket_await(fd, POLLOUT, deadline_ns)) {
-            (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &problem, &(socklen_t){ sizeof(problem) });
-        }
-    }
+    const int problem = timed_socket_connect(fd, target->ai_addr, target->ai_addrlen, deadline_ns);
     if (problem != 0) {
         (void)close(fd);
         return problem;

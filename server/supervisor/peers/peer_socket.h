@@ -9,8 +9,6 @@
 enum host_standing { HOST_UNRESOLVED, HOST_REMOTE, HOST_LOCAL };
 
 uint64_t peer_deadline_ns(unsigned from_now_ms);
-/* False: the time is up. `events` are those of poll(). */
-bool peer_socket_await(int fd, short events, uint64_t deadline_ns);
 /* Both give a non-blocking socket. A failure to connect is UNAVAILABLE, with a text that does not repeat the host. */
 MUST_CHECK enum errc peer_socket_connect(const struct server_address *address, uint64_t deadline_ns, int *ret_fd, struct error *e);
 MUST_CHECK enum errc peer_socket_listen(const struct server_address *address, int *ret_fd, struct error *e);

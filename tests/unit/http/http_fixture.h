@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/http/http_front.h"
 #include "common/io/loop.h"
+#include "common/io/timed_socket.h"
 #include "tests/lib/waiting.h"
 
 #include <arpa/inet.h>
@@ -108,7 +109,7 @@ static inline int client_connect(const struct fixture *f)
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     assert_true(fd >= 0);
-    assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof(address)), 0);
+    assert_int_equal(timed_socket_connect(fd, (struct sockaddr *)&address, sizeof(address), timed_socket_deadline_ns(PATIENCE_MS)), 0);
     return fd;
 }
 
@@ -138,8 +139,7 @@ static inline size_t client_read(int fd, char *target, size_t capacity, size_t w
     size_t got = 0;
     *ret_eof = false;
     while (got < wanted && got + 1 < capacity) {
-        struct pollfd poll_fd = { .fd = fd, .events = POLLIN };
-        if (poll(&poll_fd, 1, wait_ms) <= 0) {
+        if (!timed_socket_wait(fd, POLLIN, timed_socket_deadline_ns((unsigned)wait_ms))) {
             break;
         }
         ssize_t n = recv(fd, target + got, capacity - 1 - got, 0);

@@ -5,6 +5,7 @@
 #undef _FORTIFY_SOURCE /* its inline read() stands in the way of the one below */
 #include "common/http/http_socket.h"
 #include "common/http/http_tls.h"
+#include "tests/lib/wire_raw.h"
 #include "tests/unit/http/http_fixture.h"
 
 #include <errno.h>
@@ -270,7 +271,7 @@ static int stop(void **state)
 static SSL *tls_connect(struct tls_fixture *t, SSL_CTX *ctx)
 {
     SSL *ssl = SSL_new(ctx);
-    assert_int_equal(SSL_set_fd(ssl, client_connect(&t->f)), 1);
+    raw_tls_attach(ssl, client_connect(&t->f));
     assert_int_equal(SSL_connect(ssl), 1);
     return ssl;
 }

@@ -7,6 +7,7 @@
 #include "common/io/local_socket.h"
 #include "tests/lib/not_run.h"
 #include "tests/lib/waiting.h"
+#include "tests/lib/wire_raw.h"
 #include "tests/lib/wire_world.h"
 
 #include <netinet/in.h>
@@ -153,7 +154,7 @@ static bool pass_on(const struct pollfd *from, int to)
         return true;
     }
     const ssize_t len = read(from->fd, bytes, sizeof(bytes));
-    return len > 0 && send(to, bytes, (size_t)len, MSG_NOSIGNAL) == len;
+    return len > 0 && raw_send(to, bytes, (size_t)len);
 }
 
 static void *mock_relay(void *listener)

@@ -167,7 +167,7 @@ static void plain_text(const struct method *method)
     struct enc request = request_of(method);
     int fd = raw_connect(world.address);
     enc_raw(&bytes, request.data, request.len);
-    assert_int_equal(send(fd, bytes.data, bytes.len, MSG_NOSIGNAL), (ssize_t)bytes.len);
+    assert_true(raw_send(fd, bytes.data, bytes.len));
     must_be_refused(fd, method, ERRC_DENIED, "TLS handshake failed");
     (void)close(fd);
     enc_free(&request);
@@ -297,7 +297,7 @@ static void a_recorded_call_is_refused(void **state)
         wire_client_destroy(client);
         raw_proxy_stop(&proxy);
         int fd = raw_connect(world.address);
-        assert_int_equal(send(fd, proxy.recorded, proxy.recorded_len, MSG_NOSIGNAL), (ssize_t)proxy.recorded_len);
+        assert_true(raw_send(fd, proxy.recorded, proxy.recorded_len));
         must_be_refused(fd, &methods[i], ERRC_DENIED, "TLS handshake failed");
         (void)close(fd);
         raw_proxy_close(&proxy);
@@ -321,7 +321,7 @@ static void a_frame_comes_twice(void **state)
         long len = BIO_get_mem_data(memory, &record);
         assert_true(len > (long)request.len);
         for (unsigned time = 0; time < 2; time++) {
-            assert_int_equal(send(SSL_get_fd(ssl), record, (size_t)len, MSG_NOSIGNAL), len);
+            assert_true(raw_send(SSL_get_fd(ssl), record, (size_t)len));
         }
         called += 2; /* the one of call_as(), and the first of these two */
         while (raw_tls_read_frame(ssl, &frame)) {

@@ -59,7 +59,7 @@ static void plain_text(void **state)
     (void)state;
     int fd = raw_connect(world.address);
     const char *request = "GET / HTTP/1.1\r\nHost: here\r\n\r\n";
-    assert_int_equal(send(fd, request, strlen(request), MSG_NOSIGNAL), (ssize_t)strlen(request));
+    assert_true(raw_send(fd, request, strlen(request)));
     (void)raw_drain(fd);
     (void)close(fd);
     must_be_refused(1, ERRC_DENIED, "TLS handshake failed: http request");
@@ -350,7 +350,7 @@ static void replay(void **state)
     assert_int_equal(atomic_load(&world.calls), 1);
     assert_true(proxy.recorded_len > 500);
     int fd = raw_connect(world.address);
-    assert_int_equal(send(fd, proxy.recorded, proxy.recorded_len, MSG_NOSIGNAL), (ssize_t)proxy.recorded_len);
+    assert_true(raw_send(fd, proxy.recorded, proxy.recorded_len));
     (void)raw_drain(fd);
     (void)close(fd);
     atomic_store(&world.calls, atomic_load(&world.calls) - 1);

@@ -4,6 +4,7 @@
 #include "common/base/digest.h"
 #include "common/base/env.h"
 #include "common/base/mem.h"
+#include "common/io/timed_socket.h"
 #include "gateway/s3/s3_uri.h"
 #include "tools/cli/terminal.h"
 
@@ -181,9 +182,9 @@ static json_t *visitor_read(int fd)
     uint8_t value[REQUEST_BYTES_MAX];
     json_t *params = json_object();
     size_t len = 0;
-    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){ .tv_sec = VISITOR_SECONDS }, sizeof(struct timeval));
+    const uint64_t deadline_ns = timed_socket_deadline_ns(VISITOR_SECONDS * 1000);
     for (ssize_t got = 1; got > 0 && len < sizeof(line) - 1 && strstr(line, "\r\n\r\n") == NULL; len += got > 0 ? (size_t)got : 0) {
-        got = read(fd, line + len, sizeof(line) - 1 - len);
+        got = timed_socket_receive(fd, line + len, sizeof(line) - 1 - len, deadline_ns);
     }
     for (const char *at = line + strcspn(line, "?\r"); *at == '?' || *at == '&'; at += strcspn(at, "& \r")) {
         const size_t name_len = strcspn(++at, "=& \r");
