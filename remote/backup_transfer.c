@@ -3,9 +3,11 @@
 #include "common/base/env.h"
 #include "common/base/list.h"
 
+#include <errno.h>
 #include <semaphore.h>
 #include <stdatomic.h>
 #include <time.h>
+#include <unistd.h>
 
 #define WORKERS 4
 
@@ -43,7 +45,7 @@ static void workers_await(struct progress *progress)
 {
     for (unsigned left = WORKERS; left > 0;) {
         const struct timespec until = { .tv_sec = time(NULL) + BACKUP_TICK_S };
-        if (sem_timedwait(&progress->finished, &until) == 0) {
+        if (TEMP_FAILURE_RETRY(sem_timedwait(&progress->finished, &until)) == 0) {
             left--;
         } else if (atomic_load(&progress->next_file) == 0) {
             return; /* no thread has started, so executor_destroy() will do the work */

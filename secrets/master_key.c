@@ -89,7 +89,7 @@ static enum errc key_text_read(const char *path, char ret_text[KEY_TEXT_BYTES_MA
         return ERRC_OK;
     }
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t len = fd >= 0 ? read(fd, ret_text, KEY_TEXT_BYTES_MAX) : -1;
+    ssize_t len = fd >= 0 ? TEMP_FAILURE_RETRY(read(fd, ret_text, KEY_TEXT_BYTES_MAX)) : -1;
     enum errc rc = len < 0 ? error_set_sys(e, errno, "key file '%s'", path) : ERRC_OK;
     if (fd >= 0) { /* one that was made a moment ago must outlive a power cut, as what it seals will; not every place can say so */
         (void)fsync(fd);

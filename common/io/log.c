@@ -272,7 +272,7 @@ static bool site_admits(struct log_site *site, uint32_t *ret_suppressed)
 static bool fd_is_stalled(int fd)
 {
     struct pollfd look = { .fd = fd, .events = POLLOUT };
-    return poll(&look, 1, 0) == 0;
+    return TEMP_FAILURE_RETRY(poll(&look, 1, 0)) == 0;
 }
 
 /*
@@ -301,7 +301,7 @@ static void lines_emit(char *text, size_t len, size_t capacity, unsigned lines)
         len = kept + more;
         log_dropped = 0;
     }
-    ssize_t n = write(fd, text, len);
+    ssize_t n = TEMP_FAILURE_RETRY(write(fd, text, len));
     (void)n; /* nowhere to complain */
     (void)pthread_mutex_unlock(&log_lock);
 }

@@ -16,7 +16,7 @@ const char *storage_key_path(void)
 static enum errc line_read(int fd, char ret_secret[STORAGE_KEY_BYTES_MAX + 1], struct error *e)
 {
     char text[STORAGE_KEY_BYTES_MAX + 2] = "";
-    if (read(fd, text, sizeof(text) - 1) < 0) {
+    if (TEMP_FAILURE_RETRY(read(fd, text, sizeof(text) - 1)) < 0) {
         return error_set_sys(e, errno, STORAGE_KEY_VARIABLE ": cannot read '%s'", storage_key_path());
     }
     const size_t len = strcspn(text, "\r\n");

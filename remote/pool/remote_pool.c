@@ -11,7 +11,9 @@
 #include "remote/remote_answer.h"
 #include "service/service_context.h"
 
+#include <errno.h>
 #include <semaphore.h>
+#include <unistd.h>
 
 #define TURN_CHECK_S      1
 #define HOUR_MS           3600000
@@ -428,7 +430,7 @@ static bool turn_take(struct remote *remote)
             return false;
         }
         const struct timespec until = { .tv_sec = (time_t)(env_wall_ms(env_real()) / 1000) + TURN_CHECK_S };
-        remote->has_turn = sem_timedwait(&remote->edition->turns, &until) == 0;
+        remote->has_turn = TEMP_FAILURE_RETRY(sem_timedwait(&remote->edition->turns, &until)) == 0;
     }
     const bool may_wait = remote->persists || remote->sharing_count > 0;
     return !may_wait || backoff_sleep(remote->pool->process->env, atomic_load(&remote->edition->held_until_ns), &remote->pool->stops,

@@ -28,7 +28,7 @@ void service_notify(const char *state)
         fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     }
     socklen_t address_len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len);
-    if (fd < 0 || sendto(fd, state, strlen(state), MSG_NOSIGNAL, (struct sockaddr *)&address, address_len) < 0) {
+    if (fd < 0 || TEMP_FAILURE_RETRY(sendto(fd, state, strlen(state), MSG_NOSIGNAL, (struct sockaddr *)&address, address_len)) < 0) {
         LOG_WARN(log_event("service_not_notified"), log_text("state", state), log_text("why", strerror(errno)));
     }
     if (fd >= 0) {

@@ -10,6 +10,7 @@
 #include "server/supervisor/scheme_choice.h"
 #include "server/supervisor/waiting_page.h"
 
+#include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -66,7 +67,8 @@ static void ports_release(struct entry *entry)
 static void probes_discard(const struct entry *entry)
 {
     for (unsigned i = 0; i < HELD_PORTS; i++) {
-        for (int fd = accept4(entry->held[i], NULL, NULL, SOCK_CLOEXEC); fd >= 0; fd = accept4(entry->held[i], NULL, NULL, SOCK_CLOEXEC)) {
+        for (int fd = (int)TEMP_FAILURE_RETRY(accept4(entry->held[i], NULL, NULL, SOCK_CLOEXEC)); fd >= 0;
+             fd = (int)TEMP_FAILURE_RETRY(accept4(entry->held[i], NULL, NULL, SOCK_CLOEXEC))) {
             (void)close(fd);
         }
     }

@@ -12,6 +12,7 @@
 #include "common/base/mem.h"
 #include "erasure/erasure_codec.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <openssl/evp.h>
@@ -64,7 +65,7 @@ static void require(bool has_worked, const char *what)
 static void *peer_drain(void *data)
 {
     const struct fixture *fixture = data;
-    while (recv(fixture->peer_fd, fixture->memory + BLOCK_BYTES, BLOCK_BYTES, 0) > 0) {
+    while (TEMP_FAILURE_RETRY(recv(fixture->peer_fd, fixture->memory + BLOCK_BYTES, BLOCK_BYTES, 0)) > 0) {
     }
     return NULL;
 }
@@ -72,7 +73,7 @@ static void *peer_drain(void *data)
 static void *peer_feed(void *data)
 {
     const struct fixture *fixture = data;
-    while (send(fixture->peer_fd, fixture->memory + BLOCK_BYTES, BLOCK_BYTES, MSG_NOSIGNAL) > 0) {
+    while (TEMP_FAILURE_RETRY(send(fixture->peer_fd, fixture->memory + BLOCK_BYTES, BLOCK_BYTES, MSG_NOSIGNAL)) > 0) {
     }
     return NULL;
 }
@@ -87,7 +88,7 @@ static void loopback_connect(struct fixture *fixture, void *(*peer)(void *))
     require(bind(listener, (struct sockaddr *)&address, len) == 0 && listen(listener, 1) == 0, "listen");
     require(getsockname(listener, (struct sockaddr *)&address, &len) == 0, "getsockname");
     require(connect(fixture->peer_fd, (struct sockaddr *)&address, len) == 0, "connect");
-    fixture->fd = accept(listener, NULL, NULL);
+    fixture->fd = (int)TEMP_FAILURE_RETRY(accept(listener, NULL, NULL));
     require(fixture->fd >= 0, "accept");
     (void)close(listener);
     require(pthread_create(&fixture->peer, NULL, peer, fixture) == 0, "pthread_create");
@@ -100,8 +101,9 @@ static void send_prepare(struct fixture *fixture)
 
 static size_t send_run(struct fixture *fixture)
 {
-    require(send(fixture->fd, fixture->memory, BLOCK_BYTES, 0) == (ssize_t)BLOCK_BYTES, "send");
-    return BLOCK_BYTES;
+    const ssize_t sent = TEMP_FAILURE_RETRY(send(fixture->fd, fixture->memory, BLOCK_BYTES, 0));
+    require(sent > 0, "send");
+    return (size_t)sent;
 }
 
 static void receive_prepare(struct fixture *fixture)
@@ -111,8 +113,9 @@ static void receive_prepare(struct fixture *fixture)
 
 static size_t receive_run(struct fixture *fixture)
 {
-    require(recv(fixture->fd, fixture->memory, BLOCK_BYTES, MSG_WAITALL) == (ssize_t)BLOCK_BYTES, "recv");
-    return BLOCK_BYTES;
+    const ssize_t received = TEMP_FAILURE_RETRY(recv(fixture->fd, fixture->memory, BLOCK_BYTES, MSG_WAITALL));
+    require(received > 0, "recv");
+    return (size_t)received;
 }
 
 static void file_create(struct fixture *fixture, int flags)

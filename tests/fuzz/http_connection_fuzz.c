@@ -13,6 +13,7 @@
 #include "common/http/http_conn.h"
 #include "common/http/http_tls.h"
 
+#include <errno.h>
 #include <openssl/ssl.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -253,7 +254,7 @@ static void client_turn(struct slice *unsent)
         client_close();
         return;
     }
-    const ssize_t bytes = send(run.client_fd, unsent->data, piece_bytes(unsent->len), MSG_NOSIGNAL);
+    const ssize_t bytes = TEMP_FAILURE_RETRY(send(run.client_fd, unsent->data, piece_bytes(unsent->len), MSG_NOSIGNAL));
     if (bytes > 0) {
         *unsent = slice_skip(*unsent, (size_t)bytes);
     }
@@ -261,7 +262,7 @@ static void client_turn(struct slice *unsent)
         (void)shutdown(run.client_fd, SHUT_WR);
     }
     if (!disturbs_one_in(2)) {
-        (void)recv(run.client_fd, discarded, sizeof(discarded), 0);
+        (void)TEMP_FAILURE_RETRY(recv(run.client_fd, discarded, sizeof(discarded), 0));
     }
 }
 

@@ -6,6 +6,7 @@
 #include "tests/lib/waiting.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <openssl/pem.h>
 #include <poll.h>
 #include <stdio.h>
@@ -219,7 +220,7 @@ static void pair_close(int pair[2])
 
 static void pair_open(struct raw_proxy *proxy)
 {
-    int client = accept(proxy->listener, NULL, NULL);
+    int client = (int)TEMP_FAILURE_RETRY(accept(proxy->listener, NULL, NULL));
     ASSERT(client >= 0);
     int server = connect_try(proxy->target);
     if (server < 0) {

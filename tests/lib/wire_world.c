@@ -5,9 +5,11 @@
 #include "common/base/mem.h"
 #include "tests/lib/waiting.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 static int64_t now_s(void)
 {
@@ -184,7 +186,7 @@ static void errand_run(struct wire_world *world, void (*run)(struct task *task))
     struct errand errand = { .task = { run, NULL }, .world = world };
     (void)sem_init(&errand.done, 0, 0);
     executor_post(loop_executor(world->server_loop), &errand.task);
-    (void)sem_wait(&errand.done);
+    (void)TEMP_FAILURE_RETRY(sem_wait(&errand.done));
     (void)sem_destroy(&errand.done);
 }
 
@@ -252,7 +254,7 @@ void wire_wake(void *semaphore)
 void wire_world_stop_server(struct wire_world *world, uint32_t grace_ms)
 {
     rpc_server_stop(world->server, grace_ms, wire_wake, &world->wake);
-    (void)sem_wait(&world->wake);
+    (void)TEMP_FAILURE_RETRY(sem_wait(&world->wake));
     rpc_server_destroy(world->server);
     world->server = NULL;
 }
@@ -289,7 +291,7 @@ void wire_client_destroy(struct rpc_client *client)
     sem_t done;
     (void)sem_init(&done, 0, 0);
     rpc_client_destroy(client, wire_wake, &done);
-    (void)sem_wait(&done);
+    (void)TEMP_FAILURE_RETRY(sem_wait(&done));
     (void)sem_destroy(&done);
 }
 
@@ -321,7 +323,7 @@ enum errc wire_call_wait(struct wire_call *call)
     struct timespec limit;
     (void)clock_gettime(CLOCK_REALTIME, &limit);
     limit.tv_sec += PATIENCE_MS / 1000;
-    int failed = sem_timedwait(&call->done, &limit);
+    long failed = TEMP_FAILURE_RETRY(sem_timedwait(&call->done, &limit));
     ASSERT(failed == 0);
     (void)sem_destroy(&call->done);
     return call->call.status;

@@ -115,7 +115,7 @@ static enum connection_progress receive_some(struct bench_connection *connection
 {
     for (size_t read_bytes = 0; read_bytes < READ_BYTES_PER_EVENT;) {
         ssize_t got = connection->tls != NULL ? bench_tls_receive(connection->tls, scratch, scratch_bytes)
-                                              : recv(connection->fd, scratch, scratch_bytes, 0);
+                                              : TEMP_FAILURE_RETRY(recv(connection->fd, scratch, scratch_bytes, 0));
         if (got < 0 && errno == EAGAIN) {
             return CONNECTION_WAITING;
         }

@@ -28,6 +28,14 @@ GATED = {"admin_call_read": ("server/admin/admin_call.", "server/admin/call_gate
 # What a command prints may hold a user's text. `cairn bench` prints only its own figures.
 RAW_JSON = ("json_dumpf", "json_dumpfd")
 RAW_JSON_FREE = ("tests/", "tools/bench/")
+# These fail with EINTR unless they are told not to wait. The deadlines of the semaphores are absolute, so repeating keeps them.
+WAITS = "sem_wait sem_timedwait sem_clockwait wait waitpid waitid flock accept accept4 recv recvfrom send sendto".split()
+DOES_NOT_WAIT = re.compile(r"\b(WNOHANG|LOCK_NB|MSG_DONTWAIT)\b")
+NEVER_REPEATED = {
+    "fsync": "the kernel may have dropped the pages", "fdatasync": "the kernel may have dropped the pages",
+    "close": "the descriptor is closed anyway", "connect": "use common/io/timed_socket.h",
+}
+SOCKET_TIMEOUT = re.compile(r"\bSO_(RCV|SND)TIMEO\b")
 CALL = re.compile(r"(?<![\w.>])([a-z_]\w*)[ \t]*\(")
 
 
@@ -39,10 +47,26 @@ def heap_applies(path, name):
     return name in HEAP and not path.startswith(HEAP_FREE)
 
 
+def interruption_findings(path, code):
+    """Calls that mishandle EINTR."""
+    own_names = set(re.findall(r"^static [^(=]*?(\w+)\(", code, re.M)) | set(re.findall(r"\(\*(?:const )?(\w+)\)\s*\(", code))
+    for number, line in enumerate(code.split("\n"), 1):
+        if option := SOCKET_TIMEOUT.search(line):
+            yield path, number, f"{option[0]} makes calls fail with EINTR; use common/io/timed_socket.h"
+        for match in CALL.finditer(line):
+            name = match.group(1)
+            is_repeated = line[:match.start()].endswith("TEMP_FAILURE_RETRY(")
+            if is_repeated and name in NEVER_REPEATED:
+                yield path, number, f"{name}() must not be repeated: {NEVER_REPEATED[name]}"
+            elif not is_repeated and name in WAITS and name not in own_names and not DOES_NOT_WAIT.search(line):
+                yield path, number, f"{name}() can fail with EINTR; wrap it in TEMP_FAILURE_RETRY()"
+
+
 def main():
     findings = []
     for path in tree.files(".c", ".h"):
         code = tree.code(path)
+        findings += interruption_findings(path, code)
         # calls through function pointers are nobody's library
         pointers = set(re.findall(r"\(\*(?:const )?(\w+)\)\s*\(", code)) | set(re.findall(r"\w_fn (\w+)", code))
         for number, line in enumerate(code.split("\n"), 1):

@@ -65,9 +65,10 @@ void beacon_wait(const struct beacon *beacon, unsigned seconds)
     uint64_t now_ms = env_now_ns(env_real()) / NS_PER_MS;
     for (uint64_t until_ms = now_ms + UINT64_C(1000) * seconds; now_ms < until_ms; now_ms = env_now_ns(env_real()) / NS_PER_MS) {
         struct pollfd port = { .fd = beacon->fd, .events = POLLIN }; /* -1 is passed over */
-        int caller = poll(&port, 1, (int)(until_ms - now_ms)) > 0 ? accept4(beacon->fd, NULL, NULL, SOCK_CLOEXEC) : -1;
+        int caller =
+            poll(&port, 1, (int)(until_ms - now_ms)) > 0 ? (int)TEMP_FAILURE_RETRY(accept4(beacon->fd, NULL, NULL, SOCK_CLOEXEC)) : -1;
         if (caller >= 0) {
-            (void)send(caller, beacon->line, strlen(beacon->line), MSG_NOSIGNAL); /* a probe has gone already */
+            (void)TEMP_FAILURE_RETRY(send(caller, beacon->line, strlen(beacon->line), MSG_NOSIGNAL)); /* a probe has gone already */
             (void)close(caller);
         }
     }

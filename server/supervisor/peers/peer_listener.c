@@ -4,6 +4,7 @@
 #include "server/config/machine_list.h"
 #include "server/supervisor/peers/peer_socket.h"
 
+#include <errno.h>
 #include <netdb.h>
 #include <poll.h>
 #include <pthread.h>
@@ -78,7 +79,7 @@ static void *listener_main(void *data)
         socklen_t len = sizeof(from);
         char host[SERVER_HOST_BYTES] = "";
         (void)poll(&(struct pollfd){ .fd = listener->fd, .events = POLLIN }, 1, -1);
-        const int fd = accept4(listener->fd, (struct sockaddr *)&from, &len, SOCK_CLOEXEC | SOCK_NONBLOCK);
+        const int fd = (int)TEMP_FAILURE_RETRY(accept4(listener->fd, (struct sockaddr *)&from, &len, SOCK_CLOEXEC | SOCK_NONBLOCK));
         if (fd < 0) {
             (void)usleep(ACCEPT_PAUSE_US); /* descriptors may have run out */
             continue;

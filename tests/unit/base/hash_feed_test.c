@@ -6,12 +6,14 @@
 #include "common/base/thread_shard.h"
 #include "tests/lib/turn_env.h"
 
+#include <errno.h>
 #include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -130,7 +132,7 @@ static void streams_run(struct executor *pool)
         executor_post(upload->executor, &upload->begin);
     }
     for (unsigned i = 0; i < STREAMS; i++) {
-        assert_int_equal(sem_wait(&over), 0);
+        assert_int_equal(TEMP_FAILURE_RETRY(sem_wait(&over)), 0);
     }
     for (unsigned i = 0; i < THREADS; i++) {
         executor_destroy(executors[i]);

@@ -2,11 +2,13 @@
 #include "common/base/assert.h"
 #include "gateway/data/data_budget.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -40,7 +42,7 @@ static bool taker_take(struct taker *taker, unsigned bytes)
     if (rand_r(&taker->seed) % 4 == 0 && data_budget_cancel(&budget, &wait)) {
         return false;
     }
-    return sem_wait(&taker->granted) == 0;
+    return TEMP_FAILURE_RETRY(sem_wait(&taker->granted)) == 0;
 }
 
 static void *taker_main(void *data)

@@ -6,6 +6,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "tests/lib/data_world.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -628,7 +629,7 @@ static void groups_that_are_left_out_are_told_of_once(void **state)
     cluster_map_install(world.map, &six->reply);
     log_set_fd(2);
     (void)close(ends[1]);
-    assert_true(read(ends[0], text, sizeof(text) - 1) > 0);
+    assert_true(TEMP_FAILURE_RETRY(read(ends[0], text, sizeof(text) - 1)) > 0);
     (void)close(ends[0]);
     const char *told = strstr(text, "event=groups_left_out groups=1");
     assert_non_null(told);

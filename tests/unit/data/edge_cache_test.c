@@ -8,6 +8,7 @@
 #include "gateway/data/edge_cache.h"
 #include "tests/lib/env_fault.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <semaphore.h>
@@ -105,8 +106,7 @@ static bool has(struct edge_key key)
     (void)sem_init(&lookup.over, 0, 0);
     edge_batch_add(lookup.batch, &key, got, got->data);
     executor_post(f.loop, &lookup.task);
-    while (sem_wait(&lookup.over) != 0) {
-    }
+    (void)TEMP_FAILURE_RETRY(sem_wait(&lookup.over));
     ASSERT(IMPLIES(lookup.is_hit, memcmp(got->data, wanted->data, key.length) == 0));
     buffer_unref(wanted);
     buffer_unref(got);

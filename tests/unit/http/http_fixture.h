@@ -88,7 +88,7 @@ static inline void fixture_on_drained(void *data)
 static inline void fixture_stop(struct fixture *f, uint32_t drain_ms)
 {
     http_front_drain(f->front, drain_ms, fixture_on_drained, f);
-    assert_int_equal(sem_wait(&f->drained), 0);
+    assert_int_equal(TEMP_FAILURE_RETRY(sem_wait(&f->drained)), 0);
     for (size_t i = 0; i < f->loop_count; i++) {
         loop_destroy(f->loops[i]);
     }
@@ -118,7 +118,7 @@ static inline bool client_send(int fd, const void *bytes, size_t len)
 {
     const char *at = bytes;
     while (len > 0) {
-        ssize_t n = send(fd, at, len, MSG_NOSIGNAL);
+        ssize_t n = TEMP_FAILURE_RETRY(send(fd, at, len, MSG_NOSIGNAL));
         if (n <= 0) {
             return false;
         }
@@ -142,7 +142,7 @@ static inline size_t client_read(int fd, char *target, size_t capacity, size_t w
         if (!timed_socket_wait(fd, POLLIN, timed_socket_deadline_ns((unsigned)wait_ms))) {
             break;
         }
-        ssize_t n = recv(fd, target + got, capacity - 1 - got, 0);
+        ssize_t n = TEMP_FAILURE_RETRY(recv(fd, target + got, capacity - 1 - got, 0));
         if (n <= 0) {
             *ret_eof = true;
             break;

@@ -3,6 +3,9 @@
  */
 #include "tests/unit/http/http_fixture.h"
 
+#include <errno.h>
+#include <unistd.h>
+
 #define BIG_BYTES (64u << 20)
 #define PIECE_BYTES (256u << 10)
 
@@ -657,7 +660,7 @@ static void test_drain(void **state)
     assert_non_null(strstr(reply, "Connection: close"));
     (void)close(busy);
     (void)close(idle);
-    assert_int_equal(sem_wait(&f->drained), 0);
+    assert_int_equal(TEMP_FAILURE_RETRY(sem_wait(&f->drained)), 0);
     struct http_front_stats stats;
     http_front_stats(f->front, &stats);
     assert_int_equal(stats.connections_open, 0);
@@ -688,7 +691,7 @@ static void test_drain_serves_a_new_connection(void **state)
     assert_non_null(strstr(reply, "200 OK"));
     (void)close(fresh);
     (void)close(used);
-    assert_int_equal(sem_wait(&f->drained), 0);
+    assert_int_equal(TEMP_FAILURE_RETRY(sem_wait(&f->drained)), 0);
     loop_destroy(f->loops[0]);
     http_front_destroy(f->front);
     mem_free(f);

@@ -92,7 +92,7 @@ ssize_t sendmsg(int fd, const struct msghdr *message, int flags)
         return (ssize_t)len;
     }
     const size_t allowed = network == NETWORK_CHOPPY ? random_size(&server_random, len) : len;
-    const ssize_t sent = network_stalls() ? -1 : send(fd, message->msg_iov->iov_base, allowed, flags);
+    const ssize_t sent = network_stalls() ? -1 : TEMP_FAILURE_RETRY(send(fd, message->msg_iov->iov_base, allowed, flags));
     short_send_count += sent != (ssize_t)len;
     return sent;
 }
@@ -500,7 +500,7 @@ static void assert_close_notify(SSL *ssl)
 {
     assert_int_equal(SSL_read(ssl, reply, 1), 0);
     assert_int_equal(SSL_get_error(ssl, 0), SSL_ERROR_ZERO_RETURN);
-    assert_int_equal(recv(SSL_get_fd(ssl), reply, 1, 0), 0);
+    assert_int_equal(TEMP_FAILURE_RETRY(recv(SSL_get_fd(ssl), reply, 1, 0)), 0);
 }
 
 static void test_last_response_ends_with_close_notify(void **state)

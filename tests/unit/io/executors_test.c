@@ -7,11 +7,13 @@
 #include "common/io/loop.h"
 #include "common/io/timer_heap.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -72,7 +74,7 @@ static void check_order(struct executor *executor)
         }
         assert_int_equal(pthread_create(&posters[p].thread, NULL, post_all, &posters[p]), 0);
     }
-    assert_int_equal(sem_wait(&counter.done), 0);
+    assert_int_equal(TEMP_FAILURE_RETRY(sem_wait(&counter.done)), 0);
     for (unsigned p = 0; p < POSTERS; p++) {
         (void)pthread_join(posters[p].thread, NULL);
         mem_free(posters[p].tasks);
@@ -187,7 +189,7 @@ static void check_timers(struct executor *executor)
     the_test = &test;
     assert_int_equal(sem_init(&test.done, 0, 0), 0);
     executor_post(executor, &test.begin);
-    assert_int_equal(sem_wait(&test.done), 0);
+    assert_int_equal(TEMP_FAILURE_RETRY(sem_wait(&test.done)), 0);
     executor_destroy(executor);
     assert_int_equal(test.fired, 4); /* 2 at once, 0 at 30 ms, 4 at 70 ms, 1 at 150 ms, 3 never */
     assert_int_equal(test.order[0], 2);
@@ -260,7 +262,7 @@ static void test_posts_from_its_own_thread(void **state)
         assert_int_equal(sem_init(&done, 0, 0), 0);
         struct chain chain = { { on_chain, NULL }, executors[i], 10000, &done };
         executor_post(executors[i], &chain.task);
-        assert_int_equal(sem_wait(&done), 0);
+        assert_int_equal(TEMP_FAILURE_RETRY(sem_wait(&done)), 0);
         executor_destroy(executors[i]);
         (void)sem_destroy(&done);
     }
@@ -291,7 +293,7 @@ static void test_no_wake_up_is_lost(void **state)
     (void)state;
     assert_int_equal(sem_init(&pong.done, 0, 0), 0);
     executor_post(pong.sides[0], &pong.task);
-    assert_int_equal(sem_wait(&pong.done), 0);
+    assert_int_equal(TEMP_FAILURE_RETRY(sem_wait(&pong.done)), 0);
     executor_destroy(pong.sides[0]);
     executor_destroy(pong.sides[1]);
     (void)sem_destroy(&pong.done);

@@ -180,8 +180,8 @@ static void the_raw_client_completes_tls_handshakes(void **state)
         completed += ssl != NULL;
         raw_tls_close(ssl);
     }
-    (void)interrupter_stop();
     wire_world_close(&world);
+    (void)interrupter_stop();
     assert_int_equal(completed, 50);
 }
 

@@ -9,11 +9,13 @@
 #include "common/io/thread_supply.h"
 #include "tests/lib/waiting.h"
 
+#include <errno.h>
 #include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -45,7 +47,7 @@ static void held_run(struct task *task)
     (void)task;
     last_priority = getpriority(PRIO_PROCESS, 0);
     begun_count++;
-    (void)sem_wait(&permits);
+    (void)TEMP_FAILURE_RETRY(sem_wait(&permits));
     ended_count++;
 }
 

@@ -7,6 +7,7 @@
 #include "common/io/tls_record.h"
 #include "tests/lib/wire_world.h"
 
+#include <errno.h>
 #include <openssl/ssl.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -245,7 +246,7 @@ static void a_write_by_openssl_under_our_key_ends_the_process(void **state)
             _exit(ticket_count == 0 ? SSL_write(p->ours, text, 1) : 0);
         }
         int status = 0;
-        assert_int_equal(waitpid(child, &status, 0), child);
+        assert_int_equal(TEMP_FAILURE_RETRY(waitpid(child, &status, 0)), child);
         assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
     }
 }

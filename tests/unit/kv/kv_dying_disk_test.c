@@ -229,7 +229,7 @@ struct children {
 static void child_wait(struct children *all)
 {
     int status = 0;
-    pid_t pid = wait(&status);
+    pid_t pid = (pid_t)TEMP_FAILURE_RETRY(wait(&status));
     assert_true(pid > 0);
     all->running--;
     for (unsigned i = 0; i < CHILDREN_MAX; i++) {

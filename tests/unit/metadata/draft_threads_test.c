@@ -10,6 +10,7 @@
 #include "tests/lib/draft_replay.h"
 #include "tests/lib/machine_fixture.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,6 +23,7 @@
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdatomic.h>
+#include <unistd.h>
 
 #define OPERATIONS     1500
 #define DRAFT_COMMANDS 7
@@ -100,7 +102,7 @@ static void log_make(struct fixture *f)
 
 static struct machine_draft *draft_await(size_t number, enum stage stage)
 {
-    ASSERT(sem_wait(&reached[stage]) == 0);
+    ASSERT(TEMP_FAILURE_RETRY(sem_wait(&reached[stage])) == 0);
     return drafts[number % MACHINE_DRAFTS_MAX];
 }
 

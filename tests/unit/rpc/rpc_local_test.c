@@ -10,6 +10,7 @@
 #include "tests/lib/wire_raw.h"
 #include "tests/lib/wire_world.h"
 
+#include <errno.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <setjmp.h>
@@ -105,7 +106,7 @@ static void loop_hold(struct task *task)
 {
     (void)task;
     (void)sem_post(&is_held);
-    (void)sem_wait(&may_go_on);
+    (void)TEMP_FAILURE_RETRY(sem_wait(&may_go_on));
 }
 
 static enum wire wire_of_a_call(void)
@@ -113,7 +114,7 @@ static enum wire wire_of_a_call(void)
     assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", NULL), ERRC_OK);
     struct task hold = { .run = loop_hold };
     executor_post(loop_executor(world.server_loop), &hold);
-    (void)sem_wait(&is_held);
+    (void)TEMP_FAILURE_RETRY(sem_wait(&is_held));
     struct wire_call call = { 0 };
     wire_call_start(&call, &world, client, RPC_NODE_SHARD_STAT, SECRET, 60000);
     WAIT_UNTIL(wire_peek() != WIRE_NOTHING);
@@ -137,8 +138,8 @@ static int name_take(unsigned number)
 
 static int accept_one(int listener)
 {
-    (void)poll(&(struct pollfd){ .fd = listener, .events = POLLIN }, 1, -1);
-    return accept(listener, NULL, NULL);
+    (void)TEMP_FAILURE_RETRY(poll(&(struct pollfd){ .fd = listener, .events = POLLIN }, 1, -1));
+    return (int)TEMP_FAILURE_RETRY(accept(listener, NULL, NULL));
 }
 
 static void *mock_hang_up(void *listener)
@@ -153,7 +154,7 @@ static bool pass_on(const struct pollfd *from, int to)
     if (from->revents == 0) {
         return true;
     }
-    const ssize_t len = read(from->fd, bytes, sizeof(bytes));
+    const ssize_t len = TEMP_FAILURE_RETRY(read(from->fd, bytes, sizeof(bytes)));
     return len > 0 && raw_send(to, bytes, (size_t)len);
 }
 
@@ -162,7 +163,7 @@ static void *mock_relay(void *listener)
     const struct sockaddr_in server = loopback(port);
     struct pollfd ends[2] = { { .fd = accept_one(*(int *)listener), .events = POLLIN } };
     ends[1] = (struct pollfd){ .fd = local_socket_connect((const struct sockaddr *)&server), .events = POLLIN };
-    while (poll(ends, 2, -1) > 0 && pass_on(&ends[0], ends[1].fd) && pass_on(&ends[1], ends[0].fd)) {
+    while (TEMP_FAILURE_RETRY(poll(ends, 2, -1)) > 0 && pass_on(&ends[0], ends[1].fd) && pass_on(&ends[1], ends[0].fd)) {
     }
     (void)close(ends[0].fd);
     (void)close(ends[1].fd);
@@ -256,7 +257,7 @@ static void another_users_socket_gets_no_byte(void **state)
     assert_int_equal(wire_of_a_call(), WIRE_TCP_ENCRYPTED);
     const int fd = accept_one(listener);
     char byte;
-    assert_int_equal(read(fd, &byte, 1), 0);
+    assert_int_equal(TEMP_FAILURE_RETRY(read(fd, &byte, 1)), 0);
     (void)close(fd);
     (void)close(listener);
 }

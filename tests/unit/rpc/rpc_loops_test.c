@@ -7,10 +7,12 @@
 #include "tests/lib/waiting.h"
 #include "tests/lib/wire_world.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -188,7 +190,7 @@ static void a_stop_waits_for_the_calls_of_every_loop(void **state)
     wire_world_sync(&world);
     assert_int_equal(sem_trywait(&stopped), -1);
     calls_end(CALLS);
-    assert_int_equal(sem_wait(&stopped), 0);
+    assert_int_equal(TEMP_FAILURE_RETRY(sem_wait(&stopped)), 0);
     struct rpc_server_status status;
     rpc_server_status(world.server, &status);
     assert_int_equal(status.connections, 0);

@@ -8,6 +8,7 @@
 #include "tests/lib/wire_raw.h"
 #include "tests/lib/wire_world.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -160,7 +161,7 @@ static void server_killed(void **state)
     assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", &e), ERRC_UNAVAILABLE);
     assert_non_null(strstr(e.text, proxy.address));
     wire_world_release(&world);
-    assert_int_equal(sem_wait(&stopped), 0);
+    assert_int_equal(TEMP_FAILURE_RETRY(sem_wait(&stopped)), 0);
     (void)sem_destroy(&stopped);
     rpc_server_destroy(world.server);
     world.server = NULL;

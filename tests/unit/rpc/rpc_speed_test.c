@@ -6,12 +6,14 @@
 #include "common/base/mem.h"
 #include "tests/lib/wire_world.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -94,7 +96,7 @@ static void run(struct speed *speed, const char *what, unsigned callers, unsigne
         all[i].start.run = on_start;
         executor_post(loop_executor(speed->world.client_loop), &all[i].start);
     }
-    (void)sem_wait(&speed->done);
+    (void)TEMP_FAILURE_RETRY(sem_wait(&speed->done));
     double seconds = (double)(env_now_ns(env_real()) - start) / 1e9;
     cpu = cpu_s() - cpu;
     (void)sem_destroy(&speed->done);

@@ -8,6 +8,7 @@
 #include "tests/lib/wire_raw.h"
 #include "tests/lib/wire_world.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -384,7 +385,7 @@ static void graceful_stop(void **state)
     wire_world_release(&world);
     assert_int_equal(wire_call_wait(&held), ERRC_OK); /* finished and answered */
     rpc_call_release(&held.call);
-    assert_int_equal(sem_wait(&stopped), 0);
+    assert_int_equal(TEMP_FAILURE_RETRY(sem_wait(&stopped)), 0);
     (void)sem_destroy(&stopped);
     error_clear(&e);
     assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", &e), ERRC_UNAVAILABLE);

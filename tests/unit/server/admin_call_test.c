@@ -4,6 +4,9 @@
 #include "server/admin/admin_call.h"
 #include "tests/unit/http/http_fixture.h"
 
+#include <errno.h>
+#include <unistd.h>
+
 struct calls {
     struct fixture f; /* first: the fixture's handler has it */
     struct executor *worker;
@@ -189,7 +192,7 @@ static void test_answer_after_the_end(void **state)
     http_front_drain(calls->f.front, 1, fixture_on_drained, calls);
     WAIT_UNTIL(fixture_stats(&calls->f).connections_open == 0);
     atomic_store(&calls->is_held, false);
-    assert_int_equal(sem_wait(&calls->f.drained), 0);
+    assert_int_equal(TEMP_FAILURE_RETRY(sem_wait(&calls->f.drained)), 0);
     http_front_destroy(calls->f.front);
     executor_destroy(calls->worker);
     loop_destroy(calls->f.loops[0]);

@@ -5,12 +5,14 @@
 #include "identity/store/users_read.h"
 #include "tests/lib/identity_voter.h"
 
+#include <errno.h>
+#include <pthread.h>
+#include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
-#include <pthread.h>
-#include <semaphore.h>
 #include <stdint.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -89,7 +91,7 @@ static void run_there(struct there *there, void (*run)(struct task *task))
     there->task.run = run;
     (void)sem_init(&there->done, 0, 0);
     executor_post(there->config->executor, &there->task);
-    (void)sem_wait(&there->done);
+    (void)TEMP_FAILURE_RETRY(sem_wait(&there->done));
     (void)sem_destroy(&there->done);
 }
 
@@ -104,7 +106,7 @@ static void refresh(void)
     sem_t done;
     (void)sem_init(&done, 0, 0);
     users_directory_refresh(directory, on_refreshed, &done);
-    (void)sem_wait(&done);
+    (void)TEMP_FAILURE_RETRY(sem_wait(&done));
     (void)sem_destroy(&done);
 }
 

@@ -6,6 +6,7 @@
 #include "server/start/stop_watch.h"
 #include "tests/lib/waiting.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -62,11 +63,11 @@ static int run(bool hangs, uint64_t limit_ms, char text[TEXT_BYTES])
     }
     (void)close(ends[1]);
     for (ssize_t n = 1; n > 0 && len + 1 < TEXT_BYTES; len += n > 0 ? (size_t)n : 0) {
-        n = read(ends[0], text + len, TEXT_BYTES - 1 - len);
+        n = TEMP_FAILURE_RETRY(read(ends[0], text + len, TEXT_BYTES - 1 - len));
     }
     text[len] = '\0';
     (void)close(ends[0]);
-    assert_int_equal(waitpid(pid, &status, 0), pid);
+    assert_int_equal(TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)), pid);
     assert_true(WIFEXITED(status));
     return WEXITSTATUS(status);
 }

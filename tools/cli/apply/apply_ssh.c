@@ -82,10 +82,8 @@ static int ssh_spawn(const struct apply_file *file, const char *destination, int
 static enum errc ssh_await(pid_t pid, const char *destination, struct error *e)
 {
     int status = 0;
-    while (waitpid(pid, &status, 0) < 0) {
-        if (errno != EINTR) {
-            return error_set_sys(e, errno, "cannot wait for ssh");
-        }
+    if (TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) < 0) {
+        return error_set_sys(e, errno, "cannot wait for ssh");
     }
     if (!WIFEXITED(status) || WEXITSTATUS(status) == SSH_FAILED) {
         return error_set(e, ERRC_UNAVAILABLE, "ssh to %s failed: set up key-based login, as root or as a user who can run sudo",

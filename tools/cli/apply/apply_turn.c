@@ -4,6 +4,7 @@
 #include "common/base/env.h"
 #include "common/base/mem.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdatomic.h>
@@ -42,7 +43,7 @@ static void *turn_keep(void *data)
         struct timespec until;
         (void)clock_gettime(CLOCK_MONOTONIC, &until);
         until.tv_sec += AGAIN_SECONDS;
-        if (sem_clockwait(&turn->ended, CLOCK_MONOTONIC, &until) == 0) {
+        if (TEMP_FAILURE_RETRY(sem_clockwait(&turn->ended, CLOCK_MONOTONIC, &until)) == 0) {
             break;
         }
         struct error e = ERROR_INIT;

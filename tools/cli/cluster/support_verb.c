@@ -193,7 +193,7 @@ static enum errc pack(const struct bundle *bundle, const char *output, struct er
     enum errc rc = ERRC_OK;
     if (posix_spawnp(&pid, "tar", NULL, NULL, argv, environ) != 0) {
         rc = error_set(e, ERRC_IO, "cannot run tar: install it, and try again");
-    } else if (waitpid(pid, &status, 0) != pid || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
+    } else if (TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) != pid || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
         (void)unlink(output);
         rc = error_set(e, ERRC_IO, "tar could not write '%s'", output);
     }

@@ -106,7 +106,7 @@ static enum errc file_read(struct search *search, const char *path, struct error
     if (pread(fd, piece, 2, 0) == 2 && piece[0] == 0x1f && piece[1] == 0x8b) {
         rc = packed_read(search, fd, path, e);
     } else {
-        while ((n = read(fd, piece, sizeof(piece))) > 0) {
+        while ((n = TEMP_FAILURE_RETRY(read(fd, piece, sizeof(piece)))) > 0) {
             (void)piece_take(search, slice_of(piece, (size_t)n));
         }
     }

@@ -199,7 +199,9 @@ static json_t *visitor_read(int fd)
 static json_t *visitor_await(const struct flow *flow, int listener)
 {
     while (has_time(flow)) {
-        const int fd = poll(&(struct pollfd){ listener, POLLIN, 0 }, 1, 1000) == 1 ? accept4(listener, NULL, NULL, SOCK_CLOEXEC) : -1;
+        const int fd = poll(&(struct pollfd){ listener, POLLIN, 0 }, 1, 1000) == 1
+                           ? (int)TEMP_FAILURE_RETRY(accept4(listener, NULL, NULL, SOCK_CLOEXEC))
+                           : -1;
         if (fd < 0) {
             continue;
         }
@@ -208,7 +210,7 @@ static json_t *visitor_await(const struct flow *flow, int listener)
         const char *page = is_ours
                                ? "HTTP/1.0 200 OK\r\nContent-Type: text/plain\r\n\r\nYou can close this page and return to the terminal.\n"
                                : "HTTP/1.0 404 Not Found\r\n\r\n";
-        (void)send(fd, page, strlen(page), MSG_NOSIGNAL);
+        (void)TEMP_FAILURE_RETRY(send(fd, page, strlen(page), MSG_NOSIGNAL));
         (void)close(fd);
         if (is_ours) {
             return params;
