@@ -18,6 +18,8 @@ file(GLOB lib_sources CONFIGURE_DEPENDS lib/*.c sim/lib/*.c)
 if(lib_sources)
     add_library(cairn_test_lib STATIC ${lib_sources})
     target_compile_options(cairn_test_lib PRIVATE ${CAIRN_WARNINGS})
+    # The simulations must find their recorded seeds from any working directory.
+    set_source_files_properties(sim/lib/seed_settings.c PROPERTIES COMPILE_DEFINITIONS "CAIRN_SOURCE_DIR=\"${CMAKE_SOURCE_DIR}\"")
 else()
     add_library(cairn_test_lib INTERFACE)
 endif()

@@ -18,7 +18,8 @@ longest='node_store|node_hang|node_fault|object_stream|log_voter|repair_walk|htt
 if [ "$preset" = quick ]; then
     preset=release
     longest+='|kv_dying_disk|repair_clients_sim|repair_scale_sim|node_index|node_scale|rpc_matrix'
-    export CLUSTER_SEEDS=10 MACHINE_SEEDS=3 CAIRN_SIM_RUNS=20 JOURNAL_SEEDS=25 NODE_SIM_RUNS=10 VOTER_SIM_RUNS=10 TIER_SEEDS=4
+    export CLUSTER_SEEDS=10 MACHINE_SEEDS=3 SERVER_SEEDS=20 JOURNAL_SEEDS=25 NODE_SEEDS=10 TIER_SEEDS=4
+    export LIFECYCLE_SEEDS=10 VOTER_SEEDS=10 VOTER_SINGLE_SEEDS=10
 elif [ "$preset" = release ]; then
     export NODE_SIM_STRIDE=${NODE_SIM_STRIDE:-1}
 fi
@@ -40,7 +41,8 @@ fi
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_leaks=1:abort_on_error=0}
 export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1:second_deadlock_stack=1:suppressions=$PWD/tests/tsan.supp}
 if [ "$preset" = asan ]; then # five times as slow: the many seeds run on the release preset
-    export CAIRN_SIM_RUNS=${CAIRN_SIM_RUNS:-50} CLUSTER_SEEDS=${CLUSTER_SEEDS:-30} TIER_SEEDS=${TIER_SEEDS:-8}
+    export SERVER_SEEDS=${SERVER_SEEDS-50} CLUSTER_SEEDS=${CLUSTER_SEEDS-30} TIER_SEEDS=${TIER_SEEDS-8}
+    export LIFECYCLE_SEEDS=${LIFECYCLE_SEEDS-30}
     export NODE_SIM_STRIDE=${NODE_SIM_STRIDE:-59}
 fi
 report=$(mktemp)

@@ -15,6 +15,7 @@
 #include "metadata/voter/voter_tail.h"
 #include "tests/sim/lib/cluster_sim.h"
 #include "tests/sim/lib/object_sim.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -321,9 +322,9 @@ static void crash_at_each_call(uint64_t seed)
 static void a_crash_at_any_call_loses_nothing_that_was_claimed(void **state)
 {
     (void)state;
-    const char *given = getenv("BACKUP_SEEDS");
-    for (uint64_t seed = given != NULL ? strtoull(given, NULL, 10) : 1; seed > 0; seed--) {
-        crash_at_each_call(seed);
+    struct seed_loop loop = seed_loop_begin(SIMULATION_BACKUP, 1, 1);
+    while (seed_loop_next(&loop)) {
+        crash_at_each_call(loop.seed);
     }
 }
 
@@ -474,5 +475,6 @@ int main(void)
         cmocka_unit_test(a_stalled_backup_keeps_its_checkpoint_and_lets_deletions_through),
         cmocka_unit_test(a_crash_at_any_call_loses_nothing_that_was_claimed),
     };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,7 @@
  * checked for linearizability, bytes against what was written.
  * At the end everything is healed; within a bounded virtual time repair and garbage collection are quiet, every object
  * reads back, counters agree, disks hold what the records name and nothing else, and the audit of every voter finds nothing.
- * A failure prints its seed; CLUSTER_SEED=s runs that one alone, CLUSTER_SEEDS=n so many, from CLUSTER_FIRST=s on.
+ * A failure prints its seed; CLUSTER_SEED=s runs that one alone, CLUSTER_SEEDS=n so many, from CAIRN_FIRST_SEED=s on.
  */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
@@ -16,6 +16,7 @@
 #include "tests/sim/lib/cluster_leftovers.h"
 #include "tests/sim/lib/cluster_move.h"
 #include "tests/sim/lib/cluster_workload.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -81,9 +82,9 @@ static unsigned settle(struct cluster_sim *c, struct workload *w)
         }
         env_sim_run_ms(c->sim, REST_MS);
     }
-    (void)fprintf(stderr, "CLUSTER_SEED=%" PRIu64 ": not quiet: objects %" PRIu64 " of %u, garbage %" PRIu64 ", extents %" PRIu64
-                  ", full %" PRIu64 "\n", c->seed, status.objects, workload_objects(w), status.gc_items, status.extents,
-                  status.extents_full);
+    (void)fprintf(stderr,
+                  "seed %" PRIu64 ": not quiet: objects %" PRIu64 " of %u, garbage %" PRIu64 ", extents %" PRIu64 ", full %" PRIu64 "\n",
+                  c->seed, status.objects, workload_objects(w), status.gc_items, status.extents, status.extents_full);
     return 1 + cluster_sim_audit(c);
 }
 
@@ -98,8 +99,8 @@ static unsigned sweep(struct cluster_sim *c)
         }
         env_sim_run_ms(c->sim, REST_MS);
     }
-    (void)fprintf(stderr, "CLUSTER_SEED=%" PRIu64 ": of %u extents %u shards are not on their disks, and %u others are\n", c->seed,
-                  left.extents, left.lost, left.garbage);
+    (void)fprintf(stderr, "seed %" PRIu64 ": of %u extents %u shards are not on their disks, and %u others are\n", c->seed, left.extents,
+                  left.lost, left.garbage);
     return 1;
 }
 
@@ -129,7 +130,7 @@ static unsigned moves_end(struct cluster_sim *c, struct cluster_move *move)
     }
     cluster_move_rest(move);
     if (move->phase != MOVE_DONE) {
-        (void)fprintf(stderr, "CLUSTER_SEED=%" PRIu64 ": node %u could not leave: %u %s, %" PRIu64 " shards\n", c->seed, move->leaving,
+        (void)fprintf(stderr, "seed %" PRIu64 ": node %u could not leave: %u %s, %" PRIu64 " shards\n", c->seed, move->leaving,
                       move->verb.status, move->verb.error.text, move->verb.shards);
     }
     return move->phase != MOVE_DONE ? 1 : 0;
@@ -171,7 +172,7 @@ static unsigned writers_met(const struct cluster_sim *c)
 {
     uint64_t count = net_sim_answers(c->net, RPC_NODE_SHARD_FILL, ERRC_INVALID);
     if (count > 0) {
-        (void)fprintf(stderr, "CLUSTER_SEED=%" PRIu64 ": two workers have written into one shard\n", c->seed);
+        (void)fprintf(stderr, "seed %" PRIu64 ": two workers have written into one shard\n", c->seed);
     }
     return count > 0;
 }
@@ -220,30 +221,34 @@ static uint64_t run(uint64_t seed, struct totals *totals)
     mem_free(w);
     mem_free(c);
     if (bad > 0) {
-        fail_msg("replay: CLUSTER_SEED=%" PRIu64 " cluster_sim_test", seed);
+        fail_msg("seed %" PRIu64 " failed %u checks", seed, bad);
     }
     return trace;
+}
+
+static bool has_done_enough(struct totals *totals, const struct seed_loop *loop)
+{
+    data_sim_packed(&totals->packed, &totals->unpacked);
+    const bool has_rare_work = totals->fills > 0 && totals->packed > 0 && totals->unpacked > 0 && totals->copied > 0 && totals->pruned > 0;
+    return totals->ok > loop->run_count * OPERATIONS / 2 && (loop->count < SEEDS_DEFAULT || has_rare_work);
 }
 
 static void a_cluster_keeps_what_it_acknowledged(void **state)
 {
     (void)state;
     struct totals totals = { 0 };
-    const char *seed = getenv("CLUSTER_SEED");
-    const char *seeds = getenv("CLUSTER_SEEDS");
-    if (seed != NULL) {
-        print_message("trace %016" PRIx64 "\n", run(strtoull(seed, NULL, 10), &totals));
+    struct seed_loop loop = seed_loop_begin(SIMULATION_CLUSTER, 1, SEEDS_DEFAULT);
+    uint64_t trace = 0;
+    while (seed_loop_next_until(&loop, has_done_enough(&totals, &loop))) {
+        trace = run(loop.seed, &totals);
+    }
+    if (loop.is_replay) {
+        print_message("trace %016" PRIx64 "\n", trace);
         return;
     }
-    const char *given = getenv("CLUSTER_FIRST");
-    uint64_t first = given != NULL ? strtoull(given, NULL, 10) : 1;
-    uint64_t count = seeds != NULL ? strtoull(seeds, NULL, 10) : SEEDS_DEFAULT;
-    for (uint64_t i = first; i < first + count; i++) {
-        (void)run(i, &totals);
-    }
-    data_sim_packed(&totals.packed, &totals.unpacked);
     print_message("%" PRIu64 " seeds: %" PRIu64 " operations ok, %" PRIu64 " refused, %" PRIu64 " of unknown outcome, %" PRIu64
-                  " unreadable for a while\n", count, totals.ok, totals.refused, totals.unknown, totals.unreadable);
+                  " unreadable for a while\n",
+                  loop.run_count, totals.ok, totals.refused, totals.unknown, totals.unreadable);
     print_message("copies by reference %" PRIu64 ", older versions deleted %" PRIu64 "\n", totals.copied, totals.pruned);
     print_message("listings %" PRIu64 ", uploads completed %" PRIu64 ", completed again %" PRIu64 ", completes that lost a race %" PRIu64
                   ", objects packed %" PRIu64 ", unpacked %" PRIu64 "\n", totals.listed, totals.completed, totals.complete_again,
@@ -260,9 +265,7 @@ static void a_cluster_keeps_what_it_acknowledged(void **state)
                   totals.faults[FAULT_WIPE], totals.faults[FAULT_WORKER_CRASH], totals.faults[FAULT_WORKER_AWAY], totals.moves);
     print_message("workers told to stand still %" PRIu64 "; writes under a lease %" PRIu64 ", refused since it was over %" PRIu64 "\n",
                   totals.faults[FAULT_HAND_PAUSE], totals.fills, totals.fills_refused);
-    assert_true(count < SEEDS_DEFAULT || totals.fills > 0);
-    assert_true(totals.ok > count * OPERATIONS / 2);
-    assert_true(count < SEEDS_DEFAULT || (totals.packed > 0 && totals.unpacked > 0 && totals.copied > 0 && totals.pruned > 0));
+    assert_true(has_done_enough(&totals, &loop));
 }
 
 static void a_seed_is_replayed_exactly(void **state)
@@ -412,5 +415,6 @@ int main(void)
         cmocka_unit_test(a_node_that_was_silent_at_the_plan_is_used),
         cmocka_unit_test(a_seed_is_replayed_exactly),
     };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,6 +17,7 @@
 #include "journal/journal_delivery.h"
 #include "journal/journal_keeper.h"
 #include "tests/sim/lib/cluster_faults.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -309,25 +310,26 @@ static void run(uint64_t seed)
     mem_free(w);
 }
 
+static bool has_done_enough(const struct seed_loop *loop)
+{
+    return acknowledged > loop->run_count * WRITES / 4 && repeats > 0;
+}
+
 static void every_event_comes_and_in_order(void **state)
 {
-    const char *one = getenv("JOURNAL_SEED");
-    const char *count = getenv("JOURNAL_SEEDS");
-    unsigned seeds = asserts_slow ? SEEDS / 20 : SEEDS;
-    if (count != NULL) {
-        seeds = (unsigned)strtoul(count, NULL, 10);
-    }
     (void)state;
-    for (uint64_t seed = 1; seed <= (one != NULL ? 1 : seeds); seed++) {
-        run(one != NULL ? strtoull(one, NULL, 10) : seed);
+    struct seed_loop loop = seed_loop_begin(SIMULATION_JOURNAL, 1, asserts_slow ? SEEDS / 20 : SEEDS);
+    while (seed_loop_next_until(&loop, has_done_enough(&loop))) {
+        run(loop.seed);
     }
     print_message("%llu writes were acknowledged, %llu events came again\n", (unsigned long long)acknowledged, (unsigned long long)repeats);
-    assert_true(one != NULL || (acknowledged > seeds * WRITES / 4 && repeats > 0));
+    assert_true(loop.is_replay || has_done_enough(&loop));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = { cmocka_unit_test(every_event_comes_and_in_order) };
     log_set_level(LOG_LEVEL_ERROR);
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "tests/sim/lib/cluster_sim.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -73,10 +74,12 @@ static void a_leader_that_stood_still_answers_nothing(void **state)
     (void)state;
     const struct meta_query queries[] = { { .type = META_QRY_SETTING, .name = slice_str("name") },
                                           { .type = META_QRY_LIST, .limit = 10 } };
-    for (unsigned i = 0; i < sizeof(queries) / sizeof(queries[0]); i++) {
+    const size_t query_count = sizeof(queries) / sizeof(queries[0]);
+    struct seed_loop loop = seed_loop_begin(SIMULATION_LEASE, 1, query_count);
+    while (seed_loop_next(&loop)) {
         struct cluster_sim *c = mem_zalloc(sizeof(*c));
-        struct meta_query query = queries[i];
-        cluster_sim_open(c, i + 1, 6, 1);
+        struct meta_query query = queries[(loop.seed - 1) % query_count];
+        cluster_sim_open(c, loop.seed, 6, 1);
         query.bucket_id = query.type == META_QRY_LIST ? c->bucket : 0;
         setting_put(c, "old");
         unsigned old = cluster_sim_leader(c);
@@ -94,5 +97,6 @@ static void a_leader_that_stood_still_answers_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = { cmocka_unit_test(a_leader_that_stood_still_answers_nothing) };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 #include "jobs/job_planner.h"
 #include "jobs/job_worker.h"
 #include "tests/sim/lib/cluster_faults.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -256,20 +257,15 @@ static void run(uint64_t seed)
 static void what_is_due_goes_and_nothing_else(void **state)
 {
     (void)state;
-    const char *one = getenv("LIFECYCLE_SEED");
-    if (one != NULL) {
-        run(strtoull(one, NULL, 10));
-        return;
-    }
-    const char *fewer = getenv("CLUSTER_SEEDS"); /* under ASan, as for cluster_sim_test */
-    uint64_t seeds = fewer != NULL ? strtoull(fewer, NULL, 10) : SEEDS;
-    for (uint64_t seed = 1; seed <= seeds; seed++) {
-        run(seed);
+    struct seed_loop loop = seed_loop_begin(SIMULATION_LIFECYCLE, 1, SEEDS);
+    while (seed_loop_next(&loop)) {
+        run(loop.seed);
     }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = { cmocka_unit_test(what_is_due_goes_and_nothing_else) };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

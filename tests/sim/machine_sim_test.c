@@ -11,6 +11,7 @@
 #include "gateway/data/cluster_map_links.h"
 #include "tests/sim/lib/cluster_sim.h"
 #include "tests/sim/lib/object_sim.h"
+#include "tests/sim/lib/seed_loop.h"
 #include "upkeep/repair_worker.h"
 
 #include <setjmp.h>
@@ -255,23 +256,23 @@ static void seed_run(uint64_t seed)
     cluster_sim_close(&w.cluster);
 }
 
+static bool has_done_enough(const struct seed_loop *loop, uint64_t acknowledged, uint64_t narrow)
+{
+    return acknowledged > loop->run_count * OBJECTS / 2 && narrow > 0;
+}
+
 static void acknowledged_writes_survive_a_machine(void **state)
 {
     (void)state;
-    const char *one = getenv("MACHINE_SEED"), *many = getenv("MACHINE_SEEDS");
-    if (one != NULL) {
-        seed_run(strtoull(one, NULL, 10));
-        return;
-    }
-    const uint64_t count = many != NULL ? strtoull(many, NULL, 10) : SEEDS_DEFAULT;
+    struct seed_loop loop = seed_loop_begin(SIMULATION_MACHINE, 0, SEEDS_DEFAULT);
     uint64_t acknowledged = 0, narrow = 0;
-    for (uint64_t seed = 0; seed < count; seed++) {
-        seed_run(seed);
+    while (seed_loop_next_until(&loop, has_done_enough(&loop, acknowledged, narrow))) {
+        seed_run(loop.seed);
         acknowledged += w.acknowledged;
         narrow += w.narrow;
     }
-    print_message("%" PRIu64 " of %" PRIu64 " writes acknowledged, %" PRIu64 " narrow\n", acknowledged, count * OBJECTS, narrow);
-    assert_true(acknowledged > count * OBJECTS / 2 && narrow > 0);
+    print_message("%" PRIu64 " of %" PRIu64 " writes acknowledged, %" PRIu64 " narrow\n", acknowledged, loop.run_count * OBJECTS, narrow);
+    assert_true(loop.is_replay || has_done_enough(&loop, acknowledged, narrow));
 }
 
 static void an_upload_outlives_a_machine_at_any_moment(void **state)
@@ -345,5 +346,6 @@ int main(void)
         cmocka_unit_test(a_saturated_gateway_is_slow_and_blames_no_node),
         cmocka_unit_test(a_slow_node_is_avoided_until_a_probe_is_quick),
     };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 #include "metadata/voter/voter_member.h"
 #include "server/datadir/voter_book.h"
 #include "tests/sim/lib/process_sim.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,6 +29,7 @@
 #define CHANGE_TICKS     250
 #define ELECTION_TICKS   3000
 #define MOMENTS          4
+#define PLANS_MAX        (HOSTS_MAX * HOSTS_MAX * MEMBER_REMOVE * FAULT_COUNT * MOMENTS)
 #define TASKS_PER_MOMENT 12
 
 enum fault { FAULT_CRASH, FAULT_PARTITION, FAULT_COUNT };
@@ -320,10 +322,10 @@ static void plan_run(struct plan plan, uint64_t seed)
     world_end(w);
 }
 
-static void any_majority_elects_a_leader(void **state)
+/* Returns the number of plans. */
+static unsigned plans_list(struct plan plans[PLANS_MAX])
 {
-    uint64_t seed = 0;
-    (void)state;
+    unsigned count = 0;
     for (unsigned voters = 1; voters < HOSTS_MAX; voters++) {
         for (unsigned victim = 0; victim <= voters; victim++) {
             for (unsigned i = 0; i < (unsigned)MEMBER_REMOVE * FAULT_COUNT * MOMENTS; i++) {
@@ -332,9 +334,22 @@ static void any_majority_elects_a_leader(void **state)
                                            .moment = i % MOMENTS,
                                            .fault = (enum fault)(i / MOMENTS % FAULT_COUNT),
                                            .change = (enum member_change)(MEMBER_ADD + i / MOMENTS / FAULT_COUNT) };
-                plan_run(plan, ++seed);
+                plans[count++] = plan;
             }
         }
+    }
+    return count;
+}
+
+/* Consecutive seeds take consecutive plans, so a range of the default length runs every plan wherever it begins. */
+static void any_majority_elects_a_leader(void **state)
+{
+    struct plan plans[PLANS_MAX];
+    const unsigned plan_count = plans_list(plans);
+    (void)state;
+    struct seed_loop loop = seed_loop_begin(SIMULATION_MEMBERSHIP, 1, plan_count);
+    while (seed_loop_next(&loop)) {
+        plan_run(plans[(loop.seed + plan_count - 1) % plan_count], loop.seed);
     }
 }
 
@@ -363,5 +378,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = { cmocka_unit_test(two_standbys_that_ask_in_turns_are_promoted),
                                         cmocka_unit_test(any_majority_elects_a_leader) };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

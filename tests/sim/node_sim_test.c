@@ -5,8 +5,8 @@
  *
  * Method: by seed, random puts (also of freed names), streams, frees and reads against one node on a simulated machine; at a random
  * change of the disk a crash clone is taken; the run ends there for the model. The clone is started, checked
- * against the model, and the run goes on in it. A failure prints its seed; NODE_SIM_SEED=n runs that one,
- * NODE_SIM_RUNS=n so many. Every third seed has a file system that cannot punch holes, and two in five a hard disk.
+ * against the model, and the run goes on in it. A failure prints its seed; NODE_SEED=n runs that one,
+ * NODE_SEEDS=n so many. Every third seed has a file system that cannot punch holes, and two in five a hard disk.
  *
  * The other cases overwrite shards on a disk that is nearly full, and cut the power at its changes in turn: at each one with
  * NODE_SIM_STRIDE=1.
@@ -16,6 +16,7 @@
 #include "tests/lib/node_client.h"
 #include "tests/sim/lib/env_sim.h"
 #include "tests/sim/lib/kv_sim.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -368,22 +369,12 @@ static void run_seed(uint64_t seed)
     world_destroy(world);
 }
 
-static uint64_t number_of(const char *name, uint64_t standard)
-{
-    const char *text = getenv(name);
-    return text != NULL ? strtoull(text, NULL, 10) : standard;
-}
-
 static void nothing_acknowledged_is_lost_and_nothing_freed_returns(void **state)
 {
     (void)state;
-    uint64_t only = number_of("NODE_SIM_SEED", 0);
-    uint64_t runs = number_of("NODE_SIM_RUNS", RUNS_DEFAULT);
-    for (uint64_t seed = 1; seed <= runs; seed++) {
-        run_seed(only != 0 ? only : seed);
-        if (only != 0) {
-            break;
-        }
+    struct seed_loop loop = seed_loop_begin(SIMULATION_NODE, 1, RUNS_DEFAULT);
+    while (seed_loop_next(&loop)) {
+        run_seed(loop.seed);
     }
 }
 
@@ -469,6 +460,16 @@ static uint64_t crash_at_step(const struct world *base, uint64_t step)
     return compacted_bytes;
 }
 
+static uint64_t stride(void)
+{
+    struct seed_variable given;
+    struct error e = ERROR_INIT;
+    if (seed_variable_read("NODE_SIM_STRIDE", 1, SEED_COUNT_MAX, &given, &e) != ERRC_OK) {
+        fail_msg("%s", e.text);
+    }
+    return given.is_set ? given.value : STRIDE_DEFAULT;
+}
+
 static void compaction_on_a_nearly_full_disk_survives_a_power_cut_at_each_step(void **state)
 {
     (void)state;
@@ -476,7 +477,7 @@ static void compaction_on_a_nearly_full_disk_survives_a_power_cut_at_each_step(v
         struct world *base = tight_world_create(lacks_holes);
         uint64_t step = 0;
         while (crash_at_step(base, step) < 5 * TIGHT_SEGMENT_BYTES) {
-            step += number_of("NODE_SIM_STRIDE", STRIDE_DEFAULT);
+            step += stride();
             assert_true(step < 2000);
         }
         print_message("%llu steps\n", (unsigned long long)step);
@@ -541,5 +542,6 @@ int main(void)
         cmocka_unit_test(compaction_comes_to_rest_on_a_full_disk_which_accepts_shards_again_after_frees),
         cmocka_unit_test(segment_numbers_do_not_run_out),
     };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
  */
 #include "tests/sim/lib/cluster_loss.h"
 #include "tests/sim/lib/cluster_traffic.h"
+#include "tests/sim/lib/seed_settings.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -211,8 +212,13 @@ int main(void)
         cmocka_unit_test(a_hundred_nodes_rebuild_beside_clients),
     };
     char *list = getenv("REPAIR_NODES");
-    const char *seed_text = getenv("REPAIR_SEED");
-    uint64_t seed = seed_text != NULL ? strtoull(seed_text, NULL, 10) : 1;
+    struct seed_variable given;
+    struct error e = ERROR_INIT;
+    if (seed_variable_read("REPAIR_SEED", 0, SEED_MAX, &given, &e) != ERRC_OK) {
+        print_error("%s\n", e.text);
+        return 2;
+    }
+    uint64_t seed = given.is_set ? given.value : 1;
     if (list == NULL) {
         return cmocka_run_group_tests(tests, NULL, NULL);
     }

@@ -10,6 +10,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "tests/sim/lib/cluster_leftovers.h"
 #include "tests/sim/lib/cluster_loss.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -152,23 +153,25 @@ static uint64_t run(uint64_t seed)
     return again;
 }
 
+static bool blows_have_hit(const uint64_t most[BLOWS])
+{
+    return most[KILL_GATEWAY] > 0 && most[STOP_WORKER] > 0 && most[KILL_LEADER] > 0;
+}
+
 static void a_repair_outlives_whoever_works_at_it(void **state)
 {
     (void)state;
-    const char *seed = getenv("REPAIR_SEED");
-    const char *seeds = getenv("REPAIR_SEEDS");
-    uint64_t first = seed != NULL ? strtoull(seed, NULL, 10) : 0;
-    uint64_t count = seed != NULL ? 1 : seeds != NULL ? strtoull(seeds, NULL, 10) : SEEDS_DEFAULT;
+    struct seed_loop loop = seed_loop_begin(SIMULATION_REPAIR, 0, SEEDS_DEFAULT);
     uint64_t most[BLOWS] = { 0 };
-    for (uint64_t i = first; i < first + count; i++) {
-        uint64_t again = run(i);
-        most[i % BLOWS] = again > most[i % BLOWS] ? again : most[i % BLOWS];
+    while (seed_loop_next_until(&loop, blows_have_hit(most))) {
+        uint64_t again = run(loop.seed);
+        most[loop.seed % BLOWS] = again > most[loop.seed % BLOWS] ? again : most[loop.seed % BLOWS];
     }
     print_message("%" PRIu64 " seeds; of %u extents begun again at most: gateway killed %" PRIu64 ", worker stopped %" PRIu64
                   ", node killed %" PRIu64 ", leader killed %" PRIu64 ", stopped %" PRIu64 ", voter killed %" PRIu64 "\n",
-                  count, EXTENTS, most[KILL_GATEWAY], most[STOP_WORKER], most[KILL_NODE], most[KILL_LEADER], most[STOP_LEADER],
+                  loop.run_count, EXTENTS, most[KILL_GATEWAY], most[STOP_WORKER], most[KILL_NODE], most[KILL_LEADER], most[STOP_LEADER],
                   most[KILL_VOTER]);
-    assert_true(seed != NULL || (most[KILL_GATEWAY] > 0 && most[STOP_WORKER] > 0 && most[KILL_LEADER] > 0)); /* the blows hit */
+    assert_true(loop.is_replay || blows_have_hit(most));
 }
 
 /* Runs until one more worker has begun an order and stands still. */
@@ -332,5 +335,6 @@ int main(void)
         cmocka_unit_test(repair_gives_way_to_clients_and_to_nobody_else), cmocka_unit_test(a_long_copy_keeps_its_lease),
         cmocka_unit_test(a_repair_outlives_whoever_works_at_it),
     };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,7 @@
 #   PLANTED_ONLY=LIST   names of defects (all)
 #   PLANTED_BY=LIST     ways to be tried (all)
 #   PLANTED_SEEDS=n     seeds of the simulated cluster (200)
+#   PLANTED_FIRST_SEED=s  the first seed of the simulations (their defaults)
 #   PLANTED_ALL=1       every way for every defect: a table of them all, in hours
 # Exit status: 0 if every defect is found by something; 2 if a test fails without one, since it can say nothing then.
 set -u
@@ -18,13 +19,18 @@ cd "$(dirname "$0")/../.." || exit 2
 ways=${PLANTED_BY:-sim unit crash chaos wire rig source}
 patches=tests/sim/planted
 unset CAIRN_BINARY # the copy's own
+# Some defects show in few seeds, so a range that CI happens to choose could miss them.
+if [ -n "${CAIRN_FIRST_SEED+set}" ]; then
+    echo "CAIRN_FIRST_SEED is ignored here; PLANTED_FIRST_SEED chooses other seeds" >&2
+    unset CAIRN_FIRST_SEED
+fi
 read -ra names <<<"${PLANTED_ONLY:-$(basename -s .patch $patches/*.patch | xargs)}"
 for name in "${names[@]}"; do
     [ -f "$patches/$name.patch" ] || { echo "there is no planted defect '$name'"; exit 2; }
 done
 
 # In the copy; each fails if the defect shows. run_unit PROGRAM
-run_sim() { CLUSTER_SEEDS=${PLANTED_SEEDS:-200} timeout 900 build/release/tests/cluster_sim_test; }
+run_sim() { CLUSTER_SEEDS=${PLANTED_SEEDS-200} timeout 900 build/release/tests/cluster_sim_test; }
 run_unit() { cd tests && timeout 300 "../build/release/tests/$1"; }
 run_crash() { timeout 900 tests/durability/run_durability.py --kill-rounds 5 kill9 corruption inject; }
 run_chaos() { TMPDIR=$work timeout 600 tests/chaos/run_chaos.py --seconds 20 --graves 0 --seed 4; }
@@ -35,7 +41,7 @@ run_wire() { timeout 600 tests/clients/run_clients.py auth_matrix; }
 # What the output says of the first thing that went wrong.
 story() {
     local text
-    text=$(grep -a -m1 -o 'CLUSTER_SEED=[0-9]*: .*' "$work/out" || grep -a -m1 -o 'CLUSTER_SEED=[0-9]*' "$work/out" ||
+    text=$(grep -a -m1 -oE '([A-Z]+_SEED=|seed )[0-9]+: .*' "$work/out" || grep -a -m1 -o '^replay: [^ ]*' "$work/out" ||
            grep -a -m1 '^FAILED ' "$work/out" || grep -a '^\[  FAILED  \] [a-z]' "$work/out" | head -1 | sed 's/^[^]]*\] //' | grep . ||
            grep -a -m1 -o 'does not start: .*' "$work/out" || grep -a -m1 -o 'condition=.*' "$work/out" || echo "a crash or a hang")
     echo "${text:0:110}" | tr '|' '/'
@@ -98,6 +104,7 @@ judge() { # NAME: prints its row, and fails if nothing finds it
 }
 
 worker() { # NUMBER: takes the defects that no other worker has taken
+    [ -z "${PLANTED_FIRST_SEED+set}" ] || export CAIRN_FIRST_SEED=$PLANTED_FIRST_SEED
     tree=build/planted/$1 work=$PLANTED_SHARED/worker-$1
     mkdir -p "$tree" "$work" && git ls-files -co --exclude-standard -z | xargs -0 cp --parents -t "$tree" || exit 2
     # In turns, so that only the first compiles and the others find its objects in the cache.

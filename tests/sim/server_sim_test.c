@@ -5,13 +5,14 @@
  * Method: by seed, four clients write, overwrite, read and delete objects of all storage forms (inline, copies, shards)
  * against storage node, voter and gateway data path on a simulated machine (server_sim). At a random change of the
  * disk a crash clone is taken, everything is started again on it and compared with the model; the run goes on there.
- * A failure prints its seed; CAIRN_SIM_SEED=n runs that one, CAIRN_SIM_RUNS=n so many.
+ * A failure prints its seed; SERVER_SEED=n runs that one, SERVER_SEEDS=n so many.
  */
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "gateway/data/object_reader.h"
 #include "gateway/data/object_writer.h"
+#include "tests/sim/lib/seed_loop.h"
 #include "tests/sim/lib/server_sim.h"
 
 #include <setjmp.h>
@@ -76,7 +77,7 @@ static uint64_t chance(struct world *world)
 
 static void broken(const struct world *world, const char *text, unsigned key, uint64_t value)
 {
-    fail_msg("CAIRN_SIM_SEED=%" PRIu64 ": key %u, value %" PRIu64 ": %s", world->seed, key, value, text);
+    fail_msg("seed %" PRIu64 ": key %u, value %" PRIu64 ": %s", world->seed, key, value, text);
 }
 
 /* ---- values ---- */
@@ -438,19 +439,13 @@ static uint64_t run(uint64_t seed)
 static void acknowledged_objects_survive_power_cuts(void **state)
 {
     (void)state;
-    const char *seed = getenv("CAIRN_SIM_SEED");
-    const char *runs = getenv("CAIRN_SIM_RUNS");
+    struct seed_loop loop = seed_loop_begin(SIMULATION_SERVER, 1, RUNS_DEFAULT);
     uint64_t checked = 0;
-    if (seed != NULL) {
-        (void)run(strtoull(seed, NULL, 10));
-        return;
+    while (seed_loop_next_until(&loop, checked > loop.run_count * KEYS)) {
+        checked += run(loop.seed);
     }
-    uint64_t count = runs != NULL ? strtoull(runs, NULL, 10) : RUNS_DEFAULT;
-    for (uint64_t i = 1; i <= count; i++) {
-        checked += run(i);
-    }
-    print_message("%" PRIu64 " seeds, %" PRIu64 " objects compared\n", count, checked);
-    assert_true(checked > count * KEYS);
+    print_message("%" PRIu64 " seeds, %" PRIu64 " objects compared\n", loop.run_count, checked);
+    assert_true(loop.is_replay || checked > loop.run_count * KEYS);
 }
 
 /* The same seed gives the same run: what a failure prints can be looked into. */
@@ -466,5 +461,6 @@ int main(void)
         cmocka_unit_test(acknowledged_objects_survive_power_cuts),
         cmocka_unit_test(a_seed_is_replayed_exactly),
     };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

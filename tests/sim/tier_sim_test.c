@@ -4,7 +4,7 @@
  * Method: the clients and faults of cluster_sim_test, while jobs move their versions between two tiers and back, and versions are cloned
  * and restored. The mover, reader, restore worker and collector are the real ones; the remote is a mock. The test notes which bundles
  * the metadata refers to, and judges each DELETE at the remote by these notes. In the end all is read, archived, restored and deleted.
- * CLUSTER_SEED=s runs one seed, and TIER_SEEDS=n so many. CLUSTER_LOG=1 shows the logs.
+ * TIER_SEED=s runs one seed, and TIER_SEEDS=n so many. CLUSTER_LOG=1 shows the logs.
  */
 #include "common/base/mem.h"
 #include "common/base/storage_class.h"
@@ -15,6 +15,7 @@
 #include "tests/sim/lib/cluster_leftovers.h"
 #include "tests/sim/lib/cluster_workload.h"
 #include "tests/sim/lib/process_tiers.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -69,7 +70,7 @@ static struct {
 static void require(const struct world *w, bool holds, const char *otherwise)
 {
     if (!holds) {
-        fail_msg("CLUSTER_SEED=%" PRIu64 ": %s", w->c.seed, otherwise);
+        fail_msg("seed %" PRIu64 ": %s", w->c.seed, otherwise);
     }
 }
 
@@ -498,21 +499,26 @@ static uint64_t run(uint64_t seed)
     return trace;
 }
 
+static bool has_done_enough(const struct seed_loop *loop)
+{
+    return loop->count < SEEDS_DEFAULT || (totals.deleted > 0 && totals.backed_up > 0 && totals.cloned > 0 && totals.restores > 0);
+}
+
 static void nothing_is_lost_and_nothing_leaks(void **state)
 {
-    const char *one = getenv("CLUSTER_SEED"), *given = getenv("TIER_SEEDS");
-    const unsigned seeds = given != NULL ? (unsigned)strtoul(given, NULL, 10) : SEEDS_DEFAULT;
+    struct seed_loop loop = seed_loop_begin(SIMULATION_TIER, 1, SEEDS_DEFAULT);
+    uint64_t trace = 0;
     (void)state;
-    if (one != NULL) {
-        print_message("trace %016" PRIx64 "\n", run(strtoull(one, NULL, 10)));
+    while (seed_loop_next_until(&loop, has_done_enough(&loop))) {
+        trace = run(loop.seed);
+    }
+    if (loop.is_replay) {
+        print_message("trace %016" PRIx64 "\n", trace);
         return;
     }
-    for (unsigned seed = 1; seed <= seeds; seed++) {
-        (void)run(seed);
-    }
-    print_message("%u seeds: %u cluster faults, %u bundles deleted, %u kept for a backup, %u tiered versions cloned, %u restores\n", seeds,
-                  totals.faults, totals.deleted, totals.backed_up, totals.cloned, totals.restores);
-    assert_true(seeds < SEEDS_DEFAULT || (totals.deleted > 0 && totals.backed_up > 0 && totals.cloned > 0 && totals.restores > 0));
+    print_message("%u seeds: %u cluster faults, %u bundles deleted, %u kept for a backup, %u tiered versions cloned, %u restores\n",
+                  (unsigned)loop.run_count, totals.faults, totals.deleted, totals.backed_up, totals.cloned, totals.restores);
+    assert_true(has_done_enough(&loop));
 }
 
 static void a_seed_is_replayed_exactly(void **state)
@@ -592,5 +598,6 @@ int main(void)
     if (getenv("CLUSTER_LOG") == NULL) {
         log_set_fd(-1);
     }
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

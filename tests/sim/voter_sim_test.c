@@ -7,11 +7,12 @@
  * what was not synced; DIRs fail, vanish or are absent from a start, no more than two before the mirrors are whole again;
  * at a random change of the disk a crash clone is taken. The clone is started, compared with what had been acknowledged,
  * and the run goes on in it. A failure prints its
- * seed; VOTER_SIM_SEED=n runs that one, VOTER_SIM_RUNS=n so many.
+ * seed; VOTER_SEED=n runs that one, VOTER_SEEDS=n so many. With a single DIR they are VOTER_SINGLE_SEED and VOTER_SINGLE_SEEDS.
  */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "tests/lib/voter_fixture.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -245,38 +246,24 @@ static void run(uint64_t seed, unsigned dirs)
     mem_free(world);
 }
 
-/* Seeds that showed a fault which few others show. */
-static const uint64_t found[] = {
-    900203, /* the longest log begins behind the only checkpoint: another one's begins before it */
-};
-
-static void runs(unsigned dirs)
+static void runs(enum simulation simulation, unsigned dirs)
 {
-    const char *seed = getenv("VOTER_SIM_SEED");
-    const char *count_text = getenv("VOTER_SIM_RUNS");
-    if (seed != NULL) {
-        run(strtoull(seed, NULL, 10), dirs);
-        return;
-    }
-    for (size_t i = 0; i < sizeof(found) / sizeof(found[0]); i++) {
-        run(found[i], dirs);
-    }
-    uint64_t count = count_text != NULL ? strtoull(count_text, NULL, 10) : RUNS_DEFAULT;
-    for (uint64_t i = 1; i <= count; i++) {
-        run(i, dirs);
+    struct seed_loop loop = seed_loop_begin(simulation, 1, RUNS_DEFAULT);
+    while (seed_loop_next(&loop)) {
+        run(loop.seed, dirs);
     }
 }
 
 static void acknowledged_commands_survive_power_cuts(void **state)
 {
     (void)state;
-    runs(DIRS);
+    runs(SIMULATION_VOTER, DIRS);
 }
 
 static void a_single_dir_that_fails_shortly_loses_nothing(void **state)
 {
     (void)state;
-    runs(1);
+    runs(SIMULATION_VOTER_SINGLE, 1);
 }
 
 int main(void)
@@ -285,5 +272,6 @@ int main(void)
         cmocka_unit_test(acknowledged_commands_survive_power_cuts),
         cmocka_unit_test(a_single_dir_that_fails_shortly_loses_nothing),
     };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,7 +25,7 @@ static struct disk_id disk_id_of(unsigned i)
 static void must(struct server_sim *s, enum errc rc)
 {
     if (rc != ERRC_OK) {
-        (void)fprintf(stderr, "CAIRN_SIM_SEED=%" PRIu64 ": %s: %s\n", s->seed, errc_name(rc), s->error.text);
+        (void)fprintf(stderr, "seed %" PRIu64 ": %s: %s\n", s->seed, errc_name(rc), s->error.text);
     }
     ASSERT(rc == ERRC_OK);
 }

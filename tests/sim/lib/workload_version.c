@@ -99,7 +99,7 @@ static unsigned lost_count(const struct workload *w, unsigned key, const struct 
         const struct register_op *op = &w->keys[key].ops[i];
         bool written = (op->kind == REGISTER_WRITE || op->kind == REGISTER_CREATE) && op->value != 0 && op->ended != UINT64_MAX;
         if (written && !is_gone(w, op->value) && !is_listed(list, op->value)) {
-            (void)fprintf(stderr, "CLUSTER_SEED=%" PRIu64 ": key %u: version %" PRIu64 " is lost\n", w->cluster->seed, key, op->value);
+            (void)fprintf(stderr, "seed %" PRIu64 ": key %u: version %" PRIu64 " is lost\n", w->cluster->seed, key, op->value);
             lost++;
         }
     }

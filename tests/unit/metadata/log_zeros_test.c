@@ -8,6 +8,7 @@
 #include "metadata/log/mirror_files.h"
 #include "tests/lib/dir_fault.h"
 #include "tests/sim/lib/env_sim.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -133,9 +134,10 @@ static void most_appends_do_not_grow_the_file(void **state)
 static void power_cuts_keep_every_acknowledged_record(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 8; seed++) {
+    struct seed_loop loop = seed_loop_begin(SIMULATION_LOG_ZEROS, 1, 8);
+    while (seed_loop_next(&loop)) {
         struct test_log log;
-        test_log_open(&log, seed, LARGE_DISK_BYTES);
+        test_log_open(&log, loop.seed, LARGE_DISK_BYTES);
         env_sim_on_change(log.sim, expect_records_after_power_cut, &log);
         records_append(&log, 140);
         assert_true(log.mirror.segment_first > 1);
@@ -261,5 +263,6 @@ int main(void)
         cmocka_unit_test(a_copy_continues_after_the_last_record),
         cmocka_unit_test(records_can_use_the_last_free_bytes),
     };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,7 +3,7 @@
  * was deposed answers a query; one that is too far behind takes a checkpoint.
  *
  * Method: three voters on one simulated machine (env_sim, kv_sim), each with a DIR; their calls go through links that the
- * test cuts. Power cuts hit all of them at once. QUORUM_SEEDS=n runs more of the random runs.
+ * test cuts. Power cuts hit all of them at once. QUORUM_SEEDS=n and QUORUM_LONE_SEEDS=n run more of the random runs.
  */
 #include "common/base/assert.h"
 #include "common/base/level.h"
@@ -22,6 +22,7 @@
 #include "metadata/voter/voter_state.h"
 #include "tests/sim/lib/env_sim.h"
 #include "tests/sim/lib/kv_sim.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -1710,31 +1711,24 @@ static void lone_run(uint64_t seed)
     mem_free(w);
 }
 
-static void seeds_run(void (*run)(uint64_t seed))
+static void seeds_run(enum simulation simulation, void (*run)(uint64_t seed))
 {
-    const char *text = getenv("QUORUM_SEEDS");
-    const char *only = getenv("QUORUM_SEED");
-    unsigned long seeds = text != NULL ? strtoul(text, NULL, 10) : 25;
-    if (only != NULL) {
-        run(strtoul(only, NULL, 10));
-        return;
-    }
-    for (unsigned long seed = 1; seed <= seeds; seed++) {
-        (void)fprintf(stderr, "seed %lu\n", seed);
-        run(seed);
+    struct seed_loop loop = seed_loop_begin(simulation, 1, 25);
+    while (seed_loop_next(&loop)) {
+        run(loop.seed);
     }
 }
 
 static void nothing_acknowledged_is_lost_or_goes_back(void **state)
 {
     (void)state;
-    seeds_run(random_run);
+    seeds_run(SIMULATION_QUORUM, random_run);
 }
 
 static void nor_with_one_voter_and_a_stand_by(void **state)
 {
     (void)state;
-    seeds_run(lone_run);
+    seeds_run(SIMULATION_QUORUM_LONE, lone_run);
 }
 
 /* One object more than there is: no command would ever say so. */
@@ -1833,5 +1827,6 @@ int main(void)
         cmocka_unit_test(nothing_acknowledged_is_lost_or_goes_back),
         cmocka_unit_test(nor_with_one_voter_and_a_stand_by),
     };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 
 #include "common/base/mem.h"
 #include "tests/lib/machine_fixture.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <raft.h>
 #include <setjmp.h>
@@ -297,15 +298,19 @@ static void world_close(struct world *w)
     mem_free(w->committed);
 }
 
+static bool has_done_enough(const struct seed_loop *loop, unsigned cuts, unsigned leaders, unsigned restarts)
+{
+    return loop->count < 100 || (cuts > 0 && restarts > 0 && leaders > loop->run_count);
+}
+
 static void what_one_commits_all_commit(void **state)
 {
     (void)state;
-    const char *text = getenv("CORE_SEEDS");
-    unsigned long seeds = text != NULL ? strtoul(text, NULL, 10) : 200;
+    struct seed_loop loop = seed_loop_begin(SIMULATION_CORE, 1, 200);
     unsigned cuts = 0, leaders = 0, restarts = 0;
     struct world *w = mem_zalloc(sizeof(*w));
-    for (unsigned long seed = 1; seed <= seeds; seed++) {
-        world_open(w, seed);
+    while (seed_loop_next_until(&loop, has_done_enough(&loop, cuts, leaders, restarts))) {
+        world_open(w, loop.seed);
         for (unsigned i = 0; i < STEPS; i++) {
             turn(w);
         }
@@ -315,8 +320,8 @@ static void what_one_commits_all_commit(void **state)
         restarts += w->restarts;
         world_close(w);
     }
-    print_message("%lu seeds: %u leaders, %u suffixes cut, %u restarts\n", seeds, leaders, cuts, restarts);
-    assert_true(seeds < 100 || (cuts > 0 && restarts > 0 && leaders > seeds));
+    print_message("%lu seeds: %u leaders, %u suffixes cut, %u restarts\n", (unsigned long)loop.run_count, leaders, cuts, restarts);
+    assert_true(has_done_enough(&loop, cuts, leaders, restarts));
     mem_free(w);
 }
 
@@ -702,5 +707,6 @@ int main(void)
         cmocka_unit_test(an_empty_append_commits_and_confirms_no_stale_entry),
         cmocka_unit_test(every_torn_message_is_refused),
     };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

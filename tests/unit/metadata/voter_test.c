@@ -12,6 +12,7 @@
 #include "metadata/machine/machine_audit.h"
 #include "metadata/voter/voter_state.h"
 #include "tests/lib/voter_fixture.h"
+#include "tests/sim/lib/seed_loop.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -929,7 +930,9 @@ static void close_at_any_moment(void **state)
 {
     (void)state;
     static struct vf_put puts[30];
-    for (uint64_t seed = 1; seed <= 150; seed++) {
+    struct seed_loop loop = seed_loop_begin(SIMULATION_VOTER_CLOSE, 1, 150);
+    while (seed_loop_next(&loop)) {
+        const uint64_t seed = loop.seed;
         struct vf f;
         bool acknowledged[30];
         vf_init(&f, seed, 4, 2);
@@ -999,5 +1002,6 @@ int main(void)
         cmocka_unit_test(generation_needed_at_the_end_is_written),
         cmocka_unit_test(close_at_any_moment),
     };
+    cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
