@@ -15,8 +15,9 @@ from .results import Result
 
 FOLDER = catalog.ROOT / "build" / "test-results"
 # With these a suite tests another program, or runs with other seeds or sizes than its own.
-OVERRIDES = re.compile(r"CAIRN_(\w*BINARY|IMAGE|DIST_CHECKOUT|BOTOCORE|PACKED|RELEASES|STEPS|WRITES|OBJECTS)|CLUSTER_(FAULTS|FIRST)|"
-                       r"RANDOM_REQUESTS|PLANTED_\w+|\w+_SEEDS?|\w+_SIM_RUNS")
+# CAIRN_FIRST_SEED is not among them: CI always sets it, a range of seeds proves as much wherever it begins, and no cached suite uses it.
+OVERRIDES = re.compile(r"CAIRN_(\w*BINARY|IMAGE|DIST_CHECKOUT|BOTOCORE|PACKED|RELEASES|STEPS|WRITES|OBJECTS|SIMULATION)|CLUSTER_FAULTS|"
+                       r"RANDOM_REQUESTS|PLANTED_\w+|(?!CAIRN_FIRST_SEED$)\w+_SEEDS?")
 
 
 class State(StrEnum):

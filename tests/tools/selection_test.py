@@ -195,9 +195,17 @@ def batches_keep_the_order_and_the_budget(_folder):
         true(not batch or sum(suite.minutes for suite in batch) <= minutes, f"seed {seed}: over the budget")
 
 
+def the_first_seed_reaches_suites_and_keeps_records_and_the_cache(folder):
+    case = 'def sees_the_seed(): assert __import__("os").environ["CAIRN_FIRST_SEED"] == "7"'
+    clone = Clone(folder, case, ONE_SUITE + "lint = true\ncached = true")
+    contains(clone.passes(1, "full", CAIRN_FIRST_SEED="7", CLUSTER_SEED="7"), "not recorded")
+    contains(clone.passes(1, "full", CAIRN_FIRST_SEED="7"), "1 of 1 suites")
+    contains(clone.passes(0, "lint", CAIRN_FIRST_SEED="8"), "CACHED sample")
+
+
 def main():
     cases = {case.__name__: case for case in (
-        the_time_budget_hides_no_failure,
+        the_time_budget_hides_no_failure, the_first_seed_reaches_suites_and_keeps_records_and_the_cache,
         the_full_tier_resumes_with_what_is_stale, only_a_whole_run_clears_a_failure, a_skipped_test_leaves_its_suite_incomplete,
         a_suite_whose_files_change_meanwhile_is_not_recorded, a_damaged_record_is_ignored, an_interrupted_suite_is_not_recorded,
         changes_choose_the_most_relevant_suites_first, the_time_budget_stops_a_suite, a_cached_suite_runs_when_its_files_change,
