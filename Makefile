@@ -22,7 +22,7 @@ record_options = $(if $(filter-out 0,$(LIST)),--list) $(if $(filter-out 0,$(EXAC
 include tools/bench/benchmarks.mk tests/shortcuts.mk
 
 .PHONY: help deps build serve cluster install uninstall test test-changed test-full lint ci check unit tsan fuzz fmt bench dist deb \
-    docs image clean cosi-image
+    explore docs image clean cosi-image
 
 .NOTPARALLEL: # deps must end before build begins; ninja uses every core
 
@@ -76,6 +76,10 @@ tsan: ## the tests with threads, under ThreadSanitizer
 fuzz: ## fuzz each parser for MINUTES=10 of CPU time, or one: TARGET=name
 	@tools/install.sh build fuzz
 	@tests/run_fuzz.sh $(TARGET) $(or $(MINUTES),10)
+
+explore: ## run new seeds of all simulations for MINUTES=60, in JOBS processes (one for each core)
+	@tools/install.sh build test
+	@exec tests/sim/explore.py $(if $(MINUTES),'--minutes=$(MINUTES)') $(if $(JOBS),'--jobs=$(JOBS)')
 
 fmt: ## format the lines of C that differ from BASE=HEAD, and no others
 	@tools/install.sh fmt
