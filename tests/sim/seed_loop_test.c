@@ -84,7 +84,7 @@ static int shell_run(const char *command)
         _exit(127);
     }
     int status = 0;
-    assert_int_equal(waitpid(pid, &status, 0), pid);
+    assert_int_equal(TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)), pid);
     assert_int_equal(fseek(file, 0, SEEK_SET), 0);
     output[fread(output, 1, sizeof(output) - 1, file)] = '\0';
     (void)fclose(file);

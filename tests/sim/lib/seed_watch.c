@@ -78,7 +78,7 @@ static _Noreturn void child_await(void)
 {
     int status = 0;
     (void)signal(SIGTERM, signal_forward);
-    while (waitpid(child, &status, 0) < 0) {
+    while (TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) < 0) {
         ASSERT(errno == EINTR);
     }
     if (WIFSIGNALED(status)) {
