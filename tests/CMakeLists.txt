@@ -25,15 +25,13 @@ else()
 endif()
 
 # The whole product as one shared object. Linking its archives into each of 200 test programs takes minutes and gigabytes.
-get_property(modules GLOBAL PROPERTY CAIRN_MODULES)
 add_library(cairn_shared SHARED)
-foreach(module ${modules})
+foreach(module ${CAIRN_MODULES})
     target_sources(cairn_shared PRIVATE $<TARGET_OBJECTS:${module}>)
-    get_target_property(libraries ${module} LINK_LIBRARIES)
-    list(FILTER libraries EXCLUDE REGEX "^cairn_|^PkgConfig::RAFT$") # libraft's archive cannot go into a shared object
-    target_link_libraries(cairn_shared PUBLIC ${libraries})
 endforeach()
-target_link_libraries(cairn_shared PUBLIC ${RAFT_LINK_LIBRARIES})
+set(shared_libraries ${CAIRN_LIBRARIES})
+list(REMOVE_ITEM shared_libraries PkgConfig::RAFT) # its archive cannot go into a shared object
+target_link_libraries(cairn_shared PUBLIC ${shared_libraries} ${RAFT_LINK_LIBRARIES})
 
 add_custom_target(unit_tests) # all that ctest runs
 file(GLOB_RECURSE test_sources CONFIGURE_DEPENDS unit/*_test.c sim/*_test.c)
@@ -85,10 +83,10 @@ set(Python3_FIND_VIRTUALENV STANDARD)
 find_package(Python3 COMPONENTS Interpreter)
 add_executable(sigv4_verify clients/sigv4_verify.c)
 target_compile_options(sigv4_verify PRIVATE ${CAIRN_WARNINGS})
-target_link_libraries(sigv4_verify PRIVATE cairn_auth)
+target_link_libraries(sigv4_verify PRIVATE cairn_product)
 add_executable(auth_timing clients/auth_timing.c)
 target_compile_options(auth_timing PRIVATE ${CAIRN_WARNINGS})
-target_link_libraries(auth_timing PRIVATE cairn_auth m)
+target_link_libraries(auth_timing PRIVATE cairn_product m)
 if(Python3_FOUND)
     add_test(NAME sigv4_differential COMMAND ${Python3_EXECUTABLE}
              ${CMAKE_CURRENT_SOURCE_DIR}/clients/sigv4_differential.py $<TARGET_FILE:sigv4_verify>)
@@ -98,7 +96,7 @@ endif()
 # Random policies and requests: our engine against a second evaluator.
 add_executable(policy_verify access/policy_verify.c)
 target_compile_options(policy_verify PRIVATE ${CAIRN_WARNINGS})
-target_link_libraries(policy_verify PRIVATE cairn_access)
+target_link_libraries(policy_verify PRIVATE cairn_product)
 add_dependencies(unit_tests sigv4_verify policy_verify)
 if(Python3_FOUND)
     add_test(NAME policy_differential COMMAND ${Python3_EXECUTABLE}
@@ -118,7 +116,7 @@ target_link_libraries(bench_heartbeat PRIVATE cairn_test_lib cairn_shared)
 # A disk with a large index, for tests/large/run_large.py.
 add_executable(large_index EXCLUDE_FROM_ALL large/large_index.c)
 target_compile_options(large_index PRIVATE ${CAIRN_WARNINGS})
-target_link_libraries(large_index PRIVATE cairn_test_lib cairn_storage_node)
+target_link_libraries(large_index PRIVATE cairn_test_lib cairn_product)
 
 # This program as the next release may be, for tests/server/versions.py: copies of the files that a patch changes, and the files
 # that take what is new from the header among them.
@@ -138,19 +136,17 @@ add_executable(cairn_next EXCLUDE_FROM_ALL ${next_copies} ${CMAKE_SOURCE_DIR}/ma
 target_include_directories(cairn_next BEFORE PRIVATE ${next_dir})
 set_target_properties(cairn_next PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 target_compile_options(cairn_next PRIVATE ${CAIRN_WARNINGS})
-get_target_property(program_libraries cairn LINK_LIBRARIES)
-target_link_libraries(cairn_next PRIVATE ${program_libraries})
+target_link_libraries(cairn_next PRIVATE cairn_product)
 
 # The program with a counter of checksummed bytes, for budgets/cluster_budgets.py.
 add_executable(cairn_counted EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/main.c budgets/crc_counter.c)
 target_compile_options(cairn_counted PRIVATE ${CAIRN_WARNINGS})
 target_link_options(cairn_counted PRIVATE LINKER:--wrap=crc32c,--wrap=crc32c_update)
-target_link_libraries(cairn_counted PRIVATE ${program_libraries})
+target_link_libraries(cairn_counted PRIVATE cairn_product)
 
 # The program with a record of the locks that it takes, for budgets/lock_budgets.py. Its objects take the place of the libraries'.
-get_property(modules GLOBAL PROPERTY CAIRN_MODULES)
 set(module_sources "")
-foreach(module ${modules})
+foreach(module ${CAIRN_MODULES})
     get_target_property(sources ${module} SOURCES)
     list(APPEND module_sources ${sources})
 endforeach()
@@ -158,17 +154,17 @@ execute_process(COMMAND grep -ls spin_lock_take ${module_sources} OUTPUT_VARIABL
 string(REPLACE "\n" ";" spinning "${spinning}")
 add_executable(cairn_locks EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/main.c budgets/lock_counter.c ${spinning})
 target_compile_options(cairn_locks PRIVATE ${CAIRN_WARNINGS} "SHELL:-include tests/budgets/lock_counter.h" -fno-optimize-sibling-calls)
-target_link_libraries(cairn_locks PRIVATE ${program_libraries})
+target_link_libraries(cairn_locks PRIVATE cairn_product)
 
 # What a placement costs, for `make bench-placement`.
 add_executable(bench_placement EXCLUDE_FROM_ALL bench/placement_cost.c)
 target_compile_options(bench_placement PRIVATE ${CAIRN_WARNINGS})
-target_link_libraries(bench_placement PRIVATE cairn_test_lib cairn_gateway_data)
+target_link_libraries(bench_placement PRIVATE cairn_test_lib cairn_product)
 
 # The CPU time that moving an object cannot avoid, for `make bench-peers`.
 add_executable(bench_floor bench/floor.c)
 target_compile_options(bench_floor PRIVATE ${CAIRN_WARNINGS})
-target_link_libraries(bench_floor PRIVATE cairn_erasure OpenSSL::Crypto)
+target_link_libraries(bench_floor PRIVATE cairn_product)
 
 # The model of a hard disk, for `make bench-peers`.
 pkg_check_modules(FUSE3 QUIET IMPORTED_TARGET fuse3)
@@ -182,14 +178,14 @@ endif()
 # What planning the placement groups costs, for `make bench-layout`.
 add_executable(bench_layout bench/layout_time.c lib/layout_world.c)
 target_compile_options(bench_layout PRIVATE ${CAIRN_WARNINGS})
-target_link_libraries(bench_layout PRIVATE cairn_cluster)
+target_link_libraries(bench_layout PRIVATE cairn_product)
 
 # Makes and audits large metadata, for `make bench-state`.
 add_executable(bench_state bench/state.c)
 target_compile_options(bench_state PRIVATE ${CAIRN_WARNINGS})
-target_link_libraries(bench_state PRIVATE cairn_metadata cairn_io)
+target_link_libraries(bench_state PRIVATE cairn_product)
 
 # What a decision of access costs, for `make iam-scale`.
 add_executable(bench_decide bench/decide.c)
 target_compile_options(bench_decide PRIVATE ${CAIRN_WARNINGS})
-target_link_libraries(bench_decide PRIVATE cairn_access)
+target_link_libraries(bench_decide PRIVATE cairn_product)

@@ -83,6 +83,7 @@ def build_self_contained(architecture: str) -> Program:
     say(f"building the program for {architecture}")
     run("cmake", "-S", ROOT, "-B", folder, *options)
     run("ninja", "--quiet", "-C", folder)
+    run("ninja", "-C", folder, "-t", "cleandead")  # the archive of a former module would repeat the symbols of a current one
     check_symbols_are_unique([*folder.glob("*.a"), *libraries.folder.glob("lib/*.a")], f"{libraries.triplet}-nm")
     check_needs_only_glibc(folder / "cairn")
     return Program(folder, architecture, DIST_RELEASE, components + notices.console_libraries(folder))
