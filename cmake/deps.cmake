@@ -32,7 +32,7 @@ pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22)
 # Linked from its archive: Debian 12 itself has an older libraft, and the package is to install without a second source.
 find_library(RAFT_ARCHIVE libraft.a HINTS ${RAFT_LIBDIR} REQUIRED)
 set_property(TARGET PkgConfig::RAFT PROPERTY INTERFACE_LINK_LIBRARIES ${RAFT_ARCHIVE})
-# Clients of brokers: their headers only. Each library is loaded when a target needs it (remote/library.h).
+# Clients of brokers: their headers only. Each library is loaded when a target needs it (features/remote/library.h).
 pkg_check_modules(RDKAFKA REQUIRED rdkafka>=2.0)
 pkg_check_modules(NATS REQUIRED libnats>=3.4)
 pkg_check_modules(RABBITMQ REQUIRED librabbitmq>=0.11)

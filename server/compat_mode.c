@@ -1,9 +1,9 @@
 #include "server/compat_mode.h"
 
+#include "features/service/json_setting.h"
 #include "gateway/access/bucket_compat.h"
 #include "server/config/environment.h"
 #include "server/server.h"
-#include "service/json_setting.h"
 
 enum errc compat_mode_store(struct server *server, enum compat_mode mode, struct error *e)
 {

@@ -2,9 +2,9 @@
 #include "common/base/bytes.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/service/wait.h"
 #include "metadata/voter/voter.h"
 #include "server/server.h"
-#include "service/wait.h"
 
 struct block_cipher *server_version_cipher(const struct server *server)
 {

@@ -12,14 +12,14 @@
 #include "common/http/http_front.h"
 #include "common/http/http_tls.h"
 #include "common/rpc/rpc_direct.h"
+#include "common/secrets/credentials.h"
+#include "features/service/service_context.h"
 #include "gateway/auth/auth_request.h"
 #include "gateway/data/data_store.h"
 #include "gateway/request/handlers.h"
 #include "metadata/voter/voter.h"
-#include "secrets/credentials.h"
 #include "server/config/server_options.h"
 #include "server/datadir/data_dir.h"
-#include "service/service_context.h"
 #include "storage-node/node.h"
 
 #include <jansson.h>

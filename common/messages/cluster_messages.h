@@ -48,7 +48,7 @@ struct cluster_join_reply {
     struct slice certificate;  /* PEM, of this process */
     struct slice ca;           /* PEM, certificate of the CA */
     struct slice ca_key;       /* PEM; for the role metadata only, else empty */
-    struct slice credentials;  /* the credentials file (secrets/credentials.h); for metadata and gateway only */
+    struct slice credentials;  /* the credentials file (common/secrets/credentials.h); for metadata and gateway only */
     uint32_t voter_count;
     struct cluster_voter voters[CLUSTER_VOTERS_MAX];
 };

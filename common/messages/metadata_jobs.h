@@ -1,8 +1,8 @@
 /*
  * metadata_jobs - the rows in which long work keeps how far it is, and the commands that change them; part of metadata_messages.h.
  *
- * A row has a generation and bytes that only its writers understand (jobs/README.md). The generation is the fencing number: whoever
- * works by a row names it in each command, and is refused once the row has another one.
+ * A row has a generation and bytes that only its writers understand (features/jobs/README.md). The generation is the fencing number:
+ * whoever works by a row names it in each command, and is refused once the row has another one.
  */
 #ifndef COMMON_MESSAGES_METADATA_JOBS_H
 #define COMMON_MESSAGES_METADATA_JOBS_H
@@ -25,7 +25,7 @@ enum meta_job_kind {
     META_JOB_HEAD,     /* a job that has ended */
     META_JOB_RANGE,    /* the head of a job that lives, or a part of it that one worker has at a time */
     META_JOB_LIST,     /* a piece of the list of keys that a job is to work on */
-    META_JOB_DUTY,     /* who delivers to a target, and how that goes (journal/duty.h). From level 7 on */
+    META_JOB_DUTY,     /* who delivers to a target, and how that goes (features/journal/duty.h). From level 7 on */
     META_JOB_KIND_COUNT,
 };
 #define META_RULES_MOVE 2

@@ -3,7 +3,7 @@
  *
  * A change is written in the batch of what it tells of, while its bucket has an open reader. Its sequence comes from the counter that
  * numbers the bucket's versions: it grows, with gaps. A cursor says that all changes up to that sequence have been dealt with.
- * How the parts work together: journal/README.md.
+ * How the parts work together: features/journal/README.md.
  */
 #ifndef COMMON_MESSAGES_METADATA_JOURNAL_H
 #define COMMON_MESSAGES_METADATA_JOURNAL_H

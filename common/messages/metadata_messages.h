@@ -756,8 +756,9 @@ struct meta_token_use {
 
 /* META_SETTING_LEVEL: `uint`, the cluster's level (common/base/level.h); STALE unless it rises. */
 #define META_SETTING_LEVEL "level"
-/* META_SETTING_RULE_CLOCK begins with a u64, the time that lifecycle rules have reached (ms since 1970; jobs/lifecycle/rule_clock.h).
- * Where there is one, no retention ends by a clock that is further ahead of it than META_LOCK_MARGIN_MS: it is saved every ten minutes. */
+/* META_SETTING_RULE_CLOCK begins with a u64, the time that lifecycle rules have reached (ms since 1970;
+ * features/jobs/lifecycle/rule_clock.h). Where there is one, no retention ends by a clock that is further ahead of it than
+ * META_LOCK_MARGIN_MS: it is saved every ten minutes. */
 #define META_SETTING_RULE_CLOCK "rule-clock"
 #define META_LOCK_MARGIN_MS UINT64_C(3600000)
 /* META_SETTING_SITE begins with a version and an enum meta_site_role, a byte each (docs/formats/sites.md). From level 8 on. */

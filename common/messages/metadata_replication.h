@@ -3,7 +3,7 @@
  *
  * A bucket has up to eight destinations, each in a slot. The state machine judges a new version by their rules, and sets the bits of
  * those that are to get it in its row, in the batch that makes it. Each destination has a reader of the journal, which says when to look.
- * How the parts work together: replication/bucket/README.md.
+ * How the parts work together: features/replication/bucket/README.md.
  */
 #ifndef COMMON_MESSAGES_METADATA_REPLICATION_H
 #define COMMON_MESSAGES_METADATA_REPLICATION_H

@@ -16,7 +16,7 @@ struct target {
     uint64_t id; /* never given twice; names its duty */
     struct slice name, kind;
     struct slice place;    /* its URL as it may be shown */
-    struct slice box;      /* URL and settings, sealed (journal/targets/target_config.h) */
+    struct slice box;      /* URL and settings, sealed (features/remote/targets/target_config.h) */
     uint64_t tests;        /* that an operator has asked for */
     struct slice accounts; /* that may use it (account_use.h) */
     struct slice service;  /* of a remote; empty: it follows from `place` */

@@ -3,7 +3,7 @@
  *
  * What is asked for and not known is noted as wanted. A set that has a `source` then fetches it at once and keeps all that it has given
  * out: that of a verb, on a thread that may wait. One without answers "none" and counts a miss; its owner reads what is wanted
- * (identity/store/users_read.h) and asks again, and what it gave out is good until that reading. Who a key is: identity_login.h.
+ * (features/identity/store/users_read.h) and asks again, and what it gave out is good until that reading. Who a key is: identity_login.h.
  * Thread: one at a time. Pure.
  */
 #ifndef GATEWAY_ACCESS_IDENTITY_SET_H

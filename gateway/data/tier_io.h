@@ -1,7 +1,7 @@
 /*
  * tier_io - asynchronous calls about the bundles of tiers, and what this process has seen of each tier.
  *
- * tiering/remote_tiers.h implements it over S3, and tests/lib/tier_mock.h in memory.
+ * features/tiering/remote_tiers.h implements it over S3, and tests/lib/tier_mock.h in memory.
  * Thread: any. No function blocks.
  */
 #ifndef GATEWAY_DATA_TIER_IO_H
@@ -90,7 +90,7 @@ void tier_io_cancel(struct tier_call *call);
 bool tier_io_is_failing(struct tier_io *io, uint64_t tier, enum tier_verb verb, uint64_t within_ms);
 /* Bounds the buffers of reads. Each tier has its own, so that one that hangs holds up nothing else. It lasts as long as `io`. */
 struct data_budget *tier_io_read_budget(struct tier_io *io, uint64_t tier, bool is_for_client);
-/* The collector may delete the tier's bundles until this time (tiering/README.md, "Ownership"). */
+/* The collector may delete the tier's bundles until this time (features/tiering/README.md, "Ownership"). */
 void tier_io_permit_deletions(struct tier_io *io, uint64_t tier, uint64_t until_ns);
 bool tier_io_may_delete(struct tier_io *io, uint64_t tier);
 

@@ -1,5 +1,5 @@
 /*
- * RestoreObject: records the request, which tiering/restore_worker.h then carries out.
+ * RestoreObject: records the request, which features/tiering/restore_worker.h then carries out.
  *
  *   READING -> ASKED -> COMMITTING -> answered
  *                ^          |

@@ -1,5 +1,5 @@
 /*
- * migration_caller - what a gateway needs from the sources of migrating buckets. migration/live implements it.
+ * migration_caller - what a gateway needs from the sources of migrating buckets. features/migration/live implements it.
  *
  * No function blocks, and no callback runs inside one.
  * Thread: an order or a download belongs to its executor.

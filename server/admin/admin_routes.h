@@ -4,9 +4,9 @@
 #ifndef SERVER_ADMIN_ADMIN_ROUTES_H
 #define SERVER_ADMIN_ADMIN_ROUTES_H
 
+#include "features/service/admin_query.h"
 #include "gateway/access/policy/operator_action.h"
 #include "server/admin/admin_verb.h"
-#include "service/admin_query.h"
 
 /* A BY_VOTER verb may return a bare string, whose bytes are then sent as they are. */
 typedef unsigned (*admin_verb)(const struct admin_query *query, json_t **ret_json, struct error *e);

@@ -2,8 +2,8 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
-#include "identity/store/users_change.h"
-#include "identity/store/users_directory.h"
+#include "features/identity/store/users_change.h"
+#include "features/identity/store/users_directory.h"
 #include "server/server.h"
 
 void admin_cleanup_flush(struct server *server)

@@ -11,7 +11,7 @@
 #define SERVER_ADMIN_ADMIN_TURN_H
 
 #include "common/base/env.h"
-#include "service/admin_query.h"
+#include "features/service/admin_query.h"
 
 struct admin_turn {
     struct server *server;

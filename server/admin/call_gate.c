@@ -3,7 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/hex.h"
 #include "common/base/list.h"
-#include "identity/store/users_directory.h"
+#include "features/identity/store/users_directory.h"
 #include "server/admin/admin_api.h"
 #include "server/server.h"
 

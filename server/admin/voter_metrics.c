@@ -1,7 +1,7 @@
 #include "server/admin/voter_metrics.h"
 
 #include "common/base/mem.h"
-#include "remote/http/http_client.h"
+#include "features/remote/http/http_client.h"
 #include "server/admin/admin_call.h"
 #include "server/config/supervision.h"
 #include "server/server.h"

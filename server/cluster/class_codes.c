@@ -1,7 +1,7 @@
 #include "server/cluster/class_codes.h"
 
+#include "features/service/default_scheme.h"
 #include "server/server.h"
-#include "service/default_scheme.h"
 
 #define BUCKETS_PAGE 1000
 

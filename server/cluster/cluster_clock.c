@@ -7,9 +7,9 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
+#include "features/service/cluster_duty.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_links.h"
-#include "service/cluster_duty.h"
 
 #include <stdlib.h>
 

@@ -10,11 +10,11 @@
 #include "common/messages/recovery_messages.h"
 #include "common/rpc/rpc_client.h"
 #include "common/rpc/rpc_schema.h"
+#include "features/service/cluster_duty.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_epoch.h"
 #include "server/cluster/links/link_watch.h"
 #include "server/server.h"
-#include "service/cluster_duty.h"
 
 #include <stdio.h>
 #include <string.h>

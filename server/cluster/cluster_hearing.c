@@ -5,7 +5,7 @@
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
-#include "server/cluster/disk_roster.h"
+#include "server/cluster/disks/disk_roster.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -10,7 +10,7 @@
 
 #include "common/messages/cluster_messages.h"
 #include "common/messages/node_messages.h"
-#include "server/cluster/disk_reports.h"
+#include "server/cluster/disks/disk_reports.h"
 #include "server/datadir/process_identity.h"
 
 #define CLUSTER_SILENT_NS UINT64_C(3500000000) /* a node not heard of for so long counts as away: three heartbeats */

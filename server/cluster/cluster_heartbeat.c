@@ -15,19 +15,19 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
+#include "features/service/cluster_duty.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "gateway/data/cluster_map_durability.h"
 #include "gateway/data/cluster_map_links.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_hand.h"
 #include "server/cluster/damage_report.h"
-#include "server/cluster/dir_change.h"
-#include "server/cluster/disk_changes_pull.h"
-#include "server/cluster/disk_media.h"
+#include "server/cluster/disks/dir_change.h"
+#include "server/cluster/disks/disk_changes_pull.h"
+#include "server/cluster/disks/disk_media.h"
 #include "server/cluster/gateway_readiness.h"
 #include "server/cluster/survey_pull.h"
 #include "server/cluster/voter_links.h"
-#include "service/cluster_duty.h"
 
 #define BEAT_MS 1000
 #define TALES_MAX       (2 * CLUSTER_VOTERS_MAX) /* the voters, and former ones that have not answered yet */

@@ -8,11 +8,11 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
+#include "features/service/wait.h"
 #include "metadata/voter/voter_member.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/metadata_sizing.h"
 #include "server/cluster/voter_links.h"
-#include "service/wait.h"
 
 #include <string.h>
 #include <time.h>

@@ -3,10 +3,10 @@
 #include "common/base/crc32c.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/tiering/tier_probe.h"
 #include "gateway/data/tier_io.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/file_identity.h"
-#include "tiering/tier_probe.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /*
- * copy_guard - keeps a store and its copies from deleting the remote data that they share (tiering/README.md, "Ownership").
+ * copy_guard - keeps a store and its copies from deleting the remote data that they share (features/tiering/README.md, "Ownership").
  *
  * It records the other store like a destination of backups, which keeps dead bundles until the operator has it forgotten.
  * Thread: the leader's tier watch. Blocks.
@@ -9,7 +9,7 @@
 
 #include "common/base/storage_class.h"
 #include "common/messages/metadata_messages.h"
-#include "tiering/tier_owner.h"
+#include "features/tiering/tier_owner.h"
 
 #include <jansson.h>
 

@@ -1,7 +1,7 @@
 #include "server/cluster/https_expiry.h"
 
 #include "common/http/http_tls.h"
-#include "service/json_setting.h"
+#include "features/service/json_setting.h"
 
 #define SETTING_HTTPS_EXPIRY "https-expiry"
 #define NOTICE_S             (INT64_C(14) * 86400)

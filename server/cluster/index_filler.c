@@ -3,8 +3,8 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/service/cluster_duty.h"
 #include "server/server.h"
-#include "service/cluster_duty.h"
 
 #define WAKE_MS     2000
 #define FINISHED_MS 3600000

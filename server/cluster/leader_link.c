@@ -4,8 +4,8 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_echo.h"
+#include "features/service/cluster_duty.h"
 #include "server/cluster/cluster.h"
-#include "service/cluster_duty.h"
 
 #define SECOND_NS      UINT64_C(1000000000)
 #define TICK_MS        400

@@ -2,7 +2,7 @@
 #ifndef SERVER_CLUSTER_MACHINE_SCHEME_H
 #define SERVER_CLUSTER_MACHINE_SCHEME_H
 
-#include "service/default_scheme.h"
+#include "features/service/default_scheme.h"
 
 #include <jansson.h>
 

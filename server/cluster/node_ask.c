@@ -3,8 +3,8 @@
 #include "common/base/mem.h"
 #include "common/messages/cluster_messages.h"
 #include "common/rpc/rpc_schema.h"
+#include "features/service/wait.h"
 #include "server/cluster/cluster.h"
-#include "service/wait.h"
 
 #include <stdlib.h>
 

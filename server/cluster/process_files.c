@@ -4,7 +4,7 @@
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "common/io/certificate.h"
-#include "secrets/sealed_credentials.h"
+#include "common/secrets/sealed_credentials.h"
 #include "server/config/supervision.h"
 #include "server/server.h"
 

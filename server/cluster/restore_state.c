@@ -1,8 +1,8 @@
 #include "server/cluster/restore_state.h"
 
+#include "features/service/json_setting.h"
 #include "server/cluster/upkeep_setting.h"
 #include "server/server.h"
-#include "service/json_setting.h"
 
 static enum errc repair_hold(struct server *server, bool holds, struct error *e)
 {

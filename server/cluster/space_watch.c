@@ -2,9 +2,9 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "features/service/cluster_duty.h"
 #include "server/cluster/cluster.h"
 #include "server/server.h"
-#include "service/cluster_duty.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 /*
  * voter_clocks - do the other voters say that it is as late as this one's clock does? Asked when that has jumped
- * (jobs/lifecycle/rule_clock.h).
+ * (features/jobs/lifecycle/rule_clock.h).
  * Thread: `completions`.
  */
 #ifndef SERVER_CLUSTER_VOTER_CLOCKS_H

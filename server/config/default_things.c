@@ -3,9 +3,9 @@
 #include "common/base/mem.h"
 #include "common/base/typed_text.h"
 #include "common/io/log.h"
+#include "common/secrets/credentials.h"
 #include "gateway/access/identity_record.h"
 #include "gateway/s3/s3_name.h"
-#include "secrets/credentials.h"
 #include "server/config/environment.h"
 
 #include <stdlib.h>

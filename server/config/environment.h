@@ -7,7 +7,7 @@
 #define SERVER_CONFIG_ENVIRONMENT_H
 
 #include "common/base/error.h"
-#include "secrets/credentials.h"
+#include "common/secrets/credentials.h"
 
 #include <stdbool.h>
 

@@ -4,7 +4,7 @@
 #include "common/base/extent.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
-#include "secrets/master_key_variable.h"
+#include "common/secrets/master_key_variable.h"
 #include "server/config/dir_pattern.h"
 #include "server/config/environment.h"
 #include "server/config/minio_restrictions.h"

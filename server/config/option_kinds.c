@@ -6,8 +6,8 @@
 #include "common/base/storage_class.h"
 #include "common/messages/cluster_messages.h"
 #include "common/messages/metadata_messages.h"
+#include "features/remote/http/url_parts.h"
 #include "gateway/access/policy/policy_value.h"
-#include "remote/http/url_parts.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -9,7 +9,7 @@
 
 #include "common/base/digest.h"
 #include "common/messages/cluster_messages.h"
-#include "secrets/credentials.h"
+#include "common/secrets/credentials.h"
 #include "server/config/server_options.h"
 
 #include <limits.h>

@@ -6,8 +6,8 @@
 #ifndef SERVER_CONSOLE_BUCKET_PROBE_H
 #define SERVER_CONSOLE_BUCKET_PROBE_H
 
-#include "identity/iam/access_trial.h"
-#include "identity/iam/query_call.h"
+#include "features/identity/iam/access_trial.h"
+#include "features/identity/iam/query_call.h"
 
 struct bucket_probe {
     struct query_call *call;

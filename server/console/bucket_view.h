@@ -1,13 +1,13 @@
 /*
  * bucket_view - a bucket with its access settings, and what the caller of a console action may learn about it.
  *
- * Functions that return bool for success set the call's error, as in identity/iam/query_call.h. Thread: one that may wait.
+ * Functions that return bool for success set the call's error, as in features/identity/iam/query_call.h. Thread: one that may wait.
  */
 #ifndef SERVER_CONSOLE_BUCKET_VIEW_H
 #define SERVER_CONSOLE_BUCKET_VIEW_H
 
-#include "identity/iam/query_call.h"
-#include "service/meta_call.h"
+#include "features/identity/iam/query_call.h"
+#include "features/service/meta_call.h"
 
 struct bucket_view {
     struct query_call *call;

@@ -1,12 +1,13 @@
 /*
  * console_actions - the calls that only the console needs (docs/internals/console.md, "Actions").
  *
- * They pass server/s3_port/query_door.h like those of STS, and follow the conventions of identity/iam/query_call.h, but answer in JSON.
+ * They pass server/s3_port/query_door.h like those of STS, and follow the conventions of features/identity/iam/query_call.h, but answer in
+ * JSON.
  */
 #ifndef SERVER_CONSOLE_CONSOLE_ACTIONS_H
 #define SERVER_CONSOLE_CONSOLE_ACTIONS_H
 
-#include "identity/iam/sts_vouched.h"
+#include "features/identity/iam/sts_vouched.h"
 
 extern const struct query_service console_service;
 

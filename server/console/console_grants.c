@@ -1,7 +1,7 @@
 /* Finds the statements of bucket policies that name a user or role, so that its page can show where its rights come from. */
+#include "features/identity/store/users_change.h"
 #include "gateway/access/identity_login.h"
 #include "gateway/access/policy/policy_grants.h"
-#include "identity/store/users_change.h"
 #include "server/console/bucket_view.h"
 #include "server/console/console_actions.h"
 

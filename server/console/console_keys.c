@@ -1,6 +1,6 @@
 /* Users manage their own access keys. The admin API's functions do the work, restricted to the caller's record. */
-#include "identity/iam/iam_call.h"
-#include "identity/store/root_keys.h"
+#include "features/identity/iam/iam_call.h"
+#include "features/identity/store/root_keys.h"
 #include "server/admin/admin_routes.h"
 #include "server/admin/security/admin_identities.h"
 #include "server/console/console_actions.h"

@@ -1,14 +1,14 @@
 /* Share links: presigned URLs whose temporary keys outlive the console session, and whose secret never leaves the server. */
+#include "features/identity/store/users_change.h"
+#include "features/service/meta_call.h"
 #include "gateway/access/share_links.h"
 #include "gateway/auth/auth_signer.h"
 #include "gateway/s3/s3_uri.h"
-#include "identity/store/users_change.h"
 #include "server/config/public_url.h"
 #include "server/console/console_actions.h"
 #include "server/console/console_port.h"
 #include "server/console/federated_keys.h"
 #include "server/server.h"
-#include "service/meta_call.h"
 
 #define LINK_BYTES_MAX (HTTP_HEAD_BYTES_MAX - 2048) /* leaves room for a browser's headers */
 

@@ -1,9 +1,9 @@
 /* Each user's list of share links: entering a new link, showing the list, and revoking a link. */
 #include "common/base/hex.h"
+#include "features/identity/store/users_change.h"
+#include "features/service/service_context.h"
 #include "gateway/access/share_links.h"
-#include "identity/store/users_change.h"
 #include "server/console/console_actions.h"
-#include "service/service_context.h"
 
 #define ID_BYTES_MAX    64
 #define SWEPT_LISTS_MAX 4

@@ -1,5 +1,5 @@
 /* Tells the pages what the user may do, so that they can hide the rest. */
-#include "identity/iam/access_trial.h"
+#include "features/identity/iam/access_trial.h"
 #include "server/console/console_actions.h"
 
 #define CHECKS_MAX         100

@@ -1,12 +1,12 @@
 /* Console sessions: sign-in with keys, renewal and sign-out. Only a sign-out writes to the metadata. */
 #include "common/base/digest.h"
+#include "features/identity/iam/sts_actions.h"
+#include "features/identity/store/users_change.h"
+#include "features/identity/store/users_view.h"
+#include "features/service/service_context.h"
 #include "gateway/access/policy/operator_action.h"
 #include "gateway/access/session_revocation.h"
-#include "identity/iam/sts_actions.h"
-#include "identity/store/users_change.h"
-#include "identity/store/users_view.h"
 #include "server/console/console_actions.h"
-#include "service/service_context.h"
 
 static json_t *admin_actions_json(struct query_call *call, const struct principal *principal)
 {

@@ -4,14 +4,14 @@
  * A figure is shown only to somebody who could add it up from listings. Operators get the same figures through cairn:SettingRead, so a Deny
  * of that action hides them here too.
  */
+#include "features/identity/store/users_change.h"
+#include "features/jobs/inventory/usage_series.h"
+#include "features/service/json_set.h"
 #include "gateway/request/access/access_check.h"
-#include "identity/store/users_change.h"
-#include "jobs/inventory/usage_series.h"
 #include "server/admin/buckets/bucket_exposure.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/console/bucket_view.h"
 #include "server/console/console_actions.h"
-#include "service/json_set.h"
 
 #define BUCKETS_MAX   100
 #define DAYS_MAX      365

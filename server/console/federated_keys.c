@@ -3,8 +3,8 @@
 #include "common/base/digest.h"
 #include "common/base/hex.h"
 #include "common/io/log.h"
+#include "features/identity/federation/provider.h"
 #include "gateway/access/session_revocation.h"
-#include "identity/federation/provider.h"
 
 #define NAME_HASH_BYTES      12
 #define NAME_SHOWN_BYTES_MAX 32

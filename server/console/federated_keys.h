@@ -7,8 +7,8 @@
 #ifndef SERVER_CONSOLE_FEDERATED_KEYS_H
 #define SERVER_CONSOLE_FEDERATED_KEYS_H
 
-#include "identity/iam/query_call.h"
-#include "identity/store/users_change.h"
+#include "features/identity/iam/query_call.h"
+#include "features/identity/store/users_change.h"
 
 /* The name of the record, in the call's arena. */
 const char *federated_keys_holder(struct query_call *call, const struct session_token *session);

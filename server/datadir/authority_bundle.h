@@ -14,7 +14,7 @@
 #define SERVER_DATADIR_AUTHORITY_BUNDLE_H
 
 #include "common/io/certificate.h"
-#include "secrets/credentials.h"
+#include "common/secrets/credentials.h"
 
 #define AUTHORITY_LIFE_S (INT64_C(3650) * 86400)
 

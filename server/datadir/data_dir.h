@@ -4,7 +4,7 @@
  * Every DIR is looked at first; only when all of them are acceptable is anything created. A DIR holds, beside the
  * files of the storage node (segments/, index/) and of the metadata mirror (metadata/):
  *     lock         locked while a server runs
- *     credentials  root keys, 0600 (secrets/credentials.h)
+ *     credentials  root keys, 0600 (common/secrets/credentials.h)
  *     disk         the superblock: cluster id, disk id (storage-node/superblock.h); written LAST when a DIR is
  *                  formatted, so a DIR without it was never part of an acknowledged write
  * Bytes: docs/formats/data-dir.md.

@@ -1,7 +1,7 @@
 #include "server/datadir/machine_file.h"
 
 #include "common/base/mem.h"
-#include "secrets/sealed_credentials.h"
+#include "common/secrets/sealed_credentials.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 
 #include "common/base/env_replace.h"
 #include "common/base/mem.h"
-#include "secrets/text_file.h"
+#include "common/secrets/text_file.h"
 #include "server/datadir/folder_make.h"
 #include "server/datadir/lock_file.h"
 

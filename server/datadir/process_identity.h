@@ -7,7 +7,7 @@
  *     DATA/ca.pem        certificate of the CA; two of them during a rotation
  *     DATA/ca.key        key of the cluster's first CA; voters only, 0600
  *     DATA/issuer.key    key of the current CA, after a rotation; voters only, 0600
- *     DATA/credentials   voters and gateways only, 0600 (secrets/credentials.h)
+ *     DATA/credentials   voters and gateways only, 0600 (common/secrets/credentials.h)
  *     DATA/lock          locked while the process runs
  *
  * identity is written last of a join: a folder without it is not yet anybody.

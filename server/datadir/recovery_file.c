@@ -5,7 +5,7 @@
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "common/io/certificate.h"
-#include "secrets/master_key.h"
+#include "common/secrets/master_key.h"
 #include "server/datadir/authority_bundle.h"
 
 #include <ctype.h>

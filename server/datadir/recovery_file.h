@@ -8,7 +8,7 @@
 #define SERVER_DATADIR_RECOVERY_FILE_H
 
 #include "common/base/codec.h"
-#include "secrets/credentials.h"
+#include "common/secrets/credentials.h"
 
 #define RECOVERY_PEM_BYTES_MAX 3072
 

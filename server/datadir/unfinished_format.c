@@ -5,7 +5,7 @@
 #include "server/datadir/unfinished_format.h"
 
 #include "common/base/mem.h"
-#include "secrets/sealed_credentials.h"
+#include "common/secrets/sealed_credentials.h"
 #include "server/datadir/bucket_folders.h"
 #include "server/datadir/machine_file.h"
 #include "server/datadir/system_files.h"

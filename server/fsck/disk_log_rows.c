@@ -1,6 +1,6 @@
 #include "server/fsck/disk_log_rows.h"
 
-#include "service/meta_call.h"
+#include "features/service/meta_call.h"
 
 #define SHARED_SETTING  "disk_logs"
 #define SETTING_VERSION 1

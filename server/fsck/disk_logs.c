@@ -6,6 +6,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/service/json_set.h"
 #include "metadata/voter/voter_tail.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/roles/server_background.h"
@@ -13,7 +14,6 @@
 #include "server/fsck/disk_log_rows.h"
 #include "server/fsck/fsck.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #include <string.h>
 

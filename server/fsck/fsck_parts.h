@@ -5,9 +5,9 @@
 #include "common/base/env.h"
 #include "common/messages/metadata_messages.h"
 #include "common/rpc/rpc.h"
+#include "features/service/meta_call.h"
 #include "server/cluster/placement_judge.h"
 #include "server/fsck/fsck.h"
-#include "service/meta_call.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

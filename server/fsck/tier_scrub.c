@@ -3,11 +3,11 @@
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
 #include "common/io/log.h"
+#include "features/tiering/tier_probe.h"
 #include "server/cluster/class_codes.h"
 #include "server/fsck/bundle_fetch.h"
 #include "server/fsck/fsck_parts.h"
 #include "server/server.h"
-#include "tiering/tier_probe.h"
 
 #define SAMPLE_BUNDLES_MAX 16
 #define SAMPLE_BYTES       (64u << 20) /* no further bundle is begun after this much */

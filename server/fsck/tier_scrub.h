@@ -1,13 +1,13 @@
 /*
- * tier_scrub - keeps a tier's list of lost and damaged bundles current (tiering/README.md, "Checking data").
+ * tier_scrub - keeps a tier's list of lost and damaged bundles current (features/tiering/README.md, "Checking data").
  *
  * Thread: fsck's, so that the list has one writer. Blocks.
  */
 #ifndef SERVER_FSCK_TIER_SCRUB_H
 #define SERVER_FSCK_TIER_SCRUB_H
 
+#include "features/tiering/tier_damage.h"
 #include "server/fsck/tier_walk.h"
-#include "tiering/tier_damage.h"
 
 enum bundle_health {
     BUNDLE_SOUND,  /* as far as it was checked */

@@ -1,11 +1,11 @@
 #include "server/metrics/backup_view.h"
 
-#include "backup/backup_keeper.h"
-#include "backup/remote_keeper.h"
+#include "features/backup/backup_keeper.h"
+#include "features/backup/remote_keeper.h"
+#include "features/service/json_set.h"
 #include "gateway/s3/metric_text.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #include <sys/param.h>
 

@@ -4,14 +4,14 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/identity/store/users_directory.h"
+#include "features/identity/store/users_read.h"
+#include "features/service/cluster_duty.h"
 #include "gateway/access/identity_login.h"
 #include "gateway/request/access/quota_check.h"
 #include "gateway/s3/metric_text.h"
-#include "identity/store/users_directory.h"
-#include "identity/store/users_read.h"
 #include "server/metrics/quota_state.h"
 #include "server/server.h"
-#include "service/cluster_duty.h"
 
 #include <inttypes.h>
 

@@ -1,9 +1,9 @@
 #include "server/metrics/safety_watch.h"
 
 #include "common/base/mem.h"
+#include "features/service/cluster_duty.h"
 #include "gateway/s3/metric_text.h"
 #include "server/server.h"
-#include "service/cluster_duty.h"
 
 #include <sys/param.h>
 

@@ -7,9 +7,9 @@
 #include "common/http/http_tls.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "gateway/request/access/sign_in_guard.h"
-#include "identity/store/users_directory.h"
-#include "kms/kms.h"
-#include "replication/site/site_watch.h"
+#include "features/identity/store/users_directory.h"
+#include "features/kms/kms.h"
+#include "features/replication/site/site_watch.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
@@ -28,7 +28,7 @@
 #include "server/metrics/safety_watch.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
-#include "service/default_scheme.h"
+#include "features/service/default_scheme.h"
 
 #include <stddef.h>
 #include <stdio.h>

@@ -2,15 +2,15 @@
 
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/service/cluster_duty.h"
+#include "features/tiering/tier_damage.h"
+#include "features/tiering/tier_probe.h"
 #include "gateway/data/tier_io.h"
 #include "gateway/s3/metric_text.h"
 #include "server/cluster/copy_guard.h"
 #include "server/cluster/file_identity.h"
 #include "server/fsck/fsck.h"
 #include "server/server.h"
-#include "service/cluster_duty.h"
-#include "tiering/tier_damage.h"
-#include "tiering/tier_probe.h"
 
 #include <inttypes.h>
 

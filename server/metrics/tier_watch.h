@@ -16,7 +16,7 @@ struct tier_watch;
 enum tier_condition {
     TIER_WORKING,
     TIER_UNREADABLE,
-    TIER_UNMARKED, /* the remote answers, but lacks the marker of tiering/tier_probe.h */
+    TIER_UNMARKED, /* the remote answers, but lacks the marker of features/tiering/tier_probe.h */
     TIER_UNWRITABLE,
     TIER_ENDANGERED, /* by a lifecycle rule at the remote */
 };

@@ -2,7 +2,7 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
-#include "service/cluster_duty.h"
+#include "features/service/cluster_duty.h"
 
 #include <pthread.h>
 

@@ -1,6 +1,6 @@
 /* `mc admin config` for notify_webhook: each of its entries is a webhook target with MinIO's message format. */
+#include "features/identity/store/users_change.h"
 #include "gateway/events/target_list.h"
-#include "identity/store/users_change.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
 

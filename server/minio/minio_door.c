@@ -4,6 +4,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/service/default_scheme.h"
 #include "gateway/request/access/sign_in_guard.h"
 #include "gateway/s3/s3_request.h"
 #include "server/admin/admin_api.h"
@@ -17,7 +18,6 @@
 #include "server/minio/minio_metrics.h"
 #include "server/minio/minio_token.h"
 #include "server/server.h"
-#include "service/default_scheme.h"
 
 #include <stdatomic.h>
 #include <string.h>

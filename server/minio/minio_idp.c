@@ -1,8 +1,8 @@
 #include "server/minio/minio_idp.h"
 
+#include "features/identity/federation/directory.h"
+#include "features/identity/store/users_change.h"
 #include "gateway/s3/s3_time.h"
-#include "identity/federation/directory.h"
-#include "identity/store/users_change.h"
 #include "server/server.h"
 
 #define WELL_KNOWN "/.well-known/openid-configuration"

@@ -1,11 +1,11 @@
 /* `mc admin info`: counts of the metadata, and the disks as this process knows them; `mc admin service restart`. */
 #include "common/base/mem.h"
+#include "features/service/default_scheme.h"
+#include "features/service/json_set.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "server/cluster/roles/server_node.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
-#include "service/default_scheme.h"
-#include "service/json_set.h"
 
 #include <signal.h>
 #include <unistd.h>

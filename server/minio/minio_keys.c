@@ -1,5 +1,5 @@
 /* Further access keys of users, which MinIO calls service accounts. A user who has no admin action is let in for his own. */
-#include "identity/store/root_keys.h"
+#include "features/identity/store/root_keys.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
 

@@ -2,6 +2,7 @@
 
 #include "common/base/id_table.h"
 #include "common/base/mem.h"
+#include "features/service/default_scheme.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "server/admin/admin_api.h"
 #include "server/cluster/gateway_readiness.h"
@@ -9,7 +10,6 @@
 #include "server/cluster/roles/server_node.h"
 #include "server/metrics/server_observe.h"
 #include "server/server.h"
-#include "service/default_scheme.h"
 
 #include <ctype.h>
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* `mc admin kms key status` and `mc admin replicate status`. */
-#include "replication/bucket/site_state.h"
+#include "features/replication/bucket/site_state.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
 

@@ -1,7 +1,7 @@
 #include "server/s3_port/kms_door.h"
 
 #include "common/http/http_request.h"
-#include "kms/kms_request.h"
+#include "features/kms/kms_request.h"
 
 #define NAMES_MAX 3
 

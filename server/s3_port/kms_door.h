@@ -1,8 +1,8 @@
-/* kms_door - the protocol of AWS KMS behind query_door: JSON 1.1, with the action in X-Amz-Target (kms/kms_request.h does it). */
+/* kms_door - the protocol of AWS KMS behind query_door: JSON 1.1, with the action in X-Amz-Target (features/kms/kms_request.h does it). */
 #ifndef SERVER_S3_PORT_KMS_DOOR_H
 #define SERVER_S3_PORT_KMS_DOOR_H
 
-#include "identity/iam/query_call.h"
+#include "features/identity/iam/query_call.h"
 
 #define KMS_TARGET_HEADER "X-Amz-Target"
 #define KMS_TARGET_PREFIX "TrentService."

@@ -2,8 +2,8 @@
 #ifndef SERVER_S3_PORT_PROVIDER_SIGN_IN_H
 #define SERVER_S3_PORT_PROVIDER_SIGN_IN_H
 
+#include "features/identity/iam/query_call.h"
 #include "gateway/request/access/sign_in_guard.h"
-#include "identity/iam/query_call.h"
 
 /*
  * When the action has run, on its thread. It may delay the call's answer, or replace it with a refusal.

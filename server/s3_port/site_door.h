@@ -1,5 +1,6 @@
 /*
- * site_door - the one path of the S3 port at which a first site speaks to its stand-by (replication/site/README.md). Only root may ask.
+ * site_door - the one path of the S3 port at which a first site speaks to its stand-by (features/replication/site/README.md). Only root may
+ * ask.
  *
  * Thread: the loops of the S3 port; messages are worked off on server->admin_jobs.
  */

@@ -1,7 +1,9 @@
 /* Start and end of the admin port, and of what its verbs prove. */
 #include "common/base/mem.h"
-#include "identity/store/users_lookup.h"
-#include "replication/site/site_watch.h"
+#include "features/identity/store/users_lookup.h"
+#include "features/replication/site/site_watch.h"
+#include "features/service/json_setting.h"
+#include "features/service/wait.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/bucket_report.h"
 #include "server/admin/buckets/rights_watch.h"
@@ -11,16 +13,14 @@
 #include "server/console/console_port.h"
 #include "server/fsck/disk_logs.h"
 #include "server/fsck/fsck.h"
-#include "server/fsck/salvage.h"
 #include "server/metrics/name_watch.h"
 #include "server/metrics/quota_watch.h"
 #include "server/metrics/safety_watch.h"
 #include "server/metrics/tier_watch.h"
+#include "server/recovery/salvage/salvage.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
 #include "server/start/waiting_port.h"
-#include "service/json_setting.h"
-#include "service/wait.h"
 
 #include <time.h>
 

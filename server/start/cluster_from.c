@@ -19,16 +19,16 @@
 #include "common/base/env_replace.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "common/secrets/sealed_credentials.h"
+#include "common/secrets/text_file.h"
+#include "features/service/wait.h"
 #include "metadata/log/checkpoint.h"
 #include "metadata/log/snapshot_message.h"
 #include "metadata/voter/voter_rebuild.h"
-#include "secrets/sealed_credentials.h"
-#include "secrets/text_file.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/keys/dir_keys.h"
 #include "server/datadir/machine_file.h"
 #include "server/start/server_steps.h"
-#include "service/wait.h"
 
 #include <stdio.h>
 #include <string.h>

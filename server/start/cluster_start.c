@@ -6,7 +6,7 @@
 #include "common/io/certificate.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
-#include "identity/store/users_lookup.h"
+#include "features/identity/store/users_lookup.h"
 #include "server/admin/admin_forward.h"
 #include "server/admin/cluster/admin_storage.h"
 #include "server/cluster/cluster.h"

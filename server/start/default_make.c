@@ -4,16 +4,16 @@
  */
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/replication/bucket/site_state.h"
+#include "features/service/default_scheme.h"
 #include "gateway/access/bucket_access.h"
 #include "gateway/access/bucket_compat.h"
-#include "replication/bucket/site_state.h"
 #include "server/admin/admin_api.h"
 #include "server/config/default_things.h"
 #include "server/config/supervision.h"
 #include "server/datadir/bucket_folders.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
-#include "service/default_scheme.h"
 
 #include <string.h>
 

@@ -2,11 +2,11 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "features/service/cluster_duty.h"
 #include "gateway/request/access/access_check.h"
 #include "gateway/request/object/edge_answers.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/server.h"
-#include "service/cluster_duty.h"
 
 #define ROUND_MS 1000
 

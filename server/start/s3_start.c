@@ -6,12 +6,14 @@
 #include "common/io/log.h"
 #include "common/io/thread_priority.h"
 #include "common/io/thread_supply.h"
+#include "features/identity/store/users_directory.h"
+#include "features/migration/live/live_caller.h"
+#include "features/service/wait.h"
+#include "features/tiering/remote_tiers.h"
+#include "features/transforms/function_caller.h"
 #include "gateway/request/access/gate.h"
 #include "gateway/request/access/limits_watch.h"
 #include "gateway/request/request_offload.h"
-#include "identity/store/users_directory.h"
-#include "journal/functions/function_caller.h"
-#include "migration/live/live_caller.h"
 #include "server/cluster/roles/server_journal.h"
 #include "server/cluster/roles/server_logs.h"
 #include "server/console/console_port.h"
@@ -24,8 +26,6 @@
 #include "server/start/access_log.h"
 #include "server/start/core_sizing.h"
 #include "server/start/server_steps.h"
-#include "service/wait.h"
-#include "tiering/remote_tiers.h"
 
 #include <stdio.h>
 #include <string.h>

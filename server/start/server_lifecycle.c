@@ -12,12 +12,13 @@
 #include "common/http/http_client_chain.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
+#include "features/identity/store/users_lookup.h"
+#include "features/kms/kms.h"
+#include "features/kms/kms_record.h"
+#include "features/remote/pool/remote_pool.h"
+#include "features/replication/site/site_link.h"
+#include "features/tiering/remote_tiers.h"
 #include "gateway/data/cluster_map_links.h"
-#include "identity/store/users_lookup.h"
-#include "kms/kms.h"
-#include "kms/kms_record.h"
-#include "remote/pool/remote_pool.h"
-#include "replication/site/site_link.h"
 #include "server/admin/buckets/limits_end.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/admin/live/survey_topics.h"
@@ -51,7 +52,6 @@
 #include "server/start/self_signed.h"
 #include "server/start/server_steps.h"
 #include "server/start/stop_watch.h"
-#include "tiering/remote_tiers.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "common/io/loop.h"
+#include "features/service/cluster_duty.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_call.h"
 #include "server/admin/cluster/quorum_view.h"
@@ -11,7 +12,6 @@
 #include "server/cluster/keys/key_keeper.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
-#include "service/cluster_duty.h"
 
 #include <stdlib.h>
 

@@ -3,11 +3,11 @@
 #include "common/base/crc32c.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/service/json_set.h"
 #include "server/datadir/folder_make.h"
 #include "server/datadir/machine_file.h"
 #include "server/supervisor/leader_calls.h"
 #include "server/supervisor/mount_place.h"
-#include "service/json_set.h"
 #include "storage-node/superblock.h"
 
 #include <errno.h>

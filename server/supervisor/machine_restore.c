@@ -4,13 +4,13 @@
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/service/json_set.h"
 #include "server/datadir/unfinished_format.h"
 #include "server/supervisor/leader_calls.h"
 #include "server/supervisor/machine_dirs.h"
 #include "server/supervisor/machine_voter.h"
 #include "server/supervisor/peers/peer_survey.h"
 #include "server/supervisor/role_setup.h"
-#include "service/json_set.h"
 
 #include <signal.h>
 #include <string.h>

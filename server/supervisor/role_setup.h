@@ -2,8 +2,8 @@
 #ifndef SERVER_SUPERVISOR_ROLE_SETUP_H
 #define SERVER_SUPERVISOR_ROLE_SETUP_H
 
+#include "features/service/default_scheme.h"
 #include "server/supervisor/supervisor.h"
-#include "service/default_scheme.h"
 
 /* A storage node or gateway. Its key follows from the cluster secret and the machine's id. */
 struct role_identity {

@@ -1,8 +1,8 @@
 /*
  * share_dealer - splits a master key across the machines, so that any two can decrypt the credentials with one disk each.
  *
- * The leader's supervisor does it, with the crash-safe steps of secrets/key_holders.h. It makes a new key whenever the cluster's disks
- * have changed, so the share on a retired disk fits no other. Thread: main.
+ * The leader's supervisor does it, with the crash-safe steps of common/secrets/key_holders.h. It makes a new key whenever the cluster's
+ * disks have changed, so the share on a retired disk fits no other. Thread: main.
  */
 #ifndef SERVER_SUPERVISOR_SHARE_DEALER_H
 #define SERVER_SUPERVISOR_SHARE_DEALER_H

@@ -7,7 +7,7 @@
 #ifndef SERVER_SUPERVISOR_SUPERVISOR_H
 #define SERVER_SUPERVISOR_SUPERVISOR_H
 
-#include "secrets/key_holders.h"
+#include "common/secrets/key_holders.h"
 #include "server/cluster/machine_json.h"
 #include "server/config/machine_list.h"
 #include "server/datadir/data_dir.h"

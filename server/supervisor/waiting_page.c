@@ -5,11 +5,11 @@
 #include "common/http/http_tls.h"
 #include "common/io/log.h"
 #include "common/io/loop.h"
+#include "features/service/json_set.h"
+#include "features/service/wait.h"
 #include "server/admin/admin_call.h"
 #include "server/start/service_notify.h"
 #include "server/supervisor/peers/peer_socket.h"
-#include "service/json_set.h"
-#include "service/wait.h"
 
 #include <stdarg.h>
 #include <stdlib.h>

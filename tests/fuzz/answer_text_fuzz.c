@@ -1,5 +1,5 @@
 /* Fuzz target: the answer of another service. Whatever it is, the message that is shown is printable, and a header is one line. */
-#include "remote/http/answer_text.h"
+#include "features/remote/http/answer_text.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* Fuzz target: an audit file, read backwards in small pieces. Every piece makes progress. */
-#include "telemetry/search/audit_scan.h"
+#include "features/telemetry/search/audit_scan.h"
 
 #include <stdlib.h>
 

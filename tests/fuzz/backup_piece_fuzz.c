@@ -1,6 +1,6 @@
 /* Catalogs and log pieces of a metadata backup: an accepted catalog names no file outside its folder, and can be written again. */
-#include "backup/catalog.h"
 #include "common/base/assert.h"
+#include "features/backup/catalog.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

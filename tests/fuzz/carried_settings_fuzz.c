@@ -1,7 +1,7 @@
 /* Fuzz target: a source's answer for each bucket setting, and the notes in a migration's record. */
-#include "migration/buckets/carried_settings.h"
-#include "migration/buckets/held_rules.h"
-#include "migration/buckets/migration_notes.h"
+#include "features/migration/buckets/carried_settings.h"
+#include "features/migration/buckets/held_rules.h"
+#include "features/migration/buckets/migration_notes.h"
 
 #include <stdlib.h>
 

@@ -10,9 +10,9 @@
 #include "common/base/bytes.h"
 #include "common/base/crc32c.h"
 #include "common/base/mem.h"
+#include "common/secrets/key_holders.h"
 #include "metadata/log/checkpoint.h"
 #include "metadata/log/mirror_files.h"
-#include "secrets/key_holders.h"
 #include "storage-node/superblock.h"
 #include "tests/sim/lib/env_sim.h"
 

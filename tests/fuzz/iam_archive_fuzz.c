@@ -5,7 +5,7 @@
 #include "common/base/assert.h"
 #include "common/base/typed_text.h"
 #include "common/base/zip_writer.h"
-#include "migration/users/import_run.h"
+#include "features/migration/users/import_run.h"
 
 #define NOW_MS UINT64_C(1800000000000)
 

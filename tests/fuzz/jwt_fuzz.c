@@ -4,7 +4,7 @@
  * that mutations reach the JSON.
  */
 #include "common/base/base64.h"
-#include "identity/federation/jwt.h"
+#include "features/identity/federation/jwt.h"
 
 #include <stdlib.h>
 

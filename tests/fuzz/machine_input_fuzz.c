@@ -1,7 +1,7 @@
 /* Fuzz target: a list of machines, MinIO's URL, a table of mounts and a machine's record. An accepted list reads back as the same list. */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
-#include "secrets/text_file.h"
+#include "common/secrets/text_file.h"
 #include "server/config/machine_list.h"
 #include "server/datadir/machine_file.h"
 #include "server/supervisor/mount_place.h"

@@ -2,8 +2,8 @@
  * Fuzz target: the body of an IAM or STS call, and the readers of its lists, tags, numbers and texts.
  * Every accepted parameter is unique, terminated UTF-8, and every refusal has an error code.
  */
+#include "features/identity/iam/query_form.h"
 #include "gateway/s3/s3_uri.h"
-#include "identity/iam/query_form.h"
 
 #include <stdlib.h>
 

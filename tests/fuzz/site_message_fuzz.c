@@ -4,8 +4,8 @@
  */
 #include "common/base/digest.h"
 #include "common/base/env.h"
-#include "kms/kms_record.h"
-#include "replication/site/site_message.h"
+#include "features/kms/kms_record.h"
+#include "features/replication/site/site_message.h"
 
 #include <stdlib.h>
 

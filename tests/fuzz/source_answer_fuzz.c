@@ -1,6 +1,6 @@
 /* Fuzz target: what the source of a migration answers. Whatever is accepted can be stored, and sent to a client. */
+#include "features/migration/source/source_answer.h"
 #include "gateway/request/object/object_record.h"
-#include "migration/source/source_answer.h"
 
 #include <stdlib.h>
 

@@ -1,9 +1,9 @@
 /* Fuzz target: a tier's record of ownership, its history, its findings, and the lifecycle rules of its bucket. */
 #include "common/base/assert.h"
-#include "remote/remote_answer.h"
-#include "tiering/tier_damage.h"
-#include "tiering/tier_owner.h"
-#include "tiering/tier_rules.h"
+#include "features/remote/remote_answer.h"
+#include "features/tiering/tier_damage.h"
+#include "features/tiering/tier_owner.h"
+#include "features/tiering/tier_rules.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

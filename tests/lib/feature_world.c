@@ -2,7 +2,7 @@
 
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
-#include "kms/kms_record.h"
+#include "features/kms/kms_record.h"
 
 static void channel_call(struct rpc_channel *channel, struct rpc_call *call)
 {

@@ -6,7 +6,7 @@
 #ifndef TESTS_LIB_FEATURE_WORLD_H
 #define TESTS_LIB_FEATURE_WORLD_H
 
-#include "service/service_context.h"
+#include "features/service/service_context.h"
 #include "tests/lib/machine_fixture.h"
 #include "tests/lib/turn_env.h"
 

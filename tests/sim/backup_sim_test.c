@@ -3,14 +3,14 @@
  * and garbage is collected. Each time, a restore from the disks alone must reach what the status had claimed, and find the shards of
  * every object that it knows. BACKUP_SEEDS=n runs more seeds.
  */
-#include "backup/backup_keeper.h"
-#include "backup/backup_reader.h"
-#include "backup/backup_run.h"
-#include "backup/disk_store.h"
 #include "common/base/assert.h"
 #include "common/base/backup_extent.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "features/backup/backup_keeper.h"
+#include "features/backup/backup_reader.h"
+#include "features/backup/backup_run.h"
+#include "features/backup/disk_store.h"
 #include "metadata/voter/voter_state.h"
 #include "metadata/voter/voter_tail.h"
 #include "tests/sim/lib/cluster_sim.h"

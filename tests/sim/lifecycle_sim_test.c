@@ -9,8 +9,8 @@
  */
 #include "common/base/crypto/block_cipher.h"
 #include "common/base/mem.h"
-#include "jobs/job_planner.h"
-#include "jobs/job_worker.h"
+#include "features/jobs/job_planner.h"
+#include "features/jobs/job_worker.h"
 #include "tests/sim/lib/cluster_faults.h"
 #include "tests/sim/lib/seed_loop.h"
 

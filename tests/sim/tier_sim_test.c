@@ -9,7 +9,7 @@
 #include "common/base/mem.h"
 #include "common/base/storage_class.h"
 #include "common/io/log.h"
-#include "jobs/job_submit.h"
+#include "features/jobs/job_submit.h"
 #include "tests/lib/tier_mock.h"
 #include "tests/sim/lib/cluster_faults.h"
 #include "tests/sim/lib/cluster_leftovers.h"

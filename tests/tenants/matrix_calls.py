@@ -28,8 +28,9 @@ def table(pattern, least, *paths):
 @functools.cache
 def actions(service):
     """Maps each action of IAM, STS or KMS to the names of its parameters."""
-    least, *paths = {"iam": (90, "identity/iam/iam_actions.c"), "sts": (8, "identity/iam/sts_actions.c"),
-                     "kms": (29, "kms/kms_crypto_actions.c", "kms/kms_alias_actions.c", "kms/kms_key_actions.c")}[service]
+    least, *paths = {"iam": (90, "features/identity/iam/iam_actions.c"), "sts": (8, "features/identity/iam/sts_actions.c"),
+                     "kms": (29, "features/kms/kms_crypto_actions.c", "features/kms/kms_alias_actions.c",
+                             "features/kms/kms_key_actions.c")}[service]
     return {name: parameters.split() for name, parameters in table(r'\{ "(\w+)", \w+,\s+"([\w ]*)"', least, *paths)}
 
 
@@ -47,7 +48,7 @@ def mc_routes():
 
 def site_enum(name):
     """Maps the members of an enum of site messages to their numbers."""
-    body = table(rf"enum {name} \{{([^}}]*)", 1, "replication/site/site_items.h", "replication/site/site_message.h")[0]
+    body = table(rf"enum {name} \{{([^}}]*)", 1, "features/replication/site/site_items.h", "features/replication/site/site_message.h")[0]
     return {member: number for number, member in enumerate(re.findall(r"SITE_(\w+)", body)[:-1])}
 
 

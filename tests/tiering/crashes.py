@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Kills the server at the steps of the tables in tiering/README.md. Nothing may be lost, and nothing may stay behind."""
+"""Kills the server at the steps of the tables in features/tiering/README.md. Nothing may be lost, and nothing may stay behind."""
 import os
 
 from move_checks import (

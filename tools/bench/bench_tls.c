@@ -2,7 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
-#include "remote/http/system_ca.h"
+#include "features/remote/http/system_ca.h"
 
 #include <errno.h>
 #include <openssl/err.h>

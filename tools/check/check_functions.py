@@ -15,12 +15,12 @@ SEAM = ("open openat creat close read write pread pwrite preadv pwritev fsync fd
         "fallocate ftruncate clock_gettime gettimeofday time nanosleep usleep sleep getrandom random arc4random "
         "pthread_create pthread_mutex_lock pthread_cond_wait socket connect accept send recv").split()
 HEAP = "malloc calloc realloc free strdup strndup".split()
-HEAP_FREE = ("common/base/mem.c", "tests/", "remote/", "tools/", "server/", "main.c",
-             "identity/", "kms/", "replication/", "secrets/", "service/", "common/io/kv_rocksdb.c",
+HEAP_FREE = ("common/base/mem.c", "tests/", "tools/", "server/", "main.c", "features/remote/", "features/identity/",
+             "features/kms/", "features/replication/", "features/service/", "common/secrets/", "common/io/kv_rocksdb.c",
              "metadata/voter/raft_core.c", "common/http/")
 # memcmp and strcmp stop at the first difference: not where secrets are compared.
 SECRET = ("memcmp", "strcmp", "strncmp")
-SECRET_FOLDERS = ("gateway/auth/", "secrets/credentials.c")
+SECRET_FOLDERS = ("gateway/auth/", "common/secrets/credentials.c")
 SECRET_WORDS = re.compile(r"secret|signature|signing|password|hmac", re.I)
 # A protocol that read a body by itself would miss the memory budget, the rates, or both.
 GATED = {"admin_call_read": ("server/admin/admin_call.", "server/admin/call_gate.c", "tests/"),

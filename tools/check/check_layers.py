@@ -35,7 +35,8 @@ def allowed(target, home, may, folders):
     if target_home == home or "all" in may:
         return True
     # "gateway" lets in all of its rooms, but "server" only what lies in that folder itself
-    return target_home in may or target in may or (target_home.split("/")[0] in may and target_home.split("/")[0] not in folders)
+    top = target_home.split("/")[0]
+    return target_home in may or target in may or (top in may and top not in folders and target_home != "common/secrets")
 
 
 def main():

@@ -16,8 +16,8 @@ KNOWN = {*FILES, *FOLDERS, *(os.path.splitext(name)[0] for name in FILES)}  # "g
 NAMES = {os.path.basename(name) for name in FILES}
 DATA = re.compile(r"tests/fuzz/corpus/|tests/golden/[0-9a-f]+/|docs/images/|LICENSE")  # refers to nothing
 SURFACE = "docs/internals/s3-surface.md"
-# A data directory and the admin port have a metadata/ too; docs/index.html is a key in the tests of websites.
-ELSEWHERE = re.compile(r"metadata/[\w/-]+|kms/key/status|docs/\w+(?:\.html)?")
+# A data directory and the admin port have a metadata/ too, and the manual a features/; docs/index.html is a key in the tests of websites.
+ELSEWHERE = re.compile(r"metadata/[\w/-]+|features/[a-z-]+\.md|docs/\w+(?:\.html)?")
 # The console and its tests name admin routes without their prefix, and some of those begin like a folder.
 ROUTES = set(re.findall(r'"/admin/v1/([^"]+)"', tree.text("server/admin/admin_routes.def")))
 PLACEHOLDER = re.compile(r"NAME|AREA|COMMIT")

@@ -11,8 +11,7 @@ import sys
 
 import tree
 
-ROOMS = ("common/", "erasure/", "gateway/", "jobs/", "journal/", "metadata/", "remote/", "server/", "storage-node/", "tools/",
-         "backup/", "upkeep/", "identity/", "kms/", "migration/", "replication/", "secrets/", "service/", "telemetry/", "tiering/")
+ROOMS = ("common/", "erasure/", "features/", "gateway/", "metadata/", "server/", "storage-node/", "tools/", "upkeep/")
 BEGIN, END = "<!-- files: tools/check/check_rooms.py --write -->\n", "<!-- end of files -->\n"
 
 

@@ -2,8 +2,8 @@
 
 #include "common/base/codec.h"
 #include "common/base/mem.h"
+#include "features/remote/http/http_client.h"
 #include "gateway/s3/s3_uri.h"
-#include "remote/http/http_client.h"
 #include "tools/cli/connection_probe.h"
 #include "tools/cli/objects/dialog.h"
 #include "tools/cli/terminal.h"

@@ -2,7 +2,7 @@
 
 #include "common/base/mem.h"
 #include "common/base/typed_text.h"
-#include "remote/http/url_parts.h"
+#include "features/remote/http/url_parts.h"
 #include "tools/cli/connection_probe.h"
 #include "tools/cli/profile_store.h"
 

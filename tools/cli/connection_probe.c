@@ -1,9 +1,9 @@
 #include "tools/cli/connection_probe.h"
 
 #include "common/base/mem.h"
-#include "remote/http/answer_text.h"
-#include "remote/http/http_client.h"
-#include "remote/http/url_parts.h"
+#include "features/remote/http/answer_text.h"
+#include "features/remote/http/http_client.h"
+#include "features/remote/http/url_parts.h"
 
 #include <string.h>
 

@@ -3,8 +3,8 @@
  */
 #include "common/base/build_id.h"
 #include "common/base/level.h"
-#include "remote/http/system_ca.h"
-#include "remote/library.h"
+#include "features/remote/http/system_ca.h"
+#include "features/remote/library.h"
 #include "tools/cli/admin_run.h"
 
 #include <gnu/libc-version.h>

@@ -49,7 +49,8 @@ STATIC_PACKAGES = [
     StaticPackage("libzstd-dev", "zstd", "BSD-3-Clause OR GPL-2.0-only"),
     StaticPackage("zlib1g-dev", "z", "Zlib"),
 ]
-# These libraries are loaded at run time (remote/library.h), so only their headers are used: Debian 12's, to fit the older libraries too.
+# These libraries are loaded at run time (features/remote/library.h), so only their headers are used: Debian 12's, to fit the older
+# libraries too.
 HEADER_PACKAGES = ["libldap-dev", "libmosquitto-dev", "libnats-dev", "libpq-dev", "librabbitmq-dev", "librdkafka-dev"]
 # Internal names that another library defines too. tools/dist/program.py fails if there are more.
 RENAMED_SYMBOLS = {"crypto": ["gf_mul"]}
@@ -154,7 +155,7 @@ class Libraries:
             raise DistError(f"ISA-L was built without {fastest}")
 
     def _build_curl(self) -> None:
-        """Debian's archive needs Kerberos, LDAP, SSH and more. remote/http/system_ca.h finds the CA certificates at run time."""
+        """Debian's archive needs Kerberos, LDAP, SSH and more. features/remote/http/system_ca.h finds the CA certificates at run time."""
         source, work, include = sources.fetch("curl")[0], self.folder / "curl", self.folder / "usr/include"
         on = ["HTTP_ONLY", "CURL_USE_OPENSSL", "USE_NGHTTP2", "CURL_DISABLE_COOKIES"]
         off = ["BUILD_SHARED_LIBS", "BUILD_CURL_EXE", "BUILD_TESTING", "BUILD_EXAMPLES", "BUILD_LIBCURL_DOCS", "BUILD_MISC_DOCS",

@@ -1,5 +1,5 @@
 /*
- * A stand-by takes changes from its mirror alone, and no other site takes any from a mirror (replication/site/README.md).
+ * A stand-by takes changes from its mirror alone, and no other site takes any from a mirror (features/replication/site/README.md).
  *
  * It is decided here, in the order of the log: what was under way when a site was promoted is refused like what comes later.
  */

@@ -4,6 +4,8 @@
  * Cost: a question for each page, and two more for each bucket that has access settings. No object is looked at.
  */
 #include "common/io/log.h"
+#include "features/identity/store/users_change.h"
+#include "features/service/json_set.h"
 #include "gateway/access/acl.h"
 #include "gateway/access/bucket_access.h"
 #include "gateway/access/bucket_compat.h"
@@ -12,7 +14,6 @@
 #include "gateway/s3/documents/s3_documents.h"
 #include "gateway/s3/s3_lock.h"
 #include "gateway/s3/s3_time.h"
-#include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/admin_compat.h"
 #include "server/admin/buckets/admin_compression.h"
@@ -20,7 +21,6 @@
 #include "server/admin/buckets/bucket_rules.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #include <stdio.h>
 

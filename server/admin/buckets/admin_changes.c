@@ -1,8 +1,8 @@
 /* The feed of a bucket's changes for `cairn changes`: the readers are those of the S3 port's (gateway/handlers/bucket_changes.c). */
 #include "common/base/level.h"
+#include "features/identity/store/users_change.h"
 #include "gateway/events/change_feed.h"
 #include "gateway/events/target_list.h"
-#include "identity/store/users_change.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/server.h"

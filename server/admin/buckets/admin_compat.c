@@ -2,6 +2,8 @@
 
 #include "common/base/duration.h"
 #include "common/base/level.h"
+#include "features/service/json_set.h"
+#include "features/service/json_setting.h"
 #include "gateway/access/bucket_compat.h"
 #include "gateway/request/access/public_grant.h"
 #include "server/admin/admin_api.h"
@@ -10,8 +12,6 @@
 #include "server/cluster/machine_json.h"
 #include "server/compat_mode.h"
 #include "server/server.h"
-#include "service/json_set.h"
-#include "service/json_setting.h"
 
 #include <stdlib.h>
 

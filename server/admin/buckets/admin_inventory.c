@@ -1,9 +1,9 @@
 /* A configuration without a row sleeps: it was stored before level 5 of the metadata, or has come back from a backup. */
 #include "server/admin/buckets/admin_inventory.h"
 
+#include "features/identity/store/users_change.h"
 #include "gateway/s3/documents/s3_inventory.h"
 #include "gateway/s3/s3_name.h"
-#include "identity/store/users_change.h"
 #include "server/admin/buckets/schedule_rows.h"
 #include "server/server.h"
 

@@ -7,14 +7,14 @@
 #include "common/base/base64.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "features/identity/store/users_change.h"
+#include "features/service/job_call.h"
 #include "gateway/data/object_reader.h"
 #include "gateway/keys/envelope.h"
 #include "gateway/keys/key_task.h"
 #include "gateway/s3/s3_name.h"
-#include "identity/store/users_change.h"
 #include "server/admin/buckets/admin_inventory.h"
 #include "server/server.h"
-#include "service/job_call.h"
 
 #include <stdlib.h>
 

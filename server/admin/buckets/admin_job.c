@@ -3,14 +3,14 @@
 
 #include "common/base/level.h"
 #include "common/base/mem.h"
+#include "features/identity/store/users_change.h"
+#include "features/jobs/job_json.h"
+#include "features/jobs/job_submit.h"
+#include "features/service/job_call.h"
+#include "features/service/json_set.h"
 #include "gateway/s3/s3_uri.h"
-#include "identity/store/users_change.h"
-#include "jobs/job_json.h"
-#include "jobs/job_submit.h"
 #include "server/cluster/roles/server_jobs.h"
 #include "server/server.h"
-#include "service/job_call.h"
-#include "service/json_set.h"
 
 #include <stdlib.h>
 

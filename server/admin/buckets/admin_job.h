@@ -6,10 +6,10 @@
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_JOB_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_JOB_H
 
+#include "features/jobs/job_record.h"
+#include "features/service/meta_call.h"
 #include "gateway/data/metadata_client.h"
-#include "jobs/job_record.h"
 #include "server/admin/admin_routes.h"
-#include "service/meta_call.h"
 
 #define ADMIN_JOB_TRIES 5 /* to change a job's state, because its worker may write the head between the read and the change */
 

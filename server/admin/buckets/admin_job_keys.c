@@ -4,9 +4,9 @@
  * Each says how many keys came before it, so that one which is sent again is not taken twice.
  */
 #include "common/base/bytes.h"
+#include "features/identity/store/users_change.h"
 #include "gateway/s3/s3_name.h"
 #include "gateway/s3/version_id.h"
-#include "identity/store/users_change.h"
 #include "server/admin/buckets/admin_job.h"
 #include "server/server.h"
 

@@ -1,12 +1,12 @@
 /* Readers of all journals, and the limits of what is kept for them. */
 #include "server/admin/buckets/admin_journal.h"
 
-#include "identity/store/users_change.h"
-#include "journal/journal_limits.h"
+#include "features/identity/store/users_change.h"
+#include "features/journal/journal_limits.h"
+#include "features/service/json_set.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 unsigned journal_setting_put(struct server *server, const char *name, struct slice value, struct error *e)
 {

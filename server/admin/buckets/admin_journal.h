@@ -7,9 +7,9 @@
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_JOURNAL_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_JOURNAL_H
 
-#include "journal/reader_walk.h"
+#include "features/journal/reader_walk.h"
+#include "features/service/job_call.h"
 #include "server/admin/admin_routes.h"
-#include "service/job_call.h"
 
 /* admin_journal.c */
 unsigned journal_setting_put(struct server *server, const char *name, struct slice value, struct error *e); /* 409: not at this level */

@@ -5,14 +5,14 @@
  * somebody wrote them.
  */
 #include "common/io/log.h"
-#include "identity/store/users_change.h"
-#include "jobs/lifecycle/rule_clock.h"
+#include "features/identity/store/users_change.h"
+#include "features/jobs/lifecycle/rule_clock.h"
+#include "features/service/json_set.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/bucket_report.h"
 #include "server/admin/buckets/bucket_rules.h"
 #include "server/cluster/roles/server_jobs.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #define PAGE      1000
 #define ASLEEP_NS UINT64_C(60000000000) /* so long is the list of sleeping rules good */

@@ -6,15 +6,15 @@
  */
 #include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "features/identity/store/users_change.h"
+#include "features/jobs/lifecycle/lifecycle_walk.h"
+#include "features/service/json_set.h"
 #include "gateway/keys/tag_seal.h"
 #include "gateway/s3/version_id.h"
-#include "identity/store/users_change.h"
-#include "jobs/lifecycle/lifecycle_walk.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/bucket_rules.h"
 #include "server/cluster/class_codes.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #include <stdlib.h>
 

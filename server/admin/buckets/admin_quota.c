@@ -6,14 +6,14 @@
  */
 #include "server/admin/buckets/admin_quota.h"
 
+#include "features/identity/iam/bucket_walk.h"
+#include "features/identity/store/users_change.h"
+#include "features/service/json_set.h"
 #include "gateway/request/access/quota_check.h"
-#include "identity/iam/bucket_walk.h"
-#include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #include <stdio.h>
 

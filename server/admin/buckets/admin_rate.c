@@ -1,8 +1,8 @@
 /* All rates are one setting, which is read, changed and written in one job of admin_jobs. Gateways look at it each second. */
 #include "server/admin/buckets/admin_rate.h"
 
+#include "features/identity/store/users_change.h"
 #include "gateway/request/access/rate_meters.h"
-#include "identity/store/users_change.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/server.h"
 

@@ -1,11 +1,11 @@
 #include "server/admin/buckets/admin_replication.h"
 
 #include "common/messages/metadata_targets.h"
+#include "features/identity/store/users_change.h"
+#include "features/service/json_set.h"
 #include "gateway/events/replication_rules.h"
-#include "identity/store/users_change.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 /* ---- status ---- */
 

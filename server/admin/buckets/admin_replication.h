@@ -6,7 +6,7 @@
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_REPLICATION_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_REPLICATION_H
 
-#include "replication/bucket/destination_walk.h"
+#include "features/replication/bucket/destination_walk.h"
 #include "server/admin/admin_routes.h"
 
 /* Those that wait, or have failed versions, as admin_replication() shows them. Gives. */

@@ -2,14 +2,14 @@
 
 #include "common/base/mem.h"
 #include "common/io/log.h"
-#include "identity/store/users_change.h"
-#include "replication/site/site_kept.h"
-#include "replication/site/site_steps.h"
+#include "features/identity/store/users_change.h"
+#include "features/replication/site/site_kept.h"
+#include "features/replication/site/site_steps.h"
+#include "features/service/json_set.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/migration/migration_view.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #define LEAVE_LOOKS 50 /* then the answer says that it goes on */
 #define LEAVE_PAUSE_MS 100

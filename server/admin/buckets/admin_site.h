@@ -6,7 +6,7 @@
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_SITE_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_SITE_H
 
-#include "replication/bucket/site_state.h"
+#include "features/replication/bucket/site_state.h"
 #include "server/admin/admin_routes.h"
 
 json_t *admin_site_json(struct server *server);                   /* as admin_site() answers; null without another site. Gives */

@@ -1,13 +1,13 @@
-/* The routes that preview and start a switch or a rejoin. The work is done by replication/site/site_steps.h. */
+/* The routes that preview and start a switch or a rejoin. The work is done by features/replication/site/site_steps.h. */
 #include "common/base/hex.h"
 #include "common/base/mem.h"
-#include "identity/store/users_change.h"
-#include "jobs/job_record.h"
-#include "replication/site/site_difference.h"
-#include "replication/site/site_kept.h"
+#include "features/identity/store/users_change.h"
+#include "features/jobs/job_record.h"
+#include "features/replication/site/site_difference.h"
+#include "features/replication/site/site_kept.h"
+#include "features/service/json_set.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/cluster/restore_state.h"
-#include "service/json_set.h"
 
 #include <sys/param.h>
 

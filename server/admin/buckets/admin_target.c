@@ -1,15 +1,16 @@
 /* All targets are one setting, all remotes another. Each is read, changed and written in one job of admin_jobs. Gateways look at them each
  * second. */
-#include "backup/remote_schedule.h"
 #include "common/base/level.h"
 #include "common/base/mem.h"
+#include "features/backup/remote_schedule.h"
+#include "features/identity/store/users_change.h"
+#include "features/journal/courier.h"
+#include "features/remote/pool/remote_config.h"
+#include "features/remote/targets/target_kind.h"
+#include "features/replication/bucket/replicator.h"
+#include "features/service/json_set.h"
 #include "gateway/events/change_json.h"
 #include "gateway/events/target_list.h"
-#include "identity/store/users_change.h"
-#include "journal/courier.h"
-#include "journal/targets/target_kind.h"
-#include "remote/pool/remote_config.h"
-#include "replication/bucket/replicator.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/buckets/outbound_settings.h"
@@ -20,7 +21,6 @@
 #include "server/admin/security/account_sets.h"
 #include "server/cluster/roles/server_journal.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 struct book {
     const struct trade *trade;

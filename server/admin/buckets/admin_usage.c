@@ -8,10 +8,10 @@
  */
 
 #include "common/base/duration.h"
+#include "features/identity/store/users_change.h"
+#include "features/jobs/inventory/usage_sample.h"
+#include "features/jobs/inventory/usage_series.h"
 #include "gateway/s3/s3_time.h"
-#include "identity/store/users_change.h"
-#include "jobs/inventory/usage_sample.h"
-#include "jobs/inventory/usage_series.h"
 #include "server/admin/admin_routes.h"
 #include "server/admin/buckets/admin_job.h"
 #include "server/admin/buckets/schedule_rows.h"

@@ -1,5 +1,5 @@
 /* Prefixes whose usage is tracked: each is a row of kind SCHEDULE of its bucket, named BUCKET/PREFIX. */
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_routes.h"
 #include "server/admin/buckets/admin_job.h"

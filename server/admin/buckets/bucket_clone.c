@@ -1,10 +1,10 @@
 #include "server/admin/buckets/bucket_clone.h"
 
 #include "common/base/level.h"
+#include "features/identity/store/users_change.h"
 #include "gateway/access/bucket_compat.h"
 #include "gateway/access/snapshot_mark.h"
 #include "gateway/request/access/access_check.h"
-#include "identity/store/users_change.h"
 #include "server/server.h"
 
 #define COPIED_DOCUMENTS                                                                                                                   \

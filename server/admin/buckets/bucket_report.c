@@ -2,6 +2,8 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "features/service/cluster_duty.h"
+#include "features/service/json_set.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/admin_replication.h"
@@ -10,8 +12,6 @@
 #include "server/admin/security/account_limits.h"
 #include "server/admin/space/weak_schemes.h"
 #include "server/server.h"
-#include "service/cluster_duty.h"
-#include "service/json_set.h"
 
 #define FEW_BUCKETS 1000
 #define WAKE_MS     2000

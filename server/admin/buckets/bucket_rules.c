@@ -1,11 +1,11 @@
 #include "server/admin/buckets/bucket_rules.h"
 
 #include "common/messages/lifecycle_pause.h"
+#include "features/identity/store/users_change.h"
+#include "features/service/job_call.h"
+#include "features/service/json_set.h"
 #include "gateway/s3/documents/s3_documents.h"
-#include "identity/store/users_change.h"
 #include "server/server.h"
-#include "service/job_call.h"
-#include "service/json_set.h"
 
 #define ARENA_BYTES (24u << 20) /* the longest document and what is read from it */
 

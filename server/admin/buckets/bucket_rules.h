@@ -6,10 +6,10 @@
 #ifndef SERVER_ADMIN_BUCKETS_BUCKET_RULES_H
 #define SERVER_ADMIN_BUCKETS_BUCKET_RULES_H
 
+#include "features/jobs/lifecycle/lifecycle_progress.h"
+#include "features/service/meta_call.h"
 #include "gateway/data/metadata_client.h"
 #include "gateway/s3/documents/s3_lifecycle_rules.h"
-#include "jobs/lifecycle/lifecycle_progress.h"
-#include "service/meta_call.h"
 
 #include <jansson.h>
 

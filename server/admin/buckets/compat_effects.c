@@ -1,11 +1,11 @@
 #include "server/admin/buckets/compat_effects.h"
 
+#include "features/service/service_context.h"
 #include "gateway/access/acl.h"
 #include "gateway/access/bucket_compat.h"
 #include "gateway/access/policy/policy_document.h"
 #include "gateway/keys/key_wrap.h"
 #include "gateway/request/access/access_check.h"
-#include "service/service_context.h"
 
 #define SAMPLE_ROWS 1000
 

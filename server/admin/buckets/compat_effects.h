@@ -2,7 +2,7 @@
 #ifndef SERVER_ADMIN_BUCKETS_COMPAT_EFFECTS_H
 #define SERVER_ADMIN_BUCKETS_COMPAT_EFFECTS_H
 
-#include "service/meta_call.h"
+#include "features/service/meta_call.h"
 
 #include <jansson.h>
 

@@ -1,6 +1,6 @@
 #include "server/admin/buckets/limit_verbs.h"
 
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 #include "server/server.h"
 
 #include <inttypes.h>

@@ -6,9 +6,9 @@
 #ifndef SERVER_ADMIN_BUCKETS_LIMIT_VERBS_H
 #define SERVER_ADMIN_BUCKETS_LIMIT_VERBS_H
 
+#include "features/service/service_context.h"
 #include "gateway/access/identity_login.h"
 #include "server/metrics/quota_state.h"
-#include "service/service_context.h"
 
 #include <jansson.h>
 

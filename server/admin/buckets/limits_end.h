@@ -6,7 +6,7 @@
 #ifndef SERVER_ADMIN_BUCKETS_LIMITS_END_H
 #define SERVER_ADMIN_BUCKETS_LIMITS_END_H
 
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 
 enum errc limits_end_of_user(const struct users_change *change); /* the target */
 enum errc limits_end_of_key(const struct users_change *change);  /* change->access_key */

@@ -5,7 +5,7 @@
 #define SERVER_ADMIN_BUCKETS_OUTBOUND_SETTINGS_H
 
 #include "common/base/error.h"
-#include "service/admin_query.h"
+#include "features/service/admin_query.h"
 
 /* Looks at "settings" in the body, and returns the HTTP status. Waits. */
 unsigned outbound_settings_check(const struct admin_query *query, struct error *e);

@@ -1,10 +1,10 @@
 #include "server/admin/buckets/quota_rows.h"
 
+#include "features/identity/store/users_change.h"
+#include "features/service/json_set.h"
 #include "gateway/request/access/quota_check.h"
-#include "identity/store/users_change.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #define WARNINGS_SHOWN 20
 

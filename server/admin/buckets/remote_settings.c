@@ -1,12 +1,12 @@
 #include "server/admin/buckets/remote_settings.h"
 
 #include "common/base/mem.h"
-#include "identity/store/users_change.h"
-#include "remote/pool/remote_config.h"
+#include "features/identity/store/users_change.h"
+#include "features/remote/pool/remote_config.h"
+#include "features/tiering/tier_probe.h"
 #include "server/admin/cluster/admin_class.h"
 #include "server/admin/migration/source_errand.h"
 #include "server/server.h"
-#include "tiering/tier_probe.h"
 
 static const char *const limits[] = { "bandwidth", "total-bandwidth", "parallel", "timeout", NULL };
 static const char *const other_public[] = { "region", "ca-file", "addressing", "requester-pays", NULL };

@@ -3,7 +3,7 @@
 #define SERVER_ADMIN_BUCKETS_REMOTE_SETTINGS_H
 
 #include "common/messages/metadata_targets.h"
-#include "service/admin_query.h"
+#include "features/service/admin_query.h"
 
 /* Without the URL. A value that may hold a secret is null. */
 json_t *remote_settings_json(const struct service_context *process, const struct target *remote);

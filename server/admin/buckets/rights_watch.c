@@ -4,15 +4,15 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/identity/store/users_view.h"
+#include "features/service/cluster_duty.h"
 #include "gateway/access/access_decide.h"
 #include "gateway/access/author.h"
 #include "gateway/access/policy/operator_action.h"
-#include "identity/store/users_view.h"
 #include "server/admin/buckets/admin_job.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/admin_transform.h"
 #include "server/server.h"
-#include "service/cluster_duty.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 #include "server/admin/buckets/schedule_rows.h"
 
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 #include "server/server.h"
 
 const struct meta_job *schedule_find(const struct meta_jobs_reply *page, uint64_t first_id, uint64_t end_id, struct slice name,

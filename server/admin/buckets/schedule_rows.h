@@ -6,8 +6,8 @@
 #ifndef SERVER_ADMIN_BUCKETS_SCHEDULE_ROWS_H
 #define SERVER_ADMIN_BUCKETS_SCHEDULE_ROWS_H
 
-#include "jobs/job_schedule.h"
-#include "service/job_call.h"
+#include "features/jobs/job_schedule.h"
+#include "features/service/job_call.h"
 
 #include <jansson.h>
 

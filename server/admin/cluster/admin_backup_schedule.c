@@ -1,7 +1,7 @@
 /* The routes of `cairn metadata schedule`. */
-#include "backup/backup_keeper.h"
-#include "backup/remote_keeper.h"
-#include "remote/pool/remote_pool.h"
+#include "features/backup/backup_keeper.h"
+#include "features/backup/remote_keeper.h"
+#include "features/remote/pool/remote_pool.h"
 #include "server/admin/admin_api.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/metrics/backup_view.h"

@@ -1,7 +1,8 @@
-/* Admin commands about the destinations of metadata backups, which keep deleted data at the tiers (tiering/README.md, "Backups"). */
+/* Admin commands about the destinations of metadata backups, which keep deleted data at the tiers (features/tiering/README.md,
+ * "Backups"). */
+#include "features/service/json_set.h"
 #include "server/admin/admin_api.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 static bool tracks_backups(struct server *server)
 {

@@ -4,9 +4,9 @@
  * They come from where another voter would take them (metadata/log/snapshot_message.h), and each request renews the checkpoint's
  * lease. Whoever asks without an index is told one; with it, until a checkpoint covers that much.
  */
-#include "backup/local_checkpoint.h"
 #include "common/base/base64.h"
 #include "common/base/mem.h"
+#include "features/backup/local_checkpoint.h"
 #include "metadata/log/snapshot_message.h"
 #include "server/admin/admin_api.h"
 #include "server/cluster/cluster.h"

@@ -7,7 +7,8 @@
 #include "server/admin/cluster/admin_class.h"
 
 #include "common/io/log.h"
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
+#include "features/service/default_scheme.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster/class_medium.h"
 #include "server/admin/cluster/tier_forget.h"
@@ -18,7 +19,6 @@
 #include "server/cluster/medium_room.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
-#include "service/default_scheme.h"
 
 #include <string.h>
 

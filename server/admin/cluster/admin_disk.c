@@ -9,18 +9,18 @@
 #include "common/base/cluster_size.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/service/json_set.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster/disk_holdings.h"
 #include "server/admin/cluster/move_forecast.h"
 #include "server/admin/cluster/node_find.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
-#include "server/cluster/cluster_stand_in.h"
-#include "server/cluster/cluster_watch.h"
-#include "server/cluster/dir_change.h"
-#include "server/cluster/disk_media.h"
+#include "server/cluster/disks/cluster_stand_in.h"
+#include "server/cluster/disks/cluster_watch.h"
+#include "server/cluster/disks/dir_change.h"
+#include "server/cluster/disks/disk_media.h"
 #include "server/cluster/roles/server_node.h"
-#include "service/json_set.h"
 
 #include <stdlib.h>
 #include <string.h>

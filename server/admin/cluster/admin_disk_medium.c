@@ -1,10 +1,10 @@
 /* `cairn disk medium`: the operator sets the medium of disks. Rebalancing then moves the data that no longer belongs on them. */
 #include "common/base/mem.h"
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 #include "server/admin/cluster/class_medium.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/disk_media.h"
+#include "server/cluster/disks/disk_media.h"
 #include "server/cluster/medium_room.h"
 #include "server/cluster/roles/server_disks.h"
 

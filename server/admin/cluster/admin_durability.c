@@ -1,12 +1,12 @@
 /* `cairn durability`: how many stripes stand at which strength, where, and when they were last verified; each class by itself. */
 #include "common/base/mem.h"
+#include "features/service/json_set.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster/steady_report.h"
 #include "server/cluster/placement_judge.h"
 #include "server/cluster/safety/stripe_judge.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #include <stdio.h>
 

@@ -2,17 +2,17 @@
 #include "common/base/base64.h"
 #include "common/base/checksum.h"
 #include "common/rpc/rpc_schema.h"
+#include "features/identity/store/users_change.h"
+#include "features/service/json_set.h"
 #include "gateway/data/bundle.h"
 #include "gateway/keys/key_wrap.h"
 #include "gateway/s3/s3_time.h"
 #include "gateway/s3/version_id.h"
-#include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/roles/server_node.h"
 #include "server/metrics/server_observe.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 static json_t *json_slice(struct slice text)
 {

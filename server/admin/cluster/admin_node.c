@@ -14,7 +14,7 @@
 #include "server/admin/cluster/node_find.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_watch.h"
+#include "server/cluster/disks/cluster_watch.h"
 #include "server/cluster/safety/machine_count.h"
 
 #include <string.h>

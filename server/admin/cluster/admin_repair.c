@@ -4,17 +4,17 @@
  * What is said stands in the metadata (server/cluster/upkeep_setting.h); what is to be done is counted from the records, as it is now.
  */
 #include "common/base/mem.h"
+#include "features/service/json_set.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster/disk_holdings.h"
 #include "server/admin/cluster/move_forecast.h"
 #include "server/admin/cluster/status_facts.h"
 #include "server/admin/cluster/steady_report.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_watch.h"
-#include "server/cluster/dir_spare.h"
+#include "server/cluster/disks/cluster_watch.h"
+#include "server/cluster/disks/dir_spare.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/stripe_strength.h"
-#include "service/json_set.h"
 
 #include <string.h>
 

@@ -1,11 +1,11 @@
 /* The admin API's side of salvage: begin a run, show how it stands. */
-#include "kms/key_copies.h"
-#include "kms/kms_parts.h"
-#include "replication/bucket/site_state.h"
+#include "features/kms/key_copies.h"
+#include "features/kms/kms_parts.h"
+#include "features/replication/bucket/site_state.h"
+#include "features/service/json_setting.h"
 #include "server/admin/admin_api.h"
-#include "server/fsck/salvage.h"
+#include "server/recovery/salvage/salvage.h"
 #include "server/server.h"
-#include "service/json_setting.h"
 
 static json_t *answer_json(struct server *server)
 {

@@ -5,9 +5,9 @@
  * node that is not silent.
  */
 #include "common/base/mem.h"
+#include "features/service/json_set.h"
 #include "server/admin/admin_api.h"
 #include "server/cluster/cluster.h"
-#include "service/json_set.h"
 
 #include <string.h>
 

@@ -1,7 +1,8 @@
 /* The numbers of `cairn status` and `cairn disk list`. */
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
-#include "remote/http/service_health.h"
+#include "features/remote/http/service_health.h"
+#include "features/service/json_set.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/admin/buckets/bucket_report.h"
@@ -18,7 +19,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_level.h"
-#include "server/cluster/cluster_stand_in.h"
+#include "server/cluster/disks/cluster_stand_in.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_journal.h"
 #include "server/cluster/roles/server_node.h"
@@ -28,7 +29,6 @@
 #include "server/metrics/backup_view.h"
 #include "server/metrics/server_observe.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #include <stdio.h>
 #include <string.h>

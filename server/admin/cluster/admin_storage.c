@@ -3,11 +3,11 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/io/storage_key.h"
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster/node_find.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_watch.h"
+#include "server/cluster/disks/cluster_watch.h"
 
 STATIC_ASSERT(STORAGE_KEY_BYTES_MAX <= AUTH_SECRET_BYTES_MAX, "it signs requests");
 

@@ -1,11 +1,11 @@
 /* What `cairn support bundle` asks a process for: its configuration without secrets, recent log lines, the cluster map. */
 #include "common/base/mem.h"
 #include "common/io/log_recent.h"
+#include "features/service/default_scheme.h"
+#include "features/service/json_set.h"
 #include "server/admin/admin_api.h"
 #include "server/cluster/cluster.h"
 #include "server/server.h"
-#include "service/default_scheme.h"
-#include "service/json_set.h"
 
 #include <stdio.h>
 #include <stdlib.h>

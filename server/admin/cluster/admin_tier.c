@@ -4,9 +4,12 @@
  *   checks -> probe, on another thread -> the checks again -> restrict the remote to root's account -> store the class
  */
 #include "common/io/log.h"
+#include "features/identity/store/users_change.h"
+#include "features/remote/pool/remote_config.h"
+#include "features/service/job_call.h"
+#include "features/service/json_set.h"
+#include "features/tiering/tier_probe.h"
 #include "gateway/s3/s3_name.h"
-#include "identity/store/users_change.h"
-#include "remote/pool/remote_config.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/cluster/admin_class.h"
@@ -17,9 +20,6 @@
 #include "server/cluster/copy_guard.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
-#include "service/job_call.h"
-#include "service/json_set.h"
-#include "tiering/tier_probe.h"
 
 #define KEEP_DELETED_S_MAX (INT64_C(3650) * 86400)
 #define PRICE_MAX          1e9

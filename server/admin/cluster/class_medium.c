@@ -1,10 +1,10 @@
 #include "server/admin/cluster/class_medium.h"
 
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 #include "server/admin/cluster/admin_class.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_layout.h"
+#include "server/cluster/disks/cluster_layout.h"
 #include "server/cluster/keys/dir_keys.h"
 #include "server/cluster/medium_room.h"
 

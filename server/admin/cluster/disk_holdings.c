@@ -2,8 +2,8 @@
 
 #include "common/base/id_table.h"
 #include "server/cluster/class_codes.h"
-#include "server/cluster/cluster_layout.h"
-#include "server/cluster/cluster_watch.h"
+#include "server/cluster/disks/cluster_layout.h"
+#include "server/cluster/disks/cluster_watch.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
 

@@ -8,7 +8,7 @@
 #define SERVER_ADMIN_CLUSTER_LOCKED_VERSIONS_H
 
 #include "common/base/error.h"
-#include "service/admin_query.h"
+#include "features/service/admin_query.h"
 
 /* Answers {"locked_versions": those of this page, "next": the `after` of the next page, or null}. Returns the HTTP status. */
 unsigned locked_versions_count(const struct admin_query *query, const char *key_arn, json_t **ret_json, struct error *e);

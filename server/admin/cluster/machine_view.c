@@ -1,12 +1,12 @@
 #include "server/admin/cluster/machine_view.h"
 
 #include "common/rpc/rpc_epoch.h"
+#include "features/service/json_set.h"
+#include "features/service/json_setting.h"
 #include "server/admin/cluster/admin_node.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/machine_scheme.h"
-#include "service/json_set.h"
-#include "service/json_setting.h"
 
 #include <string.h>
 

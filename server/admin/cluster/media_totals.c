@@ -1,6 +1,6 @@
 #include "server/admin/cluster/media_totals.h"
 
-#include "service/json_set.h"
+#include "features/service/json_set.h"
 
 void media_totals_add(struct media_totals *totals, uint8_t medium, const struct node_disk_status_entry *entry, const char *filesystem)
 {

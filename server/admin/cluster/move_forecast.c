@@ -1,11 +1,11 @@
 #include "server/admin/cluster/move_forecast.h"
 
 #include "common/base/mem.h"
-#include "server/cluster/cluster_layout.h"
+#include "features/service/json_set.h"
+#include "server/cluster/disks/cluster_layout.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 /* Scores of a layout's groups, in its order. Those that take no data score zero. */
 struct scores {

@@ -7,16 +7,16 @@
 #include "common/base/mem.h"
 #include "common/messages/cluster_messages.h"
 #include "common/rpc/rpc_schema.h"
+#include "features/service/json_set.h"
+#include "features/service/wait.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_forward.h"
 #include "server/admin/cluster/disk_holdings.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_epoch.h"
-#include "server/cluster/dir_change.h"
+#include "server/cluster/disks/dir_change.h"
 #include "server/cluster/keys/key_copy_service.h"
 #include "server/fsck/disk_logs.h"
-#include "service/json_set.h"
-#include "service/wait.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,7 @@
 #include "server/admin/cluster/status_facts.h"
 
+#include "features/service/json_set.h"
+#include "features/service/json_setting.h"
 #include "server/admin/buckets/admin_compat.h"
 #include "server/admin/cluster/machine_view.h"
 #include "server/admin/cluster/status_scheme.h"
@@ -15,8 +17,6 @@
 #include "server/config/minio_restrictions.h"
 #include "server/config/supervision.h"
 #include "server/server.h"
-#include "service/json_set.h"
-#include "service/json_setting.h"
 
 /* NULL if the code can be written as it should. */
 static const char *code_trouble(struct server *server, const struct meta_cluster_reply *map, struct layout_class code)

@@ -3,7 +3,7 @@
 #define SERVER_ADMIN_CLUSTER_STATUS_FACTS_H
 
 #include "common/messages/metadata_messages.h"
-#include "server/cluster/disk_reports.h"
+#include "server/cluster/disks/disk_reports.h"
 
 #include <jansson.h>
 

@@ -1,5 +1,6 @@
 #include "server/admin/cluster/status_safety.h"
 
+#include "features/service/json_set.h"
 #include "gateway/data/cluster_map_durability.h"
 #include "server/cluster/durability_rule.h"
 #include "server/cluster/medium_room.h"
@@ -7,7 +8,6 @@
 #include "server/cluster/safety/tolerance.h"
 #include "server/metrics/safety_watch.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #define FEW_GROUPS 512 /* so few are all read for each status */
 

@@ -1,9 +1,9 @@
 #include "server/admin/cluster/status_scheme.h"
 
+#include "features/service/json_set.h"
 #include "server/admin/space/weak_schemes.h"
 #include "server/cluster/medium_room.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #define BUCKETS_MAX 1000
 

@@ -1,7 +1,7 @@
 #include "server/admin/cluster/tier_forget.h"
 
+#include "features/service/meta_call.h"
 #include "server/metrics/tier_watch.h"
-#include "service/meta_call.h"
 
 #define BUNDLES_PER_CALL 100 /* each is a commit, and other admin commands wait meanwhile */
 

@@ -1,5 +1,8 @@
 #include "server/admin/cluster/tier_view.h"
 
+#include "features/service/json_set.h"
+#include "features/tiering/bundle_keeper.h"
+#include "features/tiering/tier_damage.h"
 #include "gateway/data/tier_io.h"
 #include "gateway/s3/s3_time.h"
 #include "server/cluster/class_codes.h"
@@ -7,9 +10,6 @@
 #include "server/cluster/roles/server_jobs.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
-#include "service/json_set.h"
-#include "tiering/bundle_keeper.h"
-#include "tiering/tier_damage.h"
 
 #define BUNDLE_PAGES_MAX 20 /* the reason comes from a sample, so that a mass deletion does not hold up the admin thread */
 

@@ -5,11 +5,11 @@
  * until the page is full or that mark has no record, because its process may then have newer records than the others. Each process's
  * first remaining mark is its position for the next page.
  */
+#include "features/service/json_set.h"
+#include "features/telemetry/search/audit_scan.h"
 #include "server/admin/admin_routes.h"
 #include "server/admin/live/survey_topics.h"
 #include "server/server.h"
-#include "service/json_set.h"
-#include "telemetry/search/audit_scan.h"
 
 #define DEFAULT_RECORDS 100
 #define RECORDS_MAX     500

@@ -2,7 +2,7 @@
 
 #include "common/base/hex.h"
 #include "common/base/mem.h"
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/survey_desk.h"
 

@@ -8,7 +8,7 @@
 #define SERVER_ADMIN_LIVE_SURVEY_H
 
 #include "common/base/error.h"
-#include "service/admin_query.h"
+#include "features/service/admin_query.h"
 
 struct survey_question {
     json_t *params;    /* of the admin request */

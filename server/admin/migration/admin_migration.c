@@ -1,15 +1,15 @@
 /* The routes that act on a migration that has started: pause, resume, verify, finish and abandon. */
 #include "common/base/revision.h"
-#include "identity/store/users_change.h"
-#include "migration/buckets/held_rules.h"
-#include "migration/copy/expected_keys.h"
-#include "migration/copy/migration_job.h"
-#include "migration/copy/migration_proof.h"
+#include "features/identity/store/users_change.h"
+#include "features/migration/buckets/held_rules.h"
+#include "features/migration/copy/expected_keys.h"
+#include "features/migration/copy/migration_job.h"
+#include "features/migration/copy/migration_proof.h"
+#include "features/service/job_call.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/admin/migration/migration_jobs.h"
 #include "server/admin/migration/report_place.h"
 #include "server/server.h"
-#include "service/job_call.h"
 
 typedef unsigned migration_action(const struct admin_query *query, struct migration_view *view, struct error *e);
 

@@ -1,5 +1,6 @@
 /* The routes behind `cairn migrate plan`. The client asks bucket by bucket and adds up, so no request grows with the source. */
 #include "common/base/mem.h"
+#include "features/service/json_set.h"
 #include "gateway/events/account_use.h"
 #include "gateway/request/disk_room.h"
 #include "gateway/s3/s3_name.h"
@@ -8,7 +9,6 @@
 #include "server/admin/migration/source_errand.h"
 #include "server/cluster/class_codes.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 static bool is_writable(const json_t *disk)
 {

@@ -1,12 +1,12 @@
 /* The route that starts the migration of one bucket, or repeats its copy. README.md has the steps and what a crash leaves. */
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
+#include "features/service/default_scheme.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/admin/migration/bucket_plan.h"
 #include "server/admin/migration/migration_jobs.h"
 #include "server/admin/migration/report_place.h"
 #include "server/server.h"
-#include "service/default_scheme.h"
 
 struct start {
     struct server *server;

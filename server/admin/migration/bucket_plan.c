@@ -1,18 +1,18 @@
 #include "server/admin/migration/bucket_plan.h"
 
+#include "features/identity/store/users_change.h"
+#include "features/kms/kms_use.h"
+#include "features/migration/buckets/source_sample.h"
+#include "features/service/json_set.h"
 #include "gateway/events/account_use.h"
 #include "gateway/request/access/access_check.h"
 #include "gateway/s3/s3_name.h"
-#include "identity/store/users_change.h"
-#include "kms/kms_use.h"
-#include "migration/buckets/source_sample.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/migration/source_errand.h"
 #include "server/admin/migration/source_guard.h"
 #include "server/admin/migration/source_tiers.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 static unsigned owner_find(struct bucket_plan *plan, struct error *e)
 {

@@ -4,7 +4,7 @@
 #ifndef SERVER_ADMIN_MIGRATION_BUCKET_PLAN_H
 #define SERVER_ADMIN_MIGRATION_BUCKET_PLAN_H
 
-#include "migration/buckets/carried_settings.h"
+#include "features/migration/buckets/carried_settings.h"
 #include "server/admin/migration/migration_view.h"
 
 struct bucket_plan {

@@ -1,8 +1,8 @@
 #include "server/admin/migration/migration_jobs.h"
 
 #include "common/base/mem.h"
-#include "identity/store/users_change.h"
-#include "migration/copy/migration_job.h"
+#include "features/identity/store/users_change.h"
+#include "features/migration/copy/migration_job.h"
 #include "server/server.h"
 
 #define PAGE_ROWS 250

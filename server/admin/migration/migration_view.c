@@ -1,14 +1,14 @@
 #include "server/admin/migration/migration_view.h"
 
 #include "common/messages/metadata_targets.h"
+#include "features/identity/store/users_change.h"
+#include "features/migration/copy/migration_job.h"
+#include "features/migration/copy/migration_proof.h"
+#include "features/service/json_set.h"
 #include "gateway/s3/s3_name.h"
-#include "identity/store/users_change.h"
-#include "migration/copy/migration_job.h"
-#include "migration/copy/migration_proof.h"
 #include "server/admin/migration/migration_jobs.h"
 #include "server/admin/migration/source_tiers.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #define RECORDS      (META_DOC_BIT(META_DOC_MIGRATION) | META_DOC_BIT(META_DOC_MIGRATED))
 #define PAGE_BUCKETS 1000

@@ -6,7 +6,7 @@
 #ifndef SERVER_ADMIN_MIGRATION_MIGRATION_VIEW_H
 #define SERVER_ADMIN_MIGRATION_MIGRATION_VIEW_H
 
-#include "migration/buckets/migration_notes.h"
+#include "features/migration/buckets/migration_notes.h"
 #include "server/admin/buckets/admin_job.h"
 
 struct migration_view {

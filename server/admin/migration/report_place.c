@@ -1,13 +1,13 @@
 #include "server/admin/migration/report_place.h"
 
 #include "common/base/hex.h"
+#include "features/identity/store/users_change.h"
+#include "features/jobs/own_object.h"
+#include "features/service/default_scheme.h"
 #include "gateway/access/bucket_compat.h"
 #include "gateway/events/account_use.h"
 #include "gateway/s3/s3_name.h"
-#include "identity/store/users_change.h"
-#include "jobs/own_object.h"
 #include "server/server.h"
-#include "service/default_scheme.h"
 
 #define SUFFIX_BYTES 4 /* of the cluster's id, so that the name differs from that in a source which is a Cairn too */
 

@@ -1,7 +1,7 @@
 #include "server/admin/migration/source_errand.h"
 
 #include "common/base/mem.h"
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 #include "server/admin/admin_turn.h"
 #include "server/server.h"
 

@@ -8,8 +8,8 @@
 #define SERVER_ADMIN_MIGRATION_SOURCE_ERRAND_H
 
 #include "common/messages/metadata_targets.h"
-#include "migration/buckets/source_survey.h"
-#include "service/admin_query.h"
+#include "features/migration/buckets/source_survey.h"
+#include "features/service/admin_query.h"
 
 #define SOURCE_ERRAND_PENDING 202
 

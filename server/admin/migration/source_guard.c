@@ -1,9 +1,9 @@
 #include "server/admin/migration/source_guard.h"
 
+#include "features/identity/store/users_change.h"
+#include "features/remote/pool/remote_config.h"
+#include "features/replication/bucket/replicator.h"
 #include "gateway/events/account_use.h"
-#include "identity/store/users_change.h"
-#include "remote/pool/remote_config.h"
-#include "replication/bucket/replicator.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/cluster/admin_class.h"
 #include "server/server.h"

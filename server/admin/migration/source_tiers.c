@@ -1,6 +1,6 @@
 #include "server/admin/migration/source_tiers.h"
 
-#include "remote/pool/remote_config.h"
+#include "features/remote/pool/remote_config.h"
 #include "server/cluster/class_codes.h"
 #include "server/server.h"
 

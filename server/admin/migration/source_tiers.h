@@ -6,7 +6,7 @@
 
 #include "common/base/error.h"
 #include "common/base/slice.h"
-#include "service/admin_query.h"
+#include "features/service/admin_query.h"
 
 /*
  * Appends {"class", "bucket", "is_certain"} for each tier at the remote's host and port. One service can have several names, so a tier

@@ -1,8 +1,8 @@
 #include "server/admin/security/account_limits.h"
 
 #include "common/base/level.h"
-#include "identity/store/limits_walk.h"
-#include "identity/store/users_view.h"
+#include "features/identity/store/limits_walk.h"
+#include "features/identity/store/users_view.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/server.h"

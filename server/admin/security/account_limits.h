@@ -2,7 +2,7 @@
 #ifndef SERVER_ADMIN_SECURITY_ACCOUNT_LIMITS_H
 #define SERVER_ADMIN_SECURITY_ACCOUNT_LIMITS_H
 
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 #include "server/admin/admin_routes.h"
 
 /* All return the HTTP status. */

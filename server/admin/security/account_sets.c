@@ -1,10 +1,10 @@
 #include "server/admin/security/account_sets.h"
 
 #include "common/base/level.h"
+#include "features/identity/store/users_change.h"
+#include "features/remote/pool/remote_config.h"
 #include "gateway/events/replication_rules.h"
 #include "gateway/s3/s3_name.h"
-#include "identity/store/users_change.h"
-#include "remote/pool/remote_config.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/server.h"

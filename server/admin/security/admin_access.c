@@ -6,10 +6,10 @@
  */
 #include "common/base/duration.h"
 #include "common/base/mem.h"
+#include "features/identity/iam/bucket_walk.h"
+#include "features/identity/store/key_use.h"
 #include "gateway/access/policy/minio_action.h"
 #include "gateway/access/policy/policy_review.h"
-#include "identity/iam/bucket_walk.h"
-#include "identity/store/key_use.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/admin_transform.h"
 #include "server/admin/security/admin_identities.h"

@@ -1,7 +1,7 @@
 /* Admin verbs that show, suspend and resume accounts. An account has no record: it is made and deleted with the user whose it is. */
 #include "common/base/level.h"
 #include "common/messages/lifecycle_pause.h"
-#include "identity/iam/bucket_walk.h"
+#include "features/identity/iam/bucket_walk.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/security/admin_identities.h"
 #include "server/server.h"

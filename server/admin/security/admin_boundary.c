@@ -1,5 +1,5 @@
 /* admin_boundary - admin verbs of permissions boundaries. Thread: server->admin_jobs. */
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 #include "server/admin/admin_routes.h"
 
 /* The holder is the target then. */

@@ -1,6 +1,6 @@
 /* Admin verbs of groups: what is attached to a group holds for each of its members. A member's record names his groups. */
 #include "common/base/level.h"
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/server.h"

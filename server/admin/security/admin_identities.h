@@ -2,8 +2,8 @@
 #ifndef SERVER_ADMIN_SECURITY_ADMIN_IDENTITIES_H
 #define SERVER_ADMIN_SECURITY_ADMIN_IDENTITIES_H
 
+#include "features/identity/store/users_change.h"
 #include "gateway/access/policy/policy.h"
-#include "identity/store/users_change.h"
 #include "server/admin/admin_routes.h"
 
 /* admin_policy.c. 200, or 400: it is no policy of that kind, or names somebody who is not there. */

@@ -1,9 +1,9 @@
 /* Admin verbs of access keys. A secret key is shown once, by whoever made it; afterwards nobody can ask for it. */
 #include "common/base/assert.h"
 #include "common/base/duration.h"
+#include "features/identity/store/key_use.h"
+#include "features/identity/store/users_change.h"
 #include "gateway/s3/s3_time.h"
-#include "identity/store/key_use.h"
-#include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/limits_end.h"
 #include "server/admin/security/admin_identities.h"

@@ -1,14 +1,14 @@
 /* The state of the KMS, the cluster key, and key services outside. */
 #include "server/admin/security/admin_kms.h"
 
-#include "identity/store/users_change.h"
-#include "kms/cluster_key.h"
-#include "kms/external/service_client.h"
-#include "kms/kms_find.h"
-#include "kms/kms_keeper.h"
+#include "features/identity/store/users_change.h"
+#include "features/kms/cluster_key.h"
+#include "features/kms/external/service_client.h"
+#include "features/kms/kms_find.h"
+#include "features/kms/kms_keeper.h"
+#include "features/service/json_set.h"
 #include "server/admin/buckets/outbound_settings.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #define NAME_BYTES_MAX 40
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-_."

@@ -2,7 +2,7 @@
 #ifndef SERVER_ADMIN_SECURITY_ADMIN_KMS_H
 #define SERVER_ADMIN_SECURITY_ADMIN_KMS_H
 
-#include "kms/kms_fault.h"
+#include "features/kms/kms_fault.h"
 #include "server/admin/admin_routes.h"
 
 /* admin_kms.c */

@@ -1,17 +1,18 @@
-/* Keys and aliases of the KMS: each verb is an action of the protocol (kms/kms_request.h), for which no policy of a key is asked. */
+/* Keys and aliases of the KMS: each verb is an action of the protocol (features/kms/kms_request.h), for which no policy of a key is
+ * asked. */
 #include "common/base/mem.h"
+#include "features/identity/iam/bucket_walk.h"
+#include "features/identity/store/users_change.h"
+#include "features/kms/external/service_client.h"
+#include "features/kms/kms_index.h"
+#include "features/kms/kms_key.h"
+#include "features/kms/kms_request.h"
+#include "features/service/json_set.h"
 #include "gateway/s3/documents/s3_documents.h"
-#include "identity/iam/bucket_walk.h"
-#include "identity/store/users_change.h"
-#include "kms/external/service_client.h"
-#include "kms/kms_index.h"
-#include "kms/kms_key.h"
-#include "kms/kms_request.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/cluster/locked_versions.h"
 #include "server/admin/security/admin_kms.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #define PAGE_ROWS        1000
 #define REGION_BYTES_MAX 32

@@ -2,9 +2,9 @@
  * Admin verbs of policies: those of their own record, which users and groups have attached, and those that belong to one user or group.
  */
 #include "common/base/level.h"
+#include "features/identity/store/users_change.h"
 #include "gateway/access/policy/policy.h"
 #include "gateway/access/policy/policy_review.h"
-#include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/security/admin_identities.h"

@@ -2,12 +2,12 @@
 
 #include "common/base/level.h"
 #include "common/base/mem.h"
-#include "secrets/master_key.h"
+#include "common/secrets/master_key.h"
+#include "features/service/json_set.h"
+#include "features/service/json_setting.h"
 #include "server/cluster/cluster.h"
 #include "server/datadir/recovery_file.h"
 #include "server/server.h"
-#include "service/json_set.h"
-#include "service/json_setting.h"
 
 /* From memory, because a supervised voter's key file is encrypted. */
 static enum errc authority_copy(struct server *server, struct recovery_file *file, struct error *e)

@@ -1,7 +1,7 @@
 #include "server/admin/security/admin_revision.h"
 
 #include "common/base/revision.h"
-#include "service/service_context.h"
+#include "features/service/service_context.h"
 
 json_t *admin_revision_add(json_t *json, struct slice document)
 {

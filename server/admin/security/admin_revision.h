@@ -5,7 +5,7 @@
 #define SERVER_ADMIN_SECURITY_ADMIN_REVISION_H
 
 #include "common/base/slice.h"
-#include "identity/store/users_change.h"
+#include "features/identity/store/users_change.h"
 
 /* Adds "revision" to `json`, and returns `json`. */
 json_t *admin_revision_add(json_t *json, struct slice document);

@@ -4,9 +4,9 @@
  * The answer is that of the one decision (gateway/access/access_decide.h); the list of policies says what each alone says to it. Of the
  * conditions' keys a request has those that the caller names.
  */
+#include "features/identity/iam/access_trial.h"
+#include "features/identity/store/users_change.h"
 #include "gateway/access/policy/operator_action.h"
-#include "identity/iam/access_trial.h"
-#include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
 #include "server/server.h"
 

@@ -2,8 +2,8 @@
  * Admin verbs of users. A user is an account of its own, or one of several in an account; an account with buckets is not left without
  * its user by accident.
  */
-#include "identity/iam/bucket_walk.h"
-#include "identity/store/users_change.h"
+#include "features/identity/iam/bucket_walk.h"
+#include "features/identity/store/users_change.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/admin_rate.h"
 #include "server/admin/buckets/limits_end.h"

@@ -2,9 +2,9 @@
 #include "common/base/base64.h"
 #include "common/base/level.h"
 #include "common/base/mem.h"
-#include "migration/users/import_run.h"
+#include "features/migration/users/import_run.h"
+#include "features/service/service_context.h"
 #include "server/admin/security/admin_identities.h"
-#include "service/service_context.h"
 
 struct import_request {
     const char *archive, *account, *root_user;

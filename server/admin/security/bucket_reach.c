@@ -1,11 +1,11 @@
 #include "server/admin/security/bucket_reach.h"
 
 #include "common/base/mem.h"
+#include "features/identity/store/users_change.h"
 #include "gateway/access/access_actions.h"
 #include "gateway/access/policy/policy_samples.h"
 #include "gateway/access/text_list.h"
 #include "gateway/request/access/access_check.h"
-#include "identity/store/users_change.h"
 #include "server/server.h"
 
 #define ARENA_BYTES (4u << 20)

@@ -4,14 +4,14 @@
  *   2 its job is submitted
  */
 #include "common/base/mem.h"
+#include "features/identity/store/users_change.h"
+#include "features/service/json_set.h"
 #include "gateway/s3/s3_name.h"
-#include "identity/store/users_change.h"
 #include "server/admin/buckets/admin_job.h"
 #include "server/admin/space/census_keeper.h"
 #include "server/admin/space/upgrade_plan.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 static unsigned name_check(const struct admin_query *query, const char *name, struct error *e)
 {

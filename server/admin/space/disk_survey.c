@@ -3,13 +3,13 @@
 #include "common/base/digest.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "features/service/json_set.h"
 #include "server/admin/admin_routes.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/disk_reports.h"
+#include "server/cluster/disks/disk_reports.h"
 #include "server/cluster/survey_desk.h"
 #include "server/datadir/dir_usage.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #include <sys/param.h>
 

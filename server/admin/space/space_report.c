@@ -1,14 +1,14 @@
 #include "server/admin/space/space_report.h"
 
-#include "backup/backup_keeper.h"
 #include "common/base/amount_text.h"
+#include "features/backup/backup_keeper.h"
+#include "features/service/json_set.h"
 #include "server/admin/admin_routes.h"
 #include "server/admin/space/census_keeper.h"
 #include "server/admin/space/disk_survey.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #include <sys/param.h>
 

@@ -2,13 +2,13 @@
 
 #include "common/base/amount_text.h"
 #include "common/base/mem.h"
+#include "features/jobs/upgrade_job.h"
 #include "gateway/data/cluster_map_durability.h"
-#include "jobs/upgrade_job.h"
 #include "server/admin/space/disk_survey.h"
 #include "server/admin/space/scheme_room.h"
 #include "server/admin/space/weak_schemes.h"
 #include "server/cluster/class_codes.h"
-#include "server/cluster/cluster_layout.h"
+#include "server/cluster/disks/cluster_layout.h"
 #include "server/server.h"
 
 #include <sys/param.h>

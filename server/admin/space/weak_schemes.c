@@ -1,9 +1,9 @@
 #include "server/admin/space/weak_schemes.h"
 
+#include "features/service/json_set.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #define BUCKETS_PAGE 1000
 #define NAMES_MAX    100

@@ -2,12 +2,12 @@
  * The admin routes of `cairn speedtest`, and the reasons to refuse a test.
  */
 #include "common/base/level.h"
+#include "features/service/json_set.h"
 #include "server/admin/admin_routes.h"
 #include "server/admin/speedtest/speedtest_desk.h"
 #include "server/admin/speedtest/speedtest_probe.h"
 #include "server/cluster/class_codes.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #define NEARLY_FULL_PERCENT 15 /* of a disk is free */
 #define ANYWAY              ": see 'cairn status', or use --force to test anyway"

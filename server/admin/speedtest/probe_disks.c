@@ -7,9 +7,9 @@
 #include "common/base/buffer.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "features/service/json_set.h"
 #include "server/admin/speedtest/speedtest_probe.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #include <sys/param.h>
 

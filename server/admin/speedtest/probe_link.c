@@ -6,10 +6,10 @@
  */
 #include "common/base/mem.h"
 #include "common/rpc/rpc_echo.h"
+#include "features/service/json_set.h"
+#include "features/service/wait.h"
 #include "server/admin/speedtest/speedtest_probe.h"
 #include "server/cluster/cluster.h"
-#include "service/json_set.h"
-#include "service/wait.h"
 
 #include <netdb.h>
 #include <stdio.h>

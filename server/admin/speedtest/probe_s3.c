@@ -2,10 +2,10 @@
  * Runs the load generator of `cairn bench` against this gateway's own S3 port, with the root keys.
  */
 #include "common/base/mem.h"
+#include "features/service/json_set.h"
+#include "features/service/speedtest_bucket.h"
 #include "server/admin/speedtest/speedtest_probe.h"
 #include "server/server.h"
-#include "service/json_set.h"
-#include "service/speedtest_bucket.h"
 #include "tools/bench/bench_phase.h"
 
 #include <netdb.h>

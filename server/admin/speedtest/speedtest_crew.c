@@ -1,11 +1,11 @@
 #include "server/admin/speedtest/speedtest_crew.h"
 
 #include "common/base/mem.h"
+#include "features/service/json_set.h"
+#include "features/service/meta_call.h"
 #include "server/admin/speedtest/speedtest_agent.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/survey_desk.h"
-#include "service/json_set.h"
-#include "service/meta_call.h"
 
 #include <stdlib.h>
 #include <time.h>

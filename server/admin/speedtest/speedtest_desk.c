@@ -1,11 +1,11 @@
 #include "server/admin/speedtest/speedtest_desk.h"
 
 #include "common/io/log.h"
+#include "features/service/cluster_duty.h"
+#include "features/service/json_set.h"
 #include "server/admin/speedtest/speedtest_crew.h"
 #include "server/admin/speedtest/speedtest_scratch.h"
 #include "server/server.h"
-#include "service/cluster_duty.h"
-#include "service/json_set.h"
 
 #define ABANDONED_NS UINT64_C(20000000000)
 #define LOOK_MS      5000

@@ -1,13 +1,13 @@
 #include "server/admin/speedtest/speedtest_run.h"
 
 #include "common/base/mem.h"
+#include "features/service/json_set.h"
 #include "server/admin/speedtest/speedtest_crew.h"
 #include "server/admin/speedtest/speedtest_pairs.h"
 #include "server/admin/speedtest/speedtest_probe.h"
 #include "server/admin/speedtest/speedtest_scratch.h"
 #include "server/admin/speedtest/speedtest_verdict.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #include <sys/param.h>
 

@@ -1,11 +1,11 @@
 #include "server/admin/speedtest/speedtest_scratch.h"
 
 #include "common/base/mem.h"
+#include "features/service/default_scheme.h"
+#include "features/service/meta_call.h"
+#include "features/service/speedtest_bucket.h"
+#include "features/service/wait.h"
 #include "gateway/access/principal.h"
-#include "service/default_scheme.h"
-#include "service/meta_call.h"
-#include "service/speedtest_bucket.h"
-#include "service/wait.h"
 
 #define PAGE_ROWS 128 /* deleted at once, so that they share syncs */
 

@@ -1,10 +1,10 @@
 /*
- * speedtest_scratch - creates and removes the temporary bucket (service/speedtest_bucket.h). Thread: one that may block.
+ * speedtest_scratch - creates and removes the temporary bucket (features/service/speedtest_bucket.h). Thread: one that may block.
  */
 #ifndef SERVER_ADMIN_SPEEDTEST_SPEEDTEST_SCRATCH_H
 #define SERVER_ADMIN_SPEEDTEST_SPEEDTEST_SCRATCH_H
 
-#include "service/service_context.h"
+#include "features/service/service_context.h"
 
 /* UNSUPPORTED: this site takes no writes. */
 MUST_CHECK enum errc speedtest_scratch_create(struct service_context *process, struct error *e);

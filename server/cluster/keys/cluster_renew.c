@@ -13,10 +13,10 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
+#include "features/service/cluster_duty.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/process_files.h"
 #include "server/cluster/voter_links.h"
-#include "service/cluster_duty.h"
 
 #include <string.h>
 

@@ -1,12 +1,12 @@
 #include "server/cluster/keys/dir_keys.h"
 
 #include "common/base/mem.h"
+#include "features/service/default_scheme.h"
+#include "features/service/json_setting.h"
 #include "metadata/log/mirror.h"
 #include "server/cluster/keys/key_keeper.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
-#include "service/default_scheme.h"
-#include "service/json_setting.h"
 #include "storage-node/superblock.h"
 
 #include <stdio.h>

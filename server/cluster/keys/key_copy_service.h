@@ -1,4 +1,4 @@
-/* key_copy_service - a storage node answers KEY_COPY_PUT and KEY_COPY_LIST (kms/key_copies.h). Thread: any. */
+/* key_copy_service - a storage node answers KEY_COPY_PUT and KEY_COPY_LIST (features/kms/key_copies.h). Thread: any. */
 #ifndef SERVER_CLUSTER_KEYS_KEY_COPY_SERVICE_H
 #define SERVER_CLUSTER_KEYS_KEY_COPY_SERVICE_H
 

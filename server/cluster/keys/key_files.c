@@ -2,8 +2,8 @@
 
 #include "common/base/hex.h"
 #include "common/base/mem.h"
-#include "kms/external/transit_client.h"
-#include "remote/http/url_parts.h"
+#include "features/kms/external/transit_client.h"
+#include "features/remote/http/url_parts.h"
 #include "server/datadir/recovery_file.h"
 
 #include <stdio.h>

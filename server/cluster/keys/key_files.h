@@ -6,7 +6,7 @@
 #ifndef SERVER_CLUSTER_KEYS_KEY_FILES_H
 #define SERVER_CLUSTER_KEYS_KEY_FILES_H
 
-#include "secrets/key_holders.h"
+#include "common/secrets/key_holders.h"
 
 /* Paths; NULL: not given. The last two need not be there while the credentials open without them. */
 struct key_files {

@@ -7,9 +7,9 @@
 #ifndef SERVER_CLUSTER_KEYS_KEY_KEEPER_H
 #define SERVER_CLUSTER_KEYS_KEY_KEEPER_H
 
+#include "features/service/cluster_duty.h"
 #include "server/cluster/keys/key_files.h"
 #include "server/config/server_options.h"
-#include "service/cluster_duty.h"
 
 #include <stdatomic.h>
 

@@ -11,7 +11,7 @@
 #ifndef SERVER_CLUSTER_KEYS_PROCESS_KEYS_H
 #define SERVER_CLUSTER_KEYS_PROCESS_KEYS_H
 
-#include "secrets/credentials.h"
+#include "common/secrets/credentials.h"
 
 struct server;
 

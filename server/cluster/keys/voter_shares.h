@@ -8,7 +8,7 @@
 #define SERVER_CLUSTER_KEYS_VOTER_SHARES_H
 
 #include "common/rpc/rpc.h"
-#include "secrets/credentials.h"
+#include "common/secrets/credentials.h"
 
 #define SHARES_NAME "shares"
 #define SHARES_SETTING "key-shares" /* one byte; 1: the voters share the master key */

@@ -1,8 +1,8 @@
 #include "server/cluster/links/failing_links.h"
 
+#include "features/service/json_set.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/links/link_watch.h"
-#include "service/json_set.h"
 
 #define LISTED_MAX 64 /* gateways, and links in each state */
 

@@ -4,12 +4,12 @@
 #include "common/base/level.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/service/cluster_duty.h"
+#include "features/service/default_scheme.h"
 #include "gateway/data/cluster_map_links.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/links/gateway_reach.h"
 #include "server/cluster/links/repair_probes.h"
-#include "service/cluster_duty.h"
-#include "service/default_scheme.h"
 
 #include <limits.h>
 

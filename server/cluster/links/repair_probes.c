@@ -3,7 +3,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_echo.h"
-#include "service/cluster_duty.h"
+#include "features/service/cluster_duty.h"
 
 #include <pthread.h>
 

@@ -1,5 +1,6 @@
 /*
- * server_jobs - this process's share of the jobs (jobs/README.md): a voter has the planner, a gateway a worker, `cairn server` both.
+ * server_jobs - this process's share of the jobs (features/jobs/README.md): a voter has the planner, a gateway a worker, `cairn server`
+ * both.
  *
  * Thread: they run on the `server` executor; each function says from where it is called.
  */

@@ -1,15 +1,15 @@
 #include "server/cluster/roles/server_journal.h"
 
 #include "common/base/mem.h"
+#include "features/identity/store/users_directory.h"
+#include "features/journal/courier.h"
+#include "features/journal/journal_delivery.h"
+#include "features/journal/journal_keeper.h"
+#include "features/replication/bucket/replicator.h"
+#include "features/service/json_set.h"
 #include "gateway/s3/metric_text.h"
-#include "identity/store/users_directory.h"
-#include "journal/courier.h"
-#include "journal/journal_delivery.h"
-#include "journal/journal_keeper.h"
-#include "replication/bucket/replicator.h"
 #include "server/cluster/cluster.h"
 #include "server/server.h"
-#include "service/json_set.h"
 
 #define AUTHOR_TRIES 8 /* his key, his user, his groups and his policies may each have to be read */
 

@@ -1,5 +1,6 @@
 /*
- * server_journal - this process's share of the journals (journal/README.md): a voter keeps them, a gateway delivers, `cairn server` both.
+ * server_journal - this process's share of the journals (features/journal/README.md): a voter keeps them, a gateway delivers, `cairn
+ * server` both.
  *
  * Thread: they run on the `server` executor; each function says from where it is called.
  */
@@ -8,7 +9,7 @@
 
 #include "common/base/codec.h"
 #include "common/base/crypto/sealed_box.h"
-#include "journal/journal_shop.h"
+#include "features/journal/journal_shop.h"
 
 #include <jansson.h>
 

@@ -1,14 +1,14 @@
 #include "server/cluster/roles/server_logs.h"
 
 #include "common/base/mem.h"
+#include "features/identity/store/users_directory.h"
+#include "features/service/wait.h"
+#include "features/telemetry/bucket_logs.h"
+#include "features/telemetry/outlets.h"
 #include "gateway/events/target_list.h"
 #include "gateway/s3/metric_text.h"
-#include "identity/store/users_directory.h"
 #include "server/cluster/roles/server_journal.h"
 #include "server/server.h"
-#include "service/wait.h"
-#include "telemetry/bucket_logs.h"
-#include "telemetry/outlets.h"
 
 #define OUTLETS_MAX 2
 

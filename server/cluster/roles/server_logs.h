@@ -6,7 +6,7 @@
 #ifndef SERVER_CLUSTER_ROLES_SERVER_LOGS_H
 #define SERVER_CLUSTER_ROLES_SERVER_LOGS_H
 
-#include "telemetry/record_lines.h"
+#include "features/telemetry/record_lines.h"
 
 struct server;
 struct server_logs;

@@ -7,14 +7,14 @@
 #include "common/base/mem.h"
 #include "common/base/poll_delay.h"
 #include "common/rpc/rpc_schema.h"
+#include "features/service/default_scheme.h"
 #include "gateway/data/cluster_map_durability.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
-#include "server/cluster/dir_change.h"
+#include "server/cluster/disks/dir_change.h"
 #include "server/cluster/durability_rule.h"
 #include "server/server.h"
-#include "service/default_scheme.h"
 
 #define POLL_MS 3000
 #define SETTING_ARENA_BYTES (64u << 10)

@@ -5,9 +5,9 @@
 #include "common/base/mem.h"
 #include "common/io/certificate_parts.h"
 #include "common/io/timed_socket.h"
+#include "features/service/json_set.h"
 #include "server/cluster/machine_json.h"
 #include "server/supervisor/peers/peer_socket.h"
-#include "service/json_set.h"
 
 #include <argon2.h>
 #include <netinet/in.h>

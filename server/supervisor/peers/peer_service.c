@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/service/json_set.h"
 #include "server/supervisor/leader_calls.h"
 #include "server/supervisor/machine_keys.h"
 #include "server/supervisor/machine_restore.h"
@@ -10,7 +11,6 @@
 #include "server/supervisor/peers/peer_listener.h"
 #include "server/supervisor/peers/peer_survey.h"
 #include "server/supervisor/share_dealer.h"
-#include "service/json_set.h"
 
 #include <string.h>
 

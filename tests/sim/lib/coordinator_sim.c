@@ -23,7 +23,7 @@ struct coordinator_sim {
     struct voter voter; /* nothing of it is used but its level and that it leads */
 };
 
-/* ---- service/wait.h: who waits lets the simulation go on ---- */
+/* ---- features/service/wait.h: who waits lets the simulation go on ---- */
 
 void waiter_init(struct waiter *waiter)
 {

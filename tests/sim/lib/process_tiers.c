@@ -2,11 +2,11 @@
 
 #include "common/base/crypto/block_cipher.h"
 #include "common/base/mem.h"
-#include "jobs/job_planner.h"
-#include "jobs/job_worker.h"
+#include "features/jobs/job_planner.h"
+#include "features/jobs/job_worker.h"
+#include "features/tiering/bundle_collector.h"
+#include "features/tiering/restore_worker.h"
 #include "tests/lib/tier_mock.h"
-#include "tiering/bundle_collector.h"
-#include "tiering/restore_worker.h"
 
 #define LATE_PUT_MS 70000 /* longer than a gateway stands still */
 

@@ -1,6 +1,6 @@
 /* On random layouts, a piece of the metadata backup survives whatever an object of the strongest class can. */
-#include "backup/piece_place.h"
 #include "common/cluster/placement.h"
+#include "features/backup/piece_place.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* The store of KMS records, as two processes see it. */
-#include "kms/kms_store.h"
+#include "features/kms/kms_store.h"
 #include "tests/lib/feature_world.h"
 
 #include <setjmp.h>

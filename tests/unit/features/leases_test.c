@@ -1,6 +1,6 @@
 /* The lease of a cache, and the lease of a row. */
 #include "common/base/leased_cache.h"
-#include "service/row_lease.h"
+#include "features/service/row_lease.h"
 #include "tests/lib/feature_world.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* When replication scans a bucket because the journal is not enough. */
-#include "replication/bucket/progress.h"
+#include "features/replication/bucket/progress.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 /* The role, the beat and the cursor of a site. */
-#include "replication/bucket/site_state.h"
-#include "replication/site/site_cursor.h"
-#include "replication/site/site_steps.h"
-#include "replication/site/site_takeover.h"
+#include "features/replication/bucket/site_state.h"
+#include "features/replication/site/site_cursor.h"
+#include "features/replication/site/site_steps.h"
+#include "features/replication/site/site_takeover.h"
 #include "tests/lib/feature_world.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* The pauses between calls to a service. */
-#include "remote/http/backoff.h"
+#include "features/remote/http/backoff.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,7 +4,7 @@
  * Method: signals interrupt the test's thread all the time, while a mock server on another thread answers late or never.
  */
 #include "common/io/timed_socket.h"
-#include "identity/federation/directory.h"
+#include "features/identity/federation/directory.h"
 #include "tests/lib/interrupter.h"
 #include "tests/lib/waiting.h"
 #include "tests/lib/wire_raw.h"

@@ -2,7 +2,7 @@
  * Goal: a worker has few rows under way while the metadata are busy, and many while they are not.
  * Method: times of answers, made up.
  */
-#include "jobs/job_pace.h"
+#include "features/jobs/job_pace.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

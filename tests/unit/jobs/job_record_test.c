@@ -2,10 +2,10 @@
  * Goal: the rows of jobs have the bytes of docs/formats/jobs.md, and no others are taken for them.
  * Method: bytes written by hand from that page; every beginning of them, and random changes; pages that end in the middle of a job.
  */
-#include "jobs/job_record.h"
+#include "features/jobs/job_record.h"
 
-#include "jobs/job_schedule.h"
-#include "jobs/reencrypt_job.h"
+#include "features/jobs/job_schedule.h"
+#include "features/jobs/reencrypt_job.h"
 #include "tests/lib/machine_fixture.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* When a job that comes again and again is due; times are those of a calendar. */
-#include "jobs/job_schedule.h"
+#include "features/jobs/job_schedule.h"
 
 #include "gateway/s3/s3_time.h"
 

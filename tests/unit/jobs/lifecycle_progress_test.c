@@ -2,7 +2,7 @@
  * Goal: what a bucket's rules have done is read as levels 4 and 5 write it, and transitions act only where the row says so.
  * Method: bytes written by hand from docs/formats/jobs.md.
  */
-#include "jobs/lifecycle/lifecycle_progress.h"
+#include "features/jobs/lifecycle/lifecycle_progress.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

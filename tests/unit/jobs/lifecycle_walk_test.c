@@ -3,7 +3,7 @@
  * Method: random puts, deletes and holds, with a model that knows since when each version was continuously past; between them the walk goes
  * on page by page over the real state machine, and what it proposes comes there late. Each answer is held against the model.
  */
-#include "jobs/lifecycle/lifecycle_walk.h"
+#include "features/jobs/lifecycle/lifecycle_walk.h"
 #include "metadata/machine/machine.h"
 #include "tests/lib/machine_fixture.h"
 

@@ -1,5 +1,5 @@
 /* The rules' clock: the wall clock where that can be true, and measured time where it cannot. */
-#include "jobs/lifecycle/rule_clock.h"
+#include "features/jobs/lifecycle/rule_clock.h"
 #include "tests/lib/machine_fixture.h"
 
 #include <setjmp.h>

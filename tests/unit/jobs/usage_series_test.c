@@ -1,5 +1,5 @@
 /* What a series comes to, for every span of random series, against a walk hour by hour. */
-#include "jobs/inventory/usage_series.h"
+#include "features/jobs/inventory/usage_series.h"
 
 #include "tests/lib/machine_fixture.h"
 

@@ -1,5 +1,5 @@
 /* Goal: the copy waits for metadata that is unavailable, but not for a record that it cannot decode. */
-#include "migration/copy/copy_lane.h"
+#include "features/migration/copy/copy_lane.h"
 #include "tests/lib/feature_world.h"
 
 #include <setjmp.h>

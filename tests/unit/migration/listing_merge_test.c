@@ -2,7 +2,7 @@
  * Merged listings equal those of a model, for random buckets, changes and page sizes. The metadata is the real state machine. The source is
  * a mock that sends pages of any length. Versions arrive in random order before every read of either side.
  */
-#include "migration/live/listing_merge.h"
+#include "features/migration/live/listing_merge.h"
 
 #include "gateway/s3/s3_listing.h"
 #include "gateway/s3/version_id.h"

@@ -2,10 +2,10 @@
  * Goal: a source's answers are read as it meant them, and a job's position never passes an unfinished key.
  * Method: seeded random listings in both layouts, a table of refusals, and keys that finish in a random order.
  */
+#include "features/migration/copy/key_window.h"
+#include "features/migration/source/source_answer.h"
 #include "gateway/s3/s3_time.h"
 #include "gateway/s3/s3_uri.h"
-#include "migration/copy/key_window.h"
-#include "migration/source/source_answer.h"
 #include "tests/lib/machine_fixture.h"
 
 #include <setjmp.h>

@@ -2,11 +2,11 @@
  * Goal: only a current, clean comparison lets a migration finish, and the finish restores exactly the source's lifecycle rules.
  * Method: jobs and rules drawn from a fixed seed.
  */
+#include "features/migration/buckets/held_rules.h"
+#include "features/migration/buckets/migration_notes.h"
+#include "features/migration/copy/migration_proof.h"
+#include "features/migration/source/source_count.h"
 #include "gateway/s3/documents/s3_documents.h"
-#include "migration/buckets/held_rules.h"
-#include "migration/buckets/migration_notes.h"
-#include "migration/copy/migration_proof.h"
-#include "migration/source/source_count.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

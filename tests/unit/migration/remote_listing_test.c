@@ -1,7 +1,7 @@
 /* Goal: a listing visits every version once however the service writes its markers, and a missing field is an error. */
+#include "features/remote/remote_answer.h"
+#include "features/remote/remote_listing.h"
 #include "gateway/s3/s3_uri.h"
-#include "remote/remote_answer.h"
-#include "remote/remote_listing.h"
 #include "tests/lib/machine_fixture.h"
 
 #include <setjmp.h>

@@ -2,7 +2,7 @@
  * Goal: a duty works again and again, and a stop returns when it neither works nor will: whether it sleeps or is at work.
  */
 #include "common/base/list.h"
-#include "service/cluster_duty.h"
+#include "features/service/cluster_duty.h"
 #include "tests/lib/waiting.h"
 
 #include <setjmp.h>

@@ -9,10 +9,10 @@
 #include "metadata/voter/voter_state.h"
 #include "server/admin/cluster/disk_holdings.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_layout.h"
 #include "server/cluster/cluster_level.h"
-#include "server/cluster/cluster_stand_in.h"
-#include "server/cluster/cluster_watch.h"
+#include "server/cluster/disks/cluster_layout.h"
+#include "server/cluster/disks/cluster_stand_in.h"
+#include "server/cluster/disks/cluster_watch.h"
 #include "tests/lib/turn_env.h"
 
 #include <setjmp.h>

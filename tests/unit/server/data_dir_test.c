@@ -3,7 +3,7 @@
  * locked, or vanish under the lock; links and files of others in a DIR that would be emptied. Real files, faults by the seam.
  */
 #include "common/base/mem.h"
-#include "secrets/sealed_credentials.h"
+#include "common/secrets/sealed_credentials.h"
 #include "server/datadir/data_dir.h"
 #include "server/datadir/folder_make.h"
 #include "server/datadir/process_identity.h"

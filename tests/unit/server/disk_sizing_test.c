@@ -1,5 +1,5 @@
 /* Goal: the disks of a process share its resources, and only fast media on large machines get more readers. */
-#include "server/cluster/disk_sizing.h"
+#include "server/cluster/disks/disk_sizing.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

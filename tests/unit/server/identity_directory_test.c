@@ -2,8 +2,8 @@
  * What a gateway knows of users while they change: when it looks, whom it believes, and how often it asks. Virtual time; the real state
  * machine with its index, without, and as a voter of level 8.
  */
-#include "identity/store/users_directory.h"
-#include "identity/store/users_read.h"
+#include "features/identity/store/users_directory.h"
+#include "features/identity/store/users_read.h"
 #include "tests/lib/identity_voter.h"
 #include "tests/lib/turn_env.h"
 

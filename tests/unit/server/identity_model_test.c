@@ -2,9 +2,9 @@
  * Goal: a set that is filled as it is asked, follows changes and is shrunk says of every key what the records say at its revision.
  * Method: seeded; users, groups and policies change in the real state machine, also between the queries of one reading, and in an array.
  */
+#include "features/identity/store/users_read.h"
 #include "gateway/access/identity_login.h"
 #include "gateway/access/policy/policy.h"
-#include "identity/store/users_read.h"
 #include "tests/lib/identity_voter.h"
 #include "tests/lib/turn_env.h"
 

@@ -1,8 +1,8 @@
 /* Loops ask who a key belongs to while its record changes under them; under ThreadSanitizer too. */
 #include "common/base/list.h"
 #include "common/base/thread_shard.h"
-#include "identity/store/users_directory.h"
-#include "identity/store/users_read.h"
+#include "features/identity/store/users_directory.h"
+#include "features/identity/store/users_read.h"
 #include "tests/lib/identity_voter.h"
 
 #include <errno.h>

@@ -3,9 +3,9 @@
  * with every algorithm, are in tests/iam.
  */
 #include "common/base/base64.h"
-#include "identity/federation/directory.h"
-#include "identity/federation/jwt.h"
-#include "remote/http/address_filter.h"
+#include "features/identity/federation/directory.h"
+#include "features/identity/federation/jwt.h"
+#include "features/remote/http/address_filter.h"
 
 #include <arpa/inet.h>
 #include <openssl/evp.h>

@@ -1,5 +1,5 @@
 /* Shares of the master key, and holders in memory whose writes end at any point. */
-#include "secrets/key_holders.h"
+#include "common/secrets/key_holders.h"
 
 #include "common/base/mem.h"
 #include "server/cluster/keys/dir_keys.h"

@@ -1,7 +1,7 @@
 /* Blobs, names and the cache of the KMS. The vectors are made with Python's hmac and cryptography from docs/formats/keys.md. */
 #include "common/base/hex.h"
-#include "kms/external/key_cache.h"
-#include "kms/kms_blob.h"
+#include "features/kms/external/key_cache.h"
+#include "features/kms/kms_blob.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* Goal: with 1,024 nodes, heartbeats stay small, gateways learn of every offline disk, and what exceeds a limit is refused. */
 #include "server/cluster/cluster_limits.h"
-#include "server/cluster/disk_changes_pull.h"
+#include "server/cluster/disks/disk_changes_pull.h"
 #include "tests/lib/hearing_world.h"
 #include "tests/lib/machine_fixture.h"
 

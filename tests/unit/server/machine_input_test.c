@@ -1,6 +1,6 @@
 /* What a machine of a cluster parses: the list of machines, the table of mounts and its own record. */
 #include "common/base/mem.h"
-#include "secrets/text_file.h"
+#include "common/secrets/text_file.h"
 #include "server/config/machine_list.h"
 #include "server/datadir/machine_file.h"
 #include "server/supervisor/mount_place.h"

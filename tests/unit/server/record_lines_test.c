@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "telemetry/record_lines.h"
+#include "features/telemetry/record_lines.h"
 
 #include <jansson.h>
 

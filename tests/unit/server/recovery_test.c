@@ -1,7 +1,7 @@
 /* Seeded properties of what a recovery relies on: its file, the CA bundle, the address book, key copies and the status's advice. */
 #include "common/base/mem.h"
 #include "common/io/certificate.h"
-#include "kms/key_copy_set.h"
+#include "features/kms/key_copy_set.h"
 #include "server/admin/cluster/status_advice.h"
 #include "server/datadir/authority_bundle.h"
 #include "server/datadir/recovery_file.h"

@@ -1,8 +1,8 @@
 /* What replication parses: rates by the hour, its progress, and the manifests and parcels of other clusters. */
+#include "features/remote/pool/remote_config.h"
+#include "features/replication/bucket/progress.h"
 #include "gateway/handlers/replica_parcel.h"
 #include "gateway/request/object/replica_manifest.h"
-#include "remote/pool/remote_config.h"
-#include "replication/bucket/progress.h"
 #include "tests/lib/machine_fixture.h"
 
 #include <setjmp.h>

@@ -2,7 +2,7 @@
  * Goal: a salvage chooses a placement group that can name the disks of all of an extent's shards. The map is made by hand.
  */
 #include "metadata/machine/disk_groups.h"
-#include "server/fsck/salvage_parts.h"
+#include "server/recovery/salvage/salvage_parts.h"
 #include "server/server.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* Whose restore runs next, and how much space restores may take, with seeded random queues. */
-#include "tiering/restore_queue.h"
+#include "features/tiering/restore_queue.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Stores and their copies around one modeled remote, with seeded crashes, lost PUTs and late PUTs. */
-#include "tiering/tier_owner.h"
+#include "features/tiering/tier_owner.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

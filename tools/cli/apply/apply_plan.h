@@ -7,7 +7,7 @@
 #define TOOLS_CLI_APPLY_APPLY_PLAN_H
 
 #include "common/base/id.h"
-#include "remote/s3_client.h"
+#include "features/remote/s3_client.h"
 #include "tools/cli/admin_http.h"
 #include "tools/cli/apply/apply_file.h"
 

@@ -2,7 +2,7 @@
 #ifndef TOOLS_CLI_CLUSTER_BACKUP_DESTINATION_H
 #define TOOLS_CLI_CLUSTER_BACKUP_DESTINATION_H
 
-#include "remote/backup_list.h"
+#include "features/remote/backup_list.h"
 #include "tools/cli/admin_run.h"
 
 struct backup_destination {

@@ -2,7 +2,7 @@
 #ifndef TOOLS_CLI_CLUSTER_BACKUP_SOURCE_H
 #define TOOLS_CLI_CLUSTER_BACKUP_SOURCE_H
 
-#include "remote/backup_list.h"
+#include "features/remote/backup_list.h"
 #include "tools/cli/admin_http.h"
 
 struct backup_source {

@@ -9,7 +9,7 @@
 #ifndef TOOLS_CLI_CLUSTER_BACKUP_THIN_H
 #define TOOLS_CLI_CLUSTER_BACKUP_THIN_H
 
-#include "remote/backup_list.h"
+#include "features/remote/backup_list.h"
 
 #include <time.h>
 

@@ -12,7 +12,7 @@
 #include "common/base/env.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
-#include "remote/backup_transfer.h"
+#include "features/remote/backup_transfer.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/cluster/backup_destination.h"
 #include "tools/cli/cluster/backup_source.h"

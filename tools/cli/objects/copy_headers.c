@@ -1,7 +1,7 @@
 #include "tools/cli/objects/copy_headers.h"
 
+#include "features/remote/remote_answer.h"
 #include "gateway/s3/s3_uri.h"
-#include "remote/remote_answer.h"
 #include "tools/cli/objects/multipart.h"
 #include "tools/cli/objects/object_head.h"
 

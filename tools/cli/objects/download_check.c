@@ -1,7 +1,7 @@
 #include "tools/cli/objects/download_check.h"
 
 #include "common/base/assert.h"
-#include "remote/remote_answer.h"
+#include "features/remote/remote_answer.h"
 #include "tools/cli/objects/s3_session.h"
 
 #include <sys/param.h>

@@ -7,7 +7,7 @@
 #define TOOLS_CLI_OBJECTS_DOWNLOAD_CHECK_H
 
 #include "common/base/checksum.h"
-#include "remote/s3_link.h"
+#include "features/remote/s3_link.h"
 
 struct download_check {
     struct checksum_value expected; /* CHECKSUM_NONE: the object has nothing to compare with */

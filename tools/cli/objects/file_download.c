@@ -6,7 +6,7 @@
 #include "tools/cli/objects/file_download.h"
 
 #include "common/base/mem.h"
-#include "remote/remote_answer.h"
+#include "features/remote/remote_answer.h"
 #include "tools/cli/objects/download_check.h"
 #include "tools/cli/objects/move_source.h"
 #include "tools/cli/objects/object_head.h"

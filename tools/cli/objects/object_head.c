@@ -1,7 +1,7 @@
 #include "tools/cli/objects/object_head.h"
 
+#include "features/remote/remote_answer.h"
 #include "gateway/s3/s3_meta.h"
-#include "remote/remote_answer.h"
 #include "tools/cli/objects/object_listing.h"
 
 static void request_init(struct s3_call *request, const char *method, const struct object_url *url, const char *version_id)

@@ -1,10 +1,10 @@
 #include "tools/cli/objects/object_listing.h"
 
 #include "common/messages/metadata_messages.h"
+#include "features/remote/remote_answer.h"
+#include "features/remote/remote_listing.h"
 #include "gateway/s3/s3_time.h"
 #include "gateway/s3/s3_uri.h"
-#include "remote/remote_answer.h"
-#include "remote/remote_listing.h"
 
 #include <stdio.h>
 

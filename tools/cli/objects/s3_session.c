@@ -1,7 +1,7 @@
 #include "tools/cli/objects/s3_session.h"
 
-#include "remote/http/backoff.h"
-#include "remote/remote_answer.h"
+#include "features/remote/http/backoff.h"
+#include "features/remote/remote_answer.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/connection_probe.h"
 #include "tools/cli/objects/interrupt.h"

@@ -2,8 +2,8 @@
 #ifndef TOOLS_CLI_OBJECTS_S3_SESSION_H
 #define TOOLS_CLI_OBJECTS_S3_SESSION_H
 
+#include "features/remote/s3_link.h"
 #include "gateway/s3/documents/s3_xml_tree.h"
-#include "remote/s3_link.h"
 #include "tools/cli/command/command_call.h"
 #include "tools/cli/objects/object_url.h"
 

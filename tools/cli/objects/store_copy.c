@@ -9,8 +9,8 @@
 
 #include "common/base/env.h"
 #include "common/base/mem.h"
+#include "features/remote/remote_answer.h"
 #include "gateway/s3/s3_uri.h"
-#include "remote/remote_answer.h"
 #include "tools/cli/objects/copy_headers.h"
 #include "tools/cli/objects/move_source.h"
 #include "tools/cli/objects/multipart.h"

@@ -2,7 +2,7 @@
 #include "common/base/gzip.h"
 #include "common/base/mem.h"
 #include "common/base/safe_text.h"
-#include "telemetry/search/audit_filter.h"
+#include "features/telemetry/search/audit_filter.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/terminal.h"

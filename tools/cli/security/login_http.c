@@ -1,7 +1,7 @@
 #include "tools/cli/security/login_http.h"
 
 #include "common/base/mem.h"
-#include "remote/http/http_client.h"
+#include "features/remote/http/http_client.h"
 
 #include <ctype.h>
 

@@ -1,0 +1,31 @@
+/* remote_schedule - the settings of the scheduled backup to a remote (docs/formats/backup.md). Calls block. */
+#ifndef FEATURES_BACKUP_REMOTE_SCHEDULE_H
+#define FEATURES_BACKUP_REMOTE_SCHEDULE_H
+
+#include "features/remote/s3_client.h"
+#include "features/service/service_context.h"
+
+struct remote_schedule {
+    /* The operator's. */
+    bool was_ever_set;
+    char remote[META_REMOTE_NAME_BYTES_MAX + 1]; /* empty: it is off */
+    char bucket[BUCKET_NAME_BYTES_MAX + 1], prefix[S3_TEXT_BYTES];
+    uint64_t every_s, keep_s; /* the latter 0: nothing is deleted */
+    uint64_t set_ms, term;    /* when it was set */
+
+    /* The leader's. They are 0 after the schedule was set. */
+    uint64_t run;       /* of the last backup that was begun */
+    uint64_t moment_ms; /* of the last one that was completed */
+};
+
+MUST_CHECK enum errc remote_schedule_get(struct service_context *process, struct remote_schedule *ret, struct error *e);
+MUST_CHECK enum errc remote_schedule_put(struct service_context *process, const struct remote_schedule *schedule, struct error *e);
+MUST_CHECK enum errc remote_schedule_put_progress(struct service_context *process, const struct remote_schedule *schedule, struct error *e);
+
+/* No restore lies between them (voter_new_history_term()). */
+static inline bool terms_share_history(uint64_t a, uint64_t b)
+{
+    return (a > b ? a - b : b - a) < (UINT64_C(1) << 24);
+}
+
+#endif

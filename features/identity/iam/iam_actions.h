@@ -1,0 +1,11 @@
+/*
+ * iam_actions - the actions of IAM, by their names.
+ */
+#ifndef IDENTITY_IAM_IAM_ACTIONS_H
+#define IDENTITY_IAM_IAM_ACTIONS_H
+
+#include "features/identity/iam/query_call.h"
+
+extern const struct query_service iam_service;
+
+#endif

@@ -1,0 +1,14 @@
+/*
+ * compress_job - jobs that compress stored versions, or expand them again (docs/features/compression.md).
+ *
+ * Each reference is rewritten in its own class and medium, and nothing that a client sees changes. A version that is interrupted stays
+ * readable, and a later run continues with the references that are left.
+ */
+#ifndef FEATURES_JOBS_COMPRESS_JOB_H
+#define FEATURES_JOBS_COMPRESS_JOB_H
+
+#include "features/jobs/job_kind.h"
+
+extern const struct job_kind compress_job, expand_job;
+
+#endif

@@ -1,8 +1,0 @@
-/* root_keys - the user of root's account that holds root's further access keys, since root has no record to keep them in. */
-#ifndef IDENTITY_STORE_ROOT_KEYS_H
-#define IDENTITY_STORE_ROOT_KEYS_H
-
-#define ROOT_KEY_HOLDER "root-service-accounts" /* made with the first key */
-#define ROOT_KEY_POLICY "readwrite"
-
-#endif

@@ -1,9 +1,0 @@
-/* usage_plan - takes a sample of usage in the first round of each hour. */
-#ifndef JOBS_INVENTORY_USAGE_PLAN_H
-#define JOBS_INVENTORY_USAGE_PLAN_H
-
-#include "jobs/job_planner.h"
-
-extern const struct job_plan usage_plan;
-
-#endif

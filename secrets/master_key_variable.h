@@ -1,9 +1,0 @@
-/* master_key_variable - MinIO's variable for a key that the operator holds, as NAME:BASE64. */
-#ifndef SECRETS_MASTER_KEY_VARIABLE_H
-#define SECRETS_MASTER_KEY_VARIABLE_H
-
-#define MASTER_KEY_VARIABLE "MINIO_KMS_SECRET_KEY"
-/* In place of a key file's path, it makes master_key_file_read() read the variable. */
-#define MASTER_KEY_VARIABLE_PATH "$" MASTER_KEY_VARIABLE
-
-#endif

@@ -1,9 +1,0 @@
-/* server_restore - `cairn recovery restore DIR...`: gives a stopped single server the metadata of a remote backup. */
-#ifndef SERVER_RESTORE_SERVER_RESTORE_H
-#define SERVER_RESTORE_SERVER_RESTORE_H
-
-#include "server/restore/restore_session.h"
-
-MUST_CHECK enum errc server_restore_run(struct restore_session *session, struct error *e);
-
-#endif
