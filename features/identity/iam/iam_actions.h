@@ -1,8 +1,8 @@
 /*
  * iam_actions - the actions of IAM, by their names.
  */
-#ifndef IDENTITY_IAM_IAM_ACTIONS_H
-#define IDENTITY_IAM_IAM_ACTIONS_H
+#ifndef FEATURES_IDENTITY_IAM_IAM_ACTIONS_H
+#define FEATURES_IDENTITY_IAM_IAM_ACTIONS_H
 
 #include "features/identity/iam/query_call.h"
 

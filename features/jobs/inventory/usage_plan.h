@@ -1,6 +1,6 @@
 /* usage_plan - takes a sample of usage in the first round of each hour. */
-#ifndef JOBS_INVENTORY_USAGE_PLAN_H
-#define JOBS_INVENTORY_USAGE_PLAN_H
+#ifndef FEATURES_JOBS_INVENTORY_USAGE_PLAN_H
+#define FEATURES_JOBS_INVENTORY_USAGE_PLAN_H
 
 #include "features/jobs/job_planner.h"
 
