@@ -6,7 +6,7 @@ if(NOT h2o_source)
     set(h2o_source ${CMAKE_SOURCE_DIR}/build/sources/h2o)
     file(LOCK ${h2o_source}.lock GUARD FILE) # several presets may be configured at once
     if(NOT EXISTS ${h2o_source}/cairn-version)
-        execute_process(COMMAND python3 -B ${CMAKE_SOURCE_DIR}/tools/dist/dist.py h2o RESULT_VARIABLE failed)
+        execute_process(COMMAND ${CMAKE_SOURCE_DIR}/tools/dist/dist.py h2o WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} RESULT_VARIABLE failed)
         if(failed)
             message(FATAL_ERROR "The source of h2o could not be fetched. Name a copy with -DCAIRN_H2O_SOURCE=FOLDER.")
         endif()

@@ -15,13 +15,13 @@ import pytest
 
 sys.dont_write_bytecode = True
 
-from runner import catalog, preparation  # noqa: E402
-from runner.catalog import CatalogError, Suite  # noqa: E402
-from runner.pool import OutOfTime, Pool, jobs_for  # noqa: E402
-from runner.preparation import PreparationError  # noqa: E402
-from runner.records import Recorder  # noqa: E402
-from runner.results import Result  # noqa: E402
-from runner.tally import Tally  # noqa: E402
+from tests.runner import catalog, preparation  # noqa: E402
+from tests.runner.catalog import CatalogError, Suite  # noqa: E402
+from tests.runner.pool import OutOfTime, Pool, jobs_for  # noqa: E402
+from tests.runner.preparation import PreparationError  # noqa: E402
+from tests.runner.records import Recorder  # noqa: E402
+from tests.runner.results import Result  # noqa: E402
+from tests.runner.tally import Tally  # noqa: E402
 
 OUTPUT_LINES = 400
 TALLY = pytest.StashKey[Tally]()

@@ -1,9 +1,9 @@
 #!/bin/bash
 # Installs what the test runner needs, and starts it. See tests/run.sh --help, and docs/internals/testing.md.
 set -u
-cd "$(dirname "$0")" || exit 1
-if ! ../tools/install.sh build test; then
+cd "$(dirname "$0")/.." || exit 1
+if ! tools/install.sh build test; then
     echo "0 passed, 1 failed, 0 skipped"
     exit 1
 fi
-exec setpriv --pdeathsig TERM /usr/bin/python3 -B -m runner "$@"
+exec setpriv --pdeathsig TERM /usr/bin/python3 -B -m tests.runner "$@"

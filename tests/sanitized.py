@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Runs the suites of identities, keys, replication, migration, tiering, tenants and the console's APIs under a sanitizer.
 
 usage: tests/sanitized.py asan|tsan --list
@@ -12,7 +12,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from runner import catalog
+from tests.runner import catalog
 
 SUITES = ["iam", "roles", "sessions", "kms", "replication", "sites",
           "tenant_gate", "tenant_effects", "tenant_rights", "tenant_limits", "tenant_owners", "tenant_authors", "tenant_jobs",

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Generates the pages about options and commands from server/config/option_rows.c and tools/cli/command/commands.def.
 
     tools/option_pages.py           writes them
@@ -13,7 +13,7 @@ import sys
 import textwrap
 from typing import Callable, NamedTuple
 
-from command_rows import ROOT, Command, Option, commands_read, records
+from tools.command_rows import ROOT, Command, Option, commands_read, records
 
 BEGIN, END = "made by tools/option_pages.py", "end of what tools/option_pages.py makes"
 ROLES = ("server", "metadata", "storage-node", "gateway")

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Makes the tables of docs/internals/s3-behaviors.md out of the operation table and the wire tests, so that they say nothing else.
 
     tools/s3_table.py           prints them; `make docs` adds them to that page
@@ -32,13 +32,11 @@ def cases():
     """{operation: [(behaviour, source, differs, file, function)]}. The modules are loaded, not run: no client library is needed."""
     found = {}
     folder = os.path.join(ROOT, "tests", "s3")
-    sys.dont_write_bytecode = True
-    sys.path.insert(0, folder)
-    sys.modules["sdk"] = unittest.mock.MagicMock()
+    sys.modules["tests.s3.sdk"] = unittest.mock.MagicMock()
     for path in sorted(glob.glob(os.path.join(folder, "s3_*.py"))):
-        importlib.import_module(os.path.basename(path)[:-3])
-    for module, operation, behaviour, source, differs, function in sys.modules["s3_world"].CASES:
-        found.setdefault(operation, []).append((behaviour, source, differs, module + ".py", function.__name__))
+        importlib.import_module("tests.s3." + os.path.basename(path)[:-3])
+    for module, operation, behaviour, source, differs, function in sys.modules["tests.s3.s3_world"].CASES:
+        found.setdefault(operation, []).append((behaviour, source, differs, module.removeprefix("tests.s3.") + ".py", function.__name__))
     return found
 
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Differential test of policies: random policies and requests, made so that they often match, are decided by our engine and by
 the reference evaluator. Usage: policy_differential.py path/to/policy_verify [count [seed]]."""
 import json
@@ -7,7 +7,7 @@ import subprocess
 import sys
 from collections import Counter
 
-import policy_reference
+from tests.access import policy_reference
 
 REQUESTS = 20   # for each policy
 BATCH = 2000    # policies asked at a time

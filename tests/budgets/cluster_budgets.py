@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What a large PUT and GET cost all processes of a cluster together, in copies, checksums and calls to the system.
 
     pytest --suite=cluster_budgets
@@ -11,16 +11,12 @@ import sys
 import tempfile
 from pathlib import Path
 
-sys.dont_write_bytecode = True
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib"), os.path.join(ROOT, "tools", "bench")]
-
-from counter import Counter, Skip, equal, true  # noqa: E402
-from local_cluster import Cluster  # noqa: E402
-from meters import Calls, Memory, threads  # noqa: E402
-from page_cache import need_reads_from_memory  # noqa: E402
-from run_budgets import LIBRARY, need_library  # noqa: E402
-from s3http import S3  # noqa: E402
+from tests.budgets.meters import Calls, Memory, threads
+from tests.budgets.run_budgets import LIBRARY, need_library
+from tests.clients.lib.counter import Counter, Skip, equal, true
+from tests.clients.lib.page_cache import need_reads_from_memory
+from tests.clients.lib.s3http import S3
+from tools.bench.local_cluster import Cluster
 
 PROGRAM = os.path.join(os.path.dirname(LIBRARY), "cairn_counted")
 MIB = 32

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The process-wide locks that one PUT and one GET take in `cairn server` and in a gateway, against the budget below.
 
     tests/budgets/lock_budgets.py [WORD...]      only the rows that hold each WORD: lock_budgets.py GET 4KiB
@@ -19,18 +19,14 @@ from functools import cache, partial
 from pathlib import Path
 from typing import NamedTuple
 
-sys.dont_write_bytecode = True
-ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / "clients" / "lib"), str(ROOT / "tools" / "bench")]
-
-import counter  # noqa: E402
-from counter import equal, true  # noqa: E402
-from local_cluster import Cluster  # noqa: E402
-from meters import Clock, each_thread  # noqa: E402
-from run_budgets import LIBRARY, need_library  # noqa: E402
-from s3http import S3  # noqa: E402
-from server import Server  # noqa: E402
-from tls_server import TlsServer  # noqa: E402
+from tests.budgets.meters import Clock, each_thread
+from tests.budgets.run_budgets import LIBRARY, need_library
+from tests.clients.lib import counter
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.server import Server
+from tests.clients.lib.tls_server import TlsServer
+from tools.bench.local_cluster import Cluster
 
 PROGRAM = Path(LIBRARY).with_name("cairn_locks")
 LOOPS = 12

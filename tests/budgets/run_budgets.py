@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What one PUT and one GET cost the server, in counts that no load and no slow machine changes, against the written budget.
 
     tests/budgets/run_budgets.py [WORD...]      only rows of budgets.txt that hold each WORD: run_budgets.py PUT 4KiB
@@ -11,16 +11,13 @@ import shutil
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
+from tests.budgets.meters import Calls, Clock, Instructions, Memory
+from tests.clients.lib.counter import Counter, Skip, equal, true
+from tests.clients.lib.server import Server
+from tests.clients.lib.tls_server import TlsServer
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib")]
-
-from counter import Counter, Skip, equal, true  # noqa: E402
-from meters import Calls, Clock, Instructions, Memory  # noqa: E402
-from server import Server  # noqa: E402
-from tls_server import TlsServer  # noqa: E402
-
 BUDGETS = os.path.join(HERE, "budgets.txt")
 LIBRARY = os.path.join(ROOT, "build", "release", "tests", "libbudget_counters.so")
 COLUMNS = [*Memory.WHAT, *Calls.WHAT, *Instructions.WHAT]

@@ -7,14 +7,11 @@ import random
 import shutil
 import signal
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
-
-from links import DROP, both_ways  # noqa: E402
-from ports import cluster_ports  # noqa: E402
-from waiting import PATIENCE_SECONDS, until  # noqa: E402
+from tests.chaos.links import DROP, both_ways
+from tests.clients.lib.ports import cluster_ports
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 

@@ -1,18 +1,16 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The status names the links that a proxy cuts, and no others.
 
     tests/chaos/failing_links.py [CASE...]
 """
 import http.client
 
-from links import DROP, RESET, both_ways
-from status_world import BODY, advice, cluster_of, run
-from stream_links import StreamLinks
-
-# isort: split
-from past_program import program_of
-from server_world import equal, has, true
-from waiting import until
+from tests.chaos.links import DROP, RESET, both_ways
+from tests.chaos.status_world import BODY, advice, cluster_of, run
+from tests.chaos.stream_links import StreamLinks
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.waiting import until
+from tests.server.server_world import equal, has, true
 
 
 def proxied_cluster(world, **shape):

@@ -2,8 +2,8 @@
 import collections
 import json
 
-import linear
-from linear import OK, UNKNOWN_VERDICT, VIOLATION
+from tests.chaos import linear
+from tests.chaos.linear import OK, UNKNOWN_VERDICT, VIOLATION
 
 Finding = collections.namedtuple("Finding", "verdict key what history")
 

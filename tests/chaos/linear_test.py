@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The checker of histories against histories whose verdict is known, and against every order of small random ones.
 
     tests/chaos/linear_test.py [CASE...]
@@ -11,14 +11,9 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(os.path.dirname(HERE), "clients", "lib")]
-
-from counter import Counter, choose, equal, true  # noqa: E402
-import history  # noqa: E402
-import linear  # noqa: E402
-from linear import ABSENT, OK, UNKNOWN_VERDICT, VIOLATION, op  # noqa: E402
+from tests.chaos import history, linear
+from tests.chaos.linear import ABSENT, OK, UNKNOWN_VERDICT, VIOLATION, op
+from tests.clients.lib.counter import Counter, choose, equal, true
 
 
 def put(call, back, value):

@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Each harm does to a link what links.py says, on loopback and between namespaces; and the shapes of partitions.
 
     tests/chaos/links_test.py [CASE...]
 """
-import os
 import random
 import shutil
 import subprocess
@@ -11,17 +10,12 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "clients", "lib")]
-
-import packet_links  # noqa: E402
-import partitions  # noqa: E402
-from counter import Counter, NeedsPrivilege, Skip, choose, equal, true  # noqa: E402
-from links import DELAY, DELAY_S, DROP, RESET, STALL, both_ways  # noqa: E402
-from ports import free_port  # noqa: E402
-from stream_links import StreamLinks  # noqa: E402
-from waiting import PATIENCE_SECONDS, until  # noqa: E402
+from tests.chaos import packet_links, partitions
+from tests.chaos.links import DELAY, DELAY_S, DROP, RESET, STALL, both_ways
+from tests.chaos.stream_links import StreamLinks
+from tests.clients.lib.counter import Counter, NeedsPrivilege, Skip, choose, equal, true
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
 
 SILENCE_S = 1  # how long the client listens where nothing may come
 # Answers each byte. It reports an "h", and answers that only after a line on its input.

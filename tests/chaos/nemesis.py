@@ -10,11 +10,11 @@ import collections
 import heapq
 import time
 
-import latency
-import partitions
-from links import DELAY, DROP, RESET, STALL, both_ways
-from schedule import GRAVE_FAULTS
-from waiting import NotReached, until
+from tests.chaos import partitions
+from tests.chaos.links import DELAY, DROP, RESET, STALL, both_ways
+from tests.chaos.schedule import GRAVE_FAULTS
+from tests.clients.lib import latency
+from tests.clients.lib.waiting import NotReached, until
 
 BACK_S = 30     # from the end of a partition until all serve again
 

@@ -7,7 +7,7 @@ import os
 import socket
 import struct
 
-from links import DELAY, DELAY_S, RESET, STALL
+from tests.chaos.links import DELAY, DELAY_S, RESET, STALL
 
 FIN, SYN, RST, ACK = 1, 2, 4, 16
 

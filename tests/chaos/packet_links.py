@@ -17,8 +17,8 @@ import struct
 import subprocess
 import sys
 
-from links import Links
-from packet_carrier import carry
+from tests.chaos.links import Links
+from tests.chaos.packet_carrier import carry
 
 CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET = 0x00020000, 0x20000000, 0x40000000
 PR_SET_PDEATHSIG = 1

@@ -3,7 +3,7 @@
 A shape is drawn as (names, more) before the run, and turned into groups of links when its time has come. Groups are cut one after
 the other and restored in an order of their own; all shapes but "swizzled" have one.
 """
-from links import both_ways
+from tests.chaos.links import both_ways
 
 SHAPES = ("half", "leader", "ring", "swizzled")
 

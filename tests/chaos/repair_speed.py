@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """How long a cluster of processes takes to rebuild a lost node, and what a client notices of it.
 
     tests/chaos/repair_speed.py [--nodes 7] [--lost-mib 128] [--mbit 1000] [--client]
@@ -17,13 +17,9 @@ import tempfile
 import threading
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "clients", "lib")]
-
-import packet_links  # noqa: E402
-from chaos_cluster import ChaosCluster  # noqa: E402
-from s3http import S3  # noqa: E402
+from tests.chaos import packet_links
+from tests.chaos.chaos_cluster import ChaosCluster
+from tests.clients.lib.s3http import S3
 
 OBJECT_BYTES, SMALL_BYTES, SMALL_COUNT = 16 << 20, 200_000, 20
 QUIET_S = 8  # the node is seen to be away, and the others that no client writes any more

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Chaos: a real cluster under load while processes are killed, stopped and cut off from each other, system calls fail, clocks are
 wrong, a disk is full, wiped, damaged or in the wrong machine, and nodes come and go; then everything is healed, and what the clients
 saw must be in order.
@@ -22,23 +22,13 @@ import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path[:0] = [HERE, os.path.join(ROOT, "tests", "clients", "lib")]
-
-import history  # noqa: E402
-import linear  # noqa: E402
-import nemesis  # noqa: E402
-import packet_links  # noqa: E402
-import schedule  # noqa: E402
-import scratch  # noqa: E402
-import stream_links  # noqa: E402
-from chaos_cluster import ChaosCluster  # noqa: E402
-from counter import Counter, NeedsPrivilege, Skip, true  # noqa: E402
-from s3http import S3, Broken  # noqa: E402
-from waiting import PATIENCE_SECONDS, until  # noqa: E402
-from workload import BUCKET, NO_ANSWER, Odd, Worker, run_worker  # noqa: E402
+from tests.chaos import history, linear, nemesis, packet_links, schedule, stream_links
+from tests.chaos.chaos_cluster import ChaosCluster
+from tests.chaos.workload import BUCKET, NO_ANSWER, Odd, Worker, run_worker
+from tests.clients.lib import scratch
+from tests.clients.lib.counter import Counter, NeedsPrivilege, Skip, true
+from tests.clients.lib.s3http import S3, Broken
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
 
 NODES, DISKS, GATEWAYS, BUDGET = 6, 2, 2, 2  # 4+2
 WHOLE_S = 180   # from healing to full strength, and once more for every read

@@ -7,7 +7,7 @@ keeps what it has written, so that nothing may be lost even then.
 import collections
 import random
 
-import partitions
+from tests.chaos import partitions
 
 Event = collections.namedtuple("Event", "at kind names lasts more")
 

@@ -2,13 +2,10 @@
 import contextlib
 import os
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "server"))
-
-from chaos_cluster import BINARY, ChaosCluster
-from server_world import S3, equal, run_cases
-from waiting import until
+from tests.chaos.chaos_cluster import BINARY, ChaosCluster
+from tests.clients.lib.waiting import until
+from tests.server.server_world import S3, equal, run_cases
 
 BODY = bytes(range(256)) * 4096
 

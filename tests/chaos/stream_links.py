@@ -9,7 +9,7 @@ import asyncio
 import os
 import socket
 
-from links import DELAY, DELAY_S, DROP, RESET, STALL, Links
+from tests.chaos.links import DELAY, DELAY_S, DROP, RESET, STALL, Links
 
 PIECE = 1 << 16
 

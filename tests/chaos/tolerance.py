@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What the status says may fail, crowded and narrow stripes, and the durability rule.
 
     tests/chaos/tolerance.py [CASE...]
@@ -6,11 +6,9 @@
 import os
 import shutil
 
-from status_world import BODY, advice, cluster_of, run
-
-# isort: split
-from server_world import NeedsPrivilege, equal, has, true
-from waiting import until
+from tests.chaos.status_world import BODY, advice, cluster_of, run
+from tests.clients.lib.waiting import until
+from tests.server.server_world import NeedsPrivilege, equal, has, true
 
 
 def figures(status, domain):

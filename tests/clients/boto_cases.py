@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Every operation of the core through botocore. Run by client_boto3.py with CAIRN_ENDPOINT and keys in the environment.
 
     boto_cases.py boto3      Debian's boto3
@@ -15,11 +15,7 @@ import urllib.error
 import urllib.request
 import zlib
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.dont_write_bytecode = True
-sys.path.append(os.path.join(HERE, "lib"))
-
-from counter import Counter, NotApplicable, Skip, equal, true  # noqa: E402
+from tests.clients.lib.counter import Counter, NotApplicable, Skip, equal, true
 
 WHICH = sys.argv[1] if len(sys.argv) > 1 else "boto3"
 MIB = 1 << 20

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What botocore signs when nobody tells it how: URLs and forms of every addressing style. Run by client_boto3_defaults.py, with
 CAIRN_ENDPOINT, keys and CAIRN_DOMAIN, a base domain of the server, in the environment.
 
@@ -12,10 +12,6 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.dont_write_bytecode = True
-sys.path.append(os.path.join(HERE, "lib"))
-
 WHICH = sys.argv[1]
 if WHICH == "current":
     import awscli.botocore  # noqa: F401  it puts itself in the place of `botocore`
@@ -24,7 +20,7 @@ from botocore import __version__  # noqa: E402
 from botocore.config import Config  # noqa: E402
 from botocore.session import Session  # noqa: E402
 
-from counter import Counter, equal, true  # noqa: E402
+from tests.clients.lib.counter import Counter, equal, true
 
 ENDPOINT, DOMAIN = urllib.parse.urlsplit(os.environ["CAIRN_ENDPOINT"]), os.environ["CAIRN_DOMAIN"]
 KEY, BODY = "dir/a b+c&ü=%20.txt", b"content\n" * 1000

@@ -13,10 +13,8 @@ from boto3.s3.transfer import TransferConfig
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "lib"))
-
-from counter import Counter, equal, true
-from sealed import CUSTOMER, KEY, KEY_BASE64, SSE
+from tests.clients.lib.counter import Counter, equal, true
+from tests.clients.lib.sealed import CUSTOMER, KEY, KEY_BASE64, SSE
 
 ARN, OTHER_ARN = sys.argv[1:]
 B, MIB = "boto", 1 << 20

@@ -1,13 +1,10 @@
 """Run by client_boto3_newest.py, with CAIRN_ENDPOINT and keys in the environment."""
 import datetime
 import os
-import sys
 
 import boto3
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "lib"))
-
-from counter import Counter, equal, true  # noqa: E402
+from tests.clients.lib.counter import Counter, equal, true
 
 C = boto3.client("s3", endpoint_url=os.environ["CAIRN_ENDPOINT"], region_name="us-east-1")
 B, BODY = "newest", b"a part"

@@ -10,11 +10,10 @@ import socket
 import threading
 import time
 
-import auth_routes
-import latency
-from counter import NeedsPrivilege, equal, true
-from s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib import auth_routes, latency
+from tests.clients.lib.counter import NeedsPrivilege, equal, true
+from tests.clients.lib.s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
 
 SERVER_ARGS = ["--slow-failed-sign-ins", "off"]
 B = "auth-matrix"

@@ -1,8 +1,8 @@
 """A current aws-cli (version 1), out of the npm package that carries it for Lambda. New checksums by default."""
 import os
 
-import client_awscli
-from npm import unpack
+from tests.clients import client_awscli
+from tests.clients.lib.npm import unpack
 
 PACKAGE, VERSION = "@aws-cdk/asset-awscli-v1", "2.2.296"
 

@@ -8,9 +8,9 @@ import subprocess
 import sys
 import urllib.parse
 
-from client_awscli_current import folder
-from counter import NotApplicable, equal, true
-from ports import free_ports
+from tests.clients.client_awscli_current import folder
+from tests.clients.lib.counter import NotApplicable, equal, true
+from tests.clients.lib.ports import free_ports
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 WEBSITE_PORT = free_ports(1)[0]

@@ -5,10 +5,10 @@ import os
 import resource
 import socket
 
-import latency
-from counter import NeedsPrivilege, equal, true
-from s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib import latency
+from tests.clients.lib.counter import NeedsPrivilege, equal, true
+from tests.clients.lib.s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
 
 B = "bad-input"
 HELD = "cairn_download_budget_used_bytes"

@@ -2,8 +2,9 @@
 import os
 import re
 
-from counter import true
-from process import run as execute
+from tests.clients.lib.counter import true
+from tests.clients.lib.paths import python_path
+from tests.clients.lib.process import run as execute
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
@@ -13,7 +14,7 @@ def run(server, counter):
 
 
 def cases(server, counter, which, extra_env, program="boto_cases.py"):
-    env = dict(server.client_environment(), **extra_env)
+    env = {**server.client_environment(), **python_path(), **extra_env}
     text = execute(["/usr/bin/python3", os.path.join(HERE, program), which], env, status=None, timeout=900)
     print(text, end="", flush=True)
     match = re.search(r"^cases: (\d+) passed, (\d+) failed, (\d+) skipped$", text, re.M)

@@ -1,7 +1,7 @@
 """boto3 with no signature version given, which presigns with version 2, in every addressing style: boto_defaults.py, with the botocore of
 Debian and the current one."""
-import client_awscli_current
-import client_boto3
+from tests.clients import client_awscli_current, client_boto3
+from tests.clients.lib.paths import python_path
 
 DOMAIN = "s3.cairn.test"
 SERVER_ARGS = ["--domain", DOMAIN]
@@ -10,5 +10,5 @@ SERVER_ARGS = ["--domain", DOMAIN]
 def run(server, counter):
     client_boto3.cases(server, counter, "boto3", {"CAIRN_DOMAIN": DOMAIN}, "boto_defaults.py")
     if counter.case("boto3_defaults: the current botocore fetched", client_awscli_current.folder):
-        client_boto3.cases(server, counter, "current", {"CAIRN_DOMAIN": DOMAIN, "PYTHONPATH": client_awscli_current.folder()},
+        client_boto3.cases(server, counter, "current", {"CAIRN_DOMAIN": DOMAIN, **python_path(client_awscli_current.folder())},
                            "boto_defaults.py")

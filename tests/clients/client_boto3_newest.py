@@ -2,9 +2,10 @@
 import os
 import re
 
-from counter import true
-from process import run as execute
-from pypi import environment
+from tests.clients.lib.counter import true
+from tests.clients.lib.paths import python_path
+from tests.clients.lib.process import run as execute
+from tests.clients.lib.pypi import environment
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 PACKAGES = ["boto3==1.45.8"]
@@ -14,8 +15,8 @@ def run(server, counter):
     found = []
     if not counter.case("boto3_newest: fetched", lambda: found.append(environment("boto3-newest", PACKAGES))):
         return
-    text = execute([os.path.join(found[0], "python3"), os.path.join(HERE, "boto_newest.py")], server.client_environment(), status=None,
-                   timeout=300)
+    text = execute([os.path.join(found[0], "python3"), os.path.join(HERE, "boto_newest.py")],
+                   server.client_environment() | python_path(), status=None, timeout=300)
     print(text, end="", flush=True)
     match = re.search(r"^cases: (\d+) passed, (\d+) failed, (\d+) skipped$", text, re.M)
     if counter.case("boto3_newest: comes to its end", lambda: true(match is not None, text[-1500:])):

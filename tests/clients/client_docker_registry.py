@@ -4,9 +4,9 @@ import os
 import re
 import subprocess
 
-from counter import NotApplicable, Skip, true
-from process import need
-from server import ROOT
+from tests.clients.lib.counter import NotApplicable, Skip, true
+from tests.clients.lib.process import need
+from tests.clients.lib.server import ROOT
 
 PACKAGE = "github.com/docker/distribution/registry/storage/driver/s3-aws"
 CACHE = os.path.join(ROOT, "build", "clients")

@@ -4,15 +4,14 @@ import random
 import re
 import subprocess
 
-import client_boto3_newest
-import client_rclone_current
-from conda import programs
-from counter import Skip, equal, true
-from process import fill_tree, need, same_tree
-from process import run as execute
-from pypi import environment
-from s3http import md5_base64
-from sealed import CUSTOMER, KEY, kms_key, stored_as
+from tests.clients import client_boto3_newest, client_rclone_current
+from tests.clients.lib.conda import programs
+from tests.clients.lib.counter import Skip, equal, true
+from tests.clients.lib.paths import python_path
+from tests.clients.lib.process import fill_tree, need, run as execute, same_tree
+from tests.clients.lib.pypi import environment
+from tests.clients.lib.s3http import md5_base64
+from tests.clients.lib.sealed import CUSTOMER, KEY, kms_key, stored_as
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TLS = True
@@ -132,7 +131,7 @@ def boto3(server, counter, arn):
     found = []
     if counter.case("encryption: boto3 is fetched", lambda: found.append(environment("boto3-newest", client_boto3_newest.PACKAGES))):
         text = execute([os.path.join(found[0], "python3"), os.path.join(HERE, "boto_encryption.py"), arn, kms_key(server)],
-                       dict(server.client_environment(), AWS_CA_BUNDLE=server.cert), status=None)
+                       dict(server.client_environment(), AWS_CA_BUNDLE=server.cert, **python_path()), status=None)
         print(text, end="", flush=True)
         match = re.search(r"^cases: (\d+) passed, (\d+) failed, (\d+) skipped$", text, re.MULTILINE)
         if counter.case("encryption: boto3 comes to its end", lambda: true(match is not None, text[-1500:])):

@@ -2,8 +2,8 @@
 import os
 import re
 
-from counter import Skip
-from process import need, run as execute
+from tests.clients.lib.counter import Skip
+from tests.clients.lib.process import need, run as execute
 
 SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "fog", "fog.rb")
 

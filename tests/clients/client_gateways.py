@@ -7,11 +7,11 @@ import signal
 import threading
 import time
 
-import latency
-from counter import equal, true
-from s3http import Broken, quote
-from server import ServerFailed, read_metric
-from waiting import until
+from tests.clients.lib import latency
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.s3http import Broken, quote
+from tests.clients.lib.server import ServerFailed, read_metric
+from tests.clients.lib.waiting import until
 
 B = "two-gateways"
 VOTERS = 3

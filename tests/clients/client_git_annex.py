@@ -7,8 +7,8 @@ import os
 import socket
 import threading
 
-from counter import NeedsPrivilege, true
-from process import need, run as execute
+from tests.clients.lib.counter import NeedsPrivilege, true
+from tests.clients.lib.process import need, run as execute
 
 SERVER_ARGS = ["--any-region"]
 

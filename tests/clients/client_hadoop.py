@@ -5,11 +5,10 @@ import shutil
 import subprocess
 import tempfile
 
-from conda import CACHE
-from counter import Skip, true
-from process import need
-from process import run as execute
-from sealed import KEY_BASE64, kms_key, stored_as
+from tests.clients.lib.conda import CACHE
+from tests.clients.lib.counter import Skip, true
+from tests.clients.lib.process import need, run as execute
+from tests.clients.lib.sealed import KEY_BASE64, kms_key, stored_as
 
 TLS = True
 VERSION = "3.4.2"

@@ -4,11 +4,11 @@ import os
 import subprocess
 import urllib.request
 
-from conda import programs
-from counter import equal, true
-from process import fill_tree, run as execute
-from s3http import S3
-from waiting import until
+from tests.clients.lib.conda import programs
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.process import fill_tree, run as execute
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.waiting import until
 
 NOT_YET = {  # verb: what Cairn says of it
     ("admin", "config", "get", "m", "compression"): "cairn.ini",

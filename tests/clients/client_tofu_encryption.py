@@ -3,10 +3,10 @@ of client_tofu_aws.py."""
 import json
 import os
 
-from client_tofu_aws import CONFIGURATION, fetch
-from counter import equal
-from process import run as execute
-from sealed import KEY_BASE64, kms_key, stored_as
+from tests.clients.client_tofu_aws import CONFIGURATION, fetch
+from tests.clients.lib.counter import equal
+from tests.clients.lib.process import run as execute
+from tests.clients.lib.sealed import KEY_BASE64, kms_key, stored_as
 
 TLS = True
 BACKEND = """

@@ -1,22 +1,15 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Types each recipe of docs/start/recipes.md with the real program, and reads back what it stored.
 
     tests/clients/recipes.py [--list | NAME...]
 """
-import os
 import sys
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.dont_write_bytecode = True
-sys.path[:0] = [HERE, os.path.join(HERE, "lib")]
-
-import recipes_files as files  # noqa: E402
-import recipes_postgresql as postgresql  # noqa: E402
-import recipes_tables as tables  # noqa: E402
-from counter import Counter, choose, equal  # noqa: E402
-from recipe import Recipe, sections  # noqa: E402
-from server import Server  # noqa: E402
-from tls_server import TlsServer  # noqa: E402
+from tests.clients import recipes_files as files, recipes_postgresql as postgresql, recipes_tables as tables
+from tests.clients.lib.counter import Counter, choose, equal
+from tests.clients.lib.recipe import Recipe, sections
+from tests.clients.lib.server import Server
+from tests.clients.lib.tls_server import TlsServer
 
 CASES = {"pgBackRest": postgresql.pgbackrest, "barman-cloud": postgresql.barman_cloud, "duplicity": files.duplicity,
          "Litestream": files.litestream, "Docker registry": files.docker_registry, "s3fs": files.s3fs, "SFTP": files.sftp,

@@ -2,12 +2,10 @@
 # ruff: noqa: S608 (the statements come from this file and from the manual)
 import os
 
-import client_duckdb
-import conda
-import iceberg
-import pypi
-from counter import equal, true
-from process import need
+from tests.clients import client_duckdb
+from tests.clients.lib import conda, iceberg, pypi
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.process import need
 
 ROWS = 100_000
 CHDB = """

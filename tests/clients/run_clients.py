@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Real S3 clients against a server of their own, on free ports, fresh directories and random keys.
 
     tests/clients/run_clients.py [--cluster] [--list | NAME...]      NAME as in client_NAME.py; default: those of ORDER
@@ -11,17 +11,12 @@ cluster), VOTERS (of a cluster) and TLS (https, and no cluster). Debian's own
 python3 runs this, because Debian's boto3 belongs to it. CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
 import importlib
-import os
 import sys
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.dont_write_bytecode = True
-sys.path[:0] = [HERE, os.path.join(HERE, "lib")]
-
-from balanced import Balanced, haproxy  # noqa: E402
-from counter import Counter, choose, equal  # noqa: E402
-from server import Server  # noqa: E402
-from tls_server import TlsServer  # noqa: E402
+from tests.clients.lib.balanced import Balanced, haproxy
+from tests.clients.lib.counter import Counter, choose, equal
+from tests.clients.lib.server import Server
+from tests.clients.lib.tls_server import TlsServer
 
 ORDER = ["smoke", "bad_input", "auth_matrix", "random_requests", "boto3", "boto3_defaults", "boto3_newest", "botocore_current",
          "awscli", "awscli_current", "awscli_features", "js", "s3cmd", "rclone", "rclone_current", "restic", "git_annex", "delta",
@@ -40,7 +35,7 @@ def main():
     if cluster and not counter.case("haproxy: installed", haproxy):
         counter.finish()
     for name in names:
-        module = importlib.import_module("client_" + name)
+        module = importlib.import_module("tests.clients.client_" + name)
         print(f"-- {name}", flush=True)
 
         def one(module=module, name=name):

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn apply` against a real server: what the file names comes to be, as S3 and the other verbs see it, and a second run does nothing.
 
     tests/code/apply.py
@@ -10,13 +10,10 @@ import os
 import pty
 import select
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
-from counter import Counter, equal, true
-from s3http import S3
-
-from server import Server, binary
+from tests.clients.lib.counter import Counter, equal, true
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.server import Server, binary
 
 REGION = "eu-central-1"  # not the one that is tried first
 SECRET, NEXT_SECRET = "anns-first-secret-4711", "anns-second-secret-0815"

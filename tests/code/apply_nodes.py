@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn apply` with machines (machines.py): deploy/as-code/cairn.yaml as it stands makes a cluster, though the first run is killed. Then,
 while objects are written, the cluster grows and shrinks by edits of that file. Needs root.
 
@@ -11,19 +11,16 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
-import scratch
-from counter import Counter, equal, true
-from debian import folders
-from machines import Machines, isolate, need_namespaces
-from s3http import S3, Broken
-
-from server import ROOT, binary
-from waiting import until
+from tests.clients.lib import scratch
+from tests.clients.lib.counter import Counter, equal, true
+from tests.clients.lib.debian import folders
+from tests.clients.lib.s3http import S3, Broken
+from tests.clients.lib.server import ROOT, binary
+from tests.clients.lib.waiting import until
+from tests.code.machines import Machines, isolate, need_namespaces
 
 with open(os.path.join(ROOT, "deploy", "as-code", "cairn.yaml"), encoding="utf-8") as example:
     EXAMPLE = example.read()

@@ -10,9 +10,9 @@ import socket
 import subprocess
 import sys
 
-import scratch
-from counter import NeedsPrivilege, Skip
-from waiting import until
+from tests.clients.lib import scratch
+from tests.clients.lib.counter import NeedsPrivilege, Skip
+from tests.clients.lib.waiting import until
 
 SYSTEMCTL = """#!/usr/bin/python3
 # A stand-in: systemctl daemon-reload | enable --now UNIT | disable --now UNIT

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The examples of deploy/as-code for OpenTofu and Ansible, run as they stand: each companion of the bucket acts, and a second run changes
 nothing. OpenTofu and its provider come from conda-forge, 350 MB; no registry of providers is asked.
 
@@ -15,16 +15,13 @@ import subprocess
 import sys
 import threading
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "clients"), os.path.join(HERE, "..", "clients", "lib")]
-import client_ansible
-from conda import programs
-from counter import Counter, choose, equal, true
-from process import run as execute
-
-from ports import free_ports
-from server import ROOT, Server
-from waiting import until
+from tests.clients import client_ansible
+from tests.clients.lib.conda import programs
+from tests.clients.lib.counter import Counter, choose, equal, true
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.process import run as execute
+from tests.clients.lib.server import ROOT, Server
+from tests.clients.lib.waiting import until
 
 EXAMPLES = os.path.join(ROOT, "deploy", "as-code")
 PAGE = b"<h1>Hello</h1>"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The examples of deploy/as-code for IAM, run as they stand by a tenant: what they make acts, a second run changes nothing, and they take
 it all away again.
 
@@ -7,13 +7,10 @@ it all away again.
 import json
 import os
 import shutil
-import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "iam"))
-from iam_world import Caller, outcome, tenant
-from providers import EXAMPLES, WAIT_S, execute, play, tofu_install
-from server_world import equal, run_cases, true
+from tests.code.providers import EXAMPLES, WAIT_S, execute, play, tofu_install
+from tests.iam.iam_world import Caller, outcome, tenant
+from tests.server.server_world import equal, run_cases, true
 
 
 def lake(world):

@@ -1,12 +1,12 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The console's pages for access and for a user's own keys. Operators use the admin API, and tenants use IAM and KMS."""
 import json
 
-from access_steps import (MARKUP, MARKUP_SHOWN, act, act_from_menu, button, choose, deny, dialog, edit_against_rival, field, fill, finish,
-                          keys_of, link, new_tenant, new_user, put, shows, submit, take_key)
-from console_world import equal, expect, run_cases, true
-from iam_world import account_of, allow, member, outcome, policy, root_of
-from mock_issuer import CLIENT, MockIssuer
+from tests.console.access_steps import (MARKUP, MARKUP_SHOWN, act, act_from_menu, button, choose, deny, dialog, edit_against_rival, field,
+                                        fill, finish, keys_of, link, new_tenant, new_user, put, shows, submit, take_key)
+from tests.console.console_world import equal, expect, run_cases, true
+from tests.iam.iam_world import account_of, allow, member, outcome, policy, root_of
+from tests.iam.mock_issuer import CLIENT, MockIssuer
 
 
 def open_as_root(world, route):

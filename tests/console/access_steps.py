@@ -1,8 +1,8 @@
 """Steps that the cases of the pages for access and keys share."""
 import json
 
-from console_world import equal, expect
-from iam_world import Caller, allow, outcome, policy
+from tests.console.console_world import equal, expect
+from tests.iam.iam_world import Caller, allow, outcome, policy
 
 MARKUP = "<img src=x onerror=alert(1)>\"'\u202e"
 MARKUP_SHOWN = MARKUP.replace("\u202e", "⟨U+202E⟩")

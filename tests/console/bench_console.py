@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Measures the console in Chromium against a real server: the tab's memory during uploads, and its frames and searches in a huge folder.
 
 Each upload has a new browser and a new server with one directory. The search and the scrolling share theirs, but not their tab. A size
@@ -15,14 +15,11 @@ import time
 from pathlib import Path
 from typing import Any
 
-from console_world import ROOT, World, equal, launch, true
-from files_page import BUCKET, button, drop, names, with_bucket
-from plain_tab import PlainTab
-from server import binary
-
-sys.path.append(str(ROOT / "tools/bench"))
-
-import document
+from tests.clients.lib.server import binary
+from tests.console.console_world import ROOT, World, equal, launch, true
+from tests.console.files_page import BUCKET, button, drop, names, with_bucket
+from tests.console.plain_tab import PlainTab
+from tools.bench import document
 
 TAB_MB_MAX = 500
 SEARCH_TAB_MB_MAX = 300

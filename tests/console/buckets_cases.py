@@ -1,11 +1,11 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The console's bucket pages. Each change is made in the browser, and its effect is read through the API."""
 import http.server
 import json
 import threading
 
-from console_world import equal, expect, run_cases, true, until
-from s3http import S3, md5_base64, quote
+from tests.clients.lib.s3http import S3, md5_base64, quote
+from tests.console.console_world import equal, expect, run_cases, true, until
 
 HOSTILE = "<img src=x onerror=alert(1)>\"'\u202e"
 MINIMUM_SIZE = "x-amz-transition-default-minimum-object-size"

@@ -1,12 +1,12 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """An operator's work in the console: finding and repairing a lost disk, draining, jobs, the trace and the audit log."""
 import json
 import os
 import re
 import shutil
 
-from console_world import equal, expect, run_cases, true, until
-from s3http import S3
+from tests.clients.lib.s3http import S3
+from tests.console.console_world import equal, expect, run_cases, true, until
 
 CONTENT = bytes(range(256)) * 4096
 OBJECT_COUNT = 8

@@ -2,7 +2,6 @@
 import contextlib
 import http.client
 import json
-import sys
 import threading
 import urllib.parse
 from pathlib import Path
@@ -11,14 +10,11 @@ from botocore.auth import S3SigV4Auth, S3SigV4QueryAuth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-sys.dont_write_bytecode = True
+from tests.clients.lib.counter import equal
+from tests.clients.lib.s3http import Response
+from tests.clients.lib.waiting import until
+
 ROOT = Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests" / folder) for folder in ("clients/lib", "server", "iam", "edge")]
-
-from counter import equal  # noqa: E402
-from s3http import Response  # noqa: E402
-from waiting import until  # noqa: E402
-
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 
 

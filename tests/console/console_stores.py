@@ -1,11 +1,11 @@
 """The test suites' real server and real cluster, with what a browser case needs from either."""
 import json
 
-from cluster import Cluster
-from counter import true
-from loopback_machines import KEYS, LoopbackMachines
-from s3http import S3
-from server import Server
+from tests.clients.lib.counter import true
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.server import Server
+from tests.server.cluster import Cluster
+from tests.server.loopback_machines import KEYS, LoopbackMachines
 
 
 class Store:

@@ -7,16 +7,13 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.dont_write_bytecode = True
+from tests.clients.lib import pypi
+from tests.clients.lib.counter import Counter, Skip, choose, equal, true
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.console.console_stores import ClusterStore, MachinesStore, ServerStore
+from tests.server import server_world
+
 ROOT = Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests" / folder) for folder in ("clients/lib", "server", "iam", "edge")]
-
-import pypi  # noqa: E402
-import server_world  # noqa: E402
-from console_stores import ClusterStore, MachinesStore, ServerStore  # noqa: E402
-from counter import Counter, Skip, choose, equal, true  # noqa: E402
-from waiting import PATIENCE_SECONDS, until  # noqa: E402
-
 __all__ = ["ROOT", "equal", "expect", "run_cases", "true", "until"]
 
 PLAYWRIGHT = "playwright==1.66.1"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The console where it is deployed: behind mapped ports and proxies, under a rate limit, without a leader, and in an odd locale.
 
     tests/console/deployment_cases.py [CASE...]
@@ -6,13 +6,11 @@
 import zipfile
 from pathlib import Path
 
-from console_client import Console, busy_application, fetch
-from console_world import equal, expect, run_cases
-from files_page import BUCKET, button, choose, dialog, link, picture, with_bucket
-
-# isort: split
-from proxies import Nginx
-from s3http import S3
+from tests.clients.lib.s3http import S3
+from tests.console.console_client import Console, busy_application, fetch
+from tests.console.console_world import equal, expect, run_cases
+from tests.console.files_page import BUCKET, button, choose, dialog, link, picture, with_bucket
+from tests.edge.proxies import Nginx
 
 OUTSIDE = "127.0.0.2"  # The server does not listen here, as it does not on the host of its container.
 NO_ADDRESS = "This browser cannot use the S3 address"

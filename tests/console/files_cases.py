@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The Files page: browsing, deleting, sharing, versions, locks and shards."""
 import datetime
 import json
@@ -8,8 +8,8 @@ import time
 import urllib.request
 import zipfile
 
-from console_world import equal, expect, run_cases, true, until
-from files_page import BUCKET, button, choose, dialog, downloaded, link, names, pick, uploads, with_bucket
+from tests.console.console_world import equal, expect, run_cases, true, until
+from tests.console.files_page import BUCKET, button, choose, dialog, downloaded, link, names, pick, uploads, with_bucket
 
 MOCK_MILLION = """() => {
     const real = window.fetch;

@@ -1,10 +1,9 @@
 """What the cases and the benchmark of the Files page share."""
 from pathlib import Path
-
 import struct
 import zlib
 
-from console_world import equal, expect
+from tests.console.console_world import equal, expect
 
 BUCKET = "media"
 

@@ -4,9 +4,9 @@ import functools
 from collections.abc import Callable
 from typing import Any
 
-from console_world import World, expect  # isort: skip  (it sets the path of modules)
-from files_page import names
-from iam_world import Caller, allow, member, root_of
+from tests.console.console_world import World, expect  # isort: skip  (it sets the path of modules)
+from tests.console.files_page import names
+from tests.iam.iam_world import Caller, allow, member, root_of
 
 HOME = "team/"
 OBJECT_ACTIONS = ["s3:GetObject", "s3:GetObjectVersion", "s3:GetObjectTagging", "s3:GetObjectVersionTagging", "s3:PutObject",

@@ -9,13 +9,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.dont_write_bytecode = True
-sys.path += [str(Path(__file__).resolve().parents[1] / folder) for folder in ("clients/lib", "server")]
-
-import pypi  # noqa: E402
-from counter import Skip  # noqa: E402
-from ports import free_port  # noqa: E402
-from waiting import PATIENCE_SECONDS, until  # noqa: E402
+from tests.clients.lib import pypi
+from tests.clients.lib.counter import Skip
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
 
 MARIONETTE = "marionette_driver==3.8.0"
 SECONDS = int(os.environ.get("CAIRN_CONSOLE_PATIENCE", PATIENCE_SECONDS))

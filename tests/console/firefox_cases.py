@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The console's main path in Firefox, with a self-signed certificate.
 
     tests/console/firefox_cases.py [CASE...]
@@ -8,11 +8,9 @@ import re
 import zipfile
 from pathlib import Path
 
-from firefox import Firefox
-
-# isort: split
-from files_page import BUCKET, picture
-from server_world import equal, has, run_cases, until
+from tests.console.files_page import BUCKET, picture
+from tests.console.firefox import Firefox
+from tests.server.server_world import equal, has, run_cases, until
 
 FILES = {"dot.png": picture(), "large": bytes(17 << 20)}
 

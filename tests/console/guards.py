@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Failed sign-ins on every protocol, the console under a rate limit, and explicit Denies. The directory is a real slapd.
 
     tests/console/guards.py [CASE...]
@@ -8,15 +8,13 @@ import re
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from console_client import Console, busy_application, fetch
-from port import BEHIND_PROXY, as_root, as_user, url_of
-
-# isort: split
-from federation_world import Slapd, lake, ldap, web
-from from_minio import token
-from iam_world import Caller, allow, outcome, verb
-from s3http import S3
-from server_world import equal, has, run_cases, true, until
+from tests.clients.lib.s3http import S3
+from tests.console.console_client import Console, busy_application, fetch
+from tests.console.port import BEHIND_PROXY, as_root, as_user, url_of
+from tests.iam.federation_world import Slapd, lake, ldap, web
+from tests.iam.iam_world import Caller, allow, outcome, verb
+from tests.server.from_minio import token
+from tests.server.server_world import equal, has, run_cases, true, until
 
 FREE_FAILURES = 10
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Share links without a browser: their list, their revocation, and what a later bucket of the same name gets.
 
     tests/console/links.py [CASE...]
@@ -9,15 +9,14 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from unittest import mock
 
-from console_client import ROOT, Console, fetch
-from port import as_root, as_user, url_of
-
-# isort: split
 import botocore.auth
-from cluster import with_cluster
-from federation_world import lake
-from iam_world import allow, policy, verb
-from server_world import equal, has, run_cases, true
+
+from tests.console.console_client import ROOT, Console, fetch
+from tests.console.port import as_root, as_user, url_of
+from tests.iam.federation_world import lake
+from tests.iam.iam_world import allow, policy, verb
+from tests.server.cluster import with_cluster
+from tests.server.server_world import equal, has, run_cases, true
 
 
 def share(console, key, **params):

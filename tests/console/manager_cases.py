@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The everyday tasks of the Files page, each as root, as a tenant's administrator and as a user with one prefix."""
 import datetime
 import time
@@ -6,12 +6,12 @@ import zipfile
 from pathlib import Path
 from typing import Any
 
-from console_client import fetch
-from console_world import World, equal, expect, run_cases, until
-from files_page import BUCKET, button, choose, dialog, downloaded, link, names, pick, uploads, with_bucket
-from files_roles import HOME, Role, for_each_role, prefix_statements, role_of, tenant_of
-from iam_world import allow, member, policy
-from s3http import S3
+from tests.clients.lib.s3http import S3
+from tests.console.console_client import fetch
+from tests.console.console_world import World, equal, expect, run_cases, until
+from tests.console.files_page import BUCKET, button, choose, dialog, downloaded, link, names, pick, uploads, with_bucket
+from tests.console.files_roles import HOME, Role, for_each_role, prefix_statements, role_of, tenant_of
+from tests.iam.iam_world import allow, member, policy
 
 # A listing of 60,000 keys whose sizes grow. With `window.holdAt`, the page that begins there never arrives.
 MOCK_LISTING = """() => {

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The migration page in a browser, with a second Cairn as the source. One case writes an archive in the form of MinIO's export.
 
     tests/console/migration_cases.py [CASE...]
@@ -7,10 +7,8 @@ import io
 import json
 import zipfile
 
-from console_world import equal, expect, run_cases
-
-# isort: split
-from s3http import S3
+from tests.clients.lib.s3http import S3
+from tests.console.console_world import equal, expect, run_cases
 
 
 def button(scope, name):

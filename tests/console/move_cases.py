@@ -1,14 +1,14 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Renaming, moving and copying in the Files page. Faults of the network are mocks in the browser; the server is real."""
 import base64
 import datetime
 from collections.abc import Callable
 from typing import Any
 
-from console_world import World, equal, expect, run_cases, true, until
-from files_page import BUCKET, button, choose, dialog, downloaded, link, names, with_bucket
-from files_roles import HOME, Role, for_each_role, role_of
-from s3http import md5_base64
+from tests.clients.lib.s3http import md5_base64
+from tests.console.console_world import World, equal, expect, run_cases, true, until
+from tests.console.files_page import BUCKET, button, choose, dialog, downloaded, link, names, with_bucket
+from tests.console.files_roles import HOME, Role, for_each_role, role_of
 
 DRESSED = {"ContentType": "text/x-plan", "CacheControl": "max-age=60", "Metadata": {"stage": "draft"}, "Tagging": "team=legal",
            "ServerSideEncryption": "AES256"}

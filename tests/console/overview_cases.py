@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The overview of a new and of a growing store, and its usage and cost."""
 import csv
 import datetime
@@ -6,8 +6,8 @@ import json
 import re
 import subprocess
 
-from console_world import ROOT, equal, expect, run_cases, true, until
-from s3http import S3
+from tests.clients.lib.s3http import S3
+from tests.console.console_world import ROOT, equal, expect, run_cases, true, until
 
 MIB = 1 << 20
 BUCKETS = ("backups", "photos", "warehouse", "logs", "models", "website", "invoices")

@@ -7,7 +7,7 @@ import json
 import time
 from typing import Any
 
-from console_world import VIEWPORTS, true, until
+from tests.console.console_world import VIEWPORTS, true, until
 
 SIGN_IN = """async (keys) => {
     const fields = document.querySelectorAll(".sign-in-methods input");

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The server side of the console, without a browser. The directory is a real slapd, and the OpenID Connect issuer is a mock.
 
     tests/console/port.py [CASE...]
@@ -15,17 +15,16 @@ import time
 from pathlib import Path
 from unittest import mock
 
-from console_client import ROOT, Console, fetch
-
-# isort: split
 import botocore.auth
-from cluster import with_cluster
-from federation_world import PEOPLE, Slapd, lake, policy_make, readable, written
-from iam_world import Caller, allow, outcome, policy, trust, verb
-from mock_issuer import CLIENT, MockIssuer, text_of
-from ports import free_ports
-from proxies import Nginx
-from server_world import equal, has, run_cases, true, until
+
+from tests.clients.lib.ports import free_ports
+from tests.console.console_client import ROOT, Console, fetch
+from tests.edge.proxies import Nginx
+from tests.iam.federation_world import PEOPLE, Slapd, lake, policy_make, readable, written
+from tests.iam.iam_world import Caller, allow, outcome, policy, trust, verb
+from tests.iam.mock_issuer import CLIENT, MockIssuer, text_of
+from tests.server.cluster import with_cluster
+from tests.server.server_world import equal, has, run_cases, true, until
 
 BROWSER = {"Accept": "text/html,*/*", "User-Agent": "Mozilla/5.0"}
 HOUR_MS = 3600_000

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The server side of the console while the store is in trouble or half upgraded.
 
     tests/console/port_failures.py [CASE...]
@@ -6,13 +6,11 @@
 import json
 import shutil
 
-from console_client import Console
-from port import as_root
-
-# isort: split
-import past_program
-from cluster import with_cluster
-from server_world import equal, has, run_cases, until
+from tests.clients.lib import past_program
+from tests.console.console_client import Console
+from tests.console.port import as_root
+from tests.server.cluster import with_cluster
+from tests.server.server_world import equal, has, run_cases, until
 
 RELEASED = "34b47c5"
 

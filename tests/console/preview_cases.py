@@ -1,11 +1,11 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Previews on the Files page. Chromium and DuckDB write the sample files."""
 import gzip
 import subprocess
 from pathlib import Path
 
-from console_world import equal, expect, pypi, run_cases, true
-from files_page import BUCKET, with_bucket
+from tests.console.console_world import equal, expect, pypi, run_cases, true
+from tests.console.files_page import BUCKET, with_bucket
 
 RECORD_VIDEO = """async () => {
     const canvas = document.body.appendChild(document.createElement("canvas"));

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Signing in and out, the life of a session, and the frame around the console's pages.
 
     tests/console/shell_cases.py [CASE...]
@@ -9,13 +9,11 @@ import subprocess
 import time
 from pathlib import Path
 
-from console_world import LAN_HOST, ROOT, equal, expect, run_cases, true, until
-
-# isort: split
-import server_world
-from federation_world import PEOPLE, Slapd
-from mock_issuer import CLIENT, MockIssuer
-from proxies import Nginx
+from tests.console.console_world import LAN_HOST, ROOT, equal, expect, run_cases, true, until
+from tests.edge.proxies import Nginx
+from tests.iam.federation_world import PEOPLE, Slapd
+from tests.iam.mock_issuer import CLIENT, MockIssuer
+from tests.server import server_world
 
 LOAD_MARK = "performance.timeOrigin"  # It changes when the page is loaded again.
 

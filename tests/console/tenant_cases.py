@@ -1,13 +1,11 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What root, a tenant's administrator and a user with one prefix see of an account's storage in the console."""
 from types import SimpleNamespace
 
-from console_world import equal, expect, run_cases, until
-
-# isort: split
-from access_steps import (MARKUP, act, act_from_menu, button, choose, dialog, field, fill, finish, keys_of, link, new_tenant, new_user, put,
-                          shows, submit, take_key)
-from iam_world import allow, member, outcome, policy
+from tests.console.access_steps import (MARKUP, act, act_from_menu, button, choose, dialog, field, fill, finish, keys_of, link, new_tenant,
+                                        new_user, put, shows, submit, take_key)
+from tests.console.console_world import equal, expect, run_cases, until
+from tests.iam.iam_world import allow, member, outcome, policy
 
 MIB = 1 << 20
 PHOTOS = {"Bucket": "photos"}

@@ -1,13 +1,11 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Storage classes, archived files and their cost in a browser, with a second Cairn as the remote.
 
     tests/console/tiering_cases.py [CASE...]
 """
-from console_world import expect, run_cases
-from files_page import BUCKET, button, choose, dialog, link, with_bucket
-
-# isort: split
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.console.console_world import expect, run_cases
+from tests.console.files_page import BUCKET, button, choose, dialog, link, with_bucket
 
 
 def add_classes(world, page):

@@ -1,10 +1,10 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Uploads from the Files page. Faults of the network are mocks in the page; the server is real."""
 import random
 from pathlib import Path
 
-from console_world import LAN_HOST, equal, expect, run_cases, true, until
-from files_page import BUCKET, button, dialog, drop, link, names, pick, uploads, with_bucket
+from tests.console.console_world import LAN_HOST, equal, expect, run_cases, true, until
+from tests.console.files_page import BUCKET, button, dialog, drop, link, names, pick, uploads, with_bucket
 
 TWO_PARTS = random.Random(1).randbytes(17 << 20)
 # Each fault is [text in the URL, kind], and strikes one request.

@@ -1,12 +1,8 @@
 """What the tests of the console's APIs share."""
 import json
-import os
-import sys
 import urllib.parse
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "tenants"))
-
-from tenant_world import S3, equal, run_cases
+from tests.tenants.tenant_world import S3, equal, run_cases
 
 __all__ = ["Admin", "run_cases"]
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A folder as one ZIP archive, read back by Python's zipfile.
 
     tests/console_apis/archives.py [CASE...]
@@ -10,20 +10,16 @@ import random
 import re
 import socket
 import subprocess
-import sys
 import zipfile
 from pathlib import Path
 
-from api_world import Admin, run_cases
-from iam_world import Caller
-from s3http import quote
-from tenant_world import allow, deny, equal, has, link, member, policy, root_of, true, two_tenants, unsigned, until, versioned
+from tests.clients.lib.s3http import quote
+from tests.console.console_client import Console
+from tests.console_apis.api_world import Admin, run_cases
+from tests.iam.iam_world import Caller
+from tests.tenants.tenant_world import allow, deny, equal, has, link, member, policy, root_of, true, two_tenants, unsigned, until, versioned
 
 TESTS = Path(__file__).resolve().parents[1]
-sys.path.append(str(TESTS / "console"))
-
-from console_client import Console  # noqa: E402
-
 REPORT = "CAIRN-ERRORS.txt"
 LARGE = bytes(range(256)) * (128 << 10)  # 32 MiB: more than the sockets can buffer
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Edits that lose no work: conditions on revisions, and previews of draft lifecycle rules.
 
     tests/console_apis/edits.py [CASE...]
@@ -6,10 +6,10 @@
 import hashlib
 from concurrent.futures import ThreadPoolExecutor
 
-from api_world import Admin, run_cases
-from iam_world import trust
-from s3http import md5_base64
-from tenant_world import allow, arns, equal, has, link, outcome, policy, root_of, two_tenants, versioned
+from tests.clients.lib.s3http import md5_base64
+from tests.console_apis.api_world import Admin, run_cases
+from tests.iam.iam_world import trust
+from tests.tenants.tenant_world import allow, arns, equal, has, link, outcome, policy, root_of, two_tenants, versioned
 
 EDITORS = 6
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Traffic, traces and audit records of the whole store.
 
     tests/console_apis/live.py [CASE...]
@@ -12,10 +12,10 @@ import signal
 import socket
 from pathlib import Path
 
-from api_world import Admin, run_cases
-from cluster import BINARY, with_cluster
-from process import freeze
-from tenant_world import allow, equal, has, policy, until, user
+from tests.clients.lib.process import freeze
+from tests.console_apis.api_world import Admin, run_cases
+from tests.server.cluster import BINARY, with_cluster
+from tests.tenants.tenant_world import allow, equal, has, policy, until, user
 
 
 def totals(admin, names=("requests", "client_errors", "received_bytes")):

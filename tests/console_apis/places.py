@@ -1,22 +1,17 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """ListPlaces and CheckPublic of the console, compared with what real requests experience.
 
     tests/console_apis/places.py [CASE...]
 """
 import json
 import random
-import sys
-from pathlib import Path
 from typing import Any
 
-from api_world import run_cases
-from iam_world import Caller, account_of
-from s3http import quote
-from tenant_world import allow, arns, deny, equal, link, member, policy, root_of, true, two_tenants, unsigned, until, verb
-
-sys.path.append(str(Path(__file__).resolve().parents[1] / "console"))
-
-from console_client import Console
+from tests.clients.lib.s3http import quote
+from tests.console.console_client import Console
+from tests.console_apis.api_world import run_cases
+from tests.iam.iam_world import Caller, account_of
+from tests.tenants.tenant_world import allow, arns, deny, equal, link, member, policy, root_of, true, two_tenants, unsigned, until, verb
 
 
 def console_of(up: Any, caller: Caller) -> Console:

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Runs deploy/compose-cluster with `docker compose` against podman, and restarts its nodes under a load that never retries.
 
     tests/dist/compose_cluster_test.py        (CAIRN_IMAGE=FILE takes an image that is there)
@@ -16,13 +16,11 @@ import tempfile
 import threading
 from pathlib import Path
 
-from compose_test import Engine, need_privileges
-from dist_world import BUILD_SECONDS, OBJECT_BYTES, ROOT, run
-
-# isort: split
-from counter import Counter, equal, true
-from s3http import S3
-from waiting import until
+from tests.clients.lib.counter import Counter, equal, true
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.waiting import until
+from tests.dist.compose_test import Engine, need_privileges
+from tests.dist.dist_world import BUILD_SECONDS, OBJECT_BYTES, ROOT, run
 
 KEYS = ("composetest", "a-long-secret-for-the-compose-test")
 NODES = ("node1", "node2", "node3", "node4")

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Builds deploy/Dockerfile with buildah, and runs `docker compose up` against podman, in a clone of the last commit.
 
     tests/dist/compose_test.py [--list | CASE...]
@@ -16,13 +16,11 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-from dist_world import BUILD_SECONDS, ROOT, run
-
-# isort: split
-import conda
-from counter import Counter, NeedsPrivilege, choose, equal, true
-from debian_archive import source_entry
-from waiting import until
+from tests.clients.lib import conda
+from tests.clients.lib.counter import Counter, NeedsPrivilege, choose, equal, true
+from tests.clients.lib.waiting import until
+from tests.dist.dist_world import BUILD_SECONDS, ROOT, run
+from tools.dist.debian_archive import source_entry
 
 ENGINE_SETTINGS = """[containers]
 default_ulimits = []

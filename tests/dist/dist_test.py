@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`make dist` in a clone of the last commit, and each of its files used as docs/start/install.md says. It needs Debian 12 on amd64.
 
     tests/dist/dist_test.py [--list | CASE...]
@@ -18,16 +18,13 @@ import tempfile
 from pathlib import Path
 from unittest import mock
 
-from dist_world import BUILD_SECONDS, ROOT, Dist, ServerOf, check_it_stores, check_objects, run, write_objects
-
-# isort: split
-import conda
-import packages
-import past_program
-from counter import Counter, NeedsPrivilege, choose, equal, true
-from libraries import Component
-from program import Program
-from tls_server import TlsServer
+from tests.clients.lib import conda, past_program
+from tests.clients.lib.counter import Counter, NeedsPrivilege, choose, equal, true
+from tests.clients.lib.tls_server import TlsServer
+from tests.dist.dist_world import BUILD_SECONDS, ROOT, Dist, ServerOf, check_it_stores, check_objects, run, write_objects
+from tools.dist import packages
+from tools.dist.libraries import Component
+from tools.dist.program import Program
 
 LAST_RELEASE = "5b02ddc"
 CONFFILE_RELEASE = "34b47c5"  # its package has cairn.ini as a conffile

@@ -5,19 +5,15 @@ import os
 import random
 import shutil
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
+from tests.clients.lib import process
+from tests.clients.lib.counter import NeedsPrivilege, equal
+from tests.clients.lib.server import Server
+from tools.dist.debian_archive import source_entry
+
 ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/clients/lib"), str(ROOT / "tools/dist")]
-
-import process  # noqa: E402
-from counter import NeedsPrivilege, equal  # noqa: E402
-from debian_archive import source_entry  # noqa: E402
-
-from server import Server  # noqa: E402
-
 BUILD_SECONDS = 3000
 SYSTEM_ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive"}
 OBJECT_BYTES = (0, 1000, 40_000, 5_000_000)  # inline, as copies, and erasure-coded

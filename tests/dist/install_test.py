@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The ordinary build as a user installs it, and the refusals of the build's own tools.
 
     tests/dist/install_test.py [--list | CASE...]
@@ -11,16 +11,12 @@ import sys
 import tempfile
 from pathlib import Path
 
-from dist_world import ROOT, run
-
-# isort: split
-import program
-import sources
-from counter import Counter, choose, equal, true
-from steps import DistError
-from tls_server import TlsServer
-
-from server import binary
+from tests.clients.lib.counter import Counter, choose, equal, true
+from tests.clients.lib.server import binary
+from tests.clients.lib.tls_server import TlsServer
+from tests.dist.dist_world import ROOT, run
+from tools.dist import program, sources
+from tools.dist.steps import DistError
 
 
 def make(*arguments, **variables):

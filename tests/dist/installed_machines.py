@@ -1,6 +1,6 @@
 """Runs Cairn on test machines, each from its own Debian system in which dist_test.py has installed a package.
 
-    python3 tests/dist/installed_machines.py CASE NEW_DEB SYSTEM...
+    python3 -m tests.dist.installed_machines CASE NEW_DEB SYSTEM...
 
 It is a process of its own, because a rig leaves the network for good. systemd does not run, so the test restarts the processes.
 """
@@ -9,22 +9,18 @@ import sys
 import time
 from pathlib import Path
 
-from dist_world import ROOT, System
-
-sys.path.append(str(ROOT / "tests/machines"))
-
-import import_paths  # noqa: F401
-from checked_workload import CheckedWorkload
-from client import BUCKET, COPIED, INLINE, NO_ANSWER, ONE_CALL, STREAMED, Client
-from cluster import ADMIN_PORT
-from counter import Counter, equal, true
-from deployment import running_cluster
-from layout import Layout
-from load import Load
-from rig import Rig
-from supervised import SAMPLES, SERVER, SupervisedCluster
-from survival import assert_ok, assert_readable, store
-from waiting import until
+from tests.clients.lib.counter import Counter, equal, true
+from tests.clients.lib.waiting import until
+from tests.dist.dist_world import System
+from tests.machines.checked_workload import CheckedWorkload
+from tests.machines.client import BUCKET, COPIED, INLINE, NO_ANSWER, ONE_CALL, STREAMED, Client
+from tests.machines.cluster import ADMIN_PORT
+from tests.machines.deployment import running_cluster
+from tests.machines.layout import Layout
+from tests.machines.load import Load
+from tests.machines.rig import Rig
+from tests.machines.supervised import SAMPLES, SERVER, SupervisedCluster
+from tests.machines.survival import assert_ok, assert_readable, store
 
 THREE_MACHINES = Layout("2,2,2")
 SHAPES = [INLINE, COPIED, ONE_CALL, STREAMED]

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What tells releases apart: the commit in the program, the table of releases, and the workflows.
 
     tests/dist/release_test.py [--list | CASE...]
@@ -13,16 +13,13 @@ import tomllib
 from pathlib import Path
 
 import yaml
-from dist_world import ROOT, run
 
-sys.path.append(str(ROOT / "tests/server"))
-
-import conda
-from cluster import Cluster, with_cluster
-from counter import Counter, choose, equal, true
-from waiting import until
-
-from server import binary, read_metric
+from tests.clients.lib import conda
+from tests.clients.lib.counter import Counter, choose, equal, true
+from tests.clients.lib.server import binary, read_metric
+from tests.clients.lib.waiting import until
+from tests.dist.dist_world import ROOT, run
+from tests.server.cluster import Cluster, with_cluster
 
 SMALL_PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(cairn C)

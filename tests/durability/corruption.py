@@ -2,7 +2,7 @@
 import hashlib
 import os
 
-from faults_common import MIB, Server, ServerFailed, equal, seeded, true
+from tests.durability.faults_common import MIB, Server, ServerFailed, equal, seeded, true
 
 BUCKET = "bits"
 SIZES = [0, 10, 3000, 4096, 20000, 150000, MIB, 6 * MIB + 3]

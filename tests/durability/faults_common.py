@@ -2,16 +2,11 @@
 import os
 import random
 import subprocess
-import sys
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "clients", "lib")]
-
-from counter import Counter, NeedsPrivilege, Skip, equal, true  # noqa: E402,F401
-from s3http import Broken, S3  # noqa: E402,F401
-from server import Server, ServerFailed  # noqa: E402,F401
+from tests.clients.lib.counter import Counter, NeedsPrivilege, Skip, equal, true  # noqa: F401
+from tests.clients.lib.s3http import Broken, S3  # noqa: F401
+from tests.clients.lib.server import Server, ServerFailed  # noqa: F401
 
 MIB = 1 << 20
 

@@ -7,7 +7,7 @@ import hashlib
 import os
 import shutil
 
-from faults_common import Broken, Server, ServerFailed, Skip, equal, seeded, true
+from tests.durability.faults_common import Broken, Server, ServerFailed, Skip, equal, seeded, true
 
 BUCKET = "inject"
 WRITES = 150

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Durability: kills, lost disks, full disks, flipped bits, failed system calls. Fails on any loss.
 
     tests/durability/run_durability.py [--kill-rounds N] [--long] [NAME...]
@@ -8,8 +8,8 @@ NAME: kill9 disk_loss enospc corruption inject (default: all). CAIRN_SEED replay
 import argparse
 import importlib
 
-from faults_common import Counter
-from counter import choose
+from tests.clients.lib.counter import choose
+from tests.durability.faults_common import Counter
 
 PROGRAMS = ["kill9", "disk_loss", "corruption", "enospc", "inject"]
 
@@ -23,7 +23,7 @@ def main():
     options = parser.parse_args()
     counter = Counter("durability")
     for name in choose(PROGRAMS, ["--list"] if options.list else options.names):
-        module = importlib.import_module(name)
+        module = importlib.import_module("tests.durability." + name)
         print(f"-- {name}", flush=True)
         argument = options.kill_rounds if name == "kill9" else options.long
         try:

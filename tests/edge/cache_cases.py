@@ -7,26 +7,9 @@ import shutil
 import subprocess
 import time
 
-from edge_world import (
-    BINARY,
-    EDGE,
-    Load,
-    NeedsPrivilege,
-    Site,
-    allow_stale,
-    configure,
-    equal,
-    has,
-    ok,
-    open_to_all,
-    path_of,
-    pattern,
-    plain,
-    same,
-    stale_tag,
-    true,
-)
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.edge.edge_world import (BINARY, EDGE, Load, NeedsPrivilege, Site, allow_stale, configure, equal, has, ok, open_to_all, path_of,
+                                   pattern, plain, same, stale_tag, true)
 
 MIB = 1 << 20
 

@@ -5,23 +5,10 @@ import gzip
 import json
 import time
 
-from edge_world import (
-    S3,
-    Load,
-    configure,
-    equal,
-    has,
-    ok,
-    open_to_all,
-    path_of,
-    pattern,
-    plain,
-    same,
-    true,
-)
-import latency
-from proxies import Haproxy, Nginx, Varnish
-from waiting import until
+from tests.clients.lib import latency
+from tests.clients.lib.waiting import until
+from tests.edge.edge_world import S3, Load, configure, equal, has, ok, open_to_all, path_of, pattern, plain, same, true
+from tests.edge.proxies import Haproxy, Nginx, Varnish
 
 ODD_KEYS = "plain", "a b+c%d", "ü/日本?#&=,", "a/../b", "a//b", "a/b", "x" * 1000
 EVENTS = "ObjectCreated:*", "ObjectRemoved:*", "LifecycleExpiration:*", "ObjectAcl:Put", "ObjectTagging:*"

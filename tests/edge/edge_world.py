@@ -2,23 +2,16 @@
 import hashlib
 import os
 import random
-import sys
 import threading
 import time
 
-sys.dont_write_bytecode = True
-TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path[:0] = [os.path.join(TESTS, "server"), os.path.join(TESTS, "clients", "lib")]
-
-import balanced  # noqa: F401
-import debian  # noqa: F401
-from cluster import BINARY, ROOT, Cluster, pattern  # noqa: F401
-from s3http import S3, md5_base64, quote
-from server_world import Counter, NeedsPrivilege, Skip, equal, has, true  # noqa: F401
-
-from ports import free_ports  # noqa: F401
-from server import read_metric  # noqa: F401
-from waiting import until
+from tests.clients.lib import balanced, debian  # noqa: F401
+from tests.clients.lib.ports import free_ports  # noqa: F401
+from tests.clients.lib.s3http import S3, md5_base64, quote
+from tests.clients.lib.server import read_metric  # noqa: F401
+from tests.clients.lib.waiting import until
+from tests.server.cluster import BINARY, ROOT, Cluster, pattern  # noqa: F401
+from tests.server.server_world import Counter, NeedsPrivilege, Skip, equal, has, true  # noqa: F401
 
 EDGE = "gateway2"
 

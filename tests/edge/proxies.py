@@ -5,11 +5,9 @@ import os
 import socket
 import subprocess
 
-from edge_world import ROOT, Skip, balanced, debian, free_ports, true
-
-# isort: split
-import scratch
-from waiting import until
+from tests.clients.lib import scratch
+from tests.clients.lib.waiting import until
+from tests.edge.edge_world import ROOT, Skip, balanced, debian, free_ports, true
 
 GATEWAY = "10.0.0.11:9000"
 

@@ -1,15 +1,13 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The gateway's cache, and Varnish, nginx and haproxy before a gateway (docs/features/caching.md).
 
     tests/edge/run_edge.py [--list | CASE...]
 """
 import sys
 
-import cache_cases
-import cdn_cases
-import proxies
-from counter import Counter, choose
-from edge_world import Site
+from tests.clients.lib.counter import Counter, choose
+from tests.edge import cache_cases, cdn_cases, proxies
+from tests.edge.edge_world import Site
 
 
 def checked(_site, kind):

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Jobs on sealed objects, the cases that wait: kill -9 in a rotation, salvage, clients beside a job, a cluster, and speed.
 
     tests/encryption/jobs_long.py [CASE...]
@@ -11,15 +11,14 @@ import os
 import random
 import time
 
-from jobs_world import begin, key_make, put, same, segment_bytes, shapes, smalls
-from sse_world import MIB, PLAIN, S3_MODE, Mode, default_put, kms_modes, ok, told
-
-from backup import Site, fsck_clean, metric, packed, salvaged
-from cluster import fill, pattern, with_cluster
-from inventories import configure, delivered
-from jobs import ask, batch, counts
-from server_world import equal, run_cases, true
-from waiting import until
+from tests.clients.lib.inventories import configure, delivered
+from tests.clients.lib.waiting import until
+from tests.encryption.jobs import ask, batch, counts
+from tests.encryption.jobs_world import begin, key_make, put, same, segment_bytes, shapes, smalls
+from tests.encryption.sse_world import MIB, PLAIN, S3_MODE, Mode, default_put, kms_modes, ok, told
+from tests.server.backup import Site, fsck_clean, metric, packed, salvaged
+from tests.server.cluster import fill, pattern, with_cluster
+from tests.server.server_world import equal, run_cases, true
 
 
 def killed_in_a_rotation(world):

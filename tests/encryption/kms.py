@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The built-in KMS by its protocol (boto3), its verbs and S3; a second Cairn as the key service of the first.
 
     tests/encryption/kms.py [CASE...]
@@ -10,27 +10,13 @@ import json
 import os
 import signal
 import subprocess
-import sys
 
-from kms_world import complaint, file_of, get, kms_of, lake, metric, put, raw
-
-# isort: split
-from cluster import Cluster
-from iam_world import (
-    ROOT_ACCOUNT,
-    Caller,
-    allow,
-    member,
-    outcome,
-    policy,
-    root_of,
-    tenant,
-    user,
-    verb,
-)
-from server_world import ROOT, equal, has, run_cases, true
-from process import freeze
-from waiting import until
+from tests.clients.lib.process import freeze
+from tests.clients.lib.waiting import until
+from tests.encryption.kms_world import complaint, file_of, get, kms_of, lake, metric, put, raw
+from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, member, outcome, policy, root_of, tenant, user, verb
+from tests.server.cluster import Cluster
+from tests.server.server_world import ROOT, equal, has, run_cases, true
 
 DAY_S = 86400
 OF_ACCOUNT = allow("kms:*", Principal={"AWS": ROOT_ACCOUNT})
@@ -368,8 +354,7 @@ resource "aws_kms_alias" "state" {
 
 
 def opentofu_makes_a_key(world):
-    sys.path.insert(0, os.path.join(ROOT, "tests", "code"))
-    from providers import execute, tofu_install
+    from tests.code.providers import execute, tofu_install
     up = world.up(world.dirs(1))
     boss, folder = tenant(up, "acme"), world.dir("tofu")
     program = tofu_install(folder)

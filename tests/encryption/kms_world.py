@@ -2,19 +2,16 @@
 import json
 import os
 import re
-import sys
 import urllib.error
 import urllib.request
-
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "iam"))
 
 import botocore.auth
 import botocore.awsrequest
 import botocore.credentials
 import botocore.exceptions
-from iam_world import root_of
-from server_world import true
+
+from tests.iam.iam_world import root_of
+from tests.server.server_world import true
 
 
 def kms_of(who):

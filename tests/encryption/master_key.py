@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The credentials at rest, against the real binary: shares over directories and voters, key files, a key service, kill -9 while any of
 it changes; and where secrets must not turn up.
 
@@ -16,22 +16,18 @@ import resource
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 import urllib.parse
 from pathlib import Path
 
-from open_credentials import Locked, key_of_file, open_credentials
-from sse_world import PROXIED, SSE, customer
-from transit_mock import TransitMock
-
-from cluster import BINARY, with_cluster  # isort: skip
-from server_world import ROOT, NeedsPrivilege, Skip, equal, has, run_cases, true  # isort: skip
-from voters import leader_of, metadata_list, voters_of  # isort: skip
-
-sys.path.insert(0, os.path.join(ROOT, "tests", "golden"))
-from sets import Set
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.encryption.open_credentials import Locked, key_of_file, open_credentials
+from tests.encryption.sse_world import PROXIED, SSE, customer
+from tests.encryption.transit_mock import TransitMock
+from tests.golden.sets import Set
+from tests.server.cluster import BINARY, with_cluster  # isort: skip
+from tests.server.server_world import ROOT, NeedsPrivilege, Skip, equal, has, run_cases, true  # isort: skip
+from tests.server.voters import leader_of, metadata_list, voters_of  # isort: skip
 
 BODY = b"sealed under the cluster key " * 20000
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Writes, copies, copies ranges, renames, rewraps, rotates, moves and restarts at random; every read is compared with a plain model.
 
     tests/encryption/model.py [CASE...]
@@ -9,24 +9,9 @@ import hashlib
 import os
 import random
 
-from sse_world import (
-    MIB,
-    PLAIN,
-    PROXIED,
-    S3_MODE,
-    UNIT,
-    Upload,
-    copy,
-    customer_mode,
-    key_create,
-    kms_modes,
-    ok,
-    told,
-    update,
-)
-
-# isort: split
-from server_world import equal, run_cases, true
+from tests.encryption.sse_world import (MIB, PLAIN, PROXIED, S3_MODE, UNIT, Upload, copy, customer_mode, key_create, kms_modes, ok, told,
+                                        update)
+from tests.server.server_world import equal, run_cases, true
 
 SEED = int(os.environ.get("CAIRN_SEED", "1"))
 STEPS = int(os.environ.get("CAIRN_STEPS", "150"))

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Every mode of encryption through S3: what answers say, what is refused, and what lies on the disks.
 
     tests/encryption/modes.py [CASE...]
@@ -10,33 +10,10 @@ import re
 import shutil
 import zlib
 
-from sse_world import (
-    MIB,
-    PLAIN,
-    PROXIED,
-    S3_MODE,
-    SSE,
-    UNIT,
-    Upload,
-    b64,
-    bytes_of,
-    copy,
-    customer,
-    customer_mode,
-    default_put,
-    document_put,
-    files_with,
-    key_create,
-    kms_modes,
-    ok,
-    refused,
-    told,
-    update,
-)
-
-# isort: split
-from server_world import equal, run_cases, true
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.encryption.sse_world import (MIB, PLAIN, PROXIED, S3_MODE, SSE, UNIT, Upload, b64, bytes_of, copy, customer, customer_mode,
+                                        default_put, document_put, files_with, key_create, kms_modes, ok, refused, told, update)
+from tests.server.server_world import equal, run_cases, true
 
 EXTENT = 1024 * UNIT
 MINE, OTHER = customer_mode("mine"), customer_mode("other")

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Sealed objects at other stores (docs/features/replication.md, docs/features/sites.md): two real servers.
 
     tests/encryption/partners.py [CASE...]
@@ -12,52 +12,20 @@ import json
 import os
 import struct
 import subprocess
-import sys
 import types
 
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-from sse_world import (
-    MIB,
-    PLAIN,
-    PROXIED,
-    S3_MODE,
-    SSE,
-    UNIT,
-    Mode,
-    Upload,
-    b64,
-    bytes_of,
-    copy,
-    customer_mode,
-    default_put,
-    files_with,
-    key_create,
-    kms_modes,
-    ok,
-    refused,
-    told,
-    update,
-)
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "events"))
-
-from conda import programs
-from packing import metric
-from replica_world import (
-    Link,
-    Store,
-    client,
-    replicate,
-    rule,
-    rules_put,
-    status,
-    versioned,
-)
-from ports import free_port
-from s3http import S3
-from server_world import crc32c, equal, has, run_cases, true
-from sites import join, reached
-from waiting import until
+from tests.clients.lib.conda import programs
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.waiting import until
+from tests.encryption.sse_world import (MIB, PLAIN, PROXIED, S3_MODE, SSE, UNIT, Mode, Upload, b64, bytes_of, copy, customer_mode,
+                                        default_put, files_with, key_create, kms_modes, ok, refused, told, update)
+from tests.events.replica_world import Link, Store, client, replicate, rule, rules_put, status, versioned
+from tests.events.sites import join, reached
+from tests.server.packing import metric
+from tests.server.server_world import crc32c, equal, has, run_cases, true
 
 CUSTOMER = customer_mode("customer")
 WORDS = b"to be read by nobody"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """docs/formats say it all: open_object.py, which knows nothing else, opens what a server has sealed.
 
     tests/encryption/reader.py
@@ -11,25 +11,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from sse_world import (
-    MIB,
-    PLAIN,
-    PROXIED,
-    S3_MODE,
-    SSE,
-    UNIT,
-    Upload,
-    b64,
-    copy,
-    customer_mode,
-    kms_modes,
-    ok,
-)
-
-# isort: split
-from open_object import Store
-from packing import packed
-from server_world import Counter, Skip, World, equal, has, listing, true
+from tests.encryption.open_object import Store
+from tests.encryption.sse_world import MIB, PLAIN, PROXIED, S3_MODE, SSE, UNIT, Upload, b64, copy, customer_mode, kms_modes, ok
+from tests.server.packing import packed
+from tests.server.server_world import Counter, Skip, World, equal, has, listing, true
 
 READER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "open_object.py")
 CUSTOMER = customer_mode("reader")

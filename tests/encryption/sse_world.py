@@ -3,12 +3,8 @@ import base64
 import hashlib
 import os
 import random
-import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "server"))
-
-from server_world import equal
+from tests.server.server_world import equal
 
 SSE = "x-amz-server-side-encryption"
 PROXIED = ("--trusted-proxies", "127.0.0.1")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A real Vault (conda-forge) as the key service, over TLS: its token ending, sealed, gone, its key rotated.
 
     tests/encryption/vault.py [CASE...]
@@ -12,14 +12,12 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from kms_world import file_of, get, lake, metric, put
-
-# isort: split
-from conda import programs
-from iam_world import root_of, verb
-from ports import free_port
-from server_world import equal, has, run_cases, true
-from waiting import until
+from tests.clients.lib.conda import programs
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.waiting import until
+from tests.encryption.kms_world import file_of, get, lake, metric, put
+from tests.iam.iam_world import root_of, verb
+from tests.server.server_world import equal, has, run_cases, true
 
 RIGHTS = """
 path "transit/datakey/plaintext/cairn" { capabilities = ["update"] }

@@ -14,11 +14,11 @@ import ssl
 import subprocess
 import sys
 
-import gomod
-from counter import equal
-from ports import free_port
-from process import need
-from waiting import until
+from tests.clients.lib import gomod
+from tests.clients.lib.counter import equal
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.process import need
+from tests.clients.lib.waiting import until
 
 KAFKA = "4.1.1"
 PASSWORD = "a password, of the tests"

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The feed of a bucket's changes: `cairn changes`, the S3 port, and the consumer that docs/features/change-feed.md shows.
 
     tests/events/changes.py [CASE...]
@@ -14,13 +14,11 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import event_world  # noqa: F401 (it puts the other modules on the path)
-
-# isort: split
-from ports import free_port
-from quotas import text, user, verb
-from server_world import ROOT, Skip, binary, equal, has, run_cases, true
-from waiting import until
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.waiting import until
+from tests.events import event_world  # noqa: F401 (it puts the other modules on the path)
+from tests.server.quotas import text, user, verb
+from tests.server.server_world import ROOT, Skip, binary, equal, has, run_cases, true
 
 
 def begin(world, **more):

@@ -1,19 +1,14 @@
 """What the tests of events share: a webhook that remembers, configurations, and a storm of writes with what must come of it."""
 import http.server
 import json
-import os
-import sys
 import threading
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "server"))
-
-from server_world import equal, true
-from voters import leader_of
-from ports import free_port
-from waiting import until
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.waiting import until
+from tests.server.server_world import equal, true
+from tests.server.voters import leader_of
 
 
 class Hook:

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Event notification with real processes and real webhooks. Brokers: run_brokers.py.
 
     tests/events/events.py [CASE...]
@@ -16,21 +16,12 @@ import socket
 import threading
 import time
 
-from event_world import (
-    Hook,
-    configure,
-    key_of,
-    records_of,
-    rule,
-    through_faults,
-)
-
-# isort: split
-from cluster import with_cluster
-from quotas import text, user, verb
-from s3http import md5_base64
-from server_world import equal, has, run_cases, true
-from waiting import until
+from tests.clients.lib.s3http import md5_base64
+from tests.clients.lib.waiting import until
+from tests.events.event_world import Hook, configure, key_of, records_of, rule, through_faults
+from tests.server.cluster import with_cluster
+from tests.server.quotas import text, user, verb
+from tests.server.server_world import equal, has, run_cases, true
 
 VERSIONED = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 ALL = ("ObjectCreated:*", "ObjectRemoved:*", "ObjectTagging:*", "ObjectAcl:Put", "ObjectRetention:Put", "MultipartUpload:*",

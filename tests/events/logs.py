@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Access logs and the audit (docs/features/audit.md) with real processes.
 
     tests/events/logs.py [CASE...]
@@ -14,15 +14,13 @@ import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from event_world import Hook
-
-# isort: split
-from cluster import with_cluster
-from ports import free_port
-from quotas import text, user, verb
-from s3http import S3, md5_base64
-from server_world import equal, has, run_cases, true
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.s3http import S3, md5_base64
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.events.event_world import Hook
+from tests.server.cluster import with_cluster
+from tests.server.quotas import text, user, verb
+from tests.server.server_world import equal, has, run_cases, true
 
 VERSIONED = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 FIELDS = ["owner", "bucket", "time", "address", "requester", "id", "operation", "key", "uri", "status", "error", "sent", "size", "total",

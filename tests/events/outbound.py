@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Calls to other services (docs/operate/outbound.md). AWS, the proxy and the collector are mocks; the other stores are real servers.
 
     tests/events/outbound.py [CASE...]
@@ -13,15 +13,13 @@ import socket
 import subprocess
 import time
 
-from replica_world import MIB, Store, client, code_of, content, days, replicate, rule, upload, versioned
-
-# isort: split
-import event_world
-from outbound_mocks import KEYS, MockService, s3_answer, tunnel_to
-from replication import B, keys, put, state
-from s3http import md5_base64
-from server_world import equal, has, run_cases, true
-from waiting import until
+from tests.clients.lib.s3http import md5_base64
+from tests.clients.lib.waiting import until
+from tests.events import event_world
+from tests.events.outbound_mocks import KEYS, MockService, s3_answer, tunnel_to
+from tests.events.replica_world import MIB, Store, client, code_of, content, days, replicate, rule, upload, versioned
+from tests.events.replication import B, keys, put, state
+from tests.server.server_world import equal, has, run_cases, true
 
 SIGNED = (f"access-key={KEYS[0]}", f"secret-key={KEYS[1]}")
 ACCOUNT = "111122223333"

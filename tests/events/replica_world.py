@@ -8,14 +8,13 @@ import threading
 import boto3
 import botocore.config
 import botocore.exceptions
-import event_world  # noqa: F401 (it puts the other modules on the path)
 
-# isort: split
-from ports import free_port
-from quotas import verb
-from s3http import md5_base64
-from server_world import equal, true
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.s3http import md5_base64
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.events import event_world  # noqa: F401 (it puts the other modules on the path)
+from tests.server.quotas import verb
+from tests.server.server_world import equal, true
 
 MIB = 1 << 20
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Replication (docs/features/replication.md) between real servers, and to a real MinIO, which comes from conda-forge.
 
     tests/events/replication.py [CASE...]
@@ -13,28 +13,13 @@ import socket
 import subprocess
 import time
 
-from replica_world import (
-    MIB,
-    Link,
-    Store,
-    assert_equal,
-    client,
-    code_of,
-    content,
-    days,
-    replicate,
-    rule,
-    rules_put,
-    upload,
-    versioned,
-)
-
-# isort: split
-from conda import programs
-from ports import free_port
-from quotas import metrics_of, sample, text
-from server_world import equal, has, run_cases, true
-from waiting import until
+from tests.clients.lib.conda import programs
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.waiting import until
+from tests.events.replica_world import (MIB, Link, Store, assert_equal, client, code_of, content, days, replicate, rule, rules_put, upload,
+                                        versioned)
+from tests.server.quotas import metrics_of, sample, text
+from tests.server.server_world import equal, has, run_cases, true
 
 B = {"Bucket": "bucket"}
 TAG = "<Tag><Key>copy</Key><Value>yes</Value></Tag>"

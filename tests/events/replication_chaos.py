@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Two real clusters replicate to each other under the chaos suite's load, on the same keys, while the way between them is cut and their
 processes are killed. At the end they must be equal, and hold every version that was acknowledged and that nobody deleted.
 
@@ -9,33 +9,20 @@ import multiprocessing
 import os
 import random
 import secrets
-import sys
 import tempfile
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import botocore.exceptions
-from replica_world import (
-    Link,
-    assert_equal,
-    client,
-    content,
-    days,
-    replicate,
-    rule,
-    versioned,
-)
 
-# isort: split
-from cluster import with_cluster
-from counter import Counter
-from server_world import equal
-from voters import leader_of
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "chaos"))
-from workload import BUCKET, run_worker
-from waiting import until
+from tests.chaos.workload import BUCKET, run_worker
+from tests.clients.lib.counter import Counter
+from tests.clients.lib.waiting import until
+from tests.events.replica_world import Link, assert_equal, client, content, days, replicate, rule, versioned
+from tests.server.cluster import with_cluster
+from tests.server.server_world import equal
+from tests.server.voters import leader_of
 
 B = {"Bucket": BUCKET}
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Each kind of target against the real thing (`make brokers`): with TLS and passwords, wrong ones too, and 10,000 events through faults.
 
     tests/events/run_brokers.py [CASE...]
@@ -8,16 +8,14 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files, CAIRN_WRIT
 import functools
 import os
 
-from event_world import Hook, configure, key_of, records_of, rule, through_faults
-
-# isort: split
-from brokers import BROKERS, Amqp, Kafka, Mqtt, Nats, Postgresql
-from cluster import with_cluster
-from conda import programs
-from ports import free_port
-from quotas import text, verb
-from server_world import equal, has, run_cases
-from waiting import until
+from tests.clients.lib.conda import programs
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.waiting import until
+from tests.events.brokers import BROKERS, Amqp, Kafka, Mqtt, Nats, Postgresql
+from tests.events.event_world import Hook, configure, key_of, records_of, rule, through_faults
+from tests.server.cluster import with_cluster
+from tests.server.quotas import text, verb
+from tests.server.server_world import equal, has, run_cases
 
 WRITES = int(os.environ.get("CAIRN_WRITES", "10000"))
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A first site and its stand-by (docs/features/sites.md): real servers, and a real cluster on either side.
 
     tests/events/sites.py [CASE...]
@@ -17,23 +17,12 @@ import time
 import types
 
 import botocore.exceptions
-from replica_world import (
-    MIB,
-    Link,
-    Store,
-    assert_equal,
-    client,
-    code_of,
-    content,
-    upload,
-    versioned,
-)
 
-# isort: split
-from cluster import with_cluster
-from quotas import text
-from server_world import equal, has, run_cases, true
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.events.replica_world import MIB, Link, Store, assert_equal, client, code_of, content, upload, versioned
+from tests.server.cluster import with_cluster
+from tests.server.quotas import text
+from tests.server.server_world import equal, has, run_cases, true
 
 PLAIN, KEPT, LOCKED = ({"Bucket": name} for name in ("plain", "kept", "locked"))
 DOCUMENTS = ("get_bucket_versioning", "get_object_lock_configuration", "get_bucket_policy", "get_bucket_acl", "get_bucket_tagging",

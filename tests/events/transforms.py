@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """GETs that pass through functions (docs/features/transforms.md), with real processes, boto3 and functions that misbehave.
 
     tests/events/transforms.py [CASE...]
@@ -27,17 +27,16 @@ from concurrent.futures import ThreadPoolExecutor
 import boto3
 import botocore.config
 import botocore.exceptions
-import event_world  # noqa: F401 (it puts the other modules on the path)
 
-# isort: split
-from cluster import with_cluster
-from operate import certificate
-from ports import free_port
-from quotas import text, user, verb
-from s3http import S3, md5_base64
-from server_world import ROOT, equal, has, run_cases, true
-from process import freeze
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.process import freeze
+from tests.clients.lib.s3http import S3, md5_base64
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.events import event_world  # noqa: F401 (it puts the other modules on the path)
+from tests.server.cluster import with_cluster
+from tests.server.operate import certificate
+from tests.server.quotas import text, user, verb
+from tests.server.server_world import ROOT, equal, has, run_cases, true
 
 MIB = 1 << 20
 CHUNKED = "Transfer-Encoding: chunked"

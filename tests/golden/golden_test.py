@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The data of every release that has a set here, taken up by the program of today: started, listed, read to the last byte,
 written to, started again.
 
@@ -15,13 +15,12 @@ import subprocess
 import sys
 from unittest import mock
 
-from sets import HERE, S3, Set, addresses, binary, cairn, equal, ids_of, local_cluster, pattern, quote, true
-from features import DOCUMENTS, document, feature_buckets, features_are_there, jobs_go_on
-import s3http
-import scratch
-from counter import Counter, choose
-from server import Server
-from waiting import until
+from tests.clients.lib import s3http, scratch
+from tests.clients.lib.counter import Counter, choose
+from tests.clients.lib.server import Server
+from tests.clients.lib.waiting import until
+from tests.golden.features import DOCUMENTS, document, feature_buckets, features_are_there, jobs_go_on
+from tests.golden.sets import HERE, S3, Set, addresses, binary, cairn, equal, ids_of, local_cluster, pattern, quote, true
 
 
 class Folder:

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Makes the golden set of a release: tests/golden/COMMIT with a manifest, the directories of a `cairn server`, those of a cluster,
 a backup of that cluster's metadata, and the directories of a cluster that one voter of an older program, OLDER, holds at its level.
 
@@ -17,12 +17,11 @@ import sys
 import tempfile
 import time
 
-from sets import (ACCESS, ADMIN_PORT, HERE, HOST, ROOT, RPC_PORT, S3, SECRET, Set, addresses, binary, equal, ids_of, local_cluster,
-                  objects, pack, pattern, quote, true)
-from features import delete_gone, put_features, put_gone
-from past_program import program_of
-
-from server import Server
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.server import Server
+from tests.golden.features import delete_gone, put_features, put_gone
+from tests.golden.sets import (ACCESS, ADMIN_PORT, HERE, HOST, ROOT, RPC_PORT, S3, SECRET, Set, addresses, binary, equal, ids_of,
+                               local_cluster, objects, pack, pattern, quote, true)
 
 CERTIFICATE_LIFE_S = 30
 PART_BYTES = 5 << 20

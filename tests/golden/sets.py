@@ -6,19 +6,15 @@ import json
 import lzma
 import os
 import subprocess
-import sys
 import tarfile
 
-sys.dont_write_bytecode = True
+from tests.clients.lib.counter import equal, true  # noqa: F401
+from tests.clients.lib.ports import cluster_ports, exclusive
+from tests.clients.lib.s3http import S3, quote
+from tests.clients.lib.server import binary
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib")]
-
-from counter import equal, true  # noqa: E402,F401
-from ports import cluster_ports, exclusive  # noqa: E402
-from s3http import S3, quote  # noqa: E402
-from server import binary  # noqa: E402
-
 ACCESS, SECRET = "GOLDENSETACCESSKEY01", "golden-set-secret-key-of-no-other-use-01"
 # A cluster keeps the addresses that it was made with. These are loopback, and no system gives them to anybody.
 HOST = "127.71.76.{}"

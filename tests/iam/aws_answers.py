@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Fields and error codes of IAM and STS that programs written for AWS rely on."""
 import datetime
 import http.client
@@ -9,11 +9,12 @@ import urllib.parse
 from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
-from federation_world import written
-from iam import READS, acme, errors
-from iam_world import Caller, account_of, allow, member, outcome, policy, root_of, tags, trust, verb
-from server_world import equal, run_cases
-from waiting import until
+
+from tests.clients.lib.waiting import until
+from tests.iam.federation_world import written
+from tests.iam.iam import READS, acme, errors
+from tests.iam.iam_world import Caller, account_of, allow, member, outcome, policy, root_of, tags, trust, verb
+from tests.server.server_world import equal, run_cases
 
 
 def presigned(caller, service, minutes_ago=0, **params):

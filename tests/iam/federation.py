@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Keys on the word of others: a mock of an OpenID Connect issuer, a real slapd, client certificates; `cairn idp` and `cairn login`.
 
     tests/iam/federation.py [CASE...]
@@ -18,27 +18,14 @@ import time
 from cryptography import x509
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
-from federation_world import (
-    GROUPS,
-    PEOPLE,
-    SERVICE_PASSWORD,
-    Certificate,
-    Slapd,
-    lake,
-    ldap,
-    policy_make,
-    readable,
-    sts,
-    web,
-    written,
-)
-from iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, user, verb
-from mock_issuer import CLIENT, RSA, MockIssuer, jwk_of, text_of
-from server_world import binary, equal, has, run_cases, true
 
-# isort: split
-from cluster import with_cluster
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.iam.federation_world import (GROUPS, PEOPLE, SERVICE_PASSWORD, Certificate, Slapd, lake, ldap, policy_make, readable, sts, web,
+                                        written)
+from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, user, verb
+from tests.iam.mock_issuer import CLIENT, RSA, MockIssuer, jwk_of, text_of
+from tests.server.cluster import with_cluster
+from tests.server.server_world import binary, equal, has, run_cases, true
 
 BAD, AWAY = "InvalidIdentityToken", "IDPCommunicationError"
 

@@ -12,13 +12,11 @@ import urllib.parse
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from iam_world import Caller, allow, outcome, policy, root_of, verb
 
-# isort: split
-import debian
-
-from ports import free_ports
-from waiting import until
+from tests.clients.lib import debian
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.waiting import until
+from tests.iam.iam_world import Caller, allow, outcome, policy, root_of, verb
 
 BASE = "dc=example,dc=org"
 PEOPLE, GROUPS, SERVICE = f"ou=people,{BASE}", f"ou=groups,{BASE}", f"cn=service,{BASE}"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The IAM API with boto3: each action, its errors, and tenants who see only their own.
 
     tests/iam/iam.py [CASE...]
@@ -7,23 +7,9 @@ import json
 import os
 import re
 
-from iam_world import (
-    ROOT_ACCOUNT,
-    Caller,
-    account_of,
-    allow,
-    member,
-    outcome,
-    policy,
-    root_of,
-    tags,
-    tenant,
-    trust,
-    user,
-    verb,
-)
-from server_world import equal, run_cases, true
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.iam.iam_world import ROOT_ACCOUNT, Caller, account_of, allow, member, outcome, policy, root_of, tags, tenant, trust, user, verb
+from tests.server.server_world import equal, run_cases, true
 
 CANNED = "arn:aws:iam::aws:policy/"
 READS = policy(allow("s3:ListAllMyBuckets"))

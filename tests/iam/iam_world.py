@@ -1,15 +1,11 @@
 """boto3's clients of S3, STS and IAM for a server or a gateway."""
 import json
-import os
-import sys
-
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "server"))
 
 import boto3
 import botocore.config
 import botocore.exceptions
-from server_world import equal
+
+from tests.server.server_world import equal
 
 ROOT_ACCOUNT = "000000000000"
 SESSION = boto3.session.Session()  # reads each service's model once

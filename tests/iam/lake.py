@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Writers of Iceberg tables with the keys of a role's session that is limited to a prefix, as a catalog hands them out.
 
     tests/iam/lake.py [CASE...]
@@ -7,12 +7,11 @@ import json
 import os
 import subprocess
 
-from iam_world import ROOT_ACCOUNT, allow, policy, root_of
-
-import conda  # isort: skip
-import iceberg
-from process import need
-from server_world import equal, has, run_cases, true
+from tests.clients.lib import iceberg
+from tests.clients.lib import conda  # isort: skip
+from tests.clients.lib.process import need
+from tests.iam.iam_world import ROOT_ACCOUNT, allow, policy, root_of
+from tests.server.server_world import equal, has, run_cases, true
 
 WRITER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "lake_writer.py")
 WRITE_S = 900

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Operators at the admin port, roles, accounts and sessions on the command line, last use, the access report, MinIO's service accounts.
 
     tests/iam/operators.py [CASE...]
@@ -9,13 +9,11 @@ import re
 import subprocess
 import time
 
-from iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
-from server_world import ROOT, S3, equal, has, run_cases, true
-
-# isort: split
-from cluster import Cluster
-from conda import programs
-from waiting import until
+from tests.clients.lib.conda import programs
+from tests.clients.lib.waiting import until
+from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
+from tests.server.cluster import Cluster
+from tests.server.server_world import ROOT, S3, equal, has, run_cases, true
 
 DAY_S = 86400
 

@@ -1,16 +1,16 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Groups that are many, left out or spelled differently: with a real slapd, and a mock issuer whose tokens are shaped as Entra ID's."""
 import json
 import os
 import uuid
 from unittest import mock
 
-from federation import issuer_add, refused
-from federation_world import GROUPS, PEOPLE, SERVICE, SERVICE_PASSWORD, Slapd, lake, ldap, policy_make, readable, web
-from iam_world import allow, policy, verb
-from mock_issuer import jwk_of
-from past_program import program_of
-from server_world import equal, run_cases
+from tests.clients.lib.past_program import program_of
+from tests.iam.federation import issuer_add, refused
+from tests.iam.federation_world import GROUPS, PEOPLE, SERVICE, SERVICE_PASSWORD, Slapd, lake, ldap, policy_make, readable, web
+from tests.iam.iam_world import allow, policy, verb
+from tests.iam.mock_issuer import jwk_of
+from tests.server.server_world import equal, run_cases
 
 ANN, BOB = "arn:aws:s3:::lake/ann/*", "arn:aws:s3:::lake/bob/*"
 IN, NOT_IN = "ForAnyValue:StringEquals", "ForAllValues:StringNotEquals"

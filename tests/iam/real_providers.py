@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Real issuers and clients: Keycloak (from Maven), a kube-apiserver and MinIO's mc (from conda-forge), slapd.
 
     tests/iam/real_providers.py [CASE...]
@@ -10,35 +10,18 @@ import os
 import re
 import signal
 import subprocess
-import sys
 import urllib.parse
 import urllib.request
 
-from federation_world import (
-    GROUPS,
-    PEOPLE,
-    SERVICE,
-    SERVICE_PASSWORD,
-    Slapd,
-    lake,
-    ldap,
-    readable,
-    web,
-    written,
-)
-from iam_world import allow, policy, verb
-from mock_issuer import CLIENT, MockIssuer
-from server_world import ROOT, binary, equal, has, run_cases, true
-
-# isort: split
-import process
-from conda import programs
-
-from ports import free_ports
-
-sys.path.insert(0, os.path.join(ROOT, "tests", "kubernetes"))
-from control_plane import ControlPlane
-from waiting import until
+from tests.clients.lib import process
+from tests.clients.lib.conda import programs
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.waiting import until
+from tests.iam.federation_world import GROUPS, PEOPLE, SERVICE, SERVICE_PASSWORD, Slapd, lake, ldap, readable, web, written
+from tests.iam.iam_world import allow, policy, verb
+from tests.iam.mock_issuer import CLIENT, MockIssuer
+from tests.kubernetes.control_plane import ControlPlane
+from tests.server.server_world import ROOT, binary, equal, has, run_cases, true
 
 KEYCLOAK = "26.0.7"
 REALM = {

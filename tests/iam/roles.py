@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """AssumeRole with boto3: whom a role trusts, what its sessions may, and when they end.
 
     tests/iam/roles.py [CASE...]
@@ -6,22 +6,9 @@
 import json
 import time
 
-from iam_world import (
-    Caller,
-    account_of,
-    allow,
-    member,
-    outcome,
-    policy,
-    root_of,
-    tags,
-    tenant,
-    trust,
-)
-from server_world import equal, run_cases, true
-
-# isort: split
-from cluster import with_cluster
+from tests.iam.iam_world import Caller, account_of, allow, member, outcome, policy, root_of, tags, tenant, trust
+from tests.server.cluster import with_cluster
+from tests.server.server_world import equal, run_cases, true
 
 OBJECTS = "arn:aws:s3:::lake/"
 ALL = ["sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"]

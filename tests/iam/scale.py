@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Many identities and many sessions in one `cairn server`: its start, its memory, and the first and later requests of each.
 
     tests/iam/scale.py [USERS [SESSIONS [SECONDS]]]     default: 100,000 and 10,000; no more users are made after SECONDS
@@ -10,9 +10,9 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from iam_world import ROOT_ACCOUNT, allow, policy, root_of
-from query_api import query
-from server_world import World, equal, true
+from tests.clients.lib.query_api import query
+from tests.iam.iam_world import ROOT_ACCOUNT, allow, policy, root_of
+from tests.server.server_world import World, equal, true
 
 CALLERS = 4
 

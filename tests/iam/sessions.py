@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Temporary keys of users and of root, and the Query protocol itself, with boto3.
 
     tests/iam/sessions.py [CASE...]
@@ -9,8 +9,8 @@ import string
 import urllib.error
 import urllib.request
 
-from iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
-from server_world import equal, has, run_cases, true
+from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
+from tests.server.server_world import equal, has, run_cases, true
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The Helm chart without a Kubernetes: linted, rendered, contradictions refused; and the verbs that its pods run, on real processes.
 
     tests/kubernetes/chart.py [CASE...]
@@ -12,18 +12,14 @@ import re
 import socket
 import ssl
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "server"))
-import process
-from control_plane import program
-from counter import equal, true
-from release import CHART
-from server_world import has, run_cases
-
-from ports import free_ports
-from waiting import until
+from tests.clients.lib import process
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.waiting import until
+from tests.kubernetes.control_plane import program
+from tests.kubernetes.release import CHART
+from tests.server.server_world import has, run_cases
 
 KEYS = {f"CAIRN_{root}{name}_KEY": value for root in ("", "ROOT_") for name, value in (("ACCESS", "root"), ("SECRET", "root-secret"))}
 HOST = "LocalHost"  # a name that is looked up; "localhost" is known without that

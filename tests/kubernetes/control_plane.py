@@ -12,16 +12,11 @@ import os
 import secrets
 import ssl
 import subprocess
-import sys
 import urllib.request
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
-import conda
-import process
-import scratch
-
-from ports import free_ports
-from waiting import until
+from tests.clients.lib import conda, process, scratch
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.waiting import until
 
 START_S = 300
 SERVICES = "10.96.0.0/16"

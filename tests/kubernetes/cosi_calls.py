@@ -5,19 +5,16 @@ import http.server
 import itertools
 import os
 import subprocess
-import sys
 import threading
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
-import process
-from balanced import Balanced
-from cosi_driver import Driver
-from counter import equal, true
-from s3http import S3, md5_base64
-
-from ports import free_ports
-from server import Server
-from waiting import until
+from tests.clients.lib import process
+from tests.clients.lib.balanced import Balanced
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.s3http import S3, md5_base64
+from tests.clients.lib.server import Server
+from tests.clients.lib.waiting import until
+from tests.kubernetes.cosi_driver import Driver
 
 ALL_SETTINGS = {"objectLock": "true", "retentionMode": "GOVERNANCE", "retentionDays": "3", "quotaSize": "2Ki", "quotaObjects": "5k"}
 

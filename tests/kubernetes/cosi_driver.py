@@ -4,14 +4,10 @@ import json
 import os
 import socket
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
-import gomod
-import process
-
-from server import ROOT
-from waiting import until
+from tests.clients.lib import gomod, process
+from tests.clients.lib.server import ROOT
+from tests.clients.lib.waiting import until
 
 DRIVER_SOURCE = os.path.join(ROOT, "deploy", "cosi")
 PEER_SOURCE = os.path.join(ROOT, "tests", "kubernetes", "cosi_peer")

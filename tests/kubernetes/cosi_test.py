@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The COSI driver, called directly and from a real control plane: make cosi-test. Words as arguments choose cases by name.
 
 The plane has no nodes. The chart is installed for its objects and rights; driver, sidecar and controller run as processes
@@ -12,15 +12,13 @@ import re
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
-import cosi_calls
-import process
-from control_plane import START_S, ControlPlane, program
-from cosi_driver import DRIVER_SOURCE, PEER_SOURCE, Driver, built, go
-from counter import Counter, NeedsPrivilege, equal, true
-
-from server import ROOT, Server
-from waiting import until
+from tests.clients.lib import process
+from tests.clients.lib.counter import Counter, NeedsPrivilege, equal, true
+from tests.clients.lib.server import ROOT, Server
+from tests.clients.lib.waiting import until
+from tests.kubernetes import cosi_calls
+from tests.kubernetes.control_plane import START_S, ControlPlane, program
+from tests.kubernetes.cosi_driver import DRIVER_SOURCE, PEER_SOURCE, Driver, built, go
 
 CHART = os.path.join(ROOT, "deploy", "helm", "cairn")
 ENABLED = "cosi.enabled=true,cosi.sidecarImage=objectstorage-sidecar"

@@ -3,10 +3,9 @@ import base64
 import json
 import os
 
-from s3http import S3
-
-from server import ROOT
-from waiting import until
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.server import ROOT
+from tests.clients.lib.waiting import until
 
 CHART = os.path.join(ROOT, "deploy", "helm", "cairn")
 WAIT_S = 900

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The chart on a real Kubernetes of four machines, as docs/operate/kubernetes.md tells it, with a load through every change.
 
     tests/kubernetes/run_kubernetes.py [CASE...]        (CAIRN_IMAGE=FILE takes an image that is there)
@@ -15,19 +15,17 @@ import ssl
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
-import process
-import schemas
-from chart import EVERYTHING
-from control_plane import START_S, ControlPlane
-from counter import Counter, Skip, equal, true
-from load import Load
-from release import CHART, WAIT_S, Release, is_ready
-from s3http import S3
-from workers import API, Workers, isolate, need_privileges
-
-from server import ROOT, binary
-from waiting import until
+from tests.clients.lib import process
+from tests.clients.lib.counter import Counter, Skip, equal, true
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.server import ROOT, binary
+from tests.clients.lib.waiting import until
+from tests.kubernetes import schemas
+from tests.kubernetes.chart import EVERYTHING
+from tests.kubernetes.control_plane import START_S, ControlPlane
+from tests.kubernetes.load import Load
+from tests.kubernetes.release import CHART, WAIT_S, Release, is_ready
+from tests.kubernetes.workers import API, Workers, isolate, need_privileges
 
 ZONES = "abca"
 API_OPTIONS = ["--kubelet-preferred-address-types=InternalIP"]  # machines have no names that it could look up

@@ -3,7 +3,7 @@ import json
 import os
 import subprocess
 
-import gomod
+from tests.clients.lib import gomod
 
 VERSION = "v0.7.0"
 OTHERS_KINDS = "Certificate,ServiceMonitor"  # of cert-manager and the Prometheus operator, which that server does not know

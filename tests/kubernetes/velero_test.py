@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Velero backs a namespace up into `cairn server` and restores it, on a real control plane: make velero-test.
 
 It is installed as docs/operate/velero.md says. The plane has no nodes, so Velero's server and its plugin for AWS run as
@@ -14,15 +14,12 @@ import subprocess
 import sys
 import tarfile
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
-import gomod
-import process
-from control_plane import PACKAGES, START_S, ControlPlane, program
-from counter import Counter, NeedsPrivilege, equal, true
-
-from ports import free_ports
-from server import Server
-from waiting import until
+from tests.clients.lib import gomod, process
+from tests.clients.lib.counter import Counter, NeedsPrivilege, equal, true
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.server import Server
+from tests.clients.lib.waiting import until
+from tests.kubernetes.control_plane import PACKAGES, START_S, ControlPlane, program
 
 VERSION, PLUGIN_VERSION = "v1.18.3", "v1.14.3"
 # Kopia as Velero's go.mod has it. cli-runtime prints its tables: not every module proxy has the release that Velero names.

@@ -14,16 +14,12 @@ import json
 import os
 import signal
 import subprocess
-import sys
 import tarfile
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
-import conda
-import debian
-import process
-from control_plane import START_S, program
-from counter import NeedsPrivilege
-from waiting import until
+from tests.clients.lib import conda, debian, process
+from tests.clients.lib.counter import NeedsPrivilege
+from tests.clients.lib.waiting import until
+from tests.kubernetes.control_plane import START_S, program
 
 API = "10.200.0.1"
 CGROUPS = "/sys/fs/cgroup"

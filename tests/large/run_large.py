@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Stores of the size that companies have, restarted, damaged and read: what many tables do, small stores hide. `make large`, some ten
 minutes, 10 GB of disk.
 
@@ -9,16 +9,12 @@ import glob
 import os
 import shutil
 import subprocess
-import sys
 import time
 
+from tests.clients.lib.counter import Counter, equal, true
+from tests.clients.lib.server import Server, binary
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib")]
-
-from counter import Counter, equal, true  # noqa: E402
-from server import Server, binary  # noqa: E402
-
 OBJECT_BYTES = 900  # below what is packed into extents: it stays in the metadata
 ROW_BYTES = 1200    # of the state, for each object
 SAMPLE = 500

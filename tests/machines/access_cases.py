@@ -5,26 +5,23 @@ import socket
 import ssl
 import struct
 import subprocess
-import sys
 import tempfile
 import threading
 from pathlib import Path
 
-from client import BUCKET, STREAMED, Client
-from cluster import ADMIN_PORT
-from counter import equal
-from founding_cases import refusal
-from healing_cases import await_new_disk, disk_ids
-from import_paths import ROOT
-from network import CLIENT_NETWORK
-from rig import ACCESS_KEY, SECRET_KEY
-from supervised import SUPERVISOR_PORT, assert_unformatted, await_log, insert, pull, running_machines, stopped_machines
-from survival import assert_ok, assert_readable, store
-from waiting import until
-
-sys.path.append(str(ROOT / "tests" / "encryption"))
-import open_credentials
-from transit_mock import TransitMock
+from tests.clients.lib.counter import equal
+from tests.clients.lib.paths import ROOT
+from tests.clients.lib.waiting import until
+from tests.encryption import open_credentials
+from tests.encryption.transit_mock import TransitMock
+from tests.machines.client import BUCKET, STREAMED, Client
+from tests.machines.cluster import ADMIN_PORT
+from tests.machines.founding_cases import refusal
+from tests.machines.healing_cases import await_new_disk, disk_ids
+from tests.machines.network import CLIENT_NETWORK
+from tests.machines.rig import ACCESS_KEY, SECRET_KEY
+from tests.machines.supervised import SUPERVISOR_PORT, assert_unformatted, await_log, insert, pull, running_machines, stopped_machines
+from tests.machines.survival import assert_ok, assert_readable, store
 
 
 def secret_from(*disks):

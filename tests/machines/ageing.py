@@ -5,14 +5,14 @@ import statistics
 import time
 from pathlib import Path
 
-from client import KIB, MIB, Client, Shape, contents
-from counter import equal
-from machine import mount_memory
-from overwrites import Overwrites
-from s3http import md5_base64, quote
-from supervised import pull
-from tight_store import tight_store
-from waiting import until
+from tests.clients.lib.counter import equal
+from tests.clients.lib.s3http import md5_base64, quote
+from tests.clients.lib.waiting import until
+from tests.machines.client import KIB, MIB, Client, Shape, contents
+from tests.machines.machine import mount_memory
+from tests.machines.overwrites import Overwrites
+from tests.machines.supervised import pull
+from tests.machines.tight_store import tight_store
 
 DISK_MIB, LIVE_SHARE, ROUND_COUNT = 1024, 0.85, 20
 SAMPLE_COUNT = 4  # in each round, of a database whose size rises and falls with its compactions

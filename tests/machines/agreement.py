@@ -1,9 +1,8 @@
 """Compares what a cluster says about itself with what its clients experience, while a fault lasts."""
-import background
-import faults
-from client import ONE_CALL, Client
-from load import new_key
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.machines import background, faults
+from tests.machines.client import ONE_CALL, Client
+from tests.machines.load import new_key
 
 REPORT_SECONDS = 60  # in addition to the time that the fault has already lasted
 OBSERVATIONS = 3

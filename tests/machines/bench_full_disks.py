@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Measures nearly full stores under random overwrites. CAIRN_BINARY names another program.
 
 writes: the bytes that one disk's device receives for each shard byte, with metadata and the file system's journal.
@@ -9,11 +9,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-import import_paths  # noqa: F401
-import scratch
-from ageing import age
-from overwrites import MIXES, Overwrites
-from tight_store import MKFS, tight_store
+from tests.clients.lib import scratch
+from tests.machines.ageing import age
+from tests.machines.overwrites import MIXES, Overwrites
+from tests.machines.tight_store import MKFS, tight_store
 
 # The live share, the limit, and the capacities that are written before and during the measurement.
 FILLS = {60: (0.60, 2, 1.0, 0.5), 85: (0.85, 6, 0.3, 0.18)}

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Measures what one bad machine of four costs the clients of the other three gateways.
 
 Each gateway has two clients, which write and read 256 KiB three times a second and never retry. They must see no error, wait less
@@ -11,15 +11,14 @@ import os
 import sys
 import time
 
-import import_paths  # noqa: F401
-import latency
-from client import ONE_CALL
-from cluster import POSITIONS
-from counter import Skip
-from deployment import running_cluster
-from faults import FAULTS
-from layout import Layout
-from load import Load
+from tests.clients.lib import latency
+from tests.clients.lib.counter import Skip
+from tests.machines.client import ONE_CALL
+from tests.machines.cluster import POSITIONS
+from tests.machines.deployment import running_cluster
+from tests.machines.faults import FAULTS
+from tests.machines.layout import Layout
+from tests.machines.load import Load
 
 DEFAULT_FAULTS = ("cable", "flapping", "mtu", "slow", "slow-bloated")
 CLIENTS_PER_GATEWAY, INTERVAL_SECONDS = 2, 1 / 3

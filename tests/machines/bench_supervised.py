@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Measures how soon machines of `cairn server --cluster` serve S3, and what an idle one uses. CAIRN_BINARY names another program.
 
 The time runs from the last machine's start until a PUT has succeeded through each. Memory is the sum of the resident sets of a machine's
@@ -11,11 +11,10 @@ import sys
 import time
 from pathlib import Path
 
-import import_paths  # noqa: F401
-from client import BUCKET, ONE_CALL, Client
-from supervised import SERVER, children_of, stopped_machines
-from survival import store
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.machines.client import BUCKET, ONE_CALL, Client
+from tests.machines.supervised import SERVER, children_of, stopped_machines
+from tests.machines.survival import store
 
 LIMITS = {"first start, s": 15, "restart, s": 15, "idle memory, MiB": 200, "idle CPU, % of a core": 2}
 HEAD_START_SECONDS, SETTLE_SECONDS = 3, 20

@@ -3,13 +3,11 @@ import contextlib
 import math
 import time
 
-import agreement
-import placement
-import survival
-from client import BUCKET, COPIED, NO_ANSWER, ONE_CALL, SHAPES, Client
-from faults import FAULTS
-from held_uploads import HeldUploads
-from load import Load
+from tests.machines import agreement, placement, survival
+from tests.machines.client import BUCKET, COPIED, NO_ANSWER, ONE_CALL, SHAPES, Client
+from tests.machines.faults import FAULTS
+from tests.machines.held_uploads import HeldUploads
+from tests.machines.load import Load
 
 MIX = (*SHAPES, ONE_CALL, COPIED, ONE_CALL)
 DELETE_KEYS_MAX = 1000

@@ -2,13 +2,11 @@
 import threading
 import time
 
-import background
-import history
-import linear
-import workload
-from client import MIB, S3_PORT, Client
-from counter import equal
-from rig import ACCESS_KEY, SECRET_KEY
+from tests.chaos import history, linear, workload
+from tests.clients.lib.counter import equal
+from tests.machines import background
+from tests.machines.client import MIB, S3_PORT, Client
+from tests.machines.rig import ACCESS_KEY, SECRET_KEY
 
 KEY_SECONDS = 20  # of the checker, for one key
 

@@ -5,9 +5,9 @@ import random
 import time
 import zlib
 
-from rig import ACCESS_KEY, SECRET_KEY
-from s3http import EMPTY, S3, Broken, Response
-from waiting import PATIENCE_SECONDS
+from tests.clients.lib.s3http import EMPTY, S3, Broken, Response
+from tests.clients.lib.waiting import PATIENCE_SECONDS
+from tests.machines.rig import ACCESS_KEY, SECRET_KEY
 
 KIB, MIB = 1 << 10, 1 << 20
 S3_PORT = 9000

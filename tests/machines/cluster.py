@@ -2,10 +2,10 @@
 import json
 import subprocess
 
-from client import Client
-from rig import ACCESS_KEY, SECRET_KEY
-from status import Status
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.machines.client import Client
+from tests.machines.rig import ACCESS_KEY, SECRET_KEY
+from tests.machines.status import Status
 
 METADATA_PORT, STORAGE_PORT = 7000, 7001
 ADMIN_PORT, GATEWAY_ADMIN_PORT = 9001, 9002

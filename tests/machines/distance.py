@@ -10,8 +10,8 @@ import struct
 import subprocess
 import time
 
-from network import CLUSTER_MTU, CLUSTER_NETWORK
-from packet_links import IFF_NO_PI, IFF_TUN, TUNSETIFF
+from tests.chaos.packet_links import IFF_NO_PI, IFF_TUN, TUNSETIFF
+from tests.machines.network import CLUSTER_MTU, CLUSTER_NETWORK
 
 IFF_VNET_HDR, TUNSETOFFLOAD, CHECKSUMS_AND_SEGMENTS = 0x4000, 0x400454D0, 0x03  # packets of 64 KiB, so that carrying them costs little
 DESTINATION = slice(26, 30)  # in the IPv4 header, behind the ten bytes that describe the offloads

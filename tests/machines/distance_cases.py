@@ -6,13 +6,13 @@ import socket
 import time
 from pathlib import Path
 
-from client import BUCKET, MIB, Client, Shape
-from cluster import ADMIN_PORT
-from counter import equal
-from distance import apart
-from s3http import EMPTY
-from supervised import children_of, stopped_machines
-from survival import assert_readable, store
+from tests.clients.lib.counter import equal
+from tests.clients.lib.s3http import EMPTY
+from tests.machines.client import BUCKET, MIB, Client, Shape
+from tests.machines.cluster import ADMIN_PORT
+from tests.machines.distance import apart
+from tests.machines.supervised import children_of, stopped_machines
+from tests.machines.survival import assert_readable, store
 
 LARGE = Shape("large", 32 * MIB)
 BASE_MEMORY_BYTES = 150 * MIB  # of a gateway with 2,000 connections, besides its budget

@@ -1,16 +1,15 @@
 """Clusters that accept writes which do not survive the loss of a machine, and say so."""
 import signal
 
-import faults
-import placement
-from client import MIB, ONE_CALL, Client, Shape
-from counter import equal
-from deployment import running_cluster
-from held_uploads import HeldUploads
-from layout import Layout
-from load import new_key
-from survival import assert_ok, assert_readable, assert_survives, store, without
-from waiting import until
+from tests.clients.lib.counter import equal
+from tests.clients.lib.waiting import until
+from tests.machines import faults, placement
+from tests.machines.client import MIB, ONE_CALL, Client, Shape
+from tests.machines.deployment import running_cluster
+from tests.machines.held_uploads import HeldUploads
+from tests.machines.layout import Layout
+from tests.machines.load import new_key
+from tests.machines.survival import assert_ok, assert_readable, assert_survives, store, without
 
 
 def _write_with_a_notice(disks):

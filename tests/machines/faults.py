@@ -4,9 +4,9 @@ import dataclasses
 import functools
 import threading
 
-import background
-from cluster import STORAGE_PORT
-from network import BLOATED_QUEUE, SHORT_QUEUE
+from tests.machines import background
+from tests.machines.cluster import STORAGE_PORT
+from tests.machines.network import BLOATED_QUEUE, SHORT_QUEUE
 
 FLAP_SECONDS = 3
 REJECT = "reject with tcp reset"

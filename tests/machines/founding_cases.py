@@ -5,26 +5,15 @@ import os
 import signal
 import subprocess
 
-import process
-from client import S3_PORT, Client
-from cluster import ADMIN_PORT
-from counter import equal
-from import_paths import ROOT
-from rig import ACCESS_KEY, SECRET_KEY
-from supervised import (
-    SERVER,
-    assert_unformatted,
-    await_log,
-    children_of,
-    insert,
-    log_of,
-    publish_names,
-    pull,
-    running_machines,
-    stopped_machines,
-    wipe,
-)
-from waiting import until
+from tests.clients.lib import process
+from tests.clients.lib.counter import equal
+from tests.clients.lib.paths import ROOT
+from tests.clients.lib.waiting import until
+from tests.machines.client import S3_PORT, Client
+from tests.machines.cluster import ADMIN_PORT
+from tests.machines.rig import ACCESS_KEY, SECRET_KEY
+from tests.machines.supervised import (SERVER, assert_unformatted, await_log, children_of, insert, log_of, publish_names, pull,
+                                       running_machines, stopped_machines, wipe)
 
 RENAMES = "rename,renameat,renameat2"
 

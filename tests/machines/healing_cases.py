@@ -6,28 +6,16 @@ import signal
 import struct
 import subprocess
 
-from client import ONE_CALL, SHAPES, STREAMED, Client
-from counter import NeedsPrivilege, equal
-from founding_cases import fill_single_server, refusal
-from load import Load
-from client import BUCKET, S3_PORT
-from cluster import ADMIN_PORT
-from rig import ACCESS_KEY, SECRET_KEY
-from supervised import SERVER
-from supervised import (
-    add_disk,
-    await_log,
-    children_of,
-    insert,
-    log_of,
-    publish_names,
-    pull,
-    running_machines,
-    stopped_machines,
-    wipe,
-)
-from survival import assert_ok, assert_readable, without
-from waiting import until
+from tests.clients.lib.counter import NeedsPrivilege, equal
+from tests.clients.lib.waiting import until
+from tests.machines.client import BUCKET, ONE_CALL, S3_PORT, SHAPES, STREAMED, Client
+from tests.machines.cluster import ADMIN_PORT
+from tests.machines.founding_cases import fill_single_server, refusal
+from tests.machines.load import Load
+from tests.machines.rig import ACCESS_KEY, SECRET_KEY
+from tests.machines.supervised import (SERVER, add_disk, await_log, children_of, insert, log_of, publish_names, pull, running_machines,
+                                       stopped_machines, wipe)
+from tests.machines.survival import assert_ok, assert_readable, without
 
 EXT4_SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
 

@@ -3,10 +3,10 @@ import socket
 import threading
 import time
 
-import background
-from client import MIB, Client
-from load import new_key
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.machines import background
+from tests.machines.client import MIB, Client
+from tests.machines.load import new_key
 
 
 class _HeldClient(Client):

@@ -2,14 +2,13 @@
 import contextlib
 import signal
 
-import faults
-import placement
-from client import MIB, Shape
-from deployment import running_cluster
-from held_uploads import HeldUploads
-from layout import Layout
-from survival import assert_ok, assert_survives
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.machines import faults, placement
+from tests.machines.client import MIB, Shape
+from tests.machines.deployment import running_cluster
+from tests.machines.held_uploads import HeldUploads
+from tests.machines.layout import Layout
+from tests.machines.survival import assert_ok, assert_survives
 
 LARGE = (Shape("plain", 24 * MIB), Shape("encrypted", 24 * MIB, is_encrypted=True), Shape("multipart", 25 * MIB, part_bytes=24 * MIB),
          Shape("encrypted-multipart", 25 * MIB, part_bytes=24 * MIB, is_encrypted=True))

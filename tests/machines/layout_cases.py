@@ -1,14 +1,13 @@
 """What each layout of machines, disks and zones tolerates, also when a machine is full or offline."""
 import re
 
-import faults
-import placement
-from client import BUCKET, COPIED, ONE_CALL, STREAMED, Client
-from counter import equal
-from deployment import running_cluster
-from layout import Layout
-from survival import assert_readable, assert_survives, store, without
-from waiting import until
+from tests.clients.lib.counter import equal
+from tests.clients.lib.waiting import until
+from tests.machines import faults, placement
+from tests.machines.client import BUCKET, COPIED, ONE_CALL, STREAMED, Client
+from tests.machines.deployment import running_cluster
+from tests.machines.layout import Layout
+from tests.machines.survival import assert_readable, assert_survives, store, without
 
 
 def three_equal_machines_tolerate_the_loss_of_each():

@@ -1,17 +1,16 @@
 """Writes over links that are cut, saturated or faulty."""
 import time
 
-import faults
-import latency
-import placement
-from client import MIB, ONE_CALL, SHAPES, Shape
-from deployment import running_cluster
-from held_uploads import HeldUploads
-from layout import Layout
-from load import Load
-from network import BLOATED_QUEUE, SHORT_QUEUE
-from survival import assert_ok, assert_survives, store
-from waiting import until
+from tests.clients.lib import latency
+from tests.clients.lib.waiting import until
+from tests.machines import faults, placement
+from tests.machines.client import MIB, ONE_CALL, SHAPES, Shape
+from tests.machines.deployment import running_cluster
+from tests.machines.held_uploads import HeldUploads
+from tests.machines.layout import Layout
+from tests.machines.load import Load
+from tests.machines.network import BLOATED_QUEUE, SHORT_QUEUE
+from tests.machines.survival import assert_ok, assert_survives, store
 
 CUT_SECONDS = 6
 UPLOADERS = 40

@@ -3,9 +3,9 @@ import itertools
 import threading
 import time
 
-import background
-from client import Client
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.machines import background
+from tests.machines.client import Client
 
 _numbers = itertools.count()
 

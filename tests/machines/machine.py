@@ -4,9 +4,9 @@ import shutil
 import signal
 import subprocess
 
-import process
-from network import Network
-from waiting import PATIENCE_SECONDS
+from tests.clients.lib import process
+from tests.clients.lib.waiting import PATIENCE_SECONDS
+from tests.machines.network import Network
 
 
 def mount_memory(path, options="mode=700"):

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Draws faults for a cluster of a few machines under load. Acknowledged writes must survive the loss of any one machine, and the
 status must agree with what clients experience.
 
@@ -9,15 +9,14 @@ import os
 import secrets
 import time
 
-import import_paths  # noqa: F401
-import rounds
-from chaos_round import ChaosRound
-from checked_workload import CheckedWorkload
-from counter import Counter
-from deployment import running_cluster
-from faults import FAULTS
-from layout import Layout
-from verdicts import Verdicts
+from tests.clients.lib.counter import Counter
+from tests.machines import rounds
+from tests.machines.chaos_round import ChaosRound
+from tests.machines.checked_workload import CheckedWorkload
+from tests.machines.deployment import running_cluster
+from tests.machines.faults import FAULTS
+from tests.machines.layout import Layout
+from tests.machines.verdicts import Verdicts
 
 SETTLING_SECONDS = 15
 

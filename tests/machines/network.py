@@ -9,9 +9,9 @@ import signal
 import subprocess
 import sys
 
-import packet_links
-from counter import NeedsPrivilege
-from process import need
+from tests.chaos import packet_links
+from tests.clients.lib.counter import NeedsPrivilege
+from tests.clients.lib.process import need
 
 CLUSTER_NETWORK, CLIENT_NETWORK = "10.72.0", "10.72.1"
 CLUSTER_MTU = 9000

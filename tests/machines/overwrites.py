@@ -5,8 +5,8 @@ import random
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from client import BUCKET, KIB, MIB, Client, Shape, contents
-from counter import equal
+from tests.clients.lib.counter import equal
+from tests.machines.client import BUCKET, KIB, MIB, Client, Shape, contents
 
 CLIENT_COUNT = 8
 # Sizes are spread evenly over the orders of magnitude between the two bounds.

@@ -4,9 +4,9 @@ import contextlib
 import dataclasses
 import json
 
-from client import BUCKET, INLINE, Client
-from cluster import ADMIN_PORT
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.machines.client import BUCKET, INLINE, Client
+from tests.machines.cluster import ADMIN_PORT
 
 
 @dataclasses.dataclass(frozen=True)

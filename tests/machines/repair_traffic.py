@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Counts the bytes between machines for each lost byte, when one machine of three is replaced. CAIRN_BINARY names another program.
 
 With 4+2 on two disks each, the least is 2: four shards are read for the two that were lost. Everything on the cluster's links counts,
@@ -6,15 +6,14 @@ with packet headers, from the new machine's start until nothing is left to rebui
 """
 import time
 
-import import_paths  # noqa: F401
-import placement
-from client import BUCKET, MIB, Client, Shape
-from counter import equal
-from deployment import join, running_cluster
-from layout import DISK_MIB, Layout
-from supervised import stopped_machines, wipe
-from survival import assert_readable, store
-from waiting import until
+from tests.clients.lib.counter import equal
+from tests.clients.lib.waiting import until
+from tests.machines import placement
+from tests.machines.client import BUCKET, MIB, Client, Shape
+from tests.machines.deployment import join, running_cluster
+from tests.machines.layout import DISK_MIB, Layout
+from tests.machines.supervised import stopped_machines, wipe
+from tests.machines.survival import assert_readable, store
 
 LIMIT = 2.1
 EARLY_SECONDS = 12  # in which the cluster must do nothing; rebalancing would begin within a few

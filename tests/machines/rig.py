@@ -4,10 +4,10 @@ import shutil
 import subprocess
 from pathlib import Path
 
-import network
-import scratch
-from import_paths import ROOT
-from machine import Machine, mount_memory
+from tests.clients.lib import scratch
+from tests.clients.lib.paths import ROOT
+from tests.machines import network
+from tests.machines.machine import Machine, mount_memory
 
 PROGRAM = os.path.abspath(os.environ.get("CAIRN_BINARY", ROOT / "build" / "release" / "cairn"))
 ACCESS_KEY, SECRET_KEY = "MACHINESTESTROOT", "machines-test-secret-0123456789"

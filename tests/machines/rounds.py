@@ -2,7 +2,7 @@
 import dataclasses
 import random
 
-from layout import Layout
+from tests.machines.layout import Layout
 
 LAYOUTS = (
     Layout("2,2", "2+2"),

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Stores whose disks are 85% full take overwrites without end. CAIRN_BINARY names another program.
 
     tests/machines/run_full_disks.py [--list | CASE...]
@@ -6,14 +6,13 @@
 import functools
 import sys
 
-import import_paths  # noqa: F401
-from ageing import age
-from client import BUCKET, Client
-from counter import Counter, choose
-from overwrites import Overwrites
-from past_program import program_of
-from tight_store import tight_store
-from waiting import until
+from tests.clients.lib.counter import Counter, choose
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.waiting import until
+from tests.machines.ageing import age
+from tests.machines.client import BUCKET, Client
+from tests.machines.overwrites import Overwrites
+from tests.machines.tight_store import tight_store
 
 RELEASE = "5b02ddc"
 

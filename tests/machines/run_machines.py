@@ -1,18 +1,12 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Fixed cases on clusters of a few machines. CAIRN_BINARY names another program.
 
     tests/machines/run_machines.py [--list | CASE...]
 """
 import sys
 
-import import_paths  # noqa: F401
-import exemption_cases
-import interruption_cases
-import layout_cases
-import link_cases
-import status_cases
-import upgrade_cases
-from counter import Counter, choose
+from tests.clients.lib.counter import Counter, choose
+from tests.machines import exemption_cases, interruption_cases, layout_cases, link_cases, status_cases, upgrade_cases
 
 # The upgrades come first: building the earlier release may need the network, which the first rig leaves for good.
 MODULES = (upgrade_cases, link_cases, interruption_cases, status_cases, layout_cases, exemption_cases)

@@ -1,18 +1,17 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn speedtest` on clusters of both kinds."""
 import json
 import os
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-import import_paths  # noqa: F401
-import faults
-import past_program
-from counter import Counter, choose, equal
-from deployment import running_cluster
-from layout import Layout
-from rig import PROGRAM
-from supervised import running_machines
+from tests.clients.lib import past_program
+from tests.clients.lib.counter import Counter, choose, equal
+from tests.machines import faults
+from tests.machines.deployment import running_cluster
+from tests.machines.layout import Layout
+from tests.machines.rig import PROGRAM
+from tests.machines.supervised import running_machines
 
 SMALL = ["--duration", "1s", "--size", "256KiB", "--concurrency", "2", "--space", "16MiB"]
 MBIT = 20

@@ -1,17 +1,12 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Cases on clusters whose machines each run `cairn server --cluster`. CAIRN_BINARY names another program.
 
     tests/machines/run_supervised.py [--list | CASE...]
 """
 import sys
 
-import import_paths  # noqa: F401
-import access_cases
-import distance_cases
-import founding_cases
-import healing_cases
-import repair_traffic
-from counter import Counter, choose
+from tests.clients.lib.counter import Counter, choose
+from tests.machines import access_cases, distance_cases, founding_cases, healing_cases, repair_traffic
 
 if __name__ == "__main__":
     counter = Counter("supervised")

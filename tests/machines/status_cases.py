@@ -1,16 +1,13 @@
 """What the status and the health checks say about closed ports and machines that are cut off."""
-import agreement
-import background
-import faults
-import latency
-import placement
-from client import ONE_CALL, Client
-from cluster import STORAGE_PORT
-from counter import equal
-from deployment import running_cluster
-from layout import Layout
-from survival import assert_readable, assert_survives, store
-from waiting import until
+from tests.clients.lib import latency
+from tests.clients.lib.counter import equal
+from tests.clients.lib.waiting import until
+from tests.machines import agreement, background, faults, placement
+from tests.machines.client import ONE_CALL, Client
+from tests.machines.cluster import STORAGE_PORT
+from tests.machines.deployment import running_cluster
+from tests.machines.layout import Layout
+from tests.machines.survival import assert_readable, assert_survives, store
 
 
 def the_status_is_not_ok_while_no_gateway_can_read():

@@ -6,15 +6,15 @@ import json
 import subprocess
 from pathlib import Path
 
-from checked_workload import CheckedWorkload
-from client import BUCKET, SHAPES, Client, Shape
-from cluster import ADMIN_PORT, Cluster
-from counter import equal
-from layout import Layout
-from machine import mount_memory
-from rig import Rig
-from survival import assert_readable, store
-from waiting import until
+from tests.clients.lib.counter import equal
+from tests.clients.lib.waiting import until
+from tests.machines.checked_workload import CheckedWorkload
+from tests.machines.client import BUCKET, SHAPES, Client, Shape
+from tests.machines.cluster import ADMIN_PORT, Cluster
+from tests.machines.layout import Layout
+from tests.machines.machine import mount_memory
+from tests.machines.rig import Rig
+from tests.machines.survival import assert_readable, store
 
 SERVER = "server"
 SUPERVISOR_PORT = 19000

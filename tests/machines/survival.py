@@ -2,11 +2,10 @@
 import contextlib
 import itertools
 
-import faults
-import placement
-from client import SHAPES, Client
-from load import new_key
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.machines import faults, placement
+from tests.machines.client import SHAPES, Client
+from tests.machines.load import new_key
 
 
 def assert_ok(results):

@@ -6,13 +6,13 @@ import subprocess
 import time
 from pathlib import Path
 
-from client import MIB, S3_PORT, Client
-from cluster import ADMIN_PORT
-from counter import NeedsPrivilege
-from layout import Layout
-from rig import Rig
-from supervised import SERVER, SupervisedCluster, children_of
-from waiting import until
+from tests.clients.lib.counter import NeedsPrivilege
+from tests.clients.lib.waiting import until
+from tests.machines.client import MIB, S3_PORT, Client
+from tests.machines.cluster import ADMIN_PORT
+from tests.machines.layout import Layout
+from tests.machines.rig import Rig
+from tests.machines.supervised import SERVER, SupervisedCluster, children_of
 
 MKFS = {
     "ext4": ["mkfs.ext4", "-q", "-m", "0", "-E", "lazy_itable_init=0,lazy_journal_init=0"],

@@ -1,15 +1,15 @@
 """Clusters with crowded stripes, written by the last release that counted only disks. CAIRN_OLD_BINARY saves building it."""
 import os
 
-import past_program
-import placement
-from client import COPIED, INLINE, NO_ANSWER, ONE_CALL, STREAMED
-from counter import equal
-from deployment import ROLES, running_cluster
-from layout import Layout
-from load import Load
-from rig import PROGRAM
-from survival import assert_ok, assert_survives, store
+from tests.clients.lib import past_program
+from tests.clients.lib.counter import equal
+from tests.machines import placement
+from tests.machines.client import COPIED, INLINE, NO_ANSWER, ONE_CALL, STREAMED
+from tests.machines.deployment import ROLES, running_cluster
+from tests.machines.layout import Layout
+from tests.machines.load import Load
+from tests.machines.rig import PROGRAM
+from tests.machines.survival import assert_ok, assert_survives, store
 
 RELEASE = "5b02ddc"
 STRIPED = [ONE_CALL] * 8 + [STREAMED]

@@ -2,7 +2,7 @@
 import collections
 import time
 
-from counter import true
+from tests.clients.lib.counter import true
 
 
 class Verdicts:

@@ -8,10 +8,8 @@ import hashlib
 import urllib.parse
 from xml.etree import ElementTree
 
-from migration_world import KMS_KEY, MIB, days, equal, put_parts, true
-
-# isort: split
-from s3http import Broken, md5_base64, quote
+from tests.clients.lib.s3http import Broken, md5_base64, quote
+from tests.migration.migration_world import KMS_KEY, MIB, days, equal, put_parts, true
 
 FOLDER_KEYS = 20
 COLD = "-cold"  # Clients only list these keys, so every request for one at the source comes from the copy.

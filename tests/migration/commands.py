@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn migrate` as an operator uses it: the plan, the settings of buckets, refusals, and each way to end a migration.
 
     tests/migration/commands.py [CASE...]
@@ -10,16 +10,14 @@ import json
 import os
 import zipfile
 
-from migration_world import KMS_KEY, CairnSource, ClusterTarget, Minio, Target, client, equal, has, run_cases, true, until, versioned
-from mock_source import TIME, MockSource, document, refusal
-
-# isort: split
-from cluster import BINARY
-from past_program import program_of
-from ports import free_port
-from replica_world import replicate, rules_put
-from replica_world import rule as replication_rule
-from s3http import S3
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.s3http import S3
+from tests.events.replica_world import replicate, rule as replication_rule, rules_put
+from tests.migration.migration_world import (KMS_KEY, CairnSource, ClusterTarget, Minio, Target, client, equal, has, run_cases, true, until,
+                                             versioned)
+from tests.migration.mock_source import TIME, MockSource, document, refusal
+from tests.server.cluster import BINARY
 
 RELEASED = "34b47c5"
 RULES = [{"ID": "logs", "Status": "Enabled", "Filter": {"Prefix": "logs/"}, "Expiration": {"Days": 30}},

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The jobs that copy and verify a bucket: from a real MinIO, Cairn and SeaweedFS, and from a mock that answers wrongly."""
 import base64
 import concurrent.futures
@@ -12,33 +12,13 @@ import subprocess
 import time
 import urllib.parse
 
-from migration_world import (
-    KMS_KEY,
-    MIB,
-    ODD_KEYS,
-    CairnSource,
-    ClusterTarget,
-    Minio,
-    Target,
-    assert_same_bucket,
-    code_of,
-    days,
-    equal,
-    fill,
-    has,
-    put_parts,
-    run_cases,
-    true,
-    version_rows,
-    versioned,
-)
-
-# isort: split
-from counter import NeedsPrivilege
-from mock_source import Answer, MockSource, Version, document, refusal
-from real_services import SeaweedFs
-from replica_world import replicate, rule
-from waiting import until
+from tests.clients.lib.counter import NeedsPrivilege
+from tests.clients.lib.waiting import until
+from tests.events.replica_world import replicate, rule
+from tests.migration.migration_world import (KMS_KEY, MIB, ODD_KEYS, CairnSource, ClusterTarget, Minio, Target, assert_same_bucket, code_of,
+                                             days, equal, fill, has, put_parts, run_cases, true, version_rows, versioned)
+from tests.migration.mock_source import Answer, MockSource, Version, document, refusal
+from tests.migration.real_services import SeaweedFs
 
 PATH_KEYS = ("/leading", "a//b", "a/../b", "./c", "..", "a", "a/b")
 

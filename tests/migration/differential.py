@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Gives a real MinIO and Cairn in exact mode the same random policies through mc, and sends both the same random requests.
 
 Half of a seed's requests go to a fresh Cairn, and half to one that MinIO was migrated to. Cairn may never allow more. Any other difference
@@ -14,13 +14,11 @@ import random
 import re
 from pathlib import Path
 
-from migration_world import KMS_KEY, Minio, Target, equal, true
-
-# isort: split
-from counter import Counter
-from minio_side import ANONYMOUS, ROOT, Side, policy_of, secret_of, statement
-from random_requests import BUCKETS, KEYS, LISTINGS, Request, versions_of
-from server_world import World
+from tests.clients.lib.counter import Counter
+from tests.migration.migration_world import KMS_KEY, Minio, Target, equal, true
+from tests.migration.minio_side import ANONYMOUS, ROOT, Side, policy_of, secret_of, statement
+from tests.migration.random_requests import BUCKETS, KEYS, LISTINGS, Request, versions_of
+from tests.server.server_world import World
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/reference/minio-exact.md"
 REQUESTS_PER_ROUND = 1000

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """--compat minio-exact and its bucket settings, where they meet other features. differential.py compares access with a real MinIO."""
 import base64
 import hashlib
@@ -6,10 +6,9 @@ import json
 from pathlib import Path
 
 import boto3
-from migration_world import KMS_KEY, ClusterTarget, Minio, Target, equal, has, run_cases, true, until
 
-# isort: split
-from minio_side import ANONYMOUS, ROOT, Side, policy_of, secret_of, statement
+from tests.migration.migration_world import KMS_KEY, ClusterTarget, Minio, Target, equal, has, run_cases, true, until
+from tests.migration.minio_side import ANONYMOUS, ROOT, Side, policy_of, secret_of, statement
 
 PUBLIC = {"x-amz-acl": "public-read"}
 EXACT = {"acls": "ignore", "access": "minio", "slashes": "trim", "upload_expiry": "24h"}

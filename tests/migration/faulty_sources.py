@@ -3,7 +3,7 @@ import dataclasses
 import urllib.parse
 from xml.sax.saxutils import escape
 
-from mock_source import Answer, MockSource, Version, document, refusal
+from tests.migration.mock_source import Answer, MockSource, Version, document, refusal
 
 ANNOUNCEMENTS = {"tagging": ["x-amz-tagging-count"], "legal-hold": ["x-amz-object-lock-legal-hold"],
                  "retention": ["x-amz-object-lock-mode", "x-amz-object-lock-retain-until-date"]}

@@ -1,11 +1,9 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Migrates an object from a real MinIO that is too large for one PUT. It needs 15 GiB of disk space."""
 import os
 
-from migration_world import MIB, Minio, Target, equal, put_parts, run_cases
-
-# isort: split
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.migration.migration_world import MIB, Minio, Target, equal, put_parts, run_cases
 
 PART_BYTES = 64 * MIB + 1
 PART_COUNT = 82

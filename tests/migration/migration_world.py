@@ -15,26 +15,21 @@ import json
 import os
 import re
 import subprocess
-import sys
 import threading
 
 import botocore.exceptions
 import botocore.handlers
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "events"))
-
-from replica_world import MIB, Link, Store, code_of, days, versioned
-
-# isort: split
-import replica_world
-import server_world
-from bucket_comparison import assert_same_bucket, bucket_content, version_rows  # noqa: F401
-from cluster import Cluster
-from conda import programs
-from ports import free_port
-from process import kill_group, run
-from server_world import equal, has, true  # noqa: F401
-from waiting import until
+from tests.clients.lib.conda import programs
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.process import kill_group, run
+from tests.clients.lib.waiting import until
+from tests.events import replica_world
+from tests.events.replica_world import MIB, Link, Store, code_of, days, versioned
+from tests.migration.bucket_comparison import assert_same_bucket, bucket_content, version_rows  # noqa: F401
+from tests.server import server_world
+from tests.server.cluster import Cluster
+from tests.server.server_world import equal, has, true  # noqa: F401
 
 KMS_KEY = "source-key"
 # MinIO accepts all of these. It refuses keys with "//", with "." or ".." as a segment, or with a segment of more than 255 bytes.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """MinIO's extensions to S3 (docs/reference/minio-extensions.md), with the real mc and minio-py, and a real MinIO as the control."""
 import base64
 import gzip
@@ -11,16 +11,14 @@ import zipfile
 from pathlib import Path
 from xml.etree import ElementTree
 
-from migration_world import MIB, Minio, Target, days, equal, has, run_cases, true, versioned
-
-# isort: split
-import event_world
-import replica_world
 import urllib3
-from conda import programs
-from pypi import environment
-from s3http import S3, md5_base64
-from waiting import until
+
+from tests.clients.lib.conda import programs
+from tests.clients.lib.pypi import environment
+from tests.clients.lib.s3http import S3, md5_base64
+from tests.clients.lib.waiting import until
+from tests.events import event_world, replica_world
+from tests.migration.migration_world import MIB, Minio, Target, days, equal, has, run_cases, true, versioned
 
 BUCKET = {"Bucket": "bucket"}
 EXACT = ("--compat", "minio-exact")

@@ -2,10 +2,8 @@
 import json
 from pathlib import Path
 
-from migration_world import Minio, programs, run, true
-
-# isort: split
-from s3http import S3, md5_base64
+from tests.clients.lib.s3http import S3, md5_base64
+from tests.migration.migration_world import Minio, programs, run, true
 
 ANONYMOUS, ROOT = "anonymous", "root"
 

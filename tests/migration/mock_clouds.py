@@ -5,7 +5,7 @@ import dataclasses
 import gzip
 import hashlib
 
-from mock_source import Answer, MockSource, refusal
+from tests.migration.mock_source import Answer, MockSource, refusal
 
 
 def without(answer, *names):

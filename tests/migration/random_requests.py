@@ -2,10 +2,8 @@
 import dataclasses
 import re
 
-from migration_world import KMS_KEY
-
-# isort: split
-from minio_side import ROOT
+from tests.migration.migration_world import KMS_KEY
+from tests.migration.minio_side import ROOT
 
 BUCKETS = ("app-data", "app-versions", "secrets", "guarded")
 KEYS = ("top", "pub/a", "pub/b", "private/a", "home/user0/a", "home/user1/a")

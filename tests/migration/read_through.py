@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Applications use Cairn while a migration is paused, so nothing arrives unless a request fetches it."""
 import base64
 import hashlib
@@ -10,35 +10,16 @@ import urllib.parse
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
 
-from migration_world import (
-    KMS_KEY,
-    MIB,
-    CairnSource,
-    ClusterTarget,
-    Minio,
-    Target,
-    assert_same_bucket,
-    client,
-    code_of,
-    days,
-    equal,
-    fill,
-    has,
-    put_parts,
-    run_cases,
-    true,
-    version_rows,
-    versioned,
-)
-
-# isort: split
 import botocore.exceptions
-import transforms
 import urllib3
-from ports import free_port
-from s3http import md5_base64
-from server import read_metric
-from waiting import until
+
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.s3http import md5_base64
+from tests.clients.lib.server import read_metric
+from tests.clients.lib.waiting import until
+from tests.events import transforms
+from tests.migration.migration_world import (KMS_KEY, MIB, CairnSource, ClusterTarget, Minio, Target, assert_same_bucket, client, code_of,
+                                             days, equal, fill, has, put_parts, run_cases, true, version_rows, versioned)
 
 BUCKET = {"Bucket": "bucket"}
 

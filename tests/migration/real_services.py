@@ -4,10 +4,8 @@ import subprocess
 import uuid
 from pathlib import Path
 
-from migration_world import ForeignSource, free_port, kill_group, programs, run, until
-
-# isort: split
-from process import need
+from tests.clients.lib.process import need
+from tests.migration.migration_world import ForeignSource, free_port, kill_group, programs, run, until
 
 
 class SeaweedFs(ForeignSource):

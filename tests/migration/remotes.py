@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What migration, tiering and replication share about a remote: listings, throttling, bandwidth, settings and who may write there.
 
     tests/migration/remotes.py [CASE...]
@@ -13,19 +13,14 @@ import re
 import shutil
 import ssl
 import subprocess
-import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "tiering"))
-
-from migration_world import MIB, CairnSource, Target, client, equal, has, run_cases, true, until, version_rows, versioned
-from mock_source import Handler, MockSource, Version, document, refusal
-from tier_world import CairnRemote, ClusterStore, FaultLink, ServerStore, tiered
-
-# isort: split
-from replica_world import replicate, rule, rules_put
-from s3http import S3
+from tests.clients.lib.s3http import S3
+from tests.events.replica_world import replicate, rule, rules_put
+from tests.migration.migration_world import MIB, CairnSource, Target, client, equal, has, run_cases, true, until, version_rows, versioned
+from tests.migration.mock_source import Handler, MockSource, Version, document, refusal
+from tests.tiering.tier_world import CairnRemote, ClusterStore, FaultLink, ServerStore, tiered
 
 
 def connected(world, source, *settings):

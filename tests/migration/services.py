@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Other services as sources and as tiers: real Ceph RGW, Garage, MinIO and SeaweedFS servers, and MOCKS of AWS, Google, B2 and R2."""
 import concurrent.futures
 import dataclasses
@@ -7,29 +7,13 @@ import gzip
 import json
 import os
 
-from migration_world import (
-    MIB,
-    ODD_KEYS,
-    Minio,
-    Target,
-    assert_same_bucket,
-    code_of,
-    days,
-    equal,
-    has,
-    put_parts,
-    run_cases,
-    true,
-    until,
-    versioned,
-)
-
-# isort: split
-from bucket_comparison import assert_equals_model
-from mock_clouds import B2, R2, Aws, Google, GoogleUnversioned
-from mock_source import Version
-from real_services import Ceph, Garage, SeaweedFs
-from s3http import S3
+from tests.clients.lib.s3http import S3
+from tests.migration.bucket_comparison import assert_equals_model
+from tests.migration.migration_world import (MIB, ODD_KEYS, Minio, Target, assert_same_bucket, code_of, days, equal, has, put_parts,
+                                             run_cases, true, until, versioned)
+from tests.migration.mock_clouds import B2, R2, Aws, Google, GoogleUnversioned
+from tests.migration.mock_source import Version
+from tests.migration.real_services import Ceph, Garage, SeaweedFs
 
 PACKED = gzip.compress(b"let x = 1;\n" * 500)
 PARTITIONS = [f"events/hour=2026-01-01 10%3A00%3A00/part-{number:04}" for number in range(1100)]  # as Hive names them; over one page

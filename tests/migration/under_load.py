@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Migrates a real MinIO into a cluster while clients read, list and write through Cairn, and a model checks every answer. Both gateways,
 the leader and the source are killed during the copy. At the end nothing may differ, and restic must read its repository with its old keys.
 
@@ -14,16 +14,14 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from bucket_model import COLD, BucketModel, Unanswered
-from migration_world import KMS_KEY, MIB, ClusterTarget, Minio, assert_same_bucket, equal, fill, true, until, versioned
-
-# isort: split
-from counter import Counter
-from process import fill_tree, need, run
-from s3http import S3
-from server import client_environment
-from server_world import World
-from voters import leader_of
+from tests.clients.lib.counter import Counter
+from tests.clients.lib.process import fill_tree, need, run
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.server import client_environment
+from tests.migration.bucket_model import COLD, BucketModel, Unanswered
+from tests.migration.migration_world import KMS_KEY, MIB, ClusterTarget, Minio, assert_same_bucket, equal, fill, true, until, versioned
+from tests.server.server_world import World
+from tests.server.voters import leader_of
 
 BACKUP_KEYS = ("nightly", "nightly-secret")
 FAULTS = ("gateway1", "leader", "source", "gateway2")

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn migrate users` (docs/start/migrate-users.md). One case uses a real MinIO; the others write archives in its format.
 
     tests/migration/user_import.py [CASE...]
@@ -12,11 +12,9 @@ import subprocess
 import zipfile
 from pathlib import Path
 
-from migration_world import ClusterTarget, Minio, Target, client, days, equal, has, run_cases, true, versioned
-
-# isort: split
-from s3http import S3
-from server_world import binary
+from tests.clients.lib.s3http import S3
+from tests.migration.migration_world import ClusterTarget, Minio, Target, client, days, equal, has, run_cases, true, versioned
+from tests.server.server_world import binary
 
 FILES = ("policies", "users", "groups", "svcaccts", "user_mappings", "group_mappings", "stsuser_mappings")
 SECRET_END = "-hidden-text"

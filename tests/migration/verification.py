@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A migration never certifies a loss: whatever a MOCK source does wrong, the result equals the model or `finish` refuses.
 
 MIGRATION_SEED=N repeats a run. The default is a random seed.
@@ -14,15 +14,16 @@ import time
 import boto3
 import botocore.config
 import botocore.exceptions
-from migration_world import MIB, CairnSource, ClusterTarget, Minio, Target, code_of, equal, has, run_cases, true, until, versioned
 
-# isort: split
-from bucket_comparison import assert_equals_model
-from cluster import BINARY
-from faulty_sources import ANNOUNCEMENTS, EmptyPages, Encoding, Healthy, Hiding, Ignoring, Omitting, Paging, Refusing, Truncating
-from mock_source import Answer, MockSource, Version, document, refusal
-from past_program import program_of
-from server_world import NeedsPrivilege
+from tests.clients.lib.past_program import program_of
+from tests.migration.bucket_comparison import assert_equals_model
+from tests.migration.faulty_sources import (ANNOUNCEMENTS, EmptyPages, Encoding, Healthy, Hiding, Ignoring, Omitting, Paging, Refusing,
+                                            Truncating)
+from tests.migration.migration_world import (MIB, CairnSource, ClusterTarget, Minio, Target, code_of, equal, has, run_cases, true, until,
+                                             versioned)
+from tests.migration.mock_source import Answer, MockSource, Version, document, refusal
+from tests.server.cluster import BINARY
+from tests.server.server_world import NeedsPrivilege
 
 SEED = int(os.environ.get("MIGRATION_SEED") or random.randrange(1 << 32))
 

@@ -1,39 +1,20 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Version ids and ETags of a real MinIO after its migration: wherever Cairn prints, parses or copies them."""
 import json
 import os
 import urllib.error
 import urllib.request
 
-from migration_world import (
-    KMS_KEY,
-    Minio,
-    Store,
-    Target,
-    assert_same_bucket,
-    client,
-    code_of,
-    days,
-    equal,
-    fill,
-    has,
-    run_cases,
-    true,
-    version_rows,
-    versioned,
-)
-
-# isort: split
-import backup
-import event_world
-import inventories
-import replica_world
-import sites
-from changes import lines
-from inventory import ended
-from jobs import batch, counts, list_write, report_lines
-from mock_source import MockSource, Version
-from waiting import until
+from tests.clients.lib import inventories
+from tests.clients.lib.waiting import until
+from tests.events import event_world, replica_world, sites
+from tests.events.changes import lines
+from tests.migration.migration_world import (KMS_KEY, Minio, Store, Target, assert_same_bucket, client, code_of, days, equal, fill, has,
+                                             run_cases, true, version_rows, versioned)
+from tests.migration.mock_source import MockSource, Version
+from tests.server import backup
+from tests.server.inventory import ended
+from tests.server.jobs import batch, counts, list_write, report_lines
 
 BUCKET, KEY = {"Bucket": "bucket"}, {"Bucket": "bucket", "Key": "key"}
 UNKNOWN = "7f1c9b1e-52f0-4d0f-9a37-1f0f5dbb7c55"

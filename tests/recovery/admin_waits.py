@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Admin commands that wait for the gateways' caches do not hold up other commands.
 
 Nothing here measures time. A case that needs two commands to overlap repeats until they have, and checks the result of every round.
@@ -8,10 +8,8 @@ import itertools
 import json
 from concurrent.futures import ThreadPoolExecutor
 
-from stores import ACCESS, S3, SECRET, Cluster, Single, ok, run_cases, true, until
-
-# isort: split
-from counter import equal
+from tests.clients.lib.counter import equal
+from tests.recovery.stores import ACCESS, S3, SECRET, Cluster, Single, ok, run_cases, true, until
 
 USER_SECRET = "the-secret-of-a-user"
 

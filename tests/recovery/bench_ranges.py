@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Benchmark: one client reads an object that is not in the page cache, range by range. The programs take turns.
 
     tests/recovery/bench_ranges.py real|mock PROGRAM...
@@ -13,9 +13,9 @@ import sys
 import time
 from pathlib import Path
 
-from stores import TESTS, World
-from page_cache import evict
-from server import Server
+from tests.clients.lib.page_cache import evict
+from tests.clients.lib.server import Server
+from tests.recovery.stores import TESTS, World
 
 MIB = 1 << 20
 ROUNDS, PARTS, PART_BYTES = 5, 16, 8 * MIB

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S python3 -B
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Measures the continuous backup, a restore and a site switch on loopback. The exit status is 1 if a figure exceeds its limit."""
 import argparse
 import json
@@ -10,12 +10,10 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from stores import MIB, TESTS, Cluster, World, ok
-
-# isort: split
-from past_program import program_of
-from server import binary, read_metric
-from waiting import until
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.server import binary, read_metric
+from tests.clients.lib.waiting import until
+from tests.recovery.stores import MIB, TESTS, Cluster, World, ok
 
 
 def report(what, values, limit):

@@ -1,11 +1,11 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Benchmark: on a mock of six hard disks, how fast does `cairn server` rebuild objects, compared with how fast clients wrote them?"""
 import os
 import statistics
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from stores import TESTS, Single, World, ok
+from tests.recovery.stores import TESTS, Single, World, ok
 
 ROUNDS, CLIENTS, OBJECTS_EACH, OBJECT_BYTES = 3, 16, 125, 300000
 

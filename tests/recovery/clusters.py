@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Each way out of trouble for a cluster, by itself. drill.py mixes them.
 
     tests/recovery/clusters.py [CASE...]
@@ -11,24 +11,19 @@ import socket
 import ssl
 import struct
 import subprocess
-import sys
 import tarfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from drill import VOTER_FILES
-from model import LARGE_SIZES, SSE, Model
-from stores import DAY_S, MIB, TESTS, Cluster, new_address, ok, run_cases, take_space
-
-# isort: split
-import past_program
-from counter import equal, true
-from server import binary, read_metric
-from process import freeze
-from waiting import until
-
-sys.path.append(str(TESTS / "encryption"))
-from open_credentials import crc32c
+from tests.clients.lib import past_program
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.process import freeze
+from tests.clients.lib.server import binary, read_metric
+from tests.clients.lib.waiting import until
+from tests.encryption.open_credentials import crc32c
+from tests.recovery.drill import VOTER_FILES
+from tests.recovery.model import LARGE_SIZES, SSE, Model
+from tests.recovery.stores import DAY_S, MIB, Cluster, new_address, ok, run_cases, take_space
 
 RELEASED = "34b47c5"  # the same program as 97b3db3, and built for other suites already
 

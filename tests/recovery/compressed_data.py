@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The jobs that compress and expand, the reports of the saving, and compressed data through repair, moves and recovery.
 
     tests/recovery/compressed_data.py [CASE...]
@@ -9,17 +9,15 @@ import signal
 import time
 from collections import Counter
 
-from compressible import SMALL_BYTES_MAX, check_compressed, log_text
-from model import RETAIN_UNTIL, SSE, configure
-from space_world import VERSIONED, body_of, define_tier, extents_of, near, numbered, parts_of, settled_space
-from stores import MIB, Cluster, Single, ok, run_cases, take_space
-
-# isort: split
-from counter import equal, true
-from past_program import program_of
-from s3http import md5_base64
-from server import binary, read_metric
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.s3http import md5_base64
+from tests.clients.lib.server import binary, read_metric
+from tests.clients.lib.waiting import until
+from tests.recovery.compressible import SMALL_BYTES_MAX, check_compressed, log_text
+from tests.recovery.model import RETAIN_UNTIL, SSE, configure
+from tests.recovery.space_world import VERSIONED, body_of, define_tier, extents_of, near, numbered, parts_of, settled_space
+from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases, take_space
 
 SIZES = {"least": SMALL_BYTES_MAX + 1, "medium": 300_000, "large": 3 * MIB + 1}
 LONG_BYTES = 70 * MIB  # several extents, whether it is compressed or not

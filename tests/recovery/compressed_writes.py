@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The settings for compression, and every path on which new data is written.
 
     tests/recovery/compressed_writes.py [CASE...]
@@ -10,12 +10,12 @@ import os
 import random
 import tarfile
 
-from stores import ACCESS, MIB, SECRET, Cluster, Single, ok, run_cases
-from counter import equal, true
-from past_program import program_of
-from s3http import S3, crc32_base64, md5_base64
-from server import binary, read_metric
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.s3http import S3, crc32_base64, md5_base64
+from tests.clients.lib.server import binary, read_metric
+from tests.clients.lib.waiting import until
+from tests.recovery.stores import ACCESS, MIB, SECRET, Cluster, Single, ok, run_cases
 
 LEVEL_11 = "5b02ddc"
 SSE_S3 = {"x-amz-server-side-encryption": "AES256"}

@@ -1,10 +1,8 @@
 """Data that compresses, and how to tell that a store has compressed it."""
 import random
 
-from model import Model
-
-# isort: split
-from counter import true
+from tests.clients.lib.counter import true
+from tests.recovery.model import Model
 
 SMALL_BYTES_MAX = 64 << 10
 LINE_BYTES = 64

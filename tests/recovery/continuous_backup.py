@@ -1,11 +1,11 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The metadata backup on the storage nodes, as the status, the metrics and the disks show it."""
 import time
 
-from stores import Cluster, ok, run_cases, take_space
-from counter import equal, true
-from server import read_metric
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.server import read_metric
+from tests.clients.lib.waiting import until
+from tests.recovery.stores import Cluster, ok, run_cases, take_space
 
 
 def await_backup(cluster, what="has every change", condition=None):

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn class set STANDARD K+M`, and the advice that leads to it.
 
     tests/recovery/default_scheme.py [CASE...]
@@ -7,11 +7,11 @@ import os
 import urllib.error
 import urllib.request
 
-from stores import MIB, Cluster, Single, ok, run_cases
-from counter import equal, true
-from past_program import program_of
-from server import binary, read_metric
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.server import binary, read_metric
+from tests.clients.lib.waiting import until
+from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases
 
 LEVEL_11 = "5b02ddc"
 BODY = os.urandom(MIB)

@@ -1,17 +1,15 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn recovery restore` and `rehearse`, from the backup on the data disks."""
 import random
 import shutil
 import time
 
-from machine_cluster import VOTER_PORT_DISTANCE, MachineCluster
-from model import Model
-from stores import Cluster, ok, restored_moment, run_cases
-
-# isort: split
-from counter import equal, true
-from s3http import S3
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.waiting import until
+from tests.recovery.machine_cluster import VOTER_PORT_DISTANCE, MachineCluster
+from tests.recovery.model import Model
+from tests.recovery.stores import Cluster, ok, restored_moment, run_cases
 
 
 def used(cluster):

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Mixes features with disasters. Clients work on a real cluster, and between them an operator does something drawn at random.
 After each action, everything that was acknowledged must still be there, except for losses that the documentation states.
 
@@ -11,14 +11,12 @@ import random
 import shutil
 import time
 
-from compressible import CompressibleModel
-from machine_cluster import MachineCluster
-from model import LARGE_SIZES, Model, configure, delete_prefix
-from stores import DAY_S, Cluster, World, ok, restored_moment, take_space
-
-# isort: split
-from counter import Counter, NeedsPrivilege, equal, true
-from waiting import until
+from tests.clients.lib.counter import Counter, NeedsPrivilege, equal, true
+from tests.clients.lib.waiting import until
+from tests.recovery.compressible import CompressibleModel
+from tests.recovery.machine_cluster import MachineCluster
+from tests.recovery.model import LARGE_SIZES, Model, configure, delete_prefix
+from tests.recovery.stores import DAY_S, Cluster, World, ok, restored_moment, take_space
 
 VOTER_MEGABYTES = 160
 NODES_MAX = 6

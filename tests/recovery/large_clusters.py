@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Real processes beyond 256 disks and 64 nodes.
 
     tests/recovery/large_clusters.py [CASE...]
@@ -9,14 +9,12 @@ import shutil
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from model import Model
-from stores import TESTS, Cluster, ok, run_cases
-
-# isort: split
-import past_program
-from counter import equal, true
-from server import binary, read_metric
-from waiting import until
+from tests.clients.lib import past_program
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.server import binary, read_metric
+from tests.clients.lib.waiting import until
+from tests.recovery.model import Model
+from tests.recovery.stores import TESTS, Cluster, ok, run_cases
 
 RELEASED = "34b47c5"  # the same program as 97b3db3
 OBJECT_BYTES = 150000  # large enough for erasure coding

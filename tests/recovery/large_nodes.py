@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Large disks and storage nodes: many segments and directories, several network loops, and the period of the scrub.
 
     tests/recovery/large_nodes.py [CASE...]
@@ -10,14 +10,12 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from clusters import RELEASED
-from stores import MIB, TESTS, Cluster, Single, ok, run_cases
-
-# isort: split
-import past_program
-from counter import equal, true
-from server import binary
-from waiting import until
+from tests.clients.lib import past_program
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.server import binary
+from tests.clients.lib.waiting import until
+from tests.recovery.clusters import RELEASED
+from tests.recovery.stores import MIB, TESTS, Cluster, Single, ok, run_cases
 
 
 def body(number):

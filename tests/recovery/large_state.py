@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Status, fsck and usage with more extents and buckets than one page or one command holds.
 
     tests/recovery/large_state.py [CASE...]
@@ -8,14 +8,12 @@ import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-from stores import ACCESS, SECRET, TESTS, Cluster, Single, ok, run_cases
-
-# isort: split
-import past_program
-from counter import Skip, equal, true
-from s3http import S3
-from server import binary, read_metric
-from waiting import until
+from tests.clients.lib import past_program
+from tests.clients.lib.counter import Skip, equal, true
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.server import binary, read_metric
+from tests.clients.lib.waiting import until
+from tests.recovery.stores import ACCESS, SECRET, TESTS, Cluster, Single, ok, run_cases
 
 RELEASED = "34b47c5"  # the same program as 97b3db3
 SURPLUS_INDEX_ROW, MALFORMED_ROW = "0x4BFF", "0x49FF"  # keys in the tables USER_BUCKET and TALLY

@@ -8,12 +8,10 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from stores import SECRET, Cluster, Process
-
-# isort: split
-from counter import equal
-from ports import free_ports
-from waiting import until
+from tests.clients.lib.counter import equal
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.waiting import until
+from tests.recovery.stores import SECRET, Cluster, Process
 
 VOTER_PORT_DISTANCE = 10001
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Media through an upgrade, a salvage, a restore from an archive, and the removal of a medium. The directories only carry labels.
 
     tests/recovery/mixed_media.py [CASE...]
@@ -6,13 +6,11 @@
 import json
 import urllib.request
 
-from stores import MIB, Cluster, Single, ok, run_cases
-
-# isort: split
-import past_program
-from counter import equal, true
-from server import binary
-from waiting import until
+from tests.clients.lib import past_program
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.server import binary
+from tests.clients.lib.waiting import until
+from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases
 
 RELEASED = "34b47c5"  # the same program as 97b3db3
 BODY = bytes(range(250)) * 1200

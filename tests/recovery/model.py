@@ -9,12 +9,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 
-from stores import ok
-
-# isort: split
-from counter import equal, true
-from s3http import Broken, md5_base64, quote
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.s3http import Broken, md5_base64, quote
+from tests.clients.lib.waiting import until
+from tests.recovery.stores import ok
 
 INLINE_BYTES_MAX, TIERED_BYTES_MIN = 8192, 1024
 SMALL_SIZES, LARGE_SIZES = (0, 100, 3000, 8000), (9000, 70000, 300000, 1200000)

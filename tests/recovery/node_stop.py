@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A storage node is stopped during an upload.
 
     tests/recovery/node_stop.py [CASE...]
@@ -6,9 +6,9 @@
 import http.client
 import os
 
-from stores import MIB, Cluster, ok, run_cases
-from counter import equal, true
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.waiting import until
+from tests.recovery.stores import MIB, Cluster, ok, run_cases
 
 BODY = os.urandom(60 * MIB)  # one extent, and far more than socket buffers hold
 FIRST_BYTES = 50 * MIB

@@ -1,14 +1,12 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Every option that a --help text or the documentation gives for a command is accepted by that command.
 
 Each option is followed by one that does not exist, so no command gets as far as doing anything.
 """
 import re
 
-from stores import TESTS, run_cases
-
-# isort: split
-from counter import equal, true
+from tests.clients.lib.counter import equal, true
+from tests.recovery.stores import TESTS, run_cases
 
 OPTION = r"(?<![\w-])--[a-z][a-z0-9-]*[a-z0-9]"
 STOP = "--no-such-option"

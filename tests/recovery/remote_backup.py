@@ -1,17 +1,15 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Scheduled, encrypted metadata backups at a remote, and restores from them."""
 import json
 import random
 import shutil
 import time
 
-from model import Model
-from stores import MIB, Cluster, Single, ok, run_cases
-
-# isort: split
-from counter import equal, true
-from server import read_metric
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.server import read_metric
+from tests.clients.lib.waiting import until
+from tests.recovery.model import Model
+from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases
 
 
 def schedule(store, *options, remote="vault", to="s3://backups/site", **expected):

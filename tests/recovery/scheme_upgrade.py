@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn bucket upgrade`, and the advice that leads to it.
 
     tests/recovery/scheme_upgrade.py [CASE...]
@@ -10,17 +10,15 @@ import threading
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from machine_cluster import MachineCluster
-from model import Model
-from space_world import (COPIED_BYTES, INLINE_BYTES, PACKED_BYTES, await_packing, begin_upload, body_of, check_all, define_tier, extents_of,
-                         make_bucket, mount_disk, near, numbered, parts_of, settled_space)
-from stores import MIB, Cluster, Single, ok, run_cases, take_space
-
-# isort: split
-from counter import equal, true
-from past_program import program_of
-from server import binary, read_metric
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.server import binary, read_metric
+from tests.clients.lib.waiting import until
+from tests.recovery.machine_cluster import MachineCluster
+from tests.recovery.model import Model
+from tests.recovery.space_world import (COPIED_BYTES, INLINE_BYTES, PACKED_BYTES, await_packing, begin_upload, body_of, check_all,
+                                        define_tier, extents_of, make_bucket, mount_disk, near, numbered, parts_of, settled_space)
+from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases, take_space
 
 MIXED = numbered("large", 4, 3 * MIB + 1) | numbered("medium", 20, 300_000) | numbered("copied", 20, COPIED_BYTES) | \
     {"tiny": INLINE_BYTES, "empty": 0}

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Each way out of trouble for `cairn server`: full disks, lost disks, and a standby that fell behind.
 
     tests/recovery/servers.py [CASE...]
@@ -7,19 +7,14 @@ import itertools
 import random
 import shlex
 import shutil
-import sys
 
-from clusters import RELEASED
-from model import VERSIONING, Model, configure, delete_prefix, tagging
-from stores import ACCESS, MIB, SECRET, TESTS, Single, ok, run_cases, take_space
-
-# isort: split
-import past_program
-from counter import equal, true
-from waiting import until
-
-sys.path.append(str(TESTS / "console"))
-from console_client import Console
+from tests.clients.lib import past_program
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.waiting import until
+from tests.console.console_client import Console
+from tests.recovery.clusters import RELEASED
+from tests.recovery.model import VERSIONING, Model, configure, delete_prefix, tagging
+from tests.recovery.stores import ACCESS, MIB, SECRET, Single, ok, run_cases, take_space
 
 BEFORE_KEY_SHARES = "fccdcf1"
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn site switch` and `cairn site rejoin`."""
 import contextlib
 import itertools
@@ -8,13 +8,11 @@ import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from model import RETAIN_UNTIL, SSE, VERSIONING, Model, configure, tagging
-from stores import Cluster, Single, ok, run_cases
-
-# isort: split
-from counter import equal, true
-from s3http import S3, Broken, md5_base64
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.s3http import S3, Broken, md5_base64
+from tests.clients.lib.waiting import until
+from tests.recovery.model import RETAIN_UNTIL, SSE, VERSIONING, Model, configure, tagging
+from tests.recovery.stores import Cluster, Single, ok, run_cases
 
 COMPLIANCE = {"x-amz-object-lock-mode": "COMPLIANCE", "x-amz-object-lock-retain-until-date": RETAIN_UNTIL}
 

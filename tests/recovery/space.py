@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn space` against df, and against what the test has stored, on loop devices.
 
     tests/recovery/space.py [CASE...]
@@ -7,14 +7,12 @@ import os
 import subprocess
 import urllib.request
 
-from machine_cluster import MachineCluster
-from space_world import (COPIED_BYTES, INLINE_BYTES, PACKED_BYTES, await_packing, begin_upload, define_tier, make_bucket, mount_disk,
-                         near, numbered, parts_of, put_all, settled_space)
-from stores import MIB, Cluster, Single, ok, run_cases
-
-# isort: split
-from counter import equal, true
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.waiting import until
+from tests.recovery.machine_cluster import MachineCluster
+from tests.recovery.space_world import (COPIED_BYTES, INLINE_BYTES, PACKED_BYTES, await_packing, begin_upload, define_tier, make_bucket,
+                                        mount_disk, near, numbered, parts_of, put_all, settled_space)
+from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases
 
 FOREIGN_BYTES = 9 * MIB
 

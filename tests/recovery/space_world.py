@@ -3,11 +3,9 @@ import random
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-from stores import MIB, ok
-
-# isort: split
-from counter import NeedsPrivilege, true
-from waiting import until
+from tests.clients.lib.counter import NeedsPrivilege, true
+from tests.clients.lib.waiting import until
+from tests.recovery.stores import MIB, ok
 
 VERSIONED = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 PACKED_BYTES, COPIED_BYTES, INLINE_BYTES = 6000, 40_000, 500

@@ -15,16 +15,14 @@ import urllib.request
 from datetime import datetime
 from pathlib import Path
 
+from tests.clients.lib import scratch
+from tests.clients.lib.counter import Counter, NeedsPrivilege, choose, true
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.server import binary, read_metric
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+
 TESTS = Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(TESTS / "clients" / "lib"))
-
-import scratch  # noqa: E402
-from counter import Counter, NeedsPrivilege, choose, true  # noqa: E402
-from ports import free_port  # noqa: E402
-from s3http import S3  # noqa: E402
-from server import binary, read_metric  # noqa: E402
-from waiting import PATIENCE_SECONDS, until  # noqa: E402
-
 ACCESS, SECRET = "TEST" + secrets.token_hex(8).upper(), secrets.token_hex(20)
 DAY_S = 86400
 MIB = 1 << 20

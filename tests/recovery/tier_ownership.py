@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A copy of a store deletes nothing at a remote, and a store that was not copied goes on deleting.
 
     tests/recovery/tier_ownership.py [CASE...]
@@ -6,11 +6,9 @@
 import shutil
 import subprocess
 
-from stores import ACCESS, MIB, SECRET, Cluster, NeedsPrivilege, Single, binary, ok, read_metric, run_cases
-from tiers import FaultLink, boto, equal, is_probe, true, until
-
-# isort: split
-from past_program import program_of
+from tests.clients.lib.past_program import program_of
+from tests.recovery.stores import ACCESS, MIB, SECRET, Cluster, NeedsPrivilege, Single, binary, ok, read_metric, run_cases
+from tests.recovery.tiers import FaultLink, boto, equal, is_probe, true, until
 
 RELEASED = "5b02ddc"
 CP, RSYNC = ["cp", "-a", "--sparse=always"], ["rsync", "-aSHAX"]

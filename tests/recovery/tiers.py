@@ -1,18 +1,14 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Restores of the metadata of a cluster that has remote storage classes. The remote is a second Cairn.
 
     tests/recovery/tiers.py [CASE...]
 """
 import hashlib
 import os
-import sys
 
-from stores import ACCESS, MIB, SECRET, TESTS, Cluster, run_cases
-
-sys.path.append(str(TESTS / "tiering"))
-
-from move_checks import is_ownership_known
-from tier_world import FaultLink, client, code_of, equal, fill, is_probe, put_parts, true, until, versioned
+from tests.recovery.stores import ACCESS, MIB, SECRET, Cluster, run_cases
+from tests.tiering.move_checks import is_ownership_known
+from tests.tiering.tier_world import FaultLink, client, code_of, equal, fill, is_probe, put_parts, true, until, versioned
 
 
 def boto(store):

@@ -5,14 +5,11 @@ The published schemas allow further fields, because later releases add some. Her
 import functools
 import json
 import shutil
-import sys
 import threading
 from pathlib import Path
 from typing import Any
 
 from .catalog import ROOT
-
-sys.path.append(str(ROOT / "tools"))
 
 VARIABLE = "RECORD_ADMIN_SHAPES"
 SHAPES = ROOT / "build" / "admin-shapes"
@@ -24,7 +21,7 @@ _passed: set[str] = set()  # names of files, which are hashes of their content
 
 @functools.cache
 def description() -> dict[str, Any]:
-    import admin_api
+    from tools import admin_api
     return admin_api.document()
 
 

@@ -53,7 +53,7 @@ class Suite:
 
     def environment(self) -> dict[str, str]:
         defaults = {"CAIRN_TEST_TIMEOUT": str(self.timeout), "PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1"}
-        return {**defaults, **os.environ, **self.env}
+        return {**defaults, **os.environ, "PYTHONPATH": str(ROOT), **self.env}
 
     def share_in(self, tier: str) -> bool | list[str]:
         """True for all its cases, or their names."""

@@ -1,18 +1,16 @@
 """Which files a suite covers: the paths of its `covers`, its script, and the modules that the script imports."""
 import fnmatch
 import functools
-import os
 import re
 from collections.abc import Collection
 
-import content_cache
-import source_files
+from tools.lint import content_cache, source_files
 
 from . import catalog
 from .catalog import Suite
 
 EVERYTHING = "*"
-IMPORT = re.compile(r"^\s*(?:from|import) (\w+)", re.M)
+IMPORT = re.compile(r"^ *from ((?:tests|tools)[\w.]*) import (\([^)]*|.*)", re.M)
 
 
 @functools.cache
@@ -66,18 +64,10 @@ def relevance(suite: Suite, changed: set[str]) -> float:
 
 
 @functools.cache
-def _modules() -> dict[str, set[str]]:
-    found: dict[str, set[str]] = {}
-    for name in files_at("*.py"):
-        found.setdefault(os.path.basename(name).removesuffix(".py"), set()).add(name)
-    return found
-
-
-@functools.cache
 def _imports(name: str) -> set[str]:
-    """Scripts extend sys.path as they like, so any module of that name may be meant, unless one is in the same folder."""
-    found: set[str] = set()
-    for module in IMPORT.findall((catalog.ROOT / name).read_text(encoding="utf-8")):
-        candidates = _modules().get(module, set()) - {name}
-        found |= candidates & {f"{os.path.dirname(name)}/{module}.py"} or candidates
-    return found
+    """What follows `import` may be modules of a package, or names in a module."""
+    candidates: set[str] = set()
+    for module, imported in IMPORT.findall((catalog.ROOT / name).read_text(encoding="utf-8")):
+        path = module.replace(".", "/")
+        candidates |= {f"{path}.py", *(f"{path}/{word}.py" for word in re.findall(r"\w+", imported))}
+    return candidates & files_at("*.py")

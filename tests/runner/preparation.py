@@ -53,9 +53,8 @@ def _build(preset: str, targets: set[str], deadline: float | None) -> None:
 
 
 def _call(suite: Suite, call: str, deadline: float | None) -> str:
-    environment = {**suite.environment(), "PYTHONPATH": f"{suite.path.parent}:{catalog.TESTS / 'clients' / 'lib'}"}
     try:
-        _run(f"preparing {suite.name}: {call}", [catalog.PYTHON, "-B", "-c", CALL, *call.split()], deadline, environment)
+        _run(f"preparing {suite.name}: {call}", [catalog.PYTHON, "-B", "-c", CALL, *call.split()], deadline, suite.environment())
     except PreparationError as error:
         return str(error)
     return ""

@@ -6,8 +6,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, fields
 from enum import StrEnum
 
-import content_cache
-import source_files
+from tools.lint import content_cache, source_files
 
 from . import catalog, coverage
 from .catalog import Suite

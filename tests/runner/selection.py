@@ -1,8 +1,7 @@
 """Which suites run, and in which order, when there is no time for all."""
 import shutil
 
-import content_cache
-import source_files
+from tools.lint import content_cache, source_files
 
 from . import catalog, coverage
 from .catalog import Suite
@@ -41,7 +40,7 @@ def rotation(commit: str) -> list[Suite]:
 
 def lacks_micromamba(suite: Suite) -> bool:
     """It is the one tool that the tests cannot install."""
-    uses_conda = "tests/clients/lib/conda.py" in coverage.test_code_of(suite) or any(call.startswith("conda.") for call in suite.prepare)
+    uses_conda = "tests/clients/lib/conda.py" in coverage.test_code_of(suite) or any(".conda." in call for call in suite.prepare)
     return uses_conda and shutil.which("micromamba") is None
 
 

@@ -1,8 +1,8 @@
 """Who may do what: operations to try as somebody, and cases made from tables of them."""
 import re
 
-from s3_world import case, equal
-from sdk import UNSIGNED, ClientError, Config, s3_client
+from tests.s3.s3_world import case, equal
+from tests.s3.sdk import UNSIGNED, ClientError, Config, s3_client
 
 ACL_PAGE = "userguide/acl-overview"
 ALL_USERS = "http://acs.amazonaws.com/groups/global/AllUsers"

@@ -4,7 +4,7 @@ import hashlib
 import re
 import xml.etree.ElementTree as ElementTree
 
-from s3_world import answered, case, equal
+from tests.s3.s3_world import answered, case, equal
 
 
 def put(world, bucket, query, body, headers=None):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Every behaviour of the S3 port that docs/internals/s3-behaviors.md names, over the wire.
 
     tests/s3/run_s3.py [--cluster | --asan | --compressed] [--list | NAME...]
@@ -16,26 +16,23 @@ import os
 import re
 import sys
 
+from tests.clients.lib.balanced import Balanced
+from tests.clients.lib.counter import Counter, choose, equal, true
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.server import ROOT, Server, read_metric
+from tests.s3 import s3_world, sdk
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, HERE)
-
-import s3_world  # noqa: E402
-import sdk  # noqa: E402
-from balanced import Balanced  # noqa: E402
-from counter import Counter, choose, equal, true  # noqa: E402
-from ports import free_ports  # noqa: E402
-from server import ROOT, Server, read_metric  # noqa: E402
-
 WEBSITE_DOMAIN = "web.example.org"
 
 
 def named_cases():
     """AREA.FUNCTION, and a number where a loop has made several cases of one function."""
     for path in sorted(glob.glob(os.path.join(HERE, "s3_*.py"))):
-        importlib.import_module(os.path.basename(path)[:-3])
+        importlib.import_module("tests.s3." + os.path.basename(path)[:-3])
     cases, seen = {}, collections.Counter()
     for module, operation, behaviour, _, _, function in s3_world.CASES:
-        name = f"{module[3:]}.{re.sub(r'[<>]', '', function.__name__)}"
+        name = f"{module.removeprefix('tests.s3.s3_')}.{re.sub(r'[<>]', '', function.__name__)}"
         seen[name] += 1
         cases[name if seen[name] == 1 else f"{name}-{seen[name]}"] = (" ".join(f"{operation}: {behaviour}".split()), function)
     return cases

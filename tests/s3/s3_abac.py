@@ -1,10 +1,8 @@
 """Tags of buckets in conditions (S3-SURFACE 4.30)."""
 import json
 
-from s3_world import answered, case, equal
-
-# isort: split
-from s3_resource_tags import ask, request, tagged
+from tests.s3.s3_resource_tags import ask, request, tagged
+from tests.s3.s3_world import answered, case, equal
 
 PUT, GET = "API_PutBucketAbac", "API_GetBucketAbac"
 GUIDE = "userguide/buckets-tagging-enable-abac"

@@ -1,7 +1,7 @@
 """Access control lists: canned ones, grants, groups, headers and documents; what each lets others do."""
-from access_cases import (ACL_PAGE, ALL_USERS, AUTHENTICATED, BUCKET_OPERATIONS, LOG_DELIVERY, OBJECT_OPERATIONS, add, anonymous,
-                          grants, outcome, tried)
-from s3_world import answered, case, equal, refused, true
+from tests.s3.access_cases import (ACL_PAGE, ALL_USERS, AUTHENTICATED, BUCKET_OPERATIONS, LOG_DELIVERY, OBJECT_OPERATIONS, add, anonymous,
+                                   grants, outcome, tried)
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 LISTS = {"HeadBucket", "ListObjects", "ListObjectsV2", "ListObjectVersions", "ListMultipartUploads"}
 WRITES = {"PutObject", "CreateMultipartUpload"}

@@ -2,11 +2,11 @@
 import json
 import tempfile
 
-from access_cases import ALL_USERS, OPERATIONS, add, anonymous, outcome, tried
-from s3_buckets import fresh, tags
-from s3_policy import document, statement
-from s3_policy_access import unsigned
-from s3_world import answered, case, equal, refused, true
+from tests.s3.access_cases import ALL_USERS, OPERATIONS, add, anonymous, outcome, tried
+from tests.s3.s3_buckets import fresh, tags
+from tests.s3.s3_policy import document, statement
+from tests.s3.s3_policy_access import unsigned
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 PAGE = "userguide/acl-overview"
 GET = "API_GetObject"

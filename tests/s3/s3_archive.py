@@ -2,7 +2,7 @@
 import io
 import zipfile
 
-from s3_world import answered, case, equal
+from tests.s3.s3_world import answered, case, equal
 
 
 @case("GetBucketArchive", "a ZIP file of the objects under the prefix, named from its last folder on", "Choice",

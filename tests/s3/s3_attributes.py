@@ -3,9 +3,9 @@ import base64
 import hashlib
 import json
 
-from access_cases import anonymous
-from s3http import EMPTY
-from s3_world import answered, case, equal, refused, true
+from tests.clients.lib.s3http import EMPTY
+from tests.s3.access_cases import anonymous
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 MIB5 = 5 << 20
 ALL = ["ETag", "Checksum", "ObjectParts", "StorageClass", "ObjectSize"]

@@ -3,9 +3,9 @@ import base64
 import hashlib
 import socket
 
-from checksum_values import ALGORITHMS, FULL, header, text
-from s3_world import answered, case, equal, refused, true
-from s3http import quote
+from tests.clients.lib.s3http import quote
+from tests.s3.checksum_values import ALGORITHMS, FULL, header, text
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 PAGE = "sigv4-streaming"
 TRAILERS = "sigv4-streaming-trailers"

@@ -1,5 +1,5 @@
 """Objects without versions: what every other area stands on."""
-from s3_world import case, equal, refused
+from tests.s3.s3_world import case, equal, refused
 
 
 @case("PutObject", "the last write wins, and its ETag is the MD5 of the content", "API_PutObject")

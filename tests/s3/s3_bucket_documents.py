@@ -1,7 +1,7 @@
 """Configuration documents of a bucket: website, encryption, request payment, acceleration, and what others read after creation."""
-from document_cases import Documents, delete, get, put, tree
-from s3_post_form import Form
-from s3_world import answered, case, equal, true
+from tests.s3.document_cases import Documents, delete, get, put, tree
+from tests.s3.s3_post_form import Form
+from tests.s3.s3_world import answered, case, equal, true
 
 WEBSITE = "API_PutBucketWebsite"
 ENCRYPTION = "API_PutBucketEncryption"

@@ -2,8 +2,8 @@
 import re
 import secrets
 
-from s3_world import answered, case, equal, refused, true
-from s3http import quote
+from tests.clients.lib.s3http import quote
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 NAMESPACE = b'xmlns="http://s3.amazonaws.com/doc/2006-03-01/"'
 ACCOUNT = "000000000000"

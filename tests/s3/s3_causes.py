@@ -2,9 +2,9 @@
 import datetime
 import email.header
 
-import sdk
-from s3_post_form import Form
-from s3_world import answered, case, equal, true
+from tests.s3 import sdk
+from tests.s3.s3_post_form import Form
+from tests.s3.s3_world import answered, case, equal, true
 
 
 def stored(world, **options):

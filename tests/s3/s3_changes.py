@@ -2,7 +2,7 @@
 import http.client
 import json
 
-from s3_world import answered, case, equal
+from tests.s3.s3_world import answered, case, equal
 
 
 def feed(world, bucket, query, method="POST"):

@@ -2,9 +2,9 @@
 import base64
 import hashlib
 
-from checksum_values import ALGORITHMS, COMPOSITE, FULL, header, text, whole
-from s3_world import answered, case, equal
-from s3http import quote
+from tests.clients.lib.s3http import quote
+from tests.s3.checksum_values import ALGORITHMS, COMPOSITE, FULL, header, text, whole
+from tests.s3.s3_world import answered, case, equal
 
 UPLOADS = "userguide/checking-object-integrity-upload"
 INTEGRITY = "userguide/checking-object-integrity"

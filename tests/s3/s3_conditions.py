@@ -6,8 +6,8 @@ import itertools
 import threading
 import time
 
-from s3_world import answered, case, equal, refused, true
-from s3http import md5_base64
+from tests.clients.lib.s3http import md5_base64
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 MINUTE = 60
 READS, WRITES, DELETES = "API_GetObject", "userguide/conditional-writes", "userguide/conditional-deletes"

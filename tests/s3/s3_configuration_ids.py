@@ -1,6 +1,6 @@
 """Configurations that a bucket may have many of: analytics, metrics, inventory, intelligent tiering. See also s3_inventory.py."""
-from document_cases import delete, get, put, tree
-from s3_world import answered, case, equal, true
+from tests.s3.document_cases import delete, get, put, tree
+from tests.s3.s3_world import answered, case, equal, true
 
 TAG = "<Tag><Key>k</Key><Value>v</Value></Tag>"
 BUCKET = "<Bucket>arn:aws:s3:::reports</Bucket>"

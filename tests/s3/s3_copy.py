@@ -4,7 +4,7 @@ import hashlib
 import itertools
 import json
 
-from s3_world import answered, case, equal, refused, true
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 COPY, PART = "API_CopyObject", "API_UploadPartCopy"
 MIB = 1 << 20

@@ -1,6 +1,6 @@
 """Cross-origin requests: the configuration, preflights, and headers of actual answers."""
-from document_cases import Documents, put
-from s3_world import S3, answered, case, equal, true
+from tests.s3.document_cases import Documents, put
+from tests.s3.s3_world import S3, answered, case, equal, true
 
 PUT = "API_PutBucketCors"
 USE = "userguide/cors"

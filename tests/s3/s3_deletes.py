@@ -1,6 +1,6 @@
 """DeleteObjects: entries, versions and delete markers, quiet, limits, errors by entry."""
-from s3_world import answered, case, equal, true
-from s3http import md5_base64, quote
+from tests.clients.lib.s3http import md5_base64, quote
+from tests.s3.s3_world import answered, case, equal, true
 
 DELETE = "API_DeleteObjects"
 

@@ -3,9 +3,9 @@ import base64
 import hashlib
 import json
 
-from s3_website import fetch, site
-from s3_world import answered, case, equal, refused, true
-from s3http import md5_base64
+from tests.clients.lib.s3http import md5_base64
+from tests.s3.s3_website import fetch, site
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 SSE = "x-amz-server-side-encryption"
 GUIDE = "userguide/specifying-s3-encryption"

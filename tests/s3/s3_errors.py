@@ -3,8 +3,8 @@ import datetime
 import hashlib
 import re
 
-from s3_world import answered, case, equal, true
-from s3http import EMPTY, S3
+from tests.clients.lib.s3http import EMPTY, S3
+from tests.s3.s3_world import answered, case, equal, true
 
 UTC = datetime.timezone.utc
 SIGNING = "API_sigv4-header-based-auth"

@@ -2,7 +2,7 @@
 import datetime
 import email.utils
 
-from s3_world import answered, case, equal, true
+from tests.s3.s3_world import answered, case, equal, true
 
 PAGE = "userguide/intro-lifecycle-rules"
 DAY = datetime.timedelta(days=1)

@@ -2,7 +2,7 @@
 import hashlib
 import json
 
-from s3_world import answered, case, equal, true
+from tests.s3.s3_world import answered, case, equal, true
 
 PAGE = "API_GetPart"
 FIRST = bytes(range(256)) * (5 << 12)  # 5 MiB, the least that is not the last part

@@ -4,8 +4,8 @@ import email.utils
 import re
 import time
 
-from s3_world import answered, case, equal, refused, true
-from s3http import md5_base64, quote
+from tests.clients.lib.s3http import md5_base64, quote
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 SYSTEM = {"cache-control": "max-age=60, private", "content-disposition": 'attachment; filename="a b.txt"', "content-encoding": "gzip",
           "content-language": "de-DE, en", "content-type": "text/plain; charset=utf-8", "expires": "Thu, 01 Dec 2033 16:00:00 GMT"}

@@ -5,10 +5,10 @@ import json
 import socket
 import threading
 
-from access_cases import grants
-from s3_post_form import BOUNDARY, part, send
-from s3_world import answered, case, equal, refused, true
-from s3http import S3
+from tests.clients.lib.s3http import S3
+from tests.s3.access_cases import grants
+from tests.s3.s3_post_form import BOUNDARY, part, send
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 ACL_PAGE = "userguide/acl-overview"
 EVERYBODY = '<Grant><Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="Group"><URI>' \

@@ -1,8 +1,8 @@
 """Where an inventory may be written, and who may ask for that. What its files say: tests/server/inventory.py."""
 import json
 
-from inventories import configuration, delivered
-from s3_world import User, answered, case, equal, true
+from tests.clients.lib.inventories import configuration, delivered
+from tests.s3.s3_world import User, answered, case, equal, true
 
 PUT = "PutBucketInventoryConfiguration"
 SERVICE = {"Service": "s3.amazonaws.com"}

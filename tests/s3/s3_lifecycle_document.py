@@ -1,6 +1,6 @@
 """The lifecycle configuration: read, checked, kept and returned."""
-from document_cases import Documents, get, put, tree
-from s3_world import answered, case, equal, true
+from tests.s3.document_cases import Documents, get, put, tree
+from tests.s3.s3_world import answered, case, equal, true
 
 PUT = "API_PutBucketLifecycleConfiguration"
 RULES = "userguide/intro-lifecycle-rules"

@@ -2,8 +2,8 @@
 import re
 import urllib.parse
 
-from access_cases import anonymous
-from s3_world import answered, case, equal, refused, true
+from tests.s3.access_cases import anonymous
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 V1, V2, VERSIONS, UPLOADS = "API_ListObjects", "API_ListObjectsV2", "API_ListObjectVersions", "API_ListMultipartUploads"
 TREE = ["a", "b/1", "b/2", "b/c/3", "c", "d/4", "e"]

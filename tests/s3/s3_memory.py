@@ -1,8 +1,8 @@
 """The largest requests that AWS's limits allow, again and again: the server's memory does not follow them."""
 import concurrent.futures
 
-from s3_world import answered, case, equal, true
-from s3http import md5_base64
+from tests.clients.lib.s3http import md5_base64
+from tests.s3.s3_world import answered, case, equal, true
 
 LIMITS = "userguide/qfacts"
 PARTS, KEYS, CONNECTIONS = 10000, 1000, 16

@@ -10,10 +10,10 @@ import json
 import os
 import re
 
-from pypi import environment
-from s3_world import case, equal
-from s3http import md5_base64, quote
-from server import ROOT
+from tests.clients.lib.pypi import environment
+from tests.clients.lib.s3http import md5_base64, quote
+from tests.clients.lib.server import ROOT
+from tests.s3.s3_world import case, equal
 
 NEWEST = "botocore==1.45.8"
 NONSENSE = "~nonsense~"

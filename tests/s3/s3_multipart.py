@@ -4,8 +4,8 @@ import hashlib
 import json
 import zlib
 
-from access_cases import anonymous
-from s3_world import answered, case, equal, refused, true
+from tests.s3.access_cases import anonymous
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 CREATE, PART, COMPLETE = "API_CreateMultipartUpload", "API_UploadPart", "API_CompleteMultipartUpload"
 ABORT, PARTS, LIMITS = "API_AbortMultipartUpload", "API_ListParts", "userguide/qfacts"

@@ -3,10 +3,10 @@ import datetime
 import json
 import time
 
-import waiting  # several cases have a variable named until
-from document_cases import tree
-from s3_world import answered, case, equal, refused, true
-from s3http import md5_base64
+from tests.clients.lib import waiting  # several cases have a variable named until
+from tests.clients.lib.s3http import md5_base64
+from tests.s3.document_cases import tree
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 LOCK, CONFIGURE = "userguide/object-lock", "API_PutObjectLockConfiguration"
 RETENTION, HOLD = "API_PutObjectRetention", "API_PutObjectLegalHold"

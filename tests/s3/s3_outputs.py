@@ -5,8 +5,8 @@ This finds what is never sent. Whether each is sent at the right moment is for t
 import pathlib
 import re
 
-import sdk
-from s3_world import case, equal, true
+from tests.s3 import sdk
+from tests.s3.s3_world import case, equal, true
 
 GATEWAY = pathlib.Path(__file__).resolve().parents[2] / "gateway"
 ASSEMBLED = re.compile(r"Checksum|x-amz-checksum-|x-amz-server-side-encryption|xsi:type")  # the code builds these names from parts

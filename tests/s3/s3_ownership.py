@@ -1,6 +1,6 @@
 """Object ownership: who owns what others write into a bucket, and buckets without ACLs."""
-from access_cases import ACL_PAGE, ALL_USERS, add, anonymous, grants, outcome
-from s3_world import answered, case, equal, refused
+from tests.s3.access_cases import ACL_PAGE, ALL_USERS, add, anonymous, grants, outcome
+from tests.s3.s3_world import answered, case, equal, refused
 
 PAGE = "userguide/about-object-ownership"
 PUT, GET, DELETE = "API_PutBucketOwnershipControls", "API_GetBucketOwnershipControls", "API_DeleteBucketOwnershipControls"

@@ -2,9 +2,9 @@
 import json
 import re
 
-from access_cases import anonymous, outcome
-from document_cases import delete, get, put
-from s3_world import answered, case, equal, refused, true
+from tests.s3.access_cases import anonymous, outcome
+from tests.s3.document_cases import delete, get, put
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 PUT = "API_PutBucketPolicy"
 GRAMMAR = "iam/reference_policies_grammar"

@@ -7,9 +7,9 @@ import datetime
 import hashlib
 import re
 
-from s3_policy import PUT, document, good, statement
-from s3_post_form import BOUNDARY, part
-from s3_world import answered, case, equal, refused
+from tests.s3.s3_policy import PUT, document, good, statement
+from tests.s3.s3_post_form import BOUNDARY, part
+from tests.s3.s3_world import answered, case, equal, refused
 
 OPERATORS = "iam/reference_policies_elements_condition_operators"
 SETS = "iam/reference_policies_condition-single-vs-multi-valued-context-keys"

@@ -1,9 +1,9 @@
 """Bucket and identity policies together: users of the owner's account and of others, named in every way that a principal can be."""
 import json
 
-from s3_policy import PUT, document, statement
-from s3_policy_access import CROSS, KEYS, LOGIC, PRINCIPAL, VARIABLES, named, of, world_of
-from s3_world import User, case, equal, refused
+from tests.s3.s3_policy import PUT, document, statement
+from tests.s3.s3_policy_access import CROSS, KEYS, LOGIC, PRINCIPAL, VARIABLES, named, of, world_of
+from tests.s3.s3_world import User, case, equal, refused
 
 NOT_PRINCIPAL = "iam/reference_policies_elements_notprincipal"
 

@@ -6,9 +6,9 @@ import hmac
 import json
 import urllib.parse
 
-from checksum_values import ALGORITHMS, header, text
-from s3_world import answered, case, equal, refused, true
-from s3http import S3, signing_key
+from tests.clients.lib.s3http import S3, signing_key
+from tests.s3.checksum_values import ALGORITHMS, header, text
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 BOUNDARY = "----cases0123456789"
 POLICY = "sigv4-HTTPPOSTConstructPolicy"

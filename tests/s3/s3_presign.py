@@ -3,8 +3,8 @@ import datetime
 import hashlib
 import re
 
-from s3_world import answered, case, equal, refused, true
-from s3http import S3, crc32_base64, md5_base64, quote
+from tests.clients.lib.s3http import S3, crc32_base64, md5_base64, quote
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 PAGE = "API_sigv4-query-string-auth"
 UTC = datetime.timezone.utc

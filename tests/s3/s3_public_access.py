@@ -1,7 +1,7 @@
 """Public access blocks of buckets and accounts, and buckets whose requesters pay."""
-from access_cases import ALL_USERS, AUTHENTICATED, add, anonymous, outcome
-from s3_post_form import Form
-from s3_world import answered, case, equal, refused
+from tests.s3.access_cases import ALL_USERS, AUTHENTICATED, add, anonymous, outcome
+from tests.s3.s3_post_form import Form
+from tests.s3.s3_world import answered, case, equal, refused
 
 PAGE = "userguide/access-control-block-public-access"
 PUT, GET, DELETE = "API_PutPublicAccessBlock", "API_GetPublicAccessBlock", "API_DeletePublicAccessBlock"

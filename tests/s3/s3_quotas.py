@@ -1,8 +1,8 @@
 """Quotas as clients of S3 meet them. The verbs, several gateways and rates: tests/server/quotas.py."""
 import json
 
-from s3_post_form import Form
-from s3_world import answered, case, equal, refused, true
+from tests.s3.s3_post_form import Form
+from tests.s3.s3_world import answered, case, equal, refused, true
 
 PART = b"p" * (5 << 20)
 

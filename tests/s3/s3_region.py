@@ -2,10 +2,10 @@
 import atexit
 import secrets
 
-from s3_world import answered, case, equal
-from s3http import S3
-from sdk import s3_client
-from server import Server
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.server import Server
+from tests.s3.s3_world import answered, case, equal
+from tests.s3.sdk import s3_client
 
 STARTED = {}
 

@@ -3,7 +3,7 @@ import email.utils
 import json
 import time
 
-from s3_world import answered, case, equal, true
+from tests.s3.s3_world import answered, case, equal, true
 
 PAGE = "API_RenameObject"
 PAST = "Sat, 01 Jan 2000 00:00:00 GMT"

@@ -2,10 +2,10 @@
 import re
 import urllib.request
 
-from document_cases import delete, put
-from s3_configuration_ids import TAG, metrics
-from s3_world import answered, case, equal
-from s3http import S3
+from tests.clients.lib.s3http import S3
+from tests.s3.document_cases import delete, put
+from tests.s3.s3_configuration_ids import TAG, metrics
+from tests.s3.s3_world import answered, case, equal
 
 SOURCE = "userguide/metrics-configurations"
 

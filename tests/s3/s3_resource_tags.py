@@ -2,9 +2,9 @@
 import os
 import urllib.parse
 
-from counter import NotApplicable
-from s3_world import answered, case, equal, refused, true
-from sdk import SESSION, Config
+from tests.clients.lib.counter import NotApplicable
+from tests.s3.s3_world import answered, case, equal, refused, true
+from tests.s3.sdk import SESSION, Config
 
 PAGE = "API_control_%sResource"
 LIST, TAG, UNTAG = "API_control_ListTagsForResource", PAGE % "Tag", PAGE % "Untag"

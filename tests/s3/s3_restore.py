@@ -1,5 +1,5 @@
 """RestoreObject without an archival class. tests/tiering/restores.py has the cases that need one."""
-from s3_world import answered, case
+from tests.s3.s3_world import answered, case
 
 PAGE = "API_RestoreObject"
 

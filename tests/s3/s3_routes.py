@@ -1,6 +1,6 @@
 """Requests that are no operation of S3: told before anybody asks for a signature."""
-from s3_world import case, equal
-from s3http import S3
+from tests.clients.lib.s3http import S3
+from tests.s3.s3_world import case, equal
 
 
 def unsigned(world, method, path, query="", headers=None):

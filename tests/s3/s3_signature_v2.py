@@ -7,9 +7,9 @@ import json
 import time
 import urllib.parse
 
-from s3_post_form import BOUNDARY, part, send
-from s3_region import endpoint
-from s3_world import Config, answered, case, equal, s3_client, true
+from tests.s3.s3_post_form import BOUNDARY, part, send
+from tests.s3.s3_region import endpoint
+from tests.s3.s3_world import Config, answered, case, equal, s3_client, true
 
 HEADER = "RESTAuthentication"
 FORMS = "userguide/HTTPPOSTForms"

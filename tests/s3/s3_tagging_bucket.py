@@ -1,8 +1,8 @@
 """Tags of buckets."""
 import hashlib
 
-from document_cases import Documents, delete, get, put, tree
-from s3_world import answered, case, equal, refused
+from tests.s3.document_cases import Documents, delete, get, put, tree
+from tests.s3.s3_world import answered, case, equal, refused
 
 PUT = "API_PutBucketTagging"
 RULES = "userguide/tagging-managing"

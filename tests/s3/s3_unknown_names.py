@@ -1,6 +1,6 @@
 """Headers and query names that S3 may have tomorrow: a write that has one is refused, a read is answered."""
-from s3_post_form import BOUNDARY, part, send
-from s3_world import answered, case, equal, true
+from tests.s3.s3_post_form import BOUNDARY, part, send
+from tests.s3.s3_world import answered, case, equal, true
 
 
 @case("Every operation", "a write with an x-amz- header that nobody here knows is 501 NotImplemented with its name", "Choice")

@@ -2,7 +2,7 @@
 import http.client
 import json
 
-from s3_world import case, equal, true
+from tests.s3.s3_world import case, equal, true
 
 HOSTING = "userguide/WebsiteHosting"
 INDEX = "userguide/IndexDocumentSupport"

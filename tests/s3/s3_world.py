@@ -5,18 +5,12 @@ behaviour in words, the AWS page that says so (`API_PutObject`, `userguide/versi
 open. `differs`: where we do it otherwise than AWS, and how. docs/internals/s3-behaviors.md is made from these lines
 (tools/s3_table.py), so they must say what the case checks, and no more. Many alike: decorate in a loop, `def f(world, name=name)`.
 """
-import os
 import random
 import secrets
-import sys
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(os.path.dirname(HERE), "clients", "lib")]
-
-from counter import equal, true  # noqa: E402,F401
-from s3http import S3  # noqa: E402
-from sdk import ClientError, Config, s3_client  # noqa: E402
+from tests.clients.lib.counter import equal, true  # noqa: F401
+from tests.clients.lib.s3http import S3
+from tests.s3.sdk import ClientError, Config, s3_client
 
 CASES = []
 

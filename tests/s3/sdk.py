@@ -3,14 +3,11 @@ checksums in trailers, and answers whose checksums are compared."""
 import os
 import sys
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(os.path.dirname(HERE), "clients"), os.path.join(os.path.dirname(HERE), "clients", "lib")]
-
-from counter import Skip  # noqa: E402
+from tests.clients.lib.counter import Skip
 
 LACKING = None
 if os.environ.get("CAIRN_BOTOCORE") == "current":
-    import client_awscli_current
+    from tests.clients import client_awscli_current
     try:
         sys.path.insert(0, client_awscli_current.folder())
         import awscli.botocore  # noqa: F401  it puts itself in the place of `botocore`

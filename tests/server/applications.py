@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What applications and their proxies send and expect, beyond the SDKs' plain calls.
 
     tests/server/applications.py [CASE...]
@@ -8,16 +8,11 @@ import http.client
 import os
 import socket
 import subprocess
-import sys
 import time
 import urllib.parse
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "tenants"))
-
-from tenant_world import allow, deny, equal, has, link, member, outcome, run_cases, true, two_tenants, until
-
-# isort: split
-from server import binary, read_metric
+from tests.clients.lib.server import binary, read_metric
+from tests.tenants.tenant_world import allow, deny, equal, has, link, member, outcome, run_cases, true, two_tenants, until
 
 HERE = {"Bucket": "bucket", "Key": "k"}
 WRITE_DEADLINE_SECONDS = 20

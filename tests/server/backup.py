@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Backups of a cluster's metadata into a bucket of another server, and what comes back from one when all voters are lost.
 
     tests/server/backup.py [CASE...]
@@ -15,11 +15,11 @@ import time
 import urllib.request
 from urllib.parse import quote
 
-from cluster import BINARY, SILENT_S, SIZES, Cluster, check, fill, pattern
-from s3http import md5_base64
-from server_world import equal, has, run_cases, true
-from voters import voters_of
-from waiting import until
+from tests.clients.lib.s3http import md5_base64
+from tests.clients.lib.waiting import until
+from tests.server.cluster import BINARY, SILENT_S, SIZES, Cluster, check, fill, pattern
+from tests.server.server_world import equal, has, run_cases, true
+from tests.server.voters import voters_of
 
 LARGE = [size for size in SIZES if size >= 70000]  # on disks, not in the metadata
 PLACE = "s3://backups/site-1"

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Storage classes: names of x-amz-storage-class with an erasure code of their own, and buckets with another code than new ones.
 
     tests/server/classes.py [CASE...]
@@ -9,9 +9,9 @@ import hashlib
 import json
 import re
 
-from cluster import pattern, with_cluster
-from disks import clean
-from server_world import equal, has, run_cases, true
+from tests.server.cluster import pattern, with_cluster
+from tests.server.disks import clean
+from tests.server.server_world import equal, has, run_cases, true
 
 SIZES = (100, 50000, 3 << 20, 70 << 20)  # inline, whole copies, one extent, two
 CODES = {"SMALL": "2+1", "WIDE": "8+4", "COPIES": "1+2", "STANDARD_IA": "3+2"}

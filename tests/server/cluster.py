@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A cluster of real processes on loopback, made by deploy/local-cluster: joining and what is refused, loss of nodes, gateways
 and the voter, the way back to full strength.
 
@@ -16,16 +16,15 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
 import time
 import urllib.request
 
-from server_world import S3, equal, has, run_cases, true
-import scratch
-from ports import cluster_environment, exclusive, free_ports
-from server import read_metric
-from process import freeze
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib import scratch
+from tests.clients.lib.ports import cluster_environment, exclusive, free_ports
+from tests.clients.lib.process import freeze
+from tests.clients.lib.server import read_metric
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.server.server_world import S3, equal, has, run_cases, true
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BINARY = os.environ.get("CAIRN_BINARY", os.path.join(ROOT, "build", "release", "cairn"))

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The command line as a person uses it: help, synonyms, spellings of buckets and durations, warnings, and completion in real shells."""
 import json
 import os
@@ -9,8 +9,8 @@ import signal
 import subprocess
 from pathlib import Path
 
-from server_world import binary, equal, has, run_cases, true
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.server.server_world import binary, equal, has, run_cases, true
 
 REFERENCE = Path(__file__).parents[2] / "docs/reference/cli.md"
 # What is typed before Tab, and what the last word becomes.

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn cluster init --from DIR...`: the data set of a `cairn server` becomes a cluster.
 
     tests/server/convert.py [CASE...]
@@ -11,10 +11,10 @@ import shutil
 import signal
 import subprocess
 
-from server_world import S3, Skip, binary, equal, has, listing, run_cases, true
-from ports import free_ports
-from cluster import pattern
-from waiting import until
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.waiting import until
+from tests.server.cluster import pattern
+from tests.server.server_world import S3, Skip, binary, equal, has, listing, run_cases, true
 
 SIZES = (0, 100, 70000, 5 << 20)
 KEYS = ("rootrootroot", "secretsecretsecret")

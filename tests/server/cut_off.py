@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What operators and load balancers see of a process that is cut off from its cluster.
 
     tests/server/cut_off.py [CASE...]
@@ -9,19 +9,15 @@ import http.server
 import json
 import os
 import subprocess
-import sys
 import threading
 
-from server_world import ROOT, S3, equal, has, run_cases, true
-import latency
-import scratch
-from s3http import md5_base64
-from waiting import until
-
-sys.path.insert(0, os.path.join(ROOT, "tests", "chaos"))
-from chaos_cluster import BINARY, ChaosCluster
-from links import DROP, both_ways
-from stream_links import StreamLinks
+from tests.chaos.chaos_cluster import BINARY, ChaosCluster
+from tests.chaos.links import DROP, both_ways
+from tests.chaos.stream_links import StreamLinks
+from tests.clients.lib import latency, scratch
+from tests.clients.lib.s3http import md5_base64
+from tests.clients.lib.waiting import until
+from tests.server.server_world import S3, equal, has, run_cases, true
 
 
 @contextlib.contextmanager

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Disks of a running cluster, by command: replaced, added, drained and removed, while every process stays up.
 
     tests/server/disks.py [CASE...]
@@ -11,9 +11,9 @@ import shutil
 import subprocess
 import time
 
-from cluster import await_checks, check, fill, pattern, with_cluster
-from server_world import equal, has, run_cases, true
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.server.cluster import await_checks, check, fill, pattern, with_cluster
+from tests.server.server_world import equal, has, run_cases, true
 
 
 def disks(cluster):

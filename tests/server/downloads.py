@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Large GETs: how far they read ahead, and what happens when a cell in the page cache is damaged.
 
     tests/server/downloads.py [CASE...]
@@ -9,14 +9,14 @@ import socket
 from pathlib import Path
 from typing import Any
 
-from cluster import BINARY, Cluster, with_cluster
-from scrub import flip, rebuilt
-from server_world import S3, equal, has, run_cases, true
-from counter import Skip
-from page_cache import evict, is_cached, need_reads_from_memory
-from past_program import program_of
-from server import Server
-from waiting import until
+from tests.clients.lib.counter import Skip
+from tests.clients.lib.page_cache import evict, is_cached, need_reads_from_memory
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.server import Server
+from tests.clients.lib.waiting import until
+from tests.server.cluster import BINARY, Cluster, with_cluster
+from tests.server.scrub import flip, rebuilt
+from tests.server.server_world import S3, equal, has, run_cases, true
 
 BEFORE_PREFETCH = "34b47c5"
 MIB = 1 << 20

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Who comes from MinIO changes the name of the program: its command line, its variables, its paths for health and metrics, its buckets and
 users of the first start; and the afternoon of docs/start/from-minio.md, typed.
 
@@ -19,12 +19,12 @@ import signal
 import socket
 import subprocess
 
-from server_world import ROOT, S3, binary, equal, has, listing, run_cases, true  # first: it says where the next two are
-from conda import programs
-from minio_sealed import seal, unseal
-from ports import free_ports
-from process import freeze
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib.conda import programs
+from tests.clients.lib.minio_sealed import seal, unseal
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.process import freeze
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.server.server_world import ROOT, S3, binary, equal, has, listing, run_cases, true  # first: it says where the next two are
 
 PAGE = os.path.join(ROOT, "docs", "start", "from-minio.md")
 SAME_DISKS_PAGE = os.path.join(ROOT, "docs", "start", "minio-same-disks.md")

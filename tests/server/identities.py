@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Users, access keys, policies and groups, made by admin verbs and used at the S3 port, of `cairn server` and of a cluster.
 
     tests/server/identities.py [CASE...]
@@ -11,9 +11,9 @@ import random
 import re
 import time
 
-from server_world import ROOT, S3, equal, has, run_cases, true
-from cluster import with_cluster
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.server.cluster import with_cluster
+from tests.server.server_world import ROOT, S3, equal, has, run_cases, true
 
 ALLOW_ALL = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]})
 DENY_PUT = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Action": "s3:PutObject", "Resource": "*"}]})

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Inventories: what their files say, when they come, where they may go, and kill -9 of who writes one; and as the list of a batch.
 
     tests/server/inventory.py [CASE...]
@@ -15,13 +15,14 @@ import re
 import signal
 import time
 
-from cluster import await_checks, await_idle_job_worker, with_cluster
-from inventories import FIELDS, ODD_KEYS, configuration, configure, csv_rows, delivered, document_put, every_kind, rows_wanted, same_rows
-from jobs import ask, batch, counts, fill
-from lifecycle import FIRST_RELEASE, program, versioned, versions
-from past_program import program_of
-from server_world import equal, has, run_cases, true
-from waiting import until
+from tests.clients.lib.inventories import (FIELDS, ODD_KEYS, configuration, configure, csv_rows, delivered, document_put, every_kind,
+                                           rows_wanted, same_rows)
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.waiting import until
+from tests.server.cluster import await_checks, await_idle_job_worker, with_cluster
+from tests.server.jobs import ask, batch, counts, fill
+from tests.server.lifecycle import FIRST_RELEASE, program, versioned, versions
+from tests.server.server_world import equal, has, run_cases, true
 
 MANY = 10000
 UUID = "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Jobs that an operator begins: what each kind does and leaves alone, lists, reports, and kill -9 of whoever works on one.
 
     tests/server/jobs.py [CASE...]
@@ -13,14 +13,14 @@ import threading
 import time
 import urllib.parse
 
-from cluster import await_idle_job_worker, pattern, with_cluster
-from lifecycle import DAY, expires, rule, rules_put, versioned, versions
-from packing import clean, packed
-from s3http import S3, md5_base64
-from scrub import flip
-from server_world import equal, has, run_cases, true
-from voters import leader_of
-from waiting import until
+from tests.clients.lib.s3http import S3, md5_base64
+from tests.clients.lib.waiting import until
+from tests.server.cluster import await_idle_job_worker, pattern, with_cluster
+from tests.server.lifecycle import DAY, expires, rule, rules_put, versioned, versions
+from tests.server.packing import clean, packed
+from tests.server.scrub import flip
+from tests.server.server_world import equal, has, run_cases, true
+from tests.server.voters import leader_of
 
 ODD_KEYS = ["a b", "a+b", "a,b", 'a"b', "a%2Fb", "größe/ü", "line\nbreak"]
 PAGE = 1000

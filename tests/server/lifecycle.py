@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Lifecycle rules act, on days of a few seconds: they take what they name, never what is locked, not too early, once.
 
     tests/server/lifecycle.py [CASE...]
@@ -14,13 +14,13 @@ import subprocess
 import time
 from unittest import mock
 
-from cluster import await_checks, await_idle_job_worker, pattern, with_cluster
-from past_program import program_of
-from s3http import S3, md5_base64
-from server import read_metric
-from server_world import ROOT, equal, has, run_cases, true
-from voters import leader_of, voters_of
-from waiting import NotReached, until
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.s3http import S3, md5_base64
+from tests.clients.lib.server import read_metric
+from tests.clients.lib.waiting import NotReached, until
+from tests.server.cluster import await_checks, await_idle_job_worker, pattern, with_cluster
+from tests.server.server_world import ROOT, equal, has, run_cases, true
+from tests.server.voters import leader_of, voters_of
 
 FIRST_RELEASE = "fccdcf1"
 EXPIRES_ONLY = "dd1076c"

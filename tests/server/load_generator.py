@@ -1,12 +1,12 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn bench` with HTTPS, multipart uploads and ranges: against a real server, and against a mock that gives wrong responses."""
 import contextlib
 import http.server
 import json
 import threading
 
-from server_world import equal, has, run_cases, true
-from tls_server import TlsServer
+from tests.clients.lib.tls_server import TlsServer
+from tests.server.server_world import equal, has, run_cases, true
 
 ODD_SIZE = (11 << 20) + 13
 MOCK_KEYS = {"CAIRN_ACCESS_KEY": "access", "CAIRN_SECRET_KEY": "secret-key"}

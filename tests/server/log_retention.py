@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Slow readers of a cluster's metadata. Needs about 3 GB of disk, and as much again free.
 
     tests/server/log_retention.py [CASE...]
@@ -13,12 +13,12 @@ import subprocess
 import threading
 import urllib.request
 
-from backup import PLACE, Site
-from cluster import BINARY, Cluster
-from s3http import md5_base64
-from server_world import equal, run_cases, true
-from voters import Writer, leader_of, voters_of
-from waiting import until
+from tests.clients.lib.s3http import md5_base64
+from tests.clients.lib.waiting import until
+from tests.server.backup import PLACE, Site
+from tests.server.cluster import BINARY, Cluster
+from tests.server.server_world import equal, run_cases, true
+from tests.server.voters import Writer, leader_of, voters_of
 
 MISSED_BYTES = 1 << 30
 FILES_AT_ONCE = 4

@@ -1,10 +1,8 @@
 """Machines of `cairn server --cluster` on loopback addresses of their own, for tests that need no network between them."""
 import json
 
-from server_world import S3, equal
-
-# isort: split
-from ports import free_port
+from tests.clients.lib.ports import free_port
+from tests.server.server_world import S3, equal
 
 KEYS = ("machines", "a-long-secret-for-loopback-machines")
 ENVIRONMENT = {f"CAIRN_{root}{name}_KEY": key for root in ("", "ROOT_") for name, key in zip(("ACCESS", "SECRET"), KEYS, strict=True)}

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Media: classes that ask for NVMe or hard disks. The directories only carry these labels.
 
     tests/server/media.py [CASE...]
@@ -15,10 +15,10 @@ from base64 import b64encode
 from hashlib import md5
 from pathlib import Path
 
-from classes import copy, get, put, upload
-from cluster import pattern, with_cluster
-from server_world import NeedsPrivilege, equal, has, run_cases, true
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.server.classes import copy, get, put, upload
+from tests.server.cluster import pattern, with_cluster
+from tests.server.server_world import NeedsPrivilege, equal, has, run_cases, true
 
 BODY = pattern("media", 300_000)
 OPTIONS = ("--erasure", "2+1", "--medium", "hdd", "--medium", "nvme:*/fast?")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Start scripts and applications written for MinIO, with its real mc and minio-py; --compat; policies and events written for AWS.
 
     tests/server/minio_scripts.py [CASE...]
@@ -10,24 +10,19 @@ import http.client
 import json
 import os
 import subprocess
-import sys
 import zipfile
 
-sys.path.extend(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), name) for name in ("tenants", "events", "iam"))
-
-from tenant_world import allow, deny, equal, has, outcome, run_cases, true, two_tenants, until
-
-# isort: split
-from cluster import Cluster
-from conda import programs
-from event_world import Hook, configure, key_of, rule
-from federation_world import web, written
-from iam_world import Caller, policy, verb
-from mock_issuer import CLIENT, MockIssuer
-from past_program import program_of
-from pypi import environment
-from s3http import md5_base64
-from server_world import binary
+from tests.clients.lib.conda import programs
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.pypi import environment
+from tests.clients.lib.s3http import md5_base64
+from tests.events.event_world import Hook, configure, key_of, rule
+from tests.iam.federation_world import web, written
+from tests.iam.iam_world import Caller, policy, verb
+from tests.iam.mock_issuer import CLIENT, MockIssuer
+from tests.server.cluster import Cluster
+from tests.server.server_world import binary
+from tests.tenants.tenant_world import allow, deny, equal, has, outcome, run_cases, true, two_tenants, until
 
 KEYS = {"MINIO_ROOT_USER": "oldadmin", "MINIO_ROOT_PASSWORD": "oldsecret123"}
 SECRET = "a-secret-key"

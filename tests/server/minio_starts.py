@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Start commands, volumes and variables that were written for MinIO, on a single server and in a cluster.
 
     tests/server/minio_starts.py [CASE...]
@@ -12,18 +12,14 @@ import shutil
 import socket
 import ssl
 import subprocess
-import sys
 import time
 
-from server_world import ROOT, Skip, equal, has, listing, run_cases, true
-
-# isort: split
-sys.path.insert(0, os.path.join(ROOT, "tests", "console"))
-from conda import programs
-from console_client import Console, fetch
-from from_minio import KEYS, get, start, token
-from ports import cluster_ports, free_port
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib.conda import programs
+from tests.clients.lib.ports import cluster_ports, free_port
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.console.console_client import Console, fetch
+from tests.server.from_minio import KEYS, get, start, token
+from tests.server.server_world import Skip, equal, has, listing, run_cases, true
 
 ROOT_KEYS = tuple(KEYS.values())
 AS_MINIO = ["bash", "-c", 'exec -a minio "$0" "$@"']

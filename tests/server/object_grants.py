@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn bucket allow`, `deny` and `grants` with folders and the public, against a real server. relay() is a mock of the network.
 
     tests/server/object_grants.py [CASE...]
@@ -8,8 +8,8 @@ import shlex
 import urllib.parse
 from typing import Any
 
-from server_world import equal, has, run_cases, true
-from objects_world import Shell, configure, relay
+from tests.server.objects_world import Shell, configure, relay
+from tests.server.server_world import equal, has, run_cases, true
 
 FOLDERS = ["www", "a b/é+%&", "cost$", "$HOME", "[a]{b}\\", "\x1b[2J"]
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn mv`, and `cairn cp` within the store, against a real server. relay() is a mock of the network.
 
     tests/server/object_moves.py [CASE...]
@@ -13,9 +13,9 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from server_world import equal, has, run_cases, true
-from objects_world import AWKWARD, LARGE, PART, Shell, as_each_role, configure, digest, relay
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.server.objects_world import AWKWARD, LARGE, PART, Shell, as_each_role, configure, digest, relay
+from tests.server.server_world import equal, has, run_cases, true
 
 MV = "cairn mv --part-size 5MiB"
 CP = "cairn cp --part-size 5MiB"

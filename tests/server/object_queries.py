@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn du`, `find`, `stat` and `bucket versioning`, and `cairn rm` with several keys, against a real server.
 
     tests/server/object_queries.py [CASE...]
@@ -8,8 +8,8 @@ import random
 import shlex
 from typing import Any
 
-from server_world import equal, has, run_cases, true
-from objects_world import AWKWARD, Shell, as_each_role, digest
+from tests.server.objects_world import AWKWARD, Shell, as_each_role, digest
+from tests.server.server_world import equal, has, run_cases, true
 
 
 def sizes(sh: Shell, arguments: str, unit: str = "objects") -> dict[str, tuple[int, int]]:

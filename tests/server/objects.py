@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The commands of docs/start/first-hour.md against a real server: cp, cat, ls, rm, share, buckets, rights and rules.
 
     tests/server/objects.py [CASE...]
@@ -13,10 +13,10 @@ import threading
 import urllib.request
 from pathlib import Path
 
-from server_world import ROOT, NeedsPrivilege, binary, equal, has, run_cases, true
-from objects_world import LARGE, PART, Shell, configure, digest, relay, serve
-from query_api import query
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib.query_api import query
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.server.objects_world import LARGE, PART, Shell, configure, digest, relay, serve
+from tests.server.server_world import ROOT, NeedsPrivilege, binary, equal, has, run_cases, true
 
 CP = "cairn cp --part-size 5MiB"
 

@@ -15,8 +15,8 @@ import threading
 import urllib.parse
 from pathlib import Path
 
-from server_world import ROOT, binary, equal, has, true
-from waiting import PATIENCE_SECONDS
+from tests.clients.lib.waiting import PATIENCE_SECONDS
+from tests.server.server_world import ROOT, binary, equal, has, true
 
 PART = 5 << 20
 LARGE = random.Random(40).randbytes(2 * PART + 17)

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The OpenAPI description of the admin API: it is served, it is valid, and every route behaves as it says.
 
     tests/server/openapi.py [CASE...]
@@ -8,14 +8,13 @@ import os
 import tempfile
 from pathlib import Path
 
-from server_world import Up, World, equal, has, run_cases, true
-
-import pypi
-import route_walk
-from cluster import Cluster, with_cluster
-from process import run
-from route_walk import PREFIX, Api
-from runner import admin_responses, catalog
+from tests.clients.lib import pypi
+from tests.clients.lib.process import run
+from tests.runner import admin_responses, catalog
+from tests.server import route_walk
+from tests.server.cluster import Cluster, with_cluster
+from tests.server.route_walk import PREFIX, Api
+from tests.server.server_world import Up, World, equal, has, run_cases, true
 
 VALIDATOR = "openapi-spec-validator==0.9.0"
 # Routes that need a lost disk, a lost machine or several voters, and the suites that call them successfully.

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What an operator does with a running server, against the real binary: lose and replace disks, read the numbers,
 rotate certificates, stop it; and what every admin verb says when something is wrong.
 
@@ -22,11 +22,11 @@ from pathlib import Path
 
 import boto3
 
-from server_world import S3, NeedsPrivilege, Skip, as_nobody, equal, has, open_files, run_cases, superblock_edit, true
-from cluster import await_checks
-from ports import free_port
-from server import read_metric
-from waiting import PATIENCE_SECONDS, until
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.server import read_metric
+from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.server.cluster import await_checks
+from tests.server.server_world import S3, NeedsPrivilege, Skip, as_nobody, equal, has, open_files, run_cases, superblock_edit, true
 
 BODY = os.urandom(1 << 20) + b"tail"
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """With more clients than the metadata can serve soon, new requests are refused at once, and the others succeed.
 
     tests/server/overload.py [CASE...]
@@ -12,9 +12,9 @@ import re
 import subprocess
 import time
 
-from server_world import ROOT, binary, equal, run_cases, true
-from server import read_metric
-from waiting import until
+from tests.clients.lib.server import read_metric
+from tests.clients.lib.waiting import until
+from tests.server.server_world import ROOT, binary, equal, run_cases, true
 
 SYNC_SECONDS = 2
 LOOPS = 2

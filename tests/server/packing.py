@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Small objects are packed into extents that they share, and taken out again where most of an extent was deleted.
 
     tests/server/packing.py [CASE...]
@@ -9,9 +9,9 @@ import json
 import os
 import re
 
-from cluster import pattern, with_cluster
-from server_world import equal, run_cases, true
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.server.cluster import pattern, with_cluster
+from tests.server.server_world import equal, run_cases, true
 
 OBJECTS = 400
 SIZES = (1024, 3000, 4096, 8000)  # all inline at first

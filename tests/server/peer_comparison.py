@@ -1,22 +1,17 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The arithmetic of `make bench-peers` on invented samples, and its checks against a real server."""
 import contextlib
-import sys
 import xml.etree.ElementTree
 from pathlib import Path
 from unittest import mock
 
-from server_world import ROOT, equal, has, run_cases
-
-sys.path.insert(0, str(Path(ROOT, "tools", "bench")))
-
-import peers_chart
-import peers_report
-from bench_peers import Comparison
-from peers import BUCKET, Cairn
-from peers_loads import GIB, Settings
-from peers_results import Results, Turn
-from peers_rows import GET_HTTP, REPAIR, SMALL, Group, Row
+from tests.server.server_world import equal, has, run_cases
+from tools.bench import peers_chart, peers_report
+from tools.bench.bench_peers import Comparison
+from tools.bench.peers import BUCKET, Cairn
+from tools.bench.peers_loads import GIB, Settings
+from tools.bench.peers_results import Results, Turn
+from tools.bench.peers_rows import GET_HTTP, REPAIR, SMALL, Group, Row
 
 
 def ratios_pair_the_same_rounds(_world):

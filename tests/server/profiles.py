@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Profiles, and which store a command talks to (docs/start/profiles.md)."""
 import hashlib
 import json
@@ -7,7 +7,7 @@ import re
 import subprocess
 from pathlib import Path
 
-from server_world import ROOT, binary, equal, has, run_cases, true
+from tests.server.server_world import ROOT, binary, equal, has, run_cases, true
 
 
 def shell(world, script, typed=""):

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Quotas and rates with real processes: the verbs, who is refused, what warns, and that limits are those of the cluster.
 
     tests/server/quotas.py [CASE...]
@@ -14,11 +14,11 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import pattern, with_cluster
-from disks import clean
-from server_world import S3, equal, has, run_cases, true
-from waiting import until
-import latency
+from tests.clients.lib import latency
+from tests.clients.lib.waiting import until
+from tests.server.cluster import pattern, with_cluster
+from tests.server.disks import clean
+from tests.server.server_world import S3, equal, has, run_cases, true
 
 MIB = 1 << 20
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Types docs/operate/ransomware.md against a new server, and misuses the page's key between the backup and the recovery.
 
     tests/server/ransomware.py
@@ -11,12 +11,12 @@ import time
 from pathlib import Path
 from xml.etree import ElementTree
 
-from server_world import ROOT, binary, equal, has, run_cases, true
-from objects_world import digest
-from process import need, run
-from server import client_environment
-from veeam import send
-from waiting import until
+from tests.clients.lib.process import need, run
+from tests.clients.lib.server import client_environment
+from tests.clients.lib.waiting import until
+from tests.server.objects_world import digest
+from tests.server.server_world import ROOT, binary, equal, has, run_cases, true
+from tests.server.veeam import send
 
 PAGE_URL, PAGE_TIME = "http://127.0.0.1:9000", "2026-12-24T18:00:00Z"
 FILES = {f"file{size}": random.Random(size).randbytes(size) for size in (0, 5, 200_000, 3 << 20)}

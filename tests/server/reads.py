@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Reads at followers and stand-bys, with real processes: who answers, that it is never old, and that a follower may hang.
 
     tests/server/reads.py [CASE...]
@@ -10,12 +10,12 @@ import os
 import signal
 import time
 
-from cluster import with_cluster
-from server import read_metric
-from server_world import equal, has, run_cases, true
-from voters import leader_of, voters_of
-from process import freeze
-from waiting import until
+from tests.clients.lib.process import freeze
+from tests.clients.lib.server import read_metric
+from tests.clients.lib.waiting import until
+from tests.server.cluster import with_cluster
+from tests.server.server_world import equal, has, run_cases, true
+from tests.server.voters import leader_of, voters_of
 
 PROCESSES = {"voters": 3, "nodes": 2, "disks": 1, "gateways": 2}
 ROUNDS = 90

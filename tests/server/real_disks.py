@@ -5,7 +5,7 @@ import struct
 import subprocess
 import tempfile
 
-from process import need
+from tests.clients.lib.process import need
 
 MEGABYTES = 400
 EXT4_IOC_SHUTDOWN = 0x8004587D

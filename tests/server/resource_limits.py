@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A server within limits on tasks, open files and memory (docs/operate/resource-limits.md). The kernel enforces the first two."""
 import contextlib
 import os
@@ -9,9 +9,9 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from server_world import NeedsPrivilege, as_nobody, equal, has, open_files, run_cases, true
-from s3http import Broken
-from waiting import until
+from tests.clients.lib.s3http import Broken
+from tests.clients.lib.waiting import until
+from tests.server.server_world import NeedsPrivilege, as_nobody, equal, has, open_files, run_cases, true
 
 MIB = 1 << 20
 BODY = os.urandom(MIB)

@@ -4,20 +4,16 @@ import io
 import json
 import os
 import signal
-import sys
 import urllib.parse
 import zipfile
 from typing import Any
 
-from server_world import ROOT, Up, World, equal
-
-sys.path.append(os.path.join(ROOT, "tests"))
-
-from cluster import Cluster
-from ports import free_ports
-from runner import admin_responses
-from s3http import S3, md5_base64
-from waiting import until
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.s3http import S3, md5_base64
+from tests.clients.lib.waiting import until
+from tests.runner import admin_responses
+from tests.server.cluster import Cluster
+from tests.server.server_world import Up, World, equal
 
 PREFIX = "/admin/v1/"
 POLICY = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]})

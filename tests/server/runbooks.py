@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The cluster procedures of docs/operate, run as they are written, on one cluster.
 
     tests/server/runbooks.py [CASE...]
@@ -26,11 +26,11 @@ import subprocess
 import sys
 import threading
 
-from cluster import pattern
-from real_disks import RealDisk, offered
-from ports import free_ports
-from server_world import ROOT, S3, NeedsPrivilege, World, binary, equal, run_cases, true
-from waiting import until
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.waiting import until
+from tests.server.cluster import pattern
+from tests.server.real_disks import RealDisk, offered
+from tests.server.server_world import ROOT, S3, NeedsPrivilege, World, binary, equal, run_cases, true
 
 FOLDER = os.path.join(ROOT, "docs", "operate")
 PAGES = {"First cluster": ["separate-roles.md"], "Add a node": ["add-capacity.md"], "Replace a disk": ["replace-disk.md"],

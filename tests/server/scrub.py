@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Scrub: bytes that change on a disk are found and mended though nobody reads them; how far it is, by command.
 
     tests/server/scrub.py [CASE...]
@@ -8,9 +8,9 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 import json
 import os
 
-from cluster import check, fill, pattern, with_cluster
-from server_world import equal, has, run_cases, true
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.server.cluster import check, fill, pattern, with_cluster
+from tests.server.server_world import equal, has, run_cases, true
 
 
 def flip(folder, shard):

@@ -11,17 +11,14 @@ import sys
 import urllib.error
 import urllib.request
 
-sys.dont_write_bytecode = True
+from tests.clients.lib import scratch
+from tests.clients.lib.counter import Counter, NeedsPrivilege, Skip, choose, equal, true  # noqa: F401
+from tests.clients.lib.process import kill_group
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.waiting import until
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib")]
-
-import scratch  # noqa: E402
-from counter import Counter, NeedsPrivilege, Skip, choose, equal, true  # noqa: E402,F401
-from process import kill_group  # noqa: E402
-from s3http import S3  # noqa: E402
-from waiting import until  # noqa: E402
-
 NOBODY = 65534
 START_SECONDS = 60
 # Runs a command in which every new descriptor is too high for select(), as in a gateway with many clients.

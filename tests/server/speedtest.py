@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn speedtest` on a single server. tests/machines/run_speedtest.py has the clusters."""
 import json
 import os
@@ -7,10 +7,10 @@ import shutil
 import signal
 import subprocess
 
-from server_world import ROOT, equal, has, open_files, run_cases, true
-from counter import NeedsPrivilege
-from tls_server import TlsServer
-from waiting import until
+from tests.clients.lib.counter import NeedsPrivilege
+from tests.clients.lib.tls_server import TlsServer
+from tests.clients.lib.waiting import until
+from tests.server.server_world import ROOT, equal, has, open_files, run_cases, true
 
 # --force, because the disk that holds the tests may be nearly full.
 SMALL = ["--duration", "1s", "--size", "256KiB", "--concurrency", "2", "--space", "16MiB", "--force"]

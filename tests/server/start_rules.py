@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Every rule of a start of `cairn server`, against the real binary: what is refused names the directory, ends with a
 status that is not 0 and writes nothing; what is accepted finds its data.
 
@@ -16,10 +16,10 @@ import struct
 import subprocess
 from pathlib import Path
 
-from server_world import (NOBODY, ROOT, NeedsPrivilege, Skip, as_nobody, binary, crc32c, equal, has, listing, run_cases, superblock_edit,
-                          true)
-from ports import free_port
-from waiting import until
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.waiting import until
+from tests.server.server_world import (NOBODY, ROOT, NeedsPrivilege, Skip, as_nobody, binary, crc32c, equal, has, listing, run_cases,
+                                       superblock_edit, true)
 
 FIFO_WAITS = ("wait_for_partner", "fifo_open")
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Setting up HTTPS as docs/operate/tls.md describes it, and the mistakes that people make on the way."""
 import contextlib
 import json
@@ -11,11 +11,11 @@ import ssl
 import subprocess
 from pathlib import Path
 
-from server_world import Skip, equal, has, run_cases, true
-from operate import certificate
-from ports import free_ports
-from profiles import banner_command, keys_of, page_commands, refused, shell, store_reached
-from waiting import until
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.waiting import until
+from tests.server.operate import certificate
+from tests.server.profiles import banner_command, keys_of, page_commands, refused, shell, store_reached
+from tests.server.server_world import Skip, equal, has, run_cases, true
 
 
 def certificate_path(up):

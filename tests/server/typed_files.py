@@ -1,12 +1,12 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Files as people type them give the intended result, or a refusal that names the cause (docs/reference/input-files.md)."""
 import json
 import os
 import shutil
 from pathlib import Path
 
-from server_world import equal, has, run_cases, true
-from s3http import md5_base64
+from tests.clients.lib.s3http import md5_base64
+from tests.server.server_world import equal, has, run_cases, true
 
 
 def written(world, text):

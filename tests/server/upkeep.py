@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The work nobody waits for, by command, on a cluster of processes: repair paused, resumed and hastened; shards moved, or not;
 the work shared by storage nodes and gateways, which are killed at it.
 
@@ -11,12 +11,12 @@ import os
 import signal
 import time
 
-from cluster import await_checks, check, fill, pattern, with_cluster
-from server import read_metric
-from server_world import equal, has, run_cases, true
-from process import freeze
-from waiting import until
-import latency
+from tests.clients.lib import latency
+from tests.clients.lib.process import freeze
+from tests.clients.lib.server import read_metric
+from tests.clients.lib.waiting import until
+from tests.server.cluster import await_checks, check, fill, pattern, with_cluster
+from tests.server.server_world import equal, has, run_cases, true
 
 
 def repair(cluster):

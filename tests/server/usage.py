@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Usage over time: by bucket, account and prefix, over a night that a shifted clock makes, and what it costs.
 
     tests/server/usage.py [CASE...]
@@ -12,10 +12,10 @@ import os
 import subprocess
 import time
 
-from jobs import ask
-from lifecycle import versioned
-from server_world import ROOT, equal, has, run_cases, true
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.server.jobs import ask
+from tests.server.lifecycle import versioned
+from tests.server.server_world import ROOT, equal, has, run_cases, true
 
 MIB = 1 << 20
 HOUR_S = 3600

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Veeam's Smart Object Storage API against real servers. Veeam itself does not run: these requests imitate it.
 
     tests/server/veeam.py [CASE...]
@@ -11,11 +11,11 @@ import time
 from pathlib import Path
 from xml.etree import ElementTree
 
-from cluster import with_cluster
-from server_world import ROOT, S3, equal, has, run_cases, true
-from objects_world import Shell, digest
-from process import need, run
-from waiting import until
+from tests.clients.lib.process import need, run
+from tests.clients.lib.waiting import until
+from tests.server.cluster import with_cluster
+from tests.server.objects_world import Shell, digest
+from tests.server.server_world import ROOT, S3, equal, has, run_cases, true
 
 FOLDER = ".system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c/"
 SYSTEM, CAPACITY = FOLDER + "system.xml", FOLDER + "capacity.xml"

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What an operator asks of a running system, of `cairn server` and of a cluster alike, with real processes: durability, fsck, trace,
 support bundle.
 
@@ -21,11 +21,11 @@ import tarfile
 import threading
 import time
 
-from server_world import binary, equal, has, run_cases, true
-from cluster import BINARY, fill as cluster_fill, with_cluster
-from ports import free_ports
-from process import freeze
-from waiting import until
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.process import freeze
+from tests.clients.lib.waiting import until
+from tests.server.cluster import BINARY, fill as cluster_fill, with_cluster
+from tests.server.server_world import binary, equal, has, run_cases, true
 
 BODY = os.urandom(300000)
 

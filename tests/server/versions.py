@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Two versions of the program in one cluster: it is upgraded process by process, under a writer, and every mixture of old and new
 on the way answers right.
 
@@ -23,14 +23,14 @@ import time
 import urllib.request
 from pathlib import Path
 
-from cluster import BINARY, pattern, with_cluster
-from past_program import build, program_of, source_of
-from process import need
-from s3http import Broken, md5_base64
-from server_world import ROOT, equal, has, run_cases, true
-from voters import leader_of, metadata_list, voters_of
-from waiting import until
-import latency
+from tests.clients.lib import latency
+from tests.clients.lib.past_program import build, program_of, source_of
+from tests.clients.lib.process import need
+from tests.clients.lib.s3http import Broken, md5_base64
+from tests.clients.lib.waiting import until
+from tests.server.cluster import BINARY, pattern, with_cluster
+from tests.server.server_world import ROOT, equal, has, run_cases, true
+from tests.server.voters import leader_of, metadata_list, voters_of
 
 SIZES = (96, 30400, 1500000)  # in the record, in one extent, in several stripes
 SEALED_LEVEL = 10  # a program below it cannot read the credentials, which come before the metadata

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Several metadata voters, real processes on loopback: the leader is killed, ended, stopped under writers; voters join, are
 promoted and removed; a majority goes and comes back; all are asked the same.
 
@@ -16,11 +16,11 @@ import subprocess
 import threading
 import time
 
-from cluster import BINARY, Cluster, check, fill, with_cluster
-from ports import free_ports
-from server_world import equal, has, run_cases, true
-from waiting import until
-import latency
+from tests.clients.lib import latency
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.waiting import until
+from tests.server.cluster import BINARY, Cluster, check, fill, with_cluster
+from tests.server.server_world import equal, has, run_cases, true
 
 
 def metadata_list(cluster, admin):

@@ -1,15 +1,13 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Replication destinations have owners. Replication and jobs act with the rights of their author, for as long as those last.
 
     tests/tenants/authors.py [CASE...]
 """
-from tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, outcome, policy, read, refusal, root_of, run_cases,
-                          two_tenants, until, upgraded, user, verb, versioned, warnings_of, with_release)
-
-# isort: split
-from iam_world import tenant, trust
-from replica_world import Store
-from replication import manifest
+from tests.events.replica_world import Store
+from tests.events.replication import manifest
+from tests.iam.iam_world import tenant, trust
+from tests.tenants.tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, outcome, policy, read, refusal,
+                                        root_of, run_cases, two_tenants, until, upgraded, user, verb, versioned, warnings_of, with_release)
 
 
 def with_remote(world):

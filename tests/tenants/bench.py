@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What one tenant's costliest legal requests do to another tenant's latency, and what stalled clients do to memory.
 
     tests/tenants/bench.py [memory] [readers] [latency]
@@ -14,11 +14,9 @@ import statistics
 import sys
 import time
 
-from gate import BODY_BYTES, COSTLY, LONG_KEY
-from tenant_world import allow, deny, equal, link, member, open_bucket, outcome, policy, true, two_tenants, until
-
-# isort: split
-from server_world import World
+from tests.server.server_world import World
+from tests.tenants.gate import BODY_BYTES, COSTLY, LONG_KEY
+from tests.tenants.tenant_world import allow, deny, equal, link, member, open_bucket, outcome, policy, true, two_tenants, until
 
 ROUNDS = 3
 GETS, DELETES = 4000, 10  # a delete waits until every gateway has it; of so few, the p99 is nearly the slowest

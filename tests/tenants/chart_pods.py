@@ -7,16 +7,12 @@ import collections
 import os
 import re
 import subprocess
-import sys
 
 import yaml
-from tenant_world import ROOT, equal
 
-sys.path.insert(0, os.path.join(ROOT, "tests", "kubernetes"))
-
-from control_plane import program
-
-from ports import free_ports
+from tests.clients.lib.ports import free_ports
+from tests.kubernetes.control_plane import program
+from tests.tenants.tenant_world import ROOT, equal
 
 
 def render(values):

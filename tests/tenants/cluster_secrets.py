@@ -1,17 +1,14 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The cluster's own secrets: voters can serve their admin port over https, and storage machines need no root keys."""
 import json
 import re
 import shutil
 from pathlib import Path
 
-from chart_pods import LocalRelease, render
-from tenant_world import ROOT, S3, equal, file_of, has, run_cases, true, until
-
-# isort: split
-import process
-
-from ports import free_ports
+from tests.clients.lib import process
+from tests.clients.lib.ports import free_ports
+from tests.tenants.chart_pods import LocalRelease, render
+from tests.tenants.tenant_world import ROOT, S3, equal, file_of, has, run_cases, true, until
 
 KEYS = {f"CAIRN_{root}{name}_KEY": value for root in ("", "ROOT_") for name, value in (("ACCESS", "root"), ("SECRET", "root-secret"))}
 STORAGE_KEY = "the-first-storage-key"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Renames, copies and snapshots are authorized by their effect.
 
     tests/tenants/effects.py [CASE...]
@@ -6,10 +6,9 @@
 import json
 import re
 
-from tenant_world import allow, arns, deny, equal, link, member, outcome, policy, read, root_of, run_cases, true, two_tenants, verb
-
-# isort: split
-from auth_routes import TABLE
+from tests.clients.lib.auth_routes import TABLE
+from tests.tenants.tenant_world import (allow, arns, deny, equal, link, member, outcome, policy, read, root_of, run_cases, true,
+                                        two_tenants, verb)
 
 KEPT = "arn:aws:s3:::bucket/kept/*"
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """IAM, STS and KMS answer for another account's resources exactly as for resources that do not exist.
 
 The calls are generated from botocore's models, so a new action is covered at once.
@@ -8,12 +8,11 @@ import uuid
 
 import botocore
 import botocore.exceptions
-from tenant_world import account_of, allow, equal, member, outcome, policy, run_cases, true, two_tenants, verb
 
-# isort: split
-from federation_world import web
-from iam_world import trust
-from mock_issuer import CLIENT, MockIssuer
+from tests.iam.federation_world import web
+from tests.iam.iam_world import trust
+from tests.iam.mock_issuer import CLIENT, MockIssuer
+from tests.tenants.tenant_world import account_of, allow, equal, member, outcome, policy, run_cases, true, two_tenants, verb
 
 OTHER_ARGUMENTS = {"Plaintext": b"x", "AliasName": "alias/new", "Policy": policy(allow("kms:*", Principal="*")),
                    "PolicyDocument": policy(allow("s3:*")), "VersionId": "v1", "Status": "Inactive", "ActionNames": ["s3:GetObject"]}

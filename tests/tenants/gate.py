@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The gate of all protocols: rates, the memory budget of bodies, the audit record; and the budget of policy evaluation.
 
     tests/tenants/gate.py [CASE...]
@@ -11,11 +11,9 @@ import pathlib
 import select
 import socket
 
-from tenant_world import (Caller, S3, account_of, allow, deny, equal, has, link, member, outcome, policy, read, refusal, run_cases, true,
-                          two_tenants, until, verb)
-
-# isort: split
-from query_api import query
+from tests.clients.lib.query_api import query
+from tests.tenants.tenant_world import (Caller, S3, account_of, allow, deny, equal, has, link, member, outcome, policy, read, refusal,
+                                        run_cases, true, two_tenants, until, verb)
 
 BODY_BYTES = 128 << 10
 BODIES_IN_BUDGET = (64 << 20) // BODY_BYTES

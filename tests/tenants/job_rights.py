@@ -1,16 +1,14 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Batch jobs and clones are authorized by their effect.
 
     tests/tenants/job_rights.py [CASE...]
 """
 import json
 
-from tenant_world import (allow, arns, deny, equal, file_of, has, link, member, outcome, policy, read, run_cases, two_tenants, user, verb,
-                          versioned)
-
-# isort: split
-from cluster import BINARY, with_cluster
-from past_program import program_of
+from tests.clients.lib.past_program import program_of
+from tests.server.cluster import BINARY, with_cluster
+from tests.tenants.tenant_world import (allow, arns, deny, equal, file_of, has, link, member, outcome, policy, read, run_cases, two_tenants,
+                                        user, verb, versioned)
 
 KEPT = "arn:aws:s3:::bucket/kept/*"
 

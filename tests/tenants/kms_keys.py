@@ -1,14 +1,13 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """KMS keys of tenants: a list reads only the caller's, and retiring a key warns about locked versions."""
 import datetime
 import os
 import re
 from unittest import mock
 
-from tenant_world import S3, account_of, allow, equal, file_of, has, outcome, policy, refusal, run_cases, two_tenants, until, user, verb
-
-# isort: split
-from past_program import program_of
+from tests.clients.lib.past_program import program_of
+from tests.tenants.tenant_world import (S3, account_of, allow, equal, file_of, has, outcome, policy, refusal, run_cases, two_tenants, until,
+                                        user, verb)
 
 
 def make_keys(owner, count):

@@ -1,13 +1,11 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Limits of accounts, full quotas, and the owners of readers.
 
     tests/tenants/limits.py [CASE...]
 """
-from tenant_world import (allow, arns, equal, has, link, outcome, policy, refusal, root_of, run_cases, two_tenants, until, upgraded, verb,
-                          versioned, with_release)
-
-# isort: split
-from replica_world import Store
+from tests.events.replica_world import Store
+from tests.tenants.tenant_world import (allow, arns, equal, has, link, outcome, policy, refusal, root_of, run_cases, two_tenants, until,
+                                        upgraded, verb, versioned, with_release)
 
 B = {"Bucket": "bucket"}
 

@@ -1,10 +1,10 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A manifest that one tenant wrote does not turn an operator's job on another tenant's bucket."""
 import gzip
 import hashlib
 import json
 
-from tenant_world import arns, equal, has, read, run_cases, two_tenants, until, verb
+from tests.tenants.tenant_world import arns, equal, has, read, run_cases, two_tenants, until, verb
 
 
 def payroll_with_an_inventory(world):

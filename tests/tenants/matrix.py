@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Every call of every protocol, by a stranger, another tenant, a user without rights and a suspended account.
 
 The calls are generated from the program's tables, so a new one is covered at once. Most cases end by sending the same requests with the
@@ -11,13 +11,12 @@ import re
 import urllib.parse
 
 import urllib3
-from matrix_calls import actions, admin_routes, call, mc_open, mc_routes, mc_seal, site_enum, site_seal
-from matrix_victim import SECRET, Victim
-from tenant_world import allow, equal, policy, root_of, run_cases, true, unsigned, until, verb
 
-# isort: split
-from replica_world import Store
-from s3http import md5_base64
+from tests.clients.lib.s3http import md5_base64
+from tests.events.replica_world import Store
+from tests.tenants.matrix_calls import actions, admin_routes, call, mc_open, mc_routes, mc_seal, site_enum, site_seal
+from tests.tenants.matrix_victim import SECRET, Victim
+from tests.tenants.tenant_world import allow, equal, policy, root_of, run_cases, true, unsigned, until, verb
 
 # These two are refused only once they have a body.
 BODIES = {"DeleteObjects": b"<Delete><Object><Key>good</Key></Object></Delete>",

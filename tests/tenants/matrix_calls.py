@@ -10,7 +10,8 @@ import botocore.auth
 import botocore.awsrequest
 import botocore.credentials
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-from tenant_world import ROOT, S3, equal, true, unsigned
+
+from tests.tenants.tenant_world import ROOT, S3, equal, true, unsigned
 
 
 def table(pattern, least, *paths):

@@ -4,13 +4,11 @@ import json
 import re
 import urllib.parse
 
-from matrix_calls import actions, admin_routes, call, service_call
-from tenant_world import account_of, allow, file_of, link, member, policy, root_of, two_tenants, user, verb
-
-# isort: split
-from auth_routes import rows
-from iam_world import tags, trust
-from mock_issuer import CLIENT, MockIssuer
+from tests.clients.lib.auth_routes import rows
+from tests.iam.iam_world import tags, trust
+from tests.iam.mock_issuer import CLIENT, MockIssuer
+from tests.tenants.matrix_calls import actions, admin_routes, call, service_call
+from tests.tenants.tenant_world import account_of, allow, file_of, link, member, policy, root_of, two_tenants, user, verb
 
 SECRET = "s3cr3t"
 # They do not act on the bucket, or have no authorization (CORS preflights). Forms have their own case.

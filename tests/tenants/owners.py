@@ -1,16 +1,14 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Targets and transforms have owners, and nothing passes to whoever takes a name later.
 
     tests/tenants/owners.py [CASE...]
 """
-from tenant_world import (allow, arns, deny, equal, has, link, outcome, policy, read, refusal, root_of, run_cases, two_tenants, until,
-                          upgraded, user, verb, warnings_of, with_release)
-
-# isort: split
-from event_world import Hook, key_of
-from iam_world import tenant, trust
-from inventories import configure
-from transforms import Call, Function, add, ask, get, upper
+from tests.clients.lib.inventories import configure
+from tests.events.event_world import Hook, key_of
+from tests.events.transforms import Call, Function, add, ask, get, upper
+from tests.iam.iam_world import tenant, trust
+from tests.tenants.tenant_world import (allow, arns, deny, equal, has, link, outcome, policy, read, refusal, root_of, run_cases,
+                                        two_tenants, until, upgraded, user, verb, warnings_of, with_release)
 
 B = {"Bucket": "bucket"}
 

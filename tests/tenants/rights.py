@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Rights end when they are taken away: suspended and deleted accounts, and streams. Policies mean what they mean on AWS.
 
     tests/tenants/rights.py [CASE...]
@@ -6,11 +6,10 @@
 import os
 import re
 
-from tenant_world import (ROOT, Broken, Caller, account_of, allow, arns, deny, equal, file_of, has, link, member, open_bucket, outcome,
-                          policy, read, root_of, run_cases, true, two_tenants, unsigned, until, user, verb, warnings_of, with_release)
-
-# isort: split
-from s3http import EMPTY
+from tests.clients.lib.s3http import EMPTY
+from tests.tenants.tenant_world import (ROOT, Broken, Caller, account_of, allow, arns, deny, equal, file_of, has, link, member, open_bucket,
+                                        outcome, policy, read, root_of, run_cases, true, two_tenants, unsigned, until, user, verb,
+                                        warnings_of, with_release)
 
 WATCH = "events=s3%3AObjectCreated%3A%2A"
 

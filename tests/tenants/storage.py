@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What tenants may see of their own storage, edits that keep dead grants dead, and the policy of a second administrator.
 
     tests/tenants/storage.py [CASE...]
@@ -7,19 +7,14 @@ import hashlib
 import itertools
 import json
 import re
-import sys
-from pathlib import Path
 
-from tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, open_bucket, outcome, policy, read, root_of,
-                          run_cases, true, two_tenants, unsigned, user, verb)
-
-# isort: split
-sys.path.append(str(Path(__file__).resolve().parents[1] / "console"))
-from cluster import with_cluster
-from console_client import FORM, Console
-from iam_world import trust
-from lifecycle import clock_ahead
-from mock_issuer import CLIENT
+from tests.console.console_client import FORM, Console
+from tests.iam.iam_world import trust
+from tests.iam.mock_issuer import CLIENT
+from tests.server.cluster import with_cluster
+from tests.server.lifecycle import clock_ahead
+from tests.tenants.tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, open_bucket, outcome, policy, read,
+                                        root_of, run_cases, true, two_tenants, unsigned, user, verb)
 
 EVERYONE = {"Principal": "*"}
 ALL_USERS = "uri=http://acs.amazonaws.com/groups/global/"

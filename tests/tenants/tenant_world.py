@@ -1,21 +1,15 @@
 """What the tests of tenants share: a server with two accounts, acme and beta, and small steps in their names."""
 import json
 import os
-import sys
 from unittest import mock
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "iam"))
-sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "events"))
-
 import botocore.exceptions
-from iam_world import Caller, account_of, allow, member, outcome, policy, root_of, tenant, user, verb
-from server_world import ROOT, S3, equal, has, true
-from server_world import run_cases as run_named_cases
 
-# isort: split
-from past_program import program_of
-from s3http import Broken
-from waiting import until
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.s3http import Broken
+from tests.clients.lib.waiting import until
+from tests.iam.iam_world import Caller, account_of, allow, member, outcome, policy, root_of, tenant, user, verb
+from tests.server.server_world import ROOT, S3, equal, has, run_cases as run_named_cases, true
 
 __all__ = ["ROOT", "S3", "Broken", "Caller", "account_of", "allow", "arns", "deny", "equal", "file_of", "has", "link", "member",
            "open_bucket", "outcome", "policy", "read", "refusal", "root_of", "run_cases", "true", "two_tenants", "unsigned", "until",

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Text that a user chose stays text in terminals, logs and spreadsheets, and programs still read its exact value."""
 import csv
 import gzip
@@ -8,11 +8,10 @@ import re
 import subprocess
 import urllib.parse
 
-from tenant_world import account_of, allow, arns, equal, file_of, has, member, policy, run_cases, true, two_tenants, until, user, verb
-
-# isort: split
-from objects_world import serve
-from server_world import binary
+from tests.server.objects_world import serve
+from tests.server.server_world import binary
+from tests.tenants.tenant_world import (account_of, allow, arns, equal, file_of, has, member, policy, run_cases, true, two_tenants, until,
+                                        user, verb)
 
 IN_XML = "\x9b2J\x85\u202e\u2066\u2028\u200f\nFORGED \xe9"  # XML cannot carry ESC
 HOSTILE = "\x1b[2J\r\x7f" + IN_XML

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Remote classes as an operator sees them: `cairn class`, its refusals, status, usage, apply, and the manual's page, typed.
 
     tests/tiering/class_commands.py [CASE...]
@@ -8,31 +8,16 @@ import math
 import os
 import tarfile
 
-from tier_world import (
-    MIB,
-    CairnRemote,
-    ClusterStore,
-    MinioRemote,
-    ServerStore,
-    client,
-    connected,
-    equal,
-    has,
-    run_cases,
-    tiered,
-    true,
-    until,
-)
-
-# isort: split
-from cluster import BINARY
-from from_minio import blocks_of, path_with, type_in
-from move_checks import delete_all, put_many
-from past_program import program_of
-from quotas import metrics_of
-from replica_world import replicate, rule, rules_put, versioned
-from s3http import S3
-from server_world import ROOT
+from tests.clients.lib.past_program import program_of
+from tests.clients.lib.s3http import S3
+from tests.events.replica_world import replicate, rule, rules_put, versioned
+from tests.server.cluster import BINARY
+from tests.server.from_minio import blocks_of, path_with, type_in
+from tests.server.quotas import metrics_of
+from tests.server.server_world import ROOT
+from tests.tiering.move_checks import delete_all, put_many
+from tests.tiering.tier_world import (MIB, CairnRemote, ClusterStore, MinioRemote, ServerStore, client, connected, equal, has, run_cases,
+                                      tiered, true, until)
 
 RELEASED = "34b47c5"
 PLACE = ("--remote", "far", "--bucket", "tier")

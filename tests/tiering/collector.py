@@ -1,13 +1,11 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A bundle is deleted from its remote once nothing can need it, and no sooner."""
 import os
 import subprocess
 
-from move_checks import assert_bodies, await_bundles, await_held, await_sweeps, delete_all, only
-from tier_world import MIB, CairnRemote, ClusterStore, equal, has, run_cases, tiered, true, until
-
-# isort: split
-from cluster import ROOT
+from tests.server.cluster import ROOT
+from tests.tiering.move_checks import assert_bodies, await_bundles, await_held, await_sweeps, delete_all, only
+from tests.tiering.tier_world import MIB, CairnRemote, ClusterStore, equal, has, run_cases, tiered, true, until
 
 
 def move_and_delete(store, key="key", to="COLD"):

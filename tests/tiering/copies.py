@@ -1,13 +1,13 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Second copies do no harm: those of a whole server, of its metadata, and of a restored object."""
 import pathlib
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from move_checks import assert_bodies, await_held, await_no_local_data, await_sweeps, delete_all, is_ownership_known
-from restore_world import restore_and_wait
-from tier_world import MIB, ClusterStore, equal, has, put_parts, run_cases, tiered, true, until
+from tests.tiering.move_checks import assert_bodies, await_held, await_no_local_data, await_sweeps, delete_all, is_ownership_known
+from tests.tiering.restore_world import restore_and_wait
+from tests.tiering.tier_world import MIB, ClusterStore, equal, has, put_parts, run_cases, tiered, true, until
 
 
 def restart(store, dirs):

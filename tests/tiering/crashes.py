@@ -1,20 +1,10 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Kills the server at the steps of the tables in features/tiering/README.md. Nothing may be lost, and nothing may stay behind."""
 import os
 
-from move_checks import (
-    assert_bodies,
-    assert_class,
-    await_bundles,
-    await_held,
-    await_no_local_data,
-    await_sweeps,
-    delete_all,
-    only,
-    put_many,
-    start_move,
-)
-from tier_world import MIB, equal, put_parts, run_cases, tiered, until
+from tests.tiering.move_checks import (assert_bodies, assert_class, await_bundles, await_held, await_no_local_data, await_sweeps,
+                                       delete_all, only, put_many, start_move)
+from tests.tiering.tier_world import MIB, equal, put_parts, run_cases, tiered, until
 
 
 def quick_tier(world):

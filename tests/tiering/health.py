@@ -1,7 +1,7 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The status knows of lost bundles and of rules that endanger them, and `batch repack` frees unused space."""
-from move_checks import assert_bodies, await_bundles, classes, delete_all, put_many
-from tier_world import MIB, ClusterStore, Target, code_of, connected, equal, has, run_cases, tiered, true, until, versioned
+from tests.tiering.move_checks import assert_bodies, await_bundles, classes, delete_all, put_many
+from tests.tiering.tier_world import MIB, ClusterStore, Target, code_of, connected, equal, has, run_cases, tiered, true, until, versioned
 
 OFTEN = ["--fsck-every", "5s"]
 HARMFUL, UNKNOWN = "could delete or archive", "does not understand"

@@ -2,10 +2,8 @@
 import concurrent.futures
 import contextlib
 
-from tier_world import equal, is_probe, until
-
-# isort: split
-from cluster import await_checks, read_metric
+from tests.server.cluster import await_checks, read_metric
+from tests.tiering.tier_world import equal, is_probe, until
 
 
 def only(verb):

@@ -1,44 +1,16 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Batch jobs and lifecycle rules move data to a tier, between tiers and back, with real remotes that also fail."""
 import os
 import socket
 import subprocess
 import time
 
-from move_checks import (
-    assert_bodies,
-    assert_class,
-    await_bundles,
-    await_held,
-    await_no_local_data,
-    classes,
-    delete_all,
-    only,
-    put_many,
-    start_move,
-)
-from tier_world import (
-    MIB,
-    CairnRemote,
-    ClusterStore,
-    MinioRemote,
-    TierBucket,
-    code_of,
-    connected,
-    equal,
-    fill,
-    has,
-    put_parts,
-    run_cases,
-    tiered,
-    true,
-    until,
-    versioned,
-)
-
-# isort: split
-from copying import SeaweedFs
-from counter import NeedsPrivilege
+from tests.clients.lib.counter import NeedsPrivilege
+from tests.migration.copying import SeaweedFs
+from tests.tiering.move_checks import (assert_bodies, assert_class, await_bundles, await_held, await_no_local_data, classes, delete_all,
+                                       only, put_many, start_move)
+from tests.tiering.tier_world import (MIB, CairnRemote, ClusterStore, MinioRemote, TierBucket, code_of, connected, equal, fill, has,
+                                      put_parts, run_cases, tiered, true, until, versioned)
 
 SHORT_DAY = ("--lifecycle-day", "2s")
 ANY_SIZE = {"ObjectSizeGreaterThan": 0}

@@ -1,14 +1,13 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Reading tiered objects, and what fsck says about their bundles, with a remote that works, fails or has lost data."""
 import random
 import re
 from concurrent.futures import ThreadPoolExecutor
 
-from restore_world import user
-from tier_world import MIB, MinioRemote, client, equal, has, is_probe, run_cases, tiered, true, until
-
-# isort: split
 import botocore.exceptions
+
+from tests.tiering.restore_world import user
+from tests.tiering.tier_world import MIB, MinioRemote, client, equal, has, is_probe, run_cases, tiered, true, until
 
 BLOCK = 65536
 

@@ -2,7 +2,8 @@
 import re
 
 import botocore.exceptions
-from tier_world import client, equal, is_probe, until
+
+from tests.tiering.tier_world import client, equal, is_probe, until
 
 ARCHIVED = "InvalidObjectState"
 ONGOING = 'ongoing-request="true"'

@@ -6,14 +6,13 @@ import os
 import pathlib
 import subprocess
 
-from restore_world import ARCHIVED, ONGOING, await_restored, is_download, metric, restore, restore_and_wait, restore_header, user
-from tier_world import MIB, ClusterStore, code_of, connected, equal, fill, has, run_cases, tiered, true, until
-
-# isort: split
-import event_world
-from counter import NeedsPrivilege
-from process import need, run
-from voters import leader_of
+from tests.clients.lib.counter import NeedsPrivilege
+from tests.clients.lib.process import need, run
+from tests.events import event_world
+from tests.server.voters import leader_of
+from tests.tiering.restore_world import (ARCHIVED, ONGOING, await_restored, is_download, metric, restore, restore_and_wait, restore_header,
+                                         user)
+from tests.tiering.tier_world import MIB, ClusterStore, code_of, connected, equal, fill, has, run_cases, tiered, true, until
 
 SHORT_DAYS = ["--lifecycle-day", "2s"]
 LONGEST = 30000  # days; with short ones, more than 16 hours

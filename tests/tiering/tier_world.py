@@ -12,28 +12,10 @@ The remote is named "far" and its bucket "tier". `s3`, verb() and text() are as 
 import contextlib
 import json
 import os
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "migration"))
-
-from migration_world import (  # noqa: F401
-    MIB,
-    REQUEST_LINE,
-    ClusterTarget,
-    Minio,
-    SourceLink,
-    Target,
-    client,
-    code_of,
-    equal,
-    fill,
-    has,
-    put_parts,
-    run_cases,
-    true,
-    until,
-    versioned,
-)
+from tests.migration.migration_world import (  # noqa: F401
+    MIB, REQUEST_LINE, ClusterTarget, Minio, SourceLink, Target, client, code_of, equal, fill, has, put_parts, run_cases, true, until,
+    versioned)
 
 
 def is_probe(path):

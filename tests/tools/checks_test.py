@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Runs each tools/check/check_NAME.py as one case. This is `make check`.
 
     tests/tools/checks_test.py [--newest] [--list | NAME...]
@@ -9,12 +9,9 @@ import subprocess
 import sys
 from pathlib import Path
 
+from tests.clients.lib.counter import Counter, Skip, choose, equal
+
 ROOT = Path(__file__).resolve().parents[2]
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "tests" / "clients" / "lib"))
-
-from counter import Counter, Skip, choose, equal  # noqa: E402
-
 CANNOT_LOOK = 77
 
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The site of `make docs`: its links, and its navigation, search and diagrams in Chromium, opened from the disk.
 
     tests/tools/docs_site_test.py [--list | CASE...]
@@ -10,19 +10,15 @@ import functools
 import io
 import os
 import re
-import sys
 import tempfile
 from html.parser import HTMLParser
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
+from tests.console.console_world import SCREENSHOTS, equal, expect, run_cases, true
+from tools.site import build_site
+
 ROOT = Path(__file__).resolve().parents[2]
-sys.dont_write_bytecode = True
-sys.path += [str(ROOT / "tests/console"), str(ROOT / "tools/site")]
-
-import build_site  # noqa: E402
-from console_world import SCREENSHOTS, equal, expect, run_cases, true  # noqa: E402
-
 SITE = build_site.SITE
 
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The container image: built, unpacked as an engine does, and run by runc: any user id, volumes, health, the end.
 
     tests/tools/image_test.py [CASE...]        (leaves the image in build/image; CAIRN_IMAGE=FILE takes one that is there)
@@ -15,14 +15,11 @@ import tarfile
 import tempfile
 from pathlib import Path
 
+from tests.clients.lib.counter import Counter, NeedsPrivilege, Skip, choose
+from tests.clients.lib.tls_server import TlsServer
+from tests.clients.lib.waiting import until
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
-
-from counter import Counter, NeedsPrivilege, Skip, choose  # noqa: E402
-from tls_server import TlsServer  # noqa: E402
-from waiting import until  # noqa: E402
-
 START_S = 60
 STOP_S = 60
 KEYS = ("CAIRN_ROOT_ACCESS_KEY=imagetest", "CAIRN_ROOT_SECRET_KEY=imagetestsecret")

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`make lint` passes on this tree, each of its tools fails on a planted fault, and exactly the old files are exempt.
 
     tests/tools/lint_test.py [--list | CASE...]
@@ -10,12 +10,9 @@ import sys
 import tempfile
 from pathlib import Path
 
+from tests.clients.lib.counter import Counter, choose, equal, true
+
 ROOT = Path(__file__).resolve().parents[2]
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "tests" / "clients" / "lib"))
-
-from counter import Counter, choose, equal, true  # noqa: E402
-
 LINT = [sys.executable, ROOT / "tools" / "lint" / "lint.py"]
 USE_AFTER_FREE = """#include <stdlib.h>
 int first(int *numbers);

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The Debian package: built, taken apart and looked at as an installation would; the units judged by systemd-analyze.
 
     tests/tools/package_test.py [--list | CASE...]        (leaves the package in build/deb)
@@ -10,13 +10,10 @@ import subprocess
 import sys
 import tempfile
 
+from tests.clients.lib import latency
+from tests.clients.lib.counter import Counter, NeedsPrivilege, Skip, choose
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
-
-import latency  # noqa: E402
-from counter import Counter, NeedsPrivilege, Skip, choose  # noqa: E402
-
 ROLES = ("server", "metadata", "storage-node", "gateway")
 EXPOSURE_MAX = 2.0
 

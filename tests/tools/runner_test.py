@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The test runner itself: what it counts, what a failure shows, and what an interrupted run leaves behind.
 
     tests/tools/runner_test.py [--list | CASE...]
@@ -15,16 +15,14 @@ import tempfile
 from pathlib import Path
 from xml.etree import ElementTree
 
-TESTS = Path(__file__).resolve().parents[1]
-sys.dont_write_bytecode = True
-sys.path[:0] = [str(TESTS / "clients" / "lib"), str(TESTS)]
+from tests.clients.lib import ports
+from tests.clients.lib.counter import Counter, NeedsPrivilege, choose, equal, true
+from tests.clients.lib.waiting import until
+from tests.runner import catalog, ctest_cases
+from tests.runner.results import Reader
+from tests.tools.sample_project import LEAVES_A_DAEMON, Project, contains
 
-import ports  # noqa: E402
-from counter import Counter, NeedsPrivilege, choose, equal, true  # noqa: E402
-from runner import catalog, ctest_cases  # noqa: E402
-from runner.results import Reader  # noqa: E402
-from sample_project import LEAVES_A_DAEMON, Project, contains  # noqa: E402
-from waiting import until  # noqa: E402
+TESTS = Path(__file__).resolve().parents[1]
 
 
 def a_failure_shows_its_traceback_and_the_servers_log(folder):
@@ -144,7 +142,7 @@ def no_mount_is_left(folder):
 
 def two_processes_get_different_ports(_folder):
     def overlap(ours, call):
-        theirs = subprocess.run([sys.executable, "-B", "-c", f"import ports; print(*{call})"], cwd=TESTS / "clients" / "lib",
+        theirs = subprocess.run([sys.executable, "-B", "-c", f"from tests.clients.lib import ports; print(*{call})"], cwd=catalog.ROOT,
                                 capture_output=True, text=True, check=True).stdout
         return set(ours) & set(map(int, theirs.split()))
     # With so many, processes that merely drew at random would nearly always meet.

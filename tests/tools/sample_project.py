@@ -5,15 +5,14 @@ import subprocess
 import textwrap
 from pathlib import Path
 
-from counter import equal, true
-from runner import catalog
-from runner.catalog import ROOT
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.waiting import until
+from tests.runner import catalog
+from tests.runner.catalog import ROOT
 
 SUITE = """import os, subprocess, sys, time
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "clients", "lib"))
-import scratch
-from counter import *
+from tests.clients.lib import scratch
+from tests.clients.lib.counter import *
 {cases}
 CASES = {{name: case for name, case in globals().items() if getattr(case, "__module__", "") == "__main__"}}
 counter = Counter("sample")
@@ -39,14 +38,14 @@ class Project:
         self.folder = Path(folder)
         for name in ("tests/runner", "tests/clients/lib", "tools/lint", "tools/check"):
             shutil.copytree(ROOT / name, self.folder / name)
-        for name in ("tests/conftest.py", "tests/run.sh", "tools/packages.txt", "pytest.ini", ".gitignore"):
+        for name in ("tests/__init__.py", "tests/conftest.py", "tests/run.sh", "tools/packages.txt", "pytest.ini", ".gitignore"):
             shutil.copy(ROOT / name, self.folder / name)
         (self.folder / "tools/install.sh").symlink_to(shutil.which("true"))  # a mock: the packages are there
         (self.folder / "tests" / "sample.py").write_text(SUITE.format(cases=textwrap.dedent(cases)), encoding="utf-8")
         (self.folder / "tests/suites.toml").write_text(f'[sample]\nscript = "sample.py"\nbuild = []\n{settings}', encoding="utf-8")
 
     def start(self, *words, **variables):
-        environment = {name: value for name, value in os.environ.items() if not name.startswith(("CAIRN_", "PYTEST_"))}
+        environment = {name: value for name, value in os.environ.items() if not name.startswith(("CAIRN_", "PYTEST_", "PYTHONPATH"))}
         environment |= {"CAIRN_CHECK_CACHE": str(self.folder / "build" / "cache"), **variables}
         return subprocess.Popen([*self.command, *(words or ["--suite=sample"])], cwd=self.folder, env=environment,
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, start_new_session=True)

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Which suites tests/run.sh chooses, and which results it remembers.
 
     tests/tools/selection_test.py [--list | CASE...]
@@ -10,15 +10,10 @@ import signal
 import subprocess
 import sys
 import tempfile
-from pathlib import Path
 
-TESTS = Path(__file__).resolve().parents[1]
-sys.dont_write_bytecode = True
-sys.path[:0] = [str(TESTS / "clients" / "lib"), str(TESTS)]
-
-from counter import Counter, choose, equal, true  # noqa: E402
-from runner import catalog, selection  # noqa: E402
-from sample_project import LEAVES_A_DAEMON, Project, contains  # noqa: E402
+from tests.clients.lib.counter import Counter, choose, equal, true
+from tests.runner import catalog, selection
+from tests.tools.sample_project import LEAVES_A_DAEMON, Project, contains
 
 CASES = """
     def one(): pass
@@ -173,7 +168,7 @@ def a_cached_suite_runs_when_its_files_change(folder):
 
 def an_unclaimed_folder_fails_the_check(folder):
     clone = Clone(folder, settings='covers = ["*", "store", "tools", "gone"]')
-    done = subprocess.run([catalog.PYTHON, "-B", clone.folder / "tools/check/check_suites.py"], capture_output=True, text=True, check=False)
+    done = subprocess.run(["tools/check/check_suites.py"], cwd=clone.folder, capture_output=True, text=True, check=False)
     equal((done.returncode, len(done.stdout.splitlines())), (1, 2), done.stdout + done.stderr)
     contains(done.stdout, "no suite claims web", "no file matches gone")
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A real API server of Kubernetes takes the examples for KEDA and the HPA, strictly, with KEDA's own schema. Nothing is scaled.
 
     tests/watch/autoscalers.py
@@ -6,14 +6,11 @@
 import json
 import os
 import subprocess
-import sys
 
-from watch_world import TESTS, read, write, written
-
-sys.path.insert(0, os.path.join(TESTS, "kubernetes"))
-from control_plane import ControlPlane, program
-from process import need
-from server_world import Skip, equal, has, run_cases
+from tests.clients.lib.process import need
+from tests.kubernetes.control_plane import ControlPlane, program
+from tests.server.server_world import Skip, equal, has, run_cases
+from tests.watch.watch_world import read, write, written
 
 KEDA = "github.com/kedacore/keda/v2@v2.17.2"
 

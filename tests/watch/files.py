@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """What `cairn support dashboards` writes, without a Prometheus that runs: promtool, the form of dashboards, names of metrics, runbooks.
 
     tests/watch/files.py [CASE...]
@@ -12,20 +12,9 @@ import shutil
 import subprocess
 import time
 
-from watch_world import (
-    TESTS,
-    alert_names,
-    dashboards,
-    filled,
-    program,
-    read,
-    write,
-    written,
-)
-
-# isort: split
-from server_world import ROOT, binary, equal, has, run_cases, true
-from waiting import until
+from tests.clients.lib.waiting import until
+from tests.server.server_world import ROOT, binary, equal, has, run_cases, true
+from tests.watch.watch_world import TESTS, alert_names, dashboards, filled, program, read, write, written
 
 METRIC = re.compile(r"\b(?:cairn|process)_\w+")
 

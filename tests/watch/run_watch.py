@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A real Prometheus scrapes real stores: panels have numbers after load, alerts are silent then, and each fires in a staged fault.
 
     tests/watch/run_watch.py [CASE...]
@@ -19,34 +19,22 @@ import signal
 import subprocess
 import time
 
-from watch_world import (
-    WAIT_S,
-    Prometheus,
-    alert_names,
-    dashboards,
-    filled,
-    read,
-    write,
-    written,
-)
-
-# isort: split
-import past_program
-import replica_world
-from cluster import Cluster
-from event_world import Hook, configure, rule
-from lifecycle import clock_ahead, expires, rules_put
-from lifecycle import rule as lifecycle_rule
-from logs import deletion, document, log_to
-from loopback_machines import KEYS, LoopbackMachines
-from overload import slow_syncs
-from ports import free_port
-from quotas import verb
-from replica_world import Store
-from scrub import flip
-from server_world import S3, NeedsPrivilege, binary, equal, has, run_cases, true
-from voters import leader_of
-from waiting import until
+from tests.clients.lib import past_program
+from tests.clients.lib.ports import free_port
+from tests.clients.lib.waiting import until
+from tests.events import replica_world
+from tests.events.event_world import Hook, configure, rule
+from tests.events.logs import deletion, document, log_to
+from tests.events.replica_world import Store
+from tests.server.cluster import Cluster
+from tests.server.lifecycle import clock_ahead, expires, rule as lifecycle_rule, rules_put
+from tests.server.loopback_machines import KEYS, LoopbackMachines
+from tests.server.overload import slow_syncs
+from tests.server.quotas import verb
+from tests.server.scrub import flip
+from tests.server.server_world import S3, NeedsPrivilege, binary, equal, has, run_cases, true
+from tests.server.voters import leader_of
+from tests.watch.watch_world import WAIT_S, Prometheus, alert_names, dashboards, filled, read, write, written
 
 NOT_STAGED = {"CairnMetadataDiskSlow", "CairnScrubLate", "CairnScrubOverdue", "CairnMediumRefusesWrites", "CairnHttpsCertificateEnds",
               "CairnKeyServiceFails", "CairnTierFails", "CairnTierDamaged", "CairnTierDeletionsStopped", "CairnLinksFail",

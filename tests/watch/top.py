@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn top` in a real terminal (tmux) of 80 columns, on a real cluster that is used and loses processes.
 
     tests/watch/top.py
@@ -8,17 +8,13 @@ import os
 import re
 import shlex
 import subprocess
-import sys
 import threading
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "server"))
-
-from cluster import BINARY, with_cluster
-from process import need
-from server_world import equal, has, run_cases, true
-
-from ports import free_ports
-from waiting import until
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.process import need
+from tests.clients.lib.waiting import until
+from tests.server.cluster import BINARY, with_cluster
+from tests.server.server_world import equal, has, run_cases, true
 
 
 class Terminal:

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """OpenTelemetry traces: through gateway, storage nodes and voter of a real cluster; a collector that is away, or says no.
 
     tests/watch/traces.py [--real] [CASE...]
@@ -16,19 +16,16 @@ import tempfile
 import threading
 import time
 
+from tests.clients.lib import gomod
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.s3http import quote
+from tests.clients.lib.server import Server, ServerFailed
+from tests.clients.lib.waiting import until
+from tests.server.cluster import with_cluster
+from tests.server.reads import restart_with
+from tests.server.server_world import equal, has, run_cases, true
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(os.path.dirname(HERE), folder) for folder in ("server", "clients/lib")]
-
-import gomod
-from cluster import with_cluster
-from reads import restart_with
-from s3http import quote
-from server_world import equal, has, run_cases, true
-
-from ports import free_ports
-from server import Server, ServerFailed
-from waiting import until
-
 COLLECTOR = "v0.165.0"
 SERVER, CLIENT, ERROR = 2, 3, 2
 PARENT = "00f067aa0ba902b7"

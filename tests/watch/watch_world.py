@@ -5,23 +5,16 @@ import json
 import os
 import re
 import subprocess
-import sys
 import urllib.error
 import urllib.parse
 import urllib.request
 
-sys.dont_write_bytecode = True
+from tests.clients.lib import debian
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.waiting import until
+from tests.server.server_world import equal, true
+
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path[:0] = [os.path.join(TESTS, "server"), os.path.join(TESTS, "events")]
-
-from server_world import equal, true
-
-# isort: split
-import debian
-
-from ports import free_ports
-from waiting import until
-
 WAIT_S = 180
 SCRAPE_S = 2
 WINDOWS = {"[2m]": "[10s]", "[5m]": "[12s]", "[15m]": "[20s]", "[6h]": "[60s]", "[1d]": "[20s]", "offset 30m": "offset 20s",

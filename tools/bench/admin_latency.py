@@ -1,16 +1,13 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Measures how long `cairn status` takes in a cluster while a script creates and deletes users."""
 import argparse
 import statistics
-import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "recovery"))
-
-from stores import Cluster, World
+from tests.recovery.stores import Cluster, World
 
 TARGET_MS = 100
 

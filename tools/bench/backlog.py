@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Measure the backlogs of packing and garbage collection while one server takes small PUTs, and then DELETEs, at its highest rate.
 
 The PUTs need about 12 KiB of disk space for each object. The objects that are deleted have 9 KiB, so each has its own extent.
@@ -7,19 +7,15 @@ import argparse
 import json
 import re
 import subprocess
-import sys
 import tempfile
 import time
 import urllib.request
 from pathlib import Path
 from typing import Any
 
+from tests.clients.lib.server import Server, binary
+
 ROOT = Path(__file__).resolve().parents[2]
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "tests" / "clients" / "lib"))
-
-from server import Server, binary  # noqa: E402
-
 SAMPLE_SECONDS = 0.5
 DRAIN_SECONDS_MAX = 60
 REMAINDER_OBJECTS = 32  # too few to fill an extent

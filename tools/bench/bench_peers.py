@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Measures Cairn, MinIO and SeaweedFS in turns, and writes peers.json, peers.md and peers.svg. See tools/bench/README.md.
 
 The raw results are saved after every measurement. A row that fails is reported, the run continues, and the exit status is 1.
@@ -16,23 +16,16 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+from tests.clients.lib.counter import Skip
+from tests.clients.lib.process import run
+from tools.bench import document, peers_apps, peers_chart, peers_report, warp
+from tools.bench.peers import NODE_ADDRESSES, Cairn, CairnCluster, Minio, MinioCluster, Peer, SeaweedFs
+from tools.bench.peers_hardware import CairnDevices, CairnMachines, CairnRepair, MinioDevices, MinioMachines, isolate
+from tools.bench.peers_loads import Sample, Settings
+from tools.bench.peers_results import OTHER_BUILD, Results, Turn, figure
+from tools.bench.peers_rows import APPLICATIONS, GROUPS, HARDWARE_GROUPS, REPAIR, SYNCS, WARP_GROUPS, Group, Row
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
-
-import document
-import peers_apps
-import peers_chart
-import peers_report
-import warp
-from counter import Skip
-from peers import NODE_ADDRESSES, Cairn, CairnCluster, Minio, MinioCluster, Peer, SeaweedFs
-from peers_hardware import CairnDevices, CairnMachines, CairnRepair, MinioDevices, MinioMachines, isolate
-from peers_loads import Sample, Settings
-from peers_results import OTHER_BUILD, Results, Turn, figure
-from peers_rows import APPLICATIONS, GROUPS, HARDWARE_GROUPS, REPAIR, SYNCS, WARP_GROUPS, Group, Row
-from process import run
-
 FLOOR_PROGRAM = os.path.join(ROOT, "build", "release", "tests", "bench_floor")
 INSIDE = "CAIRN_BENCH_NAMESPACE"
 SMOKE_SECONDS = 0.1

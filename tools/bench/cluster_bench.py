@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Measure a cluster on this machine beside `cairn server`: 3 voters, 6 storage nodes of two disks each, a gateway, on loopback.
 
     tools/bench/cluster_bench.py [--seconds 10] [--lost-gib 10] [--joined-gib 2]
@@ -9,16 +9,10 @@ of six nodes is lost for good, and the latency of a writer meanwhile. The last t
 share the machine; every write is durable before it is acknowledged.
 """
 import argparse
-import os
-import sys
 import time
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
-
-from local_cluster import Cluster, bench  # noqa: E402
-from server import Server  # noqa: E402
+from tests.clients.lib.server import Server
+from tools.bench.local_cluster import Cluster, bench
 
 REPAIR_WAIT_S = 10
 DATA, WIDTH = 4, 6  # the code of a cluster of six nodes: 4+2

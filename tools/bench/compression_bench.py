@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """What compression saves and costs, beside MinIO and `zstd -1`: the section "Compression" of the summary report.
 
 The exit status is 1 if a goal is missed.
@@ -18,17 +18,13 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from tests.clients.lib.process import run
+from tools.bench import compression_inputs, document
+from tools.bench.peers import BUCKET, Cairn, Minio, Peer
+from tools.bench.peers_loads import GIB, KIB, MIB, Load, Settings, require
+from tools.bench.usage import process_seconds
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
-
-import compression_inputs  # noqa: E402
-import document  # noqa: E402
-from peers import BUCKET, Cairn, Minio, Peer  # noqa: E402
-from peers_loads import GIB, KIB, MIB, Load, Settings, require  # noqa: E402
-from process import run  # noqa: E402
-from usage import process_seconds  # noqa: E402
-
 PLAIN_BUCKET = "plain"
 RANDOM_LOADS = (Load(128 * KIB, 16, 256), Load(MIB, 8, 64), Load(10 * MIB, 8, 16))
 BLOCK_BYTES = 4096

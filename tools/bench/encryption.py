@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """What encryption costs, beside MinIO: the section "Encryption" of the summary report.
 
     tools/bench/encryption.py [--rounds N] [--seconds N] [--alone] [--dry]
@@ -12,14 +12,10 @@ import sys
 import tempfile
 from typing import Any
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
-
-import conda  # type: ignore[import-not-found]
-import document
-from local_cluster import bench
-from peers import Cairn, Minio
+from tests.clients.lib import conda  # type: ignore[import-not-found]
+from tools.bench import document
+from tools.bench.local_cluster import bench
+from tools.bench.peers import Cairn, Minio
 
 LOADS = (("10MiB", 8, 24, 0.85), ("4KiB", 32, 1000, 0.95))  # size, connections, objects, the share that is to be kept
 BUCKETS = ("plain", "sealed")

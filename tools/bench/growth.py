@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """How one bucket bears its growth: the same measurements at 10 thousand, 100 thousand, 1 and 10 million objects of 10 bytes.
 
     tools/bench/growth.py [--sizes N,N...] [--disks N] [--data DIR] [--dry]
@@ -15,17 +15,12 @@ import os
 import shutil
 import statistics
 import subprocess
-import sys
 import time
 
+from tests.clients.lib.server import Server, binary
+from tools.bench import document, svg_chart
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
-
-import document  # noqa: E402
-import svg_chart  # noqa: E402
-from server import Server, binary  # noqa: E402
-
 MIB = 1 << 20
 BUCKET = "growth"
 FOLDERS = 10

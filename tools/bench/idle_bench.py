@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """What do many silent connections cost those that work? GETs of 4 KiB objects beside none, and beside N that are idle or half
 sent, in turns.
 
@@ -9,18 +9,12 @@ nothing, half stop in their head. The file limit must let both sides hold them.
 """
 import argparse
 import json
-import os
 import resource
 import socket
 import subprocess
-import sys
 import time
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
-
-from server import Server, binary  # noqa: E402
+from tests.clients.lib.server import Server, binary
 
 HALF = b"GET /bench/k HTTP/1.1\r\nHost: half"
 PORTS_EACH = 5000  # connections of one source address, of some 28,000 ports

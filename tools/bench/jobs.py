@@ -1,4 +1,4 @@
-#!/usr/bin/env -S python3 -B
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """How fast jobs and the upkeep of small objects go, and what clients notice of a lifecycle pass.
 
     tools/bench/jobs.py [--objects N] [--data DIR] [--dry]
@@ -14,11 +14,10 @@ import subprocess
 import time
 from typing import Any
 
-import document
-from local_cluster import ROOT  # it says where the next two are
-from s3http import md5_base64
-
-from server import Server, binary
+from tests.clients.lib.s3http import md5_base64
+from tests.clients.lib.server import Server, binary
+from tools.bench import document
+from tools.bench.local_cluster import ROOT  # it says where the next two are
 
 Json = dict[str, Any]
 ROUND_S = 5

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """What a journal costs a PUT of 4 KiB, and a million changes that nobody reads: the section "The journal" of the summary report.
 
     tools/bench/journal_cost.py [--rounds N] [--also PROGRAM] [--dry]
@@ -11,18 +11,12 @@ import os
 import signal
 import statistics
 import subprocess
-import sys
 import time
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
-
-import document
-from local_cluster import bench
-from usage import thread_seconds
-
-from server import Server, binary  # type: ignore[attr-defined]
+from tests.clients.lib.server import Server, binary  # type: ignore[attr-defined]
+from tools.bench import document
+from tools.bench.local_cluster import bench
+from tools.bench.usage import thread_seconds
 
 STEP = 30_000
 LIMIT_MIB = 32

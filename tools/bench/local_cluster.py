@@ -3,15 +3,12 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 import tempfile
 
+from tests.clients.lib.ports import cluster_environment
+from tests.clients.lib.server import binary
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
-
-from ports import cluster_environment  # noqa: E402
-from server import binary  # noqa: E402
-
 MIB = 1 << 20
 
 

@@ -6,24 +6,20 @@ import os
 import secrets
 import ssl
 import subprocess
-import sys
 import urllib.request
 from pathlib import Path
 from typing import Any
 
+from tests.clients.lib import conda, gomod
+from tests.clients.lib.ports import free_port, free_ports
+from tests.clients.lib.process import run
+from tests.clients.lib.s3http import S3, Broken, md5_base64
+from tests.clients.lib.server import binary, client_environment
+from tests.clients.lib.tls_server import TlsS3
+from tests.clients.lib.waiting import until
+from tools.bench.local_cluster import Cluster
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
-
-import conda
-import gomod
-from local_cluster import Cluster
-from ports import free_port, free_ports
-from process import run
-from s3http import S3, Broken, md5_base64
-from server import binary, client_environment
-from tls_server import TlsS3
-from waiting import until
-
 START_SECONDS = 60
 DISKS = 6
 BUCKET = "bench"

@@ -1,8 +1,8 @@
 """The results of bench_peers.py as bars in an SVG. It has a background of its own, since a page's theme can differ from the browser's."""
 from xml.sax.saxutils import escape
 
-from peers_results import OURS, REFERENCE, Results, Series, figure, median
-from peers_rows import Row
+from tools.bench.peers_results import OURS, REFERENCE, Results, Series, figure, median
+from tools.bench.peers_rows import Row
 
 SERVERS = (OURS, REFERENCE, "SeaweedFS")
 LEGEND = ("Cairn (4+2)", "MinIO (4+2)", "SeaweedFS (one copy)")

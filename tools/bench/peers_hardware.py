@@ -4,23 +4,15 @@ import dataclasses
 import functools
 import os
 import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from peers import ROOT, Cairn, Minio, Peer
-from process import run
-from waiting import until
-
-sys.path.insert(0, os.path.join(ROOT, "tests", "machines"))
-
-import import_paths  # noqa: F401
-import network
-import repair_traffic
-import rig
-import supervised
-from distance import apart
-from layout import Layout
+from tests.clients.lib.process import run
+from tests.clients.lib.waiting import until
+from tests.machines import network, repair_traffic, rig, supervised
+from tests.machines.distance import apart
+from tests.machines.layout import Layout
+from tools.bench.peers import ROOT, Cairn, Minio, Peer
 
 S3_PORT = 9000
 DISKS_PER_MACHINE, PARITY = 2, 2

@@ -11,11 +11,11 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-import warp
-from peers import BUCKET, Peer
-from process import run
-from server import binary
-from usage import Watch, process_seconds
+from tests.clients.lib.process import run
+from tests.clients.lib.server import binary
+from tools.bench import warp
+from tools.bench.peers import BUCKET, Peer
+from tools.bench.usage import Watch, process_seconds
 
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 SMOKE_DIVISOR = 32

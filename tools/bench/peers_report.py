@@ -2,8 +2,8 @@
 import operator
 from collections.abc import Callable
 
-from peers_results import OTHER_BUILD, OURS, REFERENCE, Results, Series, figure, median, ratios
-from peers_rows import BYTES, GET_ENCRYPTED, GET_HTTP, REPAIR, SYNCS, Row
+from tools.bench.peers_results import OTHER_BUILD, OURS, REFERENCE, Results, Series, figure, median, ratios
+from tools.bench.peers_rows import BYTES, GET_ENCRYPTED, GET_HTTP, REPAIR, SYNCS, Row
 
 FLOOR_TARGET = 1.3
 ENCRYPTED_TARGET = 0.85

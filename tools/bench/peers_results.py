@@ -4,8 +4,8 @@ import json
 import statistics
 from pathlib import Path
 
-from peers_loads import Sample
-from peers_rows import GROUPS, HARDWARE_GROUPS, WARP_GROUPS, Quotient, Row
+from tools.bench.peers_loads import Sample
+from tools.bench.peers_rows import GROUPS, HARDWARE_GROUPS, WARP_GROUPS, Quotient, Row
 
 OURS, REFERENCE, OTHER_BUILD = "Cairn", "MinIO", "Cairn before"
 

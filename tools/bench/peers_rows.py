@@ -4,10 +4,10 @@ from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple
 
-import peers_apps
-from peers import Peer
-from peers_hardware import Devices, Machines, replace_machine
-from peers_loads import GIB, KIB, MIB, Load, Sample, Settings
+from tools.bench import peers_apps
+from tools.bench.peers import Peer
+from tools.bench.peers_hardware import Devices, Machines, replace_machine
+from tools.bench.peers_loads import GIB, KIB, MIB, Load, Sample, Settings
 
 Steps = dict[str, float]  # for each step of tests/bench/floor.c, the bytes that pass through it for each byte of an object
 

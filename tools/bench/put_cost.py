@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """What a PUT of 1 KiB costs each thread of `cairn server` as its store grows: the section "Cost of a PUT" of the summary report.
 
     tools/bench/put_cost.py [--steps N] [--also PROGRAM] [--dry]
@@ -11,17 +11,11 @@ import collections
 import contextlib
 import os
 import signal
-import sys
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
-
-import document
-from local_cluster import bench
-from usage import thread_seconds
-
-from server import Server, binary  # type: ignore[attr-defined]
+from tests.clients.lib.server import Server, binary  # type: ignore[attr-defined]
+from tools.bench import document
+from tools.bench.local_cluster import bench
+from tools.bench.usage import thread_seconds
 
 STEP = 100_000
 STEPS_OF_A_ROW = 3  # compactions come in bursts

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Measure a release build on this machine: writes the head of the summary report, and with costs and commands details/server.md.
 
     tools/bench/run_bench.py [--quick] [--disks N] [--data DIR] [--output FILE]
@@ -15,13 +15,10 @@ import shutil
 import subprocess
 import sys
 
+from tests.clients.lib.server import Server, binary
+from tools.bench import document
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
-
-import document  # noqa: E402
-from server import Server, binary  # noqa: E402
-
 MIB = 1 << 20
 
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """What each role of a cluster costs for each request: with 1, 2 and 3 gateways or storage nodes, and with 1, 3 and 5 voters.
 
     tools/bench/scaling.py [--seconds N] [--rounds N] [--dry]
@@ -13,19 +13,13 @@ import argparse
 import collections
 import concurrent.futures
 import os
-import sys
 import time
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
-
-import document  # noqa: E402
-import scaling_model as model  # noqa: E402
-from local_cluster import Cluster, bench  # noqa: E402
-from scaling_model import DELETE, GET, GET_LARGE, LIST, PUT, PUT_LARGE, Shape  # noqa: E402
-from server import read_metric  # noqa: E402
-from usage import thread_seconds  # noqa: E402
+from tests.clients.lib.server import read_metric
+from tools.bench import document, scaling_model as model
+from tools.bench.local_cluster import Cluster, bench
+from tools.bench.scaling_model import DELETE, GET, GET_LARGE, LIST, PUT, PUT_LARGE, Shape
+from tools.bench.usage import thread_seconds
 
 SCALING = os.path.join(document.REPORTS, "scaling.md")
 DISKS = 6

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """The peak memory and tasks of a server with four disks under many concurrent transfers. Needs root.
 
 The kernel enforces the limit on tasks (RLIMIT_NPROC, as a user without other processes). The server is only told of the memory limit, and
@@ -12,11 +12,8 @@ import sys
 from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "server"))
-
-from server_world import Up, World  # noqa: E402
-from resource_limits import as_own_user  # noqa: E402
+from tests.server.resource_limits import as_own_user
+from tests.server.server_world import Up, World
 
 CLIENT_THREADS = 8  # on a busy machine, a single one leaves connections unattended until the server drops them
 SETTINGS = {"plain": [], "encrypted": ["--tls-self-signed", "--encryption", "on"]}

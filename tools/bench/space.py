@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Measure what small objects take on disk: the growth of all DIRs from N/2 to N objects, metadata and everything included.
 
     tools/bench/space.py [--objects N] [--size SIZE] [--disks N] [--data DIR] [--step N] [--json]
@@ -16,12 +16,9 @@ import subprocess
 import sys
 import time
 
+from tests.clients.lib.server import Server, binary
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
-
-from server import Server, binary  # noqa: E402
-
 UNITS = {"B": 1, "KiB": 1 << 10, "MiB": 1 << 20}
 REST_SECONDS = 15
 

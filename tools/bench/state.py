@@ -1,4 +1,4 @@
-#!/usr/bin/env -S python3 -B
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Compares the CPU time of requests, `cairn status`, a start and the audit at two sizes of the metadata.
 
 Each size is a local cluster with one voter, one gateway and three storage nodes, whose objects are made by tests/bench/state.c.
@@ -21,15 +21,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "clients" / "lib"))
-
-import document
-from ports import cluster_environment
-from s3http import S3, Response
-from usage import thread_seconds
-from waiting import until
-
-from server import binary
+from tests.clients.lib.ports import cluster_environment
+from tests.clients.lib.s3http import S3, Response
+from tests.clients.lib.server import binary
+from tests.clients.lib.waiting import until
+from tools.bench import document
+from tools.bench.usage import thread_seconds
 
 ROOT = Path(__file__).resolve().parents[2]
 TOOL = ROOT / "build" / "release" / "tests" / "bench_state"

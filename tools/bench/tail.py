@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """What the slowest of a hundred requests wait for: work in the background, one slow disk of six, too many connections.
 
     tools/bench/tail.py [--seconds N] [--rounds N] [--data DIR] [--dry]
@@ -14,16 +14,12 @@ import os
 import shutil
 import statistics
 import subprocess
-import sys
 import time
 
+from tests.clients.lib.server import Server, binary
+from tools.bench import document
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
-
-import document  # noqa: E402
-from server import Server, binary  # noqa: E402
-
 SLOW_MS = 200
 SIZES = {"4KiB": 4000, "32KiB": 1000, "1MiB": 100}  # objects
 CONNECTIONS = (32, 320, 1000, 3200, 10000)  # with the last one some are refused

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Imitate Veeam's requests to one server: blocks of 512 KiB under compliance locks, their retention extended, and deletes by version.
 
 This is not Veeam, and its mix of requests is not taken from a recording. The client is written in Python and may limit the rates, so
@@ -7,7 +7,6 @@ compare the server's CPU time. The default load needs about 3 GiB of disk space.
 import argparse
 import math
 import os
-import sys
 import tempfile
 import threading
 import time
@@ -17,13 +16,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+from tests.clients.lib.s3http import md5_base64
+from tests.clients.lib.server import Server
+
 ROOT = Path(__file__).resolve().parents[2]
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "tests" / "clients" / "lib"))
-
-from s3http import md5_base64  # noqa: E402
-from server import Server  # noqa: E402
-
 BLOCK_BYTES = 512 << 10
 DELETE_BATCH = 1000
 CAPACITY = "/veeam/.system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c/capacity.xml"

@@ -2,13 +2,9 @@
 import datetime
 import os
 import subprocess
-import sys
 import tempfile
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
-
-import gomod  # noqa: E402
+from tests.clients.lib import gomod
 
 VERSION = "v1.3.1"
 BUCKET = "bench"

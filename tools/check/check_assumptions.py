@@ -1,10 +1,10 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """docs/internals/assumptions.md: each test that it names is there, and the versions that it was read in are those that are installed. Another
 version is no failure: it is said, and somebody has to look."""
 import re
 import subprocess
 
-import tree
+from tools.check import tree
 
 PAGE = "docs/internals/assumptions.md"
 HEADING = re.compile(r"^## .*: (\S+) (\d[\w., ]*)$", re.M)

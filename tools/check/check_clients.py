@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """The table of tested clients names every client test and every recipe, with the versions that the tests pin.
 
 Debian chooses the versions of its packages. Those are compared on Debian 12, for the packages that are installed or on offer.
@@ -7,7 +7,7 @@ import platform
 import re
 import subprocess
 
-import tree
+from tools.check import tree
 
 TABLE = "docs/start/tested-clients.md"
 RECIPES = "docs/start/recipes.md"

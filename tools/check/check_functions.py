@@ -1,8 +1,8 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Functions that are not called: the banned ones anywhere, those behind the seam in the core."""
 import re
 
-import tree
+from tools.check import tree
 
 BANNED = {
     "strcpy": "snprintf or memcpy with a length", "strcat": "snprintf", "sprintf": "snprintf", "vsprintf": "vsnprintf",

@@ -1,12 +1,12 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Every header compiles alone. Several at a time, syntax only. Passes are cached by content."""
 import concurrent.futures
 import os
 import subprocess
 from pathlib import Path
 
-import tree
-import content_cache
+from tools.check import tree
+from tools.lint import content_cache
 
 PACKAGES = ["libuv", "jansson", "libcurl", "libxml-2.0", "raft", "libisal", "rocksdb", "openssl"]
 

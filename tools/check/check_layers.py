@@ -1,8 +1,8 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Holds every #include to layers.txt: folders by layer, third-party headers by adapter."""
 import re
 
-import tree
+from tools.check import tree
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*(["<])([^">]+)[">]', re.M)
 

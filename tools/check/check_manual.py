@@ -1,14 +1,9 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Readers can find the manual's pages: from its index, and in the packages from the paths that release 0.9.0 prints."""
-import os
 import re
-import sys
 
-import tree
-
-sys.path.append(os.path.join(tree.ROOT, "tools"))
-
-import moved_pages
+from tools import moved_pages
+from tools.check import tree
 
 INDEX = "docs/README.md"
 INDEXED = re.compile(r"docs/((?:start|concepts|operate|features|reference|internals)/[^/]+)")

@@ -1,10 +1,10 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """The manual lists MinIO's extensions as the gateway treats them. check_minio_extensions.py --write regenerates the table."""
 import re
 import sys
 from pathlib import Path
 
-import tree
+from tools.check import tree
 
 PAGE = "docs/reference/minio-extensions.md"
 EXTENSIONS = "gateway/s3/minio_extensions.def"

@@ -1,10 +1,10 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Names: a .c or .h file name stands once in the tree; a header has the guard that its path gives, and a purpose."""
 import collections
 import os
 import re
 
-import tree
+from tools.check import tree
 
 
 def main():

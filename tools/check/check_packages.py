@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """What the build takes from the machine belongs to a package of tools/packages.txt (or to one that it depends on by
 Debian's own word: the C library, the compiler). Looks at the headers of the last build and at the binary's libraries."""
 import os
@@ -6,7 +6,7 @@ import re
 import subprocess
 import sys
 
-import tree
+from tools.check import tree
 
 BASE = re.compile(r"^(libc6|libc6-dev|linux-libc-dev|gcc-\d+.*|libgcc.*|libstdc\+\+.*|cpp-.*|build-essential)(:.*)?$")
 

@@ -1,9 +1,9 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """A struct whose comment says "Written by FILE.c" is assigned to in that file only. The others read it, or call the file's functions."""
 import os
 import re
 
-import tree
+from tools.check import tree
 
 OWNED = re.compile(r"/\*((?:(?!\*/).)*?Written by (\w+\.c)(?:(?!\*/).)*)\*/\s*struct (\w+) \{", re.S)
 STRUCT = re.compile(r"struct (\w+) \{(.*?)\n\}", re.S)

@@ -1,10 +1,10 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Each patch still applies to the tree, and in one place only. A planted defect (tests/sim/planted/) says what finds it, too."""
 import os
 import re
 import subprocess
 
-import tree
+from tools.check import tree
 
 FOUND_BY = re.compile(r"\S.*\nFound by: (?:sim|crash|chaos|wire|rig|source \w+|unit (\w+))\n\n(?:diff --git|---) a/")
 REMEDY = "make the same change to the code of today, and put `git diff -U1` of it below the patch's first lines"

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """What the tree refers to is there: files and folders that code and pages name, functions of files (`DIR/FILE.c`: `function()`), sections
 of pages by title (docs/NAME.md, "Title") and by number, behaviours of the S3 port by their ids (S3-SURFACE E12), and the links of Markdown
 with their #anchors."""
@@ -8,7 +8,7 @@ import os
 import re
 from collections.abc import Iterator
 
-import tree
+from tools.check import tree
 
 FILES = tree.files()
 FOLDERS = {"/".join(name.split("/")[:depth]) for name in FILES for depth in range(1, name.count("/") + 1)}

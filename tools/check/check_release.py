@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """A new format level has a new version, and the files that repeat the version agree with CMakeLists.txt.
 
     tools/check/check_release.py [--write]       --write updates those files
@@ -9,7 +9,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-import tree
+from tools.check import tree
 
 TABLE = "docs/reference/releases.md"
 VERSION = r"\d+\.\d+\.\d+"

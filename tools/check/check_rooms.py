@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Each folder of the program has a README with a table that describes its files.
 
 check_rooms.py --write adds and removes rows, and creates a README where a folder has none. A new row starts with the first sentence of
@@ -9,7 +9,7 @@ import os
 import re
 import sys
 
-import tree
+from tools.check import tree
 
 ROOMS = ("common/", "erasure/", "features/", "gateway/", "metadata/", "server/", "storage-node/", "tools/", "upkeep/")
 BEGIN, END = "<!-- files: tools/check/check_rooms.py --write -->\n", "<!-- end of files -->\n"

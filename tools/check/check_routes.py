@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """server/admin/openapi describes exactly the routes that the server has, and the reference page is generated from it.
 
 check_routes.py --write regenerates the page's list of routes.
@@ -7,12 +7,9 @@ import sys
 import textwrap
 from pathlib import Path
 
-import tree
-
-sys.path.append(str(Path(tree.ROOT, "tools")))
-
-import admin_api
-from admin_api import Json
+from tools import admin_api
+from tools.admin_api import Json
+from tools.check import tree
 
 PAGE = "docs/reference/admin-api.md"
 ROUTES = "server/admin/admin_routes.def"

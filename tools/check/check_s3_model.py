@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """What S3 has by the newest service model of botocore, against what was looked at: operations, their query names and headers, values.
 
     tools/check/check_s3_model.py           fails where tools/check/s3_model.txt names what the gateway's tables do not know
@@ -16,7 +16,7 @@ import sys
 import time
 import zipfile
 
-import tree
+from tools.check import tree
 
 RECORD = "tools/check/s3_model.txt"
 CACHE = os.path.join(tree.ROOT, "build", "check")

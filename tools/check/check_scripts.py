@@ -1,10 +1,10 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Shell and Python files parse; what is meant to be run has its executable bit."""
 import ast
 import os
 import subprocess
 
-import tree
+from tools.check import tree
 
 
 def main():

@@ -1,13 +1,9 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Every source folder is claimed by a suite of tests/suites.toml, and every claimed path exists."""
 import os
-import sys
 
-import tree
-
-sys.path.append(os.path.join(tree.ROOT, "tests"))
-
-from runner import catalog, coverage
+from tests.runner import catalog, coverage
+from tools.check import tree
 
 CATALOG = "tests/suites.toml"
 SOURCE = (".c", ".h", ".def", ".py", ".sh", ".ts", ".tsx", ".go", ".cmake", ".yaml", ".yml")

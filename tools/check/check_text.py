@@ -1,9 +1,9 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Words that have no place in the tree: package registries, paths of one machine, unfinished business; and the
 encoding and line ends of every text."""
 import re
 
-import tree
+from tools.check import tree
 
 RULES = [
     (re.compile(r"registry\.npmjs\.org|registry\.yarnpkg\.com|pypi\.org|pythonhosted\.org|proxy\.golang\.org|crates\.io/api|"

@@ -8,7 +8,7 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from steps import BUILD, ROOT, DistError, fresh_folder, run, say
+from tools.dist.steps import BUILD, ROOT, DistError, fresh_folder, run, say
 
 
 @dataclass(frozen=True)

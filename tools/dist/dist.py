@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Makes Cairn's packages, and prints the path of each file. The Makefile installs what this needs; see docs/start/install.md.
 
     tools/dist/dist.py all [ARCHITECTURE...]      the self-contained program in every form, in build/dist (amd64 and arm64 by default)
@@ -14,15 +14,10 @@ import sys
 import tempfile
 from pathlib import Path
 
-import image_root
-import notices
-import oci
-import packages
-import program
-import sources
-from debian_archive import host_release
-from libraries import PROCESSORS
-from steps import BUILD, ROOT, DistError, file_digest, fresh_folder, revision, say, version, write
+from tools.dist import image_root, notices, oci, packages, program, sources
+from tools.dist.debian_archive import host_release
+from tools.dist.libraries import PROCESSORS
+from tools.dist.steps import BUILD, ROOT, DistError, file_digest, fresh_folder, revision, say, version, write
 
 
 def make_all(architectures: list[str], work: Path) -> list[Path]:

@@ -6,10 +6,10 @@ import os
 import shutil
 from pathlib import Path
 
-from debian_archive import Archive, Package, host_architecture
-from packages import library_depends, recommends
-from program import Program
-from steps import ROOT, fresh_folder, run, write
+from tools.dist.debian_archive import Archive, Package, host_architecture
+from tools.dist.packages import library_depends, recommends
+from tools.dist.program import Program
+from tools.dist.steps import ROOT, fresh_folder, run, write
 
 TOOLS = ["bash", "busybox", "ca-certificates", "curl", "ncurses-base", "openssl"]
 SCRIPTS = {"entrypoint": "cairn-entrypoint", "healthcheck": "cairn-healthcheck", "mc": "mc"}

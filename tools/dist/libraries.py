@@ -7,9 +7,9 @@ import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
-import sources
-from debian_archive import Archive, Package
-from steps import ROOT, DistError, file_digest, fresh_folder, run, say, write
+from tools.dist import sources
+from tools.dist.debian_archive import Archive, Package
+from tools.dist.steps import ROOT, DistError, file_digest, fresh_folder, run, say, write
 
 PROCESSORS = {"amd64": "x86_64", "arm64": "aarch64"}
 C_FLAGS = f"-fPIE -fstack-protector-strong -D_FORTIFY_SOURCE=2 -ffile-prefix-map={ROOT}=."

@@ -5,8 +5,8 @@ import shutil
 from pathlib import Path
 from urllib.parse import quote
 
-from libraries import Component
-from steps import ROOT, fresh_folder, source_time, version, write
+from tools.dist.libraries import Component
+from tools.dist.steps import ROOT, fresh_folder, source_time, version, write
 
 COMMON_LICENCES = Path("/usr/share/common-licenses")
 

@@ -4,7 +4,7 @@ import hashlib
 import json
 from pathlib import Path
 
-from steps import file_digest, fresh_folder, make_tar, source_commit, source_time, version, write
+from tools.dist.steps import file_digest, fresh_folder, make_tar, source_commit, source_time, version, write
 
 SECOND_NS = 1_000_000_000
 GZIP_LEVEL = 4  # half the time of 6, for 3% more

@@ -3,8 +3,8 @@ import gzip
 import shutil
 from pathlib import Path
 
-from program import GLIBC_FLOOR, Program
-from steps import ROOT, file_digest, fresh_folder, make_tar, revision, run, source_epoch, version, write
+from tools.dist.program import GLIBC_FLOOR, Program
+from tools.dist.steps import ROOT, file_digest, fresh_folder, make_tar, revision, run, source_epoch, version, write
 
 DEBIAN = ROOT / "deploy/debian"
 SCRIPTS = ("postinst", "prerm", "postrm")

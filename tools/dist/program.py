@@ -4,11 +4,10 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from pathlib import Path
 
-import notices
-import sources
-from debian_archive import host_architecture, host_release
-from libraries import PROCESSORS, Component, Libraries
-from steps import BUILD, ROOT, DistError, run, say, version
+from tools.dist import notices, sources
+from tools.dist.debian_archive import host_architecture, host_release
+from tools.dist.libraries import PROCESSORS, Component, Libraries
+from tools.dist.steps import BUILD, ROOT, DistError, run, say, version
 
 GLIBC_FLOOR = "2.34"
 GLIBC_FILES = {"libc.so.6", "libm.so.6", "ld-linux-x86-64.so.2", "ld-linux-aarch64.so.1"}

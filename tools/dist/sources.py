@@ -7,8 +7,8 @@ import functools
 from dataclasses import dataclass
 from pathlib import Path
 
-from debian_archive import Archive
-from steps import BUILD, DistError, file_digest, fresh_folder, run
+from tools.dist.debian_archive import Archive
+from tools.dist.steps import BUILD, DistError, file_digest, fresh_folder, run
 
 FOLDER = BUILD / "sources"
 SUITES = {12: ["bookworm", "bookworm-security"], 13: ["trixie", "trixie-security"]}

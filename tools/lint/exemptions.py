@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from source_files import git, is_clone
+from tools.lint.source_files import git, is_clone
 
 RELEASE = "97b3db3"
 LIST = "tools/lint/exempt.txt"

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Runs the linters on every file that is new since the release 97b3db3.
 
     tools/lint/lint.py [--quick] [--list] [--write-exempt]
@@ -20,9 +20,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-import content_cache
-import exemptions
-import source_files
+from tools.lint import content_cache, exemptions, source_files
 
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[1]

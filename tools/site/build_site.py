@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Builds the manual as a web site in build/docs. This is `make docs`. A broken link or anchor fails the build."""
 import hashlib
 import shutil
@@ -8,9 +8,7 @@ import tarfile
 import tempfile
 from pathlib import Path
 
-sys.dont_write_bytecode = True
-
-import site_pages  # noqa: E402
+from tools.site import site_pages
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]

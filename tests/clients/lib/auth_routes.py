@@ -11,8 +11,8 @@ import json
 import os
 import re
 
-from s3http import EMPTY, S3, quote, signing_key
-from server import ROOT
+from tests.clients.lib.s3http import EMPTY, S3, quote, signing_key
+from tests.clients.lib.server import ROOT
 
 TABLE = os.path.join(ROOT, "gateway", "s3", "s3_operations.h")
 ROW = re.compile(r'X\((\w+), "(\w+)", "(\w+)", (\w+), "([^"]*)", "([^"]*)", "([^"]*)", (\d), (true|false), "[^"]*"\)')

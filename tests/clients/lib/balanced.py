@@ -7,12 +7,12 @@ import shutil
 import signal
 import subprocess
 
-import scratch
-from counter import Skip
-from ports import cluster_environment, free_ports
-from s3http import S3, Broken
-from server import ROOT, ServerFailed, binary, client_environment, read_metric
-from waiting import until
+from tests.clients.lib import scratch
+from tests.clients.lib.counter import Skip
+from tests.clients.lib.ports import cluster_environment, free_ports
+from tests.clients.lib.s3http import S3, Broken
+from tests.clients.lib.server import ROOT, ServerFailed, binary, client_environment, read_metric
+from tests.clients.lib.waiting import until
 
 CONFIG = os.path.join(ROOT, "deploy", "haproxy", "haproxy.cfg")
 NODES = 6

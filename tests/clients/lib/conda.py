@@ -4,8 +4,8 @@ import os
 import shutil
 import subprocess
 
-from counter import Skip
-from fetching import CACHE, one_at_a_time
+from tests.clients.lib.counter import Skip
+from tests.clients.lib.fetching import CACHE, one_at_a_time
 
 # The S3 clients, which docs/start/tested-clients.md lists. Other packages come in their newest version.
 VERSIONS = {"litestream": "0.5.10", "minio-client": "2025.08.13.08.35.41", "opentofu": "1.11.5", "pyspark": "4.1.2",

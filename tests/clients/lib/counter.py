@@ -15,7 +15,7 @@ import threading
 import time
 import traceback
 
-import scratch
+from tests.clients.lib import scratch
 
 CASE_SECONDS = int(os.environ.get("CAIRN_TEST_TIMEOUT", "0"))  # set by pytest; 0 is no limit
 

@@ -3,9 +3,9 @@ import os
 import shutil
 import subprocess
 
-from counter import Skip
-from fetching import CACHE, one_at_a_time
-from process import need
+from tests.clients.lib.counter import Skip
+from tests.clients.lib.fetching import CACHE, one_at_a_time
+from tests.clients.lib.process import need
 
 
 def program(name, version):

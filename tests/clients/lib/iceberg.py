@@ -2,10 +2,10 @@
 import os
 import subprocess
 
-import pypi
-from counter import Skip
-from fetching import CACHE
-from process import need
+from tests.clients.lib import pypi
+from tests.clients.lib.counter import Skip
+from tests.clients.lib.fetching import CACHE
+from tests.clients.lib.process import need
 
 JARS = ("org.apache.iceberg:iceberg-spark-runtime-4.1_2.13:1.11.0", "org.apache.iceberg:iceberg-aws-bundle:1.11.0",
         "org.xerial:sqlite-jdbc:3.46.1.3")

@@ -8,9 +8,9 @@ import json
 import urllib.parse
 import xml.etree.ElementTree as ElementTree
 
-from counter import equal, true
-from s3http import md5_base64, quote
-from waiting import until
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.s3http import md5_base64, quote
+from tests.clients.lib.waiting import until
 
 FIELDS = ("Size LastModifiedDate ETag StorageClass IsMultipartUploaded ReplicationStatus EncryptionStatus ObjectLockRetainUntilDate "
           "ObjectLockMode ObjectLockLegalHoldStatus BucketKeyStatus ChecksumAlgorithm ObjectAccessControlList ObjectOwner "

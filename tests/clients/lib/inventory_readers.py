@@ -4,9 +4,9 @@ import json
 import os
 import urllib.parse
 
-from counter import equal
-from inventories import FIELDS, configure, delivered, every_kind, rows_wanted, same_rows
-from process import run as execute
+from tests.clients.lib.counter import equal
+from tests.clients.lib.inventories import FIELDS, configure, delivered, every_kind, rows_wanted, same_rows
+from tests.clients.lib.process import run as execute
 
 READER = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "inventory_reader.py")
 NAMES = ["Bucket", "Key", "VersionId", "IsLatest", "IsDeleteMarker", *FIELDS]

@@ -4,9 +4,9 @@ import re
 import shutil
 import subprocess
 
-from counter import Skip
-from fetching import CACHE, one_at_a_time
-from process import need, run as execute
+from tests.clients.lib.counter import Skip
+from tests.clients.lib.fetching import CACHE, one_at_a_time
+from tests.clients.lib.process import need, run as execute
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 

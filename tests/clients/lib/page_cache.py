@@ -5,7 +5,7 @@ import os
 from collections.abc import Iterable
 from pathlib import Path
 
-from counter import Skip
+from tests.clients.lib.counter import Skip
 
 
 def need_reads_from_memory(path: Path) -> None:

@@ -3,8 +3,8 @@ import os
 import shutil
 import subprocess
 
-from counter import Skip
-from fetching import one_at_a_time
+from tests.clients.lib.counter import Skip
+from tests.clients.lib.fetching import one_at_a_time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 FOLDER = os.path.join(ROOT, "build", "previous")

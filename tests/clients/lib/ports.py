@@ -8,7 +8,7 @@ import random
 import socket
 from collections.abc import Iterator
 
-from waiting import until
+from tests.clients.lib.waiting import until
 
 SINGLE_PORTS = range(24576, 32768)
 BLOCK_PORTS = 112  # deploy/local-cluster takes three for each process

@@ -6,8 +6,8 @@ import signal
 import subprocess
 import time
 
-from counter import Skip
-from waiting import until
+from tests.clients.lib.counter import Skip
+from tests.clients.lib.waiting import until
 
 TAIL = 3000
 

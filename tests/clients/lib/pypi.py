@@ -4,8 +4,8 @@ import shutil
 import subprocess
 import sys
 
-from counter import Skip
-from fetching import CACHE, one_at_a_time
+from tests.clients.lib.counter import Skip
+from tests.clients.lib.fetching import CACHE, one_at_a_time
 
 
 @one_at_a_time

@@ -3,8 +3,8 @@ import hashlib
 import hmac
 import urllib.parse
 
-from counter import equal
-from s3http import signing_time
+from tests.clients.lib.counter import equal
+from tests.clients.lib.s3http import signing_time
 
 VERSIONS = {"iam": "2010-05-08", "sts": "2011-06-15"}
 

@@ -6,11 +6,11 @@ import socket
 import subprocess
 from pathlib import Path
 
-import scratch
-from counter import equal, true
-from process import kill_group, run
-from server import ROOT
-from waiting import until
+from tests.clients.lib import scratch
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.process import kill_group, run
+from tests.clients.lib.server import ROOT
+from tests.clients.lib.waiting import until
 
 PAGE = Path(ROOT, "docs", "start", "recipes.md")
 

@@ -2,8 +2,8 @@
 import base64
 import hashlib
 
-from counter import equal, true
-from s3http import md5_base64
+from tests.clients.lib.counter import equal, true
+from tests.clients.lib.s3http import md5_base64
 
 SSE = "x-amz-server-side-encryption"
 KEY = hashlib.sha256(b"a customer").hexdigest()[:32]  # printable: some clients take it as a word

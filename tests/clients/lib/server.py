@@ -8,11 +8,11 @@ import subprocess
 import urllib.error
 import urllib.request
 
-import scratch
-from ports import free_ports
-from process import kill_group
-from s3http import S3
-from waiting import NotReached, until
+from tests.clients.lib import scratch
+from tests.clients.lib.ports import free_ports
+from tests.clients.lib.process import kill_group
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.waiting import NotReached, until
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 START_SECONDS = 60

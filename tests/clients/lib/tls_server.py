@@ -4,9 +4,8 @@ import ssl
 import subprocess
 import urllib.request
 
-from s3http import S3
-
-from server import Server
+from tests.clients.lib.s3http import S3
+from tests.clients.lib.server import Server
 
 
 class TlsS3(S3):
