@@ -1,4 +1,4 @@
-# Cairn. Its modules are the folders of tools/check/layers.txt.
+# Cairn. Its modules are the folders of tools/dev/check/layers.txt.
 cmake_minimum_required(VERSION 3.25)
 project(cairn VERSION 0.10.0 LANGUAGES C)
 
@@ -20,31 +20,31 @@ if(CMAKE_BUILD_TYPE MATCHES "^(Release|RelWithDebInfo|MinSizeRel)$")
     add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}=.) # no path of the build machine goes into the program
 endif()
 
-include(cmake/ccache.cmake)
-include(cmake/debug_level.cmake)
-include(cmake/warnings.cmake)
-include(cmake/sanitizers.cmake)
+include(tools/dev/cmake/ccache.cmake)
+include(tools/dev/cmake/debug_level.cmake)
+include(tools/dev/cmake/warnings.cmake)
+include(tools/dev/cmake/sanitizers.cmake)
 if(CAIRN_FUZZ)
     add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 if(CAIRN_STATIC_LIBRARIES)
-    include(cmake/static_deps.cmake)
+    include(tools/dev/cmake/static_deps.cmake)
 else()
-    include(cmake/deps.cmake)
+    include(tools/dev/cmake/deps.cmake)
 endif()
-include(cmake/library_versions.cmake)
+include(tools/dev/cmake/library_versions.cmake)
 
 add_compile_definitions(_GNU_SOURCE CAIRN_VERSION="${PROJECT_VERSION}" $<$<CONFIG:Debug>:CAIRN_SLOW_ASSERTS>)
 include_directories(${CMAKE_SOURCE_DIR})
 
-include(cmake/modules.cmake)
+include(tools/dev/cmake/modules.cmake)
 
 # The description of the admin API.
 file(GLOB openapi_sources CONFIGURE_DEPENDS server/admin/openapi/*.yaml)
 add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/admin_openapi.c
-                   DEPENDS ${openapi_sources} tools/admin_api.py server/admin/admin_routes.def gateway/access/policy/operator_action.c
+                   DEPENDS ${openapi_sources} tools/dev/admin_api.py server/admin/admin_routes.def gateway/access/policy/operator_action.c
                            CMakeLists.txt
-                   COMMAND python3 -B ${CMAKE_SOURCE_DIR}/tools/admin_api.py ${CMAKE_BINARY_DIR}/admin_openapi.c VERBATIM)
+                   COMMAND python3 -B ${CMAKE_SOURCE_DIR}/tools/dev/admin_api.py ${CMAKE_BINARY_DIR}/admin_openapi.c VERBATIM)
 target_sources(cairn_server_admin PRIVATE ${CMAKE_BINARY_DIR}/admin_openapi.c)
 
 # What `cairn support dashboards` writes.
@@ -57,9 +57,9 @@ target_sources(cairn_tools_cli PRIVATE ${monitoring_made}.c)
 add_executable(cairn ${CMAKE_SOURCE_DIR}/main.c)
 target_compile_options(cairn PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(cairn PRIVATE cairn_product)
-include(cmake/commit.cmake)
-include(cmake/console.cmake)
-include(cmake/install.cmake)
+include(tools/dev/cmake/commit.cmake)
+include(tools/dev/cmake/console.cmake)
+include(tools/dev/cmake/install.cmake)
 
 if(NOT CAIRN_STATIC_LIBRARIES)
     enable_testing()

@@ -19,7 +19,7 @@ EXACT :=
 AGAIN :=
 record_options = $(if $(filter-out 0,$(LIST)),--list) $(if $(filter-out 0,$(EXACT)),--exact) $(if $(filter-out 0,$(AGAIN)),--again)
 
-include tools/bench/benchmarks.mk tests/shortcuts.mk
+include tests/bench/benchmarks.mk tests/shortcuts.mk
 
 .PHONY: help deps build serve cluster install uninstall test test-changed test-full lint ci check unit tsan fuzz fmt bench dist deb \
     explore docs image clean cosi-image
@@ -30,10 +30,10 @@ help: ## show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' Makefile
 
 deps: ## install the Debian packages that building needs (says which)
-	@tools/install.sh build
+	@tools/dev/install.sh build
 
 build: ## build build/release/cairn; installs nothing
-	@tools/build.sh release cairn
+	@tools/dev/build.sh release cairn
 
 serve: deps build ## deps, build, start an S3 server on six directories under ./data
 	@mkdir -p $(DISKS)
@@ -43,10 +43,10 @@ cluster: deps build ## deps, build, start a cluster on loopback: 3 voters, 6 nod
 	@deploy/local-cluster up
 
 install: $(if $(DESTDIR),,deps) build ## install the program, manual, completions and units in PREFIX=/usr/local; deps first, unless DESTDIR is set
-	@tools/install_program.sh "$(install_prefix)"
+	@tools/dev/install_program.sh "$(install_prefix)"
 
 uninstall: ## remove them from PREFIX; configuration and data stay
-	@tools/uninstall.sh "$(install_prefix)"
+	@tools/dev/uninstall.sh "$(install_prefix)"
 
 test: ## run the main tests, or some suites of tests/suites.toml: SUITE="s3 cluster"
 	@exec tests/run.sh $(if $(SUITE),--suites $(SUITE),quick)
@@ -67,44 +67,44 @@ check: ## check only layers, banned functions, hosts and paths, names, headers a
 	@tests/tools/checks_test.py
 
 unit: ## unit tests and replays of the fuzz corpora, under AddressSanitizer
-	@tools/install.sh build test
+	@tools/dev/install.sh build test
 	@tests/run_unit.sh asan
 
 tsan: ## the tests with threads, under ThreadSanitizer
 	@tests/run_unit.sh tsan
 
 fuzz: ## fuzz each parser for MINUTES=10 of CPU time, or one: TARGET=name
-	@tools/install.sh build fuzz
+	@tools/dev/install.sh build fuzz
 	@tests/run_fuzz.sh $(TARGET) $(or $(MINUTES),10)
 
 explore: ## run new seeds of all simulations for MINUTES=60, in JOBS processes (one for each core)
-	@tools/install.sh build test
+	@tools/dev/install.sh build test
 	@exec tests/sim/explore.py $(if $(MINUTES),'--minutes=$(MINUTES)') $(if $(JOBS),'--jobs=$(JOBS)')
 
 fmt: ## format the lines of C that differ from BASE=HEAD, and no others
-	@tools/install.sh fmt
+	@tools/dev/install.sh fmt
 	@git clang-format --extensions c,h $(or $(BASE),HEAD)
 
 docs: ## build the manual as a web site with search, in build/docs
-	@tools/install.sh docs
-	@tools/site/build_site.py
+	@tools/dev/install.sh docs
+	@tools/dev/site/build_site.py
 
 bench: ## run a benchmark, with its report in build/bench-reports: NAME=peers; NAME=list shows them all
 	@$(MAKE) --no-print-directory $(if $(filter bench-$(NAME),$(benchmarks)),bench-$(NAME),bench-unknown)
 
 dist: ## build/dist: tarball, .deb, .rpm and image for any Linux with glibc 2.34: ARCHITECTURES="amd64 arm64", CAIRN_REVISION=1
-	@tools/install.sh dist image
-	@tools/dist/dist.py all $(ARCHITECTURES)
+	@tools/dev/install.sh dist image
+	@tools/dev/dist/dist.py all $(ARCHITECTURES)
 
 deb: build ## this machine's build as a package for its Debian release, in build/deb
-	@tools/dist/dist.py deb
+	@tools/dev/dist/dist.py deb
 
 image: build ## this machine's build as a container image in build/image, made without a container engine
-	@tools/install.sh image
-	@tools/dist/dist.py image
+	@tools/dev/install.sh image
+	@tools/dev/dist/dist.py image
 
 cosi-image: ## the image of the COSI driver in build/cosi-image, made without a container engine; needs Go
-	@tools/cosi_image.sh
+	@tools/dev/cosi_image.sh
 
 clean: ## remove what was built; ./data stays
 	@rm -rf build

@@ -1,6 +1,6 @@
 // Bundles the console: node build.mjs FOLDER
 //
-// Writes FOLDER/console_assets.c, which has every file compressed, and FOLDER/libraries.json, which tools/dist reads.
+// Writes FOLDER/console_assets.c, which has every file compressed, and FOLDER/libraries.json, which tools/dev/dist reads.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
 import { gzipSync } from "node:zlib";

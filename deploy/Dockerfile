@@ -3,8 +3,8 @@
 #   docker build -t cairn -f deploy/Dockerfile .
 FROM debian:12-slim AS build
 WORKDIR /cairn
-COPY tools/install.sh tools/backports_source.sh tools/packages.txt tools/
-RUN tools/install.sh build image
+COPY tools/dev/install.sh tools/dev/backports_source.sh tools/dev/packages.txt tools/dev/
+RUN tools/dev/install.sh build image
 COPY . .
 RUN make image
 

@@ -34,7 +34,7 @@ fi
 if [ "$preset" = release ] && [ -z "$filter" ]; then
     exclude="^($longest)_test\$"
 fi
-if ! tools/build.sh "$preset" "${targets[@]}"; then
+if ! tools/dev/build.sh "$preset" "${targets[@]}"; then
     echo "suite $suite: 0 passed, 1 failed, 0 skipped (it does not build)"
     exit 1
 fi

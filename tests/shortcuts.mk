@@ -34,7 +34,7 @@ $(shortcuts):
 asan: unit
 
 clients-encryption: build
-	@tools/install.sh test sdks clients hadoop
+	@tools/dev/install.sh test sdks clients hadoop
 	@tests/clients/run_clients.py encryption minio_go_tls tofu_encryption hadoop
 
 timing: bench-timing
@@ -51,5 +51,5 @@ drill: build
 iam-scale: bench-iam-scale
 
 planted:
-	@tools/install.sh machines
+	@tools/dev/install.sh machines
 	@tests/sim/run_planted.sh

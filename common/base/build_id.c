@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* The file that cmake/commit.cmake generates overrides this. */
+/* The file that tools/dev/cmake/commit.cmake generates overrides this. */
 __attribute__((weak)) const char *build_id(void)
 {
     return CAIRN_VERSION;

@@ -1,7 +1,7 @@
 /*
  * build_id - tells apart builds that have the same version.
  *
- * Only the program `cairn` is linked with its commit (cmake/commit.cmake), so that a new commit relinks no test program.
+ * Only the program `cairn` is linked with its commit (tools/dev/cmake/commit.cmake), so that a new commit relinks no test program.
  */
 #ifndef COMMON_BASE_BUILD_ID_H
 #define COMMON_BASE_BUILD_ID_H

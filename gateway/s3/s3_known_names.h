@@ -4,7 +4,7 @@
  * AWS gives S3 new headers and query names every year. One that this table does not have may mean anything: a write that has it is
  * refused, with its name. Of a read it is ignored, and counted: the answer is at worst fuller than was asked for. A query name that only
  * lists and reads have would be ignored by AWS too, but a DELETE of a bucket with a prefix is a mistake that nobody can take back.
- * tools/check/check_s3_model.py compares the table with the newest service model.
+ * tools/dev/check/check_s3_model.py compares the table with the newest service model.
  */
 #ifndef GATEWAY_S3_KNOWN_NAMES_H
 #define GATEWAY_S3_KNOWN_NAMES_H

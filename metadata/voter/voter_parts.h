@@ -1,6 +1,6 @@
 /*
  * voter_parts - what a voter consists of. Each part is written by the file that its comment names and by no other (`make check` looks:
- * tools/check/check_parts.py); the others read it, or call that file's functions (voter_state.h).
+ * tools/dev/check/check_parts.py); the others read it, or call that file's functions (voter_state.h).
  *
  * Thread: the voter's executor; atomics from any, and what a step at a mirror or the copier reads does not change until it has ended.
  */

@@ -1,4 +1,4 @@
-/* admin_openapi - the OpenAPI description of the admin API, which the build generates with tools/admin_api.py. */
+/* admin_openapi - the OpenAPI description of the admin API, which the build generates with tools/dev/admin_api.py. */
 #ifndef SERVER_ADMIN_ADMIN_OPENAPI_H
 #define SERVER_ADMIN_ADMIN_OPENAPI_H
 

@@ -1,7 +1,7 @@
 /*
  * option_rows - the options of `cairn server` and of the roles of a cluster, a typed row for each. What a value may be, the
  * defaults and --help come from these rows; so do the manual, docs/reference/configuration.md and deploy/debian/cairn.ini, which
- * tools/option_pages.py writes after a change here.
+ * tools/dev/option_pages.py writes after a change here.
  */
 #ifndef SERVER_CONFIG_OPTION_ROWS_H
 #define SERVER_CONFIG_OPTION_ROWS_H

@@ -1,5 +1,5 @@
 /*
- * floor - the CPU time of each step that moving an object cannot avoid, measured alone. tools/bench/peers_rows.py adds them up.
+ * floor - the CPU time of each step that moving an object cannot avoid, measured alone. tests/bench/peers_rows.py adds them up.
  *
  *   bench_floor DIR       DIR is on the disk that is measured; prints a JSON object of CPU seconds per GiB
  *

@@ -1,5 +1,5 @@
 /*
- * Makes a large metadata state for tools/bench/state.py, and times its audit. The voter must be stopped.
+ * Makes a large metadata state for tests/bench/state.py, and times its audit. The voter must be stopped.
  *
  *   bench_state make STORE NEW_STORE BUCKET KEY COUNT   copies STORE, and adds COUNT objects like BUCKET/KEY, which has one extent
  *   bench_state audit STORE                             prints JSON; the status is 1 if anything is found
@@ -178,7 +178,7 @@ static void row_append(struct generator *g, const struct key *key)
     require(problem == NULL, problem);
 }
 
-/* The same as key_of() in tools/bench/state.py. */
+/* The same as key_of() in tests/bench/state.py. */
 static struct slice name_of(uint64_t object, char room[NAME_BYTES + 1])
 {
     uint8_t number[8];

@@ -16,7 +16,7 @@ from tests.budgets.run_budgets import LIBRARY, need_library
 from tests.clients.lib.counter import Counter, Skip, equal, true
 from tests.clients.lib.page_cache import need_reads_from_memory
 from tests.clients.lib.s3http import S3
-from tools.bench.local_cluster import Cluster
+from tests.bench.local_cluster import Cluster
 
 PROGRAM = os.path.join(os.path.dirname(LIBRARY), "cairn_counted")
 MIB = 32

@@ -26,7 +26,7 @@ from tests.clients.lib.counter import equal, true
 from tests.clients.lib.s3http import S3
 from tests.clients.lib.server import Server
 from tests.clients.lib.tls_server import TlsServer
-from tools.bench.local_cluster import Cluster
+from tests.bench.local_cluster import Cluster
 
 PROGRAM = Path(LIBRARY).with_name("cairn_locks")
 LOOPS = 12

@@ -147,7 +147,7 @@ def missing(program):
 
 def need_library():
     if not os.path.exists(LIBRARY):
-        sys.exit(f"{LIBRARY} is not built: tools/build.sh release cairn budget_counters")
+        sys.exit(f"{LIBRARY} is not built: tools/dev/build.sh release cairn budget_counters")
 
 
 def main():

@@ -225,7 +225,7 @@ def prepare():
     """What needs the network, or this machine's own namespaces."""
     if not os.environ.get("CAIRN_TEST_ISOLATED"):
         need_namespaces()
-        os.environ["CAIRN_TEST_PACKAGE"] = subprocess.run(["tools/dist/dist.py", "deb"], cwd=ROOT, stdout=subprocess.PIPE, text=True,
+        os.environ["CAIRN_TEST_PACKAGE"] = subprocess.run(["tools/dev/dist/dist.py", "deb"], cwd=ROOT, stdout=subprocess.PIPE, text=True,
                                                           check=True).stdout
     sshd = os.path.join(folders("openssh-server", ["usr/sbin/sshd"]), "usr/sbin/sshd")  # not installed: that would start a service
     isolate()

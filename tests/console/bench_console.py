@@ -19,7 +19,7 @@ from tests.clients.lib.server import binary
 from tests.console.console_world import ROOT, World, equal, launch, true
 from tests.console.files_page import BUCKET, button, drop, names, with_bucket
 from tests.console.plain_tab import PlainTab
-from tools.bench import document
+from tests.bench import document
 
 TAB_MB_MAX = 500
 SEARCH_TAB_MB_MAX = 300

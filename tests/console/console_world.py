@@ -129,7 +129,7 @@ def set_theme(page, theme):
 def launch(cleanup):
     program = shutil.which("chromium")
     if program is None:
-        raise Skip("chromium is not installed: tools/install.sh browser")
+        raise Skip("chromium is not installed: tools/dev/install.sh browser")
     driver = cleanup.enter_context(playwright().sync_playwright())
     return cleanup.enter_context(driver.chromium.launch(executable_path=program, args=CHROMIUM_FLAGS))
 

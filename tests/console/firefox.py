@@ -40,7 +40,7 @@ class Firefox:
     def __init__(self, world, accepted_ports):
         program = shutil.which("firefox-esr")
         if program is None:
-            raise Skip("firefox-esr is not installed: tools/install.sh firefox")
+            raise Skip("firefox-esr is not installed: tools/dev/install.sh firefox")
         profile, self.downloads, port = Path(world.dir("profile")), Path(world.dir("downloads")), free_port()
         preferences = {**PREFERENCES, "browser.download.dir": str(self.downloads), "marionette.port": port}
         (profile / "user.js").write_text("".join(f'user_pref("{name}", {json.dumps(value)});\n' for name, value in preferences.items()))

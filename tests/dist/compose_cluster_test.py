@@ -30,7 +30,7 @@ CLONE_NEWNET = 0x40000000
 def prepare(engine: Engine) -> None:
     shutil.copytree(ROOT / "deploy/compose-cluster", engine.clone)
     (engine.clone / ".env").write_text(f"CAIRN_ROOT_ACCESS_KEY={KEYS[0]}\nCAIRN_ROOT_SECRET_KEY={KEYS[1]}\n")
-    image = os.environ.get("CAIRN_IMAGE") or ROOT / run("tools/dist/dist.py", "image", cwd=ROOT, timeout=BUILD_SECONDS).strip()
+    image = os.environ.get("CAIRN_IMAGE") or ROOT / run("tools/dev/dist/dist.py", "image", cwd=ROOT, timeout=BUILD_SECONDS).strip()
     engine.run("podman", "load", "--input", image)
     proxy, program = engine.folder / "proxy.tar", "/usr/sbin/haproxy"
     run("tar", "--dereference", "-cf", proxy, program, *re.findall(r"/\S+", run("ldd", program)))

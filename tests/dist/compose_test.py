@@ -20,7 +20,7 @@ from tests.clients.lib import conda
 from tests.clients.lib.counter import Counter, NeedsPrivilege, choose, equal, true
 from tests.clients.lib.waiting import until
 from tests.dist.dist_world import BUILD_SECONDS, ROOT, run
-from tools.dist.debian_archive import source_entry
+from tools.dev.dist.debian_archive import source_entry
 
 ENGINE_SETTINGS = """[containers]
 default_ulimits = []

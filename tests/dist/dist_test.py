@@ -22,9 +22,9 @@ from tests.clients.lib import conda, past_program
 from tests.clients.lib.counter import Counter, NeedsPrivilege, choose, equal, true
 from tests.clients.lib.tls_server import TlsServer
 from tests.dist.dist_world import BUILD_SECONDS, ROOT, Dist, ServerOf, check_it_stores, check_objects, run, write_objects
-from tools.dist import packages
-from tools.dist.libraries import Component
-from tools.dist.program import Program
+from tools.dev.dist import packages
+from tools.dev.dist.libraries import Component
+from tools.dev.dist.program import Program
 
 LAST_RELEASE = "5b02ddc"
 CONFFILE_RELEASE = "34b47c5"  # its package has cairn.ini as a conffile

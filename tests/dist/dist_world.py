@@ -11,7 +11,7 @@ from pathlib import Path
 from tests.clients.lib import process
 from tests.clients.lib.counter import NeedsPrivilege, equal
 from tests.clients.lib.server import Server
-from tools.dist.debian_archive import source_entry
+from tools.dev.dist.debian_archive import source_entry
 
 ROOT = Path(__file__).resolve().parents[2]
 BUILD_SECONDS = 3000

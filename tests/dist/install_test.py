@@ -15,8 +15,8 @@ from tests.clients.lib.counter import Counter, choose, equal, true
 from tests.clients.lib.server import binary
 from tests.clients.lib.tls_server import TlsServer
 from tests.dist.dist_world import ROOT, run
-from tools.dist import program, sources
-from tools.dist.steps import DistError
+from tools.dev.dist import program, sources
+from tools.dev.dist.steps import DistError
 
 
 def make(*arguments, **variables):
@@ -60,8 +60,8 @@ def installs_and_uninstalls(folder):
 
 
 def only_a_real_installation_runs_apt(folder):
-    true(make("--dry-run", "install").stdout.startswith("tools/install.sh build\n"), "make install does not begin with make deps")
-    true("tools/install.sh" not in make("--dry-run", "install", f"DESTDIR={folder}").stdout, "a staged installation runs apt")
+    true(make("--dry-run", "install").stdout.startswith("tools/dev/install.sh build\n"), "make install does not begin with make deps")
+    true("tools/dev/install.sh" not in make("--dry-run", "install", f"DESTDIR={folder}").stdout, "a staged installation runs apt")
 
 
 def another_system_is_told_the_way(folder):
@@ -81,7 +81,7 @@ def installations_take_turns(folder):
     (folder / "apt-get").write_text('#!/bin/sh\nflock --nonblock "$CAIRN_APT_DIR" echo apt: free || echo apt: locked\n')
     (folder / "apt-get").chmod(0o755)
     environment = os.environ | {"CAIRN_APT_DIR": str(folder), "PATH": f"{folder}:{os.environ['PATH']}"}
-    output = run(ROOT / "tools/install.sh", "fuzz", env=environment)
+    output = run(ROOT / "tools/dev/install.sh", "fuzz", env=environment)
     equal(re.findall(r"^apt: (\w+)", output, re.MULTILINE), ["locked", "locked"], "during apt-get update and install")
 
 

@@ -29,7 +29,7 @@ add_library(base common/base/build_id.c)
 link_libraries(base)
 add_executable(cairn main.c)
 add_executable(other main.c)
-include(cmake/commit.cmake)
+include(tools/dev/cmake/commit.cmake)
 """
 SMALL_MAIN = '#include "common/base/build_id.h"\n#include <stdio.h>\nint main(void) { puts(build_id()); }\n'
 
@@ -51,7 +51,7 @@ def make_repository(folder: Path, *files: str) -> str:
 
 
 def every_kind_of_tree_knows_its_commit(folder: Path) -> None:
-    script = "tools/source_commit.sh"
+    script = "tools/dev/source_commit.sh"
     first = make_repository(folder, script, ".gitattributes")
     git(folder, "worktree", "add", "worktree")
     git(folder, "archive", "--prefix=archive/", "--output=archive.tar", "HEAD")
@@ -66,7 +66,8 @@ def every_kind_of_tree_knows_its_commit(folder: Path) -> None:
 
 
 def a_commit_rebuilds_one_file_and_one_program(folder: Path) -> None:
-    make_repository(folder, "tools/source_commit.sh", "cmake/commit.cmake", "common/base/build_id.c", "common/base/build_id.h")
+    make_repository(folder, "tools/dev/source_commit.sh", "tools/dev/cmake/commit.cmake", "common/base/build_id.c",
+                    "common/base/build_id.h")
     (folder / "CMakeLists.txt").write_text(SMALL_PROJECT)
     (folder / "main.c").write_text(SMALL_MAIN)
     run("cmake", "-G", "Ninja", "-B", "out", cwd=folder)
@@ -83,7 +84,7 @@ def a_commit_rebuilds_one_file_and_one_program(folder: Path) -> None:
 def a_cluster_shows_its_commits(_folder: Path) -> None:
     """The commit is not compared with HEAD, which may have moved since the build."""
     details = run(binary(), "version", "--verbose")
-    pattern = "([0-9a-f]{12})" if run(ROOT / "tools/source_commit.sh") else "unknown()"
+    pattern = "([0-9a-f]{12})" if run(ROOT / "tools/dev/source_commit.sh") else "unknown()"
     [(version, built, level)] = re.findall(rf"^cairn ([\d.]+)\ncommit {pattern}\nformat level (\d+)\n", details)
 
     def check(cluster: Cluster) -> None:
@@ -97,9 +98,9 @@ def a_cluster_shows_its_commits(_folder: Path) -> None:
 
 
 def a_new_level_needs_a_new_version(folder: Path) -> None:
-    script, table, chart = "tools/check/check_release.py", "docs/reference/releases.md", "deploy/helm/cairn/Chart.yaml"
-    make_repository(folder, script, table, chart, "tools/check/tree.py",
-                    "tools/lint/source_files.py", "common/base/level.c")
+    script, table, chart = "tools/dev/check/check_release.py", "docs/reference/releases.md", "deploy/helm/cairn/Chart.yaml"
+    make_repository(folder, script, table, chart, "tools/dev/check/tree.py",
+                    "tools/dev/lint/source_files.py", "common/base/level.c")
     (folder / "common/base/level.c").write_text("#define LEVEL_OURS 22u\n")
     released = "| 7.9.0 | 21 | abcdef1 |\n"
     for version, rows, complaint in (("7.9.0", released, "the first row must be"),
@@ -109,14 +110,14 @@ def a_new_level_needs_a_new_version(folder: Path) -> None:
                                      ("7.10.0", "| 7.10.0 | 22 | none |\n" + released, "does not name version 7.10.0")):
         (folder / "CMakeLists.txt").write_text(f"project(cairn VERSION {version} LANGUAGES C)\n")
         (folder / table).write_text(rows + "| 7.8.0 | 20 | abcdef0 |\n")
-        true(complaint in run(folder / script, status=1), complaint)
-    run(folder / script, "--write")
+        true(complaint in run(script, cwd=folder, status=1), complaint)
+    run(script, "--write", cwd=folder)
     true("\nversion: 7.10.0\nappVersion: 7.10.0\n" in (folder / chart).read_text(), "the chart's version")
 
 
 def a_bad_revision_is_refused(_folder: Path) -> None:
     for revision in ("0", "1-2", "two"):
-        output = run("sh", "-c", "tools/dist/dist.py deb 2>&1", cwd=ROOT, env=os.environ | {"CAIRN_REVISION": revision}, status=1)
+        output = run("sh", "-c", "tools/dev/dist/dist.py deb 2>&1", cwd=ROOT, env=os.environ | {"CAIRN_REVISION": revision}, status=1)
         true("CAIRN_REVISION must be" in output, output)
 
 

@@ -1,5 +1,5 @@
 /*
- * Goal: the stand-ins of tools/dist do what the libraries need of them.
+ * Goal: the stand-ins of tools/dev/dist do what the libraries need of them.
  * Method: this program is linked as the self-contained one is, and prints what tests/dist/dist_test.py compares.
  */
 #include <pthread.h>

@@ -1,6 +1,6 @@
 /*
  * slow_disk - makes reads of the files below one directory take long, as a failing disk does, or their syncs. A library to be
- * preloaded, for tools/bench/tail.py and tests/server/overload.py.
+ * preloaded, for tests/bench/tail.py and tests/server/overload.py.
  *
  * CAIRN_SLOW_FILE names a file that holds "MILLISECONDS DIRECTORY" (of reads; with CAIRN_SLOW_SYNCS=1 of syncs instead). It is
  * looked at every 100 ms, so that a disk can become slow and well again under a running server. Nothing of the slow directory counts

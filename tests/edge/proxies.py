@@ -15,7 +15,7 @@ GATEWAY = "10.0.0.11:9000"
 def runnable(path, option):
     done = subprocess.run([path, option], capture_output=True, text=True, check=False)
     if done.returncode != 0:
-        raise Skip(f"{os.path.basename(path)} does not run here (tools/install.sh edge): {done.stderr.strip()[-200:]}")
+        raise Skip(f"{os.path.basename(path)} does not run here (tools/dev/install.sh edge): {done.stderr.strip()[-200:]}")
     return path
 
 

@@ -173,7 +173,7 @@ def the_image_runs(server, _):
     """As an engine would unpack and start it."""
     if os.geteuid() != 0:
         raise NeedsPrivilege("runc needs root")
-    image = process.run([os.path.join(ROOT, "tools", "cosi_image.sh")], None, timeout=3600).strip()
+    image = process.run([os.path.join(ROOT, "tools", "dev", "cosi_image.sh")], None, timeout=3600).strip()
     layout, bundle = os.path.join(server.base, "layout"), os.path.join(server.base, "bundle")
     os.mkdir(layout)
     process.run(["tar", "-C", layout, "-xf", os.path.join(ROOT, image)], None)

@@ -430,7 +430,7 @@ def main():
     try:
         need_privileges()
         image = os.environ.get("CAIRN_IMAGE") or os.path.join(
-            ROOT, process.run(["tools/dist/dist.py", "image"], None, ROOT, WAIT_S).strip())
+            ROOT, process.run(["tools/dev/dist/dist.py", "image"], None, ROOT, WAIT_S).strip())
         if kubeconform_agrees in wanted:
             schemas.kubeconform()  # fetched while there is a network
         isolate()

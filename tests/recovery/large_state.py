@@ -169,7 +169,7 @@ def many_buckets_are_reported(world):
 
 
 def a_generated_state_passes_the_audit(world):
-    subprocess.run([TESTS.parent / "tools/bench/state.py", "--steps", "make", "--sizes", "100", "5001", "--data", world.folder], check=True)
+    subprocess.run([TESTS.parent / "tests/bench/state.py", "--steps", "make", "--sizes", "100", "5001", "--data", world.folder], check=True)
     store = next(world.folder.glob("5001/**/metadata/store"))
     result = json.loads(subprocess.check_output([TESTS.parent / "build/release/tests/bench_state", "audit", store]))
     equal(result["versions"], 5002, "versions, with the original")

@@ -14,7 +14,7 @@ import tempfile
 import textwrap
 import time
 
-from tools.lint import source_files
+from tools.dev.lint import source_files
 
 from . import catalog, coverage, preparation, records, selection
 from .catalog import Suite

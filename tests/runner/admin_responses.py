@@ -21,7 +21,7 @@ _passed: set[str] = set()  # names of files, which are hashes of their content
 
 @functools.cache
 def description() -> dict[str, Any]:
-    from tools import admin_api
+    from tools.dev import admin_api
     return admin_api.document()
 
 

@@ -103,6 +103,6 @@ def _listed(suite: Suite) -> dict[str, str]:
                           text=True, timeout=suite.timeout, check=False)
     rows = [line.removeprefix("case ").partition(" ") for line in done.stdout.splitlines() if line.startswith("case ")]
     if done.returncode != 0 or not rows:
-        raise CatalogError(f"{suite.script} --list failed. Are its packages installed? Try: tools/install.sh "
+        raise CatalogError(f"{suite.script} --list failed. Are its packages installed? Try: tools/dev/install.sh "
                            f"{' '.join(['test', *suite.packages])}\n{done.stdout}{done.stderr}")
     return {name: description for name, _, description in rows}

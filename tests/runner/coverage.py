@@ -4,7 +4,7 @@ import functools
 import re
 from collections.abc import Collection
 
-from tools.lint import content_cache, source_files
+from tools.dev.lint import content_cache, source_files
 
 from . import catalog
 from .catalog import Suite

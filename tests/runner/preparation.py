@@ -16,7 +16,7 @@ class PreparationError(Exception):
 def install(suites: Iterable[Suite]) -> None:
     sections = dict.fromkeys(["build", "test", *(section for suite in suites for section in suite.packages)])
     # Not in a sandbox: sudo needs the terminal, and dpkg must not be killed.
-    if subprocess.run([catalog.ROOT / "tools" / "install.sh", *sections], check=False).returncode != 0:
+    if subprocess.run([catalog.ROOT / "tools/dev/install.sh", *sections], check=False).returncode != 0:
         raise PreparationError("the packages could not be installed")
 
 
@@ -49,7 +49,7 @@ def prepare(suites: Iterable[Suite], deadline: float | None) -> dict[Suite, str]
 
 
 def _build(preset: str, targets: set[str], deadline: float | None) -> None:
-    _run(f"building {preset}: {' '.join(sorted(targets))}", [str(catalog.ROOT / "tools" / "build.sh"), preset, *sorted(targets)], deadline)
+    _run(f"building {preset}: {' '.join(sorted(targets))}", [str(catalog.ROOT / "tools/dev/build.sh"), preset, *sorted(targets)], deadline)
 
 
 def _call(suite: Suite, call: str, deadline: float | None) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, fields
 from enum import StrEnum
 
-from tools.lint import content_cache, source_files
+from tools.dev.lint import content_cache, source_files
 
 from . import catalog, coverage
 from .catalog import Suite

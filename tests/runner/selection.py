@@ -1,7 +1,7 @@
 """Which suites run, and in which order, when there is no time for all."""
 import shutil
 
-from tools.lint import content_cache, source_files
+from tools.dev.lint import content_cache, source_files
 
 from . import catalog, coverage
 from .catalog import Suite

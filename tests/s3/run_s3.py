@@ -6,7 +6,7 @@
 NAME is an AREA as in s3_AREA.py, a function's name, or a case as --list prints it. The default is all.
 
 One server (with --cluster: a cluster of real processes, two gateways behind haproxy) for all cases; each makes its own buckets.
---asan: a server that watches its memory (`tools/build.sh asan cairn`). CAIRN_BOTOCORE=current: not with Debian's botocore (sdk.py).
+--asan: a server that watches its memory (`tools/dev/build.sh asan cairn`). CAIRN_BOTOCORE=current: not with Debian's botocore (sdk.py).
 --compressed: every bucket compresses, and generated bodies are compressible.
 """
 import collections

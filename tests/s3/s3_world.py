@@ -3,7 +3,7 @@
 A case is a function with `@case(operation, behaviour, source)`: the operation as gateway/s3/s3_operations.h names it, one
 behaviour in words, the AWS page that says so (`API_PutObject`, `userguide/versioning-workflows`), or `Choice` where AWS leaves it
 open. `differs`: where we do it otherwise than AWS, and how. docs/internals/s3-behaviors.md is made from these lines
-(tools/s3_table.py), so they must say what the case checks, and no more. Many alike: decorate in a loop, `def f(world, name=name)`.
+(tools/dev/s3_table.py), so they must say what the case checks, and no more. Many alike: decorate in a loop, `def f(world, name=name)`.
 """
 import random
 import secrets
@@ -15,7 +15,7 @@ from tests.s3.sdk import ClientError, Config, s3_client
 CASES = []
 
 
-def case(operation, behaviour, source, differs=""):  # differs: from AWS, in words; tools/s3_table.py reads it
+def case(operation, behaviour, source, differs=""):  # differs: from AWS, in words; tools/dev/s3_table.py reads it
     def add(function):
         CASES.append((function.__module__, operation, behaviour, source, differs, function))
         return function

@@ -6,12 +6,12 @@ from pathlib import Path
 from unittest import mock
 
 from tests.server.server_world import equal, has, run_cases
-from tools.bench import peers_chart, peers_report
-from tools.bench.bench_peers import Comparison
-from tools.bench.peers import BUCKET, Cairn
-from tools.bench.peers_loads import GIB, Settings
-from tools.bench.peers_results import Results, Turn
-from tools.bench.peers_rows import GET_HTTP, REPAIR, SMALL, Group, Row
+from tests.bench import peers_chart, peers_report
+from tests.bench.bench_peers import Comparison
+from tests.bench.peers import BUCKET, Cairn
+from tests.bench.peers_loads import GIB, Settings
+from tests.bench.peers_results import Results, Turn
+from tests.bench.peers_rows import GET_HTTP, REPAIR, SMALL, Group, Row
 
 
 def ratios_pair_the_same_rounds(_world):

@@ -250,7 +250,7 @@ def the_page_works_as_typed(world):
 
 
 def the_benchmark_runs(_world):
-    printed = run([Path(ROOT, "tools/bench/veeam_load.py"), "--objects", 20, "--clients", 4, "--lock-seconds", 5], os.environ)
+    printed = run([Path(ROOT, "tests/bench/veeam_load.py"), "--objects", 20, "--clients", 4, "--lock-seconds", 5], os.environ)
     equal(printed.count(": 20 objects"), 3, printed)
 
 

@@ -7,7 +7,7 @@ set -u
 cd "$(dirname "$0")/../.." || exit 1
 seeds=${CLUSTER_SEEDS-500}
 [ -n "${CLUSTER_SEED:-}" ] && seeds=1
-if tools/build.sh release cluster_sim_test && CLUSTER_SEEDS=$seeds timeout 900 build/release/tests/cluster_sim_test; then
+if tools/dev/build.sh release cluster_sim_test && CLUSTER_SEEDS=$seeds timeout 900 build/release/tests/cluster_sim_test; then
     echo "ok simulation: $seeds seeds"
     echo "suite simulation: 1 passed, 0 failed, 0 skipped"
 else

@@ -3,7 +3,7 @@
 # Method: sample folders; the whole output is compared. Prints one line a case, as the other suites do.
 set -u
 here=$(cd "$(dirname "$0")/../.." && pwd)
-derive=$here/tools/backports_source.sh
+derive=$here/tools/dev/backports_source.sh
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 passed=0

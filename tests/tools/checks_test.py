@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""Runs each tools/check/check_NAME.py as one case. This is `make check`.
+"""Runs each tools/dev/check/check_NAME.py as one case. This is `make check`.
 
     tests/tools/checks_test.py [--newest] [--list | NAME...]
 
@@ -25,7 +25,7 @@ def check(path, options):
 
 
 def main():
-    checks = {path.stem.removeprefix("check_"): path for path in sorted(ROOT.glob("tools/check/check_*.py"))}
+    checks = {path.stem.removeprefix("check_"): path for path in sorted(ROOT.glob("tools/dev/check/check_*.py"))}
     counter = Counter("check")
     options = [word for word in sys.argv[1:] if word == "--newest"]
     for name in choose(checks, [word for word in sys.argv[1:] if word not in options]):

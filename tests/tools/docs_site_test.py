@@ -16,7 +16,7 @@ from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
 from tests.console.console_world import SCREENSHOTS, equal, expect, run_cases, true
-from tools.site import build_site
+from tools.dev.site import build_site
 
 ROOT = Path(__file__).resolve().parents[2]
 SITE = build_site.SITE

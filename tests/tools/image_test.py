@@ -340,7 +340,7 @@ def built_image():
     containers_run()
     if "CAIRN_IMAGE" in os.environ:
         return os.environ["CAIRN_IMAGE"]
-    built = run("tools/dist/dist.py", "image")
+    built = run("tools/dev/dist/dist.py", "image")
     assert built.returncode == 0, built.stderr[-2000:]
     return os.path.join(ROOT, built.stdout.strip())
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from tests.clients.lib.counter import Counter, choose, equal, true
 
 ROOT = Path(__file__).resolve().parents[2]
-LINT = [sys.executable, ROOT / "tools" / "lint" / "lint.py"]
+LINT = [sys.executable, ROOT / "tools/dev/lint/lint.py"]
 USE_AFTER_FREE = """#include <stdlib.h>
 int first(int *numbers);
 int first(int *numbers)
@@ -139,7 +139,7 @@ def lint_fails_in_a_shallow_clone_and_in_an_archive(repository):
 
 def a_new_file_cannot_be_listed_as_exempt(repository):
     repository.write("new.sh", "#!/bin/sh\n")
-    repository.finds("tools/lint/exempt.txt", "new.sh\nold.sh\n", "old.sh\n", "is wrong about new.sh")
+    repository.finds("tools/dev/lint/exempt.txt", "new.sh\nold.sh\n", "old.sh\n", "is wrong about new.sh")
 
 
 def a_pass_is_cached_until_an_included_file_changes(repository):

@@ -222,7 +222,7 @@ CASES = (control_is_complete, files_are_roots_and_closed, program_runs, manual_i
 def main():
     counter, cases = Counter("package"), {case.__name__: case for case in CASES}
     chosen = choose(cases, sys.argv[1:])
-    built = run("tools/dist/dist.py", "deb")
+    built = run("tools/dev/dist/dist.py", "deb")
     assert built.returncode == 0, built.stderr
     deb = os.path.join(ROOT, built.stdout.strip())
     with tempfile.TemporaryDirectory() as root:

@@ -36,11 +36,11 @@ class Project:
 
     def __init__(self, folder, cases, settings=""):
         self.folder = Path(folder)
-        for name in ("tests/runner", "tests/clients/lib", "tools/lint", "tools/check"):
+        for name in ("tests/runner", "tests/clients/lib", "tools/dev/lint", "tools/dev/check"):
             shutil.copytree(ROOT / name, self.folder / name)
-        for name in ("tests/__init__.py", "tests/conftest.py", "tests/run.sh", "tools/packages.txt", "pytest.ini", ".gitignore"):
+        for name in ("tests/__init__.py", "tests/conftest.py", "tests/run.sh", "tools/dev/packages.txt", "pytest.ini", ".gitignore"):
             shutil.copy(ROOT / name, self.folder / name)
-        (self.folder / "tools/install.sh").symlink_to(shutil.which("true"))  # a mock: the packages are there
+        (self.folder / "tools/dev/install.sh").symlink_to(shutil.which("true"))  # a mock: the packages are there
         (self.folder / "tests" / "sample.py").write_text(SUITE.format(cases=textwrap.dedent(cases)), encoding="utf-8")
         (self.folder / "tests/suites.toml").write_text(f'[sample]\nscript = "sample.py"\nbuild = []\n{settings}', encoding="utf-8")
 

@@ -168,7 +168,7 @@ def a_cached_suite_runs_when_its_files_change(folder):
 
 def an_unclaimed_folder_fails_the_check(folder):
     clone = Clone(folder, settings='covers = ["*", "store", "tools", "gone"]')
-    done = subprocess.run(["tools/check/check_suites.py"], cwd=clone.folder, capture_output=True, text=True, check=False)
+    done = subprocess.run(["tools/dev/check/check_suites.py"], cwd=clone.folder, capture_output=True, text=True, check=False)
     equal((done.returncode, len(done.stdout.splitlines())), (1, 2), done.stdout + done.stderr)
     contains(done.stdout, "no suite claims web", "no file matches gone")
 

@@ -1,5 +1,5 @@
 /*
- * `cairn version`. The build defines CAIRN_LINKED_IN and CAIRN_SHARED as "NAME VERSION,..." (cmake/library_versions.cmake).
+ * `cairn version`. The build defines CAIRN_LINKED_IN and CAIRN_SHARED as "NAME VERSION,..." (tools/dev/cmake/library_versions.cmake).
  */
 #include "common/base/build_id.h"
 #include "common/base/level.h"

@@ -23,7 +23,7 @@ PRIVILEGES = ("user ", "group ", "chroot ")
 def haproxy():
     path = shutil.which("haproxy", path=os.environ.get("PATH", "") + ":/usr/sbin")
     if path is None:
-        raise Skip("haproxy is not installed: tools/install.sh balancer")
+        raise Skip("haproxy is not installed: tools/dev/install.sh balancer")
     return path
 
 

@@ -15,7 +15,7 @@ TAIL = 3000
 def need(program):
     path = shutil.which(program)
     if path is None:
-        raise Skip(f"{program} is not installed: tools/packages.txt names its package")
+        raise Skip(f"{program} is not installed: tools/dev/packages.txt names its package")
     return path
 
 

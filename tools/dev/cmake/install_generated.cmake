@@ -1,0 +1,53 @@
+# Runs during the installation, when the prefix is known. tools/dev/cmake/install.cmake sets `source` and `program`.
+get_filename_component(prefix "${CMAKE_INSTALL_PREFIX}/" ABSOLUTE)
+execute_process(COMMAND mktemp -d OUTPUT_VARIABLE made OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+
+file(GLOB units RELATIVE "${source}/deploy/systemd" "${source}/deploy/systemd/*.service")
+foreach(unit ${units})
+    file(READ "${source}/deploy/systemd/${unit}" text)
+    string(REPLACE "=/usr/bin/cairn" "=${prefix}/bin/cairn" text "${text}")
+    file(WRITE "${made}/${unit}" "${text}")
+    file(INSTALL "${made}/${unit}" DESTINATION "${prefix}/lib/systemd/system")
+endforeach()
+
+set(shells bash zsh fish)
+set(names cairn _cairn cairn.fish)
+set(folders bash-completion/completions zsh/site-functions fish/vendor_completions.d)
+if(prefix STREQUAL "/usr") # there Debian's zsh looks in a folder of its own
+    list(APPEND shells zsh)
+    list(APPEND names _cairn)
+    list(APPEND folders zsh/vendor-completions)
+endif()
+foreach(shell name folder IN ZIP_LISTS shells names folders)
+    execute_process(COMMAND ${program} completion ${shell} OUTPUT_FILE "${made}/${name}" COMMAND_ERROR_IS_FATAL ANY)
+    file(INSTALL "${made}/${name}" DESTINATION "${prefix}/share/${folder}")
+endforeach()
+
+file(GLOB pages "${source}/docs/man/*.[1-8]")
+foreach(page ${pages})
+    string(REGEX MATCH ".$" section "${page}")
+    file(INSTALL "${page}" DESTINATION "${prefix}/share/man/man${section}")
+endforeach()
+
+foreach(script installed_manual.py moved_pages.py)
+    execute_process(COMMAND python3 "${source}/tools/dev/${script}" "${made}/manual" COMMAND_ERROR_IS_FATAL ANY)
+endforeach()
+file(INSTALL "${made}/manual/" DESTINATION "${prefix}/share/doc/cairn" NO_SOURCE_PERMISSIONS)
+
+# `man cairn-status` finds the page that describes that command.
+execute_process(COMMAND ${program} help --all OUTPUT_VARIABLE help COMMAND_ERROR_IS_FATAL ANY)
+string(REGEX MATCHALL "\n  [a-z][a-z-]* " commands "${help}")
+list(TRANSFORM commands STRIP)
+list(REMOVE_DUPLICATES commands)
+foreach(command ${commands})
+    set(page cairn.1)
+    if(command MATCHES "^(metadata|storage-node|gateway)$")
+        set(page cairn-cluster.1)
+    endif()
+    if(NOT EXISTS "${source}/docs/man/cairn-${command}.1")
+        file(CREATE_LINK ${page} "${made}/cairn-${command}.1" SYMBOLIC)
+        file(INSTALL "${made}/cairn-${command}.1" DESTINATION "${prefix}/share/man/man1")
+    endif()
+endforeach()
+
+file(REMOVE_RECURSE "${made}")
