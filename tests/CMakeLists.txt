@@ -94,13 +94,13 @@ if(Python3_FOUND)
 endif()
 
 # Random policies and requests: our engine against a second evaluator.
-add_executable(policy_verify access/policy_verify.c)
+add_executable(policy_verify iam/policy_verify.c)
 target_compile_options(policy_verify PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(policy_verify PRIVATE cairn_product)
 add_dependencies(unit_tests sigv4_verify policy_verify)
 if(Python3_FOUND)
     add_test(NAME policy_differential COMMAND ${Python3_EXECUTABLE}
-             ${CMAKE_CURRENT_SOURCE_DIR}/access/policy_differential.py $<TARGET_FILE:policy_verify>)
+             ${CMAKE_CURRENT_SOURCE_DIR}/iam/policy_differential.py $<TARGET_FILE:policy_verify>)
     set_tests_properties(policy_differential PROPERTIES TIMEOUT 900)
 endif()
 
@@ -113,14 +113,14 @@ add_executable(bench_heartbeat EXCLUDE_FROM_ALL bench/heartbeat.c)
 target_compile_options(bench_heartbeat PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(bench_heartbeat PRIVATE cairn_test_lib cairn_shared)
 
-# A disk with a large index, for tests/large/run_large.py.
-add_executable(large_index EXCLUDE_FROM_ALL large/large_index.c)
+# A disk with a large index, for tests/scale/run_large.py.
+add_executable(large_index EXCLUDE_FROM_ALL scale/large_index.c)
 target_compile_options(large_index PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(large_index PRIVATE cairn_test_lib cairn_product)
 
-# This program as the next release may be, for tests/server/versions.py: copies of the files that a patch changes, and the files
+# This program as the next release may be, for tests/upgrade/versions.py: copies of the files that a patch changes, and the files
 # that take what is new from the header among them.
-set(next_patch ${CMAKE_CURRENT_SOURCE_DIR}/server/next_release.patch)
+set(next_patch ${CMAKE_CURRENT_SOURCE_DIR}/upgrade/next_release.patch)
 set(next_dir ${CMAKE_CURRENT_BINARY_DIR}/next)
 file(STRINGS ${next_patch} next_names REGEX "^--- a/")
 list(TRANSFORM next_names REPLACE "^--- a/" "")

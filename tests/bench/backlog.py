@@ -13,7 +13,7 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-from tests.clients.lib.server import Server, binary
+from tests.harness.server import Server, binary
 
 ROOT = Path(__file__).resolve().parents[2]
 SAMPLE_SECONDS = 0.5

@@ -16,14 +16,14 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from tests.clients.lib.counter import Skip
-from tests.clients.lib.process import run
 from tests.bench import document, peers_apps, peers_chart, peers_report, warp
 from tests.bench.peers import NODE_ADDRESSES, Cairn, CairnCluster, Minio, MinioCluster, Peer, SeaweedFs
 from tests.bench.peers_hardware import CairnDevices, CairnMachines, CairnRepair, MinioDevices, MinioMachines, isolate
 from tests.bench.peers_loads import Sample, Settings
 from tests.bench.peers_results import OTHER_BUILD, Results, Turn, figure
 from tests.bench.peers_rows import APPLICATIONS, GROUPS, HARDWARE_GROUPS, REPAIR, SYNCS, WARP_GROUPS, Group, Row
+from tests.harness.counter import Skip
+from tests.harness.process import run
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 FLOOR_PROGRAM = os.path.join(ROOT, "build", "release", "tests", "bench_floor")

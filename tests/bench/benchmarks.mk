@@ -71,7 +71,7 @@ bench-migration: build ## cairn migrate beside mc mirror and rclone, and its mem
 
 bench-node: ## the start of a disk with 300,000 segments, and the shares of a node's two network loops
 	@tools/dev/build.sh release cairn node_scale_test
-	@tests/recovery/large_nodes.py a_disk_with_300000_segments_opens_few two_loops_share_a_gateways_traffic
+	@tests/scale/large_nodes.py a_disk_with_300000_segments_opens_few two_loops_share_a_gateways_traffic
 
 bench-peers: ## Cairn beside MinIO, SeaweedFS and the processor's floor (about 40 minutes; ARGS=--help)
 	@tools/dev/install.sh build bench machines
@@ -85,7 +85,7 @@ bench-placement: ## CPU time of choosing an extent's disks, at 6, 4,096 and 32,7
 	@build/release/tests/bench_placement
 
 bench-repair: build ## a single server's rebuild beside its write rate, on a mock of hard disks
-	@tests/recovery/bench_repair.py
+	@tests/upkeep/bench_repair.py
 
 bench-scaling: build ## what each role of a cluster costs, with 1, 2 and 3 of it (13 minutes)
 	@tests/bench/scaling.py

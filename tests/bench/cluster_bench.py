@@ -11,8 +11,8 @@ share the machine; every write is durable before it is acknowledged.
 import argparse
 import time
 
-from tests.clients.lib.server import Server
 from tests.bench.local_cluster import Cluster, bench
+from tests.harness.server import Server
 
 REPAIR_WAIT_S = 10
 DATA, WIDTH = 4, 6  # the code of a cluster of six nodes: 4+2

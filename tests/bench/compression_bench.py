@@ -18,11 +18,11 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from tests.clients.lib.process import run
 from tests.bench import compression_inputs, document
 from tests.bench.peers import BUCKET, Cairn, Minio, Peer
 from tests.bench.peers_loads import GIB, KIB, MIB, Load, Settings, require
 from tests.bench.usage import process_seconds
+from tests.harness.process import run
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PLAIN_BUCKET = "plain"

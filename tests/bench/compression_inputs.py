@@ -7,8 +7,8 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from tests.clients.lib import debian
-from tests.clients.lib.process import run
+from tests.harness import debian
+from tests.harness.process import run
 
 NOBODY = 65534
 PACKAGE_FIELDS = ("Package", "Version", "Section", "Maintainer", "Installed-Size", "Depends", "Description", "Filename", "Size", "SHA256")

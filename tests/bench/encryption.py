@@ -12,10 +12,10 @@ import sys
 import tempfile
 from typing import Any
 
-from tests.clients.lib import conda  # type: ignore[import-not-found]
 from tests.bench import document
 from tests.bench.local_cluster import bench
 from tests.bench.peers import Cairn, Minio
+from tests.harness import conda  # type: ignore[import-not-found]
 
 LOADS = (("10MiB", 8, 24, 0.85), ("4KiB", 32, 1000, 0.95))  # size, connections, objects, the share that is to be kept
 BUCKETS = ("plain", "sealed")

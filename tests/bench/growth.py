@@ -17,8 +17,8 @@ import statistics
 import subprocess
 import time
 
-from tests.clients.lib.server import Server, binary
 from tests.bench import document, svg_chart
+from tests.harness.server import Server, binary
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 MIB = 1 << 20

@@ -14,7 +14,7 @@ import socket
 import subprocess
 import time
 
-from tests.clients.lib.server import Server, binary
+from tests.harness.server import Server, binary
 
 HALF = b"GET /bench/k HTTP/1.1\r\nHost: half"
 PORTS_EACH = 5000  # connections of one source address, of some 28,000 ports

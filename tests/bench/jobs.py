@@ -14,10 +14,10 @@ import subprocess
 import time
 from typing import Any
 
-from tests.clients.lib.s3http import md5_base64
-from tests.clients.lib.server import Server, binary
 from tests.bench import document
 from tests.bench.local_cluster import ROOT  # it says where the next two are
+from tests.harness.s3http import md5_base64
+from tests.harness.server import Server, binary
 
 Json = dict[str, Any]
 ROUND_S = 5

@@ -13,10 +13,10 @@ import statistics
 import subprocess
 import time
 
-from tests.clients.lib.server import Server, binary  # type: ignore[attr-defined]
 from tests.bench import document
 from tests.bench.local_cluster import bench
 from tests.bench.usage import thread_seconds
+from tests.harness.server import Server, binary  # type: ignore[attr-defined]
 
 STEP = 30_000
 LIMIT_MIB = 32

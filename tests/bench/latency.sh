@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs the test cases that use tests/clients/lib/latency.py one at a time, and enforces their limits. It needs a quiet machine.
+# Runs the test cases that use tests/harness/latency.py one at a time, and enforces their limits. It needs a quiet machine.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 suites=(chaos clients_basic clients_cluster edge machines package quotas upkeep versions voters)

@@ -10,14 +10,14 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-from tests.clients.lib import conda, gomod
-from tests.clients.lib.ports import free_port, free_ports
-from tests.clients.lib.process import run
-from tests.clients.lib.s3http import S3, Broken, md5_base64
-from tests.clients.lib.server import binary, client_environment
-from tests.clients.lib.tls_server import TlsS3
-from tests.clients.lib.waiting import until
 from tests.bench.local_cluster import Cluster
+from tests.harness import conda, gomod
+from tests.harness.ports import free_port, free_ports
+from tests.harness.process import run
+from tests.harness.s3http import S3, Broken, md5_base64
+from tests.harness.server import binary, client_environment
+from tests.harness.tls_server import TlsS3
+from tests.harness.waiting import until
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 START_SECONDS = 60

@@ -4,10 +4,10 @@ import random
 import shutil
 from pathlib import Path
 
-from tests.clients.lib import pypi
-from tests.clients.lib.process import fill_tree, run, same_tree
 from tests.bench.peers import BUCKET, Peer
 from tests.bench.peers_loads import GIB, MIB, Sample, Settings, require, run_client, time_client
+from tests.harness import pypi
+from tests.harness.process import fill_tree, run, same_tree
 
 # DuckDB would download httpfs from its own site. The package holds the same file, and DuckDB checks its signature when it loads it.
 DUCKDB_PACKAGES = ["duckdb-cli==1.5.5", "duckdb-extension-httpfs==1.5.5"]

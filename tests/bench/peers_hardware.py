@@ -7,12 +7,12 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
-from tests.clients.lib.process import run
-from tests.clients.lib.waiting import until
+from tests.bench.peers import ROOT, Cairn, Minio, Peer
+from tests.harness.process import run
+from tests.harness.waiting import until
 from tests.machines import network, repair_traffic, rig, supervised
 from tests.machines.distance import apart
 from tests.machines.layout import Layout
-from tests.bench.peers import ROOT, Cairn, Minio, Peer
 
 S3_PORT = 9000
 DISKS_PER_MACHINE, PARITY = 2, 2

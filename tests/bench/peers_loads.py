@@ -11,11 +11,11 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from tests.clients.lib.process import run
-from tests.clients.lib.server import binary
 from tests.bench import warp
 from tests.bench.peers import BUCKET, Peer
 from tests.bench.usage import Watch, process_seconds
+from tests.harness.process import run
+from tests.harness.server import binary
 
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 SMOKE_DIVISOR = 32

@@ -12,10 +12,10 @@ import contextlib
 import os
 import signal
 
-from tests.clients.lib.server import Server, binary  # type: ignore[attr-defined]
 from tests.bench import document
 from tests.bench.local_cluster import bench
 from tests.bench.usage import thread_seconds
+from tests.harness.server import Server, binary  # type: ignore[attr-defined]
 
 STEP = 100_000
 STEPS_OF_A_ROW = 3  # compactions come in bursts

@@ -15,8 +15,8 @@ import shutil
 import subprocess
 import sys
 
-from tests.clients.lib.server import Server, binary
 from tests.bench import document
+from tests.harness.server import Server, binary
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 MIB = 1 << 20

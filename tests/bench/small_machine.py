@@ -12,8 +12,8 @@ import sys
 from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 
+from tests.harness.server_world import Up, World
 from tests.server.resource_limits import as_own_user
-from tests.server.server_world import Up, World
 
 CLIENT_THREADS = 8  # on a busy machine, a single one leaves connections unattended until the server drops them
 SETTINGS = {"plain": [], "encrypted": ["--tls-self-signed", "--encryption", "on"]}

@@ -16,7 +16,7 @@ import subprocess
 import sys
 import time
 
-from tests.clients.lib.server import Server, binary
+from tests.harness.server import Server, binary
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 UNITS = {"B": 1, "KiB": 1 << 10, "MiB": 1 << 20}

@@ -21,12 +21,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from tests.clients.lib.ports import cluster_environment
-from tests.clients.lib.s3http import S3, Response
-from tests.clients.lib.server import binary
-from tests.clients.lib.waiting import until
 from tests.bench import document
 from tests.bench.usage import thread_seconds
+from tests.harness.ports import cluster_environment
+from tests.harness.s3http import S3, Response
+from tests.harness.server import binary
+from tests.harness.waiting import until
 
 ROOT = Path(__file__).resolve().parents[2]
 TOOL = ROOT / "build" / "release" / "tests" / "bench_state"

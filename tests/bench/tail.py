@@ -16,8 +16,8 @@ import statistics
 import subprocess
 import time
 
-from tests.clients.lib.server import Server, binary
 from tests.bench import document
+from tests.harness.server import Server, binary
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 SLOW_MS = 200

@@ -16,8 +16,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from tests.clients.lib.s3http import md5_base64
-from tests.clients.lib.server import Server
+from tests.harness.s3http import md5_base64
+from tests.harness.server import Server
 
 ROOT = Path(__file__).resolve().parents[2]
 BLOCK_BYTES = 512 << 10

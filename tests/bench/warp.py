@@ -4,7 +4,7 @@ import os
 import subprocess
 import tempfile
 
-from tests.clients.lib import gomod
+from tests.harness import gomod
 
 VERSION = "v1.3.1"
 BUCKET = "bench"

@@ -11,12 +11,12 @@ import sys
 import tempfile
 from pathlib import Path
 
+from tests.bench.local_cluster import Cluster
 from tests.budgets.meters import Calls, Memory, threads
 from tests.budgets.run_budgets import LIBRARY, need_library
-from tests.clients.lib.counter import Counter, Skip, equal, true
-from tests.clients.lib.page_cache import need_reads_from_memory
-from tests.clients.lib.s3http import S3
-from tests.bench.local_cluster import Cluster
+from tests.harness.counter import Counter, Skip, equal, true
+from tests.harness.page_cache import need_reads_from_memory
+from tests.harness.s3http import S3
 
 PROGRAM = os.path.join(os.path.dirname(LIBRARY), "cairn_counted")
 MIB = 32

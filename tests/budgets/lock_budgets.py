@@ -19,14 +19,14 @@ from functools import cache, partial
 from pathlib import Path
 from typing import NamedTuple
 
+from tests.bench.local_cluster import Cluster
 from tests.budgets.meters import Clock, each_thread
 from tests.budgets.run_budgets import LIBRARY, need_library
-from tests.clients.lib import counter
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.s3http import S3
-from tests.clients.lib.server import Server
-from tests.clients.lib.tls_server import TlsServer
-from tests.bench.local_cluster import Cluster
+from tests.harness import counter
+from tests.harness.counter import equal, true
+from tests.harness.s3http import S3
+from tests.harness.server import Server
+from tests.harness.tls_server import TlsServer
 
 PROGRAM = Path(LIBRARY).with_name("cairn_locks")
 LOOPS = 12

@@ -14,8 +14,8 @@ import subprocess
 import time
 from collections import Counter
 
-from tests.clients.lib.counter import NeedsPrivilege
-from tests.clients.lib.waiting import until
+from tests.harness.counter import NeedsPrivilege
+from tests.harness.waiting import until
 
 BACKGROUND = ("admin", "cairn", "callgrind", "disk-care", "fsck", "meta-copy", "meta-read", "rocksdb", "server", "thread-supply")
 

@@ -12,9 +12,9 @@ import sys
 import tempfile
 
 from tests.budgets.meters import Calls, Clock, Instructions, Memory
-from tests.clients.lib.counter import Counter, Skip, equal, true
-from tests.clients.lib.server import Server
-from tests.clients.lib.tls_server import TlsServer
+from tests.harness.counter import Counter, Skip, equal, true
+from tests.harness.server import Server
+from tests.harness.tls_server import TlsServer
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))

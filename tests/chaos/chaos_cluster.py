@@ -10,8 +10,8 @@ import subprocess
 import time
 
 from tests.chaos.links import DROP, both_ways
-from tests.clients.lib.ports import cluster_ports
-from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.harness.ports import cluster_ports
+from tests.harness.waiting import PATIENCE_SECONDS, until
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 

@@ -13,7 +13,7 @@ import time
 
 from tests.chaos import history, linear
 from tests.chaos.linear import ABSENT, OK, UNKNOWN_VERDICT, VIOLATION, op
-from tests.clients.lib.counter import Counter, choose, equal, true
+from tests.harness.counter import Counter, choose, equal, true
 
 
 def put(call, back, value):

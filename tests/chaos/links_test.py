@@ -13,9 +13,9 @@ import time
 from tests.chaos import packet_links, partitions
 from tests.chaos.links import DELAY, DELAY_S, DROP, RESET, STALL, both_ways
 from tests.chaos.stream_links import StreamLinks
-from tests.clients.lib.counter import Counter, NeedsPrivilege, Skip, choose, equal, true
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.harness.counter import Counter, NeedsPrivilege, Skip, choose, equal, true
+from tests.harness.ports import free_port
+from tests.harness.waiting import PATIENCE_SECONDS, until
 
 SILENCE_S = 1  # how long the client listens where nothing may come
 # Answers each byte. It reports an "h", and answers that only after a line on its input.

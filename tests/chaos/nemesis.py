@@ -13,8 +13,8 @@ import time
 from tests.chaos import partitions
 from tests.chaos.links import DELAY, DROP, RESET, STALL, both_ways
 from tests.chaos.schedule import GRAVE_FAULTS
-from tests.clients.lib import latency
-from tests.clients.lib.waiting import NotReached, until
+from tests.harness import latency
+from tests.harness.waiting import NotReached, until
 
 BACK_S = 30     # from the end of a partition until all serve again
 

@@ -19,7 +19,7 @@ import time
 
 from tests.chaos import packet_links
 from tests.chaos.chaos_cluster import ChaosCluster
-from tests.clients.lib.s3http import S3
+from tests.harness.s3http import S3
 
 OBJECT_BYTES, SMALL_BYTES, SMALL_COUNT = 16 << 20, 200_000, 20
 QUIET_S = 8  # the node is seen to be away, and the others that no client writes any more

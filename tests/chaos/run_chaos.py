@@ -25,10 +25,10 @@ import time
 from tests.chaos import history, linear, nemesis, packet_links, schedule, stream_links
 from tests.chaos.chaos_cluster import ChaosCluster
 from tests.chaos.workload import BUCKET, NO_ANSWER, Odd, Worker, run_worker
-from tests.clients.lib import scratch
-from tests.clients.lib.counter import Counter, NeedsPrivilege, Skip, true
-from tests.clients.lib.s3http import S3, Broken
-from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.harness import scratch
+from tests.harness.counter import Counter, NeedsPrivilege, Skip, true
+from tests.harness.s3http import S3, Broken
+from tests.harness.waiting import PATIENCE_SECONDS, until
 
 NODES, DISKS, GATEWAYS, BUDGET = 6, 2, 2, 2  # 4+2
 WHOLE_S = 180   # from healing to full strength, and once more for every read

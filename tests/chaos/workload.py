@@ -13,7 +13,7 @@ import socket
 import threading
 import time
 
-from tests.clients.lib.s3http import S3, Broken, quote
+from tests.harness.s3http import S3, Broken, quote
 
 BUCKET = "chaos"
 REGISTERS, COUNTERS, LOCKS = 4, 2, 1  # keys of each epoch

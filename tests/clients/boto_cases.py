@@ -15,7 +15,7 @@ import urllib.error
 import urllib.request
 import zlib
 
-from tests.clients.lib.counter import Counter, NotApplicable, Skip, equal, true
+from tests.harness.counter import Counter, NotApplicable, Skip, equal, true
 
 WHICH = sys.argv[1] if len(sys.argv) > 1 else "boto3"
 MIB = 1 << 20

@@ -20,7 +20,7 @@ from botocore import __version__  # noqa: E402
 from botocore.config import Config  # noqa: E402
 from botocore.session import Session  # noqa: E402
 
-from tests.clients.lib.counter import Counter, equal, true
+from tests.harness.counter import Counter, equal, true
 
 ENDPOINT, DOMAIN = urllib.parse.urlsplit(os.environ["CAIRN_ENDPOINT"]), os.environ["CAIRN_DOMAIN"]
 KEY, BODY = "dir/a b+c&ü=%20.txt", b"content\n" * 1000

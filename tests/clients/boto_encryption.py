@@ -13,8 +13,8 @@ from boto3.s3.transfer import TransferConfig
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
-from tests.clients.lib.counter import Counter, equal, true
-from tests.clients.lib.sealed import CUSTOMER, KEY, KEY_BASE64, SSE
+from tests.harness.counter import Counter, equal, true
+from tests.harness.sealed import CUSTOMER, KEY, KEY_BASE64, SSE
 
 ARN, OTHER_ARN = sys.argv[1:]
 B, MIB = "boto", 1 << 20

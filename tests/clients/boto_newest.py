@@ -4,7 +4,7 @@ import os
 
 import boto3
 
-from tests.clients.lib.counter import Counter, equal, true
+from tests.harness.counter import Counter, equal, true
 
 C = boto3.client("s3", endpoint_url=os.environ["CAIRN_ENDPOINT"], region_name="us-east-1")
 B, BODY = "newest", b"a part"

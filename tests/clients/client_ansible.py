@@ -4,9 +4,9 @@ import json
 import os
 import urllib.request
 
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.debian import folders
-from tests.clients.lib.process import need, run as execute
+from tests.harness.counter import equal, true
+from tests.harness.debian import folders
+from tests.harness.process import need, run as execute
 
 COLLECTIONS = "usr/lib/python3/dist-packages/ansible_collections"  # of package ansible; ansible-core runs them
 B = "ansible-b"

@@ -10,10 +10,10 @@ import socket
 import threading
 import time
 
-from tests.clients.lib import auth_routes, latency
-from tests.clients.lib.counter import NeedsPrivilege, equal, true
-from tests.clients.lib.s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
-from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.harness import auth_routes, latency
+from tests.harness.counter import NeedsPrivilege, equal, true
+from tests.harness.s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
+from tests.harness.waiting import PATIENCE_SECONDS, until
 
 SERVER_ARGS = ["--slow-failed-sign-ins", "off"]
 B = "auth-matrix"
@@ -93,7 +93,7 @@ def table_is_whole(t):
         count = len(re.findall(r"^    X\(", f.read(), re.M))
     rows = auth_routes.rows(B)
     equal(len(rows), count, "rows that were read")
-    equal(sorted(row.name for row in rows), sorted(auth_routes.ROUTES), "operations that tests/clients/lib/auth_routes.py has a line for")
+    equal(sorted(row.name for row in rows), sorted(auth_routes.ROUTES), "operations that tests/harness/auth_routes.py has a line for")
 
 
 def every_form_of_every_route(t):

@@ -2,7 +2,7 @@
 import os
 
 from tests.clients import client_awscli
-from tests.clients.lib.npm import unpack
+from tests.harness.npm import unpack
 
 PACKAGE, VERSION = "@aws-cdk/asset-awscli-v1", "2.2.296"
 

@@ -9,8 +9,8 @@ import sys
 import urllib.parse
 
 from tests.clients.client_awscli_current import folder
-from tests.clients.lib.counter import NotApplicable, equal, true
-from tests.clients.lib.ports import free_ports
+from tests.harness.counter import NotApplicable, equal, true
+from tests.harness.ports import free_ports
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 WEBSITE_PORT = free_ports(1)[0]

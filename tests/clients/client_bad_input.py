@@ -5,10 +5,10 @@ import os
 import resource
 import socket
 
-from tests.clients.lib import latency
-from tests.clients.lib.counter import NeedsPrivilege, equal, true
-from tests.clients.lib.s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
-from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.harness import latency
+from tests.harness.counter import NeedsPrivilege, equal, true
+from tests.harness.s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
+from tests.harness.waiting import PATIENCE_SECONDS, until
 
 B = "bad-input"
 HELD = "cairn_download_budget_used_bytes"

@@ -2,9 +2,9 @@
 import os
 import re
 
-from tests.clients.lib.counter import true
-from tests.clients.lib.paths import python_path
-from tests.clients.lib.process import run as execute
+from tests.harness.counter import true
+from tests.harness.paths import python_path
+from tests.harness.process import run as execute
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 

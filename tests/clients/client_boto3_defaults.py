@@ -1,7 +1,7 @@
 """boto3 with no signature version given, which presigns with version 2, in every addressing style: boto_defaults.py, with the botocore of
 Debian and the current one."""
 from tests.clients import client_awscli_current, client_boto3
-from tests.clients.lib.paths import python_path
+from tests.harness.paths import python_path
 
 DOMAIN = "s3.cairn.test"
 SERVER_ARGS = ["--domain", DOMAIN]

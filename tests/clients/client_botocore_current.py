@@ -1,6 +1,6 @@
 """The same cases with the current botocore that the current aws-cli carries: new checksums and trailers by default."""
 from tests.clients import client_awscli_current, client_boto3
-from tests.clients.lib.paths import python_path
+from tests.harness.paths import python_path
 
 
 def run(server, counter):

@@ -4,9 +4,9 @@ import os
 import re
 import subprocess
 
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.process import run as execute
-from tests.clients.lib.pypi import environment
+from tests.harness.counter import equal, true
+from tests.harness.process import run as execute
+from tests.harness.pypi import environment
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 PACKAGES = ["deltalake==1.6.6", "arro3-core==0.9.1"]

@@ -4,9 +4,9 @@ import os
 import re
 import subprocess
 
-from tests.clients.lib.counter import NotApplicable, Skip, true
-from tests.clients.lib.process import need
-from tests.clients.lib.server import ROOT
+from tests.harness.counter import NotApplicable, Skip, true
+from tests.harness.process import need
+from tests.harness.server import ROOT
 
 PACKAGE = "github.com/docker/distribution/registry/storage/driver/s3-aws"
 CACHE = os.path.join(ROOT, "build", "clients")

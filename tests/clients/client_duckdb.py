@@ -1,8 +1,8 @@
 """DuckDB reads inventories."""
 import os
 
-from tests.clients.lib.inventory_readers import read_back
-from tests.clients.lib.pypi import environment
+from tests.harness.inventory_readers import read_back
+from tests.harness.pypi import environment
 
 PACKAGES = ["duckdb==2.0.1"]
 TYPES = {"text": "VARCHAR", "truth": "BOOLEAN", "count": "BIGINT", "time": "TIMESTAMP WITH TIME ZONE"}

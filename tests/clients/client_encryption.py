@@ -5,13 +5,13 @@ import re
 import subprocess
 
 from tests.clients import client_boto3_newest, client_rclone_current
-from tests.clients.lib.conda import programs
-from tests.clients.lib.counter import Skip, equal, true
-from tests.clients.lib.paths import python_path
-from tests.clients.lib.process import fill_tree, need, run as execute, same_tree
-from tests.clients.lib.pypi import environment
-from tests.clients.lib.s3http import md5_base64
-from tests.clients.lib.sealed import CUSTOMER, KEY, kms_key, stored_as
+from tests.harness.conda import programs
+from tests.harness.counter import Skip, equal, true
+from tests.harness.paths import python_path
+from tests.harness.process import fill_tree, need, run as execute, same_tree
+from tests.harness.pypi import environment
+from tests.harness.s3http import md5_base64
+from tests.harness.sealed import CUSTOMER, KEY, kms_key, stored_as
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TLS = True

@@ -2,8 +2,8 @@
 import os
 import re
 
-from tests.clients.lib.counter import Skip
-from tests.clients.lib.process import need, run as execute
+from tests.harness.counter import Skip
+from tests.harness.process import need, run as execute
 
 SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "fog", "fog.rb")
 

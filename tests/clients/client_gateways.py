@@ -7,11 +7,11 @@ import signal
 import threading
 import time
 
-from tests.clients.lib import latency
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.s3http import Broken, quote
-from tests.clients.lib.server import ServerFailed, read_metric
-from tests.clients.lib.waiting import until
+from tests.harness import latency
+from tests.harness.counter import equal, true
+from tests.harness.s3http import Broken, quote
+from tests.harness.server import ServerFailed, read_metric
+from tests.harness.waiting import until
 
 B = "two-gateways"
 VOTERS = 3

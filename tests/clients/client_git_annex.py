@@ -7,8 +7,8 @@ import os
 import socket
 import threading
 
-from tests.clients.lib.counter import NeedsPrivilege, true
-from tests.clients.lib.process import need, run as execute
+from tests.harness.counter import NeedsPrivilege, true
+from tests.harness.process import need, run as execute
 
 SERVER_ARGS = ["--any-region"]
 

@@ -5,10 +5,10 @@ import shutil
 import subprocess
 import tempfile
 
-from tests.clients.lib.conda import CACHE
-from tests.clients.lib.counter import Skip, true
-from tests.clients.lib.process import need, run as execute
-from tests.clients.lib.sealed import KEY_BASE64, kms_key, stored_as
+from tests.harness.conda import CACHE
+from tests.harness.counter import Skip, true
+from tests.harness.process import need, run as execute
+from tests.harness.sealed import KEY_BASE64, kms_key, stored_as
 
 TLS = True
 VERSION = "3.4.2"

@@ -1,5 +1,5 @@
 """AWS SDK for JavaScript v3: js/sdk.mjs."""
-from tests.clients.lib.npm import cases
+from tests.harness.npm import cases
 
 
 def run(server, counter):

@@ -3,8 +3,8 @@ import os
 import urllib.error
 import urllib.request
 
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.process import need, run as execute
+from tests.harness.counter import equal, true
+from tests.harness.process import need, run as execute
 
 B, KEY = "libs3-b", "dir/ü&=(1).txt"  # of a copy's source it encodes nothing
 

@@ -4,11 +4,11 @@ import os
 import subprocess
 import urllib.request
 
-from tests.clients.lib.conda import programs
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.process import fill_tree, run as execute
-from tests.clients.lib.s3http import S3
-from tests.clients.lib.waiting import until
+from tests.harness.conda import programs
+from tests.harness.counter import equal, true
+from tests.harness.process import fill_tree, run as execute
+from tests.harness.s3http import S3
+from tests.harness.waiting import until
 
 NOT_YET = {  # verb: what Cairn says of it
     ("admin", "config", "get", "m", "compression"): "cairn.ini",

@@ -5,9 +5,9 @@ import re
 import subprocess
 import tempfile
 
-from tests.clients.lib.counter import NotApplicable, Skip, true
-from tests.clients.lib.process import need
-from tests.clients.lib.server import ROOT
+from tests.harness.counter import NotApplicable, Skip, true
+from tests.harness.process import need
+from tests.harness.server import ROOT
 
 SOURCE = "/usr/share/gocode/src/github.com/minio/minio-go/v7/functional_tests.go"
 CACHE = os.path.join(ROOT, "build", "clients")

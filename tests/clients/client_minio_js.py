@@ -1,5 +1,5 @@
 """minio-js: minio_js/minio.mjs."""
-from tests.clients.lib.npm import cases
+from tests.harness.npm import cases
 
 
 def run(server, counter):

@@ -5,9 +5,9 @@ import os
 import re
 import time
 
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.process import fill_tree, need, run as execute, same_tree
-from tests.clients.lib.s3http import crc32_base64, md5_base64
+from tests.harness.counter import equal, true
+from tests.harness.process import fill_tree, need, run as execute, same_tree
+from tests.harness.s3http import crc32_base64, md5_base64
 
 SERVER_ARGS = ["--bucket-etag", "opaque"]
 OPAQUE = re.compile(r'"[0-9a-f]{16}0{16}-(\d+)"')

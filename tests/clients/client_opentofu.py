@@ -4,10 +4,10 @@ import json
 import os
 import subprocess
 
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.gomod import build, program
-from tests.clients.lib.process import run as execute
-from tests.clients.lib.waiting import until
+from tests.harness.counter import equal, true
+from tests.harness.gomod import build, program
+from tests.harness.process import run as execute
+from tests.harness.waiting import until
 
 NAME, VERSION, PACKAGE = "tofu", "v1.11.0", "github.com/opentofu/opentofu/cmd/tofu"
 REPLACE = ["github.com/hashicorp/hcl/v2 v2.20.1 => github.com/opentofu/hcl/v2 v2.20.2-0.20251021132045-587d123c2828"]  # as its go.mod

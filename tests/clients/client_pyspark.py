@@ -1,9 +1,9 @@
 """Spark, and so Parquet's own Java library, reads inventories."""
 import os
 
-from tests.clients.lib.conda import programs
-from tests.clients.lib.inventory_readers import read_back
-from tests.clients.lib.process import need
+from tests.harness.conda import programs
+from tests.harness.inventory_readers import read_back
+from tests.harness.process import need
 
 TYPES = {"text": "string", "truth": "boolean", "count": "bigint", "time": "timestamp"}
 

@@ -5,9 +5,9 @@ RANDOM_SEED=n repeats a run, RANDOM_REQUESTS=n makes a long one."""
 import os
 import random
 
-from tests.clients.lib import auth_routes
-from tests.clients.lib.counter import equal
-from tests.clients.lib.s3http import Broken, crc32_base64, md5_base64, quote
+from tests.harness import auth_routes
+from tests.harness.counter import equal
+from tests.harness.s3http import Broken, crc32_base64, md5_base64, quote
 
 BUCKETS = ("random-a", "random-b")
 KEYS = ("k", "k", "k", "k2", "d/e", "a%20b")

@@ -3,8 +3,8 @@ import datetime
 import os
 import time
 
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.process import fill_tree, need, run as execute, same_tree
+from tests.harness.counter import equal, true
+from tests.harness.process import fill_tree, need, run as execute, same_tree
 
 
 def run(server, counter):

@@ -2,9 +2,9 @@
 import os
 import xml.etree.ElementTree
 
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.process import fill_tree, need, run as execute, same_tree
-from tests.clients.lib.s3http import md5_base64
+from tests.harness.counter import equal, true
+from tests.harness.process import fill_tree, need, run as execute, same_tree
+from tests.harness.s3http import md5_base64
 
 RETENTION = b"""<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>
 <Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>"""

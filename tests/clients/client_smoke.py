@@ -2,7 +2,7 @@
 import hashlib
 import os
 
-from tests.clients.lib.counter import equal, true
+from tests.harness.counter import equal, true
 
 
 def run(server, counter):

@@ -3,9 +3,9 @@ away again. Both programs come from conda-forge (350 MB)."""
 import glob
 import os
 
-from tests.clients.lib.conda import programs
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.process import run as execute
+from tests.harness.conda import programs
+from tests.harness.counter import equal, true
+from tests.harness.process import run as execute
 
 B = "tofu-aws"
 PROVIDER = "terraform-provider-aws"

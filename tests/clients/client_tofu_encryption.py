@@ -4,9 +4,9 @@ import json
 import os
 
 from tests.clients.client_tofu_aws import CONFIGURATION, fetch
-from tests.clients.lib.counter import equal
-from tests.clients.lib.process import run as execute
-from tests.clients.lib.sealed import KEY_BASE64, kms_key, stored_as
+from tests.harness.counter import equal
+from tests.harness.process import run as execute
+from tests.harness.sealed import KEY_BASE64, kms_key, stored_as
 
 TLS = True
 BACKEND = """

@@ -6,10 +6,10 @@
 import sys
 
 from tests.clients import recipes_files as files, recipes_postgresql as postgresql, recipes_tables as tables
-from tests.clients.lib.counter import Counter, choose, equal
-from tests.clients.lib.recipe import Recipe, sections
-from tests.clients.lib.server import Server
-from tests.clients.lib.tls_server import TlsServer
+from tests.harness.counter import Counter, choose, equal
+from tests.harness.recipe import Recipe, sections
+from tests.harness.server import Server
+from tests.harness.tls_server import TlsServer
 
 CASES = {"pgBackRest": postgresql.pgbackrest, "barman-cloud": postgresql.barman_cloud, "duplicity": files.duplicity,
          "Litestream": files.litestream, "Docker registry": files.docker_registry, "s3fs": files.s3fs, "SFTP": files.sftp,

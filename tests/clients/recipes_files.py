@@ -8,11 +8,11 @@ import sqlite3
 import urllib.request
 from contextlib import closing
 
-from tests.clients.lib import conda, debian
-from tests.clients.lib.counter import NeedsPrivilege, equal, true
-from tests.clients.lib.ports import free_ports
-from tests.clients.lib.process import fill_tree, need, same_tree
-from tests.clients.lib.waiting import until
+from tests.harness import conda, debian
+from tests.harness.counter import NeedsPrivilege, equal, true
+from tests.harness.ports import free_ports
+from tests.harness.process import fill_tree, need, same_tree
+from tests.harness.waiting import until
 
 SIZES = [0, 1, 70_000, 30 << 20]  # the last makes clients use multipart uploads
 

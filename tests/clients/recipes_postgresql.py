@@ -3,11 +3,11 @@ import contextlib
 import os
 import shutil
 
-from tests.clients.lib import debian
-from tests.clients.lib.counter import equal
-from tests.clients.lib.ports import free_ports
-from tests.clients.lib.process import need
-from tests.clients.lib.waiting import until
+from tests.harness import debian
+from tests.harness.counter import equal
+from tests.harness.ports import free_ports
+from tests.harness.process import need
+from tests.harness.waiting import until
 
 NOBODY = 65534
 DIGEST = "SELECT count(*), md5(string_agg(note, '' ORDER BY id)) FROM notes"

@@ -3,9 +3,9 @@
 import os
 
 from tests.clients import client_duckdb
-from tests.clients.lib import conda, iceberg, pypi
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.process import need
+from tests.harness import conda, iceberg, pypi
+from tests.harness.counter import equal, true
+from tests.harness.process import need
 
 ROWS = 100_000
 CHDB = """

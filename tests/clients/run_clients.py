@@ -13,10 +13,10 @@ python3 runs this, because Debian's boto3 belongs to it. CAIRN_BINARY names anot
 import importlib
 import sys
 
-from tests.clients.lib.balanced import Balanced, haproxy
-from tests.clients.lib.counter import Counter, choose, equal
-from tests.clients.lib.server import Server
-from tests.clients.lib.tls_server import TlsServer
+from tests.harness.balanced import Balanced, haproxy
+from tests.harness.counter import Counter, choose, equal
+from tests.harness.server import Server
+from tests.harness.tls_server import TlsServer
 
 ORDER = ["smoke", "bad_input", "auth_matrix", "random_requests", "boto3", "boto3_defaults", "boto3_newest", "botocore_current",
          "awscli", "awscli_current", "awscli_features", "js", "s3cmd", "rclone", "rclone_current", "restic", "git_annex", "delta",

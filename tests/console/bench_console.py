@@ -15,11 +15,11 @@ import time
 from pathlib import Path
 from typing import Any
 
-from tests.clients.lib.server import binary
+from tests.bench import document
 from tests.console.console_world import ROOT, World, equal, launch, true
 from tests.console.files_page import BUCKET, button, drop, names, with_bucket
 from tests.console.plain_tab import PlainTab
-from tests.bench import document
+from tests.harness.server import binary
 
 TAB_MB_MAX = 500
 SEARCH_TAB_MB_MAX = 300

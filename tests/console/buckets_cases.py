@@ -4,8 +4,8 @@ import http.server
 import json
 import threading
 
-from tests.clients.lib.s3http import S3, md5_base64, quote
 from tests.console.console_world import equal, expect, run_cases, true, until
+from tests.harness.s3http import S3, md5_base64, quote
 
 HOSTILE = "<img src=x onerror=alert(1)>\"'\u202e"
 MINIMUM_SIZE = "x-amz-transition-default-minimum-object-size"

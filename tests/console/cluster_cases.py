@@ -5,8 +5,8 @@ import os
 import re
 import shutil
 
-from tests.clients.lib.s3http import S3
 from tests.console.console_world import equal, expect, run_cases, true, until
+from tests.harness.s3http import S3
 
 CONTENT = bytes(range(256)) * 4096
 OBJECT_COUNT = 8

@@ -10,9 +10,9 @@ from botocore.auth import S3SigV4Auth, S3SigV4QueryAuth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from tests.clients.lib.counter import equal
-from tests.clients.lib.s3http import Response
-from tests.clients.lib.waiting import until
+from tests.harness.counter import equal
+from tests.harness.s3http import Response
+from tests.harness.waiting import until
 
 ROOT = Path(__file__).resolve().parents[2]
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}

@@ -1,11 +1,11 @@
 """The test suites' real server and real cluster, with what a browser case needs from either."""
 import json
 
-from tests.clients.lib.counter import true
-from tests.clients.lib.s3http import S3
-from tests.clients.lib.server import Server
-from tests.server.cluster import Cluster
-from tests.server.loopback_machines import KEYS, LoopbackMachines
+from tests.cluster.cluster import Cluster
+from tests.harness.counter import true
+from tests.harness.loopback_machines import KEYS, LoopbackMachines
+from tests.harness.s3http import S3
+from tests.harness.server import Server
 
 
 class Store:

@@ -7,11 +7,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.clients.lib import pypi
-from tests.clients.lib.counter import Counter, Skip, choose, equal, true
-from tests.clients.lib.waiting import PATIENCE_SECONDS, until
 from tests.console.console_stores import ClusterStore, MachinesStore, ServerStore
-from tests.server import server_world
+from tests.harness import pypi, server_world
+from tests.harness.counter import Counter, Skip, choose, equal, true
+from tests.harness.waiting import PATIENCE_SECONDS, until
 
 ROOT = Path(__file__).resolve().parents[2]
 __all__ = ["ROOT", "equal", "expect", "run_cases", "true", "until"]

@@ -6,11 +6,11 @@
 import zipfile
 from pathlib import Path
 
-from tests.clients.lib.s3http import S3
+from tests.caching.proxies import Nginx
 from tests.console.console_client import Console, busy_application, fetch
 from tests.console.console_world import equal, expect, run_cases
 from tests.console.files_page import BUCKET, button, choose, dialog, link, picture, with_bucket
-from tests.edge.proxies import Nginx
+from tests.harness.s3http import S3
 
 OUTSIDE = "127.0.0.2"  # The server does not listen here, as it does not on the host of its container.
 NO_ADDRESS = "This browser cannot use the S3 address"

@@ -9,10 +9,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.clients.lib import pypi
-from tests.clients.lib.counter import Skip
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.harness import pypi
+from tests.harness.counter import Skip
+from tests.harness.ports import free_port
+from tests.harness.waiting import PATIENCE_SECONDS, until
 
 MARIONETTE = "marionette_driver==3.8.0"
 SECONDS = int(os.environ.get("CAIRN_CONSOLE_PATIENCE", PATIENCE_SECONDS))

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from tests.console.files_page import BUCKET, picture
 from tests.console.firefox import Firefox
-from tests.server.server_world import equal, has, run_cases, until
+from tests.harness.server_world import equal, has, run_cases, until
 
 FILES = {"dot.png": picture(), "large": bytes(17 << 20)}
 

@@ -8,13 +8,13 @@ import re
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from tests.clients.lib.s3http import S3
 from tests.console.console_client import Console, busy_application, fetch
 from tests.console.port import BEHIND_PROXY, as_root, as_user, url_of
+from tests.harness.s3http import S3
+from tests.harness.server_world import equal, has, run_cases, true, until
 from tests.iam.federation_world import Slapd, lake, ldap, web
 from tests.iam.iam_world import Caller, allow, outcome, verb
-from tests.server.from_minio import token
-from tests.server.server_world import equal, has, run_cases, true, until
+from tests.minio.from_minio import token
 
 FREE_FAILURES = 10
 

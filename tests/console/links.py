@@ -11,12 +11,12 @@ from unittest import mock
 
 import botocore.auth
 
+from tests.cluster.cluster import with_cluster
 from tests.console.console_client import ROOT, Console, fetch
 from tests.console.port import as_root, as_user, url_of
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.iam.federation_world import lake
 from tests.iam.iam_world import allow, policy, verb
-from tests.server.cluster import with_cluster
-from tests.server.server_world import equal, has, run_cases, true
 
 
 def share(console, key, **params):

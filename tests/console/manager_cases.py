@@ -6,11 +6,11 @@ import zipfile
 from pathlib import Path
 from typing import Any
 
-from tests.clients.lib.s3http import S3
 from tests.console.console_client import fetch
 from tests.console.console_world import World, equal, expect, run_cases, until
 from tests.console.files_page import BUCKET, button, choose, dialog, downloaded, link, names, pick, uploads, with_bucket
 from tests.console.files_roles import HOME, Role, for_each_role, prefix_statements, role_of, tenant_of
+from tests.harness.s3http import S3
 from tests.iam.iam_world import allow, member, policy
 
 # A listing of 60,000 keys whose sizes grow. With `window.holdAt`, the page that begins there never arrives.

@@ -7,8 +7,8 @@ import io
 import json
 import zipfile
 
-from tests.clients.lib.s3http import S3
 from tests.console.console_world import equal, expect, run_cases
+from tests.harness.s3http import S3
 
 
 def button(scope, name):

@@ -5,10 +5,10 @@ import datetime
 from collections.abc import Callable
 from typing import Any
 
-from tests.clients.lib.s3http import md5_base64
 from tests.console.console_world import World, equal, expect, run_cases, true, until
 from tests.console.files_page import BUCKET, button, choose, dialog, downloaded, link, names, with_bucket
 from tests.console.files_roles import HOME, Role, for_each_role, role_of
+from tests.harness.s3http import md5_base64
 
 DRESSED = {"ContentType": "text/x-plan", "CacheControl": "max-age=60", "Metadata": {"stage": "draft"}, "Tagging": "team=legal",
            "ServerSideEncryption": "AES256"}

@@ -6,8 +6,8 @@ import json
 import re
 import subprocess
 
-from tests.clients.lib.s3http import S3
 from tests.console.console_world import ROOT, equal, expect, run_cases, true, until
+from tests.harness.s3http import S3
 
 MIB = 1 << 20
 BUCKETS = ("backups", "photos", "warehouse", "logs", "models", "website", "invoices")

@@ -17,14 +17,14 @@ from unittest import mock
 
 import botocore.auth
 
-from tests.clients.lib.ports import free_ports
+from tests.caching.proxies import Nginx
+from tests.cluster.cluster import with_cluster
 from tests.console.console_client import ROOT, Console, fetch
-from tests.edge.proxies import Nginx
+from tests.harness.ports import free_ports
+from tests.harness.server_world import equal, has, run_cases, true, until
 from tests.iam.federation_world import PEOPLE, Slapd, lake, policy_make, readable, written
 from tests.iam.iam_world import Caller, allow, outcome, policy, trust, verb
 from tests.iam.mock_issuer import CLIENT, MockIssuer, text_of
-from tests.server.cluster import with_cluster
-from tests.server.server_world import equal, has, run_cases, true, until
 
 BROWSER = {"Accept": "text/html,*/*", "User-Agent": "Mozilla/5.0"}
 HOUR_MS = 3600_000

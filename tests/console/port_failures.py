@@ -6,11 +6,11 @@
 import json
 import shutil
 
-from tests.clients.lib import past_program
+from tests.cluster.cluster import with_cluster
 from tests.console.console_client import Console
 from tests.console.port import as_root
-from tests.server.cluster import with_cluster
-from tests.server.server_world import equal, has, run_cases, until
+from tests.harness import past_program
+from tests.harness.server_world import equal, has, run_cases, until
 
 RELEASED = "34b47c5"
 

@@ -9,11 +9,11 @@ import subprocess
 import time
 from pathlib import Path
 
+from tests.caching.proxies import Nginx
 from tests.console.console_world import LAN_HOST, ROOT, equal, expect, run_cases, true, until
-from tests.edge.proxies import Nginx
+from tests.harness import server_world
 from tests.iam.federation_world import PEOPLE, Slapd
 from tests.iam.mock_issuer import CLIENT, MockIssuer
-from tests.server import server_world
 
 LOAD_MARK = "performance.timeOrigin"  # It changes when the page is loaded again.
 

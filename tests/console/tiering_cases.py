@@ -3,9 +3,9 @@
 
     tests/console/tiering_cases.py [CASE...]
 """
-from tests.clients.lib.waiting import until
 from tests.console.console_world import expect, run_cases
 from tests.console.files_page import BUCKET, button, choose, dialog, link, with_bucket
+from tests.harness.waiting import until
 
 
 def add_classes(world, page):

@@ -5,9 +5,9 @@ import shutil
 import subprocess
 import threading
 
-from tests.clients.lib.process import need
-from tests.clients.lib.waiting import until
 from tests.durability.faults_common import MIB, Broken, Server, ServerFailed, equal, is_root, mount_tmpfs, seeded, true, unmount
+from tests.harness.process import need
+from tests.harness.waiting import until
 
 BUCKET = "loss"
 SIZES = [0, 1, 4096, 30000, 300000, 2 * MIB, 9 * MIB + 5]

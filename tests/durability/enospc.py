@@ -2,8 +2,8 @@
 import hashlib
 import os
 
-from tests.clients.lib.waiting import until
 from tests.durability.faults_common import MIB, Server, equal, mount_tmpfs, seeded, true, unmount
+from tests.harness.waiting import until
 
 BUCKET = "full"
 DISK_MIB = 160

@@ -4,9 +4,9 @@ import random
 import subprocess
 import time
 
-from tests.clients.lib.counter import Counter, NeedsPrivilege, Skip, equal, true  # noqa: F401
-from tests.clients.lib.s3http import Broken, S3  # noqa: F401
-from tests.clients.lib.server import Server, ServerFailed  # noqa: F401
+from tests.harness.counter import Counter, NeedsPrivilege, Skip, equal, true  # noqa: F401
+from tests.harness.s3http import Broken, S3  # noqa: F401
+from tests.harness.server import Server, ServerFailed  # noqa: F401
 
 MIB = 1 << 20
 

@@ -12,8 +12,8 @@ import re
 import time
 from pathlib import Path
 
-from tests.clients.lib.waiting import until
 from tests.durability.faults_common import Broken, MIB, S3, Server, ServerFailed, seeded, size_of, true
+from tests.harness.waiting import until
 
 WRITERS = 4
 KEYS = 12  # of a writer: overwritten again and again

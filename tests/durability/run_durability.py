@@ -8,8 +8,8 @@ NAME: kill9 disk_loss enospc corruption inject (default: all). CAIRN_SEED replay
 import argparse
 import importlib
 
-from tests.clients.lib.counter import choose
 from tests.durability.faults_common import Counter
+from tests.harness.counter import choose
 
 PROGRAMS = ["kill9", "disk_loss", "corruption", "enospc", "inject"]
 

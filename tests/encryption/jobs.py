@@ -11,15 +11,15 @@ import hashlib
 import json
 import os
 
-from tests.clients.lib.inventories import configure, csv_rows, delivered
-from tests.clients.lib.waiting import until
 from tests.encryption.jobs_world import CUSTOMER, HELD, begin, key_make, put, same, segment_bytes, shapes, smalls
 from tests.encryption.sse_world import MIB, PLAIN, S3_MODE, UNIT, b64, default_put, document_put, files_with, kms_modes, ok, told
-from tests.server.inventory import ended
-from tests.server.jobs import ask, batch, codes, counts, extents, list_write, moment, report_lines, tags_of
-from tests.server.lifecycle import class_of, rule, rules_put, versioned, versions
-from tests.server.packing import clean, packed
-from tests.server.server_world import equal, has, run_cases, true
+from tests.harness.inventories import configure, csv_rows, delivered
+from tests.harness.server_world import equal, has, run_cases, true
+from tests.harness.waiting import until
+from tests.jobs.inventory import ended
+from tests.jobs.jobs import ask, batch, codes, counts, extents, list_write, moment, report_lines, tags_of
+from tests.jobs.lifecycle import class_of, rule, rules_put, versioned, versions
+from tests.upkeep.packing import clean, packed
 
 PACKED = 40 if os.environ.get("CAIRN_PACKED") else 0  # objects of each mode
 

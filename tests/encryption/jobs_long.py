@@ -11,14 +11,14 @@ import os
 import random
 import time
 
-from tests.clients.lib.inventories import configure, delivered
-from tests.clients.lib.waiting import until
+from tests.backup.backup import Site, fsck_clean, metric, packed, salvaged
+from tests.cluster.cluster import fill, pattern, with_cluster
 from tests.encryption.jobs import ask, batch, counts
 from tests.encryption.jobs_world import begin, key_make, put, same, segment_bytes, shapes, smalls
 from tests.encryption.sse_world import MIB, PLAIN, S3_MODE, Mode, default_put, kms_modes, ok, told
-from tests.server.backup import Site, fsck_clean, metric, packed, salvaged
-from tests.server.cluster import fill, pattern, with_cluster
-from tests.server.server_world import equal, run_cases, true
+from tests.harness.inventories import configure, delivered
+from tests.harness.server_world import equal, run_cases, true
+from tests.harness.waiting import until
 
 
 def killed_in_a_rotation(world):

@@ -3,10 +3,10 @@
 import hashlib
 import os
 
+from tests.cluster.cluster import pattern
 from tests.encryption.jobs import ask
 from tests.encryption.sse_world import MIB, PROXIED, UNIT, Upload, b64, customer_mode, ok, told
-from tests.server.cluster import pattern
-from tests.server.server_world import equal
+from tests.harness.server_world import equal
 
 CUSTOMER = customer_mode("jobs")
 HELD = {"x-amz-object-lock-legal-hold": "ON"}

@@ -11,12 +11,12 @@ import os
 import signal
 import subprocess
 
-from tests.clients.lib.process import freeze
-from tests.clients.lib.waiting import until
+from tests.cluster.cluster import Cluster
 from tests.encryption.kms_world import complaint, file_of, get, kms_of, lake, metric, put, raw
+from tests.harness.process import freeze
+from tests.harness.server_world import ROOT, equal, has, run_cases, true
+from tests.harness.waiting import until
 from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, member, outcome, policy, root_of, tenant, user, verb
-from tests.server.cluster import Cluster
-from tests.server.server_world import ROOT, equal, has, run_cases, true
 
 DAY_S = 86400
 OF_ACCOUNT = allow("kms:*", Principal={"AWS": ROOT_ACCOUNT})
@@ -354,7 +354,7 @@ resource "aws_kms_alias" "state" {
 
 
 def opentofu_makes_a_key(world):
-    from tests.code.providers import execute, tofu_install
+    from tests.as_code.providers import execute, tofu_install
     up = world.up(world.dirs(1))
     boss, folder = tenant(up, "acme"), world.dir("tofu")
     program = tofu_install(folder)

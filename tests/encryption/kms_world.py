@@ -10,8 +10,8 @@ import botocore.awsrequest
 import botocore.credentials
 import botocore.exceptions
 
+from tests.harness.server_world import true
 from tests.iam.iam_world import root_of
-from tests.server.server_world import true
 
 
 def kms_of(who):

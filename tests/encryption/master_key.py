@@ -20,14 +20,14 @@ import threading
 import urllib.parse
 from pathlib import Path
 
-from tests.clients.lib.waiting import until
+from tests.cluster.cluster import BINARY, with_cluster  # isort: skip
+from tests.cluster.voters import leader_of, metadata_list, voters_of  # isort: skip
 from tests.encryption.open_credentials import Locked, key_of_file, open_credentials
 from tests.encryption.sse_world import PROXIED, SSE, customer
 from tests.encryption.transit_mock import TransitMock
 from tests.golden.sets import Set
-from tests.server.cluster import BINARY, with_cluster  # isort: skip
-from tests.server.server_world import ROOT, NeedsPrivilege, Skip, equal, has, run_cases, true  # isort: skip
-from tests.server.voters import leader_of, metadata_list, voters_of  # isort: skip
+from tests.harness.server_world import ROOT, NeedsPrivilege, Skip, equal, has, run_cases, true  # isort: skip
+from tests.harness.waiting import until
 
 BODY = b"sealed under the cluster key " * 20000
 

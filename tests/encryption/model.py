@@ -11,7 +11,7 @@ import random
 
 from tests.encryption.sse_world import (MIB, PLAIN, PROXIED, S3_MODE, UNIT, Upload, copy, customer_mode, key_create, kms_modes, ok, told,
                                         update)
-from tests.server.server_world import equal, run_cases, true
+from tests.harness.server_world import equal, run_cases, true
 
 SEED = int(os.environ.get("CAIRN_SEED", "1"))
 STEPS = int(os.environ.get("CAIRN_STEPS", "150"))

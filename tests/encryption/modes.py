@@ -10,10 +10,10 @@ import re
 import shutil
 import zlib
 
-from tests.clients.lib.waiting import until
 from tests.encryption.sse_world import (MIB, PLAIN, PROXIED, S3_MODE, SSE, UNIT, Upload, b64, bytes_of, copy, customer, customer_mode,
                                         default_put, document_put, files_with, key_create, kms_modes, ok, refused, told, update)
-from tests.server.server_world import equal, run_cases, true
+from tests.harness.server_world import equal, run_cases, true
+from tests.harness.waiting import until
 
 EXTENT = 1024 * UNIT
 MINE, OTHER = customer_mode("mine"), customer_mode("other")

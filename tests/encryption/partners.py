@@ -16,16 +16,16 @@ import types
 
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from tests.clients.lib.conda import programs
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.s3http import S3
-from tests.clients.lib.waiting import until
 from tests.encryption.sse_world import (MIB, PLAIN, PROXIED, S3_MODE, SSE, UNIT, Mode, Upload, b64, bytes_of, copy, customer_mode,
                                         default_put, files_with, key_create, kms_modes, ok, refused, told, update)
-from tests.events.replica_world import Link, Store, client, replicate, rule, rules_put, status, versioned
-from tests.events.sites import join, reached
-from tests.server.packing import metric
-from tests.server.server_world import crc32c, equal, has, run_cases, true
+from tests.harness.conda import programs
+from tests.harness.ports import free_port
+from tests.harness.s3http import S3
+from tests.harness.server_world import crc32c, equal, has, run_cases, true
+from tests.harness.waiting import until
+from tests.replication.replica_world import Link, Store, client, replicate, rule, rules_put, status, versioned
+from tests.sites.sites import join, reached
+from tests.upkeep.packing import metric
 
 CUSTOMER = customer_mode("customer")
 WORDS = b"to be read by nobody"

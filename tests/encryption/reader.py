@@ -13,8 +13,8 @@ from pathlib import Path
 
 from tests.encryption.open_object import Store
 from tests.encryption.sse_world import MIB, PLAIN, PROXIED, S3_MODE, SSE, UNIT, Upload, b64, copy, customer_mode, kms_modes, ok
-from tests.server.packing import packed
-from tests.server.server_world import Counter, Skip, World, equal, has, listing, true
+from tests.harness.server_world import Counter, Skip, World, equal, has, listing, true
+from tests.upkeep.packing import packed
 
 READER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "open_object.py")
 CUSTOMER = customer_mode("reader")

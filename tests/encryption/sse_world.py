@@ -4,7 +4,7 @@ import hashlib
 import os
 import random
 
-from tests.server.server_world import equal
+from tests.harness.server_world import equal
 
 SSE = "x-amz-server-side-encryption"
 PROXIED = ("--trusted-proxies", "127.0.0.1")

@@ -12,12 +12,12 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from tests.clients.lib.conda import programs
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.waiting import until
 from tests.encryption.kms_world import file_of, get, lake, metric, put
+from tests.harness.conda import programs
+from tests.harness.ports import free_port
+from tests.harness.server_world import equal, has, run_cases, true
+from tests.harness.waiting import until
 from tests.iam.iam_world import root_of, verb
-from tests.server.server_world import equal, has, run_cases, true
 
 RIGHTS = """
 path "transit/datakey/plaintext/cairn" { capabilities = ["update"] }

@@ -14,11 +14,11 @@ import ssl
 import subprocess
 import sys
 
-from tests.clients.lib import gomod
-from tests.clients.lib.counter import equal
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.process import need
-from tests.clients.lib.waiting import until
+from tests.harness import gomod
+from tests.harness.counter import equal
+from tests.harness.ports import free_port
+from tests.harness.process import need
+from tests.harness.waiting import until
 
 KAFKA = "4.1.1"
 PASSWORD = "a password, of the tests"

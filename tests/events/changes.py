@@ -14,11 +14,11 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.waiting import until
 from tests.events import event_world  # noqa: F401 (it puts the other modules on the path)
-from tests.server.quotas import text, user, verb
-from tests.server.server_world import ROOT, Skip, binary, equal, has, run_cases, true
+from tests.harness.ports import free_port
+from tests.harness.server_world import ROOT, Skip, binary, equal, has, run_cases, true
+from tests.harness.waiting import until
+from tests.quotas.quotas import text, user, verb
 
 
 def begin(world, **more):

@@ -5,10 +5,10 @@ import threading
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.waiting import until
-from tests.server.server_world import equal, true
-from tests.server.voters import leader_of
+from tests.cluster.voters import leader_of
+from tests.harness.ports import free_port
+from tests.harness.server_world import equal, true
+from tests.harness.waiting import until
 
 
 class Hook:

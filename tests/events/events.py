@@ -16,12 +16,12 @@ import socket
 import threading
 import time
 
-from tests.clients.lib.s3http import md5_base64
-from tests.clients.lib.waiting import until
+from tests.cluster.cluster import with_cluster
 from tests.events.event_world import Hook, configure, key_of, records_of, rule, through_faults
-from tests.server.cluster import with_cluster
-from tests.server.quotas import text, user, verb
-from tests.server.server_world import equal, has, run_cases, true
+from tests.harness.s3http import md5_base64
+from tests.harness.server_world import equal, has, run_cases, true
+from tests.harness.waiting import until
+from tests.quotas.quotas import text, user, verb
 
 VERSIONED = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 ALL = ("ObjectCreated:*", "ObjectRemoved:*", "ObjectTagging:*", "ObjectAcl:Put", "ObjectRetention:Put", "MultipartUpload:*",

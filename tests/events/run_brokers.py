@@ -8,14 +8,14 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files, CAIRN_WRIT
 import functools
 import os
 
-from tests.clients.lib.conda import programs
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.waiting import until
+from tests.cluster.cluster import with_cluster
 from tests.events.brokers import BROKERS, Amqp, Kafka, Mqtt, Nats, Postgresql
 from tests.events.event_world import Hook, configure, key_of, records_of, rule, through_faults
-from tests.server.cluster import with_cluster
-from tests.server.quotas import text, verb
-from tests.server.server_world import equal, has, run_cases
+from tests.harness.conda import programs
+from tests.harness.ports import free_port
+from tests.harness.server_world import equal, has, run_cases
+from tests.harness.waiting import until
+from tests.quotas.quotas import text, verb
 
 WRITES = int(os.environ.get("CAIRN_WRITES", "10000"))
 

@@ -4,10 +4,10 @@ import hashlib
 import json
 import xml.etree.ElementTree as ElementTree
 
-from tests.clients.lib.query_api import query as call
-from tests.clients.lib.s3http import md5_base64
-from tests.clients.lib.waiting import until
 from tests.golden.sets import S3, equal, pattern, quote, true
+from tests.harness.query_api import query as call
+from tests.harness.s3http import md5_base64
+from tests.harness.waiting import until
 
 PACKED = 48
 TAGGED = 40

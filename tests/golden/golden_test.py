@@ -15,12 +15,12 @@ import subprocess
 import sys
 from unittest import mock
 
-from tests.clients.lib import s3http, scratch
-from tests.clients.lib.counter import Counter, choose
-from tests.clients.lib.server import Server
-from tests.clients.lib.waiting import until
 from tests.golden.features import DOCUMENTS, document, feature_buckets, features_are_there, jobs_go_on
 from tests.golden.sets import HERE, S3, Set, addresses, binary, cairn, equal, ids_of, local_cluster, pattern, quote, true
+from tests.harness import s3http, scratch
+from tests.harness.counter import Counter, choose
+from tests.harness.server import Server
+from tests.harness.waiting import until
 
 
 class Folder:

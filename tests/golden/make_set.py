@@ -17,11 +17,11 @@ import sys
 import tempfile
 import time
 
-from tests.clients.lib.past_program import program_of
-from tests.clients.lib.server import Server
 from tests.golden.features import delete_gone, put_features, put_gone
 from tests.golden.sets import (ACCESS, ADMIN_PORT, HERE, HOST, ROOT, RPC_PORT, S3, SECRET, Set, addresses, binary, equal, ids_of,
                                local_cluster, objects, pack, pattern, quote, true)
+from tests.harness.past_program import program_of
+from tests.harness.server import Server
 
 CERTIFICATE_LIFE_S = 30
 PART_BYTES = 5 << 20

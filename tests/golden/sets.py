@@ -8,10 +8,10 @@ import os
 import subprocess
 import tarfile
 
-from tests.clients.lib.counter import equal, true  # noqa: F401
-from tests.clients.lib.ports import cluster_ports, exclusive
-from tests.clients.lib.s3http import S3, quote
-from tests.clients.lib.server import binary
+from tests.harness.counter import equal, true  # noqa: F401
+from tests.harness.ports import cluster_ports, exclusive
+from tests.harness.s3http import S3, quote
+from tests.harness.server import binary
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))

@@ -10,11 +10,11 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from tests.clients.lib.waiting import until
+from tests.harness.server_world import equal, run_cases
+from tests.harness.waiting import until
 from tests.iam.federation_world import written
 from tests.iam.iam import READS, acme, errors
 from tests.iam.iam_world import Caller, account_of, allow, member, outcome, policy, root_of, tags, trust, verb
-from tests.server.server_world import equal, run_cases
 
 
 def presigned(caller, service, minutes_ago=0, **params):

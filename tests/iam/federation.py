@@ -19,13 +19,13 @@ from cryptography import x509
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
-from tests.clients.lib.waiting import until
+from tests.cluster.cluster import with_cluster
+from tests.harness.server_world import binary, equal, has, run_cases, true
+from tests.harness.waiting import until
 from tests.iam.federation_world import (GROUPS, PEOPLE, SERVICE_PASSWORD, Certificate, Slapd, lake, ldap, policy_make, readable, sts, web,
                                         written)
 from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, user, verb
 from tests.iam.mock_issuer import CLIENT, RSA, MockIssuer, jwk_of, text_of
-from tests.server.cluster import with_cluster
-from tests.server.server_world import binary, equal, has, run_cases, true
 
 BAD, AWAY = "InvalidIdentityToken", "IDPCommunicationError"
 

@@ -13,9 +13,9 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from tests.clients.lib import debian
-from tests.clients.lib.ports import free_ports
-from tests.clients.lib.waiting import until
+from tests.harness import debian
+from tests.harness.ports import free_ports
+from tests.harness.waiting import until
 from tests.iam.iam_world import Caller, allow, outcome, policy, root_of, verb
 
 BASE = "dc=example,dc=org"

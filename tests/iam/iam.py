@@ -7,9 +7,9 @@ import json
 import os
 import re
 
-from tests.clients.lib.waiting import until
+from tests.harness.server_world import equal, run_cases, true
+from tests.harness.waiting import until
 from tests.iam.iam_world import ROOT_ACCOUNT, Caller, account_of, allow, member, outcome, policy, root_of, tags, tenant, trust, user, verb
-from tests.server.server_world import equal, run_cases, true
 
 CANNED = "arn:aws:iam::aws:policy/"
 READS = policy(allow("s3:ListAllMyBuckets"))

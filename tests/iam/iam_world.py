@@ -5,7 +5,7 @@ import boto3
 import botocore.config
 import botocore.exceptions
 
-from tests.server.server_world import equal
+from tests.harness.server_world import equal
 
 ROOT_ACCOUNT = "000000000000"
 SESSION = boto3.session.Session()  # reads each service's model once

@@ -7,11 +7,11 @@ import json
 import os
 import subprocess
 
-from tests.clients.lib import iceberg
-from tests.clients.lib import conda  # isort: skip
-from tests.clients.lib.process import need
+from tests.harness import iceberg
+from tests.harness import conda  # isort: skip
+from tests.harness.process import need
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.iam.iam_world import ROOT_ACCOUNT, allow, policy, root_of
-from tests.server.server_world import equal, has, run_cases, true
 
 WRITER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "lake_writer.py")
 WRITE_S = 900

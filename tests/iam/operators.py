@@ -9,11 +9,11 @@ import re
 import subprocess
 import time
 
-from tests.clients.lib.conda import programs
-from tests.clients.lib.waiting import until
+from tests.cluster.cluster import Cluster
+from tests.harness.conda import programs
+from tests.harness.server_world import ROOT, S3, equal, has, run_cases, true
+from tests.harness.waiting import until
 from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
-from tests.server.cluster import Cluster
-from tests.server.server_world import ROOT, S3, equal, has, run_cases, true
 
 DAY_S = 86400
 

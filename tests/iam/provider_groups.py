@@ -5,12 +5,12 @@ import os
 import uuid
 from unittest import mock
 
-from tests.clients.lib.past_program import program_of
+from tests.harness.past_program import program_of
+from tests.harness.server_world import equal, run_cases
 from tests.iam.federation import issuer_add, refused
 from tests.iam.federation_world import GROUPS, PEOPLE, SERVICE, SERVICE_PASSWORD, Slapd, lake, ldap, policy_make, readable, web
 from tests.iam.iam_world import allow, policy, verb
 from tests.iam.mock_issuer import jwk_of
-from tests.server.server_world import equal, run_cases
 
 ANN, BOB = "arn:aws:s3:::lake/ann/*", "arn:aws:s3:::lake/bob/*"
 IN, NOT_IN = "ForAnyValue:StringEquals", "ForAllValues:StringNotEquals"

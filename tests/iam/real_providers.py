@@ -13,15 +13,15 @@ import subprocess
 import urllib.parse
 import urllib.request
 
-from tests.clients.lib import process
-from tests.clients.lib.conda import programs
-from tests.clients.lib.ports import free_ports
-from tests.clients.lib.waiting import until
+from tests.harness import process
+from tests.harness.conda import programs
+from tests.harness.ports import free_ports
+from tests.harness.server_world import ROOT, binary, equal, has, run_cases, true
+from tests.harness.waiting import until
 from tests.iam.federation_world import GROUPS, PEOPLE, SERVICE, SERVICE_PASSWORD, Slapd, lake, ldap, readable, web, written
 from tests.iam.iam_world import allow, policy, verb
 from tests.iam.mock_issuer import CLIENT, MockIssuer
 from tests.kubernetes.control_plane import ControlPlane
-from tests.server.server_world import ROOT, binary, equal, has, run_cases, true
 
 KEYCLOAK = "26.0.7"
 REALM = {

@@ -6,9 +6,9 @@
 import json
 import time
 
+from tests.cluster.cluster import with_cluster
+from tests.harness.server_world import equal, run_cases, true
 from tests.iam.iam_world import Caller, account_of, allow, member, outcome, policy, root_of, tags, tenant, trust
-from tests.server.cluster import with_cluster
-from tests.server.server_world import equal, run_cases, true
 
 OBJECTS = "arn:aws:s3:::lake/"
 ALL = ["sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"]

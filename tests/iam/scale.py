@@ -10,9 +10,9 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.clients.lib.query_api import query
+from tests.harness.query_api import query
+from tests.harness.server_world import World, equal, true
 from tests.iam.iam_world import ROOT_ACCOUNT, allow, policy, root_of
-from tests.server.server_world import World, equal, true
 
 CALLERS = 4
 

@@ -9,8 +9,8 @@ import string
 import urllib.error
 import urllib.request
 
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
-from tests.server.server_world import equal, has, run_cases, true
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 

@@ -13,13 +13,13 @@ import socket
 import ssl
 import subprocess
 
-from tests.clients.lib import process
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.ports import free_ports
-from tests.clients.lib.waiting import until
+from tests.harness import process
+from tests.harness.counter import equal, true
+from tests.harness.ports import free_ports
+from tests.harness.server_world import has, run_cases
+from tests.harness.waiting import until
 from tests.kubernetes.control_plane import program
 from tests.kubernetes.release import CHART
-from tests.server.server_world import has, run_cases
 
 KEYS = {f"CAIRN_{root}{name}_KEY": value for root in ("", "ROOT_") for name, value in (("ACCESS", "root"), ("SECRET", "root-secret"))}
 HOST = "LocalHost"  # a name that is looked up; "localhost" is known without that

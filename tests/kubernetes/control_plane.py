@@ -14,9 +14,9 @@ import ssl
 import subprocess
 import urllib.request
 
-from tests.clients.lib import conda, process, scratch
-from tests.clients.lib.ports import free_ports
-from tests.clients.lib.waiting import until
+from tests.harness import conda, process, scratch
+from tests.harness.ports import free_ports
+from tests.harness.waiting import until
 
 START_S = 300
 SERVICES = "10.96.0.0/16"

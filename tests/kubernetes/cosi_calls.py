@@ -7,13 +7,13 @@ import os
 import subprocess
 import threading
 
-from tests.clients.lib import process
-from tests.clients.lib.balanced import Balanced
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.ports import free_ports
-from tests.clients.lib.s3http import S3, md5_base64
-from tests.clients.lib.server import Server
-from tests.clients.lib.waiting import until
+from tests.harness import process
+from tests.harness.balanced import Balanced
+from tests.harness.counter import equal, true
+from tests.harness.ports import free_ports
+from tests.harness.s3http import S3, md5_base64
+from tests.harness.server import Server
+from tests.harness.waiting import until
 from tests.kubernetes.cosi_driver import Driver
 
 ALL_SETTINGS = {"objectLock": "true", "retentionMode": "GOVERNANCE", "retentionDays": "3", "quotaSize": "2Ki", "quotaObjects": "5k"}

@@ -5,9 +5,9 @@ import os
 import socket
 import subprocess
 
-from tests.clients.lib import gomod, process
-from tests.clients.lib.server import ROOT
-from tests.clients.lib.waiting import until
+from tests.harness import gomod, process
+from tests.harness.server import ROOT
+from tests.harness.waiting import until
 
 DRIVER_SOURCE = os.path.join(ROOT, "deploy", "cosi")
 PEER_SOURCE = os.path.join(ROOT, "tests", "kubernetes", "cosi_peer")

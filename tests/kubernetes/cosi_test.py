@@ -12,10 +12,10 @@ import re
 import subprocess
 import sys
 
-from tests.clients.lib import process
-from tests.clients.lib.counter import Counter, NeedsPrivilege, equal, true
-from tests.clients.lib.server import ROOT, Server
-from tests.clients.lib.waiting import until
+from tests.harness import process
+from tests.harness.counter import Counter, NeedsPrivilege, equal, true
+from tests.harness.server import ROOT, Server
+from tests.harness.waiting import until
 from tests.kubernetes import cosi_calls
 from tests.kubernetes.control_plane import START_S, ControlPlane, program
 from tests.kubernetes.cosi_driver import DRIVER_SOURCE, PEER_SOURCE, Driver, built, go

@@ -4,8 +4,8 @@ import random
 import threading
 import time
 
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.s3http import Broken
+from tests.harness.counter import equal, true
+from tests.harness.s3http import Broken
 
 CLIENTS = 3
 SIZES = (200, 20_000, 300_000, 1_500_000)  # in the metadata, packed, as copies, in stripes

@@ -3,9 +3,9 @@ import base64
 import json
 import os
 
-from tests.clients.lib.s3http import S3
-from tests.clients.lib.server import ROOT
-from tests.clients.lib.waiting import until
+from tests.harness.s3http import S3
+from tests.harness.server import ROOT
+from tests.harness.waiting import until
 
 CHART = os.path.join(ROOT, "deploy", "helm", "cairn")
 WAIT_S = 900

@@ -15,11 +15,11 @@ import ssl
 import sys
 import time
 
-from tests.clients.lib import process
-from tests.clients.lib.counter import Counter, Skip, equal, true
-from tests.clients.lib.s3http import S3
-from tests.clients.lib.server import ROOT, binary
-from tests.clients.lib.waiting import until
+from tests.harness import process
+from tests.harness.counter import Counter, Skip, equal, true
+from tests.harness.s3http import S3
+from tests.harness.server import ROOT, binary
+from tests.harness.waiting import until
 from tests.kubernetes import schemas
 from tests.kubernetes.chart import EVERYTHING
 from tests.kubernetes.control_plane import START_S, ControlPlane

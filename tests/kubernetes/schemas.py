@@ -3,7 +3,7 @@ import json
 import os
 import subprocess
 
-from tests.clients.lib import gomod
+from tests.harness import gomod
 
 VERSION = "v0.7.0"
 OTHERS_KINDS = "Certificate,ServiceMonitor"  # of cert-manager and the Prometheus operator, which that server does not know

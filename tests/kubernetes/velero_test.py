@@ -14,11 +14,11 @@ import subprocess
 import sys
 import tarfile
 
-from tests.clients.lib import gomod, process
-from tests.clients.lib.counter import Counter, NeedsPrivilege, equal, true
-from tests.clients.lib.ports import free_ports
-from tests.clients.lib.server import Server
-from tests.clients.lib.waiting import until
+from tests.harness import gomod, process
+from tests.harness.counter import Counter, NeedsPrivilege, equal, true
+from tests.harness.ports import free_ports
+from tests.harness.server import Server
+from tests.harness.waiting import until
 from tests.kubernetes.control_plane import PACKAGES, START_S, ControlPlane, program
 
 VERSION, PLUGIN_VERSION = "v1.18.3", "v1.14.3"

@@ -16,9 +16,9 @@ import signal
 import subprocess
 import tarfile
 
-from tests.clients.lib import conda, debian, process
-from tests.clients.lib.counter import NeedsPrivilege
-from tests.clients.lib.waiting import until
+from tests.harness import conda, debian, process
+from tests.harness.counter import NeedsPrivilege
+from tests.harness.waiting import until
 from tests.kubernetes.control_plane import START_S, program
 
 API = "10.200.0.1"

@@ -9,11 +9,11 @@ import tempfile
 import threading
 from pathlib import Path
 
-from tests.clients.lib.counter import equal
-from tests.clients.lib.paths import ROOT
-from tests.clients.lib.waiting import until
 from tests.encryption import open_credentials
 from tests.encryption.transit_mock import TransitMock
+from tests.harness.counter import equal
+from tests.harness.paths import ROOT
+from tests.harness.waiting import until
 from tests.machines.client import BUCKET, STREAMED, Client
 from tests.machines.cluster import ADMIN_PORT
 from tests.machines.founding_cases import refusal

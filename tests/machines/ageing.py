@@ -5,9 +5,9 @@ import statistics
 import time
 from pathlib import Path
 
-from tests.clients.lib.counter import equal
-from tests.clients.lib.s3http import md5_base64, quote
-from tests.clients.lib.waiting import until
+from tests.harness.counter import equal
+from tests.harness.s3http import md5_base64, quote
+from tests.harness.waiting import until
 from tests.machines.client import KIB, MIB, Client, Shape, contents
 from tests.machines.machine import mount_memory
 from tests.machines.overwrites import Overwrites

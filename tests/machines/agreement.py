@@ -1,5 +1,5 @@
 """Compares what a cluster says about itself with what its clients experience, while a fault lasts."""
-from tests.clients.lib.waiting import until
+from tests.harness.waiting import until
 from tests.machines import background, faults
 from tests.machines.client import ONE_CALL, Client
 from tests.machines.load import new_key

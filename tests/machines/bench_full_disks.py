@@ -9,7 +9,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.clients.lib import scratch
+from tests.harness import scratch
 from tests.machines.ageing import age
 from tests.machines.overwrites import MIXES, Overwrites
 from tests.machines.tight_store import MKFS, tight_store

@@ -11,8 +11,8 @@ import os
 import sys
 import time
 
-from tests.clients.lib import latency
-from tests.clients.lib.counter import Skip
+from tests.harness import latency
+from tests.harness.counter import Skip
 from tests.machines.client import ONE_CALL
 from tests.machines.cluster import POSITIONS
 from tests.machines.deployment import running_cluster

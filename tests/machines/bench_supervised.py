@@ -11,7 +11,7 @@ import sys
 import time
 from pathlib import Path
 
-from tests.clients.lib.waiting import until
+from tests.harness.waiting import until
 from tests.machines.client import BUCKET, ONE_CALL, Client
 from tests.machines.supervised import SERVER, children_of, stopped_machines
 from tests.machines.survival import store

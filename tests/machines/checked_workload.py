@@ -3,7 +3,7 @@ import threading
 import time
 
 from tests.chaos import history, linear, workload
-from tests.clients.lib.counter import equal
+from tests.harness.counter import equal
 from tests.machines import background
 from tests.machines.client import MIB, S3_PORT, Client
 from tests.machines.rig import ACCESS_KEY, SECRET_KEY

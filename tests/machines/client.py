@@ -5,8 +5,8 @@ import random
 import time
 import zlib
 
-from tests.clients.lib.s3http import EMPTY, S3, Broken, Response
-from tests.clients.lib.waiting import PATIENCE_SECONDS
+from tests.harness.s3http import EMPTY, S3, Broken, Response
+from tests.harness.waiting import PATIENCE_SECONDS
 from tests.machines.rig import ACCESS_KEY, SECRET_KEY
 
 KIB, MIB = 1 << 10, 1 << 20

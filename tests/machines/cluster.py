@@ -2,7 +2,7 @@
 import json
 import subprocess
 
-from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.harness.waiting import PATIENCE_SECONDS, until
 from tests.machines.client import Client
 from tests.machines.rig import ACCESS_KEY, SECRET_KEY
 from tests.machines.status import Status

@@ -1,8 +1,8 @@
 """Installs a cluster with separate roles on a rig: a storage node and a gateway on each machine, and a voter on the first three."""
 import contextlib
 
-from tests.clients.lib.counter import equal
-from tests.clients.lib.waiting import until
+from tests.harness.counter import equal
+from tests.harness.waiting import until
 from tests.machines.client import BUCKET, S3_PORT, Client
 from tests.machines.cluster import ADMIN_PORT, GATEWAY_ADMIN_PORT, METADATA_PORT, STORAGE_PORT, Cluster
 from tests.machines.rig import Rig

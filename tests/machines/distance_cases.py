@@ -6,8 +6,8 @@ import socket
 import time
 from pathlib import Path
 
-from tests.clients.lib.counter import equal
-from tests.clients.lib.s3http import EMPTY
+from tests.harness.counter import equal
+from tests.harness.s3http import EMPTY
 from tests.machines.client import BUCKET, MIB, Client, Shape
 from tests.machines.cluster import ADMIN_PORT
 from tests.machines.distance import apart

@@ -1,8 +1,8 @@
 """Clusters that accept writes which do not survive the loss of a machine, and say so."""
 import signal
 
-from tests.clients.lib.counter import equal
-from tests.clients.lib.waiting import until
+from tests.harness.counter import equal
+from tests.harness.waiting import until
 from tests.machines import faults, placement
 from tests.machines.client import MIB, ONE_CALL, Client, Shape
 from tests.machines.deployment import running_cluster

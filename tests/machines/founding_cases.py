@@ -5,10 +5,10 @@ import os
 import signal
 import subprocess
 
-from tests.clients.lib import process
-from tests.clients.lib.counter import equal
-from tests.clients.lib.paths import ROOT
-from tests.clients.lib.waiting import until
+from tests.harness import process
+from tests.harness.counter import equal
+from tests.harness.paths import ROOT
+from tests.harness.waiting import until
 from tests.machines.client import S3_PORT, Client
 from tests.machines.cluster import ADMIN_PORT
 from tests.machines.rig import ACCESS_KEY, SECRET_KEY

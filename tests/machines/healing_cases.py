@@ -6,8 +6,8 @@ import signal
 import struct
 import subprocess
 
-from tests.clients.lib.counter import NeedsPrivilege, equal
-from tests.clients.lib.waiting import until
+from tests.harness.counter import NeedsPrivilege, equal
+from tests.harness.waiting import until
 from tests.machines.client import BUCKET, ONE_CALL, S3_PORT, SHAPES, STREAMED, Client
 from tests.machines.cluster import ADMIN_PORT
 from tests.machines.founding_cases import fill_single_server, refusal

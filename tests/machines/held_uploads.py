@@ -3,7 +3,7 @@ import socket
 import threading
 import time
 
-from tests.clients.lib.waiting import until
+from tests.harness.waiting import until
 from tests.machines import background
 from tests.machines.client import MIB, Client
 from tests.machines.load import new_key

@@ -2,7 +2,7 @@
 import contextlib
 import signal
 
-from tests.clients.lib.waiting import until
+from tests.harness.waiting import until
 from tests.machines import faults, placement
 from tests.machines.client import MIB, Shape
 from tests.machines.deployment import running_cluster

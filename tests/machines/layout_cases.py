@@ -1,8 +1,8 @@
 """What each layout of machines, disks and zones tolerates, also when a machine is full or offline."""
 import re
 
-from tests.clients.lib.counter import equal
-from tests.clients.lib.waiting import until
+from tests.harness.counter import equal
+from tests.harness.waiting import until
 from tests.machines import faults, placement
 from tests.machines.client import BUCKET, COPIED, ONE_CALL, STREAMED, Client
 from tests.machines.deployment import running_cluster

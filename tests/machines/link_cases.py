@@ -1,8 +1,8 @@
 """Writes over links that are cut, saturated or faulty."""
 import time
 
-from tests.clients.lib import latency
-from tests.clients.lib.waiting import until
+from tests.harness import latency
+from tests.harness.waiting import until
 from tests.machines import faults, placement
 from tests.machines.client import MIB, ONE_CALL, SHAPES, Shape
 from tests.machines.deployment import running_cluster

@@ -3,7 +3,7 @@ import itertools
 import threading
 import time
 
-from tests.clients.lib.waiting import until
+from tests.harness.waiting import until
 from tests.machines import background
 from tests.machines.client import Client
 

@@ -4,8 +4,8 @@ import shutil
 import signal
 import subprocess
 
-from tests.clients.lib import process
-from tests.clients.lib.waiting import PATIENCE_SECONDS
+from tests.harness import process
+from tests.harness.waiting import PATIENCE_SECONDS
 from tests.machines.network import Network
 
 

@@ -9,7 +9,7 @@ import os
 import secrets
 import time
 
-from tests.clients.lib.counter import Counter
+from tests.harness.counter import Counter
 from tests.machines import rounds
 from tests.machines.chaos_round import ChaosRound
 from tests.machines.checked_workload import CheckedWorkload

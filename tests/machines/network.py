@@ -10,8 +10,8 @@ import subprocess
 import sys
 
 from tests.chaos import packet_links
-from tests.clients.lib.counter import NeedsPrivilege
-from tests.clients.lib.process import need
+from tests.harness.counter import NeedsPrivilege
+from tests.harness.process import need
 
 CLUSTER_NETWORK, CLIENT_NETWORK = "10.72.0", "10.72.1"
 CLUSTER_MTU = 9000

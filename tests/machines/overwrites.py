@@ -5,7 +5,7 @@ import random
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.clients.lib.counter import equal
+from tests.harness.counter import equal
 from tests.machines.client import BUCKET, KIB, MIB, Client, Shape, contents
 
 CLIENT_COUNT = 8

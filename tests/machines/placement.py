@@ -4,7 +4,7 @@ import contextlib
 import dataclasses
 import json
 
-from tests.clients.lib.waiting import until
+from tests.harness.waiting import until
 from tests.machines.client import BUCKET, INLINE, Client
 from tests.machines.cluster import ADMIN_PORT
 

@@ -6,8 +6,8 @@ with packet headers, from the new machine's start until nothing is left to rebui
 """
 import time
 
-from tests.clients.lib.counter import equal
-from tests.clients.lib.waiting import until
+from tests.harness.counter import equal
+from tests.harness.waiting import until
 from tests.machines import placement
 from tests.machines.client import BUCKET, MIB, Client, Shape
 from tests.machines.deployment import join, running_cluster

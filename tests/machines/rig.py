@@ -4,8 +4,8 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from tests.clients.lib import scratch
-from tests.clients.lib.paths import ROOT
+from tests.harness import scratch
+from tests.harness.paths import ROOT
 from tests.machines import network
 from tests.machines.machine import Machine, mount_memory
 

@@ -6,9 +6,9 @@
 import functools
 import sys
 
-from tests.clients.lib.counter import Counter, choose
-from tests.clients.lib.past_program import program_of
-from tests.clients.lib.waiting import until
+from tests.harness.counter import Counter, choose
+from tests.harness.past_program import program_of
+from tests.harness.waiting import until
 from tests.machines.ageing import age
 from tests.machines.client import BUCKET, Client
 from tests.machines.overwrites import Overwrites

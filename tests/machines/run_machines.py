@@ -5,7 +5,7 @@
 """
 import sys
 
-from tests.clients.lib.counter import Counter, choose
+from tests.harness.counter import Counter, choose
 from tests.machines import exemption_cases, interruption_cases, layout_cases, link_cases, status_cases, upgrade_cases
 
 # The upgrades come first: building the earlier release may need the network, which the first rig leaves for good.

@@ -5,8 +5,8 @@ import os
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.clients.lib import past_program
-from tests.clients.lib.counter import Counter, choose, equal
+from tests.harness import past_program
+from tests.harness.counter import Counter, choose, equal
 from tests.machines import faults
 from tests.machines.deployment import running_cluster
 from tests.machines.layout import Layout

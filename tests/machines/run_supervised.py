@@ -5,7 +5,7 @@
 """
 import sys
 
-from tests.clients.lib.counter import Counter, choose
+from tests.harness.counter import Counter, choose
 from tests.machines import access_cases, distance_cases, founding_cases, healing_cases, repair_traffic
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 """What the status and the health checks say about closed ports and machines that are cut off."""
-from tests.clients.lib import latency
-from tests.clients.lib.counter import equal
-from tests.clients.lib.waiting import until
+from tests.harness import latency
+from tests.harness.counter import equal
+from tests.harness.waiting import until
 from tests.machines import agreement, background, faults, placement
 from tests.machines.client import ONE_CALL, Client
 from tests.machines.cluster import STORAGE_PORT

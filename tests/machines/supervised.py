@@ -6,8 +6,8 @@ import json
 import subprocess
 from pathlib import Path
 
-from tests.clients.lib.counter import equal
-from tests.clients.lib.waiting import until
+from tests.harness.counter import equal
+from tests.harness.waiting import until
 from tests.machines.checked_workload import CheckedWorkload
 from tests.machines.client import BUCKET, SHAPES, Client, Shape
 from tests.machines.cluster import ADMIN_PORT, Cluster

@@ -2,7 +2,7 @@
 import contextlib
 import itertools
 
-from tests.clients.lib.waiting import until
+from tests.harness.waiting import until
 from tests.machines import faults, placement
 from tests.machines.client import SHAPES, Client
 from tests.machines.load import new_key

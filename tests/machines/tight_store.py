@@ -6,8 +6,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from tests.clients.lib.counter import NeedsPrivilege
-from tests.clients.lib.waiting import until
+from tests.harness.counter import NeedsPrivilege
+from tests.harness.waiting import until
 from tests.machines.client import MIB, S3_PORT, Client
 from tests.machines.cluster import ADMIN_PORT
 from tests.machines.layout import Layout

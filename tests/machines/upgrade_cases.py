@@ -1,8 +1,8 @@
 """Clusters with crowded stripes, written by the last release that counted only disks. CAIRN_OLD_BINARY saves building it."""
 import os
 
-from tests.clients.lib import past_program
-from tests.clients.lib.counter import equal
+from tests.harness import past_program
+from tests.harness.counter import equal
 from tests.machines import placement
 from tests.machines.client import COPIED, INLINE, NO_ANSWER, ONE_CALL, STREAMED
 from tests.machines.deployment import ROLES, running_cluster

@@ -2,7 +2,7 @@
 import collections
 import time
 
-from tests.clients.lib.counter import true
+from tests.harness.counter import true
 
 
 class Verdicts:

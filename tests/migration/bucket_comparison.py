@@ -3,7 +3,7 @@ import hashlib
 import itertools
 import re
 
-from tests.clients.lib.counter import equal
+from tests.harness.counter import equal
 
 HEADERS = ("ETag", "LastModified", "ContentLength", "ContentType", "CacheControl", "ContentDisposition", "ContentEncoding",
            "ContentLanguage", "Expires", "ObjectLockMode", "ObjectLockRetainUntilDate", "ObjectLockLegalHoldStatus")

@@ -8,7 +8,7 @@ import hashlib
 import urllib.parse
 from xml.etree import ElementTree
 
-from tests.clients.lib.s3http import Broken, md5_base64, quote
+from tests.harness.s3http import Broken, md5_base64, quote
 from tests.migration.migration_world import KMS_KEY, MIB, days, equal, put_parts, true
 
 FOLDER_KEYS = 20

@@ -10,14 +10,14 @@ import json
 import os
 import zipfile
 
-from tests.clients.lib.past_program import program_of
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.s3http import S3
-from tests.events.replica_world import replicate, rule as replication_rule, rules_put
+from tests.cluster.cluster import BINARY
+from tests.harness.past_program import program_of
+from tests.harness.ports import free_port
+from tests.harness.s3http import S3
 from tests.migration.migration_world import (KMS_KEY, CairnSource, ClusterTarget, Minio, Target, client, equal, has, run_cases, true, until,
                                              versioned)
 from tests.migration.mock_source import TIME, MockSource, document, refusal
-from tests.server.cluster import BINARY
+from tests.replication.replica_world import replicate, rule as replication_rule, rules_put
 
 RELEASED = "34b47c5"
 RULES = [{"ID": "logs", "Status": "Enabled", "Filter": {"Prefix": "logs/"}, "Expiration": {"Days": 30}},

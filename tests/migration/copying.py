@@ -12,13 +12,13 @@ import subprocess
 import time
 import urllib.parse
 
-from tests.clients.lib.counter import NeedsPrivilege
-from tests.clients.lib.waiting import until
-from tests.events.replica_world import replicate, rule
+from tests.harness.counter import NeedsPrivilege
+from tests.harness.waiting import until
 from tests.migration.migration_world import (KMS_KEY, MIB, ODD_KEYS, CairnSource, ClusterTarget, Minio, Target, assert_same_bucket, code_of,
                                              days, equal, fill, has, put_parts, run_cases, true, version_rows, versioned)
 from tests.migration.mock_source import Answer, MockSource, Version, document, refusal
 from tests.migration.real_services import SeaweedFs
+from tests.replication.replica_world import replicate, rule
 
 PATH_KEYS = ("/leading", "a//b", "a/../b", "./c", "..", "a", "a/b")
 

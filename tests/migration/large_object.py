@@ -2,7 +2,7 @@
 """Migrates an object from a real MinIO that is too large for one PUT. It needs 15 GiB of disk space."""
 import os
 
-from tests.clients.lib.waiting import until
+from tests.harness.waiting import until
 from tests.migration.migration_world import MIB, Minio, Target, equal, put_parts, run_cases
 
 PART_BYTES = 64 * MIB + 1

@@ -20,16 +20,16 @@ import threading
 import botocore.exceptions
 import botocore.handlers
 
-from tests.clients.lib.conda import programs
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.process import kill_group, run
-from tests.clients.lib.waiting import until
-from tests.events import replica_world
-from tests.events.replica_world import MIB, Link, Store, code_of, days, versioned
+from tests.cluster.cluster import Cluster
+from tests.harness import server_world
+from tests.harness.conda import programs
+from tests.harness.ports import free_port
+from tests.harness.process import kill_group, run
+from tests.harness.server_world import equal, has, true  # noqa: F401
+from tests.harness.waiting import until
 from tests.migration.bucket_comparison import assert_same_bucket, bucket_content, version_rows  # noqa: F401
-from tests.server import server_world
-from tests.server.cluster import Cluster
-from tests.server.server_world import equal, has, true  # noqa: F401
+from tests.replication import replica_world
+from tests.replication.replica_world import MIB, Link, Store, code_of, days, versioned
 
 KMS_KEY = "source-key"
 # MinIO accepts all of these. It refuses keys with "//", with "." or ".." as a segment, or with a segment of more than 255 bytes.

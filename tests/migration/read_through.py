@@ -13,13 +13,13 @@ from concurrent.futures import ThreadPoolExecutor
 import botocore.exceptions
 import urllib3
 
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.s3http import md5_base64
-from tests.clients.lib.server import read_metric
-from tests.clients.lib.waiting import until
-from tests.events import transforms
+from tests.harness.ports import free_port
+from tests.harness.s3http import md5_base64
+from tests.harness.server import read_metric
+from tests.harness.waiting import until
 from tests.migration.migration_world import (KMS_KEY, MIB, CairnSource, ClusterTarget, Minio, Target, assert_same_bucket, client, code_of,
                                              days, equal, fill, has, put_parts, run_cases, true, version_rows, versioned)
+from tests.transforms import transforms
 
 BUCKET = {"Bucket": "bucket"}
 

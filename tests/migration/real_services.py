@@ -4,7 +4,7 @@ import subprocess
 import uuid
 from pathlib import Path
 
-from tests.clients.lib.process import need
+from tests.harness.process import need
 from tests.migration.migration_world import ForeignSource, free_port, kill_group, programs, run, until
 
 

@@ -7,7 +7,7 @@ import gzip
 import json
 import os
 
-from tests.clients.lib.s3http import S3
+from tests.harness.s3http import S3
 from tests.migration.bucket_comparison import assert_equals_model
 from tests.migration.migration_world import (MIB, ODD_KEYS, Minio, Target, assert_same_bucket, code_of, days, equal, has, put_parts,
                                              run_cases, true, until, versioned)

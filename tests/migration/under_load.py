@@ -14,14 +14,14 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.clients.lib.counter import Counter
-from tests.clients.lib.process import fill_tree, need, run
-from tests.clients.lib.s3http import S3
-from tests.clients.lib.server import client_environment
+from tests.cluster.voters import leader_of
+from tests.harness.counter import Counter
+from tests.harness.process import fill_tree, need, run
+from tests.harness.s3http import S3
+from tests.harness.server import client_environment
+from tests.harness.server_world import World
 from tests.migration.bucket_model import COLD, BucketModel, Unanswered
 from tests.migration.migration_world import KMS_KEY, MIB, ClusterTarget, Minio, assert_same_bucket, equal, fill, true, until, versioned
-from tests.server.server_world import World
-from tests.server.voters import leader_of
 
 BACKUP_KEYS = ("nightly", "nightly-secret")
 FAULTS = ("gateway1", "leader", "source", "gateway2")

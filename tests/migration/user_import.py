@@ -12,9 +12,9 @@ import subprocess
 import zipfile
 from pathlib import Path
 
-from tests.clients.lib.s3http import S3
+from tests.harness.s3http import S3
+from tests.harness.server_world import binary
 from tests.migration.migration_world import ClusterTarget, Minio, Target, client, days, equal, has, run_cases, true, versioned
-from tests.server.server_world import binary
 
 FILES = ("policies", "users", "groups", "svcaccts", "user_mappings", "group_mappings", "stsuser_mappings")
 SECRET_END = "-hidden-text"

@@ -15,15 +15,15 @@ import boto3
 import botocore.config
 import botocore.exceptions
 
-from tests.clients.lib.past_program import program_of
+from tests.cluster.cluster import BINARY
+from tests.harness.past_program import program_of
+from tests.harness.server_world import NeedsPrivilege
 from tests.migration.bucket_comparison import assert_equals_model
 from tests.migration.faulty_sources import (ANNOUNCEMENTS, EmptyPages, Encoding, Healthy, Hiding, Ignoring, Omitting, Paging, Refusing,
                                             Truncating)
 from tests.migration.migration_world import (MIB, CairnSource, ClusterTarget, Minio, Target, code_of, equal, has, run_cases, true, until,
                                              versioned)
 from tests.migration.mock_source import Answer, MockSource, Version, document, refusal
-from tests.server.cluster import BINARY
-from tests.server.server_world import NeedsPrivilege
 
 SEED = int(os.environ.get("MIGRATION_SEED") or random.randrange(1 << 32))
 

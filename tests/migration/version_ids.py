@@ -5,16 +5,18 @@ import os
 import urllib.error
 import urllib.request
 
-from tests.clients.lib import inventories
-from tests.clients.lib.waiting import until
-from tests.events import event_world, replica_world, sites
+from tests.backup import backup
+from tests.events import event_world
 from tests.events.changes import lines
+from tests.harness import inventories
+from tests.harness.waiting import until
+from tests.jobs.inventory import ended
+from tests.jobs.jobs import batch, counts, list_write, report_lines
 from tests.migration.migration_world import (KMS_KEY, Minio, Store, Target, assert_same_bucket, client, code_of, days, equal, fill, has,
                                              run_cases, true, version_rows, versioned)
 from tests.migration.mock_source import MockSource, Version
-from tests.server import backup
-from tests.server.inventory import ended
-from tests.server.jobs import batch, counts, list_write, report_lines
+from tests.replication import replica_world
+from tests.sites import sites
 
 BUCKET, KEY = {"Bucket": "bucket"}, {"Bucket": "bucket", "Key": "key"}
 UNKNOWN = "7f1c9b1e-52f0-4d0f-9a37-1f0f5dbb7c55"

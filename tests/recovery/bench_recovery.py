@@ -10,9 +10,9 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.clients.lib.past_program import program_of
-from tests.clients.lib.server import binary, read_metric
-from tests.clients.lib.waiting import until
+from tests.harness.past_program import program_of
+from tests.harness.server import binary, read_metric
+from tests.harness.waiting import until
 from tests.recovery.stores import MIB, TESTS, Cluster, World, ok
 
 

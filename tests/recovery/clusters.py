@@ -15,12 +15,12 @@ import tarfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.clients.lib import past_program
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.process import freeze
-from tests.clients.lib.server import binary, read_metric
-from tests.clients.lib.waiting import until
 from tests.encryption.open_credentials import crc32c
+from tests.harness import past_program
+from tests.harness.counter import equal, true
+from tests.harness.process import freeze
+from tests.harness.server import binary, read_metric
+from tests.harness.waiting import until
 from tests.recovery.drill import VOTER_FILES
 from tests.recovery.model import LARGE_SIZES, SSE, Model
 from tests.recovery.stores import DAY_S, MIB, Cluster, new_address, ok, run_cases, take_space

@@ -4,9 +4,9 @@ import random
 import shutil
 import time
 
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.s3http import S3
-from tests.clients.lib.waiting import until
+from tests.harness.counter import equal, true
+from tests.harness.s3http import S3
+from tests.harness.waiting import until
 from tests.recovery.machine_cluster import VOTER_PORT_DISTANCE, MachineCluster
 from tests.recovery.model import Model
 from tests.recovery.stores import Cluster, ok, restored_moment, run_cases

@@ -11,9 +11,9 @@ import random
 import shutil
 import time
 
-from tests.clients.lib.counter import Counter, NeedsPrivilege, equal, true
-from tests.clients.lib.waiting import until
-from tests.recovery.compressible import CompressibleModel
+from tests.compression.compressible import CompressibleModel
+from tests.harness.counter import Counter, NeedsPrivilege, equal, true
+from tests.harness.waiting import until
 from tests.recovery.machine_cluster import MachineCluster
 from tests.recovery.model import LARGE_SIZES, Model, configure, delete_prefix
 from tests.recovery.stores import DAY_S, Cluster, World, ok, restored_moment, take_space

@@ -8,9 +8,9 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from tests.clients.lib.counter import equal
-from tests.clients.lib.ports import free_ports
-from tests.clients.lib.waiting import until
+from tests.harness.counter import equal
+from tests.harness.ports import free_ports
+from tests.harness.waiting import until
 from tests.recovery.stores import SECRET, Cluster, Process
 
 VOTER_PORT_DISTANCE = 10001

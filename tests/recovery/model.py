@@ -9,9 +9,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.s3http import Broken, md5_base64, quote
-from tests.clients.lib.waiting import until
+from tests.harness.counter import equal, true
+from tests.harness.s3http import Broken, md5_base64, quote
+from tests.harness.waiting import until
 from tests.recovery.stores import ok
 
 INLINE_BYTES_MAX, TIERED_BYTES_MIN = 8192, 1024

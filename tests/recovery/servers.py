@@ -8,10 +8,10 @@ import random
 import shlex
 import shutil
 
-from tests.clients.lib import past_program
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.waiting import until
 from tests.console.console_client import Console
+from tests.harness import past_program
+from tests.harness.counter import equal, true
+from tests.harness.waiting import until
 from tests.recovery.clusters import RELEASED
 from tests.recovery.model import VERSIONING, Model, configure, delete_prefix, tagging
 from tests.recovery.stores import ACCESS, MIB, SECRET, Single, ok, run_cases, take_space

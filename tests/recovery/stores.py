@@ -15,12 +15,12 @@ import urllib.request
 from datetime import datetime
 from pathlib import Path
 
-from tests.clients.lib import scratch
-from tests.clients.lib.counter import Counter, NeedsPrivilege, choose, true
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.s3http import S3
-from tests.clients.lib.server import binary, read_metric
-from tests.clients.lib.waiting import PATIENCE_SECONDS, until
+from tests.harness import scratch
+from tests.harness.counter import Counter, NeedsPrivilege, choose, true
+from tests.harness.ports import free_port
+from tests.harness.s3http import S3
+from tests.harness.server import binary, read_metric
+from tests.harness.waiting import PATIENCE_SECONDS, until
 
 TESTS = Path(__file__).resolve().parents[1]
 ACCESS, SECRET = "TEST" + secrets.token_hex(8).upper(), secrets.token_hex(20)

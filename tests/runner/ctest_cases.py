@@ -1,4 +1,4 @@
-"""Prints a result line (tests/clients/lib/counter.py) for each cmocka test in a JUnit report of ctest.
+"""Prints a result line (tests/harness/counter.py) for each cmocka test in a JUnit report of ctest.
 
     ctest_cases.py SUITE REPORT
 

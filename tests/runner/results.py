@@ -1,4 +1,4 @@
-"""Turns the output of one process of a suite into a result for each test. tests/clients/lib/counter.py defines the lines."""
+"""Turns the output of one process of a suite into a result for each test. tests/harness/counter.py defines the lines."""
 import re
 import time
 from collections.abc import Iterator

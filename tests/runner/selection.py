@@ -40,7 +40,7 @@ def rotation(commit: str) -> list[Suite]:
 
 def lacks_micromamba(suite: Suite) -> bool:
     """It is the one tool that the tests cannot install."""
-    uses_conda = "tests/clients/lib/conda.py" in coverage.test_code_of(suite) or any(".conda." in call for call in suite.prepare)
+    uses_conda = "tests/harness/conda.py" in coverage.test_code_of(suite) or any(".conda." in call for call in suite.prepare)
     return uses_conda and shutil.which("micromamba") is None
 
 

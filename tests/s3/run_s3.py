@@ -16,10 +16,10 @@ import os
 import re
 import sys
 
-from tests.clients.lib.balanced import Balanced
-from tests.clients.lib.counter import Counter, choose, equal, true
-from tests.clients.lib.ports import free_ports
-from tests.clients.lib.server import ROOT, Server, read_metric
+from tests.harness.balanced import Balanced
+from tests.harness.counter import Counter, choose, equal, true
+from tests.harness.ports import free_ports
+from tests.harness.server import ROOT, Server, read_metric
 from tests.s3 import s3_world, sdk
 
 HERE = os.path.dirname(os.path.abspath(__file__))

@@ -1,4 +1,4 @@
-"""A folder as one archive. More cases: tests/console_apis/archives.py."""
+"""A folder as one archive. More cases: tests/console/archives.py."""
 import io
 import zipfile
 

@@ -3,7 +3,7 @@ import base64
 import hashlib
 import json
 
-from tests.clients.lib.s3http import EMPTY
+from tests.harness.s3http import EMPTY
 from tests.s3.access_cases import anonymous
 from tests.s3.s3_world import answered, case, equal, refused, true
 

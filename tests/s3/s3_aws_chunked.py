@@ -3,7 +3,7 @@ import base64
 import hashlib
 import socket
 
-from tests.clients.lib.s3http import quote
+from tests.harness.s3http import quote
 from tests.s3.checksum_values import ALGORITHMS, FULL, header, text
 from tests.s3.s3_world import answered, case, equal, refused, true
 

@@ -2,7 +2,7 @@
 import re
 import secrets
 
-from tests.clients.lib.s3http import quote
+from tests.harness.s3http import quote
 from tests.s3.s3_world import answered, case, equal, refused, true
 
 NAMESPACE = b'xmlns="http://s3.amazonaws.com/doc/2006-03-01/"'

@@ -2,7 +2,7 @@
 import base64
 import hashlib
 
-from tests.clients.lib.s3http import quote
+from tests.harness.s3http import quote
 from tests.s3.checksum_values import ALGORITHMS, COMPOSITE, FULL, header, text, whole
 from tests.s3.s3_world import answered, case, equal
 

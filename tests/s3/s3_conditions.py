@@ -6,7 +6,7 @@ import itertools
 import threading
 import time
 
-from tests.clients.lib.s3http import md5_base64
+from tests.harness.s3http import md5_base64
 from tests.s3.s3_world import answered, case, equal, refused, true
 
 MINUTE = 60

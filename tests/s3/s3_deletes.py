@@ -1,5 +1,5 @@
 """DeleteObjects: entries, versions and delete markers, quiet, limits, errors by entry."""
-from tests.clients.lib.s3http import md5_base64, quote
+from tests.harness.s3http import md5_base64, quote
 from tests.s3.s3_world import answered, case, equal, true
 
 DELETE = "API_DeleteObjects"

@@ -3,7 +3,7 @@ import base64
 import hashlib
 import json
 
-from tests.clients.lib.s3http import md5_base64
+from tests.harness.s3http import md5_base64
 from tests.s3.s3_website import fetch, site
 from tests.s3.s3_world import answered, case, equal, refused, true
 

@@ -3,7 +3,7 @@ import datetime
 import hashlib
 import re
 
-from tests.clients.lib.s3http import EMPTY, S3
+from tests.harness.s3http import EMPTY, S3
 from tests.s3.s3_world import answered, case, equal, true
 
 UTC = datetime.timezone.utc

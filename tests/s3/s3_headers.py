@@ -4,7 +4,7 @@ import email.utils
 import re
 import time
 
-from tests.clients.lib.s3http import md5_base64, quote
+from tests.harness.s3http import md5_base64, quote
 from tests.s3.s3_world import answered, case, equal, refused, true
 
 SYSTEM = {"cache-control": "max-age=60, private", "content-disposition": 'attachment; filename="a b.txt"', "content-encoding": "gzip",

@@ -5,7 +5,7 @@ import json
 import socket
 import threading
 
-from tests.clients.lib.s3http import S3
+from tests.harness.s3http import S3
 from tests.s3.access_cases import grants
 from tests.s3.s3_post_form import BOUNDARY, part, send
 from tests.s3.s3_world import answered, case, equal, refused, true

@@ -1,7 +1,7 @@
-"""Where an inventory may be written, and who may ask for that. What its files say: tests/server/inventory.py."""
+"""Where an inventory may be written, and who may ask for that. What its files say: tests/jobs/inventory.py."""
 import json
 
-from tests.clients.lib.inventories import configuration, delivered
+from tests.harness.inventories import configuration, delivered
 from tests.s3.s3_world import User, answered, case, equal, true
 
 PUT = "PutBucketInventoryConfiguration"

@@ -1,7 +1,7 @@
 """The largest requests that AWS's limits allow, again and again: the server's memory does not follow them."""
 import concurrent.futures
 
-from tests.clients.lib.s3http import md5_base64
+from tests.harness.s3http import md5_base64
 from tests.s3.s3_world import answered, case, equal, true
 
 LIMITS = "userguide/qfacts"

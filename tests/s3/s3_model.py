@@ -10,9 +10,9 @@ import json
 import os
 import re
 
-from tests.clients.lib.pypi import environment
-from tests.clients.lib.s3http import md5_base64, quote
-from tests.clients.lib.server import ROOT
+from tests.harness.pypi import environment
+from tests.harness.s3http import md5_base64, quote
+from tests.harness.server import ROOT
 from tests.s3.s3_world import case, equal
 
 NEWEST = "botocore==1.45.8"

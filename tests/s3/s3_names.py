@@ -1,7 +1,7 @@
 """Names of buckets and keys, and how a request says which one it means."""
 import secrets
 
-from tests.clients.lib.s3http import EMPTY, quote
+from tests.harness.s3http import EMPTY, quote
 from tests.s3.s3_world import answered, case, equal, refused, true
 
 DOMAIN = "s3.cairn.test"  # of run_s3.py's server

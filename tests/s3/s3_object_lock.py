@@ -3,8 +3,8 @@ import datetime
 import json
 import time
 
-from tests.clients.lib import waiting  # several cases have a variable named until
-from tests.clients.lib.s3http import md5_base64
+from tests.harness import waiting  # several cases have a variable named until
+from tests.harness.s3http import md5_base64
 from tests.s3.document_cases import tree
 from tests.s3.s3_world import answered, case, equal, refused, true
 

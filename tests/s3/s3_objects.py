@@ -3,7 +3,7 @@ import email.utils
 import hashlib
 import time
 
-from tests.clients.lib.s3http import EMPTY, crc32_base64, md5_base64
+from tests.harness.s3http import EMPTY, crc32_base64, md5_base64
 from tests.s3.s3_world import answered, case, equal, refused, true
 
 DATA = bytes(range(256)) * 4  # 1024 bytes, each place tells its offset modulo 256

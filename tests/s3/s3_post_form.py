@@ -6,7 +6,7 @@ import hmac
 import json
 import urllib.parse
 
-from tests.clients.lib.s3http import S3, signing_key
+from tests.harness.s3http import S3, signing_key
 from tests.s3.checksum_values import ALGORITHMS, header, text
 from tests.s3.s3_world import answered, case, equal, refused, true
 

@@ -3,7 +3,7 @@ import datetime
 import hashlib
 import re
 
-from tests.clients.lib.s3http import S3, crc32_base64, md5_base64, quote
+from tests.harness.s3http import S3, crc32_base64, md5_base64, quote
 from tests.s3.s3_world import answered, case, equal, refused, true
 
 PAGE = "API_sigv4-query-string-auth"

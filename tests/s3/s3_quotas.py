@@ -1,4 +1,4 @@
-"""Quotas as clients of S3 meet them. The verbs, several gateways and rates: tests/server/quotas.py."""
+"""Quotas as clients of S3 meet them. The verbs, several gateways and rates: tests/quotas/quotas.py."""
 import json
 
 from tests.s3.s3_post_form import Form

@@ -2,8 +2,8 @@
 import atexit
 import secrets
 
-from tests.clients.lib.s3http import S3
-from tests.clients.lib.server import Server
+from tests.harness.s3http import S3
+from tests.harness.server import Server
 from tests.s3.s3_world import answered, case, equal
 from tests.s3.sdk import s3_client
 

@@ -2,7 +2,7 @@
 import re
 import urllib.request
 
-from tests.clients.lib.s3http import S3
+from tests.harness.s3http import S3
 from tests.s3.document_cases import delete, put
 from tests.s3.s3_configuration_ids import TAG, metrics
 from tests.s3.s3_world import answered, case, equal

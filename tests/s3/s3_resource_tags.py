@@ -2,7 +2,7 @@
 import os
 import urllib.parse
 
-from tests.clients.lib.counter import NotApplicable
+from tests.harness.counter import NotApplicable
 from tests.s3.s3_world import answered, case, equal, refused, true
 from tests.s3.sdk import SESSION, Config
 

@@ -1,5 +1,5 @@
 """Requests that are no operation of S3: told before anybody asks for a signature."""
-from tests.clients.lib.s3http import S3
+from tests.harness.s3http import S3
 from tests.s3.s3_world import case, equal
 
 

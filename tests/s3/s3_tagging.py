@@ -1,7 +1,7 @@
 """Tags of objects: the three operations, the x-amz-tagging header of writes, limits, versions."""
 import hashlib
 
-from tests.clients.lib.s3http import md5_base64
+from tests.harness.s3http import md5_base64
 from tests.s3.s3_world import answered, case, equal, refused, true
 
 PUT, GET, DELETE, RULES = "API_PutObjectTagging", "API_GetObjectTagging", "API_DeleteObjectTagging", "userguide/object-tagging"

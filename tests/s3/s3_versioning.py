@@ -2,7 +2,7 @@
 import hashlib
 import time
 
-from tests.clients.lib.s3http import md5_base64
+from tests.harness.s3http import md5_base64
 from tests.s3.s3_world import answered, case, equal, refused, true
 
 UNKNOWN = "0" * 32  # the form of an id, and no version's

@@ -8,8 +8,8 @@ open. `differs`: where we do it otherwise than AWS, and how. docs/internals/s3-b
 import random
 import secrets
 
-from tests.clients.lib.counter import equal, true  # noqa: F401
-from tests.clients.lib.s3http import S3
+from tests.harness.counter import equal, true  # noqa: F401
+from tests.harness.s3http import S3
 from tests.s3.sdk import ClientError, Config, s3_client
 
 CASES = []

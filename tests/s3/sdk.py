@@ -3,7 +3,7 @@ checksums in trailers, and answers whose checksums are compared."""
 import os
 import sys
 
-from tests.clients.lib.counter import Skip
+from tests.harness.counter import Skip
 
 LACKING = None
 if os.environ.get("CAIRN_BOTOCORE") == "current":

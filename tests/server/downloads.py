@@ -9,14 +9,14 @@ import socket
 from pathlib import Path
 from typing import Any
 
-from tests.clients.lib.counter import Skip
-from tests.clients.lib.page_cache import evict, is_cached, need_reads_from_memory
-from tests.clients.lib.past_program import program_of
-from tests.clients.lib.server import Server
-from tests.clients.lib.waiting import until
-from tests.server.cluster import BINARY, Cluster, with_cluster
-from tests.server.scrub import flip, rebuilt
-from tests.server.server_world import S3, equal, has, run_cases, true
+from tests.cluster.cluster import BINARY, Cluster, with_cluster
+from tests.harness.counter import Skip
+from tests.harness.page_cache import evict, is_cached, need_reads_from_memory
+from tests.harness.past_program import program_of
+from tests.harness.server import Server
+from tests.harness.server_world import S3, equal, has, run_cases, true
+from tests.harness.waiting import until
+from tests.upkeep.scrub import flip, rebuilt
 
 BEFORE_PREFETCH = "34b47c5"
 MIB = 1 << 20

@@ -22,11 +22,11 @@ from pathlib import Path
 
 import boto3
 
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.server import read_metric
-from tests.clients.lib.waiting import PATIENCE_SECONDS, until
-from tests.server.cluster import await_checks
-from tests.server.server_world import S3, NeedsPrivilege, Skip, as_nobody, equal, has, open_files, run_cases, superblock_edit, true
+from tests.cluster.cluster import await_checks
+from tests.harness.ports import free_port
+from tests.harness.server import read_metric
+from tests.harness.server_world import S3, NeedsPrivilege, Skip, as_nobody, equal, has, open_files, run_cases, superblock_edit, true
+from tests.harness.waiting import PATIENCE_SECONDS, until
 
 BODY = os.urandom(1 << 20) + b"tail"
 

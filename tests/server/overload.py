@@ -12,9 +12,9 @@ import re
 import subprocess
 import time
 
-from tests.clients.lib.server import read_metric
-from tests.clients.lib.waiting import until
-from tests.server.server_world import ROOT, binary, equal, run_cases, true
+from tests.harness.server import read_metric
+from tests.harness.server_world import ROOT, binary, equal, run_cases, true
+from tests.harness.waiting import until
 
 SYNC_SECONDS = 2
 LOOPS = 2

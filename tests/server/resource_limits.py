@@ -9,9 +9,9 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from tests.clients.lib.s3http import Broken
-from tests.clients.lib.waiting import until
-from tests.server.server_world import NeedsPrivilege, as_nobody, equal, has, open_files, run_cases, true
+from tests.harness.s3http import Broken
+from tests.harness.server_world import NeedsPrivilege, as_nobody, equal, has, open_files, run_cases, true
+from tests.harness.waiting import until
 
 MIB = 1 << 20
 BODY = os.urandom(MIB)

@@ -16,10 +16,10 @@ import struct
 import subprocess
 from pathlib import Path
 
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.waiting import until
-from tests.server.server_world import (NOBODY, ROOT, NeedsPrivilege, Skip, as_nobody, binary, crc32c, equal, has, listing, run_cases,
-                                       superblock_edit, true)
+from tests.harness.ports import free_port
+from tests.harness.server_world import (NOBODY, ROOT, NeedsPrivilege, Skip, as_nobody, binary, crc32c, equal, has, listing, run_cases,
+                                        superblock_edit, true)
+from tests.harness.waiting import until
 
 FIFO_WAITS = ("wait_for_partner", "fifo_open")
 

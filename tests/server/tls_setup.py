@@ -11,11 +11,11 @@ import ssl
 import subprocess
 from pathlib import Path
 
-from tests.clients.lib.ports import free_ports
-from tests.clients.lib.waiting import until
+from tests.cli.profiles import banner_command, keys_of, page_commands, refused, shell, store_reached
+from tests.harness.ports import free_ports
+from tests.harness.server_world import Skip, equal, has, run_cases, true
+from tests.harness.waiting import until
 from tests.server.operate import certificate
-from tests.server.profiles import banner_command, keys_of, page_commands, refused, shell, store_reached
-from tests.server.server_world import Skip, equal, has, run_cases, true
 
 
 def certificate_path(up):

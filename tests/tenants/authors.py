@@ -3,9 +3,9 @@
 
     tests/tenants/authors.py [CASE...]
 """
-from tests.events.replica_world import Store
-from tests.events.replication import manifest
 from tests.iam.iam_world import tenant, trust
+from tests.replication.replica_world import Store
+from tests.replication.replication import manifest
 from tests.tenants.tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, outcome, policy, read, refusal,
                                         root_of, run_cases, two_tenants, until, upgraded, user, verb, versioned, warnings_of, with_release)
 

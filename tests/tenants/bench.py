@@ -14,7 +14,7 @@ import statistics
 import sys
 import time
 
-from tests.server.server_world import World
+from tests.harness.server_world import World
 from tests.tenants.gate import BODY_BYTES, COSTLY, LONG_KEY
 from tests.tenants.tenant_world import allow, deny, equal, link, member, open_bucket, outcome, policy, true, two_tenants, until
 

@@ -10,7 +10,7 @@ import subprocess
 
 import yaml
 
-from tests.clients.lib.ports import free_ports
+from tests.harness.ports import free_ports
 from tests.kubernetes.control_plane import program
 from tests.tenants.tenant_world import ROOT, equal
 

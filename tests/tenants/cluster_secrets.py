@@ -5,8 +5,8 @@ import re
 import shutil
 from pathlib import Path
 
-from tests.clients.lib import process
-from tests.clients.lib.ports import free_ports
+from tests.harness import process
+from tests.harness.ports import free_ports
 from tests.tenants.chart_pods import LocalRelease, render
 from tests.tenants.tenant_world import ROOT, S3, equal, file_of, has, run_cases, true, until
 

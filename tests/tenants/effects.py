@@ -6,7 +6,7 @@
 import json
 import re
 
-from tests.clients.lib.auth_routes import TABLE
+from tests.harness.auth_routes import TABLE
 from tests.tenants.tenant_world import (allow, arns, deny, equal, link, member, outcome, policy, read, root_of, run_cases, true,
                                         two_tenants, verb)
 

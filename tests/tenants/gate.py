@@ -11,7 +11,7 @@ import pathlib
 import select
 import socket
 
-from tests.clients.lib.query_api import query
+from tests.harness.query_api import query
 from tests.tenants.tenant_world import (Caller, S3, account_of, allow, deny, equal, has, link, member, outcome, policy, read, refusal,
                                         run_cases, true, two_tenants, until, verb)
 

@@ -5,8 +5,8 @@
 """
 import json
 
-from tests.clients.lib.past_program import program_of
-from tests.server.cluster import BINARY, with_cluster
+from tests.cluster.cluster import BINARY, with_cluster
+from tests.harness.past_program import program_of
 from tests.tenants.tenant_world import (allow, arns, deny, equal, file_of, has, link, member, outcome, policy, read, run_cases, two_tenants,
                                         user, verb, versioned)
 

@@ -5,7 +5,7 @@ import os
 import re
 from unittest import mock
 
-from tests.clients.lib.past_program import program_of
+from tests.harness.past_program import program_of
 from tests.tenants.tenant_world import (S3, account_of, allow, equal, file_of, has, outcome, policy, refusal, run_cases, two_tenants, until,
                                         user, verb)
 

@@ -3,7 +3,7 @@
 
     tests/tenants/limits.py [CASE...]
 """
-from tests.events.replica_world import Store
+from tests.replication.replica_world import Store
 from tests.tenants.tenant_world import (allow, arns, equal, has, link, outcome, policy, refusal, root_of, run_cases, two_tenants, until,
                                         upgraded, verb, versioned, with_release)
 

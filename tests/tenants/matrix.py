@@ -12,8 +12,8 @@ import urllib.parse
 
 import urllib3
 
-from tests.clients.lib.s3http import md5_base64
-from tests.events.replica_world import Store
+from tests.harness.s3http import md5_base64
+from tests.replication.replica_world import Store
 from tests.tenants.matrix_calls import actions, admin_routes, call, mc_open, mc_routes, mc_seal, site_enum, site_seal
 from tests.tenants.matrix_victim import SECRET, Victim
 from tests.tenants.tenant_world import allow, equal, policy, root_of, run_cases, true, unsigned, until, verb

@@ -4,7 +4,7 @@ import json
 import re
 import urllib.parse
 
-from tests.clients.lib.auth_routes import rows
+from tests.harness.auth_routes import rows
 from tests.iam.iam_world import tags, trust
 from tests.iam.mock_issuer import CLIENT, MockIssuer
 from tests.tenants.matrix_calls import actions, admin_routes, call, service_call

@@ -3,12 +3,12 @@
 
     tests/tenants/owners.py [CASE...]
 """
-from tests.clients.lib.inventories import configure
 from tests.events.event_world import Hook, key_of
-from tests.events.transforms import Call, Function, add, ask, get, upper
+from tests.harness.inventories import configure
 from tests.iam.iam_world import tenant, trust
 from tests.tenants.tenant_world import (allow, arns, deny, equal, has, link, outcome, policy, read, refusal, root_of, run_cases,
                                         two_tenants, until, upgraded, user, verb, warnings_of, with_release)
+from tests.transforms.transforms import Call, Function, add, ask, get, upper
 
 B = {"Bucket": "bucket"}
 

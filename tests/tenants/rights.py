@@ -6,7 +6,7 @@
 import os
 import re
 
-from tests.clients.lib.s3http import EMPTY
+from tests.harness.s3http import EMPTY
 from tests.tenants.tenant_world import (ROOT, Broken, Caller, account_of, allow, arns, deny, equal, file_of, has, link, member, open_bucket,
                                         outcome, policy, read, root_of, run_cases, true, two_tenants, unsigned, until, user, verb,
                                         warnings_of, with_release)

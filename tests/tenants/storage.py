@@ -8,11 +8,11 @@ import itertools
 import json
 import re
 
+from tests.cluster.cluster import with_cluster
 from tests.console.console_client import FORM, Console
 from tests.iam.iam_world import trust
 from tests.iam.mock_issuer import CLIENT
-from tests.server.cluster import with_cluster
-from tests.server.lifecycle import clock_ahead
+from tests.jobs.lifecycle import clock_ahead
 from tests.tenants.tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, open_bucket, outcome, policy, read,
                                         root_of, run_cases, true, two_tenants, unsigned, user, verb)
 

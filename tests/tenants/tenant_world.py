@@ -5,11 +5,11 @@ from unittest import mock
 
 import botocore.exceptions
 
-from tests.clients.lib.past_program import program_of
-from tests.clients.lib.s3http import Broken
-from tests.clients.lib.waiting import until
+from tests.harness.past_program import program_of
+from tests.harness.s3http import Broken
+from tests.harness.server_world import ROOT, S3, equal, has, run_cases as run_named_cases, true
+from tests.harness.waiting import until
 from tests.iam.iam_world import Caller, account_of, allow, member, outcome, policy, root_of, tenant, user, verb
-from tests.server.server_world import ROOT, S3, equal, has, run_cases as run_named_cases, true
 
 __all__ = ["ROOT", "S3", "Broken", "Caller", "account_of", "allow", "arns", "deny", "equal", "file_of", "has", "link", "member",
            "open_bucket", "outcome", "policy", "read", "refusal", "root_of", "run_cases", "true", "two_tenants", "unsigned", "until",

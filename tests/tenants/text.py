@@ -8,8 +8,8 @@ import re
 import subprocess
 import urllib.parse
 
-from tests.server.objects_world import serve
-from tests.server.server_world import binary
+from tests.cli.objects_world import serve
+from tests.harness.server_world import binary
 from tests.tenants.tenant_world import (account_of, allow, arns, equal, file_of, has, member, policy, run_cases, true, two_tenants, until,
                                         user, verb)
 

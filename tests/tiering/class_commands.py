@@ -8,13 +8,13 @@ import math
 import os
 import tarfile
 
-from tests.clients.lib.past_program import program_of
-from tests.clients.lib.s3http import S3
-from tests.events.replica_world import replicate, rule, rules_put, versioned
-from tests.server.cluster import BINARY
-from tests.server.from_minio import blocks_of, path_with, type_in
-from tests.server.quotas import metrics_of
-from tests.server.server_world import ROOT
+from tests.cluster.cluster import BINARY
+from tests.harness.past_program import program_of
+from tests.harness.s3http import S3
+from tests.harness.server_world import ROOT
+from tests.minio.from_minio import blocks_of, path_with, type_in
+from tests.quotas.quotas import metrics_of
+from tests.replication.replica_world import replicate, rule, rules_put, versioned
 from tests.tiering.move_checks import delete_all, put_many
 from tests.tiering.tier_world import (MIB, CairnRemote, ClusterStore, MinioRemote, ServerStore, client, connected, equal, has, run_cases,
                                       tiered, true, until)

@@ -2,7 +2,7 @@
 import concurrent.futures
 import contextlib
 
-from tests.server.cluster import await_checks, read_metric
+from tests.cluster.cluster import await_checks, read_metric
 from tests.tiering.tier_world import equal, is_probe, until
 
 

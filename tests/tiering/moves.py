@@ -5,7 +5,7 @@ import socket
 import subprocess
 import time
 
-from tests.clients.lib.counter import NeedsPrivilege
+from tests.harness.counter import NeedsPrivilege
 from tests.migration.copying import SeaweedFs
 from tests.tiering.move_checks import (assert_bodies, assert_class, await_bundles, await_held, await_no_local_data, classes, delete_all,
                                        only, put_many, start_move)

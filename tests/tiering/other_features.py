@@ -6,13 +6,13 @@ import os
 import pathlib
 import zipfile
 
-from tests.clients.lib.ports import free_port
-from tests.clients.lib.server import read_metric
-from tests.events import replica_world
-from tests.events.transforms import Function, upper
+from tests.harness.ports import free_port
+from tests.harness.server import read_metric
+from tests.replication import replica_world
 from tests.tiering.restore_world import ARCHIVED, await_restored, restore, restore_and_wait
 from tests.tiering.tier_world import (MIB, ClusterStore, SourceLink, code_of, equal, has, put_parts, run_cases, tiered, true, until,
                                       versioned)
+from tests.transforms.transforms import Function, upper
 
 
 def class_of(store, key, bucket="bucket"):

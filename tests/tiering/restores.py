@@ -6,10 +6,10 @@ import os
 import pathlib
 import subprocess
 
-from tests.clients.lib.counter import NeedsPrivilege
-from tests.clients.lib.process import need, run
+from tests.cluster.voters import leader_of
 from tests.events import event_world
-from tests.server.voters import leader_of
+from tests.harness.counter import NeedsPrivilege
+from tests.harness.process import need, run
 from tests.tiering.restore_world import (ARCHIVED, ONGOING, await_restored, is_download, metric, restore, restore_and_wait, restore_header,
                                          user)
 from tests.tiering.tier_world import MIB, ClusterStore, code_of, connected, equal, fill, has, run_cases, tiered, true, until

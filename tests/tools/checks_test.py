@@ -9,7 +9,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.clients.lib.counter import Counter, Skip, choose, equal
+from tests.harness.counter import Counter, Skip, choose, equal
 
 ROOT = Path(__file__).resolve().parents[2]
 CANNOT_LOOK = 77

@@ -10,7 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.clients.lib.counter import Counter, choose, equal, true
+from tests.harness.counter import Counter, choose, equal, true
 
 ROOT = Path(__file__).resolve().parents[2]
 LINT = [sys.executable, ROOT / "tools/dev/lint/lint.py"]

@@ -15,9 +15,9 @@ import tempfile
 from pathlib import Path
 from xml.etree import ElementTree
 
-from tests.clients.lib import ports
-from tests.clients.lib.counter import Counter, NeedsPrivilege, choose, equal, true
-from tests.clients.lib.waiting import until
+from tests.harness import ports
+from tests.harness.counter import Counter, NeedsPrivilege, choose, equal, true
+from tests.harness.waiting import until
 from tests.runner import catalog, ctest_cases
 from tests.runner.results import Reader
 from tests.tools.sample_project import LEAVES_A_DAEMON, Project, contains

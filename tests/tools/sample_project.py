@@ -5,14 +5,14 @@ import subprocess
 import textwrap
 from pathlib import Path
 
-from tests.clients.lib.counter import equal, true
-from tests.clients.lib.waiting import until
+from tests.harness.counter import equal, true
+from tests.harness.waiting import until
 from tests.runner import catalog
 from tests.runner.catalog import ROOT
 
 SUITE = """import os, subprocess, sys, time
-from tests.clients.lib import scratch
-from tests.clients.lib.counter import *
+from tests.harness import scratch
+from tests.harness.counter import *
 {cases}
 CASES = {{name: case for name, case in globals().items() if getattr(case, "__module__", "") == "__main__"}}
 counter = Counter("sample")
@@ -36,7 +36,7 @@ class Project:
 
     def __init__(self, folder, cases, settings=""):
         self.folder = Path(folder)
-        for name in ("tests/runner", "tests/clients/lib", "tools/dev/lint", "tools/dev/check"):
+        for name in ("tests/runner", "tests/harness", "tools/dev/lint", "tools/dev/check"):
             shutil.copytree(ROOT / name, self.folder / name)
         for name in ("tests/__init__.py", "tests/conftest.py", "tests/run.sh", "tools/dev/packages.txt", "pytest.ini", ".gitignore"):
             shutil.copy(ROOT / name, self.folder / name)

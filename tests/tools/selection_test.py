@@ -11,7 +11,7 @@ import subprocess
 import sys
 import tempfile
 
-from tests.clients.lib.counter import Counter, choose, equal, true
+from tests.harness.counter import Counter, choose, equal, true
 from tests.runner import catalog, selection
 from tests.tools.sample_project import LEAVES_A_DAEMON, Project, contains
 
@@ -73,7 +73,7 @@ def the_full_tier_resumes_with_what_is_stale(folder):
     contains(clone.passes(2, "full"), "Stale: web\n", "2 of 2 suites have a current pass, 1 of them")
     contains(clone.passes(2, "full", "--exact"), "Stale: sample\n")
     clone.passes(4, "main", "--again")
-    clone.edit("tests/clients/lib/counter.py")
+    clone.edit("tests/harness/counter.py")
     contains(clone.listing("full"), "Stale: sample web")
 
 

@@ -1,7 +1,7 @@
 /*
  * Goal: each element of a policy means what AWS documents.
  * Method: tables of one policy element and one request each; expected values from S3-SURFACE 4.17 and AWS's pages "Condition operators",
- * "Set operators for multi-valued context keys", "Variables and tags". Random cases against a second evaluator: tests/access.
+ * "Set operators for multi-valued context keys", "Variables and tags". Random cases against a second evaluator: tests/iam.
  */
 #include "tests/unit/access/policy_world.h"
 

@@ -38,7 +38,7 @@ def is_pinned(row: re.Match[str], sources: list[str]) -> bool:
 
 def main() -> None:
     rows = {number: row for number, line in enumerate(tree.text(TABLE).splitlines(), 1) if (row := ROW.fullmatch(line))}
-    files = [name for name in tree.files(".py", "package.json") if name.startswith("tests/clients/")]
+    files = [name for name in tree.files(".py", "package.json") if name.startswith(("tests/clients/", "tests/harness/"))]
     sources = [tree.text(name) for name in files]
     offered = debian_versions([row["package"] for row in rows.values() if row["source"] == "Debian"])
     findings = []

@@ -27,7 +27,7 @@ endif()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CAIRN_STATIC_LIBRARIES}/components)
 file(STRINGS ${CAIRN_STATIC_LIBRARIES}/components CAIRN_LINKED_IN)
 
-# Linked as the program is, for tests/dist/dist_test.py.
-add_executable(stand_ins_probe tests/dist/stand_ins_probe.c)
+# Linked as the program is, for tests/packages/dist_test.py.
+add_executable(stand_ins_probe tests/packages/stand_ins_probe.c)
 target_compile_options(stand_ins_probe PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(stand_ins_probe PRIVATE static_libraries)

@@ -1,0 +1,162 @@
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+"""Scheduled, encrypted metadata backups at a remote, and restores from them."""
+import json
+import random
+import shutil
+import time
+
+from tests.harness.counter import equal, true
+from tests.harness.server import read_metric
+from tests.harness.waiting import until
+from tests.recovery.model import Model
+from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases
+
+
+def schedule(store, *options, remote="vault", to="s3://backups/site", **expected):
+    return store.run("metadata", "schedule", "--remote", remote, "--to", to, *options, **expected)
+
+
+def place(world):
+    return ["--from", "s3://backups/site", "--endpoint", f"http://{world.vault.endpoint()}"]
+
+
+def backup_names(world):
+    return [row["name"] for row in json.loads(world.run("metadata", "backups", *place(world), "--json").stdout)["backups"]]
+
+
+def problem(store):
+    return store.ask("metadata", "schedule")["schedule"]["error"] or ""
+
+
+def backed_up(store):
+    store.run("recovery", "export", store.home / "recovery.txt")
+    store.add_remote("vault", store.world.vault)
+    model = Model(store, random.Random(1))
+    model.work(30)
+    schedule(store)
+    model.backed_up()
+    return model
+
+
+def restore(server, *options, file="recovery.txt", **expected):
+    return server.world.run("recovery", "restore", *place(server.world), "--recovery-file", server.home / file, *options,
+                            *server.disks, **expected)
+
+
+def lose_metadata(server):
+    for disk in server.kill().disks:
+        shutil.rmtree(disk / "metadata")
+
+
+def a_server_restores_and_salvages(world):
+    server = Single(world, "s", 3).up()
+    model = backed_up(server)
+    model.create_key()
+    model.work(40)
+    server.run("class", "set", "SAFER", "1+2")
+    model.put(server.s3(), "plain", "of a later class", [MIB], {"x-amz-storage-class": "SAFER"})
+    restore(server, status=1)
+    true("may be newer" in restore(server.kill(), status=1).stderr, "existing metadata is not replaced")
+    stale = shutil.copytree(server.disks[2] / "metadata", world.folder / "stale")
+    lose_metadata(server)
+    world.vault.run("recovery", "export", server.home / "other.txt")
+    true("another store" in restore(server, file="other.txt", status=1).stderr, "wrong keys are refused")
+    restore(server)
+    stale.rename(server.disks[2] / "metadata")
+    true("needs_salvage" in server.up("--recovery-file", server.home / "recovery.txt").advice("notices"), "the status asks for it")
+    model.restored(server.ask("metadata", "salvage"))
+    server.run("metadata", "salvage", "--discard")
+    server.up().run("status", "--wait", "1m")
+    true(server.ask("status")["metadata_replicas"] >= 2, "the metadata is mirrored again")
+    model.check()
+    server.insist("fsck")
+    until("the schedule is paused", lambda: "restored" in problem(server))
+    time.sleep(5)  # it looks at the schedule every two seconds
+    equal(len(backup_names(world)), 1)
+    schedule(server)
+    equal(len(backup_names(world)), 2)
+
+
+def tiered_objects_outlive_every_disk(world):
+    server = Single(world, "s", 3).up()
+    server.run("recovery", "export", server.home / "recovery.txt")
+    server.add_remote("vault", world.vault)
+    for s3, bucket in ((world.vault.s3(), "tier"), (server.s3(), "plain"), (server.s3(), "local")):
+        ok(s3.make_bucket(bucket))
+    ok(server.s3().put("local", "lost", bytes(MIB)))
+    server.run("class", "set", "COLD", "--remote", "vault", "--bucket", "tier")
+    schedule(server)
+    ok(server.s3().put("plain", "later", body := random.randbytes(MIB)))
+    server.change_class("plain", "COLD")
+    for disk in server.kill().disks:
+        shutil.rmtree(disk)
+    true("--partial" in restore(server, status=1).stderr, "they may only be unmounted")
+    restore(server, "--partial")
+    server.up("--recovery-file", server.home / "recovery.txt").run("metadata", "salvage")
+    true(ok(server.s3().get("plain", "later")).body == body, "the object has its contents")
+    ok(server.s3().delete("local", "lost"))
+    server.run("metadata", "salvage", "--discard")
+    server.insist("fsck")
+    server.up().run("status", "--wait", "1m")
+
+
+def old_backups_expire_while_clients_write(world):
+    server = Single(world, "s", 1).up()
+    model, vault = backed_up(server), world.vault.s3()
+    for number in range(700):
+        ok(server.s3().put("plain", f"a-telling-name-{number}", random.randbytes(8000), {"x-amz-storage-class": "STANDARD_IA"}))
+    schedule(server)
+
+    def stored():
+        return {key: ok(vault.get("backups", key)).body for key in vault.list_all("backups", "")}
+    before, names = stored(), backup_names(world)
+    true(not any(b"a-telling-name" in body for body in before.values()), "it is encrypted")
+    schedule(server)
+    true(sum(len(body) for key, body in stored().items() if key not in before) < MIB, "only new files are sent")
+    schedule(server, "--every", "1s", "--keep", "4s")
+    with model.writing():
+        until("the first backups are gone", lambda: not set(names) & set(backup_names(world)))
+    now_ms = time.time() * 1000
+    until("there is a later backup", lambda: server.ask("status")["remote_backup"]["moment_ms"] > now_ms)
+    equal(read_metric(server.admin, "cairn_remote_backup_interval_seconds"), 1)
+    lose_metadata(server)
+    for name in backup_names(world):
+        shutil.rmtree(server.disks[0] / "metadata", ignore_errors=True)
+        restore(server, "--backup", name)
+    server.up()
+    model.check()
+
+
+def problems_are_reported(world):
+    server, copy = Single(world, "s", 1).up(), Single(world, "copy", 1)
+    backed_up(server)
+    for options in (["--every", "often"], ["--keep", "1m"], ["--keep", "0"], ["--off"]):
+        true(schedule(server, *options, status=None).returncode != 0, f"{options} is refused")
+    true("--off" in server.run("remote", "remove", "vault", status=1).stderr, "the remote stays")
+    for wrong in ({"remote": "none"}, {"to": "s3://backups/a b"}, {"to": "s3://missing"}):
+        schedule(server, **wrong, status=1)
+    true("remote_backup_fails" in server.advice("notices"), "the status says so")
+    schedule(server, "--every", "1s", "--keep", "all")
+    shutil.copytree(server.kill().disks[0], copy.disks[0])
+    count = len(backup_names(world))
+    server.up()
+    until("the original has gone on", lambda: len(backup_names(world)) > count + 1)
+    copy.up()
+    until("the copy notices", lambda: "a copy of this store" in problem(copy))
+    equal(server.ask("metadata", "schedule", "--off"), {"schedule": None})
+    server.run("remote", "remove", "vault")
+
+
+def a_cluster_restores_from_the_remote(world):
+    cluster = Cluster(world)
+    model = backed_up(cluster)
+    model.work(20)
+    cluster.lose_voters()
+    cluster.restore_from_disks(*place(world))
+    model.restored(cluster.salvage())
+    model.check()
+
+
+if __name__ == "__main__":
+    run_cases("remote_backup", [a_server_restores_and_salvages, tiered_objects_outlive_every_disk, old_backups_expire_while_clients_write,
+                                problems_are_reported, a_cluster_restores_from_the_remote])

@@ -1,0 +1,10 @@
+"""Where the repository is, and how another Python finds its modules."""
+import os
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+def python_path(*first: str) -> dict[str, str]:
+    """The environment variable for a child process that imports from `tests`, and before that from these folders."""
+    return {"PYTHONPATH": os.pathsep.join([*first, str(ROOT)])}

@@ -1,0 +1,86 @@
+"""Runs client programs; tells apart a program that is missing from one that fails."""
+import glob
+import os
+import shutil
+import signal
+import subprocess
+import time
+
+from tests.harness.counter import Skip
+from tests.harness.waiting import until
+
+TAIL = 3000
+
+
+def need(program):
+    path = shutil.which(program)
+    if path is None:
+        raise Skip(f"{program} is not installed: tools/dev/packages.txt names its package")
+    return path
+
+
+def run(arguments, env, cwd=None, timeout=300, status=0, stdin=None):
+    """Standard output of a command; any other exit status than `status` (None: any) is an error with what it said."""
+    done = subprocess.run([str(a) for a in arguments], env=env, cwd=cwd, capture_output=True, text=True, timeout=timeout,
+                          input=stdin, errors="replace")
+    if status is not None and done.returncode != status:
+        raise AssertionError(f"{' '.join(map(str, arguments))[:200]}: status {done.returncode}\n"
+                             f"{(done.stdout + done.stderr)[-TAIL:]}")
+    return done.stdout
+
+
+def group_threads(group):
+    """How many threads of a process group have not ended yet."""
+    count = 0
+    for path in glob.glob("/proc/[0-9]*/task/*/stat"):
+        try:
+            with open(path, encoding="ascii", errors="replace") as f:
+                state, _, of_group = f.read().rpartition(")")[2].split()[:3]
+        except (OSError, ValueError):
+            continue
+        count += int(of_group) == group and state not in "ZX"
+    return count
+
+
+def kill_group(leader):
+    """kill -9 of a child that leads a process group, and of the others in it. Returns when all have ended: strace is gone before the
+    server under it, which holds its locks and ports until a sync under way has returned."""
+    try:
+        os.killpg(leader.pid, signal.SIGKILL)
+    except ProcessLookupError:
+        pass
+    leader.wait()
+    until(f"process group {leader.pid} is gone after kill -9", lambda: group_threads(leader.pid) == 0)
+
+
+def freeze(pid):
+    """Sends SIGSTOP and waits until it has acted. The other threads go on until the one that takes the signal gets a processor."""
+    def has_stopped(path):
+        try:
+            with open(path, encoding="ascii", errors="replace") as f:
+                return f.read().rpartition(")")[2].split()[0] in "TtZX"
+        except (FileNotFoundError, ProcessLookupError):
+            return True
+    os.kill(pid, signal.SIGSTOP)
+    until(f"every thread of process {pid} has stopped", lambda: all(map(has_stopped, glob.glob(f"/proc/{pid}/task/*/stat"))))
+
+
+def fill_tree(root, seed, sizes):
+    """A folder tree of files with the given sizes; repeatable bytes. The files are a minute old: S3 tells times in whole
+    seconds, so a file uploaded in the second that it was written in looks newer than its copy, and is uploaded again."""
+    import random
+    written = time.time() - 60
+    source = random.Random(seed)
+    for number, size in enumerate(sizes):
+        folder = os.path.join(root, f"d{number % 3}", "sub dir" if number % 2 else "sub")
+        os.makedirs(folder, exist_ok=True)
+        path = os.path.join(folder, f"file-{number}.bin")
+        with open(path, "wb") as f:
+            f.write(source.randbytes(size))
+        os.utime(path, (written, written))
+
+
+def same_tree(left, right):
+    done = subprocess.run(["diff", "-r", left, right], capture_output=True, text=True)
+    if done.returncode != 0:
+        raise AssertionError("trees differ:\n" + done.stdout[-TAIL:])

@@ -1,0 +1,163 @@
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+"""Large disks and storage nodes: many segments and directories, several network loops, and the period of the scrub.
+
+    tests/scale/large_nodes.py [CASE...]
+"""
+import os
+import random
+import re
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from tests.harness import past_program
+from tests.harness.counter import equal, true
+from tests.harness.server import binary
+from tests.harness.waiting import until
+from tests.recovery.clusters import RELEASED
+from tests.recovery.stores import MIB, TESTS, Cluster, Single, ok, run_cases
+
+
+def body(number):
+    return random.Random(number).randbytes(4 * MIB)
+
+
+def put(store, numbers):
+    for number in numbers:
+        ok(store.s3().put("probe", str(number), body(number)))
+
+
+def check(store, numbers):
+    for number in numbers:
+        true(store.s3().get("probe", str(number)).body == body(number), f"object {number}")
+
+
+def stop(process):
+    process.child.terminate()
+    equal(process.child.wait(), 0, "exit status")
+
+
+def a_disk_with_300000_segments_opens_few(_world):
+    subprocess.run([TESTS.parent / "build/release/tests/node_scale_test"], env={**os.environ, "NODE_SEGMENTS": "300000"}, check=True)
+
+
+def segments_that_were_damaged_during_a_stop_are_repaired(world):
+    server = Single(world, "server", 3).up()
+    ok(server.s3().request("PUT", "/probe"))
+    put(server, range(12))
+    disk = next(row["id"] for row in server.ask("disk", "list")["disks"] if row["path"] == str(server.disks[0]))
+
+    def shard(number):
+        return next(row for row in server.ask("explain", "probe", str(number))["extents"][0]["shards"] if row["disk"] == disk)
+    segments = [shard(number)["segment"] for number in range(12)]
+    missing, headless = (server.disks[0] / f"segments/{segment:016x}.seg" for segment in (segments[0], segments[-1]))
+    stop(server)
+    missing.unlink()
+    with headless.open("r+b") as file:
+        file.write(bytes(4096))
+    server.up()
+    damaged = segments.count(segments[0]) + segments.count(segments[-1])
+    until("the shards are rebuilt", lambda: server.ask("repair", "status")["rebuilt_extents"] >= damaged)
+    until("the damaged file is deleted", lambda: not headless.exists())
+    server.lose(server.disks[1])
+    check(server, range(12))
+
+
+def a_node_goes_back_to_the_release(world):
+    cluster = Cluster(world, nodes=1, code="1+0", program=past_program.program_of(RELEASED))
+    node = cluster.nodes[0]
+    put(cluster, range(3))
+    for turn, program in enumerate((binary(), cluster.program, binary()), 1):
+        stop(node)
+        node.program = program
+        node.start().ready()
+        cluster.settle()
+        put(cluster, range(3 * turn, 3 * turn + 3))
+        check(cluster, range(3 * turn + 3))
+    true("disk_fenced" not in node.log() and "shard_corrupt" not in node.log(), node.log())
+
+
+def restart_with_slow_disk(cluster):
+    """A mock makes each read of a segment take a second. Returns the function that ends this."""
+    world, node = cluster.world, cluster.nodes[0]
+    library, switch = world.folder / "slow_disk.so", world.folder / "slow"
+    subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", library, TESTS.parent / "tests/durability/slow_disk.c"], check=True)
+    put(cluster, range(8))
+    stop(node)
+    node.program = binary()
+    node.start("--scrub-every", "5s", env={"LD_PRELOAD": str(library), "CAIRN_SLOW_FILE": str(switch)})
+    cluster.settle()
+    switch.write_text(f"1000 {node.disks[0]}/segments")
+    return lambda: switch.write_text(f"0 {node.disks[0]}/segments")
+
+
+def an_overdue_scrub_is_reported(world):
+    cluster = Cluster(world, nodes=1, code="1+0")
+    equal(cluster.ask("scrub", "status")["disks"][0]["period_seconds"], 14 * 86400, "the default period")
+    speed_up = restart_with_slow_disk(cluster)
+    until("the status says so", lambda: "scrub_overdue" in cluster.advice("notices"))
+    until("the metric says so", lambda: re.search(r"\ncairn_disk_scrub_overdue_seconds\S+ [1-9]", cluster.leader().page("/metrics")[1]))
+    until("the command says so", lambda: " overdue" in cluster.run("scrub", "status").stdout)
+    speed_up()
+    until("it has caught up", lambda: cluster.ask("status")["scrubs_overdue"] == 0)
+
+
+def a_released_voter_hears_a_node_with_an_overdue_scrub(world):
+    cluster = Cluster(world, nodes=1, code="1+0", program=past_program.program_of(RELEASED))
+    restart_with_slow_disk(cluster)
+    until("a heartbeat reports an age beyond the period", lambda: (cluster.ask("disk", "list")["disks"][0]["scrub_age_seconds"] or 0) > 8)
+
+
+def two_loops_share_a_gateways_traffic(world):
+    cluster = Cluster(world, nodes=1, code="1+0")
+    node = cluster.nodes[0].kill().start("--threads", "2")
+    cluster.settle()
+    put(cluster, [0])
+    loops = [task for task in Path(f"/proc/{node.child.pid}/task").iterdir() if (task / "comm").read_text().startswith("rpc-in")]
+    equal(len(loops), 2, "loops")
+    with ThreadPoolExecutor(16) as pool:
+        list(pool.map(lambda _: ok(cluster.s3().get("probe", "0")).status, range(200)))
+    sent = [int(re.search(r"wchar: (\d+)", (task / "io").read_text())[1]) for task in loops]
+    print(f"the busier loop sent {max(sent) / sum(sent):.0%} of {sum(sent) // MIB} MiB")
+    true(min(sent) > 16 * MIB, f"bytes sent: {sent}")  # the share depends on the scheduler here; rpc_loops_test asserts it
+
+
+def loops_follow_the_usable_cores(world):
+    node = Cluster(world, nodes=1, code="1+0").nodes[0].kill()
+    cores = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {min(cores)})
+    try:
+        node.start().ready()
+    finally:
+        os.sched_setaffinity(0, cores)
+    names = [(task / "comm").read_text() for task in Path(f"/proc/{node.child.pid}/task").iterdir()]
+    equal(sum(name.startswith("rpc-in") for name in names), 1, "loops")
+
+
+def writes_succeed_right_after_a_node_with_many_disks_dies(world):
+    cluster = Cluster(world, nodes=3, disks=12, code="2+1")
+    put(cluster, [0])
+    cluster.nodes[0].kill()
+    for number in range(10):
+        ok(cluster.s3().put("probe", f"after{number}", bytes(MIB)))
+
+
+def a_node_serves_256_directories(world):
+    cluster = Cluster(world, nodes=1, disks=256)
+    put(cluster, range(4))
+    check(cluster, range(4))
+    too_many = [world.folder / f"more{number}" for number in range(257)]
+    too_many[0].mkdir()
+    for words, limit in ((["storage-node", "--data", world.folder / "data", *too_many], 256), (["server", *too_many[:65]], 64)):
+        said = world.run(*words, status=2).stderr
+        true(f"at most {limit}" in said, said)
+    said = cluster.run("disk", "add", cluster.nodes[0].name, too_many[0], status=1).stderr
+    true("at most 256 directories" in said, said)
+
+
+CASES = (a_disk_with_300000_segments_opens_few, segments_that_were_damaged_during_a_stop_are_repaired, a_node_goes_back_to_the_release,
+         an_overdue_scrub_is_reported, a_released_voter_hears_a_node_with_an_overdue_scrub, two_loops_share_a_gateways_traffic,
+         loops_follow_the_usable_cores, writes_succeed_right_after_a_node_with_many_disks_dies, a_node_serves_256_directories)
+
+if __name__ == "__main__":
+    run_cases("large_nodes", CASES)
