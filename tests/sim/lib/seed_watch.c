@@ -78,9 +78,8 @@ static _Noreturn void child_await(void)
 {
     int status = 0;
     (void)signal(SIGTERM, signal_forward);
-    while (TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) < 0) {
-        ASSERT(errno == EINTR);
-    }
+    const pid_t ended = TEMP_FAILURE_RETRY(waitpid(child, &status, 0));
+    ASSERT(ended == child);
     if (WIFSIGNALED(status)) {
         (void)fprintf(stderr, "The tests ended with a signal: %s.\n",
                       WTERMSIG(status) == SIGALRM ? "a seed exceeded its time limit" : strsignal(WTERMSIG(status)));
