@@ -54,7 +54,7 @@ test: ## run the main tests, or some suites of tests/suites.toml: SUITE="s3 clus
 test-changed: ## run the suites that cover your changes, the most relevant first: MINUTES=20, BASE=commit; LIST=1 only names them
 	@exec tests/run.sh changed $(if $(MINUTES),--minutes=$(MINUTES)) $(if $(BASE),'--base=$(BASE)') $(record_options)
 
-test-full: ## run or resume all tests (hours), or PART="core servers"; LIST=1 only shows the recorded results
+test-full: ## run or resume all tests (hours), or PART=short, long or release, or groups: PART="core servers"; LIST=1 only shows the recorded results
 	@exec tests/run.sh $(PART) $(record_options)
 
 lint: ## run the linters, the checks and the tests of the test runner

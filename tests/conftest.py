@@ -82,8 +82,8 @@ class Script(pytest.File):
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("cairn")
-    group.addoption("--tier", choices=[*catalog.FIXED_TIERS, *catalog.parts()],
-                    help="quick, lint, ci, or a part of the full tier. The default is quick, unless a path or --suite is given.")
+    group.addoption("--tier", choices=[*catalog.FIXED_TIERS, *catalog.PARTS, *catalog.groups()],
+                    help="quick, lint, ci, or a part or group of the full tier. The default is quick, without a path or --suite.")
     group.addoption("--suite", action="append", default=[], choices=[suite.name for suite in catalog.suites()], metavar="NAME",
                     help="a suite of tests/suites.toml; may be repeated")
     group.addoption("--jobs", type=int, default=3 * len(os.sched_getaffinity(0)),

@@ -14,8 +14,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [clients, console, core, deploy, dist, ecosystem, features, fuzz, kubernetes,
-               monitoring, planted, recovery, sanitizers, scale, servers, services, soak, velero]
+        group: [clients, console, core, deploy, dist, ecosystem, features, fuzz, kubernetes,
+                monitoring, planted, recovery, sanitizers, scale, servers, services, soak, velero]
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
@@ -41,11 +41,11 @@ jobs:
             ~/.cache/ccache
           key: build-${{ github.sha }}
           restore-keys: build-
-      - run: make test-full PART=${{ matrix.part }}
+      - run: make test-full PART=${{ matrix.group }}
       - uses: actions/upload-artifact@v4
         if: always()
         with:
-          name: logs-${{ matrix.part }}
+          name: logs-${{ matrix.group }}
           path: |
             build/test-logs
             build/test-results

@@ -129,10 +129,10 @@ def sanitizers_cover_the_header_parser(folder: Path) -> None:
     true("libh2o.so" not in (folder / "build.ninja").read_text(), "the system's library is linked too")
 
 
-def the_weekly_workflow_has_every_part(_folder: Path) -> None:
+def the_weekly_workflow_has_every_group(_folder: Path) -> None:
     suites = tomllib.loads((ROOT / "tests/suites.toml").read_text())
     workflow = yaml.safe_load((ROOT / ".github/workflows/full.yml").read_text())
-    equal(set(workflow["jobs"]["full"]["strategy"]["matrix"]["part"]), {suite["part"] for suite in suites.values() if "part" in suite})
+    equal(set(workflow["jobs"]["full"]["strategy"]["matrix"]["group"]), {suite["group"] for suite in suites.values() if "group" in suite})
 
 
 def workflows_pass_actionlint(_folder: Path) -> None:
@@ -141,7 +141,7 @@ def workflows_pass_actionlint(_folder: Path) -> None:
 
 CASES = (every_kind_of_tree_knows_its_commit, a_commit_rebuilds_one_file_and_one_program, a_cluster_shows_its_commits,
          a_new_level_needs_a_new_version, a_bad_revision_is_refused, sanitizers_cover_the_header_parser,
-         the_weekly_workflow_has_every_part, workflows_pass_actionlint)
+         the_weekly_workflow_has_every_group, workflows_pass_actionlint)
 
 
 def main() -> None:

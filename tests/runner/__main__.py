@@ -1,12 +1,15 @@
 """Installs and builds what tests need, and runs them with pytest. See docs/internals/testing.md.
 
   quick, lint, ci    the fixed tiers of make test, make lint and .ci/run
-  full, PART...      the suites of the full tier that have no current result
+  full               the suites of the full tier that have no current result
+  PART..., GROUP...  those of some of its parts (short, long, release) or groups
   changed            the suites that cover the changed files, within a time budget
   rotation           the share of suites that CI chooses for this commit, within a time budget
+  durations          run nothing; write the durations of the recorded passes to tests/durations.toml
 """
 import argparse
 import collections
+import itertools
 import os
 import subprocess
 import sys
@@ -16,7 +19,7 @@ import time
 
 from tools.dev.lint import source_files
 
-from . import catalog, coverage, preparation, records, selection
+from . import catalog, coverage, durations, preparation, records, selection
 from .catalog import Suite
 from .records import State
 from .tally import Tally
@@ -125,16 +128,15 @@ def print_records(suites: list[Suite], options: argparse.Namespace) -> None:
     print(f"{len(by_state[State.PASSED])} of {len(suites)} suites have a current pass, {on_this_tree} of them on exactly these files.")
 
 
-def run_parts(parts: list[str], options: argparse.Namespace) -> None:
-    suites = [suite for suite in catalog.suites() if suite.part in parts]
+def run_full_tier(suites: list[Suite], options: argparse.Namespace) -> None:
     print_records(suites, options)
     if options.list:
         return
     needed = without_current_pass(suites, options)
-    for part in parts:
-        if of_part := [suite for suite in needed if suite.part == part]:
-            print(f"== {part}")
-            run_suites(of_part)
+    for part, group in itertools.product(catalog.PARTS, catalog.groups()):
+        if batch := [suite for suite in needed if (suite.part, suite.group) == (part, group)]:
+            print(f"== {group}, {part}")
+            run_suites(batch)
     if needed:
         print_records(suites, options)
 
@@ -152,8 +154,10 @@ def run(options: argparse.Namespace) -> None:
             run_changed(options)
         elif word == "rotation":
             run_rotation(options)
-    if parts := [part for part in catalog.parts() if part in options.what or "full" in options.what]:
-        run_parts(parts, options)
+        elif word == "durations":
+            durations.write()
+    if chosen := [suite for suite in catalog.suites() if suite.group and {"full", suite.part, suite.group} & set(options.what)]:
+        run_full_tier(chosen, options)
 
 
 def parse_options() -> argparse.Namespace:
@@ -168,8 +172,9 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     if not options.what and not options.suites:
         parser.error("say what to run")
-    if unknown := set(options.what) - {*catalog.FIXED_TIERS, "full", "changed", "rotation", *catalog.parts()}:
-        parser.error(f"there is no part '{min(unknown)}'. The parts are: {' '.join(catalog.parts())}")
+    if unknown := set(options.what) - {*catalog.FIXED_TIERS, "full", "changed", "rotation", "durations", *catalog.PARTS, *catalog.groups()}:
+        parser.error(f"there is no part '{min(unknown)}'. The parts are: {' '.join(catalog.PARTS)}. "
+                     f"The groups are: {' '.join(catalog.groups())}")
     if not 0 < options.minutes <= 10000:
         parser.error("the time budget must be above 0 and at most 10000 minutes")
     if (options.again or options.exact) and set(options.what) & set(catalog.FIXED_TIERS):
@@ -197,7 +202,7 @@ def main() -> int:
             if len(Tally.load().failures) == failures_before:
                 add_failure("the run was interrupted")
         tally = Tally.load()
-    if not options.list:
+    if not options.list and options.what != ["durations"]:
         print("\n".join(tally.lines()))
     return 1 if len(tally.failures) > failures_before else 0
 

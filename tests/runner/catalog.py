@@ -11,6 +11,9 @@ ROOT = Path(__file__).resolve().parents[2]
 TESTS = ROOT / "tests"
 PYTHON = "/usr/bin/python3"  # Debian's python3-boto3 belongs to this interpreter, whichever one runs pytest
 FIXED_TIERS = ("quick", "lint", "ci")
+PARTS = ("short", "long", "release")
+LONG_MINUTES = 10
+DURATIONS = TESTS / "durations.toml"
 WHOLE = "all"  # the name of the only test of a script that cannot list its cases
 
 
@@ -30,7 +33,8 @@ class Suite:
     processes: int = 1
     cases: list[str] = field(default_factory=list)
     variant: bool = False
-    part: str = ""
+    group: str = ""
+    for_release: bool = False
     quick: bool | list[str] = False
     lint: bool | list[str] = False
     ci: bool | list[str] = False
@@ -47,6 +51,15 @@ class Suite:
     def path(self) -> Path:
         return TESTS / self.script
 
+    @property
+    def part(self) -> str:
+        """Its part of the full tier, if it has one."""
+        if not self.group:
+            return ""
+        if self.for_release:
+            return "release"
+        return "long" if self.minutes >= LONG_MINUTES else "short"
+
     def command(self, *words: str) -> list[str]:
         interpreter = [PYTHON] if self.path.suffix == ".py" else []
         return [*interpreter, str(self.path), *self.args, *words]
@@ -57,17 +70,24 @@ class Suite:
 
     def share_in(self, tier: str) -> bool | list[str]:
         """True for all its cases, or their names."""
-        return {"quick": self.quick, "lint": self.lint, "ci": self.ci}.get(tier, self.part == tier)
+        return {"quick": self.quick, "lint": self.lint, "ci": self.ci}.get(tier, tier in (self.part, self.group))
+
+
+def measured_minutes() -> dict[str, float]:
+    return tomllib.loads(DURATIONS.read_text(encoding="utf-8"))
 
 
 @functools.cache
 def suites() -> list[Suite]:
-    with (TESTS / "suites.toml").open("rb") as file:
-        return [Suite(name, **fields) for name, fields in tomllib.load(file).items()]
+    tables = tomllib.loads((TESTS / "suites.toml").read_text(encoding="utf-8"))
+    for name, minutes in measured_minutes().items():
+        if name in tables:
+            tables[name]["minutes"] = minutes
+    return [Suite(name, **fields) for name, fields in tables.items()]
 
 
-def parts() -> list[str]:
-    return list(dict.fromkeys(suite.part for suite in suites() if suite.part))
+def groups() -> list[str]:
+    return list(dict.fromkeys(suite.group for suite in suites() if suite.group))
 
 
 @functools.cache

@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import time
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, fields
 from enum import StrEnum
@@ -31,7 +32,7 @@ class State(StrEnum):
 class Record:
     result: str  # one of the first three states
     commit: str
-    seconds: int  # the sum of its cases
+    seconds: int  # from the start of its first case to the end of its last
     inputs: str  # the digests of what it covers, and of all files
     tree: str
 
@@ -85,6 +86,7 @@ class Recorder:
     def __init__(self, cases: Mapping[Suite, list[str]], whole: set[Suite]) -> None:
         self.cases, self.whole = cases, whole
         self.results: dict[Suite, list[Result]] = {suite: [] for suite in cases}
+        self.began: dict[Suite, float] = {}
         self.commit, self.tree = current_commit(), coverage.digest_of_tree()
         self.inputs = {suite: coverage.digest_of_inputs(suite) for suite in cases}
         self.overrides = sorted(filter(OVERRIDES.fullmatch, os.environ))
@@ -98,6 +100,8 @@ class Recorder:
     def add(self, suite: Suite, result: Result) -> None:
         results = self.results[suite]
         results.append(result)
+        began = time.monotonic() - result.seconds
+        self.began[suite] = min(began, self.began.get(suite, began))
         if self.overrides or not (result.failures or self.is_finished(suite)):
             return
         if any(each.failures for each in results):
@@ -114,7 +118,7 @@ class Recorder:
             content_cache.remember_pass(self._cache_key(suite))
 
     def _save(self, suite: Suite, state: State) -> None:
-        seconds = round(sum(result.seconds for result in self.results[suite]))
+        seconds = round(time.monotonic() - self.began[suite])
         save(suite, Record(state.value, self.commit, seconds, self.inputs[suite], self.tree))
 
     def _cache_key(self, suite: Suite) -> str:

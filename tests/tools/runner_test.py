@@ -90,8 +90,8 @@ def an_unfinished_line_hides_no_result(folder):
 
 
 def the_tiers_take_their_cases(folder):
-    project = Project(folder, "def one(): pass\ndef two(): pass\ndef three(): pass", 'quick = ["one"]\nci = true\npart = "rest"')
-    for tier, count in ("quick", 1), ("ci", 2), ("rest", 3):
+    project = Project(folder, "def one(): pass\ndef two(): pass\ndef three(): pass", 'quick = ["one"]\nci = true\ngroup = "rest"')
+    for tier, count in ("quick", 1), ("ci", 2), ("rest", 3), ("short", 3):
         project.ends_with(f"{count} passed, 0 failed, 0 skipped", 0, f"--tier={tier}")
 
 

@@ -42,6 +42,7 @@ class Project:
             shutil.copy(ROOT / name, self.folder / name)
         (self.folder / "tools/dev/install.sh").symlink_to(shutil.which("true"))  # a mock: the packages are there
         (self.folder / "tests" / "sample.py").write_text(SUITE.format(cases=textwrap.dedent(cases)), encoding="utf-8")
+        (self.folder / "tests/durations.toml").touch()
         (self.folder / "tests/suites.toml").write_text(f'[sample]\nscript = "sample.py"\nbuild = []\n{settings}', encoding="utf-8")
 
     def start(self, *words, **variables):

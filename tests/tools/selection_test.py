@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import tomllib
 
 from tests.harness.counter import Counter, choose, equal, true
 from tests.runner import catalog, selection
@@ -19,12 +20,12 @@ CASES = """
     def one(): pass
     def two(): true(not os.path.exists("broken"), "it is broken")
 """
-ONE_SUITE = 'part = "main"\ncovers = ["store"]\nminutes = 0.01\n'
+ONE_SUITE = 'group = "main"\ncovers = ["store"]\nminutes = 0.01\n'
 HANGS_AFTER_ONE = "\n    def one(): pass" + LEAVES_A_DAEMON.format(mount="", seconds=1000)
 
 
 def another(name, path, minutes=0.5):
-    return f'[{name}]\nscript = "sample.py"\nbuild = []\npart = "main"\ncovers = ["{path}"]\nminutes = {minutes}\n'
+    return f'[{name}]\nscript = "sample.py"\nbuild = []\ngroup = "main"\ncovers = ["{path}"]\nminutes = {minutes}\n'
 
 
 class Clone(Project):
@@ -75,6 +76,20 @@ def the_full_tier_resumes_with_what_is_stale(folder):
     clone.passes(4, "main", "--again")
     clone.edit("tests/harness/counter.py")
     contains(clone.listing("full"), "Stale: sample web")
+
+
+def parts_follow_the_measured_durations(folder):
+    clone = Clone(folder, settings=ONE_SUITE + another("slow", "web", 30) + another("package", "web") + "for_release = true\n")
+
+    def suites_by_part():
+        return [clone.listing(part).splitlines()[0].removeprefix("Missing: ").split() for part in catalog.PARTS]
+    equal(suites_by_part(), [["sample"], ["slow"], ["package"]], "the parts")
+    clone.passes(2, "long")
+    equal(clone.start("durations").wait(), 0, "the status")
+    equal(list(tomllib.loads((clone.folder / "tests/durations.toml").read_text())), ["slow"], "the measured suites")
+    tables = tomllib.loads((clone.folder / "tests/suites.toml").read_text())
+    equal([name for name in tables if "minutes" in tables[name]], ["sample", "package"], "the estimates that are left")
+    contains(clone.listing("short"), "1 of 2 suites have a current pass")
 
 
 def only_a_whole_run_clears_a_failure(folder):
@@ -204,6 +219,7 @@ def main():
         the_full_tier_resumes_with_what_is_stale, only_a_whole_run_clears_a_failure, a_skipped_test_leaves_its_suite_incomplete,
         a_suite_whose_files_change_meanwhile_is_not_recorded, a_damaged_record_is_ignored, an_interrupted_suite_is_not_recorded,
         changes_choose_the_most_relevant_suites_first, the_time_budget_stops_a_suite, a_cached_suite_runs_when_its_files_change,
+        parts_follow_the_measured_durations,
         an_unclaimed_folder_fails_the_check, the_rotation_reaches_every_suite_that_fits, batches_keep_the_order_and_the_budget)}
     counter = Counter("selection")
     for name in choose(cases, sys.argv[1:]):
