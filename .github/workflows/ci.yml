@@ -44,3 +44,41 @@ jobs:
           path: |
             build/test-logs
             build/test-results
+
+  readme:
+    name: The README's commands on Debian ${{ matrix.debian }}, as an ordinary user
+    strategy:
+      fail-fast: false
+      matrix:
+        debian: [12, 13]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    container:
+      image: debian:${{ matrix.debian }}
+      options: --privileged --init # the default seccomp profile would hide io_uring, which libuv uses on Debian 13
+    steps:
+      - name: Install what the README asks for, and add a user with sudo
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git make sudo
+          useradd --create-home reader
+          echo 'reader ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/reader
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: chown --recursive reader .
+      - name: make serve
+        run: |
+          setsid sudo --user=reader make serve >/tmp/serve.log 2>&1 &
+          until grep -q 'serves S3 on' /tmp/serve.log; do
+            kill -0 $! || { cat /tmp/serve.log; exit 1; }
+            sleep 5
+          done
+          kill -TERM -$!
+      - name: make test
+        run: sudo --user=reader env CAIRN_FIRST_SEED=$((0x$(printf %.12s "$GITHUB_SHA"))) make test
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-debian-${{ matrix.debian }}
+          path: build/test-logs

@@ -41,7 +41,7 @@ jobs:
             ~/.cache/ccache
           key: build-${{ github.sha }}
           restore-keys: build-
-      - run: make test-full PART=${{ matrix.group }}
+      - run: CAIRN_FIRST_SEED=$(date -u +%Y%m%d)000000000 make test-full PART=${{ matrix.group }}
       - uses: actions/upload-artifact@v4
         if: always()
         with:
@@ -49,3 +49,19 @@ jobs:
           path: |
             build/test-logs
             build/test-results
+
+  explore:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    container:
+      image: debian:12
+    steps:
+      - name: Install what the actions and make need
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git make
+          git config --global --add safe.directory '*'
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: CAIRN_FIRST_SEED=$(date -u +%Y%m%d)500000000 make explore MINUTES=300
