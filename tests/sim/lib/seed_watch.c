@@ -78,7 +78,7 @@ static _Noreturn void child_await(void)
 {
     int status = 0;
     (void)signal(SIGTERM, signal_forward);
-    const pid_t ended = TEMP_FAILURE_RETRY(waitpid(child, &status, 0));
+    const long ended = TEMP_FAILURE_RETRY(waitpid(child, &status, 0));
     ASSERT(ended == child);
     if (WIFSIGNALED(status)) {
         (void)fprintf(stderr, "The tests ended with a signal: %s.\n",
