@@ -7,6 +7,7 @@
 
 #include "common/base/assert.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
