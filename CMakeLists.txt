@@ -10,6 +10,7 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 
 set(CAIRN_SANITIZE "" CACHE STRING "address (with undefined) or thread")
 option(CAIRN_FUZZ "link tests/fuzz with libFuzzer (clang only)" OFF)
+option(CAIRN_COVERAGE "count the lines and branches that run, for `make coverage` (clang only)" OFF)
 set(CAIRN_STATIC_LIBRARIES "" CACHE PATH "set by `make dist`: the folder of the libraries to link in")
 
 if(NOT CMAKE_BUILD_TYPE)
@@ -59,6 +60,9 @@ target_compile_options(cairn PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(cairn PRIVATE cairn_product)
 include(tools/dev/cmake/commit.cmake)
 include(tools/dev/cmake/console.cmake)
+if(CAIRN_COVERAGE)
+    include(tools/dev/cmake/coverage.cmake)
+endif()
 include(tools/dev/cmake/install.cmake)
 
 if(NOT CAIRN_STATIC_LIBRARIES)

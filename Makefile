@@ -17,12 +17,13 @@ SUITE :=
 LIST :=
 EXACT :=
 AGAIN :=
+RESUME :=
 record_options = $(if $(filter-out 0,$(LIST)),--list) $(if $(filter-out 0,$(EXACT)),--exact) $(if $(filter-out 0,$(AGAIN)),--again)
 
 include tests/bench/benchmarks.mk tests/shortcuts.mk
 
 .PHONY: help deps build serve cluster install uninstall test test-changed test-full lint ci check unit tsan fuzz fmt bench dist deb \
-    explore docs image clean cosi-image
+    explore coverage docs image clean cosi-image
 
 .NOTPARALLEL: # deps must end before build begins; ninja uses every core
 
@@ -80,6 +81,10 @@ fuzz: ## fuzz each parser for MINUTES=10 of CPU time, or one: TARGET=name
 explore: ## run new seeds of all simulations for MINUTES=60, in JOBS processes (one for each core)
 	@tools/dev/install.sh build test
 	@exec tests/sim/explore.py $(if $(MINUTES),'--minutes=$(MINUTES)') $(if $(JOBS),'--jobs=$(JOBS)')
+
+coverage: ## report the lines and branches that the C tests and the short suites reach (hours), or SUITE="unit s3"; RESUME=1 continues
+	@tools/dev/install.sh build test coverage
+	@tests/measure_coverage.py $(if $(filter-out 0,$(RESUME)),--resume) $(SUITE)
 
 fmt: ## format the lines of C that differ from BASE=HEAD, and no others
 	@tools/dev/install.sh fmt

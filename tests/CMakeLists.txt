@@ -32,6 +32,7 @@ endforeach()
 set(shared_libraries ${CAIRN_LIBRARIES})
 list(REMOVE_ITEM shared_libraries PkgConfig::RAFT) # its archive cannot go into a shared object
 target_link_libraries(cairn_shared PUBLIC ${shared_libraries} ${RAFT_LINK_LIBRARIES})
+target_link_options(cairn_shared PRIVATE $<TARGET_PROPERTY:cairn_product,INTERFACE_LINK_OPTIONS>)
 
 add_custom_target(unit_tests) # all that ctest runs
 file(GLOB_RECURSE test_sources CONFIGURE_DEPENDS unit/*_test.c sim/*_test.c)

@@ -40,7 +40,7 @@ if ! tools/dev/build.sh "$preset" "${targets[@]}"; then
 fi
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_leaks=1:abort_on_error=0}
 export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1:second_deadlock_stack=1:suppressions=$PWD/tests/tsan.supp}
-if [ "$preset" = asan ]; then # five times as slow: the many seeds run on the release preset
+if [ "$preset" = asan ] || [ "$preset" = coverage ]; then # five times as slow: the many seeds run on the release preset
     export SERVER_SEEDS=${SERVER_SEEDS-50} CLUSTER_SEEDS=${CLUSTER_SEEDS-30} TIER_SEEDS=${TIER_SEEDS-8}
     export LIFECYCLE_SEEDS=${LIFECYCLE_SEEDS-30}
     export NODE_SIM_STRIDE=${NODE_SIM_STRIDE:-59}
