@@ -102,7 +102,7 @@ add_dependencies(unit_tests sigv4_verify policy_verify)
 if(Python3_FOUND)
     add_test(NAME policy_differential COMMAND ${Python3_EXECUTABLE}
              ${CMAKE_CURRENT_SOURCE_DIR}/iam/policy_differential.py $<TARGET_FILE:policy_verify>)
-    set_tests_properties(policy_differential PROPERTIES TIMEOUT 900)
+    set_tests_properties(policy_differential PROPERTIES TIMEOUT 900 ENVIRONMENT PYTHONPATH=${CMAKE_SOURCE_DIR})
 endif()
 
 # Preloaded into the server that tests/budgets measures. Not with sanitizers: they have an allocator of their own.
