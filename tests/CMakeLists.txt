@@ -105,6 +105,17 @@ if(Python3_FOUND)
     set_tests_properties(policy_differential PROPERTIES TIMEOUT 900 ENVIRONMENT PYTHONPATH=${CMAKE_SOURCE_DIR})
 endif()
 
+# What `make test` builds. A name in slow.txt that is no test is an error.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS slow.txt)
+file(STRINGS slow.txt slow_names REGEX "^[a-z0-9_]+$")
+if(NOT CAIRN_FUZZ AND Python3_FOUND)
+    set_tests_properties(${slow_names} PROPERTIES LABELS slow)
+endif()
+get_target_property(quick_names unit_tests MANUALLY_ADDED_DEPENDENCIES)
+list(REMOVE_ITEM quick_names ${slow_names})
+add_custom_target(quick_tests)
+add_dependencies(quick_tests ${quick_names})
+
 # Preloaded into the server that tests/budgets measures. Not with sanitizers: they have an allocator of their own.
 add_library(budget_counters MODULE EXCLUDE_FROM_ALL budgets/counters.c)
 target_compile_options(budget_counters PRIVATE ${CAIRN_WARNINGS} -fno-builtin "SHELL:-U_FORTIFY_SOURCE")

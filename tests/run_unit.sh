@@ -5,7 +5,7 @@
 #   tests/run_unit.sh tsan          those of tests/threaded.txt
 #   tests/run_unit.sh asan REGEX    those whose name matches
 #   tests/run_unit.sh release       all but the longest: what only an optimizing compiler shows (an endless loop was)
-#   tests/run_unit.sh quick         for `make test`: the release preset with few seeds, and without the longest programs
+#   tests/run_unit.sh quick         for `make test`: the release preset with few seeds, and without those of tests/slow.txt
 set -u
 cd "$(dirname "$0")/.." || exit 1
 preset=$1
@@ -13,11 +13,13 @@ filter=${2:-}
 suite=unit-$preset
 targets=(unit_tests)
 exclude=
+options=(-j "$(nproc)")
 # These take 5 s and more each, two thirds of the time of all. The asan preset runs them.
 longest='node_store|node_hang|node_fault|object_stream|log_voter|repair_walk|http_front|kv_rocksdb|background'
 if [ "$preset" = quick ]; then
     preset=release
-    longest+='|kv_dying_disk|repair_clients_sim|repair_scale_sim|node_index|node_scale|rpc_matrix'
+    targets=(quick_tests)
+    options=(--label-exclude slow -j "$((2 * $(nproc)))") # many of them wait for the disk
     export CLUSTER_SEEDS=10 MACHINE_SEEDS=3 SERVER_SEEDS=20 JOURNAL_SEEDS=25 NODE_SEEDS=10 TIER_SEEDS=4
     export LIFECYCLE_SEEDS=10 VOTER_SEEDS=10 VOTER_SINGLE_SEEDS=10
 elif [ "$preset" = release ]; then
@@ -47,7 +49,7 @@ if [ "$preset" = asan ] || [ "$preset" = coverage ]; then # five times as slow: 
 fi
 report=$(mktemp)
 trap 'rm -f "$report"' EXIT
-ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "$(nproc)" ${filter:+-R "$filter"} ${exclude:+-E "$exclude"} \
+ctest --test-dir "build/$preset" --output-on-failure --no-tests=error "${options[@]}" ${filter:+-R "$filter"} ${exclude:+-E "$exclude"} \
     --output-junit "$report" --test-output-size-passed 10000000 --test-output-size-failed 10000000 2>&1 | grep -v '^ *Start '
 status=${PIPESTATUS[0]}
 python3 tests/runner/ctest_cases.py "$suite" "$report" && [ "$status" -eq 0 ]

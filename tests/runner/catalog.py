@@ -65,7 +65,7 @@ class Suite:
         return [*interpreter, str(self.path), *self.args, *words]
 
     def environment(self) -> dict[str, str]:
-        defaults = {"CAIRN_TEST_TIMEOUT": str(self.timeout), "PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1"}
+        defaults = {"CAIRN_TEST_TIMEOUT": str(self.timeout), "PYTHONUNBUFFERED": "1"}
         return {**defaults, **os.environ, "PYTHONPATH": str(ROOT), **self.env}
 
     def share_in(self, tier: str) -> bool | list[str]:
