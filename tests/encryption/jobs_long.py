@@ -13,12 +13,12 @@ import time
 
 from tests.backup.backup import Site, fsck_clean, metric, packed, salvaged
 from tests.cluster.cluster import fill, pattern, with_cluster
-from tests.encryption.jobs import ask, batch, counts
 from tests.encryption.jobs_world import begin, key_make, put, same, segment_bytes, shapes, smalls
 from tests.encryption.sse_world import MIB, PLAIN, S3_MODE, Mode, default_put, kms_modes, ok, told
 from tests.harness.inventories import configure, delivered
 from tests.harness.server_world import equal, run_cases, true
 from tests.harness.waiting import until
+from tests.jobs.jobs import ask, batch, counts
 
 
 def killed_in_a_rotation(world):

@@ -4,9 +4,9 @@ import hashlib
 import os
 
 from tests.cluster.cluster import pattern
-from tests.encryption.jobs import ask
 from tests.encryption.sse_world import MIB, PROXIED, UNIT, Upload, b64, customer_mode, ok, told
 from tests.harness.server_world import equal
+from tests.jobs.jobs import ask
 
 CUSTOMER = customer_mode("jobs")
 HELD = {"x-amz-object-lock-legal-hold": "ON"}
