@@ -15,6 +15,7 @@ import pytest
 
 sys.dont_write_bytecode = True
 
+from tests.harness.form import UnknownForm, chosen_form  # noqa: E402
 from tests.runner import catalog, preparation  # noqa: E402
 from tests.runner.catalog import CatalogError, Suite  # noqa: E402
 from tests.runner.pool import OutOfTime, Pool, jobs_for  # noqa: E402
@@ -100,6 +101,10 @@ def pytest_sessionstart(session: pytest.Session) -> None:
         options.tier = "quick"
     if options.jobs < 1:
         raise pytest.UsageError("--jobs must be at least 1")
+    try:
+        chosen_form()
+    except UnknownForm as error:
+        raise pytest.UsageError(str(error)) from None
     named = {*options.suite, *(word.split("::")[1] for word in options.file_or_dir if "::" in word)}
 
     def is_chosen(suite: Suite) -> bool:

@@ -12,8 +12,9 @@ import select
 import subprocess
 
 from tests.harness.counter import Counter, equal, true
+from tests.harness.paths import binary
 from tests.harness.s3http import S3
-from tests.harness.server import Server, binary
+from tests.harness.server import Server
 
 REGION = "eu-central-1"  # not the one that is tried first
 SECRET, NEXT_SECRET = "anns-first-secret-4711", "anns-second-secret-0815"
@@ -75,7 +76,7 @@ class Place:
         return json.loads(run.stdout) if "--json" in args else said
 
     def users(self):
-        return [user["name"] for user in self.server.cli("user", "list")["users"]]
+        return [user["name"] for user in self.server.ask("user", "list")["users"]]
 
     def turn(self, seconds):
         admin = S3("127.0.0.1", self.server.admin_port, self.server.access, self.server.secret)
@@ -97,7 +98,7 @@ def makes_all_once(place):
     true("--yes" in place.apply(WHOLE % FIRST, status=2), "without a terminal it says what to do")
     equal(place.users(), [], "users before anybody has agreed")
     place.apply(WHOLE % FIRST, "--yes")
-    logs, cli = place.server.cli("bucket", "show", "logs"), place.server.cli
+    logs, cli = place.server.ask("bucket", "show", "logs"), place.server.ask
     equal([logs[name] for name in ("owner", "quota_user", "versioning", "erasure")], ["ann", "ann", "enabled", "1+1"])
     equal({tag["key"]: tag["value"] for tag in logs["tags"]}, {"country": "no", "v": "1.10"})
     equal([(quota["max_bytes"], quota["max_objects"]) for quota in logs["quotas"]], [(10**11, 10**6), (10**12, None)])
@@ -111,12 +112,12 @@ def makes_all_once(place):
 
 def changes_what_differs(place):
     place.write("ann.secret", NEXT_SECRET)
-    place.server.cli("user", "create", "by-hand")
+    place.server.ask("user", "create", "by-hand")
     done = place.apply(WHOLE % SECOND, "--yes", "--json")
     equal(done["done"], len(done["changes"]))
-    logs, ann = place.server.cli("bucket", "show", "logs"), place.server.cli("user", "show", "ann")
+    logs, ann = place.server.ask("bucket", "show", "logs"), place.server.ask("user", "show", "ann")
     equal((logs["versioning"], logs["tags"], logs["quotas"][0]["max_objects"]), ("suspended", [], None))
-    equal((ann["policies"], ann["groups"], place.server.cli("user", "show", "backup")["groups"]), (["readwrite"], ["readers"], []))
+    equal((ann["policies"], ann["groups"], place.server.ask("user", "show", "backup")["groups"]), (["readwrite"], ["readers"], []))
     equal(place.anonymous_status("/logs/a"), 403, "a stranger's read")
     equal([place.client("0123456789", secret).get("logs", "a").status for secret in (SECRET, NEXT_SECRET)], [403, 200])
     true("Nothing to do" in place.apply(WHOLE % SECOND), "the second run")
@@ -127,10 +128,10 @@ def changes_what_differs(place):
 
 
 def a_new_secret_keeps_the_keys_end(place):
-    made = place.server.cli("key", "create", "by-hand", "--expires", "90d")
+    made = place.server.ask("key", "create", "by-hand", "--expires", "90d")
     place.apply(f"users: {{by-hand: {{access_key: {made['access_key']}, secret_key_file: ann.secret}}}}", "--yes")
     equal(place.client(made["access_key"], made["secret_key"]).request("GET", "/").code, "SignatureDoesNotMatch", "the old secret")
-    (end,) = [key["expires"] for key in place.server.cli("user", "show", "by-hand")["keys"] if key["access_key"] == made["access_key"]]
+    (end,) = [key["expires"] for key in place.server.ask("user", "show", "by-hand")["keys"] if key["access_key"] == made["access_key"]]
     true(end is not None, "it still expires")
     moved = datetime.datetime.fromisoformat(end) - datetime.datetime.fromisoformat(made["expires"])
     true(abs(moved.total_seconds()) < 600, f"its end has moved by {moved}")
@@ -162,7 +163,7 @@ def refuses_bad_files(place):
         ("  bob: {account: backup}", 3, "account of its own"),
         ("buckets:\n  vault: {object_lock: false}", 4, "can be turned off"),
         ("buckets:\n  logs: {owner: root}", 4, "belongs to the account of ann"),
-        ("cluster: " + "0" * 32, 3, place.server.cli("status")["cluster_id"]),
+        ("cluster: " + "0" * 32, 3, place.server.ask("status")["cluster_id"]),
     ]:
         said = place.apply("users:\n  new: {}\n" + rest + "\n", "--yes", status=2)
         true(f"{place.path}:{line}: " in said and words in said, f"{rest!r}: {said}")
@@ -198,14 +199,14 @@ def asks_at_a_terminal(place):
 
     place.write("cairn.yaml", "users: {asked: {}, other: {}}")
     equal(answered(b"\n")[0], 1)
-    status, said = answered(b"y\n", lambda: place.server.cli("user", "create", "other"))
+    status, said = answered(b"y\n", lambda: place.server.ask("user", "create", "other"))
     true(status == 1 and "has changed since" in said and "asked" not in place.users(), said)
     equal(answered(b"y\n")[0], 0)
     true("asked" in place.users(), "a yes does it")
 
 
 def only_root_names_an_owner(place):
-    owner = {"x-amz-cairn-owner": place.server.cli("user", "show", "by-hand")["canonical_id"]}
+    owner = {"x-amz-cairn-owner": place.server.ask("user", "show", "by-hand")["canonical_id"]}
     equal(place.client("0123456789", NEXT_SECRET).request("PUT", "/gift", headers=owner).code, "AccessDenied")
     equal(place.root.request("PUT", "/gift", headers={"x-amz-cairn-owner": "ann"}).code, "InvalidArgument")
     equal(place.root.request("PUT", "/logs", headers=owner).code, "BucketAlreadyExists")
@@ -234,7 +235,7 @@ def refuses_the_port_of_another_cluster(place):
         equal(twin.s3().request("PUT", "/vault").status, 200, "the other cluster's bucket")
         said = place.apply("users: {stray: {}}\nbuckets: {vault: {tags: {a: b}}, fresh: {}}", "--yes", "--endpoint", twin.url, status=2)
         true(f"{twin.url} is the S3 port of another cluster" in said, said)
-        equal([twin.s3().request("HEAD", "/fresh").status, twin.cli("bucket", "show", "vault")["tags"]], [404, []], "the other cluster")
+        equal([twin.s3().request("HEAD", "/fresh").status, twin.ask("bucket", "show", "vault")["tags"]], [404, []], "the other cluster")
     true("stray" not in place.users(), "nor is anything changed in this one")
 
 

@@ -18,8 +18,9 @@ from tests.as_code.machines import Machines, isolate, need_namespaces
 from tests.harness import scratch
 from tests.harness.counter import Counter, equal, true
 from tests.harness.debian import folders
+from tests.harness.paths import binary
 from tests.harness.s3http import S3, Broken
-from tests.harness.server import ROOT, binary
+from tests.harness.server_world import ROOT
 from tests.harness.waiting import until
 
 with open(os.path.join(ROOT, "deploy", "as-code", "cairn.yaml"), encoding="utf-8") as example:

@@ -20,7 +20,8 @@ from tests.harness.conda import programs
 from tests.harness.counter import Counter, choose, equal, true
 from tests.harness.ports import free_ports
 from tests.harness.process import run as execute
-from tests.harness.server import ROOT, Server
+from tests.harness.server import Server
+from tests.harness.server_world import ROOT
 from tests.harness.waiting import until
 
 EXAMPLES = os.path.join(ROOT, "deploy", "as-code")
@@ -51,7 +52,7 @@ class Place:
     def __enter__(self):
         threading.Thread(target=self.hook.serve_forever, daemon=True).start()
         self.s3 = self.server.__enter__().s3()
-        self.server.cli("target", "add", "uploads", "webhook", f"http://127.0.0.1:{self.hook.server_port}/")
+        self.server.ask("target", "add", "uploads", "webhook", f"http://127.0.0.1:{self.hook.server_port}/")
         return self
 
     def __exit__(self, *error):
@@ -105,7 +106,7 @@ def opentofu(counter, place):
         other.s3().make_bucket("site-copy")
         other.s3().request("PUT", "/site-copy", "versioning=",
                            b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
-        place.server.cli("remote", "add", "backup", other.url, f"access-key={other.access}", f"secret-key={other.secret}")
+        place.server.ask("remote", "add", "backup", other.url, f"access-key={other.access}", f"secret-key={other.secret}")
         execute([*tofu, "fmt", "-check"], env, cwd=folder)
         execute([*tofu, "init"], env, cwd=folder)
 

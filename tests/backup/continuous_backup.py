@@ -3,7 +3,7 @@
 import time
 
 from tests.harness.counter import equal, true
-from tests.harness.server import read_metric
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.stores import Cluster, ok, run_cases, take_space
 

@@ -6,7 +6,7 @@ import shutil
 import time
 
 from tests.harness.counter import equal, true
-from tests.harness.server import read_metric
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.model import Model
 from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases

@@ -18,7 +18,8 @@ import subprocess
 import time
 
 from tests.bench import document, svg_chart
-from tests.harness.server import Server, binary
+from tests.harness.paths import binary
+from tests.harness.server import Server
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 MIB = 1 << 20

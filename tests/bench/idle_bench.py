@@ -14,7 +14,8 @@ import socket
 import subprocess
 import time
 
-from tests.harness.server import Server, binary
+from tests.harness.paths import binary
+from tests.harness.server import Server
 
 HALF = b"GET /bench/k HTTP/1.1\r\nHost: half"
 PORTS_EACH = 5000  # connections of one source address, of some 28,000 ports

@@ -16,8 +16,9 @@ from typing import Any
 
 from tests.bench import document
 from tests.bench.local_cluster import ROOT  # it says where the next two are
+from tests.harness.paths import binary
 from tests.harness.s3http import md5_base64
-from tests.harness.server import Server, binary
+from tests.harness.server import Server
 
 Json = dict[str, Any]
 ROUND_S = 5
@@ -42,10 +43,10 @@ def p99(rounds: list[Json], op: str) -> tuple[float, str]:
 
 
 def job_row(server: Server, what: str, *words: str) -> str:
-    began, job = time.monotonic(), server.cli(*words)
+    began, job = time.monotonic(), server.ask(*words)
     while job["ended"] is None:
         time.sleep(0.5)
-        job = server.cli("job", "show", str(job["id"]))
+        job = server.ask("job", "show", str(job["id"]))
     if job["state"] != "done" or job["failed"] > 0:
         raise SystemExit(f"{what}: {job}")
     took = time.monotonic() - began
@@ -60,9 +61,9 @@ def lifecycle(server: Server, objects: int) -> tuple[str, list[str]]:
     began = time.monotonic()
     status = server.s3().request("PUT", "/jobs", "lifecycle=", body, {"content-md5": md5_base64(body)}).status
     put_ms = 1000 * (time.monotonic() - began)
-    server.cli("lifecycle", "start", "jobs")  # now, and not within a minute
+    server.ask("lifecycle", "start", "jobs")  # now, and not within a minute
     busy = []
-    while not (shown := server.cli("bucket", "show", "jobs"))["lifecycle_rules"]["pass_ended"]:
+    while not (shown := server.ask("bucket", "show", "jobs"))["lifecycle_rules"]["pass_ended"]:
         busy.append(load(server))
     took, removed = time.monotonic() - began, objects - shown["objects"]
     if status != 200 or removed != objects // 2 + objects // 10:
@@ -96,7 +97,7 @@ def upkeep(server: Server, count: int) -> list[str]:
     bench(server, "put", "--bucket", "large", "--size", "16KiB", "--objects", str(count), "--keep")
     rows.append(job_row(server, "`batch verify` of 16 KiB each", "batch", "verify", "--from", "s3://large"))
     so_far = server.metric(freed)
-    server.cli("batch", "delete", "--from", "s3://large")
+    server.ask("batch", "delete", "--from", "s3://large")
     return [*rows, counter_row(server, "freeing their extents, while `batch delete` takes them", freed, count, so_far)]
 
 

@@ -16,7 +16,8 @@ import time
 from tests.bench import document
 from tests.bench.local_cluster import bench
 from tests.bench.usage import thread_seconds
-from tests.harness.server import Server, binary  # type: ignore[attr-defined]
+from tests.harness.paths import binary  # type: ignore[attr-defined]
+from tests.harness.server import Server  # type: ignore[attr-defined]
 
 STEP = 30_000
 LIMIT_MIB = 32
@@ -73,7 +74,7 @@ def unread(program: str) -> list[str]:
     lines = ["| changes | journal, MiB | dropped | readers behind | the server's memory, MiB |", "|---|---|---|---|---|"]
     with contextlib.ExitStack() as stack:
         server = begin(stack, program, True)
-        server.cli("journal", "limit", "--size", f"{LIMIT_MIB}MiB")
+        server.ask("journal", "limit", "--size", f"{LIMIT_MIB}MiB")
         for number in range(1, 11):
             put(server, "same", "1B", 100_000)
             time.sleep(2)

@@ -5,8 +5,8 @@ import shutil
 import subprocess
 import tempfile
 
+from tests.harness.paths import binary
 from tests.harness.ports import cluster_environment
-from tests.harness.server import binary
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 MIB = 1 << 20

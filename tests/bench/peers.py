@@ -12,10 +12,11 @@ from typing import Any
 
 from tests.bench.local_cluster import Cluster
 from tests.harness import conda, gomod
+from tests.harness.paths import binary
 from tests.harness.ports import free_port, free_ports
 from tests.harness.process import run
 from tests.harness.s3http import S3, Broken, md5_base64
-from tests.harness.server import binary, client_environment
+from tests.harness.store_client import client_environment
 from tests.harness.tls_server import TlsS3
 from tests.harness.waiting import until
 

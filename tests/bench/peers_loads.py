@@ -14,8 +14,8 @@ from typing import Any
 from tests.bench import warp
 from tests.bench.peers import BUCKET, Peer
 from tests.bench.usage import Watch, process_seconds
+from tests.harness.paths import binary
 from tests.harness.process import run
-from tests.harness.server import binary
 
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 SMOKE_DIVISOR = 32

@@ -15,7 +15,8 @@ import signal
 from tests.bench import document
 from tests.bench.local_cluster import bench
 from tests.bench.usage import thread_seconds
-from tests.harness.server import Server, binary  # type: ignore[attr-defined]
+from tests.harness.paths import binary  # type: ignore[attr-defined]
+from tests.harness.server import Server  # type: ignore[attr-defined]
 
 STEP = 100_000
 STEPS_OF_A_ROW = 3  # compactions come in bursts

@@ -16,7 +16,8 @@ import subprocess
 import sys
 
 from tests.bench import document
-from tests.harness.server import Server, binary
+from tests.harness.paths import binary
+from tests.harness.server import Server
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 MIB = 1 << 20

@@ -19,7 +19,7 @@ from tests.bench import document, scaling_model as model
 from tests.bench.local_cluster import Cluster, bench
 from tests.bench.scaling_model import DELETE, GET, GET_LARGE, LIST, PUT, PUT_LARGE, Shape
 from tests.bench.usage import thread_seconds
-from tests.harness.server import read_metric
+from tests.harness.store_client import read_metric
 
 SCALING = os.path.join(document.REPORTS, "scaling.md")
 DISKS = 6

@@ -16,7 +16,8 @@ import subprocess
 import sys
 import time
 
-from tests.harness.server import Server, binary
+from tests.harness.paths import binary
+from tests.harness.server import Server
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 UNITS = {"B": 1, "KiB": 1 << 10, "MiB": 1 << 20}

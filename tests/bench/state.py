@@ -23,9 +23,9 @@ from typing import Any
 
 from tests.bench import document
 from tests.bench.usage import thread_seconds
+from tests.harness.paths import binary
 from tests.harness.ports import cluster_environment
 from tests.harness.s3http import S3, Response
-from tests.harness.server import binary
 from tests.harness.waiting import until
 
 ROOT = Path(__file__).resolve().parents[2]

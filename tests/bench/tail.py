@@ -17,7 +17,8 @@ import subprocess
 import time
 
 from tests.bench import document
-from tests.harness.server import Server, binary
+from tests.harness.paths import binary
+from tests.harness.server import Server
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 SLOW_MS = 200
@@ -105,7 +106,7 @@ def upload(server):
 
 
 def scrub(server):
-    server.cli("scrub", "start")
+    server.ask("scrub", "start")
     yield
     yield True  # at 8 MiB/s a pass takes minutes
 
@@ -135,7 +136,7 @@ def repair(server):
     shutil.rmtree(disk)
     time.sleep(2)  # the server finds out
     os.makedirs(disk)
-    server.cli("disk", "replace", disk)
+    server.ask("disk", "replace", disk)
     yield
     yield server.metric("cairn_repair_queue_extents") > 0
 

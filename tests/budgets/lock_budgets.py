@@ -159,7 +159,7 @@ class Store:
 def single_server(server_class, folder):
     log, clock = LockLog(folder), Clock(folder, LIBRARY)
     with server_class(disks=DISKS, args=[*OPTIONS, "--erasure", "4+2"], env=clock.environment | log.environment) as server:
-        store = Store(server.process.pid, log, server.s3, server.cli)
+        store = Store(server.process.pid, log, server.s3, server.ask)
         clock.stop()
         yield store
 

@@ -9,8 +9,8 @@ from tests.cluster.cluster import BINARY, ROOT, Cluster, pattern  # noqa: F401
 from tests.harness import balanced, debian  # noqa: F401
 from tests.harness.ports import free_ports  # noqa: F401
 from tests.harness.s3http import S3, md5_base64, quote
-from tests.harness.server import read_metric  # noqa: F401
 from tests.harness.server_world import Counter, NeedsPrivilege, Skip, equal, has, true  # noqa: F401
+from tests.harness.store_client import read_metric  # noqa: F401
 from tests.harness.waiting import until
 
 EDGE = "gateway2"

@@ -9,7 +9,8 @@ import signal
 import subprocess
 from pathlib import Path
 
-from tests.harness.server_world import binary, equal, has, run_cases, true
+from tests.harness.paths import binary
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
 
 REFERENCE = Path(__file__).parents[2] / "docs/reference/cli.md"

@@ -14,8 +14,9 @@ import urllib.request
 from pathlib import Path
 
 from tests.cli.objects_world import LARGE, PART, Shell, configure, digest, relay, serve
+from tests.harness.paths import binary
 from tests.harness.query_api import query
-from tests.harness.server_world import ROOT, NeedsPrivilege, binary, equal, has, run_cases, true
+from tests.harness.server_world import ROOT, NeedsPrivilege, equal, has, run_cases, true
 from tests.harness.waiting import PATIENCE_SECONDS, until
 
 CP = "cairn cp --part-size 5MiB"

@@ -15,7 +15,8 @@ import threading
 import urllib.parse
 from pathlib import Path
 
-from tests.harness.server_world import ROOT, binary, equal, has, true
+from tests.harness.paths import binary
+from tests.harness.server_world import ROOT, equal, has, true
 from tests.harness.waiting import PATIENCE_SECONDS
 
 PART = 5 << 20

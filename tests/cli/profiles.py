@@ -7,7 +7,8 @@ import re
 import subprocess
 from pathlib import Path
 
-from tests.harness.server_world import ROOT, binary, equal, has, run_cases, true
+from tests.harness.paths import binary
+from tests.harness.server_world import ROOT, equal, has, run_cases, true
 
 
 def shell(world, script, typed=""):

@@ -22,9 +22,10 @@ import threading
 import time
 
 from tests.cluster.cluster import BINARY, fill as cluster_fill, with_cluster
+from tests.harness.paths import binary
 from tests.harness.ports import free_ports
 from tests.harness.process import freeze
-from tests.harness.server_world import binary, equal, has, run_cases, true
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
 
 BODY = os.urandom(300000)

@@ -11,7 +11,8 @@ import subprocess
 import time
 import urllib.parse
 
-from tests.harness.server import binary, read_metric
+from tests.harness.paths import binary
+from tests.harness.store_client import read_metric
 from tests.tenants.tenant_world import allow, deny, equal, has, link, member, outcome, run_cases, true, two_tenants, until
 
 HERE = {"Bucket": "bucket", "Key": "k"}

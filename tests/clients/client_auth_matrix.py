@@ -400,7 +400,7 @@ def reflected_input(t):
 def processor_seconds(server):
     """Used so far by the processes that serve requests. Other load on the machine does not add to it."""
     ticks = 0
-    for pid in [process["pid"] for process in server.of_role("gateway")] if server.balanced else [server.process.pid]:
+    for pid in server.gateway_pids():
         with open(f"/proc/{pid}/stat", encoding="ascii", errors="replace") as f:
             ticks += sum(map(int, f.read().rpartition(")")[2].split()[11:13]))  # utime and stime
     return ticks / os.sysconf("SC_CLK_TCK")

@@ -505,6 +505,6 @@ def client_that_vanishes(t):
     t.absent()
 
     def used():
-        return sum(d["used_bytes"] - d["dead_bytes"] for d in t.server.cli("disk", "list")["disks"])
+        return sum(d["used_bytes"] - d["dead_bytes"] for d in t.server.ask("disk", "list")["disks"])
     until(lambda: f"what 20 clients wrote of 100 MiB is freed; {used() >> 20} MiB are in use", lambda: used() < 60 << 20, pause_seconds=1)
     t.absent()

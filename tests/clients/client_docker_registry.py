@@ -6,7 +6,7 @@ import subprocess
 
 from tests.harness.counter import NotApplicable, Skip, true
 from tests.harness.process import need
-from tests.harness.server import ROOT
+from tests.harness.server_world import ROOT
 
 PACKAGE = "github.com/docker/distribution/registry/storage/driver/s3-aws"
 CACHE = os.path.join(ROOT, "build", "clients")
@@ -36,8 +36,8 @@ def registry_keys(server):
     with open(path, "w", encoding="utf-8") as file:
         json.dump({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": on_bucket, "Resource": "arn:aws:s3:::registry"},
                                                           {"Effect": "Allow", "Action": on_objects, "Resource": "arn:aws:s3:::registry/*"}]}, file)
-    server.cli("policy", "put", "registry", path)
-    keys = server.cli("user", "create", "registry", "--account", "root", "--policy", "registry")
+    server.ask("policy", "put", "registry", path)
+    keys = server.ask("user", "create", "registry", "--account", "root", "--policy", "registry")
     return {"AWS_ACCESS_KEY": keys["access_key"], "AWS_SECRET_KEY": keys["secret_key"]}
 
 

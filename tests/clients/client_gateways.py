@@ -10,7 +10,7 @@ import time
 from tests.harness import latency
 from tests.harness.counter import equal, true
 from tests.harness.s3http import Broken, quote
-from tests.harness.server import ServerFailed, read_metric
+from tests.harness.store_client import ServerFailed, read_metric
 from tests.harness.waiting import until
 
 B = "two-gateways"

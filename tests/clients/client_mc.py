@@ -95,21 +95,21 @@ def run(server, counter):
 
     def quotas():
         mc("mb", "m/mc-quota")
-        server.cli("quota", "set", "account", "root", "--size", "1TiB")  # not the bucket's
+        server.ask("quota", "set", "account", "root", "--size", "1TiB")  # not the bucket's
         true("quota" not in shown("quota", "info", "m/mc-quota"), "quota info without one")
         mc("quota", "clear", "m/mc-quota")
-        server.cli("quota", "set", "bucket", "mc-quota", "--objects", "7")
+        server.ask("quota", "set", "bucket", "mc-quota", "--objects", "7")
         mc("quota", "set", "m/mc-quota", "--size", "1MiB")
         info = shown("quota", "info", "m/mc-quota")
         equal((info["quota"], info["type"]), (1 << 20, "hard"), "quota info")
         true("quota of the bucket has no room" in said("cp", "big", "m/mc-quota/big"), "a copy beyond it")
         mc("quota", "clear", "m/mc-quota")
         mc("cp", "big", "m/mc-quota/big")
-        own = server.cli("quota", "show", "bucket", "mc-quota")["quotas"][0]
+        own = server.ask("quota", "show", "bucket", "mc-quota")["quotas"][0]
         equal((own["max_bytes"], own["max_objects"]), (None, 7), "what mc does not know stays")
         true("no bucket" in said("quota", "set", "m/mc-none", "--size", "1"), "an unknown bucket")
         mc("rb", "--force", "m/mc-quota")
-        server.cli("quota", "remove", "account", "root")
+        server.ask("quota", "remove", "account", "root")
 
     def the_server():
         mc("ready", "m")
@@ -128,7 +128,7 @@ def run(server, counter):
         mc("admin", "user", "add", "m", "mc-alice", "alice-secret-1")
         for _ in range(2):  # another secret key, and a script that says it again
             mc("admin", "user", "add", "m", "mc-alice", "alice-secret-2")
-        for path in [process["log"] for process in server.processes()] if server.balanced else [server.log_path]:
+        for path in server.log_paths():
             with open(path, encoding="utf-8", errors="replace") as file:
                 equal(file.read().count("path=/admin/v1/keys/delete "), 0, "keys that went meanwhile")
         with open(os.path.join(server.base, "policy.json"), "w", encoding="utf-8") as file:
@@ -209,18 +209,18 @@ def run(server, counter):
 
     def events():
         mc("mb", "m/mc-events")
-        server.cli("target", "add", "1", "webhook", server.url + "/no-hook")
+        server.ask("target", "add", "1", "webhook", server.url + "/no-hook")
         mc("event", "add", "m/mc-events", "arn:minio:sqs::1:webhook", "--event", "put,delete", "--prefix", "photos/")
         equal(shown("event", "ls", "m/mc-events")["prefix"], "photos/", "event ls")
         mc("event", "rm", "m/mc-events", "--force")
-        server.cli("target", "remove", "1")
+        server.ask("target", "remove", "1")
         printed, copy = os.path.join(server.base, "watched"), os.path.join(server.base, "mirrored", "a b")
         os.makedirs(os.path.dirname(copy))
         with open(printed, "wb") as out:
             watchers = [subprocess.Popen([*found, "--json", *words], env=env, cwd=server.base, stdout=to) for to, words in (
                 (out, ("watch", "m/mc-events")), (subprocess.DEVNULL, ("mirror", "--watch", "--remove", "m/mc-events", "mirrored")))]
         try:
-            until("both watch", lambda: len(server.cli("journal", "list", "mc-events")["readers"]) == 2)
+            until("both watch", lambda: len(server.ask("journal", "list", "mc-events")["readers"]) == 2)
             mc("pipe", "m/mc-events/a b", stdin="hello")
             until("it is mirrored", lambda: os.path.exists(copy))
             mc("rm", "m/mc-events/a b")
@@ -230,7 +230,7 @@ def run(server, counter):
             for watcher in watchers:
                 watcher.kill()
                 watcher.wait()
-        until("their readers are gone", lambda: server.cli("journal", "list", "mc-events")["readers"] == [])
+        until("their readers are gone", lambda: server.ask("journal", "list", "mc-events")["readers"] == [])
 
     def what_is_missing():
         for words, text in NOT_YET.items():

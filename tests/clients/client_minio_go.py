@@ -7,7 +7,7 @@ import tempfile
 
 from tests.harness.counter import NotApplicable, Skip, true
 from tests.harness.process import need
-from tests.harness.server import ROOT
+from tests.harness.server_world import ROOT
 
 SOURCE = "/usr/share/gocode/src/github.com/minio/minio-go/v7/functional_tests.go"
 CACHE = os.path.join(ROOT, "build", "clients")

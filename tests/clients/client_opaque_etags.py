@@ -66,17 +66,17 @@ def copy_etag(s3, source, bucket):
 
 def the_verb(server, s3):
     equal(s3.make_bucket("changes").status, 200, "make bucket")
-    equal(server.cli("bucket", "show", "changes")["etag"], "opaque", "a new bucket")
+    equal(server.ask("bucket", "show", "changes")["etag"], "opaque", "a new bucket")
     before = s3.put("changes", "before", PART).headers["etag"]
-    equal(server.cli("bucket", "etag", "changes", "md5"), {"bucket": "changes", "etag": "md5"}, "the verb")
+    equal(server.ask("bucket", "etag", "changes", "md5"), {"bucket": "changes", "etag": "md5"}, "the verb")
     equal(s3.put("changes", "after", PART).headers["etag"], md5_etag(PART), "the ETag of a new object")
     equal(s3.stat("changes", "before").headers["etag"], before, "that of one from before")
     equal(copy_etag(s3, "changes/before", "changes"), md5_etag(PART), "a copy into a bucket with MD5")
     equal(copy_etag(s3, "changes/before", "opaque"), before, "a copy into one without")
     equal(parts_of(copy_etag(s3, "opaque/parts", "opaque")), 0, "a copy of parts")
-    server.cli("bucket", "etag", "changes", "opaque")
+    server.ask("bucket", "etag", "changes", "opaque")
     equal(parts_of(s3.put("changes", "again", b"x").headers["etag"]), 0, "opaque again")
-    job = server.cli("batch", "verify", "--from", "s3://changes", "--wait")
+    job = server.ask("batch", "verify", "--from", "s3://changes", "--wait")
     equal((job["state"], job["failed"]), ("done", 0), "batch verify")
 
 

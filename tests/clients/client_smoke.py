@@ -25,12 +25,12 @@ def run(server, counter):
         equal(s3.list_all("smoke"), [], "keys")
 
     def admin():
-        status = server.cli("status")
+        status = server.ask("status")
         equal(status["degraded_stripes"], 0, "degraded_stripes")
         equal(len(status["disks"]), 6, "disks")
-        equal([b["name"] for b in server.cli("bucket", "list")["buckets"]], ["smoke"], "buckets")
+        equal([b["name"] for b in server.ask("bucket", "list")["buckets"]], ["smoke"], "buckets")
         s3.put("smoke", "explained", os.urandom(300000))
-        shown = server.cli("explain", "smoke", "explained")
+        shown = server.ask("explain", "smoke", "explained")
         true(all(s["state"] == "ok" for e in shown["extents"] for s in e["shards"]), f"a shard is not ok: {shown}")
 
     def restart():

@@ -13,9 +13,10 @@ from xml.etree import ElementTree
 
 from tests.cli.objects_world import digest
 from tests.clients.veeam import send
+from tests.harness.paths import binary
 from tests.harness.process import need, run
-from tests.harness.server import client_environment
-from tests.harness.server_world import ROOT, binary, equal, has, run_cases, true
+from tests.harness.server_world import ROOT, equal, has, run_cases, true
+from tests.harness.store_client import client_environment
 from tests.harness.waiting import until
 
 PAGE_URL, PAGE_TIME = "http://127.0.0.1:9000", "2026-12-24T18:00:00Z"

@@ -3,7 +3,7 @@
 
     tests/clients/run_clients.py [--cluster] [--list | NAME...]      NAME as in client_NAME.py; default: those of ORDER
 
---cluster: each against a cluster of its own instead, with two gateways behind haproxy as deploy/haproxy sets it up; client
+--cluster: each against separate roles of its own instead, with two gateways behind haproxy as deploy/haproxy sets it up; client
 `gateways` is for that only.
 
 Each client_NAME.py has run(server, counter), and where it needs them SERVER_ARGS (options), ALONE_ARGS (more of them, without a
@@ -13,8 +13,11 @@ python3 runs this, because Debian's boto3 belongs to it. CAIRN_BINARY names anot
 import importlib
 import sys
 
-from tests.harness.balanced import Balanced, haproxy
+from tests.harness.balanced import haproxy
+from tests.harness.cluster_store import Machines
 from tests.harness.counter import Counter, choose, equal
+from tests.harness.form import Form, chosen_form
+from tests.harness.roles_store import Roles
 from tests.harness.server import Server
 from tests.harness.tls_server import TlsServer
 
@@ -25,9 +28,21 @@ ORDER = ["smoke", "bad_input", "auth_matrix", "random_requests", "boto3", "boto3
 ON_REQUEST = ["pyspark", "opentofu", "tofu_aws", "minio_go_tls", "tofu_encryption", "hadoop"]  # large downloads and long builds
 
 
+def store_for(module, form):
+    args, alone = getattr(module, "SERVER_ARGS", []), getattr(module, "ALONE_ARGS", [])
+    if getattr(module, "TLS", False):
+        return TlsServer(args=args + alone)
+    if form is Form.SERVER:
+        return Server(args=args + alone)
+    if form is Form.CLUSTER:
+        return Machines(args=args, balanced=True)
+    return Roles(voters=getattr(module, "VOTERS", 1), args=args, balanced=True)
+
+
 def main():
     names = sys.argv[1:]
     cluster = "--cluster" in names
+    form = Form.ROLES if cluster else chosen_form()
     usual = (["gateways"] if cluster else []) + ORDER
     names = choose(usual + ON_REQUEST, [name for name in names if name != "--cluster"] or usual)
     suite = "clients behind haproxy" if cluster else "clients"
@@ -39,9 +54,7 @@ def main():
         print(f"-- {name}", flush=True)
 
         def one(module=module, name=name):
-            args, alone = getattr(module, "SERVER_ARGS", []), getattr(module, "ALONE_ARGS", [])
-            kind = TlsServer if getattr(module, "TLS", False) else Server
-            with Balanced(args, getattr(module, "VOTERS", 1)) if cluster and kind is Server else kind(args=args + alone) as server:
+            with store_for(module, form) as server:
                 module.run(server, counter)
                 if not server.alive():
                     raise AssertionError(f"the server ended by itself:\n{server.log_tail()}")

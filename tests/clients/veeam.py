@@ -14,7 +14,8 @@ from xml.etree import ElementTree
 from tests.cli.objects_world import Shell, digest
 from tests.cluster.cluster import with_cluster
 from tests.harness.process import need, run
-from tests.harness.server_world import ROOT, S3, equal, has, run_cases, true
+from tests.harness.s3http import S3
+from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import until
 
 FOLDER = ".system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c/"

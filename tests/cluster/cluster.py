@@ -22,8 +22,9 @@ import urllib.request
 from tests.harness import scratch
 from tests.harness.ports import cluster_environment, exclusive, free_ports
 from tests.harness.process import freeze
-from tests.harness.server import read_metric
-from tests.harness.server_world import S3, equal, has, run_cases, true
+from tests.harness.s3http import S3
+from tests.harness.server_world import equal, has, run_cases, true
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import PATIENCE_SECONDS, until
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))

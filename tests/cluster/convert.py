@@ -12,8 +12,10 @@ import signal
 import subprocess
 
 from tests.cluster.cluster import pattern
+from tests.harness.paths import binary
 from tests.harness.ports import free_ports
-from tests.harness.server_world import S3, Skip, binary, equal, has, listing, run_cases, true
+from tests.harness.s3http import S3
+from tests.harness.server_world import Skip, equal, has, listing, run_cases, true
 from tests.harness.waiting import until
 
 SIZES = (0, 100, 70000, 5 << 20)
@@ -137,7 +139,7 @@ def a_server_becomes_a_cluster(world):
     up = world.up(dirs, env=ENV)
     s3 = S3("127.0.0.1", up.port, *KEYS)
     put_some(s3, "a")
-    up.kill_group()
+    up.kill()
     data = os.path.join(world.base, "voter")
     with Roles(world) as roles:
         done = init(world, data, roles.listen, dirs)
@@ -175,7 +177,7 @@ def interrupted_it_goes_on(world):
     for step in range(1, 80):
         dirs = [world.dir(f"at{step}-{i}") for i in range(4)]
         up, _ = server_filled(world, dirs)
-        up.kill_group()
+        up.kill()
         data = os.path.join(world.base, f"voter{step}")
         with Roles(world) as roles:
             wrap = ["strace", "-f", "-qq", "-o", "/dev/null", "-e", f"trace={calls}", "-e", f"inject={calls}:signal=KILL:when={step}"]

@@ -15,8 +15,8 @@ from tests.chaos.chaos_cluster import BINARY, ChaosCluster
 from tests.chaos.links import DROP, both_ways
 from tests.chaos.stream_links import StreamLinks
 from tests.harness import latency, scratch
-from tests.harness.s3http import md5_base64
-from tests.harness.server_world import S3, equal, has, run_cases, true
+from tests.harness.s3http import S3, md5_base64
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
 
 

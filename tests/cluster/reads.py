@@ -13,8 +13,8 @@ import time
 from tests.cluster.cluster import with_cluster
 from tests.cluster.voters import leader_of, voters_of
 from tests.harness.process import freeze
-from tests.harness.server import read_metric
 from tests.harness.server_world import equal, has, run_cases, true
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 
 PROCESSES = {"voters": 3, "nodes": 2, "disks": 1, "gateways": 2}

@@ -27,9 +27,11 @@ import sys
 import threading
 
 from tests.cluster.cluster import pattern
+from tests.harness.paths import binary
 from tests.harness.ports import free_ports
 from tests.harness.real_disks import RealDisk, offered
-from tests.harness.server_world import ROOT, S3, NeedsPrivilege, World, binary, equal, run_cases, true
+from tests.harness.s3http import S3
+from tests.harness.server_world import ROOT, NeedsPrivilege, World, equal, run_cases, true
 from tests.harness.waiting import until
 
 FOLDER = os.path.join(ROOT, "docs", "operate")

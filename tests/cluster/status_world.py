@@ -4,7 +4,8 @@ import os
 import subprocess
 
 from tests.chaos.chaos_cluster import BINARY, ChaosCluster
-from tests.harness.server_world import S3, equal, run_cases
+from tests.harness.s3http import S3
+from tests.harness.server_world import equal, run_cases
 from tests.harness.waiting import until
 
 BODY = bytes(range(256)) * 4096

@@ -12,8 +12,9 @@ from collections import Counter
 from tests.compression.compressible import SMALL_BYTES_MAX, check_compressed, log_text
 from tests.harness.counter import equal, true
 from tests.harness.past_program import program_of
+from tests.harness.paths import binary
 from tests.harness.s3http import md5_base64
-from tests.harness.server import binary, read_metric
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.model import RETAIN_UNTIL, SSE, configure
 from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases, take_space

@@ -12,8 +12,9 @@ import tarfile
 
 from tests.harness.counter import equal, true
 from tests.harness.past_program import program_of
+from tests.harness.paths import binary
 from tests.harness.s3http import S3, crc32_base64, md5_base64
-from tests.harness.server import binary, read_metric
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.stores import ACCESS, MIB, SECRET, Cluster, Single, ok, run_cases
 

@@ -29,7 +29,7 @@ def an_application_gets_a_key_in_the_buckets_account(world):
     tenant = new_tenant(store)
     root.s3.create_bucket(Bucket="photos")
     tenant.s3.create_bucket(Bucket="lake")
-    store.admin("POST", "kms/keys", {"alias": "lake", "account": "research"})
+    store.admin_request("POST", "kms/keys", {"alias": "lake", "account": "research"})
     tenant.s3.put_bucket_encryption(Bucket="lake", ServerSideEncryptionConfiguration={
         "Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "alias/lake"}}]})
     link(page, "Create user").click()
@@ -138,7 +138,7 @@ def manage_identities(world, store, owner, page, view):
         world.go(page, f"access/{section}/{name}")
         shows_state(page, name)
         act_from_menu(page, "Delete")
-        true(name not in json.dumps(store.admin("GET", section)), f"{name} is gone")
+        true(name not in json.dumps(store.admin_request("GET", section)), f"{name} is gone")
 
 
 def an_operator_manages_identities(world):
@@ -160,10 +160,10 @@ def two_operators_edit_one_policy(world):
     store, _, page = open_as_root(world, "access/policies?create=1")
 
     def write(text):
-        store.admin("POST", "policies", {"name": "shared", "policy": text})
+        store.admin_request("POST", "policies", {"name": "shared", "policy": text})
 
     def read():
-        return store.admin("GET", "policies/show", query="name=shared")["policy"]
+        return store.admin_request("GET", "policies/show", query="name=shared")["policy"]
 
     write(policy(allow("s3:GetObject")))
     button(page, "JSON").click()
@@ -181,7 +181,7 @@ def two_operators_edit_one_policy(world):
     edit_against_rival(page, "Policy document", allow("s3:*"), write, read, lambda: world.check(page, "access-conflict"))
 
     fill(page, {"Policy document": policy(allow("s3:PutObject"))})
-    store.admin("POST", "policies/delete", {"name": "shared"})
+    store.admin_request("POST", "policies/delete", {"name": "shared"})
     button(page, "Save").click()
     button(page, "Save my version").click()
     expect(field(page, "Their version")).to_have_count(0)
@@ -267,7 +267,7 @@ def an_account_is_created_limited_suspended_and_deleted(world):
     equal(put(tenant, "lake"), "ok", "the administrator")
     act(page, "Edit Quota", {"Size limit": "1.5", "Object limit": "4"})
     shows(page, "of 1.5 GiB")
-    equal(store.admin("GET", "quotas/account", query="name=research")["quotas"][0]["max_objects"], 4, "the quota")
+    equal(store.admin_request("GET", "quotas/account", query="name=research")["quotas"][0]["max_objects"], 4, "the quota")
     shows(page, MARKUP_SHOWN)
     world.check(page, "access-account")
     act(page, "Edit Quota", {"Size limit": "", "Object limit": ""})
@@ -280,7 +280,7 @@ def an_account_is_created_limited_suspended_and_deleted(world):
     choose(page, "Delete")
     shows(page, "1 bucket will stay")
     finish(page, {"Type “research” to confirm": "research"})
-    equal([row["name"] for row in store.admin("GET", "accounts")["accounts"]], ["root"], "accounts")
+    equal([row["name"] for row in store.admin_request("GET", "accounts")["accounts"]], ["root"], "accounts")
 
 
 def start_issuer(world):
@@ -294,7 +294,7 @@ def providers_are_managed_with_a_mock_issuer(world):
     store, root, page = open_as_root(world, "access/providers?create=1")
 
     def stored():
-        return store.admin("GET", "idps/show", query="name=company")
+        return store.admin_request("GET", "idps/show", query="name=company")
 
     submit(page, {"Name": "company"})
     fill(dialog(page), {"Issuer URL": issuer.url, "Client IDs": CLIENT, "Client ID of this console": CLIENT, "Client secret": "mock"})
@@ -314,7 +314,7 @@ def providers_are_managed_with_a_mock_issuer(world):
     world.go(page, "access/roles?create=1")
     finish(page, {"Name": "job", "Who may assume the role": "A workload with an OpenID Connect token", "Identity provider": "company",
                   "Subject": "nightly"})
-    role = {"RoleArn": store.admin("GET", "roles/show", query="name=job")["arn"], "RoleSessionName": "job"}
+    role = {"RoleArn": store.admin_request("GET", "roles/show", query="name=job")["arn"], "RoleSessionName": "job"}
     equal([outcome(root.sts.assume_role_with_web_identity, **role, WebIdentityToken=issuer.token(sub=subject))
            for subject in ("nightly", "other")], ["ok", "AccessDenied"], "the role trusts one subject")
     world.go(page, "access/providers/company")
@@ -334,9 +334,9 @@ def providers_are_managed_with_a_mock_issuer(world):
     page = world.open(store, "access/providers?create=1", keys_of(new_tenant(store)))
     finish(page, {"Issuer URL": f"https://{issuer.name}/staff", "Client IDs": "one, two"})
     act(page, "Edit settings", {"Client IDs": "two,three"})
-    equal([row["settings"]["client-id"] for row in store.admin("GET", "idps")["providers"]], ["two,three"], "the tenant's provider")
+    equal([row["settings"]["client-id"] for row in store.admin_request("GET", "idps")["providers"]], ["two,three"], "the tenant's provider")
     act_from_menu(page, "Remove")
-    equal(store.admin("GET", "idps")["providers"], [], "providers")
+    equal(store.admin_request("GET", "idps")["providers"], [], "providers")
 
 
 def manage_kms_key(world, store, owner, page, view):
@@ -345,7 +345,7 @@ def manage_kms_key(world, store, owner, page, view):
     key = kms.describe_key(KeyId="alias/reports")["KeyMetadata"]["KeyId"]
 
     def stored(*names):
-        return [store.admin("GET", "kms/keys/show", query=f"name={key}")[name] for name in names]
+        return [store.admin_request("GET", "kms/keys/show", query=f"name={key}")[name] for name in names]
 
     owner.s3.create_bucket(Bucket="plain")
     owner.s3.create_bucket(Bucket="vault", ObjectLockEnabledForBucket=True)
@@ -389,9 +389,9 @@ def manage_kms_key(world, store, owner, page, view):
 def an_operator_sees_locked_versions_before_a_kms_key_goes(world):
     store, root, page = open_as_root(world, "access/kms?create=1")
     manage_kms_key(world, store, root, page, "access")
-    before = store.admin("GET", "kms")["cluster_key"]["generation"]
+    before = store.admin_request("GET", "kms")["cluster_key"]["generation"]
     act(page, "Rotate")
-    equal(store.admin("GET", "kms")["cluster_key"]["generation"], before + 1, "the cluster key")
+    equal(store.admin_request("GET", "kms")["cluster_key"]["generation"], before + 1, "the cluster key")
     world.check(page, "access-kms")
 
 
@@ -458,8 +458,8 @@ def users_make_and_revoke_their_own_keys(world):
 def a_user_of_a_mock_issuer_makes_a_key_that_expires(world):
     store = world.server(disks=1)
     root_of(store).s3.create_bucket(Bucket="lake")
-    store.admin("POST", "policies", {"name": "own-keys", "policy": policy(allow("cairn:OwnKeyWrite"))})
-    store.admin("POST", "idps", {"name": "company", "type": "oidc", "settings": {
+    store.admin_request("POST", "policies", {"name": "own-keys", "policy": policy(allow("cairn:OwnKeyWrite"))})
+    store.admin_request("POST", "idps", {"name": "company", "type": "oidc", "settings": {
         "url": start_issuer(world).url, "client-id": CLIENT, "console-client": CLIENT, "policy": "readwrite,own-keys", "key-days": "10"}})
     page = world.visit(f"{store.console_url}#/keys")
     button(page, "Continue with company").click()

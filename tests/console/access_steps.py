@@ -13,7 +13,7 @@ def deny(action, resource="*", **more):
 
 
 def new_user(store, name, **body):
-    return Caller(store.port, store.admin("POST", "users", {"name": name, **body}))
+    return Caller(store.port, store.admin_request("POST", "users", {"name": name, **body}))
 
 
 def new_tenant(store):

@@ -19,7 +19,7 @@ from tests.bench import document
 from tests.console.console_world import ROOT, World, equal, launch, true
 from tests.console.files_page import BUCKET, button, drop, names, with_bucket
 from tests.console.plain_tab import PlainTab
-from tests.harness.server import binary
+from tests.harness.paths import binary
 
 TAB_MB_MAX = 500
 SEARCH_TAB_MB_MAX = 300
@@ -113,7 +113,7 @@ def upload(name, count, size):
         watch = Watch(world, page)
         drop(page, folder)
         watch.wait(lambda: f"Uploaded {count:,} file" in page.evaluate(TEXT_OF, ".files-uploads"))
-        stored = store.admin("GET", "buckets/show", query=f"name={BUCKET}")
+        stored = store.admin_request("GET", "buckets/show", query=f"name={BUCKET}")
         equal((stored["objects"], stored["bytes"]), (count, count * size), "what the server has")
         return watch.row(name)
 
@@ -135,7 +135,7 @@ def fill(store, count):
 
 def search(world: World, store: Any, count: int) -> tuple[list[Any], float]:
     page = PlainTab(world.browser, f"{store.console_url}#/files/{BUCKET}/huge")
-    page.sign_in(store.root_keys)
+    page.sign_in(store.keys)
     page.wait_for(".files-scroller .row-link")
     watch = Watch(world, page)
     first_match_ms = page.evaluate(TIME_SEARCH, SEARCH_TEXT)

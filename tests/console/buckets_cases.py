@@ -72,7 +72,7 @@ def with_bucket(world):
 
 
 def new_user(store, name, **options):
-    user = store.admin("POST", "users", {"name": name, **options})
+    user = store.admin_request("POST", "users", {"name": name, **options})
     return user["access_key"], user["secret_key"]
 
 
@@ -142,7 +142,7 @@ def buckets_are_created_and_deleted(world):
 
 def settings_take_effect(world):
     store = with_bucket(world)
-    store.admin("POST", "kms/keys", {"alias": "alias/photos"})
+    store.admin_request("POST", "kms/keys", {"alias": "alias/photos"})
     page = world.open(store, "buckets/photos")
     press(page, "Edit Encryption")
     page.get_by_role("radio", name="A KMS key").check()
@@ -159,7 +159,7 @@ def settings_take_effect(world):
     fill(page, {"Size limit": "1.5", "Object limit": "1"})
     world.check(page, "buckets-quota")
     finish(page, "Save")
-    equal(store.admin("GET", "quotas")["quotas"][0]["max_bytes"], 3 << 29, "the size limit")
+    equal(store.admin_request("GET", "quotas")["quotas"][0]["max_bytes"], 3 << 29, "the size limit")
     equal(store.s3().put("photos", "b", b"x").code, "QuotaExceeded", "a second object")
 
     press(page, "Edit Tags")
@@ -187,7 +187,7 @@ def settings_take_effect(world):
     press(page, "Edit Quota")
     fill(page, {"Size limit": "", "Object limit": ""})
     finish(page, "Save")
-    equal(store.admin("GET", "quotas")["quotas"], [], "the quotas")
+    equal(store.admin_request("GET", "quotas")["quotas"], [], "the quotas")
     press(page, "Edit Encryption")
     page.get_by_role("radio", name="No default").check()
     finish(page, "Save")
@@ -337,7 +337,7 @@ def replication_shows_its_lag(world):
     equal(read(store, "replication").status, 404, "the rules")
     choose(page, "backup", "Remove")
     finish(page, "Remove remote")
-    equal(store.admin("GET", "remotes")["remotes"], [], "the remotes")
+    equal(store.admin_request("GET", "remotes")["remotes"], [], "the remotes")
 
 
 def start_webhook(world):
@@ -364,7 +364,7 @@ def events_reach_a_new_target(world):
     press(page, "Add target")
     fill(page, {"Name": "thumbnails", "URL": url, "Accounts that may use it": "root", "Further settings": "format=cloudevents"})
     finish(page, "Add target")
-    equal(store.admin("GET", "targets")["targets"][0]["accounts"], ["root"], "the accounts")
+    equal(store.admin_request("GET", "targets")["targets"][0]["accounts"], ["root"], "the accounts")
     press(page, "Test thumbnails")
     shows(page, "succeeded")
     press(page, "Add rule")
@@ -374,7 +374,7 @@ def events_reach_a_new_target(world):
     finish(page, "Save rule")
     for key in ("notes.txt", "cat.jpg"):
         store.s3().put("photos", key, b"x")
-    until("the event is confirmed", lambda: store.admin("GET", "targets")["targets"][0]["waiting"] == 0)
+    until("the event is confirmed", lambda: store.admin_request("GET", "targets")["targets"][0]["waiting"] == 0)
     true("cat.jpg" in bodies[-1] and "specversion" in bodies[-1] and "notes.txt" not in "".join(bodies), f"the events: {bodies}")
 
     store.s3().put("photos", "poison.jpg", b"x")
@@ -382,7 +382,7 @@ def events_reach_a_new_target(world):
     world.check(page, "buckets-events")
     choose(page, "thumbnails", "Skip the blocked message")
     finish(page, "Skip message")
-    equal(store.admin("GET", "targets")["targets"][0]["dropped"], 1, "skipped events")
+    equal(store.admin_request("GET", "targets")["targets"][0]["dropped"], 1, "skipped events")
     choose(page, "rule-1", "Delete")
     finish(page, "Delete rule")
     equal(read(store, "notification").values("Id"), [], "the rules")
@@ -399,9 +399,9 @@ def grants_match_those_of_the_command(world):
     equal((backup.put("photos", "a", b"x").status, backup.get("photos", "a").status), (200, 200), "the new keys")
 
     from_console = json.loads(read(store, "policy").body)
-    store.cli("bucket", "deny", "photos", "--user", "backup", "--endpoint", store.url)
+    store.ask("bucket", "deny", "photos", "--user", "backup", "--endpoint", store.url)
     equal(read(store, "policy").status, 404, "the policy after the command")
-    store.cli("bucket", "allow", "photos", "--user", "backup", "--read", "--write", "--endpoint", store.url)
+    store.ask("bucket", "allow", "photos", "--user", "backup", "--read", "--write", "--endpoint", store.url)
     equal(json.loads(read(store, "policy").body), from_console, "the command's policy")
     choose(page, "backup", "Remove write access")
     finish(page, "Remove access")
@@ -409,7 +409,7 @@ def grants_match_those_of_the_command(world):
     choose(page, "backup", "Add write access")
     until("the keys can write again", lambda: backup.put("photos", "a", b"x").status == 200)
 
-    store.admin("POST", "users/delete", {"name": "backup", "force": True})
+    store.admin_request("POST", "users/delete", {"name": "backup", "force": True})
     namesake = client(store, new_user(store, "backup", account="root"))
     new_user(store, "tenant")
     new_user(store, "analyst", account="root", policy="aws/AmazonS3ReadOnlyAccess")
@@ -428,16 +428,16 @@ def grants_match_those_of_the_command(world):
     shows(page, "another policy still gives analyst")
 
     write(store, "policy", json.dumps({"Statement": {**from_console["Statement"][0], "Sid": "ByHand"}}))
-    store.admin("POST", "users/delete", {"name": "backup", "force": True})
+    store.admin_request("POST", "users/delete", {"name": "backup", "force": True})
     ask_for_keys(page, "backup")
     shows(page, "would inherit")
-    true("backup" not in [user["name"] for user in store.admin("GET", "users")["users"]], "the unused user is deleted")
+    true("backup" not in [user["name"] for user in store.admin_request("GET", "users")["users"]], "the unused user is deleted")
 
 
 def grants_for_folders_are_shown_and_removed(world):
     store = with_bucket(world)
     for options in (("--prefix", "www", "--read", "--write"), ("--prefix", "<b>/x", "--read")):
-        store.cli("bucket", "allow", "photos", "--user", "editor", *options, "--endpoint", store.url)
+        store.ask("bucket", "allow", "photos", "--user", "editor", *options, "--endpoint", store.url)
     page = world.open(store, "buckets/photos/access")
     for text in ("www/ (read and write)", "<b>/x/ (read)"):
         expect(page.get_by_role("table", name="Applications")).to_contain_text(text)
@@ -452,11 +452,11 @@ def a_new_application_can_use_the_buckets_kms_key(world):
     store = world.server(disks=1)
     owner = new_user(store, "research", policy="aws/AdministratorAccess")
     client(store, owner).make_bucket("photos")
-    store.admin("POST", "kms/keys", {"alias": "photos", "account": "research"})
+    store.admin_request("POST", "kms/keys", {"alias": "photos", "account": "research"})
     write(store, "encryption", "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
           "<SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>alias/photos</KMSMasterKeyID>"
           "</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>")
-    for name, keys in (("backup", store.root_keys), ("gallery", owner)):
+    for name, keys in (("backup", store.keys), ("gallery", owner)):
         page = world.open(store, "buckets/photos/access", keys=keys)
         ask_for_keys(page, name)
         application = client(store, shown_keys(page))
@@ -469,7 +469,7 @@ def a_folder_is_made_public(world):
     keys = ("web*/a", "web-private/a")
     for key in keys:
         store.s3().put("photos", key, b"x")
-    store.cli("bucket", "allow", "photos", "--user", "gallery", "--read", "--endpoint", store.url)
+    store.ask("bucket", "allow", "photos", "--user", "gallery", "--read", "--endpoint", store.url)
     page = world.open(store, "buckets/photos/access")
     press(page, "Allow public downloads")
     fill(page, {"Folder": "web*"})
@@ -527,9 +527,10 @@ def each_user_sees_what_they_may_do(world):
     finish(page, "Remove access")
     shows(page, "The grant was removed.")
 
-    store.cli("bucket", "allow", "photos", "--user", "gallery", "--read", "--endpoint", store.url)
+    store.ask("bucket", "allow", "photos", "--user", "gallery", "--read", "--endpoint", store.url)
     shared = json.loads(read(store, "policy").body)
-    shared["Statement"].append({"Effect": "Allow", "Principal": {"AWS": store.admin("GET", "users/show", query="name=tenant")["arn"]},
+    shared["Statement"].append({"Effect": "Allow",
+                                "Principal": {"AWS": store.admin_request("GET", "users/show", query="name=tenant")["arn"]},
                                 "Action": "s3:*", "Resource": "arn:aws:s3:::photos"})
     write(store, "policy", json.dumps(shared))
     world.go(page, "buckets/photos/access")
@@ -542,11 +543,11 @@ def each_user_sees_what_they_may_do(world):
     expect(front(limited).get_by_role("heading", level=2)).to_have_text(["Versioning", "Quota", "Connection"])
     expect(limited.get_by_role("navigation", name="Bucket").get_by_role("link")).to_have_text(["Settings"])
     expect(limited.get_by_role("button", name="Enable versioning")).to_have_count(0)
-    store.cli("bucket", "deny", "lake", "--user", "loader", "--endpoint", store.url)
+    store.ask("bucket", "deny", "lake", "--user", "loader", "--endpoint", store.url)
     equal(read(store, "policy", "lake").status, 404, "a tenant's grant after the command")
 
     policy = {"Version": "2012-10-17", "Statement": {"Effect": "Allow", "Action": "cairn:SettingRead", "Resource": "*"}}
-    store.admin("POST", "policies", {"name": "settings", "policy": json.dumps(policy)})
+    store.admin_request("POST", "policies", {"name": "settings", "policy": json.dumps(policy)})
     operator = world.open(store, "buckets/lake", keys=new_user(store, "operator", account="root", policy="settings"))
     shows(operator, "can use all free space")
     expect(front(operator).get_by_role("heading", level=2)).to_have_text(["Compression", "Quota", "Connection"])
@@ -559,7 +560,7 @@ def compression_is_chosen(world):
     press(page, "Edit Default compression")
     front(page).get_by_role("radio", name="Data that does not shrink").check()
     finish(page, "Save")
-    equal(store.admin("GET", "compression")["compression"], "on", "the default")
+    equal(store.admin_request("GET", "compression")["compression"], "on", "the default")
 
     page = world.open(store, "buckets/photos")
     shows(page, "This bucket follows the store's default.")
@@ -573,7 +574,7 @@ def compression_is_chosen(world):
     front(page).get_by_role("radio", name="Off", exact=True).check()
     finish(page, "Save")
     shows(page, "This bucket has its own setting.")
-    equal(store.admin("GET", "buckets/compression", query="name=photos")["compression"], "off", "the bucket's setting")
+    equal(store.admin_request("GET", "buckets/compression", query="name=photos")["compression"], "off", "the bucket's setting")
 
 
 if __name__ == "__main__":

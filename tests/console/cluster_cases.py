@@ -21,7 +21,7 @@ def fill(store):
 
 
 def check_whole(store):
-    equal(store.admin("GET", "status")["degraded_stripes"], 0, "degraded stripes")
+    equal(store.admin_request("GET", "status")["degraded_stripes"], 0, "degraded stripes")
     s3 = store.s3()
     true(all(s3.get("photos", f"{number}.jpg").body == CONTENT for number in range(OBJECT_COUNT)), "the objects are intact")
 
@@ -33,11 +33,11 @@ def delete_directory(path):
 
 
 def disks(store):
-    return store.admin("GET", "disks")["disks"]
+    return store.admin_request("GET", "disks")["disks"]
 
 
 def user_keys(store, name, policy):
-    user = store.admin("POST", "users", {"name": name, "account": "root", "policy": policy})
+    user = store.admin_request("POST", "users", {"name": name, "account": "root", "policy": policy})
     return user["access_key"], user["secret_key"]
 
 
@@ -101,7 +101,7 @@ def a_deleted_disk_is_found_and_replaced(world):
     true(lost["id"] not in [disk["id"] for disk in disks(store)], "the old disk is retired")
     equal([disk["filesystem"] for disk in disks(store)], [f"{os.stat(store.base).st_dev:x}"] * 6, "the disks' file systems")
 
-    mirrors = [mirror["path"] for mirror in store.admin("GET", "status")["mirrors"]]
+    mirrors = [mirror["path"] for mirror in store.admin_request("GET", "status")["mirrors"]]
     for path in sorted(store.disks, key=mirrors.count)[:3]:  # The metadata must survive to report the loss.
         delete_directory(path)
     expect(health.get_by_role("heading")).to_contain_text("cannot be read")
@@ -141,7 +141,7 @@ def rebuild_and_replace(world, store, page):
 
 def drain_and_remove_node(world, store, page):
     def state():
-        return next(node["state"] for node in store.admin("GET", "nodes")["nodes"] if node["name"] == "node4")
+        return next(node["state"] for node in store.admin_request("GET", "nodes")["nodes"] if node["name"] == "node4")
     link(page, "node4").click()
     press_and_agree(page, "Start maintenance")
     equal(state(), "maintenance", "the node")
@@ -152,7 +152,8 @@ def drain_and_remove_node(world, store, page):
     world.check(page, "cluster-drain")
     agree(page, "Drain node")
     expect(page.get_by_text("This node holds no data.")).to_be_visible()
-    equal(store.admin("POST", "nodes/state", {"node": "node4", "state": "draining", "dry_run": True})["shards_on_it"], 0, "shards left")
+    equal(store.admin_request("POST", "nodes/state", {"node": "node4", "state": "draining", "dry_run": True})["shards_on_it"], 0,
+          "shards left")
     store.tool("kill", "node4")
     expect(page.get_by_role("region", name="Health")).to_contain_text("the node node4 is not responding")
     press_and_agree(page, "Remove node")
@@ -182,7 +183,7 @@ def a_cluster_is_repaired_and_drained(world):
 
 def replace_machine(world, store, page, name):
     health, box = page.get_by_role("region", name="Health"), page.locator(".cluster-node", has_text=name)
-    store.running[name].kill_group()
+    store.running[name].kill()
     expect(health.get_by_role("heading")).to_contain_text(f"the machine {name} is not responding")
     expect(box.locator(".badge").first).to_have_text("Offline")
     world.check(page, "cluster-machine-offline")
@@ -194,7 +195,8 @@ def replace_machine(world, store, page, name):
     agree(page, "Replace machine")
     expect(page.get_by_role("dialog")).to_contain_text("Start a machine with this name")
     page.keyboard.press("Escape")
-    store.start(name, "new")
+    store.give_new_disks(name)
+    store.start_machine(name)
     expect(health.get_by_role("heading")).to_contain_text(f"the machine {name} was replaced")
     expect(box).to_have_count(1)
     world.check(page, "cluster-machine-replaced")
@@ -213,9 +215,9 @@ def machines_are_replaced_and_removed(world):
     for role, count in (("Storage", 4), ("Gateway", 4), ("Metadata voter", 2), ("Metadata leader", 1)):
         expect(page.get_by_role("list", name="Roles").get_by_text(role, exact=True)).to_have_count(count)
     world.check(page, "cluster-machines")
-    store.cairn("repair", "pause")  # so that the old machine is still listed beside the new one
+    store.ask("repair", "pause")  # so that the old machine is still listed beside the new one
     replace_machine(world, store, page, name)
-    store.cairn("repair", "resume")
+    store.ask("repair", "resume")
     expect(page.get_by_role("region", name="Health")).to_have_count(0)
 
     name = store.names[1]
@@ -246,15 +248,15 @@ def repair_and_jobs_are_controlled(world):
     for stop, start, route, flag in (("Pause repair", "Resume repair", "repair", "paused"),
                                      ("Stop rebalancing", "Start rebalancing", "rebalance", "stopped")):
         press_and_agree(page, stop)
-        equal(store.admin("GET", route)[flag], True, stop)
+        equal(store.admin_request("GET", route)[flag], True, stop)
         button(page, start).click()
         expect(button(page, stop)).to_be_visible()
-        equal(store.admin("GET", route)[flag], False, start)
+        equal(store.admin_request("GET", route)[flag], False, start)
 
     s3 = store.s3()
     for number in range(600):  # At one object a second, the job outlasts the case.
         s3.put("photos", f"small/{number}", b"x")
-    job = store.admin("POST", "jobs", {"kind": "verify", "source": {"bucket": "photos"}, "rate": 1})
+    job = store.admin_request("POST", "jobs", {"kind": "verify", "source": {"bucket": "photos"}, "rate": 1})
     equal(job["total"], 600 + OBJECT_COUNT, "the objects that the job expects")
     expect(page.get_by_role("row", name="verify")).to_contain_text(re.compile(r"About \d+ \w+"))
     world.check(page, "cluster-jobs")
@@ -263,7 +265,7 @@ def repair_and_jobs_are_controlled(world):
         button(page, label).click()
         expect(page.get_by_role("dialog")).to_contain_text(state.title())
     press_and_agree(page, "Cancel job")
-    until("the job is canceled", lambda: store.admin("GET", "jobs/show", query=f"name={job['id']}")["state"] == "canceled")
+    until("the job is canceled", lambda: store.admin_request("GET", "jobs/show", query=f"name={job['id']}")["state"] == "canceled")
     world.go(page, "cluster/audit")
     expect(page.get_by_text("No audit file is kept")).to_be_visible()
 
@@ -273,7 +275,7 @@ def a_denied_request_is_traced_and_explained(world):
     store.args += ["--audit-file", f"{store.base}/audit.json"]
     store.restart()
     policy = {"Version": "2012-10-17", "Statement": [{"Sid": "NoReading", "Effect": "Deny", "Action": "s3:GetObject", "Resource": "*"}]}
-    store.admin("POST", "policies", {"name": "locked-out", "policy": json.dumps(policy)})
+    store.admin_request("POST", "policies", {"name": "locked-out", "policy": json.dumps(policy)})
     analyst = S3("127.0.0.1", store.port, *user_keys(store, "analyst", "locked-out"))
     page = world.open(store, "cluster/trace")
     expect(page.get_by_text("Waiting for requests")).to_be_visible()
@@ -291,7 +293,7 @@ def a_denied_request_is_traced_and_explained(world):
         s3.stat("photos", "0.jpg")
     analyst.get("photos", "0.jpg")
     expect(page.get_by_role("row", name="0.jpg")).to_have_count(1)
-    until("both refusals are logged", lambda: len(store.admin("GET", "audit", query="user=analyst")["records"]) == 2)
+    until("both refusals are logged", lambda: len(store.admin_request("GET", "audit", query="user=analyst")["records"]) == 2)
     button(page, "Pause").click()
     denied.get_by_role("button").click()
     link(page, "Find out why it was denied").click()
@@ -329,7 +331,7 @@ def mock_large_cluster(page, status, node_count=64, each=64):
 def one_bad_disk_is_found_among_4096(world):
     store = world.server(disks=1)
     page = world.open(store, "cluster/audit")
-    mock_large_cluster(page, store.admin("GET", "status"))
+    mock_large_cluster(page, store.admin_request("GET", "status"))
     link(page, "Disks").click()
     expect(page.locator("[data-disk]")).to_have_count(4096)
     true(page.evaluate("document.body.scrollHeight / innerHeight") < 4, "the drawing takes only a few screens")
@@ -349,7 +351,7 @@ def one_bad_disk_is_found_among_4096(world):
 def troubled_nodes_come_first_among_1024(world):
     store = world.server(disks=1)
     page = world.open(store, "cluster/audit")
-    mock_large_cluster(page, store.admin("GET", "status"), 1024, 32)
+    mock_large_cluster(page, store.admin_request("GET", "status"), 1024, 32)
     link(page, "Disks").click()
     names = page.get_by_role("table", name="Nodes").get_by_role("link")
     expect(names).to_have_count(25)
@@ -361,7 +363,7 @@ def troubled_nodes_come_first_among_1024(world):
 
 def disks_and_classes_get_a_medium(world):
     store = world.server(disks=6)
-    store.admin("POST", "disks/medium", {"medium": "hdd", "disks": ["*"]})
+    store.admin_request("POST", "disks/medium", {"medium": "hdd", "disks": ["*"]})
     page = world.open(store, "cluster")
     page.locator(".cluster-tile").first.click()
     page.get_by_role("button", name="Set medium").click()

@@ -7,9 +7,11 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.console.console_stores import ClusterStore, MachinesStore, ServerStore
-from tests.harness import pypi, server_world
+from tests.harness import pypi
+from tests.harness.cluster_store import Machines
 from tests.harness.counter import Counter, Skip, choose, equal, true
+from tests.harness.roles_store import Roles
+from tests.harness.server import Server
 from tests.harness.waiting import PATIENCE_SECONDS, until
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -56,13 +58,13 @@ class World:
         self.browser, self.cleanup, self.problems, self.contexts = browser, cleanup, [], []
 
     def server(self, **options):
-        return self.cleanup.enter_context(ServerStore(**options))
+        return self.cleanup.enter_context(Server(**options))
 
-    def cluster(self, **options):
-        return self.cleanup.enter_context(contextlib.closing(ClusterStore(**options)))
+    def cluster(self, nodes=3, gateways=1, **options):
+        return self.cleanup.enter_context(Roles(nodes=nodes, gateways=gateways, **options))
 
     def machines(self, count, *options):
-        return MachinesStore(self.cleanup.enter_context(server_world.World()), count, *options)
+        return self.cleanup.enter_context(Machines(count, args=options))
 
     def visit(self, url):
         """A page in a new browser profile, not signed in."""
@@ -79,7 +81,7 @@ class World:
     def open(self, store, route="", keys=None):
         """A page at #/ROUTE, signed in as root or with keys=(access key, secret key)."""
         page = self.visit(f"{store.console_url}#/{route}")
-        self.sign_in(page, keys or store.root_keys)
+        self.sign_in(page, keys or store.keys)
         expect(page.get_by_role("navigation", name="Main")).to_be_visible()
         return page
 

@@ -31,7 +31,7 @@ def mapping(port, target, host="$http_host", is_probed=True):
 
 def open_at(world, store, port, route):
     page = world.visit(f"http://{OUTSIDE}:{port}/#/{route}")
-    world.sign_in(page, store.root_keys)
+    world.sign_in(page, store.keys)
     return page
 
 
@@ -92,11 +92,11 @@ def with_the_address_set_links_work_and_can_be_revoked(world):
     port = behind_nginx(world, lambda port: mapping(port, store.url))
     store.args += ["--s3-url", f"http://{OUTSIDE}:{port}"]
     store.restart()
-    acme = store.cli("account", "create", "acme")
+    acme = store.ask("account", "create", "acme")
     tenant = S3("127.0.0.1", store.port, acme["access_key"], acme["secret_key"])
     equal([tenant.make_bucket("own").status, tenant.put("own", "dot.png", picture()).status], [200, 200])
-    reader = store.cli("bucket", "allow", BUCKET, "--user", "reader", "--read", "--endpoint", store.url)
-    for bucket, keys in ((BUCKET, store.root_keys), ("own", (acme["access_key"], acme["secret_key"])),
+    reader = store.ask("bucket", "allow", BUCKET, "--user", "reader", "--read", "--endpoint", store.url)
+    for bucket, keys in ((BUCKET, store.keys), ("own", (acme["access_key"], acme["secret_key"])),
                          (BUCKET, (reader["access_key"], reader["secret_key"]))):
         page = world.open(store, f"files/{bucket}", keys)
         url = ask_for_link(page, "dot.png").get_by_label("Link", exact=True).input_value()
@@ -124,10 +124,10 @@ def sign_out(page):
 
 def a_rate_limit_makes_the_console_wait(world):
     store = world.server(disks=1)
-    acme = store.cli("account", "create", "acme")
+    acme = store.ask("account", "create", "acme")
     tenant = S3("127.0.0.1", store.port, acme["access_key"], acme["secret_key"])
     equal([tenant.make_bucket("own").status, tenant.put("own", "notes", b"x").status], [200, 200])
-    store.cli("rate", "set", "account", "acme", "--requests", "2")
+    store.ask("rate", "set", "account", "acme", "--requests", "2")
     with busy_application(tenant):
         page = world.open(store, "buckets/own", (acme["access_key"], acme["secret_key"]))
         expect(page.get_by_role("heading", name="Versioning")).to_be_visible()
@@ -142,9 +142,9 @@ def a_rate_limit_makes_the_console_wait(world):
 
 def a_sign_out_that_revokes_nothing_says_so(world):
     store = world.server(disks=1)
-    user = store.admin("POST", "users", {"name": "reader", "account": "root"})
+    user = store.admin_request("POST", "users", {"name": "reader", "account": "root"})
     page = world.open(store, "nowhere", (user["access_key"], user["secret_key"]))
-    store.cli("user", "disable", "reader")
+    store.ask("user", "disable", "reader")
     sign_out(page)
     expect(page.get_by_text("could not revoke the session")).to_be_visible()
 
@@ -160,7 +160,7 @@ def without_a_leader_the_sign_in_page_says_so(world):
     world.check(page, "sign-in-no-leader")
     store.tool("start", voters[0])
     expect(notice).to_have_count(0)
-    world.sign_in(page, store.root_keys)
+    world.sign_in(page, store.keys)
     expect(page.get_by_role("navigation", name="Main")).to_be_visible()
 
 

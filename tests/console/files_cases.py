@@ -315,7 +315,7 @@ def shards_are_drawn_on_their_disks(world):
     expect(shards.first).to_contain_text("In sync")
     world.go(page, f"files/{BUCKET}?key=backup.tar&tab=shards")
     expect(page.get_by_text("The file can survive the loss of 2 disks.")).to_be_visible()
-    explained = store.admin("GET", "explain", query=f"bucket={BUCKET}&key=backup.tar")
+    explained = store.admin_request("GET", "explain", query=f"bucket={BUCKET}&key=backup.tar")
     expect(shards).to_contain_text([shard["path"] for shard in explained["extents"][0]["shards"]])
     store.stop()
     shutil.rmtree(store.disks[-1])
@@ -333,7 +333,7 @@ def a_cluster_takes_an_upload_and_names_its_nodes(world):
     pick(page, {"name": "backup.tar", "mimeType": "application/x-tar", "buffer": bytes(1 << 20)})
     link(page, "backup.tar").click()
     link(page, "Shards").click()
-    explained = store.admin("GET", "explain", query=f"bucket={BUCKET}&key=backup.tar")
+    explained = store.admin_request("GET", "explain", query=f"bucket={BUCKET}&key=backup.tar")
     expect(page.locator(".files-disk strong")).to_contain_text([shard["node"] for shard in explained["extents"][0]["shards"]])
     equal(downloaded(page, button(page, "Download").click)[1].stat().st_size, 1 << 20)
 
@@ -345,11 +345,11 @@ def a_user_with_one_folder_sees_what_is_allowed(world):
     statements = [{"Effect": "Allow", "Action": "s3:ListBucket", "Resource": arn, "Condition": {"StringLike": {"s3:prefix": "team/*"}}},
                   {"Effect": "Allow", "Action": ["s3:GetObject", "s3:PutObject"], "Resource": f"{arn}/team/*"},
                   {"Effect": "Deny", "Action": "s3:PutObject", "Resource": f"{arn}/*.exe"}]
-    user = store.admin("POST", "users", {"name": "analyst", "account": "root"})
+    user = store.admin_request("POST", "users", {"name": "analyst", "account": "root"})
 
     def grant(*more):
         policy = json.dumps({"Version": "2012-10-17", "Statement": [*statements, *more]})
-        store.admin("POST", "policies", {"name": "team", "user": "analyst", "policy": policy})
+        store.admin_request("POST", "policies", {"name": "team", "user": "analyst", "policy": policy})
 
     grant()
     page = world.open(store, "files", keys=(user["access_key"], user["secret_key"]))

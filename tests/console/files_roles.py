@@ -63,7 +63,7 @@ def prefix_statements(*buckets: str) -> list[dict[str, Any]]:
 
 
 def tenant_of(store: Any, name: str) -> Caller:
-    return Caller(store.port, store.cli("user", "create", name, "--policy", "aws/AdministratorAccess"))
+    return Caller(store.port, store.ask("user", "create", name, "--policy", "aws/AdministratorAccess"))
 
 
 def role_of(world: World, store: Any, name: str) -> Role:

@@ -262,7 +262,7 @@ def users_land_where_they_may_work(world: World) -> None:
         acme.s3.create_bucket(Bucket=bucket)
     acme.s3.put_object(Bucket="books", Key=f"{HOME}ledger")
 
-    keys = store.cli("bucket", "allow", BUCKET, "--user", "clerk", "--read", "--write", "--endpoint", store.url)
+    keys = store.ask("bucket", "allow", BUCKET, "--user", "clerk", "--read", "--write", "--endpoint", store.url)
     expect(names(world.open(store, keys=(keys["access_key"], keys["secret_key"])))).to_have_text(["welcome"])
 
     page = world.open(store, "buckets/books/access", keys=(acme.access, acme.secret))

@@ -99,7 +99,7 @@ def a_store_moves_in(world):
     world.check(page, "migration-archive")
     button(page, "Preview import").click()
     expect(page.get_by_role("row").filter(has_text="backup")).to_contain_text("New")
-    equal(store.admin("GET", "users")["users"], [], "users after the preview")
+    equal(store.admin_request("GET", "users")["users"], [], "users after the preview")
     world.check(page, "migration-users")
     button(page, "Import 2 items").click()
     expect(page.get_by_text("The import created 2 items")).to_be_visible()

@@ -141,7 +141,7 @@ def locks_quotas_and_keys_leave_files_in_place(world: World) -> None:
     role.put({"deeds/held": b"held"}, ObjectLockLegalHoldStatus="ON")
     role.put({"deeds/retained": b"retained"}, ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=tomorrow)
     role.put({"deeds/small": b"small", "deeds/vast": bytes(2 << 20)}, ServerSideEncryption="aws:kms", SSEKMSKeyId=key)
-    role.store.cli("quota", "set", "bucket", role.other_bucket, "--size", "1MiB")
+    role.store.ask("quota", "set", "bucket", role.other_bucket, "--size", "1MiB")
     page = role.open()
     act(page, "deeds", "Move", f"{role.other_bucket}/{HOME}")
     expect(leftovers(page)).to_contain_text(["held", "legal hold", "retained", "Retention", "vast", "quota"])

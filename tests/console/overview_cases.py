@@ -26,7 +26,7 @@ def an_empty_store_leads_to_its_first_bucket(world):
     page.get_by_role("dialog").get_by_role("textbox").first.fill("photos")
     page.keyboard.press("Enter")
     expect(page.get_by_role("dialog")).to_have_count(0)
-    equal(store.admin("GET", "status")["buckets"], 1, "buckets")
+    equal(store.admin_request("GET", "status")["buckets"], 1, "buckets")
     world.go(page, "usage")
     expect(page.get_by_text("Nothing was stored in this period")).to_be_visible()
     world.go(page, "overview")
@@ -43,8 +43,8 @@ def an_empty_store_leads_to_its_first_bucket(world):
     expect(page.get_by_text("Get started")).to_have_count(0)
 
     policy = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "cairn:StatusRead", "Resource": "*"}]}
-    store.admin("POST", "policies", {"name": "status", "policy": json.dumps(policy)})
-    user = store.admin("POST", "users", {"name": "watcher", "account": "root", "policy": "status"})
+    store.admin_request("POST", "policies", {"name": "status", "policy": json.dumps(policy)})
+    user = store.admin_request("POST", "users", {"name": "watcher", "account": "root", "policy": "status"})
     page = world.open(store, keys=(user["access_key"], user["secret_key"]))
     expect(page.get_by_role("main").get_by_role("heading")).to_have_text(["Overview", "The store is healthy.", "Capacity"])
 
@@ -63,7 +63,7 @@ def a_grown_server_is_upgraded_and_its_space_is_drawn(world):
     expect(page.get_by_role("dialog").get_by_role("row", name="photos")).to_have_text(re.compile(r"1\+0 to 2\+1\s*90"))
     world.check(page, "overview-upgrade")
     page.get_by_role("button", name="Start upgrade").click()
-    until("the job is done", lambda: [job["state"] for job in store.admin("GET", "jobs", query="after=E0")["jobs"]] == ["done"])
+    until("the job is done", lambda: [job["state"] for job in store.admin_request("GET", "jobs", query="after=E0")["jobs"]] == ["done"])
     expect(page.get_by_role("heading", name="The store is healthy.")).to_be_visible()
     page.get_by_role("link", name="What uses the space?").click()
     for part, size in (("Current objects", 20), ("Old versions", 40), ("Parity", 30)):
@@ -79,12 +79,12 @@ def store_with_history(world, hours_ago):
                          env={"LD_PRELOAD": str(library), "CLOCK_SHIFT_S": str(-3600 * hours_ago[0])})
     for hours, next_hours in zip(hours_ago, [*hours_ago[1:], 0], strict=True):
         when = datetime.datetime.now(datetime.UTC) - datetime.timedelta(hours=hours)
-        store.cli("lifecycle", "confirm-day")
+        store.ask("lifecycle", "confirm-day")
         s3 = store.s3()
         for rank, bucket in enumerate(BUCKETS):
             s3.request("PUT", f"/{bucket}", when=when)
             equal(s3.request("PUT", f"/{bucket}/{hours}", body=bytes(2 * MIB // (rank + 1)), when=when).status, 200, "an upload")
-        store.cli("usage")  # A report takes a sample.
+        store.ask("usage")  # A report takes a sample.
         store.extra_env["CLOCK_SHIFT_S"] = str(-3600 * next_hours)
         store.restart()
     return store
@@ -100,7 +100,7 @@ def export(page, choice):
 
 def growth_is_forecast_priced_and_exported(world):
     store = store_with_history(world, [12, 8, 4])
-    tenant = store.admin("POST", "users", {"name": FORMULA, "policy": "readwrite"})
+    tenant = store.admin_request("POST", "users", {"name": FORMULA, "policy": "readwrite"})
     s3 = S3("127.0.0.1", store.port, tenant["access_key"], tenant["secret_key"])
     s3.make_bucket("rented")
     equal(s3.put("rented", "a", bytes(1000)).status, 200, "the tenant's upload")
@@ -114,7 +114,7 @@ def growth_is_forecast_priced_and_exported(world):
     expect(page.locator(".chart-legend li")).to_contain_text(list(BUCKETS[:6]))
     world.check(page, "usage")
     rows = export(page, "Totals for the period")
-    reported = store.cli("usage", "--since", rows[0]["from"], "--until", rows[0]["until"])["usage"]
+    reported = store.ask("usage", "--since", rows[0]["from"], "--until", rows[0]["until"])["usage"]
     for row, expected in zip(sorted(rows, key=lambda row: row["name"]), reported, strict=True):
         equal((list(row), row["name"], int(row["bytes"])), (list(expected), expected["name"], expected["bytes"]), "a row of the export")
         true(abs(float(row["cost"]) - expected["cost"]) < 1e-9, f"the cost in {row}")
@@ -134,12 +134,12 @@ def growth_is_forecast_priced_and_exported(world):
 def both_sites_are_shown(world):
     first, second = world.server(disks=1), world.server(disks=1)
     settings = {"url": f"http://127.0.0.1:{second.port}", "access-key": second.access, "secret-key": second.secret}
-    first.admin("POST", "remotes", {"name": "far", "settings": settings})
-    first.admin("POST", "site", {"remote": "far", "fence": True})
+    first.admin_request("POST", "remotes", {"name": "far", "settings": settings})
+    first.admin_request("POST", "site", {"remote": "far", "fence": True})
     page = world.open(first)
     for text in ("Primary, accepts writes", "Standby (far)"):
         expect(page.get_by_text(text)).to_be_visible()
-    second.admin("POST", "site/promote", {"force": True})
+    second.admin_request("POST", "site/promote", {"force": True})
     for text in ("Replaced, read-only", "Promoted (far)"):
         expect(page.get_by_text(text)).to_be_visible()
     page.locator("details", has_text="cairn site rejoin").locator("summary").click()

@@ -69,7 +69,7 @@ def restore_session(page, session):
 
 
 def user_keys(store, name):
-    made = store.cli("user", "create", name, "--policy", "readwrite")
+    made = store.ask("user", "create", name, "--policy", "readwrite")
     return made["access_key"], made["secret_key"]
 
 
@@ -79,7 +79,7 @@ def keys_sign_in_and_out(world):
     world.sign_in(page, (store.access, "not the secret"))
     expect(page.get_by_role("alert")).to_contain_text("secret key is wrong")
     world.check(page, "sign-in-refused")
-    world.sign_in(page, store.root_keys)
+    world.sign_in(page, store.keys)
     expect_bucket(page)
     true(store.secret not in page.evaluate("JSON.stringify([sessionStorage, localStorage])"), "the browser stores the permanent secret")
     equal(page.context.cookies(), [], "cookies")
@@ -96,8 +96,8 @@ def keys_sign_in_and_out(world):
 def ldap_signs_in_with_the_users_own_rights(world):
     store = store_with_bucket(world)
     with server_world.World() as files, Slapd(files) as slapd:
-        store.cli("idp", "add", "corp", "ldap", slapd.url, *slapd.settings)
-        store.cli("idp", "attach", "corp", "readwrite", "--user", f"cn=bob,{PEOPLE}")
+        store.ask("idp", "add", "corp", "ldap", slapd.url, *slapd.settings)
+        store.ask("idp", "attach", "corp", "readwrite", "--user", f"cn=bob,{PEOPLE}")
         page = world.visit(store.console_url)
         button(page, "LDAP").click()
         page.get_by_label("User name").fill("bob")
@@ -116,7 +116,7 @@ def ldap_signs_in_with_the_users_own_rights(world):
 def add_mock_issuer(world, store):
     issuer = MockIssuer()
     world.cleanup.callback(issuer.shutdown)
-    store.cli("idp", "add", "company", "oidc", issuer.url, f"client-id={CLIENT}", "policy=readwrite", "display-name=company")
+    store.ask("idp", "add", "company", "oidc", issuer.url, f"client-id={CLIENT}", "policy=readwrite", "display-name=company")
     return issuer
 
 
@@ -178,7 +178,7 @@ def an_expired_sign_in_loses_no_work(world):
     for _ in range(3):
         page.keyboard.press("Escape")
     world.check(page, "sign-in-ended")
-    world.sign_in(page, store.root_keys)
+    world.sign_in(page, store.keys)
     expect_bucket(page, "drafts")
 
 
@@ -200,7 +200,7 @@ def a_session_is_renewed_despite_a_wrong_clock(world):
     page = world.visit(store.console_url + "#/nowhere")
     page.clock.install(time=time.time() - 86400)
     page.reload()
-    world.sign_in(page, store.root_keys)
+    world.sign_in(page, store.keys)
     expect(link(page, "Buckets")).to_be_visible()
     first = session_of(page)
     restore_session(page, {**first, "renewAtMs": 0})
@@ -218,11 +218,11 @@ def a_restarted_gateway_is_waited_for(world):
     page = world.open(store, "buckets")
     expect_bucket(page)
     world.go(page, "nowhere")
-    store.tool("kill", store.gateway["name"])
+    store.tool("kill", "gateway1")
     link(page, "Buckets").click()
     banner = page.get_by_text("The server is not responding")
     expect(banner).to_be_visible()
-    store.tool("start", store.gateway["name"])
+    store.tool("start", "gateway1")
     expect_bucket(page)
     expect(banner).to_have_count(0)
 
@@ -290,7 +290,7 @@ def it_works_over_plain_http_behind_nginx_under_a_path(world):
         nginx.start()
         page = world.visit(f"http://{LAN_HOST}:{nginx.port}/tools/storage/#/buckets")
         equal(page.evaluate("[isSecureContext, 'subtle' in crypto]"), [False, False], "what the browser offers")
-        world.sign_in(page, store.root_keys)
+        world.sign_in(page, store.keys)
         expect_bucket(page)
         world.go(page, "nowhere")
         store.stop()
@@ -308,7 +308,7 @@ def the_keyboard_and_a_phone_reach_everything(world):
     store = world.server(disks=1)
     page = world.visit(f"http://{LAN_HOST}:{store.admin_port}/#/nowhere")
     expect(page.get_by_label("Access key")).to_be_focused()
-    for text, key in zip(store.root_keys, ("Tab", "Enter"), strict=True):
+    for text, key in zip(store.keys, ("Tab", "Enter"), strict=True):
         page.keyboard.insert_text(text)
         page.keyboard.press(key)
     expect(page.get_by_role("main")).to_be_focused()

@@ -23,7 +23,7 @@ def research(world):
     ann = member(owner, "ann", allow("s3:*", "arn:aws:s3:::photos/ann/*"), allow("s3:ListAllMyBuckets"),
                  allow(["s3:ListBucket", "s3:ListBucketMultipartUploads"], "arn:aws:s3:::photos",
                        Condition={"StringLike": {"s3:prefix": "ann/*"}}))
-    return SimpleNamespace(store=store, owner=owner, ann=ann, admins={"root": store.root_keys, "tenant": keys_of(owner)})
+    return SimpleNamespace(store=store, owner=owner, ann=ann, admins={"root": store.keys, "tenant": keys_of(owner)})
 
 
 def stat(page, label):
@@ -49,7 +49,7 @@ def uploads(caller):
 
 def sizes_quotas_and_public_access_are_shown(world):
     it = research(world)
-    it.store.admin("POST", "quotas", {"scope": "account", "name": "research", "max_bytes": 10 * MIB})
+    it.store.admin_request("POST", "quotas", {"scope": "account", "name": "research", "max_bytes": 10 * MIB})
     it.owner.s3.put_bucket_policy(**PHOTOS, Policy=policy(allow("s3:GetObject", "arn:aws:s3:::photos/www/*", Principal="*")))
     begin_upload(it.owner, "big", 8 * MIB)
     for name, keys in it.admins.items():
@@ -126,7 +126,7 @@ def publishing_a_folder_revives_no_grant(world):
         clerk = new_user(it.store, name + "s-clerk", account="research")
         it.owner.s3.put_bucket_policy(**PHOTOS, Policy=policy(allow("s3:GetObject", "arn:aws:s3:::photos/hr/*",
                                                                     Principal={"AWS": clerk.keys["arn"]})))
-        it.store.admin("POST", "users/delete", {"name": clerk.keys["name"]})
+        it.store.admin_request("POST", "users/delete", {"name": clerk.keys["name"]})
         clerk = new_user(it.store, clerk.keys["name"], account="research")
         page = world.open(it.store, "buckets/photos/access", keys)
         button(page, "Allow public downloads").click()

@@ -51,12 +51,13 @@ def a_file_is_archived_and_restored(world):
     store, remote = world.server(), world.server()
     remote.s3().make_bucket("tier")
     with_bucket(store, {"notes.txt": b"an archived line\n" * 10_000})
-    store.admin("POST", "remotes", {"name": "far", "settings": {"url": f"http://127.0.0.1:{remote.s3().port}", "access-key": remote.access,
+    store.admin_request("POST", "remotes",
+                        {"name": "far", "settings": {"url": f"http://127.0.0.1:{remote.s3().port}", "access-key": remote.access,
                                                                 "secret-key": remote.secret}})
     page = world.open(store, "cluster/classes")
     add_classes(world, page)
-    store.admin("POST", "jobs", {"kind": "change-class", "source": {"bucket": BUCKET}, "class": "COLD"})
-    until("the file has moved", lambda: store.admin("GET", "classes")["classes"][-1]["versions"] == 1)
+    store.admin_request("POST", "jobs", {"kind": "change-class", "source": {"bucket": BUCKET}, "class": "COLD"})
+    until("the file has moved", lambda: store.admin_request("GET", "classes")["classes"][-1]["versions"] == 1)
     expect(page.get_by_role("row", name="COLD")).to_contain_text("KiB")
     world.check(page, "classes")
     choose(page, "Actions for COLD", "Remove")
@@ -66,7 +67,7 @@ def a_file_is_archived_and_restored(world):
 
     world.go(page, "usage")
     expect(page.get_by_role("columnheader", name="At remotes")).to_be_visible()
-    expect(page.get_by_role("row", name=BUCKET).last).to_contain_text(f"{store.admin('GET', 'usage')['usage'][0]['cost']:.2f}")
+    expect(page.get_by_role("row", name=BUCKET).last).to_contain_text(f"{store.admin_request('GET', 'usage')['usage'][0]['cost']:.2f}")
     world.check(page, "usage-tiered")
     restore_file(world, page)
 

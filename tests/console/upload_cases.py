@@ -119,7 +119,7 @@ def an_upload_is_canceled_and_another_outlasts_a_restart(world):
 def a_refusal_names_its_cause(world):
     store = world.server()
     with_bucket(store)
-    store.cli("quota", "set", "bucket", BUCKET, "--size", "1MiB")
+    store.ask("quota", "set", "bucket", BUCKET, "--size", "1MiB")
     page = world.open(store, f"files/{BUCKET}/{'x' * 1000}")
     pick(page, [write(store, "large", TWO_PARTS[:15 << 20]), write(store, "y" * 30, b"")])
     expect(uploads(page)).to_contain_text("2 files failed")

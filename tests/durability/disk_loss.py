@@ -103,7 +103,7 @@ def removed_under_traffic(counter, disks, m):
         traffic.end()
         wrote.update(traffic.new)
         compare(server, wrote)
-        true(server.cli("status")["degraded_stripes"] > 0, "nothing counts as degraded")
+        true(server.ask("status")["degraded_stripes"] > 0, "nothing counts as degraded")
 
     def restart_degraded():
         equal(server.stop(), 0, "exit status")
@@ -119,7 +119,7 @@ def removed_under_traffic(counter, disks, m):
 
     def replace():
         for disk in server.disks[:m]:
-            server.cli("disk", "replace", disk)
+            server.ask("disk", "replace", disk)
         status = server.wait_repaired(180)
         equal(status["degraded_stripes"], 0, "degraded_stripes")
         equal(sum(d["state"] == "online" for d in status["disks"]), disks, "disks online")
@@ -156,7 +156,7 @@ def replaced_while_running(counter):
         wrote.update(fill(server, source, "b", 1))
         for disk in server.disks[:2]:
             os.makedirs(disk)
-            server.cli("disk", "replace", disk)
+            server.ask("disk", "replace", disk)
         server.wait_repaired(120)
         await_disks(server, 6)
         for disk in server.disks[2:4]:  # only what was rebuilt survives this
@@ -191,7 +191,8 @@ def too_many(counter):
             os.rename(disk, disk + ".aside")
             aside.append(disk)
         try:
-            server.start(30)
+            server.start_seconds = 30
+            server.start()
         except Exception:
             if server.process.poll() is not None:
                 true(server.process.returncode != 0, "an unreadable cluster that ends with status 0")
@@ -251,7 +252,7 @@ def unmounted(counter):
             unmount(path)
     finally:
         unmount(path)
-        server.remove()
+        server.close()
 
 
 def refusals(counter):
@@ -300,7 +301,7 @@ def refusals(counter):
         second.spawn()
         true(second.process.wait(60) != 0, "two servers on the same directories")
         second.disks = []
-        second.remove()
+        second.close()
         server.stop()
 
     with_cleanup(server, counter, (("at a first start", first_start), ("at a second start", second_start)))
@@ -311,7 +312,7 @@ def with_cleanup(server, counter, cases):
         for name, function in cases:
             counter.case(f"refused starts, {name}", function)
     finally:
-        server.remove()
+        server.close()
 
 
 def run(counter, long_run):

@@ -63,7 +63,7 @@ def full(counter):
         for disk in mounted:
             unmount(disk, lazy=True)
         if os.path.isdir(server.base):
-            server.remove()
+            server.close()
 
 
 def run(counter, long_run):

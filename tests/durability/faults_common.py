@@ -5,8 +5,9 @@ import subprocess
 import time
 
 from tests.harness.counter import Counter, NeedsPrivilege, Skip, equal, true  # noqa: F401
-from tests.harness.s3http import Broken, S3  # noqa: F401
-from tests.harness.server import Server, ServerFailed  # noqa: F401
+from tests.harness.s3http import S3, Broken  # noqa: F401
+from tests.harness.server import Server  # noqa: F401
+from tests.harness.store_client import ServerFailed  # noqa: F401
 
 MIB = 1 << 20
 

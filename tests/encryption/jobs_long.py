@@ -30,7 +30,7 @@ def killed_in_a_rotation(world):
     number, seen = str(ask(up, "batch", "reencrypt", "bucket", "--key", new.arn, "--rate", "60")["id"]), 0
     for _ in range(2):
         seen = until("it goes on", lambda up=up, seen=seen: (now := ask(up, "job", "show", number)["seen"]) > seen and now)
-        up.kill_group()
+        up.kill()
         up, s3 = begin(world, dirs)
         answers = {path: s3.request("GET", f"/{path}") for path in wanted}
         equal([path for path, got in answers.items() if got.body != wanted[path]], [], "what does not read")

@@ -147,7 +147,7 @@ def a_replaced_disk_holds_a_share_of_nothing(world):
     os.rename(dirs[0], dirs[0] + ".returned")
     up.wait_status("one lost", lambda s: [d["state"] for d in s["disks"]].count("online") == 2)
     equal(up.cli("disk", "replace", dirs[0])[0], 0, "replace")
-    up.kill_group()
+    up.kill()
     equal([opens([dirs[0] + ".returned", folder]) for folder in dirs], [None] * 3, "the returned disk and one other")
     bears_a_loss(dirs, opens(dirs)["cluster_secret"])
     check(world.up(dirs[:2]).s3(), "small")
@@ -186,7 +186,7 @@ def rotation_is_killed_at(world, steps):
         equal(up.stop(), 0, "exit status")
         up = world.up(dirs, wrap=killed_at(dirs, step))
         equal(up.cli("master-key", "rotate")[0], 1, f"a rotation that is killed at {step}")
-        up.kill_group()
+        up.kill()
         equal([len(seals(folder)) for folder in dirs], left[step], f"seals after a crash at {step}")
         bears_a_loss(dirs, secret)
         up = world.up(dirs)
@@ -386,7 +386,7 @@ def voters_share_it(world):
         check(cluster.s3(), "small")
 
         for voter in left:  # the majority is lost
-            voter.kill_group()
+            voter.kill()
         equal(run("metadata", "recover", "--data", datas[0], "--i-accept-data-loss").returncode, 0, "recover")
         alone = run(*words_of(voters[0]))
         has(alone.stderr, ["only 1 of 2", "--recovery-file"], "a start without the recovery file")
@@ -417,7 +417,7 @@ def split_is_cut_short(world, name, doomed):
         until("one is killed", has_died)
         true(any(Path(data, f"{name}.new").exists() for data in datas), "it died of something else")
         for voter in dying:
-            voter.kill_group()
+            voter.kill()
         for process in ("gateway1", *names):
             cluster.tool("kill", process, must=False)
         again = [world.spawn_any(words_of(voter)) for voter in voters]
@@ -428,7 +428,7 @@ def split_is_cut_short(world, name, doomed):
             until("it is split", lambda: cluster.try_cli("master-key", "split", recovery))
         until("no voter has them in clear", lambda: all(seals(data) for data in datas))
         for voter in again:
-            voter.kill_group()
+            voter.kill()
         bears_a_loss(datas, credentials["cluster_secret"])
         equal([telling(data, forms_of(credentials)) for data in datas], [[]] * 3, "files with a secret")
     with_cluster(case, nodes=3, disks=1, gateways=1, voters=3)

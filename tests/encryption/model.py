@@ -100,7 +100,7 @@ class History:
         self.verb("kms", *self.chance.choice((("cluster-key", "rotate"), ("key", "rotate", self.chance.choice(self.arns)))))
 
     def restart(self):
-        self.up.kill_group()
+        self.up.kill()
         self.up.process.wait()
         self.start()
 

@@ -15,8 +15,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.events import event_world  # noqa: F401 (it puts the other modules on the path)
+from tests.harness.paths import binary
 from tests.harness.ports import free_port
-from tests.harness.server_world import ROOT, Skip, binary, equal, has, run_cases, true
+from tests.harness.server_world import ROOT, Skip, equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.quotas.quotas import text, user, verb
 
@@ -58,7 +59,7 @@ def each_reader_has_its_place(world):
     first = lines(up, "one")
     equal([(change["what"], change["key"], change.get("size"), change["principal"], change["cause"]) for change in first],
           [("put", "a", 5, "root", "client"), ("put", "b\x1b", 5, "root", "client"), ("delete", "a", None, "root", "client")], "changes")
-    up.kill_group()
+    up.kill()
     up = world.up(world.dirs(3))
     equal(lines(up, "one"), [], "acknowledged, also after kill -9")
     equal(lines(up, "one", "--since", str(first[1]["sequence"])), first[1:], "since a sequence")
@@ -98,7 +99,7 @@ def follow_outlives_the_server(world):
                                env={"CAIRN_ACCESS_KEY": up.access, "CAIRN_SECRET_KEY": up.secret})
     puts(s3, "a")
     until("it is printed", lambda: '"key":"a"' in follower.out)
-    up.kill_group()
+    up.kill()
     until("it says so", lambda: "retrying" in follower.log)
     puts(world.up(world.dirs(3), admin=admin).s3(), "b")
     until("it goes on", lambda: '"key":"b"' in follower.out)

@@ -178,7 +178,7 @@ def rules_are_those_of_the_changes_time(world):
     has(until("it is said", lambda: up.status()["targets_failing"])[0]["error"], "connect")
     has(text(up, "status"), "Target        hook has been failing since")
     verb(up, "fsck")
-    up.kill_group()
+    up.kill()
     up = world.up(world.dirs(3))
     hook.start()
     equal([(record["s3"]["configurationId"], record["eventName"], key_of(record)) for record in hook.records(3)],

@@ -116,15 +116,13 @@ def server_set(golden):
         golden.unpack("server", folder)
         server = Server(disks=[os.path.join(folder, name) for name in said["directories"]])
         try:
-            shutil.rmtree(server.base)
-            server.base, server.log_path = folder, os.path.join(folder, "log")
             server.access, server.secret = said["access_key"], said["secret_key"]
             admin = f"127.0.0.1:{server.admin_port}"
             server.start()
             all_is_there(server.s3(), said)
             is_whole(admin, said)
             uploads_go_on(server.s3(), said)
-            jobs_go_on(server.s3(), server.cli, said)
+            jobs_go_on(server.s3(), server.ask, said)
             writes_go_on(server.s3(), ["today/1", "today/2"])
             equal(server.stop(), 0, "exit status")
             server.start()
@@ -136,7 +134,7 @@ def server_set(golden):
             server.start()
             all_is_there(server.s3(), said, ["today/1", "today/2"])
         finally:
-            server.kill()
+            server.close()
 
 
 # ---- a cluster ----

@@ -69,11 +69,11 @@ def of_server(target):
         server.access, server.secret = ACCESS, SECRET
         server.start()
         said = fill(server.s3())
-        said["features"] = put_features(server.s3(), server.cli)
+        said["features"] = put_features(server.s3(), server.ask)
         put_gone(server.s3())
         server.restart()  # what is deleted by range lies in an older table than the deletion
         delete_gone(server.s3())
-        status = server.cli("status")
+        status = server.ask("status")
         equal((status["degraded_stripes"], server.stop()), (0, 0), "the server")
         said.update(pack(server.base, [os.path.basename(disk) for disk in server.disks], target), access_key=ACCESS,
                     secret_key=SECRET, directories=[os.path.basename(disk) for disk in server.disks],

@@ -9,9 +9,9 @@ import subprocess
 import tarfile
 
 from tests.harness.counter import equal, true  # noqa: F401
+from tests.harness.paths import binary
 from tests.harness.ports import cluster_ports, exclusive
 from tests.harness.s3http import S3, quote
-from tests.harness.server import binary
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))

@@ -12,7 +12,7 @@ import os
 import re
 
 from tests.harness.s3http import EMPTY, S3, quote, signing_key
-from tests.harness.server import ROOT
+from tests.harness.server_world import ROOT
 
 TABLE = os.path.join(ROOT, "gateway", "s3", "s3_operations.h")
 ROW = re.compile(r'X\((\w+), "(\w+)", "(\w+)", (\w+), "([^"]*)", "([^"]*)", "([^"]*)", (\d), (true|false), "[^"]*"\)')

@@ -35,7 +35,7 @@ def read_back(server, counter, reader, python, types, env=None):
             equal(s3.put("listed", f"{number:01000}", bytes(number)).status, 200, "put")
         for form in ("CSV", "Parquet"):
             configure(s3, "listed", form, form=form, versions="All", fields=FIELDS)
-        server.cli("lifecycle", "confirm-day")  # the planner looks at once
+        server.ask("lifecycle", "confirm-day")  # the planner looks at once
         wanted.extend(rows_wanted(s3, "listed"))
 
     def table(form):

@@ -9,7 +9,7 @@ from pathlib import Path
 from tests.harness import scratch
 from tests.harness.counter import equal, true
 from tests.harness.process import kill_group, run
-from tests.harness.server import ROOT
+from tests.harness.server_world import ROOT
 from tests.harness.waiting import until
 
 PAGE = Path(ROOT, "docs", "start", "recipes.md")

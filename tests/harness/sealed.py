@@ -13,7 +13,7 @@ CUSTOMER = {f"{SSE}-customer-algorithm": "AES256", f"{SSE}-customer-key": KEY_BA
 
 def kms_key(server):
     """The ARN of a new one."""
-    return server.cli("kms", "key", "create")["arn"]
+    return server.ask("kms", "key", "create")["arn"]
 
 
 def stored_as(server, bucket, key, algorithm, arn=None):

@@ -1,6 +1,7 @@
-"""A folder of its own with directories d1, d2, ...; servers on ports that the kernel chooses; admin verbs."""
+"""The World of a case, which owns its files, processes and mounts, and the servers that a case starts by itself."""
+import collections
+import contextlib
 import hashlib
-import json
 import os
 import re
 import shutil
@@ -8,13 +9,12 @@ import signal
 import struct
 import subprocess
 import sys
-import urllib.error
-import urllib.request
 
 from tests.harness import scratch
 from tests.harness.counter import Counter, NeedsPrivilege, Skip, choose, equal, true  # noqa: F401
+from tests.harness.paths import binary
 from tests.harness.process import kill_group
-from tests.harness.s3http import S3
+from tests.harness.store_client import StoreClient
 from tests.harness.waiting import until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -27,10 +27,6 @@ resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_N
 for descriptor in range(3, 1024):
     os.dup2(0, descriptor)
 os.execvp(sys.argv[1], sys.argv[1:])"""]
-
-
-def binary():
-    return os.environ.get("CAIRN_BINARY", os.path.join(ROOT, "build", "release", "cairn"))
 
 
 def has(text, words, what="text"):
@@ -77,8 +73,8 @@ def superblock_edit(path, offset, value):
         f.write(raw)
 
 
-class Up:
-    """A server that runs."""
+class Up(StoreClient):
+    """One run of a process. After wait(), it is a server that answers."""
 
     def __init__(self, world, process, out, err):
         self.world, self.process, self.out_path, self.err_path = world, process, out, err
@@ -108,44 +104,16 @@ class Up:
         self.secret = self.world.keys[1]
         return self
 
-    def s3(self, access=None, secret=None):
-        return S3("127.0.0.1", self.port, access or self.access, secret or self.secret)
-
-    def http(self, path, method="GET"):
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        request = urllib.request.Request(f"http://127.0.0.1:{self.admin_port}{path}", method=method)
-        try:
-            with opener.open(request, timeout=120) as answer:
-                return answer.status, answer.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
-
-    def cli(self, *args, env=None, json_wanted=True):
-        """(status, what was printed: parsed or text, standard error)"""
-        run = self.world.cairn(*args, "--admin", f"127.0.0.1:{self.admin_port}", *(["--json"] if json_wanted else []),
-                               env={"CAIRN_ACCESS_KEY": self.access, "CAIRN_SECRET_KEY": self.secret, **(env or {})})
-        out = json.loads(run.stdout) if json_wanted and run.returncode == 0 else run.stdout
-        return run.returncode, out, run.stderr
-
-    def status(self):
-        code, out, err = self.cli("status")
-        equal(code, 0, f"cairn status: {err}")
-        return out
-
-    def wait_status(self, what, wanted, seconds=120):
-        """Until wanted(status); returns it."""
-        def reached():
-            status = self.status()
-            return wanted(status) and status
-        return until(lambda: f"{what}: {json.dumps(self.status())[:3000]}", reached, seconds)
-
-    def kill_group(self):
+    def kill(self):
         """kill -9, also of what was wrapped around it or into it."""
         kill_group(self.process)
 
     def stop(self, number=signal.SIGTERM):
         if self.process.poll() is None:
             self.process.send_signal(number)
+        return self.wait_for_end()
+
+    def wait_for_end(self):
         try:
             return self.process.wait(60)
         except subprocess.TimeoutExpired:
@@ -159,6 +127,11 @@ class World:
         self.base = scratch.make("cairn-server-test-")
         os.chmod(self.base, 0o755)
         self.running, self.count, self.keys = [], 0, (None, None)
+        self.cleanup, self.names = contextlib.ExitStack(), collections.Counter()
+
+    def unique_name(self, name):
+        self.names[name] += 1
+        return name if self.names[name] == 1 else f"{name}-{self.names[name]}"
 
     def dir(self, name, make=True, mode=0o755):
         path = os.path.join(self.base, "data", name)
@@ -184,15 +157,18 @@ class World:
     def spawn(self, dirs, *args, env=None, wrap=(), s3="127.0.0.1:0", admin="127.0.0.1:0"):
         return self.spawn_any(["server", "--s3-listen", s3, "--admin-listen", admin, *args, *dirs], wrap, env)
 
+    def launch(self, command, out, err, env=None):
+        if os.environ.get("CAIRN_TEST_HIGH_DESCRIPTORS"):
+            command = [*TAKE_LOW_DESCRIPTORS, *command]
+        return subprocess.Popen(command, env=self.environment(env), stdin=subprocess.DEVNULL, stdout=out, stderr=err,
+                                start_new_session=True, cwd=self.base)
+
     def spawn_any(self, args, wrap=(), env=None):
         """Any command that goes on running."""
         self.count += 1
-        if os.environ.get("CAIRN_TEST_HIGH_DESCRIPTORS"):
-            wrap = [*TAKE_LOW_DESCRIPTORS, *wrap]
         out, err = (os.path.join(self.base, f"server-{self.count}.{x}") for x in ("out", "err"))
         with open(out, "wb") as o, open(err, "wb") as e:
-            process = subprocess.Popen([*wrap, binary(), *args], env=self.environment(env), stdin=subprocess.DEVNULL, stdout=o,
-                                       stderr=e, start_new_session=True, cwd=self.base)
+            process = self.launch([*wrap, binary(), *args], o, e, env)
         up = Up(self, process, out, err)
         self.running.append(up)
         return up
@@ -222,12 +198,24 @@ class World:
         return self
 
     def __exit__(self, *_):
+        self.close()
+
+    def close(self):
+        try:
+            self.cleanup.close()
+        finally:
+            self.remove()
+
+    def remove(self):
         for up in self.running:
             if up.process.poll() is None:
                 up.process.kill()
                 up.process.wait()
-        for folder, _, _ in os.walk(self.base):
-            os.chmod(folder, 0o755)
+        for parent, folders, _ in os.walk(self.base):
+            for path in (os.path.join(parent, name) for name in folders):
+                if not os.path.islink(path):
+                    with contextlib.suppress(OSError):  # It may be a mount that a case has made to fail.
+                        os.chmod(path, 0o755)
         scratch.remove(self.base)
 
 

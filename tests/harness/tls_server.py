@@ -2,10 +2,10 @@
 import os
 import ssl
 import subprocess
-import urllib.request
 
 from tests.harness.s3http import S3
 from tests.harness.server import Server
+from tests.harness.store_client import port_of
 
 
 class TlsS3(S3):
@@ -17,6 +17,8 @@ class TlsS3(S3):
 
 
 class TlsServer(Server):
+    scheme = "https"
+
     def __init__(self, args=(), wrap=(), env=None, disks=6, names="IP:127.0.0.1"):
         super().__init__(disks=disks, args=args, wrap=wrap, env=env)
         self.cert, key = os.path.join(self.base, "cert.pem"), os.path.join(self.base, "key.pem")
@@ -26,12 +28,8 @@ class TlsServer(Server):
         self.args += ["--tls-cert", self.cert, "--tls-key", key]
         self.context = ssl.create_default_context(cafile=self.cert)
 
-    @property
-    def url(self):
-        return f"https://127.0.0.1:{self.port}"
-
-    def s3(self, timeout=60):
-        s3 = TlsS3("127.0.0.1", self.port, self.access, self.secret, timeout=timeout)
+    def client_at(self, address, access=None, secret=None, timeout=60):
+        s3 = TlsS3(self.host, port_of(address), access or self.access, secret or self.secret, timeout=timeout)
         s3.context = self.context
         return s3
 
@@ -39,13 +37,6 @@ class TlsServer(Server):
         """SSL_CERT_FILE is Go's and OpenSSL's. AWS_CA_BUNDLE is left to those who need it: Debian's rclone fails with it."""
         env = {name: value for name, value in super().client_environment().items() if not name.endswith("_CA_BUNDLE")}
         return dict(env, SSL_CERT_FILE=self.cert)
-
-    def is_ready(self):
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=self.context))
-        try:
-            return opener.open(f"https://127.0.0.1:{self.admin_port}/readyz", timeout=5).status == 200
-        except OSError:
-            return False
 
     def admin_words(self):
         return ["--admin", f"https://127.0.0.1:{self.admin_port}", "--ca", self.cert]

@@ -20,7 +20,8 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
 from tests.cluster.cluster import with_cluster
-from tests.harness.server_world import binary, equal, has, run_cases, true
+from tests.harness.paths import binary
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.iam.federation_world import (GROUPS, PEOPLE, SERVICE_PASSWORD, Certificate, Slapd, lake, ldap, policy_make, readable, sts, web,
                                         written)

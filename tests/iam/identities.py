@@ -12,7 +12,8 @@ import re
 import time
 
 from tests.cluster.cluster import with_cluster
-from tests.harness.server_world import ROOT, S3, equal, has, run_cases, true
+from tests.harness.s3http import S3
+from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import until
 
 ALLOW_ALL = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]})

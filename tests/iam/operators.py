@@ -11,7 +11,8 @@ import time
 
 from tests.cluster.cluster import Cluster
 from tests.harness.conda import programs
-from tests.harness.server_world import ROOT, S3, equal, has, run_cases, true
+from tests.harness.s3http import S3
+from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
 

@@ -15,8 +15,9 @@ import urllib.request
 
 from tests.harness import process
 from tests.harness.conda import programs
+from tests.harness.paths import binary
 from tests.harness.ports import free_ports
-from tests.harness.server_world import ROOT, binary, equal, has, run_cases, true
+from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.iam.federation_world import GROUPS, PEOPLE, SERVICE, SERVICE_PASSWORD, Slapd, lake, ldap, readable, web, written
 from tests.iam.iam_world import allow, policy, verb

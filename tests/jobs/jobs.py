@@ -276,7 +276,7 @@ def pause_cancel_and_restart(world):
     true(0 < len(left) < 300, f"{len(left)} are left")
     equal(s3.put("bucket", left[-1], b"newer").status, 200, "put")
     await_idle_job_worker(f"127.0.0.1:{up.admin_port}")
-    up.kill_group()
+    up.kill()
     up = world.up(dirs)
     s3 = up.s3()
     await_idle_job_worker(f"127.0.0.1:{up.admin_port}")

@@ -18,8 +18,8 @@ from tests.cluster.cluster import await_checks, await_idle_job_worker, pattern, 
 from tests.cluster.voters import leader_of, voters_of
 from tests.harness.past_program import program_of
 from tests.harness.s3http import S3, md5_base64
-from tests.harness.server import read_metric
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import NotReached, until
 
 FIRST_RELEASE = "fccdcf1"
@@ -243,7 +243,7 @@ def killed_meanwhile(world):
         equal(s3.put("bucket", f"{'tmp' if number % 2 else 'keep'}/{number:05}", b"x").status, 200, "put")
     rules_put(s3, "bucket", rule("tmp", expires(1), "<Prefix>tmp/</Prefix>"))
     until("it removes", lambda: "cairn_lifecycle_removed_total 0" not in up.http("/metrics")[1])
-    up.kill_group()
+    up.kill()
     up = world.up(dirs, *DAY)
     s3 = up.s3()
     until("the rest has gone", lambda: up.cli("bucket", "show", "bucket")[1]["objects"] == MANY // 2)

@@ -8,9 +8,9 @@ import subprocess
 import threading
 
 from tests.harness import process
-from tests.harness.balanced import Balanced
 from tests.harness.counter import equal, true
 from tests.harness.ports import free_ports
+from tests.harness.roles_store import Roles
 from tests.harness.s3http import S3, md5_base64
 from tests.harness.server import Server
 from tests.harness.waiting import until
@@ -34,8 +34,8 @@ def client(server, granted):
 
 
 def everything(server):
-    buckets = [server.cli("bucket", "show", b["name"]) for b in server.cli("bucket", "list")["buckets"]]
-    return buckets, server.cli("user", "list"), server.cli("key", "list")
+    buckets = [server.ask("bucket", "show", b["name"]) for b in server.ask("bucket", "list")["buckets"]]
+    return buckets, server.ask("user", "list"), server.ask("key", "list")
 
 
 @contextlib.contextmanager
@@ -46,11 +46,11 @@ def unchanged(server):
 
 
 def user_names(server):
-    return [user["name"] for user in server.cli("user", "list")["users"]]
+    return [user["name"] for user in server.ask("user", "list")["users"]]
 
 
 def has_all_settings(server, bucket):
-    shown = server.cli("bucket", "show", bucket)
+    shown = server.ask("bucket", "show", bucket)
     equal((shown["versioning"], shown["object_lock"]), ("enabled", True), "versioning and lock")
     equal((shown["default_retention"]["mode"], shown["default_retention"]["days"]), ("GOVERNANCE", 3), "retention")
     equal([(q["max_bytes"], q["max_objects"]) for q in shown["quotas"]], [(2048, 5000)], "quota")
@@ -59,7 +59,7 @@ def has_all_settings(server, bucket):
 def parameters_act(server, driver):
     for bucket, parameters, versioning in (("plain", {}, "unset"), ("versions", {"versioning": "true"}, "enabled")):
         equal(done(driver.create(bucket, **parameters))["bucketId"], bucket)
-        shown = server.cli("bucket", "show", bucket)
+        shown = server.ask("bucket", "show", bucket)
         equal((shown["versioning"], shown["object_lock"], shown["quotas"]), (versioning, False, []), bucket)
     done(driver.create("locked", **ALL_SETTINGS))
     has_all_settings(server, "locked")
@@ -116,7 +116,7 @@ def an_access_reaches_its_objects_only(server, driver):
 
 def what_others_made_is_left_alone(server, driver):
     server.s3().make_bucket("theirs")
-    ann = server.cli("user", "create", "ann", "--policy", "readwrite")
+    ann = server.ask("user", "create", "ann", "--policy", "readwrite")
     anns = S3("127.0.0.1", server.port, ann["access_key"], ann["secret_key"])
     anns.make_bucket("anns")
     tags = b"<Tagging><TagSet><Tag><Key>cosi.cairn/driver</Key><Value>cosi.cairn</Value></Tag></TagSet></Tagging>"
@@ -139,7 +139,7 @@ def only_an_empty_bucket_goes_and_its_users_with_it(server, driver):
         done(driver.create(bucket, versioning="true"))
     s3 = client(server, driver.grant("full", "filler"))
     done(driver.grant("beside", "neighbour"))
-    server.cli("key", "delete", client(server, driver.grant("full", "keyless")).access)
+    server.ask("key", "delete", client(server, driver.grant("full", "keyless")).access)
     versions = [answer.headers["x-amz-version-id"] for answer in (s3.put("full", "k", b"1"), s3.delete("full", "k"))]
     for version in versions:
         with unchanged(server):
@@ -188,7 +188,7 @@ def over_tls_in_another_region(server, _):
 
 
 def with_a_cluster_that_loses_a_voter(server, _):
-    with Balanced(voters=3) as cluster:
+    with Roles(voters=3, balanced=True) as cluster:
         options = ["--admin", cluster.admin, "--s3", cluster.url]
         keys = {"CAIRN_ACCESS_KEY": cluster.access, "CAIRN_SECRET_KEY": cluster.secret}
         with Driver(server, *options, keys=keys) as driver:

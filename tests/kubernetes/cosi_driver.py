@@ -6,7 +6,7 @@ import socket
 import subprocess
 
 from tests.harness import gomod, process
-from tests.harness.server import ROOT
+from tests.harness.server_world import ROOT
 from tests.harness.waiting import until
 
 DRIVER_SOURCE = os.path.join(ROOT, "deploy", "cosi")

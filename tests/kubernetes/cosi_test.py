@@ -14,7 +14,8 @@ import sys
 
 from tests.harness import process
 from tests.harness.counter import Counter, NeedsPrivilege, equal, true
-from tests.harness.server import ROOT, Server
+from tests.harness.server import Server
+from tests.harness.server_world import ROOT
 from tests.harness.waiting import until
 from tests.kubernetes import cosi_calls
 from tests.kubernetes.control_plane import START_S, ControlPlane, program
@@ -104,7 +105,7 @@ def from_claim_to_deletion(team, _):
     team.access("viewer", "photos", "read-only")
     writer, reader = team.granted("photos"), team.granted("viewer")
     path, text = f"s3:{writer['bucketName']}/cat", "purr" * (3 << 20)
-    equal(team.server.cli("bucket", "show", writer["bucketName"])["quotas"][0]["max_bytes"], 100 << 30, "the quota of the class")
+    equal(team.server.ask("bucket", "show", writer["bucketName"])["quotas"][0]["max_bytes"], 100 << 30, "the quota of the class")
     equal(team.rclone(writer, "rcat", path, input=text).returncode, 0, "an upload in parts")
     true(team.rclone(reader, "cat", path).stdout == text, "the reader reads something else")
     team.server.s3().make_bucket("private")

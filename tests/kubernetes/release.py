@@ -4,7 +4,7 @@ import json
 import os
 
 from tests.harness.s3http import S3
-from tests.harness.server import ROOT
+from tests.harness.server_world import ROOT
 from tests.harness.waiting import until
 
 CHART = os.path.join(ROOT, "deploy", "helm", "cairn")

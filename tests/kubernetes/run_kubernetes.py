@@ -17,8 +17,9 @@ import time
 
 from tests.harness import process
 from tests.harness.counter import Counter, Skip, equal, true
+from tests.harness.paths import binary
 from tests.harness.s3http import S3
-from tests.harness.server import ROOT, binary
+from tests.harness.server_world import ROOT
 from tests.harness.waiting import until
 from tests.kubernetes import schemas
 from tests.kubernetes.chart import EVERYTHING

@@ -58,8 +58,8 @@ def shop(plane):
 
 def install(plane, server):
     server.s3().make_bucket("backups")
-    user = server.cli("user", "create", "velero", "--account", "root")
-    server.cli("policy", "put", "backups", plane.write("policy.json", POLICY), "--user", "velero")
+    user = server.ask("user", "create", "velero", "--account", "root")
+    server.ask("policy", "put", "backups", plane.write("policy.json", POLICY), "--user", "velero")
     keys = plane.write("keys", f"[default]\naws_access_key_id={user['access_key']}\naws_secret_access_key={user['secret_key']}\n")
     velero(plane, "install", "--provider", "aws", "--plugins", f"velero/velero-plugin-for-aws:{PLUGIN_VERSION}", "--bucket", "backups",
            "--secret-file", keys, "--use-volume-snapshots=false",

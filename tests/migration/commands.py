@@ -14,8 +14,8 @@ from tests.cluster.cluster import BINARY
 from tests.harness.past_program import program_of
 from tests.harness.ports import free_port
 from tests.harness.s3http import S3
-from tests.migration.migration_world import (KMS_KEY, CairnSource, ClusterTarget, Minio, Target, client, equal, has, run_cases, true, until,
-                                             versioned)
+from tests.harness.server_world import run_cases
+from tests.migration.migration_world import KMS_KEY, CairnSource, ClusterTarget, Minio, Target, client, equal, has, true, until, versioned
 from tests.migration.mock_source import TIME, MockSource, document, refusal
 from tests.replication.replica_world import replicate, rule as replication_rule, rules_put
 
@@ -504,7 +504,7 @@ def a_start_is_repeatable_after_crashes(world):
             start, watcher = pool.submit(target.run, "migrate", "start", "old", name), S3("127.0.0.1", target.port, *target.keys)
             while not start.done() and watcher.request("HEAD", f"/{name}").status == 404:
                 pass
-            target.up.kill_group()
+            target.up.kill()
         target.start()
     print("after the crashes:", states(target, "status"))
     equal(states(target, "start", "old", "--wait"), dict.fromkeys(names, "copied"), "the repeat")

@@ -13,9 +13,10 @@ import time
 import urllib.parse
 
 from tests.harness.counter import NeedsPrivilege
+from tests.harness.server_world import run_cases
 from tests.harness.waiting import until
 from tests.migration.migration_world import (KMS_KEY, MIB, ODD_KEYS, CairnSource, ClusterTarget, Minio, Target, assert_same_bucket, code_of,
-                                             days, equal, fill, has, put_parts, run_cases, true, version_rows, versioned)
+                                             days, equal, fill, has, put_parts, true, version_rows, versioned)
 from tests.migration.mock_source import Answer, MockSource, Version, document, refusal
 from tests.migration.real_services import SeaweedFs
 from tests.replication.replica_world import replicate, rule
@@ -292,7 +293,7 @@ def stalled_in_third_part(world):
 
 def a_crash_keeps_the_copied_parts(world):
     source, target = stalled_in_third_part(world)
-    target.up.kill_group()
+    target.up.kill()
     source.link.release()
     target.start()
     equal(copy_end(target)["done"], 3, "versions")

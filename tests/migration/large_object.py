@@ -2,8 +2,9 @@
 """Migrates an object from a real MinIO that is too large for one PUT. It needs 15 GiB of disk space."""
 import os
 
+from tests.harness.server_world import run_cases
 from tests.harness.waiting import until
-from tests.migration.migration_world import MIB, Minio, Target, equal, put_parts, run_cases
+from tests.migration.migration_world import MIB, Minio, Target, equal, put_parts
 
 PART_BYTES = 64 * MIB + 1
 PART_COUNT = 82

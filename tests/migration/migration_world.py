@@ -10,7 +10,6 @@
 `s3` is a boto3 client that does not retry and does not use the link. Everything stops when the case ends.
 """
 import base64
-import contextlib
 import json
 import os
 import re
@@ -21,7 +20,6 @@ import botocore.exceptions
 import botocore.handlers
 
 from tests.cluster.cluster import Cluster
-from tests.harness import server_world
 from tests.harness.conda import programs
 from tests.harness.ports import free_port
 from tests.harness.process import kill_group, run
@@ -171,7 +169,7 @@ class TargetCommands:
 
 
 class Target(TargetCommands, Store):
-    """`cairn server`. After stop() or up.kill_group(), start() brings it back on the same S3 port."""
+    """`cairn server`. After stop() or up.kill(), start() brings it back on the same S3 port."""
 
     def __init__(self, world, *options, name="target"):
         super().__init__(world, name, *options)
@@ -233,13 +231,3 @@ def fill(s3, bucket="bucket", kms_key=None):
     put("folder/", 0)
     for key in ODD_KEYS:
         put(key)
-
-
-def run_cases(suite, cases):
-    """Runs each case in a world of its own, whose `cleanup` stops sources and clusters. `cases` maps names to functions."""
-    def with_cleanup(case):
-        def wrapped(world):
-            with contextlib.ExitStack() as world.cleanup:
-                case(world)
-        return wrapped
-    server_world.run_cases(suite, {name: with_cleanup(case) for name, case in cases.items()})

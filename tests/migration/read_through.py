@@ -15,10 +15,11 @@ import urllib3
 
 from tests.harness.ports import free_port
 from tests.harness.s3http import md5_base64
-from tests.harness.server import read_metric
+from tests.harness.server_world import run_cases
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.migration.migration_world import (KMS_KEY, MIB, CairnSource, ClusterTarget, Minio, Target, assert_same_bucket, client, code_of,
-                                             days, equal, fill, has, put_parts, run_cases, true, version_rows, versioned)
+                                             days, equal, fill, has, put_parts, true, version_rows, versioned)
 from tests.transforms import transforms
 
 BUCKET = {"Bucket": "bucket"}

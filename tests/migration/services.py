@@ -8,9 +8,10 @@ import json
 import os
 
 from tests.harness.s3http import S3
+from tests.harness.server_world import run_cases
 from tests.migration.bucket_comparison import assert_equals_model
-from tests.migration.migration_world import (MIB, ODD_KEYS, Minio, Target, assert_same_bucket, code_of, days, equal, has, put_parts,
-                                             run_cases, true, until, versioned)
+from tests.migration.migration_world import (MIB, ODD_KEYS, Minio, Target, assert_same_bucket, code_of, days, equal, has, put_parts, true,
+                                             until, versioned)
 from tests.migration.mock_clouds import B2, R2, Aws, Google, GoogleUnversioned
 from tests.migration.mock_source import Version
 from tests.migration.real_services import Ceph, Garage, SeaweedFs

@@ -18,8 +18,8 @@ from tests.cluster.voters import leader_of
 from tests.harness.counter import Counter
 from tests.harness.process import fill_tree, need, run
 from tests.harness.s3http import S3
-from tests.harness.server import client_environment
 from tests.harness.server_world import World
+from tests.harness.store_client import client_environment
 from tests.migration.bucket_model import COLD, BucketModel, Unanswered
 from tests.migration.migration_world import KMS_KEY, MIB, ClusterTarget, Minio, assert_same_bucket, equal, fill, true, until, versioned
 
@@ -207,7 +207,7 @@ class Scenario:
 
 
 def play(options):
-    with World() as world, contextlib.ExitStack() as world.cleanup:
+    with World() as world:
         scenario = Scenario(world, options)
         scenario.fill_source()
         scenario.migrate()

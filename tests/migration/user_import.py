@@ -12,9 +12,10 @@ import subprocess
 import zipfile
 from pathlib import Path
 
+from tests.harness.paths import binary
 from tests.harness.s3http import S3
-from tests.harness.server_world import binary
-from tests.migration.migration_world import ClusterTarget, Minio, Target, client, days, equal, has, run_cases, true, versioned
+from tests.harness.server_world import run_cases
+from tests.migration.migration_world import ClusterTarget, Minio, Target, client, days, equal, has, true, versioned
 
 FILES = ("policies", "users", "groups", "svcaccts", "user_mappings", "group_mappings", "stsuser_mappings")
 SECRET_END = "-hidden-text"

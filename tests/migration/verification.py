@@ -17,12 +17,11 @@ import botocore.exceptions
 
 from tests.cluster.cluster import BINARY
 from tests.harness.past_program import program_of
-from tests.harness.server_world import NeedsPrivilege
+from tests.harness.server_world import NeedsPrivilege, run_cases
 from tests.migration.bucket_comparison import assert_equals_model
 from tests.migration.faulty_sources import (ANNOUNCEMENTS, EmptyPages, Encoding, Healthy, Hiding, Ignoring, Omitting, Paging, Refusing,
                                             Truncating)
-from tests.migration.migration_world import (MIB, CairnSource, ClusterTarget, Minio, Target, code_of, equal, has, run_cases, true, until,
-                                             versioned)
+from tests.migration.migration_world import MIB, CairnSource, ClusterTarget, Minio, Target, code_of, equal, has, true, until, versioned
 from tests.migration.mock_source import Answer, MockSource, Version, document, refusal
 
 SEED = int(os.environ.get("MIGRATION_SEED") or random.randrange(1 << 32))
@@ -112,7 +111,7 @@ def read_after_the_comparison(world, target_type):
 
 def a_served_key_outlives_a_crash(world):
     source, target = read_after_the_comparison(world, Target)
-    target.up.kill_group()
+    target.up.kill()
     target.start()
     has(target.text("migrate", "finish", "old", "--no-recheck", status=1), ["has not arrived"])
     target.text("fsck")

@@ -9,11 +9,12 @@ from tests.backup import backup
 from tests.events import event_world
 from tests.events.changes import lines
 from tests.harness import inventories
+from tests.harness.server_world import run_cases
 from tests.harness.waiting import until
 from tests.jobs.inventory import ended
 from tests.jobs.jobs import batch, counts, list_write, report_lines
 from tests.migration.migration_world import (KMS_KEY, Minio, Store, Target, assert_same_bucket, client, code_of, days, equal, fill, has,
-                                             run_cases, true, version_rows, versioned)
+                                             true, version_rows, versioned)
 from tests.migration.mock_source import MockSource, Version
 from tests.replication import replica_world
 from tests.sites import sites

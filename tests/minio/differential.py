@@ -6,7 +6,6 @@ must be a row of the table in docs/reference/minio-exact.md.
 """
 import argparse
 import collections
-import contextlib
 import dataclasses
 import fnmatch
 import json
@@ -218,7 +217,7 @@ class Comparison:
 
 
 def run_seed(seed, count, tally):
-    with World() as world, contextlib.ExitStack() as world.cleanup:
+    with World() as world:
         comparison = Comparison(world, seed, tally)
         for side in (comparison.minio, comparison.cairn):
             set_up(side)

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import boto3
 
-from tests.migration.migration_world import KMS_KEY, ClusterTarget, Minio, Target, equal, has, run_cases, true, until
+from tests.harness.server_world import run_cases
+from tests.migration.migration_world import KMS_KEY, ClusterTarget, Minio, Target, equal, has, true, until
 from tests.minio.minio_side import ANONYMOUS, ROOT, Side, policy_of, secret_of, statement
 
 PUBLIC = {"x-amz-acl": "public-read"}

@@ -21,9 +21,11 @@ import subprocess
 
 from tests.harness.conda import programs
 from tests.harness.minio_sealed import seal, unseal
+from tests.harness.paths import binary  # first: it says where the next two are
 from tests.harness.ports import free_ports
 from tests.harness.process import freeze
-from tests.harness.server_world import ROOT, S3, binary, equal, has, listing, run_cases, true  # first: it says where the next two are
+from tests.harness.s3http import S3  # first: it says where the next two are
+from tests.harness.server_world import ROOT, equal, has, listing, run_cases, true  # first: it says where the next two are
 from tests.harness.waiting import PATIENCE_SECONDS, until
 
 PAGE = os.path.join(ROOT, "docs", "start", "from-minio.md")

@@ -17,8 +17,9 @@ from tests.events import event_world
 from tests.harness.conda import programs
 from tests.harness.pypi import environment
 from tests.harness.s3http import S3, md5_base64
+from tests.harness.server_world import run_cases
 from tests.harness.waiting import until
-from tests.migration.migration_world import MIB, Minio, Target, days, equal, has, run_cases, true, versioned
+from tests.migration.migration_world import MIB, Minio, Target, days, equal, has, true, versioned
 from tests.replication import replica_world
 
 BUCKET = {"Bucket": "bucket"}

@@ -16,9 +16,9 @@ from tests.cluster.cluster import Cluster
 from tests.events.event_world import Hook, configure, key_of, rule
 from tests.harness.conda import programs
 from tests.harness.past_program import program_of
+from tests.harness.paths import binary
 from tests.harness.pypi import environment
 from tests.harness.s3http import md5_base64
-from tests.harness.server_world import binary
 from tests.iam.federation_world import web, written
 from tests.iam.iam_world import Caller, policy, verb
 from tests.iam.mock_issuer import CLIENT, MockIssuer

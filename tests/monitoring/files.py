@@ -12,7 +12,8 @@ import shutil
 import subprocess
 import time
 
-from tests.harness.server_world import ROOT, binary, equal, has, run_cases, true
+from tests.harness.paths import binary
+from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.monitoring.watch_world import TESTS, alert_names, dashboards, filled, program, read, write, written
 

@@ -23,9 +23,11 @@ from tests.cluster.cluster import Cluster
 from tests.cluster.voters import leader_of
 from tests.events.event_world import Hook, configure, rule
 from tests.harness import past_program
-from tests.harness.loopback_machines import KEYS, LoopbackMachines
+from tests.harness.cluster_store import Machines
+from tests.harness.paths import binary
 from tests.harness.ports import free_port
-from tests.harness.server_world import S3, NeedsPrivilege, binary, equal, has, run_cases, true
+from tests.harness.s3http import S3
+from tests.harness.server_world import NeedsPrivilege, equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.jobs.lifecycle import clock_ahead, expires, rule as lifecycle_rule, rules_put
 from tests.monitoring.logs import deletion, document, log_to
@@ -160,12 +162,12 @@ def a_quiet_night(world):
 
 def machines_are_scraped_on_both_paths(world):
     """One of the four has no voter."""
-    cluster = LoopbackMachines(world, 4, "--metrics-names", "--cost-per-gib-month", "0.5", "--fsck-every", "15s")
-    with Prometheus(world, main=cluster.admins, machines=cluster.admins) as prometheus:
-        url = f"http://{cluster.names[0]}:9000"
-        ann = tenant_begin(cluster.cairn, url, Store(world, "far"))
-        equal(bench(world, KEYS, url, "mixed", "--size", "100KiB", "--objects", "50", "--concurrency", "2", "--duration", "4s").wait(), 0)
-        cluster.cairn("batch", "verify", "s3://hers")
+    cluster = Machines(4, args=["--metrics-names", "--cost-per-gib-month", "0.5", "--fsck-every", "15s"], world=world).start()
+    with Prometheus(world, main=cluster.gateway_admins, machines=cluster.gateway_admins) as prometheus:
+        ann = tenant_begin(cluster.ask, cluster.url, Store(world, "far"))
+        equal(bench(world, cluster.keys, cluster.url, "mixed", "--size", "100KiB", "--objects", "50", "--concurrency", "2", "--duration",
+                    "4s").wait(), 0)
+        cluster.ask("batch", "verify", "s3://hers")
 
         def lacking():
             for i in range(60):
@@ -178,7 +180,7 @@ def machines_are_scraped_on_both_paths(world):
         prometheus.silent()
         leader = next(name for name, machine in cluster.listed().items() if machine["metadata"] == "leader")
         equal(cluster.running[leader].stop(), 0, "exit status")
-        has(prometheus.fires("CairnProcessDown")[0], leader)
+        has(prometheus.fires("CairnProcessDown")[0], cluster.gateway_admins[cluster.names.index(leader)])
         prometheus.fires("CairnDiskDown")
         prometheus.fires("CairnMetadataBehind")
         prometheus.ends("CairnNoLeader")

@@ -21,8 +21,9 @@ from tests.cluster.reads import restart_with
 from tests.harness import gomod
 from tests.harness.ports import free_ports
 from tests.harness.s3http import quote
-from tests.harness.server import Server, ServerFailed
+from tests.harness.server import Server
 from tests.harness.server_world import equal, has, run_cases, true
+from tests.harness.store_client import ServerFailed
 from tests.harness.waiting import until
 
 HERE = os.path.dirname(os.path.abspath(__file__))

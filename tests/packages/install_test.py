@@ -12,7 +12,7 @@ import tempfile
 from pathlib import Path
 
 from tests.harness.counter import Counter, choose, equal, true
-from tests.harness.server import binary
+from tests.harness.paths import binary
 from tests.harness.tls_server import TlsServer
 from tests.packages.dist_world import ROOT, run
 from tools.dev.dist import program, sources

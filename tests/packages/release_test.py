@@ -17,7 +17,8 @@ import yaml
 from tests.cluster.cluster import Cluster, with_cluster
 from tests.harness import conda
 from tests.harness.counter import Counter, choose, equal, true
-from tests.harness.server import binary, read_metric
+from tests.harness.paths import binary
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.packages.dist_world import ROOT, run
 

@@ -17,7 +17,8 @@ from concurrent.futures import ThreadPoolExecutor
 from tests.cluster.cluster import pattern, with_cluster
 from tests.cluster.disks import clean
 from tests.harness import latency
-from tests.harness.server_world import S3, equal, has, run_cases, true
+from tests.harness.s3http import S3
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
 
 MIB = 1 << 20

@@ -11,7 +11,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness.past_program import program_of
-from tests.harness.server import binary, read_metric
+from tests.harness.paths import binary
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.stores import MIB, TESTS, Cluster, World, ok
 

@@ -18,8 +18,9 @@ from concurrent.futures import ThreadPoolExecutor
 from tests.encryption.open_credentials import crc32c
 from tests.harness import past_program
 from tests.harness.counter import equal, true
+from tests.harness.paths import binary
 from tests.harness.process import freeze
-from tests.harness.server import binary, read_metric
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.drill import VOTER_FILES
 from tests.recovery.model import LARGE_SIZES, SSE, Model

@@ -17,9 +17,10 @@ from pathlib import Path
 
 from tests.harness import scratch
 from tests.harness.counter import Counter, NeedsPrivilege, choose, true
+from tests.harness.paths import binary
 from tests.harness.ports import free_port
 from tests.harness.s3http import S3
-from tests.harness.server import binary, read_metric
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import PATIENCE_SECONDS, until
 
 TESTS = Path(__file__).resolve().parents[1]

@@ -17,7 +17,8 @@ import threading
 import time
 
 from tests.harness.s3http import S3
-from tests.migration.migration_world import MIB, CairnSource, Target, client, equal, has, run_cases, true, until, version_rows, versioned
+from tests.harness.server_world import run_cases
+from tests.migration.migration_world import MIB, CairnSource, Target, client, equal, has, true, until, version_rows, versioned
 from tests.migration.mock_source import Handler, MockSource, Version, document, refusal
 from tests.replication.replica_world import replicate, rule, rules_put
 from tests.tiering.tier_world import CairnRemote, ClusterStore, FaultLink, ServerStore, tiered

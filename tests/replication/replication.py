@@ -337,7 +337,7 @@ def it_converges_alone(world):
     here.remote("far", link.url, there.keys, "--replace")
     until("it goes on", lambda: here.shown()["pending"] < 650)
     for store in (here, there):
-        store.up.kill_group()
+        store.up.kill()
     for store in (here, there):
         store.start()
     shown = here.becomes("current")

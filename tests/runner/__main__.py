@@ -17,6 +17,7 @@ import tempfile
 import textwrap
 import time
 
+from tests.harness.form import UnknownForm, chosen_form
 from tools.dev.lint import source_files
 
 from . import catalog, coverage, durations, preparation, records, selection
@@ -192,8 +193,9 @@ def main() -> int:
         os.environ.setdefault("CAIRN_TEST_TALLY", own_tally.name)
         failures_before = len(Tally.load().failures)
         try:
+            chosen_form()
             run(options)
-        except UsageError as error:
+        except (UsageError, UnknownForm) as error:
             print(f"tests/run.sh: error: {error}", file=sys.stderr)
             return 2
         except preparation.PreparationError as error:

@@ -16,10 +16,10 @@ import os
 import re
 import sys
 
-from tests.harness.balanced import Balanced
+from tests.harness.any_store import new_store
 from tests.harness.counter import Counter, choose, equal, true
-from tests.harness.ports import free_ports
-from tests.harness.server import ROOT, Server, read_metric
+from tests.harness.form import Form, chosen_form
+from tests.harness.server_world import ROOT
 from tests.s3 import s3_world, sdk
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -39,14 +39,14 @@ def named_cases():
 
 
 def compression_happened(server):
-    original, stored, frames = (read_metric(f"127.0.0.1:{server.admin_port}", f"cairn_compression_{name}_total")
+    original, stored, frames = (server.metric(f"cairn_compression_{name}_total")
                                 for name in ("input_bytes", "output_bytes", "frames_expanded"))
     true(original > 100 << 20 and stored < original and frames > 100, f"{original} bytes became {stored}; {frames} frames were read")
 
 
 def main():
     names = sys.argv[1:]
-    cluster = "--cluster" in names
+    form = Form.ROLES if "--cluster" in names else chosen_form()
     asan = "--asan" in names
     compressed = "--compressed" in names
     wanted = set(names) - {"--cluster", "--asan", "--compressed"}
@@ -58,16 +58,14 @@ def main():
     chosen = [name for name in cases if not wanted or wanted & {name, *name.partition("-")[0].split(".")}]
     if not chosen:
         sys.exit(f"no area and no case is called {' or '.join(sorted(wanted))}")
-    counter = Counter("s3 on a cluster" if cluster else "s3 under ASan" if asan else "s3 with compression" if compressed else "s3")
+    counter = Counter("s3 on a cluster" if form is not Form.SERVER else "s3 under ASan" if asan else "s3 with compression"
+                      if compressed else "s3")
     counter.case("the botocore that was asked for", sdk.say_version)
     args = ["--domain", "s3.cairn.test", "--website-domain", WEBSITE_DOMAIN, "--slow-failed-sign-ins", "off"]
-    website = free_ports(1)[0]
-    with Balanced(args) if cluster else Server(args=args + ["--website-listen", f"127.0.0.1:{website}"]) as server:
-        if cluster:
-            website = int(server.of_role("gateway")[0]["website"].rpartition(":")[2])
-        world = s3_world.World(server, website, WEBSITE_DOMAIN, compressed)
+    with new_store(form, args=args, balanced=form is not Form.SERVER) as server:
+        world = s3_world.World(server, server.website_port, WEBSITE_DOMAIN, compressed)
         if compressed:
-            server.cli("bucket", "compression-default", "on")
+            server.ask("bucket", "compression-default", "on")
         for name in chosen:
             description, function = cases[name]
             counter.case(f"{name} {description}", function, world)

@@ -132,7 +132,7 @@ def create_needs(world):
         with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
             json.dump({"Version": "2012-10-17", "Statement": {"Effect": "Deny", "Action": action, "Resource": "*"}}, file)
             file.flush()
-            world.server.cli("policy", "put", "less", file.name, "--user", "kate")
+            world.server.ask("policy", "put", "less", file.name, "--user", "kate")
         answered(kate.raw.request("PUT", "/" + fresh(), "", more, headers), 403, "AccessDenied")
         answered(kate.raw.request("PUT", "/" + fresh(), headers={"x-amz-acl": "private"}), 200)
 

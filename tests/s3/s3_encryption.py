@@ -130,7 +130,7 @@ def sealed_pages(world):
       "userguide/specifying-kms-encryption")
 def kms_key_by_any_name(world):
     bucket = world.bucket()
-    key = world.server.cli("kms", "key", "create", f"alias/{bucket}")
+    key = world.server.ask("kms", "key", "create", f"alias/{bucket}")
     asked = {"Bucket": bucket, "Key": "k", "Body": b"x", "ServerSideEncryption": "aws:kms"}
     for name in f"alias/{bucket}", key["id"], key["arn"]:
         equal(world.s3.put_object(**asked, SSEKMSKeyId=name)["SSEKMSKeyId"], key["arn"], name)
@@ -139,7 +139,7 @@ def kms_key_by_any_name(world):
 
 @case("UpdateObjectEncryption", "SSE-S3 becomes SSE-KMS, of the version that is named; bytes, ETag and time stay", UPDATE)
 def update_of_a_version(world):
-    bucket, arn = world.bucket(versioning="Enabled"), world.server.cli("kms", "key", "create")["arn"]
+    bucket, arn = world.bucket(versioning="Enabled"), world.server.ask("kms", "key", "create")["arn"]
     old, _ = (world.s3.put_object(Bucket=bucket, Key="k", Body=body, ServerSideEncryption="AES256")["VersionId"] for body in (b"1", b"2"))
     before = world.raw.request("GET", f"/{bucket}/k", f"versionId={old}")
     answered(update(world, f"/{bucket}/k", arn, f"&versionId={old}"), 200)

@@ -25,7 +25,7 @@ def policy_put(client, bucket, *statements):
 
 def member(world, name):
     """Of root's account, with no rights of his own."""
-    user = User(world, world.server.cli("user", "create", name, "--account", "root"))
+    user = User(world, world.server.ask("user", "create", name, "--account", "root"))
     return user, {"AWS": user.shown["arn"]}
 
 
@@ -36,7 +36,7 @@ def inventory_acts(world):
     world.s3.put_bucket_inventory_configuration(Bucket=bucket, Id="x", InventoryConfiguration={
         "Destination": {"S3BucketDestination": {"Bucket": f"arn:aws:s3:::{target}", "Format": "CSV", "AccountId": "000000000000"}},
         "IsEnabled": True, "Id": "x", "IncludedObjectVersions": "Current", "Schedule": {"Frequency": "Daily"}})
-    world.server.cli("lifecycle", "confirm-day")  # the planner looks at once
+    world.server.ask("lifecycle", "confirm-day")  # the planner looks at once
     equal(len(delivered(world.raw, f"{bucket}/x/", target)[2]), 1, "data files")
 
 

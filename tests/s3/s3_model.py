@@ -12,7 +12,7 @@ import re
 
 from tests.harness.pypi import environment
 from tests.harness.s3http import md5_base64, quote
-from tests.harness.server import ROOT
+from tests.harness.server_world import ROOT
 from tests.s3.s3_world import case, equal
 
 NEWEST = "botocore==1.45.8"

@@ -11,12 +11,12 @@ NOT_PRINCIPAL = "iam/reference_policies_elements_notprincipal"
 def user_with(world, name, policy=None, account=None):
     """A user whom one case alone uses; policy: statements of his own."""
     arguments = ["--account", account] if account else []
-    user = User(world, world.server.cli("user", "create", name, *arguments))
+    user = User(world, world.server.ask("user", "create", name, *arguments))
     if policy:
         path = f"{world.server.base}/{name}.json"
         with open(path, "w", encoding="utf-8") as file:
             json.dump({"Version": "2012-10-17", "Statement": policy}, file)
-        world.server.cli("policy", "put", "own", path, "--user", name)
+        world.server.ask("policy", "put", "own", path, "--user", name)
     return user
 
 

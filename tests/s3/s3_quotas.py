@@ -9,12 +9,12 @@ PART = b"p" * (5 << 20)
 
 def limited(world, *limits, **options):
     bucket = world.bucket(**options)
-    world.server.cli("quota", "set", "bucket", bucket, *limits)
+    world.server.ask("quota", "set", "bucket", bucket, *limits)
     return bucket
 
 
 def used(world, bucket):
-    quota = world.server.cli("quota", "show", "bucket", bucket)["quotas"][0]
+    quota = world.server.ask("quota", "show", "bucket", bucket)["quotas"][0]
     return quota["bytes"], quota["objects"]
 
 
@@ -82,7 +82,7 @@ def quota_below_what_is_stored(world):
     bucket = world.bucket()
     for key in "abc":
         answered(world.raw.put(bucket, key, bytes(100)), 200)
-    world.server.cli("quota", "set", "bucket", bucket, "--size", "150")
+    world.server.ask("quota", "set", "bucket", bucket, "--size", "150")
     exceeded(world.raw.put(bucket, "d", b""))
     equal((world.raw.get(bucket, "a").body, world.raw.list_all(bucket)), (bytes(100), list("abc")), "reads")
     world.s3.put_object_tagging(Bucket=bucket, Key="a", Tagging={"TagSet": [{"Key": "k", "Value": "v"}]})
@@ -113,7 +113,7 @@ def quota_of_a_copy(world):
 def quota_of_a_new_upload(world):
     bucket = world.bucket()
     answered(world.raw.put(bucket, "a", b"xx"), 200)
-    world.server.cli("quota", "set", "bucket", bucket, "--size", "1")
+    world.server.ask("quota", "set", "bucket", bucket, "--size", "1")
     exceeded(world.raw.request("POST", f"/{bucket}/k", "uploads="))
 
 

@@ -14,7 +14,7 @@ def endpoint(*args):
     """An S3 client of a server with these options."""
     if args not in STARTED:
         STARTED[args] = Server(disks=1, args=args).start()
-        atexit.register(STARTED[args].remove)
+        atexit.register(STARTED[args].close)
     server = STARTED[args]
     return S3("127.0.0.1", server.port, server.access, server.secret, region="eu-west-1")
 

@@ -12,10 +12,8 @@ SOURCE = "userguide/metrics-configurations"
 
 def counted(world, bucket, name):
     """{kind, status, received_bytes or sent_bytes: number} of what is not 0; None where no gateway has that configuration."""
-    server = world.server
-    admins = [process["admin"] for process in server.of_role("gateway")] if server.balanced else [f"127.0.0.1:{server.admin_port}"]
     found, opener = {}, urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    for admin in admins:
+    for admin in world.server.gateway_admins:
         with opener.open(f"http://{admin}/metrics", timeout=20) as answer:
             text = answer.read().decode()
         line = rf'^cairn_bucket_(\w+)_total{{bucket="{bucket}",id="{name}"(?:,\w+="(\w+)")?}} (\d+)$'
@@ -26,9 +24,7 @@ def counted(world, bucket, name):
 
 def four_times(world):
     """Clients that reach each gateway: a balancer that serves others too may send four requests to the same one."""
-    server = world.server
-    ports = [int(process["listen"].rpartition(":")[2]) for process in server.of_role("gateway")] if server.balanced else [server.port]
-    return [S3("127.0.0.1", ports[i % len(ports)], world.root.access, world.root.secret) for i in range(4)]
+    return [world.server.gateway_s3(i % len(world.server.gateways)) for i in range(4)]
 
 
 def configured(world, inside=""):

@@ -57,7 +57,7 @@ class World:
     def user(self, name):
         """The same user for every case that asks for this name; he may do everything in his own account."""
         if name not in self.users:
-            shown = self.server.cli("user", "create", name, "--display-name", name.title(), "--email", f"{name}@example.com",
+            shown = self.server.ask("user", "create", name, "--display-name", name.title(), "--email", f"{name}@example.com",
                                     "--policy", "readwrite")
             self.users[name] = User(self, shown)
         return self.users[name]

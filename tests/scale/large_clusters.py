@@ -11,7 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness import past_program
 from tests.harness.counter import equal, true
-from tests.harness.server import binary, read_metric
+from tests.harness.paths import binary
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.model import Model
 from tests.recovery.stores import TESTS, Cluster, ok, run_cases

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from tests.harness import past_program
 from tests.harness.counter import equal, true
-from tests.harness.server import binary
+from tests.harness.paths import binary
 from tests.harness.waiting import until
 from tests.recovery.clusters import RELEASED
 from tests.recovery.stores import MIB, TESTS, Cluster, Single, ok, run_cases

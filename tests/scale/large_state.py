@@ -10,8 +10,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness import past_program
 from tests.harness.counter import Skip, equal, true
+from tests.harness.paths import binary
 from tests.harness.s3http import S3
-from tests.harness.server import binary, read_metric
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.stores import ACCESS, SECRET, TESTS, Cluster, Single, ok, run_cases
 

@@ -12,7 +12,8 @@ import subprocess
 import time
 
 from tests.harness.counter import Counter, equal, true
-from tests.harness.server import Server, binary
+from tests.harness.paths import binary
+from tests.harness.server import Server
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 OBJECT_BYTES = 900  # below what is packed into extents: it stays in the metadata
@@ -36,7 +37,8 @@ def put(server: Server, number: int, count: int) -> None:
 
 def started(server: Server) -> float:
     begin = time.monotonic()
-    server.start(seconds=600)
+    server.start_seconds = 600
+    server.start()
     return time.monotonic() - begin
 
 
@@ -80,7 +82,7 @@ def metadata(options: argparse.Namespace) -> None:
         look(server, count, [])  # the state is made anew from a checkpoint as soon as the damage is met
         equal(server.stop(), 0, "end")
     finally:
-        server.remove()
+        server.close()
 
 
 def main() -> None:

@@ -13,8 +13,9 @@ from tests.cluster.cluster import BINARY, Cluster, with_cluster
 from tests.harness.counter import Skip
 from tests.harness.page_cache import evict, is_cached, need_reads_from_memory
 from tests.harness.past_program import program_of
+from tests.harness.s3http import S3
 from tests.harness.server import Server
-from tests.harness.server_world import S3, equal, has, run_cases, true
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.upkeep.scrub import flip, rebuilt
 
@@ -44,7 +45,7 @@ def read_blocks(s3: S3, blocks: range) -> None:
 def last_shards(store: Server | Cluster) -> list[Shard]:
     """The shards of the last part."""
     def ask(*words: str) -> Any:
-        return json.loads(store.cli(*words, "--json")) if isinstance(store, Cluster) else store.cli(*words)
+        return json.loads(store.cli(*words, "--json")) if isinstance(store, Cluster) else store.ask(*words)
     folders = {disk["id"]: disk["path"] for disk in ask("disk", "list")["disks"]}
     return [shard | {"folder": folders[shard["disk"]]} for shard in ask("explain", "bucket", "k")["extents"][-1]["shards"]]
 
@@ -79,7 +80,7 @@ def a_server_repairs_what_a_get_finds(_world: object) -> None:
         for shard in last_shards(server)[:2]:
             flip(shard["folder"], shard)
         download(server.s3())
-        until("it is rebuilt", lambda: server.cli("status")["repair"]["rebuilt_extents"] > 0)
+        until("it is rebuilt", lambda: server.ask("status")["repair"]["rebuilt_extents"] > 0)
 
 
 def check_repair(cluster: Cluster) -> None:

@@ -24,8 +24,9 @@ import boto3
 
 from tests.cluster.cluster import await_checks
 from tests.harness.ports import free_port
-from tests.harness.server import read_metric
-from tests.harness.server_world import S3, NeedsPrivilege, Skip, as_nobody, equal, has, open_files, run_cases, superblock_edit, true
+from tests.harness.s3http import S3
+from tests.harness.server_world import NeedsPrivilege, Skip, as_nobody, equal, has, open_files, run_cases, superblock_edit, true
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import PATIENCE_SECONDS, until
 
 BODY = os.urandom(1 << 20) + b"tail"

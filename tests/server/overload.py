@@ -12,8 +12,9 @@ import re
 import subprocess
 import time
 
-from tests.harness.server import read_metric
-from tests.harness.server_world import ROOT, binary, equal, run_cases, true
+from tests.harness.paths import binary
+from tests.harness.server_world import ROOT, equal, run_cases, true
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 
 SYNC_SECONDS = 2

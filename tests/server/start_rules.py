@@ -16,8 +16,9 @@ import struct
 import subprocess
 from pathlib import Path
 
+from tests.harness.paths import binary
 from tests.harness.ports import free_port
-from tests.harness.server_world import (NOBODY, ROOT, NeedsPrivilege, Skip, as_nobody, binary, crc32c, equal, has, listing, run_cases,
+from tests.harness.server_world import (NOBODY, ROOT, NeedsPrivilege, Skip, as_nobody, crc32c, equal, has, listing, run_cases,
                                         superblock_edit, true)
 from tests.harness.waiting import until
 
@@ -283,7 +284,7 @@ def a_first_start_killed_at_each_step(world):
                                         f"inject={calls}:signal=KILL:when={step}"])
         until("it is killed or ready", lambda: first.process.poll() is not None or "access key" in first.out, pause_seconds=0.02)
         ended = first.process.poll() is not None
-        first.kill_group()
+        first.kill()
         known = sum(os.path.exists(os.path.join(path, "disk")) for path in dirs)
         halves.add(known)
         if not ended:
@@ -703,7 +704,7 @@ def a_thread_that_cannot_be_made(world):
                   pause_seconds=0.02)
             status = run.process.poll()
         finally:
-            run.kill_group()
+            run.kill()
         if status is None:
             break
         true(status != 0, f"status 0 without thread {number}")

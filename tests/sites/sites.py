@@ -264,7 +264,7 @@ def it_converges_alone(world):
     versioning(s3, KEPT, "Suspended")
     s3.put_object(**KEPT, Key="key", Body=b"stale")
     user(first, "ann", "readonly")
-    first.up.kill_group()
+    first.up.kill()
     second.keys = ("other-root", "other-root-secret")
     second.s3 = client(second.port, *second.keys)
     second.start()
@@ -419,7 +419,7 @@ def rehearsal(world, second):
     link.watch = lambda data: not data.startswith(b"PUT ")  # a cursor that did not wait for objects would run on
     first.s3.delete_object(**PLAIN, Key="contested")
     held(second, "waits")
-    first.up.kill_group()
+    first.up.kill()
     for thread in threads:
         thread.join()
 

@@ -9,7 +9,8 @@ import urllib.request
 
 from tests.harness.counter import equal, true
 from tests.harness.past_program import program_of
-from tests.harness.server import binary, read_metric
+from tests.harness.paths import binary
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases
 

@@ -8,7 +8,7 @@ import urllib.request
 
 from tests.harness import past_program
 from tests.harness.counter import equal, true
-from tests.harness.server import binary
+from tests.harness.paths import binary
 from tests.harness.waiting import until
 from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases
 

@@ -12,7 +12,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness.counter import equal, true
 from tests.harness.past_program import program_of
-from tests.harness.server import binary, read_metric
+from tests.harness.paths import binary
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.machine_cluster import MachineCluster
 from tests.recovery.model import Model

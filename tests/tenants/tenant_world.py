@@ -6,8 +6,8 @@ from unittest import mock
 import botocore.exceptions
 
 from tests.harness.past_program import program_of
-from tests.harness.s3http import Broken
-from tests.harness.server_world import ROOT, S3, equal, has, run_cases as run_named_cases, true
+from tests.harness.s3http import S3, Broken
+from tests.harness.server_world import ROOT, equal, has, run_cases as run_named_cases, true
 from tests.harness.waiting import until
 from tests.iam.iam_world import Caller, account_of, allow, member, outcome, policy, root_of, tenant, user, verb
 

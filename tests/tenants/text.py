@@ -9,7 +9,7 @@ import subprocess
 import urllib.parse
 
 from tests.cli.objects_world import serve
-from tests.harness.server_world import binary
+from tests.harness.paths import binary
 from tests.tenants.tenant_world import (account_of, allow, arns, equal, file_of, has, member, policy, run_cases, true, two_tenants, until,
                                         user, verb)
 

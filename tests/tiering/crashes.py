@@ -13,7 +13,7 @@ def quick_tier(world):
 
 def crash(store, remote):
     """A request that the link holds is lost."""
-    store.up.kill_group()
+    store.up.kill()
     remote.link.cut()
     remote.link.heal()
     store.start()
@@ -129,7 +129,7 @@ def delete_3_condemned(world):
 
 def delete_4_deleted(world):
     store, remote = deletion_held(world)
-    store.up.kill_group()
+    store.up.kill()
     remote.s3.delete_object(Bucket="tier", Key=await_held(remote))
     remote.link.heal()
     store.start()

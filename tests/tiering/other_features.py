@@ -7,7 +7,7 @@ import pathlib
 import zipfile
 
 from tests.harness.ports import free_port
-from tests.harness.server import read_metric
+from tests.harness.store_client import read_metric
 from tests.replication import replica_world
 from tests.tiering.restore_world import ARCHIVED, await_restored, restore, restore_and_wait
 from tests.tiering.tier_world import (MIB, ClusterStore, SourceLink, code_of, equal, has, put_parts, run_cases, tiered, true, until,

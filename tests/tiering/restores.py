@@ -184,7 +184,7 @@ def a_restore_survives_outages_and_crashes(world):
     store.start()
     until("a download hangs again", lambda: len(remote.link.held) > held)
     equal(restore_header(store.s3, "key"), ONGOING, "so far")
-    store.up.kill_group()
+    store.up.kill()
     remote.link.heal()
     store.start()
     await_restored(store.s3, "key")

@@ -13,9 +13,9 @@ import contextlib
 import json
 import os
 
-from tests.migration.migration_world import (  # noqa: F401
-    MIB, REQUEST_LINE, ClusterTarget, Minio, SourceLink, Target, client, code_of, equal, fill, has, put_parts, run_cases, true, until,
-    versioned)
+from tests.harness.server_world import run_cases  # noqa: F401
+from tests.migration.migration_world import (MIB, REQUEST_LINE, ClusterTarget, Minio, SourceLink, Target, client, code_of,  # noqa: F401
+                                             equal, fill, has, put_parts, true, until, versioned)
 
 
 def is_probe(path):

@@ -551,7 +551,7 @@ def groups_of_a_server_are_taken_over(world):
     killed = world.spawn(dirs, wrap=[need("strace"), "-f", "-qq", "-o", "/dev/null", "-e", "trace=fdatasync",
                                      "-e", "inject=fdatasync:signal=KILL:when=12"])
     killed.process.wait(60)  # in the midst of it: the next start goes on
-    killed.kill_group()
+    killed.kill()
     up = world.up(dirs + world.dirs(2, first=9))
     for key, body in bodies.items():
         equal(up.s3().get("bucket", key).body, body, f"GET {key}")

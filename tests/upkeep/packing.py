@@ -116,7 +116,7 @@ def killed_meanwhile(world):
     for life in range(1, 4):
         fill(up.s3(), range((life - 1) * OBJECTS, life * OBJECTS))
         until("it packs", lambda: metric(up, "cairn_objects_packed_total") > 0)
-        up.kill_group()
+        up.kill()
         up = world.up(dirs)
         check(up.s3(), range(life * OBJECTS))
         clean(up)

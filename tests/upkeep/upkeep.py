@@ -14,8 +14,8 @@ import time
 from tests.cluster.cluster import await_checks, check, fill, pattern, with_cluster
 from tests.harness import latency
 from tests.harness.process import freeze
-from tests.harness.server import read_metric
 from tests.harness.server_world import equal, has, run_cases, true
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 
 

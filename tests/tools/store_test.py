@@ -1,0 +1,74 @@
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+"""The harness's Store behaves alike in its three forms.
+
+    tests/tools/store_test.py [CASE...]
+"""
+import functools
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+from tests.harness.any_store import any_store, new_store
+from tests.harness.counter import equal, true
+from tests.harness.form import VARIABLE, Form
+from tests.harness.paths import ROOT, python_path
+from tests.harness.server_world import has, run_cases
+
+BODY = bytes(range(256)) * 2048
+
+
+def processes_in(world):
+    found = subprocess.run(["pgrep", "--full", world.base], capture_output=True, text=True, check=False)
+    return found.stdout.split()
+
+
+def serves_and_restarts(form, world):
+    audit = Path(world.base, "audit.json")
+    store = any_store(world, "--audit-file", str(audit), "--slow-failed-sign-ins", "off", form=form)
+    equal((store.form, store.alive(), store.http("/readyz")[0]), (form, True, 200), "the new store")
+    equal((store.s3().make_bucket("bucket").status, store.s3().put("bucket", "key", BODY).status), (200, 200), "the writes")
+    equal([store.status()["buckets"], store.admin_request("GET", "status")["buckets"]], [1, 1], "the buckets")
+    has(store.output("user", "disable", "nobody", status=1), "nobody")
+    true(store.metric("cairn_s3_received_bytes_total") >= len(BODY) and store.memory_bytes() > 0, "metrics and memory")
+    has(store.log, "level=info")
+
+    url = store.url
+    equal((store.stop(), store.alive(), processes_in(world)), (0, False, []), "after a stop")
+    has(audit.read_text(), "PutObject", "the file that an option named")
+    store.start().kill()
+    equal((store.alive(), processes_in(world)), (False, []), "after a kill")
+    equal(store.start().url, url, "the address")
+    for number in range(len(store.gateways)):
+        true(store.gateway_s3(number).get("bucket", "key").body == BODY, f"the object at gateway {number}")
+    store.close()
+    equal(processes_in(world), [], "processes that are left")
+
+
+def an_unknown_form_is_an_error(_world):
+    def python(value, *words):
+        return subprocess.run([sys.executable, "-B", *words], env={**os.environ, **python_path(), VARIABLE: value}, cwd=ROOT,
+                              capture_output=True, text=True, check=False)
+    for value in ("", "Cluster"):
+        for words in (["-c", "from tests.harness.any_store import new_store; new_store()"], ["-m", "tests.runner", "full", "--list"],
+                      ["-m", "pytest", "--suite=store", "--collect-only"]):
+            done = python(value, *words)
+            true(done.returncode != 0, f"{words} accepts {value!r}")
+            has(done.stderr, [f"{VARIABLE} is {value!r}", "server, cluster, roles"])
+
+
+def a_named_form_is_kept(world):
+    before = os.environ.get(VARIABLE)
+    os.environ[VARIABLE] = "cluster"
+    try:
+        equal([new_store(form, world=world).form for form in (None, *Form)], [Form.CLUSTER, *Form], "the forms")
+    finally:
+        del os.environ[VARIABLE]
+        os.environ.update({} if before is None else {VARIABLE: before})
+
+
+CASES = {**{f"{form}_serves_and_restarts": functools.partial(serves_and_restarts, form) for form in Form},
+         **{case.__name__: case for case in (an_unknown_form_is_an_error, a_named_form_is_kept)}}
+
+if __name__ == "__main__":
+    run_cases("store", CASES)
