@@ -10,7 +10,7 @@ from pathlib import Path
 
 from tests.admin_api import route_walk
 from tests.admin_api.route_walk import PREFIX, Api
-from tests.cluster.cluster import Cluster, with_cluster
+from tests.cluster.cluster_world import Cluster, with_cluster
 from tests.harness import pypi
 from tests.harness.process import run
 from tests.harness.server_world import Up, World, equal, has, run_cases, true
@@ -79,7 +79,7 @@ def an_independent_validator_accepts_it(world: World) -> None:
 
 
 def cluster_walk(cluster: Cluster, world: World) -> None:
-    api = Api(int(cluster.shown["admin"].rpartition(":")[2]), cluster.s3())
+    api = Api(int(cluster.admin.rpartition(":")[2]), cluster.s3())
     api.fill("photos")
     route_walk.reports(api)
     route_walk.cluster_routes(api, cluster)

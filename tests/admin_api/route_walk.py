@@ -8,7 +8,7 @@ import urllib.parse
 import zipfile
 from typing import Any
 
-from tests.cluster.cluster import Cluster
+from tests.cluster.cluster_world import Cluster
 from tests.harness.ports import free_ports
 from tests.harness.s3http import S3, md5_base64
 from tests.harness.server_world import Up, World, equal
@@ -324,7 +324,7 @@ def cluster_routes(api: Api, cluster: Cluster) -> None:
     api.get("machines/ok-to-stop", name="node1")
     api.post("nodes/state", node="node1", state="draining", dry_run=True)
     api.post("disks/state", disk=api.get("disks")["disks"][0]["id"], state="draining", dry_run=True)
-    os.mkdir(spare := os.path.join(cluster.folder, "spare"))
+    os.mkdir(spare := os.path.join(cluster.base, "spare"))
     api.post("disks/add", node="node1", path=spare, dry_run=True)
     api.post("disks/add", node="node1", path=spare)
     api.post("metadata/backup-destinations/forget", name="vault")

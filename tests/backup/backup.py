@@ -15,8 +15,7 @@ import time
 import urllib.request
 from urllib.parse import quote
 
-from tests.cluster.cluster import BINARY, SILENT_S, SIZES, Cluster, check, fill, pattern
-from tests.cluster.voters import voters_of
+from tests.cluster.cluster_world import BINARY, SILENT_S, SIZES, Cluster, check, fill, pattern, voters_of
 from tests.harness.s3http import md5_base64
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -32,7 +31,7 @@ class Site:
         self.target = world.up(world.dirs(1))
         equal(self.target.s3().make_bucket("backups").status, 200, "make the backups' bucket")
         self.cluster = Cluster(**options)
-        self.env = {**os.environ, **self.cluster.keys, "AWS_ACCESS_KEY_ID": self.target.access,
+        self.env = {**os.environ, **self.cluster.key_variables, "AWS_ACCESS_KEY_ID": self.target.access,
                     "AWS_SECRET_ACCESS_KEY": self.target.secret, "AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.target.port}",
                     "no_proxy": "127.0.0.1"}
 
@@ -43,13 +42,13 @@ class Site:
         self.cluster.close()
 
     def cairn(self, *words, status=0, admin=True):
-        argv = [BINARY, *words, *(["--admin", self.cluster.shown["admin"]] if admin else [])]
+        argv = [BINARY, *words, *(["--admin", self.cluster.admin] if admin else [])]
         done = subprocess.run(argv, env=self.env, capture_output=True, text=True, timeout=180, check=False)
         equal(done.returncode, status, f"cairn {' '.join(words)}: {done.stderr}")
         return done.stdout if status == 0 else done.stdout + done.stderr
 
     def try_cairn(self, *words):
-        done = subprocess.run([BINARY, *words, "--admin", self.cluster.shown["admin"]], env=self.env, capture_output=True, text=True,
+        done = subprocess.run([BINARY, *words, "--admin", self.cluster.admin], env=self.env, capture_output=True, text=True,
                               timeout=180, check=False)
         return done.stdout + done.stderr
 
@@ -74,7 +73,7 @@ class Site:
 
     def begin_again(self, voter, without=""):
         """The voter with the backup's metadata, then everybody else anew."""
-        self.cluster.shown["admin"] = voter["admin"]
+        self.cluster.admin = voter["admin"]
         self.cluster.tool("start", voter["name"])
         for process in self.cluster.state()["processes"]:
             if process["role"] != "metadata" and process["name"] != without:
@@ -131,7 +130,7 @@ def newer_objects_come_back(world):
         fill(cluster, "a")
         s3 = cluster.s3()
         site.backup()
-        overwritten, = json.loads(cluster.cli("explain", "bucket", "a70000", "--json"))["extents"]
+        overwritten, = cluster.ask("explain", "bucket", "a70000")["extents"]
         fill(cluster, "late")
         fill(cluster, "other", gateway=1)
         named = pattern("named", 300000)
@@ -141,7 +140,7 @@ def newer_objects_come_back(world):
         equal(s3.put("bucket", "replaced", pattern("replaced", 90000), {"if-match": small}).status, 200, "replace what was read")
         etag = s3.stat("bucket", "named").headers["etag"]
         equal(s3.put("bucket", "a70000", pattern("newer", 70000)).status, 200, "overwrite")
-        equal(cluster.s3(1).put("bucket", "a70000", pattern("newest", 80000)).status, 200, "overwrite at the other gateway")
+        equal(cluster.gateway_s3(1).put("bucket", "a70000", pattern("newest", 80000)).status, 200, "overwrite at the other gateway")
         open_put(s3, "open", pattern("open", 700001))
         s3.multipart_put("bucket", "multi", [pattern("part", 5 << 20), b"end"])
         equal(s3.make_bucket("young").status, 200, "make bucket")
@@ -187,7 +186,7 @@ def salvages_are_killed(site, voter):
     """The voter dies while one runs; what it had committed stays, and the next one goes on."""
     for after in (0.02, 0.1):
         until("the voter has heard of the nodes", lambda: max(site.cluster.heartbeat_ages().values()) < SILENT_S - 1)
-        argv = [BINARY, "metadata", "salvage", "--admin", site.cluster.shown["admin"]]
+        argv = [BINARY, "metadata", "salvage", "--admin", site.cluster.admin]
         child = subprocess.Popen(argv, env=site.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         time.sleep(after)
         site.cluster.tool("kill", voter["name"])
@@ -413,7 +412,7 @@ def newer_classes_are_found(world):
 
 
 def fsck_clean(site):
-    argv = [BINARY, "fsck", "--json", "--admin", site.cluster.shown["admin"]]
+    argv = [BINARY, "fsck", "--json", "--admin", site.cluster.admin]
     done = subprocess.run(argv, env=site.env, capture_output=True, text=True, timeout=180, check=False)
     if done.returncode != 0:
         print("  left:", json.loads(done.stdout)["findings_by_kind"], json.loads(done.stdout)["findings"][:2])
@@ -423,7 +422,7 @@ def fsck_clean(site):
 
 def check_late(cluster, named, etag):
     for gateway in range(2):
-        s3 = cluster.s3(gateway)
+        s3 = cluster.gateway_s3(gateway)
         for prefix in ("late", "other"):
             for size in LARGE:
                 got = s3.get("bucket", f"{prefix}{size}")
@@ -505,7 +504,7 @@ def interruptions_do_no_harm(world):
         fill(cluster, "b")
         chance = random.Random(7)
         for _ in range(6):
-            argv = [BINARY, "metadata", "backup", "--to", PLACE, "--admin", cluster.shown["admin"]]
+            argv = [BINARY, "metadata", "backup", "--to", PLACE, "--admin", cluster.admin]
             child = subprocess.Popen(argv, env=site.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             time.sleep(chance.random() * 0.2)
             child.kill()

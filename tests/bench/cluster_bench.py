@@ -9,9 +9,11 @@ of six nodes is lost for good, and the latency of a writer meanwhile. The last t
 share the machine; every write is durable before it is acknowledged.
 """
 import argparse
+import os
 import time
 
-from tests.bench.local_cluster import Cluster, bench
+from tests.bench.bench_command import bench
+from tests.harness.roles_store import Roles
 from tests.harness.server import Server
 
 REPAIR_WAIT_S = 10
@@ -21,7 +23,7 @@ ROLES = {"metadata": "voter", "storage-node": "storage node", "gateway": "gatewa
 
 
 def cluster_of_six():
-    return Cluster("--voters", "3", "--nodes", "6", "--disks", "2", "--gateways", "1", "--repair-wait", f"{REPAIR_WAIT_S}s")
+    return Roles(voters=3, disks=2, gateways=1, args=["--repair-wait", f"{REPAIR_WAIT_S}s"])
 
 
 def row(what, results):
@@ -41,13 +43,13 @@ def side_by_side(cluster, server, seconds):
                         ("4 KiB GET, 32 connections", ["get", "--size", "4KiB", "--concurrency", "32", "--objects", "5000", *time_words]),
                         ("10 MiB PUT, 8 connections", ["put", "--size", "10MiB", "--concurrency", "8", *time_words]),
                         ("10 MiB GET, 8 connections", ["get", "--size", "10MiB", "--concurrency", "8", "--objects", "50", *time_words])):
-        row(what, [bench(cluster.url, cluster.environment, *words), bench(server.url, server.client_environment(), *words)])
+        row(what, [bench(cluster.url, cluster.client_environment(), *words), bench(server.url, server.client_environment(), *words)])
 
 
 def fill(cluster, gib):
-    bench(cluster.url, cluster.environment, "put", "--size", "10MiB", "--objects", str(int(gib * 1024 / 10)), "--concurrency", "4",
+    bench(cluster.url, cluster.client_environment(), "put", "--size", "10MiB", "--objects", str(int(gib * 1024 / 10)), "--concurrency", "4",
           "--bucket", "kept", "--keep")
-    return cluster.cli("status")["bytes"]
+    return cluster.ask("status")["bytes"]
 
 
 def wait_until(reached):
@@ -60,9 +62,9 @@ def node_joins(cluster, gib):
     stored = fill(cluster, gib) * WIDTH / DATA
     cluster.tool("add", "storage-node")
     joined = time.monotonic()
-    wait_until(lambda: cluster.cli("rebalance", "plan")["bytes_to_move"] > 0)
-    wait_until(lambda: cluster.cli("rebalance", "plan")["bytes_to_move"] == 0)
-    moved = cluster.cli("rebalance", "plan")["moved_bytes"]
+    wait_until(lambda: cluster.ask("rebalance", "plan")["bytes_to_move"] > 0)
+    wait_until(lambda: cluster.ask("rebalance", "plan")["bytes_to_move"] == 0)
+    moved = cluster.ask("rebalance", "plan")["moved_bytes"]
     print(f"\nA seventh node joins six that hold {stored / (1 << 30):.1f} GiB of shards: {moved / (1 << 30):.2f} GiB moved in "
           f"{time.monotonic() - joined:.0f} s, {moved / (stored * SHARE):.2f} times the least that gives it its share, a ninth.",
           flush=True)
@@ -71,12 +73,12 @@ def node_joins(cluster, gib):
 def node_lost(cluster, gib):
     load = ["put", "--size", "4KiB", "--concurrency", "1", "--bucket", "load", "--duration", "20s"]
     held = fill(cluster, gib)
-    quiet = bench(cluster.url, cluster.environment, *load)
+    quiet = bench(cluster.url, cluster.client_environment(), *load)
     cluster.tool("kill", "node6")
     lost = time.monotonic()
     time.sleep(REPAIR_WAIT_S)
-    busy = bench(cluster.url, cluster.environment, *load)
-    wait_until(lambda: cluster.cli("status")["degraded_stripes"] == 0)
+    busy = bench(cluster.url, cluster.client_environment(), *load)
+    wait_until(lambda: cluster.ask("status")["degraded_stripes"] == 0)
     print(f"\nOne of six nodes lost for good, {held / (1 << 30):.1f} GiB of objects, given up after {REPAIR_WAIT_S} s: full "
           f"strength {time.monotonic() - lost:.0f} s after the loss. A writer of 4 KiB objects before: p50 {latency(quiet)}; for 20 s of "
           f"the repair: p50 {latency(busy)}.", flush=True)
@@ -87,6 +89,16 @@ def latency(result):
     return f"{put['p50_ms']:.2f} ms, p99 {put['p99_ms']:.2f} ms, {result['failed']} failed"
 
 
+def resident(cluster):
+    """The largest of each role, in MiB."""
+    largest = {}
+    for process in cluster.shown["processes"]:
+        with open(f"/proc/{process['pid']}/statm", encoding="ascii") as f:
+            mib = int(f.read().split()[1]) * os.sysconf("SC_PAGE_SIZE") / (1 << 20)
+        largest[process["role"]] = max(largest.get(process["role"], 0), mib)
+    return largest
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
     parser.add_argument("--seconds", type=int, default=10, help="of each measurement (default %(default)s)")
@@ -94,10 +106,10 @@ def main():
     parser.add_argument("--joined-gib", type=float, default=2, help="GiB of objects when a node joins (default %(default)s)")
     options = parser.parse_args()
     with cluster_of_six() as cluster:
-        idle = cluster.resident()
+        idle = resident(cluster)
         with Server() as server:
             side_by_side(cluster, server, options.seconds)
-        loaded = cluster.resident()
+        loaded = resident(cluster)
         print("\n| role | MiB resident, idle | after the load |\n|---|---|---|")
         for role, name in ROLES.items():
             print(f"| {name} | {idle[role]:.0f} | {loaded[role]:.0f} |")

@@ -13,7 +13,7 @@ import tempfile
 from typing import Any
 
 from tests.bench import document
-from tests.bench.local_cluster import bench
+from tests.bench.bench_command import bench
 from tests.bench.peers import Cairn, Minio
 from tests.harness import conda  # type: ignore[import-not-found]
 

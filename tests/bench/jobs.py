@@ -15,10 +15,10 @@ import time
 from typing import Any
 
 from tests.bench import document
-from tests.bench.local_cluster import ROOT  # it says where the next two are
 from tests.harness.paths import binary
 from tests.harness.s3http import md5_base64
 from tests.harness.server import Server
+from tests.harness.server_world import ROOT  # it says where the next two are
 
 Json = dict[str, Any]
 ROUND_S = 5

@@ -10,12 +10,13 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-from tests.bench.local_cluster import Cluster
 from tests.harness import conda, gomod
 from tests.harness.paths import binary
 from tests.harness.ports import free_port, free_ports
 from tests.harness.process import run
+from tests.harness.roles_store import Roles
 from tests.harness.s3http import S3, Broken, md5_base64
+from tests.harness.server_world import World
 from tests.harness.store_client import client_environment
 from tests.harness.tls_server import TlsS3
 from tests.harness.waiting import until
@@ -161,12 +162,11 @@ class Cairn(Peer):
 
 class CairnCluster(Cairn):
     setup = "cluster"
-    cluster: Cluster | None = None
+    cluster: Roles | None = None
 
     def launch(self) -> None:
-        self.cluster = Cluster("--nodes", str(DISKS), "--disks", "1", "--gateways", "1", below=self.folder, program=self.program)
-        self.access, self.secret = self.cluster.shown["access_key"], self.cluster.shown["secret_key"]
-        self.port = int(self.cluster.url.rpartition(":")[2])
+        self.cluster = Roles(nodes=DISKS, gateways=1, voters=3, program=self.program, world=World(below=self.folder)).open()
+        (self.access, self.secret), self.port = self.cluster.keys, self.cluster.port
 
     @property
     def pids(self) -> list[int]:
@@ -175,7 +175,7 @@ class CairnCluster(Cairn):
 
     def stop(self) -> None:
         if self.cluster is not None:
-            self.cluster.__exit__()
+            self.cluster.world.close()
         self.cluster = None
 
 

@@ -13,7 +13,7 @@ import os
 import signal
 
 from tests.bench import document
-from tests.bench.local_cluster import bench
+from tests.bench.bench_command import bench
 from tests.bench.usage import thread_seconds
 from tests.harness.paths import binary  # type: ignore[attr-defined]
 from tests.harness.server import Server  # type: ignore[attr-defined]

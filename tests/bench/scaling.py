@@ -16,9 +16,10 @@ import os
 import time
 
 from tests.bench import document, scaling_model as model
-from tests.bench.local_cluster import Cluster, bench
+from tests.bench.bench_command import bench
 from tests.bench.scaling_model import DELETE, GET, GET_LARGE, LIST, PUT, PUT_LARGE, Shape
 from tests.bench.usage import thread_seconds
+from tests.harness.roles_store import Roles
 from tests.harness.store_client import read_metric
 
 SCALING = os.path.join(document.REPORTS, "scaling.md")
@@ -40,7 +41,7 @@ class Meter:
     """What each role used since the last look beyond what it uses idle: CPU seconds by thread, and what scaling_model.py has beside."""
 
     def __init__(self, cluster):
-        leader = next(member["name"] for member in cluster.cli("metadata", "list")["members"] if member["leads"])
+        leader = next(member["name"] for member in cluster.ask("metadata", "list")["members"] if member["leads"])
         self.processes = [(process["pid"], "leader" if process["name"] == leader else process["role"])
                           for process in cluster.shown["processes"]]
         self.admin = cluster.shown["admin"].split(",")[0]
@@ -82,7 +83,7 @@ def measure(cluster, meter, shape, load, seconds):
     packed = read_metric(meter.admin, "cairn_objects_packed_total")
     meter.look()
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        runs = [pool.submit(bench, url, cluster.environment, *words, "--bucket", f"scaling-{shape.gateways}-{i}")
+        runs = [pool.submit(bench, url, cluster.client_environment(), *words, "--bucket", f"scaling-{shape.gateways}-{i}")
                 for i, url in enumerate(cluster.shown["gateways"][:shape.gateways])]
     results = [run.result() for run in runs]
     if any(result["failed"] for result in results):
@@ -95,8 +96,8 @@ def measure(cluster, meter, shape, load, seconds):
 def round_of(figures, seconds):
     for cluster_loads in CLUSTERS:
         first, gateways = next(iter(cluster_loads)), max(shape.gateways for shape in cluster_loads)
-        with Cluster("--voters", str(first.voters), "--nodes", str(first.nodes), "--disks", str(DISKS // first.nodes),
-                     "--gateways", str(gateways), "--erasure", "4+2", environment={"CAIRN_METADATA_READS": "spread"}) as cluster:
+        with Roles(first.nodes, DISKS // first.nodes, gateways, first.voters, ["--erasure", "4+2"],
+                   env={"CAIRN_METADATA_READS": "spread"}) as cluster:
             meter = Meter(cluster)
             for shape, loads in cluster_loads.items():
                 for load in loads:

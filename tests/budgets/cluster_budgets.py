@@ -11,11 +11,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.bench.local_cluster import Cluster
 from tests.budgets.meters import Calls, Memory, threads
 from tests.budgets.run_budgets import LIBRARY, need_library
 from tests.harness.counter import Counter, Skip, equal, true
 from tests.harness.page_cache import need_reads_from_memory
+from tests.harness.roles_store import Roles
 from tests.harness.s3http import S3
 
 PROGRAM = os.path.join(os.path.dirname(LIBRARY), "cairn_counted")
@@ -83,8 +83,8 @@ def run_cases(counter, transport, local_sockets, rests):
         crc_file = Path(folder, "crc")
         crc_file.write_bytes(bytes(8))
         environment = memory.server["env"] | {"CAIRN_CRC_COUNTER": str(crc_file), "CAIRN_LOCAL_SOCKETS": local_sockets}
-        with Cluster("--voters", "1", "--disks", "1", "--gateways", "1", program=PROGRAM, environment=environment) as cluster:
-            s3 = S3("127.0.0.1", int(cluster.url.rpartition(":")[2]), cluster.shown["access_key"], cluster.shown["secret_key"])
+        with Roles(gateways=1, program=PROGRAM, env=environment) as cluster:
+            s3 = cluster.s3()
             equal(s3.make_bucket("budgets").status, 200, "make bucket")
             for verb in WIRE:
                 counter.case(f"{verb} over {transport}: copies", copies, memory, cluster, s3, verb, rests)

@@ -19,12 +19,11 @@ from functools import cache, partial
 from pathlib import Path
 from typing import NamedTuple
 
-from tests.bench.local_cluster import Cluster
 from tests.budgets.meters import Clock, each_thread
 from tests.budgets.run_budgets import LIBRARY, need_library
 from tests.harness import counter
 from tests.harness.counter import equal, true
-from tests.harness.s3http import S3
+from tests.harness.roles_store import Roles
 from tests.harness.server import Server
 from tests.harness.tls_server import TlsServer
 
@@ -172,10 +171,9 @@ def gateway(folder):
     program.write_text(f'#!/bin/sh\n[ "$1" != gateway ] || exec env {variables} {command} "$@" {shlex.join(OPTIONS)}\n'
                        f'exec {command} "$@"\n')
     program.chmod(0o700)
-    with Cluster("--voters", "1", "--disks", "1", "--gateways", "1", program=str(program)) as cluster:
+    with Roles(gateways=1, program=str(program)) as cluster:
         process = next(process for process in cluster.shown["processes"] if process["role"] == "gateway")
-        port, keys = int(cluster.url.rpartition(":")[2]), (cluster.shown["access_key"], cluster.shown["secret_key"])
-        store = Store(process["pid"], log, lambda: S3("127.0.0.1", port, *keys), cluster.cli)
+        store = Store(process["pid"], log, cluster.s3, cluster.ask)
         clock.stop()
         yield store
         cluster.tool("kill", process["name"])  # an orderly stop needs its timers

@@ -1,6 +1,5 @@
 """`cairn gateway --cache`, in a cluster of real processes. Each case gets the site with its cache running, and leaves it so."""
 import functools
-import json
 import os
 import random
 import shutil
@@ -210,8 +209,8 @@ def a_tag_that_cannot_act_is_refused(site):
 
 
 def refused(site, *options, status=1):
-    token = json.loads(site.cli("token", "create", "--role", "gateway", "--json"))["token"]
-    data = os.path.join(site.folder, f"stranger{time.monotonic_ns()}")
+    token = site.ask("token", "create", "--role", "gateway")["token"]
+    data = os.path.join(site.base, f"stranger{time.monotonic_ns()}")
     return site.join("gateway", token, "--name", os.path.basename(data), "--s3-listen", "127.0.0.1:0", "--admin-listen", "127.0.0.1:0",
                      *options, data=data, expect=status)
 
@@ -221,7 +220,7 @@ def wrong_options_are_refused(site):
     has(refused(site, "--cache", site.file), "' for the cache: ")
     for options, words in [(["--cache-size", "1G"], "requires --cache"),
                            (["--cache", "c", "--cache-size", "1M"], "between 16MiB and")]:
-        done = subprocess.run([BINARY, "gateway", "--data", "d", *options], cwd=site.folder, capture_output=True, text=True, check=False)
+        done = subprocess.run([BINARY, "gateway", "--data", "d", *options], cwd=site.base, capture_output=True, text=True, check=False)
         has(done.stderr, words)
 
 
@@ -316,7 +315,7 @@ def the_size_holds_and_what_is_read_stays(site):
 
 @counts_misses
 def a_full_disk_costs_misses(site):
-    usual, small = site.cache, os.path.join(site.folder, "small")
+    usual, small = site.cache, os.path.join(site.base, "small")
     os.makedirs(small, exist_ok=True)
     if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", small], capture_output=True, check=False).returncode != 0:
         raise NeedsPrivilege("no file system can be mounted here")
@@ -325,7 +324,7 @@ def a_full_disk_costs_misses(site):
         site.edge_restart()
         bucket, body = warm(site)
         true(fetched(site, bucket, body) > 0 and site.count("write_errors_total") > 0, "the disk was not full")
-        has(site.log(EDGE), "event=cache_write_failed")
+        has(site.log_of(EDGE), "event=cache_write_failed")
     finally:
         site.cache = usual
         site.edge_restart()
@@ -365,7 +364,7 @@ def versions_parts_and_packed_objects(site):
 
 def reads_while_objects_change(site):
     def getter():
-        s3 = site.s3(1)
+        s3 = site.gateway_s3(1)
         return lambda path, headers: s3.request("GET", path, headers=headers)
 
     for seconds in 0, 2:

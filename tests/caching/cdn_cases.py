@@ -16,7 +16,7 @@ STALE_S = {Varnish: 1, Nginx: 0, Haproxy: 2}  # docs/features/caching.md
 
 
 def target(site, name):
-    return next(found for found in json.loads(site.cli("target", "list", "--json"))["targets"] if found["name"] == name)
+    return next(found for found in site.ask("target", "list")["targets"] if found["name"] == name)
 
 
 def purged_bucket(site, proxy, *settings):
@@ -24,7 +24,7 @@ def purged_bucket(site, proxy, *settings):
     bucket = site.bucket()
     open_to_all(site.home, bucket)
     if isinstance(proxy, Varnish):
-        site.cli("target", "add", bucket, "purge", f"http://127.0.0.1:{proxy.port}", *settings)
+        site.output("target", "add", bucket, "purge", f"http://127.0.0.1:{proxy.port}", *settings)
         events = "".join(f"<Event>s3:{event}</Event>" for event in EVENTS)
         ok(configure(site.home, bucket, "notification", f"<NotificationConfiguration><QueueConfiguration><Queue>arn:cairn:sqs::{bucket}:purge"
                                                         f"</Queue>{events}</QueueConfiguration></NotificationConfiguration>"))
@@ -97,8 +97,8 @@ def a_signed_url_serves_its_signer_until_its_end(site, proxy, s3):
     ok(site.home.put(bucket, "k", body))
 
     def user(name, *policy):
-        site.cli("user", "create", name + bucket, "--account", "root", *policy)
-        key = json.loads(site.cli("key", "create", name + bucket, "--json"))
+        site.output("user", "create", name + bucket, "--account", "root", *policy)
+        key = site.ask("key", "create", name + bucket)
         return S3(s3.host, s3.port, key["access_key"], key["secret_key"])
 
     ann, bob = user("ann", "--policy", "readonly"), user("bob")
@@ -196,10 +196,10 @@ def purge_by_tag_and_bucket(site, proxy, s3):
 
 
 def purges_reach_every_cache_and_wait_for_one_that_is_away(site, proxy, s3):
-    has(site.cli("target", "add", "wrong", "purge", "http://127.0.0.1:1", "also=127.0.0.1:2", status=1), "a cache URL must look like")
+    has(site.output("target", "add", "wrong", "purge", "http://127.0.0.1:1", "also=127.0.0.1:2", status=1), "a cache URL must look like")
     with Varnish(site.process("gateway1")).start() as second:
         bucket, both = purged_bucket(site, proxy, f"also=http://127.0.0.1:{second.port}"), (s3, site.client(second.port))
-        site.cli("target", "test", bucket)
+        site.output("target", "test", bucket)
         for body in b"one", b"two":
             ok(site.home.put(bucket, "k", body))
             purges_await(site, bucket)

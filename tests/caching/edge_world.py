@@ -5,11 +5,11 @@ import random
 import threading
 import time
 
-from tests.cluster.cluster import BINARY, ROOT, Cluster, pattern  # noqa: F401
+from tests.cluster.cluster_world import BINARY, Cluster, pattern  # noqa: F401
 from tests.harness import balanced, debian  # noqa: F401
 from tests.harness.ports import free_ports  # noqa: F401
 from tests.harness.s3http import S3, md5_base64, quote
-from tests.harness.server_world import Counter, NeedsPrivilege, Skip, equal, has, true  # noqa: F401
+from tests.harness.server_world import ROOT, Counter, NeedsPrivilege, Skip, equal, has, true  # noqa: F401
 from tests.harness.store_client import read_metric  # noqa: F401
 from tests.harness.waiting import until
 
@@ -57,9 +57,9 @@ class Site(Cluster):
 
     def __init__(self):
         super().__init__(nodes=3, disks=1, gateways=2)
-        self.cache = os.path.join(self.folder, "cache")
+        self.cache = os.path.join(self.base, "cache")
         self.file = os.path.join(self.cache, "cairn-cache")
-        self.home, self.edge = self.s3(0), self.s3(1)
+        self.home, self.edge = self.gateway_s3(0), self.gateway_s3(1)
         self.buckets = 0
 
     def edge_restart(self, size="64MiB", how="stop"):

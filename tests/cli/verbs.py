@@ -21,7 +21,7 @@ import tarfile
 import threading
 import time
 
-from tests.cluster.cluster import BINARY, fill as cluster_fill, with_cluster
+from tests.cluster.cluster_world import BINARY, fill as cluster_fill, with_cluster
 from tests.harness.paths import binary
 from tests.harness.ports import free_ports
 from tests.harness.process import freeze
@@ -39,7 +39,7 @@ def ask(up, *words, code=0):
 
 
 def cluster_ask(cluster, *words, code=0):
-    done = subprocess.run([BINARY, *words, "--admin", cluster.shown["admin"], "--json"], env=dict(os.environ, **cluster.keys),
+    done = subprocess.run([BINARY, *words, "--admin", cluster.admin, "--json"], env=dict(os.environ, **cluster.key_variables),
                           capture_output=True, text=True, timeout=120, check=False)
     equal(done.returncode, code, f"cairn {words}: {done.stdout[-2000:]} {done.stderr}")
     true(done.stdout != "", f"cairn {words} printed no JSON: {done.stderr}")
@@ -521,19 +521,19 @@ def trace_and_bundle_of_a_cluster(_world):
 
 def trace_and_bundle(cluster):
     gateways = [cluster.process(f"gateway{i}")["admin"] for i in (1, 2)]
-    trace = Trace(",".join(gateways), cluster.keys, clients=[cluster.s3(0), cluster.s3(1)])
+    trace = Trace(",".join(gateways), cluster.key_variables, clients=[cluster.gateway_s3(0), cluster.gateway_s3(1)])
     cluster_fill(cluster, "a", gateway=0)
-    cluster.s3(1).get("bucket", "a100")
-    cluster.s3(1).get("bucket", "nothing")
+    cluster.gateway_s3(1).get("bucket", "a100")
+    cluster.gateway_s3(1).get("bucket", "nothing")
     trace.wait(lambda lines: len({x["gateway"] for x in lines}) == 2 and any(x["status"] == 404 for x in lines))
     trace.stop()
-    done = subprocess.run([BINARY, "trace", "--admin", cluster.shown["admin"]], env=dict(os.environ, **cluster.keys),
+    done = subprocess.run([BINARY, "trace", "--admin", cluster.admin], env=dict(os.environ, **cluster.key_variables),
                           capture_output=True, text=True, timeout=60, check=False)
     equal(done.returncode, 1, "trace of a voter")
     has(done.stderr, "admin port of a gateway", "trace of a voter")
-    path = os.path.join(cluster.folder, "bundle.tar.gz")
+    path = os.path.join(cluster.base, "bundle.tar.gz")
     done = subprocess.run([BINARY, "support", "bundle", "--output", path, "--admin",
-                           ",".join([cluster.shown["admin"], *gateways])], env=dict(os.environ, **cluster.keys),
+                           ",".join([cluster.admin, *gateways])], env=dict(os.environ, **cluster.key_variables),
                           capture_output=True, text=True, timeout=120, check=False)
     equal(done.returncode, 0, f"bundle: {done.stderr}")
     files = bundle_read(path)
@@ -541,7 +541,7 @@ def trace_and_bundle(cluster):
     equal({c["role"]: c["bucket_defaults"] for c in configs}, {"metadata": None, "gateway": "classic"}, "roles, and what makes buckets")
     nodes = [json.loads(text)["nodes"] for name, text in files.items() if name.endswith("/nodes.json")]
     equal([len(n) for n in nodes], [6], "nodes")
-    secrets = secrets_of(cluster.folder) | {cluster.shown["secret_key"].encode()}
+    secrets = secrets_of(cluster.base) | {cluster.shown["secret_key"].encode()}
     true(len(secrets) > 10, f"the test knows few secrets: {len(secrets)}")
     for name, text in files.items():
         for secret in secrets - {cluster.shown["access_key"].encode()}:
@@ -554,9 +554,9 @@ def buckets_of_a_cluster(_world):
 
 
 def buckets_in_cluster(cluster):
-    buckets_check(cluster.s3(0), lambda *words: cluster_ask(cluster, *words), None)  # each gateway has its own defaults
-    has(cluster.cli("bucket", "show", "nothing", status=1), "there is no bucket 'nothing'", "a bucket that is not there")
-    has(cluster.cli("bucket", "show", "plain"), "--bucket-defaults on the gateway", "bucket show for a person")
+    buckets_check(cluster.gateway_s3(0), lambda *words: cluster_ask(cluster, *words), None)  # each gateway has its own defaults
+    has(cluster.output("bucket", "show", "nothing", status=1), "there is no bucket 'nothing'", "a bucket that is not there")
+    has(cluster.output("bucket", "show", "plain"), "--bucket-defaults on the gateway", "bucket show for a person")
 
 
 def verbs_of_a_cluster(_world):
@@ -565,7 +565,7 @@ def verbs_of_a_cluster(_world):
 
 def of_a_cluster(cluster):
     cluster_fill(cluster, "a")
-    writers = Writers([cluster.s3(0), cluster.s3(1)], "bucket")
+    writers = Writers([cluster.gateway_s3(0), cluster.gateway_s3(1)], "bucket")
     for _ in range(4):
         result = cluster_ask(cluster, "fsck")
         equal((result["clean"], result["findings"]), (True, []), "fsck under load")
@@ -579,7 +579,7 @@ def of_a_cluster(cluster):
     dirs = node_dirs(cluster, "node1")
     cluster.tool("kill", "node1")
     for number, path in enumerate(dirs):
-        shutil.copytree(path, os.path.join(cluster.folder, f"saved{number}"))
+        shutil.copytree(path, os.path.join(cluster.base, f"saved{number}"))
     cluster.await_disks(10)
     d = cluster_ask(cluster, "durability")
     true(d["disks_away"] == 2 and d["stripes_by_strength"]["missing_1"] > 0, f"a node is away: {d}")
@@ -588,15 +588,15 @@ def of_a_cluster(cluster):
     cluster.tool("start", "node1")
     cluster.await_disks(12)
     cluster.await_whole()
-    for key in [k for k in cluster.s3(0).list_all("bucket")]:
-        equal(cluster.s3(0).delete("bucket", key).status, 204, f"delete {key}")
+    for key in [k for k in cluster.gateway_s3(0).list_all("bucket")]:
+        equal(cluster.gateway_s3(0).delete("bucket", key).status, 204, f"delete {key}")
     cluster.tool("restart", "gateway1")  # their sessions end, and what they left is swept
     cluster.tool("restart", "gateway2")
     until(lambda: f"no shard is left: {cluster_ask(cluster, 'fsck')}",
           lambda: cluster.status()["gc_items"] == 0 and cluster_ask(cluster, "fsck")["checked"]["shards"] == 0, pause_seconds=1)
     cluster.tool("kill", "node1")
     for number, path in enumerate(dirs):
-        shards_swap(path, os.path.join(cluster.folder, f"saved{number}"))
+        shards_swap(path, os.path.join(cluster.base, f"saved{number}"))
     cluster.tool("start", "node1")
     cluster.await_disks(12)
     result = cluster_ask(cluster, "fsck", code=1)

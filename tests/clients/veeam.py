@@ -12,7 +12,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from tests.cli.objects_world import Shell, digest
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.harness.process import need, run
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
@@ -193,15 +193,15 @@ def a_migration_does_not_report_its_source(world):
 
 def at_a_clusters_gateways(_world):
     def case(cluster):
-        filled(cluster.s3(0), "box", 3000)
-        shown = json.loads(cluster.cli("bucket", "show", "box", "--json"))
+        filled(cluster.gateway_s3(0), "box", 3000)
+        shown = cluster.ask("bucket", "show", "box")
         data_disks = int(re.search(r"(\d+)\+\d+", json.dumps(shown)).group(1))
         for number in (0, 1):
-            s3 = disks_reported(cluster.s3(number))
+            s3 = disks_reported(cluster.gateway_s3(number))
             until("every node has reported", lambda s3=s3: capacity(s3)[0] > 0)
-            is_near_free_space(capacity(s3)[0], cluster.folder, data_disks)
-        cluster.cli("quota", "set", "bucket", "box", "--size", "5000")
-        equal([capacity(cluster.s3(number)) for number in (0, 1)], [(2000, 3000)] * 2, "with a quota")
+            is_near_free_space(capacity(s3)[0], cluster.base, data_disks)
+        cluster.output("quota", "set", "bucket", "box", "--size", "5000")
+        equal([capacity(cluster.gateway_s3(number)) for number in (0, 1)], [(2000, 3000)] * 2, "with a quota")
     with_cluster(case, nodes=3, disks=1, gateways=2)
 
 

@@ -8,7 +8,6 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
 import contextlib
 import glob
-import hashlib
 import json
 import os
 import shutil
@@ -19,202 +18,13 @@ import subprocess
 import time
 import urllib.request
 
+from tests.cluster.cluster_world import BINARY, SILENT_S, SIZES, await_checks, check, fill, pattern, with_cluster
 from tests.harness import scratch
-from tests.harness.ports import cluster_environment, exclusive, free_ports
+from tests.harness.ports import exclusive, free_ports
 from tests.harness.process import freeze
-from tests.harness.s3http import S3
 from tests.harness.server_world import equal, has, run_cases, true
-from tests.harness.store_client import read_metric
 from tests.harness.waiting import PATIENCE_SECONDS, until
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-BINARY = os.environ.get("CAIRN_BINARY", os.path.join(ROOT, "build", "release", "cairn"))
-SIZES = (0, 100, 4096, 70000, 1 << 20, 5 << 20, 70 << 20)
-SILENT_S = 3.5  # CLUSTER_SILENT_NS
-
-
-def pattern(name, size):
-    return (hashlib.sha256(f"{name} {size}".encode()).digest() * (size // 32 + 1))[:size]
-
-
-def await_checks(admin, counter, count=2):
-    """Until a periodic task has run from start to end: the first run that is counted may have begun before this call."""
-    before = read_metric(admin, counter)
-    until(f"{counter} at {admin} rises by {count}", lambda: read_metric(admin, counter) >= before + count)
-
-
-def await_idle_job_worker(admin):
-    """Until the process has looked for jobs and finished whatever it found."""
-    await_checks(admin, "cairn_job_checks_total")
-    until(f"{admin} works on no job", lambda: read_metric(admin, "cairn_job_ranges") == 0)
-
-
-class Cluster:
-    def __init__(self, nodes=6, disks=2, gateways=2, life="", voters=1, repair_wait="", lifecycle_day="", binary=BINARY):
-        self.binary = binary
-        self.folder = scratch.make("cairn-cluster-")
-        self.ports = cluster_environment()
-        try:
-            self.shown = json.loads(self.tool("up", "--json", "--nodes", nodes, "--disks", disks, "--gateways", gateways,
-                                              "--voters", voters, "--certificate-life", life, "--repair-wait", repair_wait,
-                                              "--lifecycle-day", lifecycle_day))
-        except BaseException:
-            self.close()
-            raise
-        self.keys = {"CAIRN_ACCESS_KEY": self.shown["access_key"], "CAIRN_SECRET_KEY": self.shown["secret_key"]}
-        with open(os.path.join(self.folder, "c", "cluster.json"), encoding="utf-8") as file:
-            self.voter = [p for p in json.load(file)["processes"] if p["role"] == "metadata"][0]["listen"]
-
-    def tool(self, *words, must=True):
-        done = subprocess.run([os.path.join(ROOT, "deploy", "local-cluster"), *[str(word) for word in words], "--dir",
-                               os.path.join(self.folder, "c")], env=dict(os.environ, CAIRN_BINARY=self.binary, **self.ports),
-                              capture_output=True, text=True, timeout=180, check=False)
-        true(done.returncode == 0 or not must, f"local-cluster {words}: {done.stderr}")
-        return done.stdout
-
-    def cli(self, *words, status=0):
-        done = subprocess.run([BINARY, *words, "--admin", self.shown["admin"]], env=dict(os.environ, **self.keys),
-                              capture_output=True, text=True, timeout=60, check=False)
-        equal(done.returncode, status, f"cairn {words}: {done.stderr}")
-        return done.stdout if status == 0 else done.stderr
-
-    def try_cli(self, *words):
-        """What it prints, or nothing where it fails."""
-        done = subprocess.run([BINARY, *words, "--admin", self.shown["admin"]], env=dict(os.environ, **self.keys),
-                              capture_output=True, text=True, timeout=60, check=False)
-        return done.stdout if done.returncode == 0 else ""
-
-    def status(self):
-        return json.loads(self.cli("status", "--json"))
-
-    def s3(self, number=0):
-        host, port = self.shown["gateways"][number].rpartition("/")[2].split(":")
-        return S3(host, int(port), self.shown["access_key"], self.shown["secret_key"])
-
-    def join(self, role, token, *more, data=None, expect=1):
-        """Starts a process that must be refused; returns what it said."""
-        argv = [BINARY, role, "--data", data or os.path.join(self.folder, "stranger"), "--join", self.voter, "--token", token,
-                *more]
-        done = subprocess.run(argv, capture_output=True, text=True, timeout=60, check=False)
-        equal(done.returncode, expect, f"{role}: {done.stderr}")
-        return done.stderr
-
-    def process(self, name):
-        with open(os.path.join(self.folder, "c", "cluster.json"), encoding="utf-8") as file:
-            return [p for p in json.load(file)["processes"] if p["name"] == name][0]
-
-    def spawn(self, name):
-        """A gateway that has joined, started by hand."""
-        process = self.process(name)
-        argv = [BINARY, "gateway", "--data", process["data"], "--name", name, "--s3-listen", process["listen"],
-                "--admin-listen", process["admin"]]
-        with open(process["log"], "ab") as log:
-            return subprocess.Popen(argv, stdout=log, stderr=log)
-
-    def ready(self, name):
-        address = self.process(name)["admin"]
-
-        def answers():
-            try:
-                with urllib.request.urlopen(f"http://{address}/readyz", timeout=PATIENCE_SECONDS) as reply:
-                    return reply.status == 200
-            except OSError:
-                return False
-        return until(f"{name} is ready", answers)
-
-    def await_whole(self):
-        until(lambda: f"no stripe is degraded: {self.status()}", lambda: self.status()["degraded_stripes"] == 0, pause_seconds=0.5)
-
-    def await_log(self, name, text, seconds=PATIENCE_SECONDS):
-        until(f"'{text}' is in the log of {name}", lambda: text in self.log(name), seconds)
-
-    def await_map(self, absent_disks=0):
-        """Until every gateway uses the current map, and knows how many of its disks are absent."""
-        host, port = self.shown["admin"].split(",")[0].split(":")
-        voter = S3(host, int(port), self.shown["access_key"], self.shown["secret_key"])
-        revision = until("the voter shows its map", lambda: json.loads(voter.request("GET", "/admin/v1/topology").body).get("revision"))
-        for admin in [process["admin"] for process in self.state()["processes"] if process["role"] == "gateway"]:
-            until(f"the gateway at {admin} has map {revision} with {absent_disks} absent disks",
-                  lambda: read_metric(admin, "cairn_map_revision") >= revision and
-                  read_metric(admin, "cairn_map_disks_absent") == absent_disks)
-
-    def heartbeat_ages(self):
-        """Seconds by storage node; infinite for one that the leader has never heard."""
-        return {node["name"]: float("inf") if node["heartbeat_age_seconds"] is None else node["heartbeat_age_seconds"]
-                for node in json.loads(self.cli("node", "list", "--json"))["nodes"] if node["role"] == "storage-node"}
-
-    def homes(self):
-        """Name of the process that has it, by disk."""
-        return {disk["id"]: disk["path"].split(os.sep)[-2] for disk in json.loads(self.cli("disk", "list", "--json"))["disks"]}
-
-    def extents(self, prefix):
-        for size in SIZES:
-            yield from json.loads(self.cli("explain", "bucket", f"{prefix}{size}", "--json"))["extents"]
-
-    def await_nothing_on(self, names, prefix):
-        """All shards of these objects are whole, and none is on a disk of these nodes."""
-        def wrong():
-            homes = self.homes()
-            shards = [shard for extent in self.extents(prefix) for shard in extent["shards"]]
-            return [shard for shard in shards if homes.get(shard["disk"], "gone") in names or shard["state"] != "ok"]
-        until(lambda: f"no shard is left to move: {wrong()[:3]}", lambda: not wrong(), pause_seconds=0.5)
-
-    def await_disks(self, count):
-        def disks():
-            return json.loads(self.cli("disk", "list", "--json"))["disks"]
-        until(lambda: f"{count} disks are online: {disks()}", lambda: sum(disk["state"] == "online" for disk in disks()) == count)
-
-    def state(self):
-        with open(os.path.join(self.folder, "c", "cluster.json"), encoding="utf-8") as file:
-            return json.load(file)
-
-    def state_write(self, state):
-        with open(os.path.join(self.folder, "c", "cluster.json"), "w", encoding="utf-8") as file:
-            json.dump(state, file)
-
-    def log(self, name):
-        with open(os.path.join(self.folder, "c", name, "log"), encoding="utf-8", errors="replace") as file:
-            return file.read()
-
-    def unserved(self):
-        """Calls between processes of one version that found nobody: a method without its route."""
-        return [line for process in self.state()["processes"] for line in self.log(process["name"]).splitlines()
-                if "is not served here" in line][:3]
-
-    def close(self):
-        """What `down` said of processes that do not end; empty: all did."""
-        done = subprocess.run([os.path.join(ROOT, "deploy", "local-cluster"), "down", "--dir", os.path.join(self.folder, "c")],
-                              capture_output=True, text=True, timeout=180, check=False)
-        scratch.remove(self.folder)
-        return "\n".join(line for line in done.stderr.splitlines() if "did not stop" in line)
-
-
-def with_cluster(case, **options):
-    cluster = Cluster(**options)
-    try:
-        case(cluster)
-    except BaseException:
-        cluster.close()
-        raise
-    if cluster.binary == BINARY:  # an older program may lack what this one asks for
-        equal(cluster.unserved(), [], "calls that a port of the cluster does not know")
-    equal(cluster.close(), "", "processes that do not end")
-
-
-def fill(cluster, prefix, gateway=0):
-    s3 = cluster.s3(gateway)
-    true(s3.make_bucket("bucket").status in (200, 409), "make bucket")
-    for size in SIZES:
-        put = s3.put("bucket", f"{prefix}{size}", pattern(prefix, size))
-        equal(put.status, 200, f"put {prefix}{size}: {put.body}")
-
-
-def check(cluster, prefix):
-    for gateway in range(len(cluster.shown["gateways"])):
-        s3 = cluster.s3(gateway)
-        for size in SIZES:
-            got = s3.get("bucket", f"{prefix}{size}")
-            true(got.status == 200 and got.body == pattern(prefix, size), f"get {prefix}{size} of gateway {gateway}: {got}")
 
 
 LIFE_S = 20
@@ -252,8 +62,8 @@ def renewals(cluster):
     after = certificate_ends(cluster)
     for name, end in before.items():
         true(end < time.time() < after[name], f"{name}: the certificate ended at {end}, the next one at {after[name]}")
-        true(cluster.log(name).count("certificate_renewed") >= 2, f"{name}: renewed less than twice")
-        equal(cluster.log(name).count("certificate_not_renewed"), 0, f"{name}: failed renewals")
+        true(cluster.log_of(name).count("certificate_renewed") >= 2, f"{name}: renewed less than twice")
+        equal(cluster.log_of(name).count("certificate_not_renewed"), 0, f"{name}: failed renewals")
     admin = cluster.state()["processes"][-1]["admin"]
     with urllib.request.urlopen(f"http://{admin}/metrics", timeout=PATIENCE_SECONDS) as answer:
         line = [one for one in answer.read().decode().splitlines() if one.startswith("cairn_certificate_expiry_seconds ")]
@@ -264,7 +74,7 @@ def renewals(cluster):
         cluster.tool("stop", process["name"])
     time.sleep(max(1, max(certificate_ends(cluster).values()) + 2 - time.time()))
     cluster.tool("start", "voter1")
-    nodes = [node["id"] for node in json.loads(cluster.cli("node", "list", "--json"))["nodes"]]
+    nodes = [node["id"] for node in cluster.ask("node", "list")["nodes"]]
     gateway = processes[-1]
     refused = subprocess.run([BINARY, "gateway", "--data", gateway["data"], "--s3-listen", gateway["listen"], "--admin-listen",
                               gateway["admin"]], capture_output=True, text=True, timeout=60, check=False)
@@ -280,7 +90,7 @@ def renewals(cluster):
     for number in range(0, calls, 10):
         name, size = f"t{number}", SIZES[number % 5]
         true(cluster.s3().get("bucket", name).body == pattern(name, size), f"get {name} after joining again")
-    equal([node["id"] for node in json.loads(cluster.cli("node", "list", "--json"))["nodes"]], nodes, "the same nodes as before")
+    equal([node["id"] for node in cluster.ask("node", "list")["nodes"]], nodes, "the same nodes as before")
 
 
 def nodes_gateways_and_the_voter_are_lost(_world):
@@ -292,9 +102,9 @@ def losses(cluster):
     check(cluster, "a")
     status = cluster.status()
     equal((status["state"], status["erasure"], status["degraded_stripes"]), ("ok", "4+2", 0), "status")
-    for node in json.loads(cluster.cli("disk", "list", "--json"))["disks"]:
+    for node in cluster.ask("disk", "list")["disks"]:
         equal(node["state"], "online", "disk")
-    explained = json.loads(cluster.cli("explain", "bucket", f"a{1 << 20}", "--json"))
+    explained = cluster.ask("explain", "bucket", f"a{1 << 20}")
     true(len({shard["disk"] for extent in explained["extents"] for shard in extent["shards"]}) == 6, "six disks for 4+2")
     # Two of six nodes, the first unannounced: nothing that was acknowledged is away, and writes go on.
     cluster.tool("kill", "node2")
@@ -308,7 +118,7 @@ def losses(cluster):
     # Those nodes are one zone. The other two zones have two nodes each, and get 2+2, so that either of them may fail too.
     homes = cluster.homes()
     for size in SIZES:
-        for extent in json.loads(cluster.cli("explain", "bucket", f"b{size}", "--json"))["extents"]:
+        for extent in cluster.ask("explain", "bucket", f"b{size}")["extents"]:
             at = [homes[shard["disk"]] for shard in extent["shards"]]
             true({"node2", "node5"}.isdisjoint(at), f"b{size}: shards on nodes that are away: {at}")
             true(max(at.count(node) for node in at) <= 2, f"b{size}: more shards on a node than parity: {at}")
@@ -327,11 +137,11 @@ def losses(cluster):
     equal(cluster.s3().get("bucket", "never-there").status, 503, "get of nothing without a voter")
     # A gateway that starts meanwhile waits for one.
     cluster.tool("kill", "gateway2")
-    waits = cluster.log("gateway2").count("waits_for_metadata")
+    waits = cluster.log_of("gateway2").count("waits_for_metadata")
     gateway = cluster.spawn("gateway2")
     try:
         until("the gateway has found no voter",
-              lambda: gateway.poll() is not None or cluster.log("gateway2").count("waits_for_metadata") > waits)
+              lambda: gateway.poll() is not None or cluster.log_of("gateway2").count("waits_for_metadata") > waits)
         true(gateway.poll() is None, "a gateway ended because no voter answered")
         cluster.tool("start", "voter1")
         equal(cluster.ready("gateway2"), True, "ready with the voter")
@@ -344,16 +154,16 @@ def losses(cluster):
     end_of_grace = time.monotonic() + SILENT_S + 0.5
     while time.monotonic() < end_of_grace:
         for gateway in range(2):
-            equal(cluster.s3(gateway).get("bucket", "a100").status, 200, "get soon behind the voter's return")
+            equal(cluster.gateway_s3(gateway).get("bucket", "a100").status, 200, "get soon behind the voter's return")
         time.sleep(0.05)
     check(cluster, "a")
     check(cluster, "b")
     for size in SIZES:
-        equal(cluster.s3(1).delete("bucket", f"a{size}").status, 204, "delete")
-        equal(cluster.s3(0).get("bucket", f"a{size}").status, 404, "get of what the other gateway deleted")
+        equal(cluster.gateway_s3(1).delete("bucket", f"a{size}").status, 204, "delete")
+        equal(cluster.gateway_s3(0).get("bucket", f"a{size}").status, 404, "get of what the other gateway deleted")
     # What the gateway that was killed had begun was asked for at its next start, and every node has an answer to that.
     for node in range(1, 7):
-        true("is not served here" not in cluster.log(f"node{node}"), f"node{node} does not serve a method of a storage node")
+        true("is not served here" not in cluster.log_of(f"node{node}"), f"node{node} does not serve a method of a storage node")
     cluster.tool("restart", "node1")
     check(cluster, "b")
 
@@ -368,13 +178,13 @@ def await_address(cluster, address):
 
 
 def joins(cluster):
-    stranger = os.path.join(cluster.folder, "stranger")
+    stranger = os.path.join(cluster.base, "stranger")
     ports = [str(port) for port in free_ports(2)]
     gateway = ("--s3-listen", f"127.0.0.1:{ports[0]}", "--admin-listen", f"127.0.0.1:{ports[1]}")
-    node = ("--listen", f"127.0.0.1:{ports[0]}", os.path.join(cluster.folder, "strange-disk"))
+    node = ("--listen", f"127.0.0.1:{ports[0]}", os.path.join(cluster.base, "strange-disk"))
     before = known_nodes(cluster)
     equal(sorted(n["role"] for n in before), ["gateway", "metadata"] + ["storage-node"] * 3, "roles")
-    token = json.loads(cluster.cli("token", "create", "--role", "gateway", "--json"))["token"]
+    token = cluster.ask("token", "create", "--role", "gateway")["token"]
     has(cluster.join("storage-node", token, *node), "the token is for a gateway", "a token of another role")
     head, _, secret_and_hash = token.partition(".gateway.")
     has(cluster.join("storage-node", head + ".storage-node." + secret_and_hash, *node), "another role", "a token whose role was changed")
@@ -383,7 +193,7 @@ def joins(cluster):
     has(cluster.join("gateway", other, *gateway), "unknown", "a token with another secret")
     foreign = f"{head}.gateway.{token_id}.{secret}.{'0' * len(ca_hash)}"
     has(cluster.join("gateway", foreign, *gateway), "joining at", "a token of another cluster's CA")
-    ended = json.loads(cluster.cli("token", "create", "--role", "gateway", "--expires", "1", "--json"))["token"]
+    ended = cluster.ask("token", "create", "--role", "gateway", "--expires", "1")["token"]
     made = time.monotonic()
     equal(cluster.join("gateway", "cairn-token-1.gateway.zz", *gateway, expect=1).count("not a token"), 1, "no token at all")
     equal(known_nodes(cluster), before, "nothing has joined")
@@ -396,22 +206,22 @@ def joins(cluster):
     finally:
         first.terminate()
         equal(first.wait(60), 0, "end of the gateway")
-    has(cluster.join("gateway", token, *gateway, data=os.path.join(cluster.folder, "second")), "used", "a used token")
+    has(cluster.join("gateway", token, *gateway, data=os.path.join(cluster.base, "second")), "used", "a used token")
     has(cluster.join("storage-node", token, *node, data=stranger), "belongs to a gateway", "another role's folder")
-    equal(len(json.loads(cluster.cli("node", "list", "--json"))["nodes"]), len(before) + 1, "nodes")
+    equal(len(cluster.ask("node", "list")["nodes"]), len(before) + 1, "nodes")
     # A folder belongs to one process at a time, and a node stays in its zone; it may listen elsewhere.
-    folder = os.path.join(cluster.folder, "c", "node1")
+    folder = os.path.join(cluster.base, "c", "node1")
     again = [BINARY, "storage-node", "--data", os.path.join(folder, "data"), "--listen", f"127.0.0.1:{ports[0]}",
              os.path.join(folder, "disk1"), os.path.join(folder, "disk2")]
     has(said(again), "in use", "a second process of one folder")
     cluster.tool("stop", "node1")
     has(said(again + ["--zone", "elsewhere"]), "joined in zone 'zone1'", "another zone")
     # Disks of another cluster: refused by a start and by a command, and left as they are.
-    foreign = of_another_cluster(cluster.folder)
+    foreign = of_another_cluster(cluster.base)
     lies_there = sorted(os.listdir(foreign))
     has(said(again + [foreign]), "belongs to another cluster", "a disk of another cluster among its own")
     has(said(again[:-2] + [foreign]), "belong to another cluster", "only disks of another cluster")
-    has(cluster.cli("disk", "add", "node2", foreign, status=1), "belongs to another cluster", "disk add")
+    has(cluster.output("disk", "add", "node2", foreign, status=1), "belongs to another cluster", "disk add")
     equal(sorted(os.listdir(foreign)), lies_there, "the disk of another cluster")
     moved = subprocess.Popen(again, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
@@ -425,23 +235,23 @@ def joins(cluster):
     await_address(cluster, cluster.process("node1")["listen"])
     cluster.await_disks(6)
     cluster.await_map()
-    before_fill = len(cluster.log("gateway1"))
+    before_fill = len(cluster.log_of("gateway1"))
     fill(cluster, "back")
-    calls = [line for line in cluster.log("gateway1")[before_fill:].splitlines() if "shard_call_failed" in line]
+    calls = [line for line in cluster.log_of("gateway1")[before_fill:].splitlines() if "shard_call_failed" in line]
     equal(calls, [], "failed calls when a node has come back to its old address")
     # Secrets: a storage node has none of the cluster's, and no log has one.
-    for folder in glob.glob(os.path.join(cluster.folder, "c", "node*", "data")):
+    for folder in glob.glob(os.path.join(cluster.base, "c", "node*", "data")):
         true(not os.path.exists(os.path.join(folder, "credentials")), "a storage node has the credentials")
         true(not os.path.exists(os.path.join(folder, "ca.key")), "a storage node has the CA's key")
-    for log in glob.glob(os.path.join(cluster.folder, "c", "*", "log")):
+    for log in glob.glob(os.path.join(cluster.base, "c", "*", "log")):
         with open(log, encoding="utf-8", errors="replace") as file:
             text = file.read()
         true(cluster.shown["secret_key"] not in text and secret not in text, f"a secret is in {log}")
     time.sleep(max(0, made + 61 - time.monotonic()))
     nodes = known_nodes(cluster)
-    has(cluster.join("gateway", ended, *gateway, data=os.path.join(cluster.folder, "late")), "the token has expired", "an expired token")
+    has(cluster.join("gateway", ended, *gateway, data=os.path.join(cluster.base, "late")), "the token has expired", "an expired token")
     equal(known_nodes(cluster), nodes, "nodes after a late join")
-    refusals = [line for line in cluster.log("voter1").splitlines() if "event=join_refused" in line or "event=rpc_refused" in line]
+    refusals = [line for line in cluster.log_of("voter1").splitlines() if "event=join_refused" in line or "event=rpc_refused" in line]
     for reason in ("unknown to this cluster", "used by another process", "has expired", "unknown ca"):
         true(any(reason in line and "peer=local:" in line for line in refusals), f"no refusal '{reason}' with its peer: {refusals}")
     for process in cluster.state()["processes"]:  # all but the first voter were started with --token
@@ -451,16 +261,16 @@ def joins(cluster):
             core = [line.split() for line in file if line.startswith("Max core file size")]
         true(core[0][4] in ("0", "1"), f"core dumps of {process['name']}: {core}")  # 1: where a program takes them
     # At rest: the root key in the file of its own, of mode 0600 (and in this cluster's own notes), a token's secret nowhere.
-    held = {os.path.basename(path) for path in files_with(cluster.folder, cluster.shown["secret_key"].encode())}
+    held = {os.path.basename(path) for path in files_with(cluster.base, cluster.shown["secret_key"].encode())}
     equal(held, {"credentials", "cluster.json"}, "files that hold the secret key")
     for form in (secret.encode(), bytes.fromhex(secret)):
-        equal(list(files_with(cluster.folder, form)), [], "files that hold a token's secret")
+        equal(list(files_with(cluster.base, form)), [], "files that hold a token's secret")
     for name in ("node.key", "credentials", "identity"):
         equal(os.stat(os.path.join(stranger, name)).st_mode & 0o777, 0o600, f"mode of {name}")
     voter = ("--listen", f"127.0.0.1:{ports[0]}", "--admin-listen", f"127.0.0.1:{ports[1]}")
-    has(cluster.join("metadata", head + ".metadata." + secret_and_hash, *voter, data=os.path.join(cluster.folder, "voter")),
+    has(cluster.join("metadata", head + ".metadata." + secret_and_hash, *voter, data=os.path.join(cluster.base, "voter")),
         "another role", "a gateway's token for a voter")
-    has(cluster.cli("disk", "replace", cluster.folder, status=1), "specify the disk", "disk replace of a cluster, without --for")
+    has(cluster.output("disk", "replace", cluster.base, status=1), "specify the disk", "disk replace of a cluster, without --for")
     # The port of the other processes: no TLS, no word.
     with socket.create_connection((cluster.voter.split(":")[0], int(cluster.voter.split(":")[1])), PATIENCE_SECONDS) as plain:
         plain.sendall(b"GET / HTTP/1.1\r\nHost: a\r\n\r\n")
@@ -501,18 +311,18 @@ def copies(cluster):
     ports = [f"127.0.0.1:{port}" for port in free_ports(2)]
     for name, more in (("node1", []), ("voter1", ["--admin-listen", ports[1]])):
         process = cluster.process(name)
-        folder = os.path.join(cluster.folder, f"copy-of-{name}")
+        folder = os.path.join(cluster.base, f"copy-of-{name}")
         shutil.copytree(process["data"], folder, ignore=shutil.ignore_patterns("metadata"))  # that changes while it is copied
         dirs = [f"{folder}-disk"] if process["dirs"] else []
         argv = [BINARY, process["role"], "--data", folder, "--listen", ports[0], *more, *dirs]
         for _ in range(2):  # the first attempt leaves nothing that lets the second one pass
             has(said(argv), [f"runs at {process['listen']}", "copy"], f"a copy of {name}")
-        refusal = [line for line in cluster.log(name).splitlines() if "own node id" in line]
+        refusal = [line for line in cluster.log_of(name).splitlines() if "own node id" in line]
         true(refusal and "peer=local:" in refusal[0], f"{name} does not say whom it has refused: {refusal}")
     equal(known_nodes(cluster), before, "nodes")
     # Nobody listens for a gateway's id: the voter hears that there are two, says so, and goes on with the first.
     gateway = cluster.process("gateway1")
-    folder = os.path.join(cluster.folder, "copy-of-gateway1")
+    folder = os.path.join(cluster.base, "copy-of-gateway1")
     shutil.copytree(gateway["data"], folder)
     second = subprocess.Popen([BINARY, "gateway", "--data", folder, "--s3-listen", ports[0], "--admin-listen", ports[1]],
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -522,7 +332,7 @@ def copies(cluster):
         second.terminate()
         equal(second.wait(60), 0, "end of the second gateway")
     check(cluster, "a")
-    equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
+    equal(cluster.ask("fsck")["clean"], True, "fsck")
 
 
 def a_gateway_joins_by_its_file(_world):
@@ -532,7 +342,7 @@ def a_gateway_joins_by_its_file(_world):
 
 def joins_by_file(cluster):
     ports = [str(port) for port in free_ports(2)]
-    config, secret, data = (os.path.join(cluster.folder, name) for name in ("cairn.ini", "token", "by-file"))
+    config, secret, data = (os.path.join(cluster.base, name) for name in ("cairn.ini", "token", "by-file"))
     with open(config, "w", encoding="utf-8") as f:
         f.write(f"[common]\njoin = {cluster.voter}\n[gateway]\ndata = {data}\ntoken-file = {secret}\n"
                 f"s3-listen = 127.0.0.1:{ports[0]}\nadmin-listen = 127.0.0.1:{ports[1]}\n[metadata]\nanother = role\n")
@@ -541,7 +351,7 @@ def joins_by_file(cluster):
     equal(refused.returncode, 1, f"without the token's file: {refused.stderr}")
     has(refused.stderr, [data, "has not joined"], "without the token's file")
     with open(secret, "w", encoding="utf-8") as f:
-        f.write(json.loads(cluster.cli("token", "create", "--role", "gateway", "--json"))["token"] + "\n")
+        f.write(cluster.ask("token", "create", "--role", "gateway")["token"] + "\n")
     for _ in range(2):
         process = subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         try:
@@ -562,7 +372,7 @@ def a_node_joins_anew_with_its_disks(_world):
 def disks_of_a_live_node_are_refused(cluster):
     """A newcomer offers copies of node2's disks while node2 goes on sending heartbeats."""
     dirs = cluster.process("node2")["dirs"]
-    copied = [os.path.join(cluster.folder, f"copied-disk{number}") for number in range(len(dirs))]
+    copied = [os.path.join(cluster.base, f"copied-disk{number}") for number in range(len(dirs))]
     cluster.tool("stop", "node2")
     for source, target in zip(dirs, copied):
         subprocess.run(["cp", "-a", source, target], check=True)
@@ -570,29 +380,30 @@ def disks_of_a_live_node_are_refused(cluster):
     started = time.monotonic()
     until("the voter hears node2 again", lambda: cluster.heartbeat_ages()["node2"] + 1 < time.monotonic() - started)
     cluster.await_disks(6)
-    token = json.loads(cluster.cli("token", "create", "--role", "storage-node", "--json"))["token"]
-    argv = [BINARY, "storage-node", "--data", os.path.join(cluster.folder, "newcomer"), "--name", "newcomer", "--listen",
+    token = cluster.ask("token", "create", "--role", "storage-node")["token"]
+    argv = [BINARY, "storage-node", "--data", os.path.join(cluster.base, "newcomer"), "--name", "newcomer", "--listen",
             f"127.0.0.1:{free_ports(1)[0]}", "--join", cluster.voter, "--token", token, *copied]
-    with open(os.path.join(cluster.folder, "newcomer.log"), "wb") as log:
+    with open(os.path.join(cluster.base, "newcomer.log"), "wb") as log:
         newcomer = subprocess.Popen(argv, stdout=log, stderr=log)
     try:
-        until("the voter decides about the disks", lambda: any(event in cluster.log("voter1") for event in ("disk_refused", "disk_moves")))
+        until("the voter decides about the disks",
+              lambda: any(event in cluster.log_of("voter1") for event in ("disk_refused", "disk_moves")))
         await_checks(cluster.process("voter1")["admin"], "cairn_map_checks_total")
-        true("disk_moves" not in cluster.log("voter1"), "the disks were taken from a node that is not silent")
+        true("disk_moves" not in cluster.log_of("voter1"), "the disks were taken from a node that is not silent")
     finally:
         newcomer.terminate()
         equal(newcomer.wait(60), 0, "end of the newcomer")
     until("the newcomer is silent", lambda: cluster.heartbeat_ages()["newcomer"] > SILENT_S)
-    cluster.cli("node", "remove", "newcomer")
+    cluster.output("node", "remove", "newcomer")
 
 
 def joins_anew(cluster):
     fill(cluster, "a")
     equal(cluster.status()["degraded_stripes"], 0, "degraded at first")
-    before = sorted(disk["id"] for disk in json.loads(cluster.cli("disk", "list", "--json"))["disks"])
+    before = sorted(disk["id"] for disk in cluster.ask("disk", "list")["disks"])
     disks_of_a_live_node_are_refused(cluster)
     cluster.tool("kill", "node2")
-    path = os.path.join(cluster.folder, "c", "cluster.json")
+    path = os.path.join(cluster.base, "c", "cluster.json")
     with open(path, encoding="utf-8") as file:
         state = json.load(file)
     for process in state["processes"]:
@@ -601,10 +412,10 @@ def joins_anew(cluster):
     with open(path, "w", encoding="utf-8") as file:
         json.dump(state, file)
     cluster.tool("start", "node2")
-    until("both disks have moved", lambda: cluster.log("voter1").count("disk_moves") >= 2)
+    until("both disks have moved", lambda: cluster.log_of("voter1").count("disk_moves") >= 2)
     cluster.await_disks(6)
     cluster.await_whole()
-    equal(sorted(disk["id"] for disk in json.loads(cluster.cli("disk", "list", "--json"))["disks"]), before, "disks")
+    equal(sorted(disk["id"] for disk in cluster.ask("disk", "list")["disks"]), before, "disks")
     cluster.await_map()
     check(cluster, "a")
     fill(cluster, "b")
@@ -626,39 +437,39 @@ def drained(cluster):
     cluster.await_whole()
     homes = cluster.homes()
     node = homes[next(iter(cluster.extents("a")))["shards"][0]["disk"]]  # one that holds something
-    has(cluster.cli("node", "remove", node, status=1), "drain", "removing a node that holds shards")
-    has(cluster.cli("node", "drain", "nobody", status=1), "no storage node", "draining nobody")
-    dry = json.loads(cluster.cli("node", "drain", node, "--dry-run", "--json"))
+    has(cluster.output("node", "remove", node, status=1), "drain", "removing a node that holds shards")
+    has(cluster.output("node", "drain", "nobody", status=1), "no storage node", "draining nobody")
+    dry = cluster.ask("node", "drain", node, "--dry-run")
     true(dry["dry_run"] and dry["shards_to_move"] > 0 and dry["bytes_to_move"] > 0, f"what draining would move: {dry}")
     domains = dry["failure_domains"]
     lopsided = node not in ("node1", "node4", "node7")  # they are zone 1; without one of the others three of six nodes are in it
     equal((domains["zone"]["exposed_after"], "zone" in domains["breaks"], domains["node"]["most_after"]),
           (domains["groups"] if lopsided else 0, lopsided, 1), f"failure domains without {node}")
-    states = {n["name"]: n["state"] for n in json.loads(cluster.cli("node", "list", "--json"))["nodes"]}
+    states = {n["name"]: n["state"] for n in cluster.ask("node", "list")["nodes"]}
     equal(states[node], "in", "state after a dry run")
-    cluster.cli("node", "drain", node)
+    cluster.output("node", "drain", node)
     fill(cluster, "b")
     cluster.await_nothing_on({node}, "a")
     cluster.await_nothing_on({node}, "b")
     cluster.await_whole()
-    has(cluster.cli("node", "remove", node, status=1), "running", "removing a node that runs")
+    has(cluster.output("node", "remove", node, status=1), "running", "removing a node that runs")
     cluster.tool("stop", node)
     until(f"{node} is silent", lambda: cluster.heartbeat_ages()[node] > SILENT_S)
-    cluster.cli("node", "remove", node)
+    cluster.output("node", "remove", node)
     # It returns with all that it had: nobody hears it, it says so, and nothing changes.
-    nodes = json.loads(cluster.cli("node", "list", "--json"))["nodes"]
+    nodes = cluster.ask("node", "list")["nodes"]
     cluster.tool("start", node, must=False)
     cluster.await_log(node, "this node was removed from the cluster")
-    voters = [name for name in ("voter1", "voter2", "voter3") if "this node was removed from the cluster" in cluster.log(name)]
+    voters = [name for name in ("voter1", "voter2", "voter3") if "this node was removed from the cluster" in cluster.log_of(name)]
     true(voters, "no voter says whom it has refused")
-    has(next(line for line in cluster.log(voters[0]).splitlines() if "this node was removed" in line), "peer=", "the refusal")
-    equal({n["name"]: n["state"] for n in json.loads(cluster.cli("node", "list", "--json"))["nodes"]},
+    has(next(line for line in cluster.log_of(voters[0]).splitlines() if "this node was removed" in line), "peer=", "the refusal")
+    equal({n["name"]: n["state"] for n in cluster.ask("node", "list")["nodes"]},
           {n["name"]: n["state"] for n in nodes}, "nodes after the removed one came back")
     cluster.tool("stop", node, must=False)
     check(cluster, "a")
     check(cluster, "b")
     cluster.await_whole()
-    equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
+    equal(cluster.ask("fsck")["clean"], True, "fsck")
 
 
 def two_operators_change_the_cluster_at_once(_world):
@@ -667,19 +478,19 @@ def two_operators_change_the_cluster_at_once(_world):
 
 def two_operators(cluster):
     """Of seven disks one can go: whichever comes second is told why not, wherever either has asked."""
-    admins = cluster.shown["admin"].split(",")
+    admins = cluster.admin.split(",")
     for _ in range(5):
         asked = [subprocess.Popen([BINARY, "node", "drain", f"node{number}", "--admin", admins[number]], text=True,
-                                  env=dict(os.environ, **cluster.keys), stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+                                  env=dict(os.environ, **cluster.key_variables), stdout=subprocess.PIPE, stderr=subprocess.PIPE)
                  for number in (1, 2)]
         said_by = [process.communicate(timeout=60) for process in asked]
         equal(sorted(process.returncode for process in asked), [0, 1], f"two drains at once: {said_by}")
         loser = [process.returncode for process in asked].index(1)
         has(said_by[loser][1], "5 disks would be left", "the second drain")
         equal([n["name"] for n in known_nodes(cluster) if n["state"] == "draining"], [f"node{2 - loser}"], "what drains")
-        cluster.cli("node", "in", f"node{2 - loser}")
+        cluster.output("node", "in", f"node{2 - loser}")
     for number in (1, 2):
-        lines = [line for line in cluster.log(f"voter{number + 1}").splitlines() if "event=admin_change" in line and "draining" in line]
+        lines = [line for line in cluster.log_of(f"voter{number + 1}").splitlines() if "event=admin_change" in line and "draining" in line]
         true(len(lines) == 5 and all("peer=127.0.0.1:" in line for line in lines), f"who asked voter{number + 1}: {lines}")
 
 
@@ -693,7 +504,7 @@ def lost_disks_are_rebuilt(_world):
 def disks_are_lost(cluster):
     fill(cluster, "a")
     equal(cluster.status()["degraded_stripes"], 0, "degraded at first")
-    disks = json.loads(cluster.cli("disk", "list", "--json"))["disks"]
+    disks = cluster.ask("disk", "list")["disks"]
     # An empty disk at a known node takes the places of the one that was there, once that one is given up.
     node = cluster.process("node1")
     cluster.tool("kill", "node1")
@@ -703,16 +514,16 @@ def disks_are_lost(cluster):
     cluster.tool("start", "node1")
     cluster.await_log("voter1", "disk_taken_over")
     cluster.await_whole()
-    now = json.loads(cluster.cli("disk", "list", "--json"))["disks"]
+    now = cluster.ask("disk", "list")["disks"]
     equal(len(now), len(disks), "disks")
     equal(len({disk["id"] for disk in now} - {disk["id"] for disk in disks}), 1, "new disks")
-    equal(cluster.log("voter1").count("repair_failed"), 0, "failed repairs")
+    equal(cluster.log_of("voter1").count("repair_failed"), 0, "failed repairs")
     check(cluster, "a")
     # A silent node: its shards are made again on the others after the wait, on disks of other nodes.
-    given_up = cluster.log("voter1").count("disk_given_up")
+    given_up = cluster.log_of("voter1").count("disk_given_up")
     killed = time.monotonic()
     cluster.tool("kill", "node2")
-    until("a disk is given up", lambda: cluster.log("voter1").count("disk_given_up") > given_up)
+    until("a disk is given up", lambda: cluster.log_of("voter1").count("disk_given_up") > given_up)
     true(time.monotonic() - killed >= REPAIR_WAIT_S, "disks given up before the wait is over")
     cluster.await_nothing_on({"node2"}, "a")
     cluster.await_whole()
@@ -731,9 +542,9 @@ def disks_are_lost(cluster):
     for name in ("node3", "node4", "node5"):
         cluster.tool("kill", name)
     cluster.await_log("voter1", "repair_held")
-    given_up = cluster.log("voter1").count("disk_given_up")
+    given_up = cluster.log_of("voter1").count("disk_given_up")
     await_checks(cluster.process("voter1")["admin"], "cairn_map_checks_total")
-    equal(cluster.log("voter1").count("disk_given_up"), given_up, "disks given up while half of the nodes are silent")
+    equal(cluster.log_of("voter1").count("disk_given_up"), given_up, "disks given up while half of the nodes are silent")
     for name in ("node3", "node4", "node5"):
         cluster.tool("start", name)
     cluster.await_disks(12)
@@ -745,7 +556,7 @@ def disks_are_lost(cluster):
 def known_nodes(cluster):
     """All that is told of the nodes but when they were last heard of, which is another number with each look."""
     return [{key: value for key, value in node.items() if key != "heartbeat_age_seconds"}
-            for node in json.loads(cluster.cli("node", "list", "--json"))["nodes"]]
+            for node in cluster.ask("node", "list")["nodes"]]
 
 
 def said(argv):
@@ -799,7 +610,7 @@ def root_keys_are_changed(_world):
 
 def root_keys(cluster):
     """Each process that has them is started once with the new ones; users' keys stay good."""
-    ann = json.loads(cluster.cli("user", "create", "ann", "--policy", "readwrite", "--json"))
+    ann = cluster.ask("user", "create", "ann", "--policy", "readwrite")
     old = cluster.s3()
     equal(old.make_bucket("bucket").status, 200, "make bucket")
     new = {"CAIRN_ROOT_ACCESS_KEY": "NEWROOT", "CAIRN_ROOT_SECRET_KEY": "new-secret-of-the-test"}
@@ -811,15 +622,12 @@ def root_keys(cluster):
     finally:
         for name in new:
             del os.environ[name]
-    cluster.shown.update(access_key="NEWROOT", secret_key=new["CAIRN_ROOT_SECRET_KEY"])
-    former, cluster.keys = cluster.keys, {"CAIRN_ACCESS_KEY": "NEWROOT", "CAIRN_SECRET_KEY": new["CAIRN_ROOT_SECRET_KEY"]}
+    former, cluster.keys = cluster.keys, tuple(new.values())
     for _ in range(2):
         equal(cluster.s3().get("bucket", "none").status, 404, "the new keys at the gateway")
         equal(cluster.status()["buckets"], 1, "the new keys at the voter")
-        host, port = cluster.shown["gateways"][0].rpartition("/")[2].split(":")
-        equal(S3(host, int(port), former["CAIRN_ACCESS_KEY"], former["CAIRN_SECRET_KEY"]).get("bucket", "none").status, 403,
-              "the old keys at the gateway")
-        equal(S3(host, int(port), ann["access_key"], ann["secret_key"]).request("GET", "/").status, 200, "a user's keys")
+        equal(cluster.s3(*former).get("bucket", "none").status, 403, "the old keys at the gateway")
+        equal(cluster.s3(ann["access_key"], ann["secret_key"]).request("GET", "/").status, 200, "a user's keys")
         for name in ("voter1", "gateway1"):  # later starts need no environment
             cluster.tool("restart", name)
 
@@ -871,7 +679,7 @@ def a_clock_that_runs_away_is_told(_world):
 
 def runaway(cluster):
     """Long before its clients are refused."""
-    library = os.path.join(cluster.folder, "ahead.so")
+    library = os.path.join(cluster.base, "ahead.so")
     built = subprocess.run(["cc", "-shared", "-fPIC", "-x", "c", "-o", library, "-", "-ldl"], input=AHEAD, text=True,
                            capture_output=True, check=False)
     equal(built.returncode, 0, built.stderr)
@@ -886,11 +694,11 @@ def runaway(cluster):
         true(cluster.ready("gateway2"), "the gateway is not ready")
         off = until("status names a clock that is off", lambda: cluster.status()["clocks_off"])
         true(len(off) == 1 and off[0]["node"] == "gateway2" and 198 <= off[0]["seconds"] <= 202, f"clocks: {off}")
-        has(cluster.cli("status"), "gateway2 is", "status")
+        has(cluster.output("status"), "gateway2 is", "status")
         for name, words in (("gateway1", "ready\n"), ("gateway2", "ready\nclock: ")):
             with urllib.request.urlopen(f"http://{cluster.process(name)['admin']}/readyz", timeout=PATIENCE_SECONDS) as reply:
                 has(reply.read().decode(), words, f"/readyz of {name}")
-        equal(cluster.s3(1).make_bucket("bucket").status, 200, "it serves all the same")
+        equal(cluster.gateway_s3(1).make_bucket("bucket").status, 200, "it serves all the same")
     finally:
         gateway.terminate()
         equal(gateway.wait(60), 0, "end of the gateway")

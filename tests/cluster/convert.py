@@ -11,7 +11,7 @@ import shutil
 import signal
 import subprocess
 
-from tests.cluster.cluster import pattern
+from tests.cluster.cluster_world import pattern
 from tests.harness.paths import binary
 from tests.harness.ports import free_ports
 from tests.harness.s3http import S3

@@ -5,32 +5,27 @@
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
-import json
 import os
 import shutil
 import subprocess
 import time
 
-from tests.cluster.cluster import await_checks, check, fill, pattern, with_cluster
+from tests.cluster.cluster_world import await_checks, check, clean, fill, pattern, with_cluster
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
 
 
 def disks(cluster):
-    return {f"{disk['node']}:{disk['path']}": disk for disk in json.loads(cluster.cli("disk", "list", "--json"))["disks"]}
+    return {f"{disk['node']}:{disk['path']}": disk for disk in cluster.ask("disk", "list")["disks"]}
 
 
 def first_disk(cluster, node):
     return f"{node}:{cluster.process(node)['dirs'][0]}"
 
 
-def clean(cluster):
-    return '"clean": true' in cluster.try_cli("fsck", "--json").replace('"clean":true', '"clean": true')
-
-
 def shards_on(cluster, name):
     """A few extents may all have chosen the node's other disk: more are written until one has not."""
-    s3 = cluster.s3(0)
+    s3 = cluster.gateway_s3(0)
 
     def has_some():
         equal(s3.put("bucket", f"more/{time.monotonic()}", pattern("more", 1 << 20)).status, 200, "put")
@@ -50,19 +45,19 @@ def replaced(cluster):
     path = name.partition(":")[2]
     old = disks(cluster)[name]
     pid = cluster.process("node2")["pid"]
-    has(cluster.cli("disk", "replace", "--for", name, status=1), ["in service", "cairn disk drain"], "a disk that serves")
+    has(cluster.output("disk", "replace", "--for", name, status=1), ["in service", "cairn disk drain"], "a disk that serves")
     os.rename(path, path + ".lost")
     until("the disk is out of service", lambda: disks(cluster)[name]["state"] == "fenced")
-    has(cluster.cli("disk", "replace", "--for", name, status=1), "does not exist", "a path that is not there")
+    has(cluster.output("disk", "replace", "--for", name, status=1), "does not exist", "a path that is not there")
     os.mkdir(path)
     with open(os.path.join(path, "letter"), "w", encoding="utf-8") as file:
         file.write("not ours\n")
-    has(cluster.cli("disk", "replace", "--for", name, status=1), ["not empty", "letter"], "somebody else's directory")
+    has(cluster.output("disk", "replace", "--for", name, status=1), ["not empty", "letter"], "somebody else's directory")
     os.remove(os.path.join(path, "letter"))
-    dry = json.loads(cluster.cli("disk", "replace", "--for", old["id"][:8], "--dry-run", "--json"))
+    dry = cluster.ask("disk", "replace", "--for", old["id"][:8], "--dry-run")
     true(dry["dry_run"] and dry["shards_to_rebuild"] > 0 and dry["bytes_to_rebuild"] > 0, f"dry run: {dry}")
     equal((os.listdir(path), disks(cluster)[name]["state"]), ([], "fenced"), "after a dry run")
-    done = json.loads(cluster.cli("disk", "replace", "--for", name, "--json"))
+    done = cluster.ask("disk", "replace", "--for", name)
     equal((done["node"], done["path"], done["replaced"]), ("node2", path, old["id"]), "replace")
     cluster.await_disks(12)
     cluster.await_whole()
@@ -71,14 +66,14 @@ def replaced(cluster):
     until("shards on the new disk, as its node says once a second", lambda: disks(cluster)[name]["shards"] > 0)
     check(cluster, "a")
     # The old one at another path: never taken for one of the cluster's again.
-    has(cluster.cli("disk", "add", "node2", path + ".lost", status=1), ["replaced", "empty it"], "the replaced disk")
+    has(cluster.output("disk", "add", "node2", path + ".lost", status=1), ["replaced", "empty it"], "the replaced disk")
     # And a disk that is replaced at another path.
     other = first_disk(cluster, "node3")
     os.rename(other.partition(":")[2], other.partition(":")[2] + ".lost")
     until("the disk is out of service", lambda: disks(cluster)[other]["state"] == "fenced")
     fresh = other.partition(":")[2] + ".new"
     os.mkdir(fresh)
-    cluster.cli("disk", "replace", fresh, "--for", other)
+    cluster.output("disk", "replace", fresh, "--for", other)
     cluster.await_disks(12)
     cluster.await_whole()
     true(f"node3:{fresh}" in disks(cluster) and other not in disks(cluster), "the disk's new path")
@@ -100,43 +95,44 @@ def added(cluster):
         fill(cluster, name)
     cluster.await_whole()
     name = first_disk(cluster, "node1")
-    has(cluster.cli("explain", "bucket", "a70000"), name, "where a shard is, by node and path")
-    has(cluster.cli("disk", "drain", name, status=1), ["5 disks would be left", "add disks"], "the only place of each stripe")
-    has(cluster.cli("node", "drain", "node1", status=1), "5 disks would be left", "its node")
-    has(cluster.cli("disk", "drain", "0123456789", status=1), "there is no disk", "an unknown disk")
+    has(cluster.output("explain", "bucket", "a70000"), name, "where a shard is, by node and path")
+    has(cluster.output("disk", "drain", name, status=1), ["5 disks would be left", "add disks"], "the only place of each stripe")
+    has(cluster.output("node", "drain", "node1", status=1), "5 disks would be left", "its node")
+    has(cluster.output("disk", "drain", "0123456789", status=1), "there is no disk", "an unknown disk")
     fresh = os.path.join(os.path.dirname(name.partition(":")[2]), "fresh")
-    has(cluster.cli("disk", "add", "node1", fresh, status=1), "does not exist", "a path that is not there")
-    has(cluster.cli("disk", "add", "node1", name.partition(":")[2], status=1), "already", "a disk that it has")
+    has(cluster.output("disk", "add", "node1", fresh, status=1), "does not exist", "a path that is not there")
+    has(cluster.output("disk", "add", "node1", name.partition(":")[2], status=1), "already", "a disk that it has")
     os.mkdir(fresh)
-    has(cluster.cli("disk", "add", "nobody", fresh, status=1), "no storage node", "an unknown node")
+    has(cluster.output("disk", "add", "nobody", fresh, status=1), "no storage node", "an unknown node")
     # What adding would move is told before, changes nothing, and is what is moved.
-    cluster.cli("rebalance", "stop")
-    dry = json.loads(cluster.cli("disk", "add", "node1", fresh, "--dry-run", "--json"))
+    cluster.output("rebalance", "stop")
+    dry = cluster.ask("disk", "add", "node1", fresh, "--dry-run")
     true(dry["dry_run"] and dry["id"] is None and dry["bytes_to_move"] > 0, f"dry run: {dry}")
     equal((dry["failure_domains"]["breaks"], os.listdir(fresh), len(disks(cluster))), ([], [], 6), "after a dry run")
-    has(cluster.cli("disk", "add", "node1", fresh, "--dry-run"), ["would be in service", f"{dry['shards_to_move']} shards"], "a dry run")
-    has(cluster.cli("disk", "add", "node1", name.partition(":")[2], "--dry-run", status=1), "already", "a dry run with a disk that it has")
-    has(cluster.cli("disk", "add", "node1", fresh), ["is in service", "configuration"], "add")
+    has(cluster.output("disk", "add", "node1", fresh, "--dry-run"), ["would be in service", f"{dry['shards_to_move']} shards"], "a dry run")
+    has(cluster.output("disk", "add", "node1", name.partition(":")[2], "--dry-run", status=1), "already",
+        "a dry run with a disk that it has")
+    has(cluster.output("disk", "add", "node1", fresh), ["is in service", "configuration"], "add")
     cluster.await_disks(7)
-    until("what was foretold is planned", lambda: json.loads(cluster.cli("rebalance", "plan", "--json"))["shards_to_move"] ==
+    until("what was foretold is planned", lambda: cluster.ask("rebalance", "plan")["shards_to_move"] ==
           dry["shards_to_move"])
-    cluster.cli("rebalance", "start")
+    cluster.output("rebalance", "start")
     new = disks(cluster)[f"node1:{fresh}"]
     true(new["total_bytes"] > 0 and new["placement"] == "in", f"the new disk: {new}")
     # The old one goes: all that it has stands on the new one then.
-    dry = json.loads(cluster.cli("disk", "drain", name, "--dry-run", "--json"))
+    dry = cluster.ask("disk", "drain", name, "--dry-run")
     true(dry["dry_run"] and dry["shards_to_move"] > 0 and dry["bytes_to_move"] > 0, f"dry run: {dry}")
     equal(dry["failure_domains"]["breaks"], [], "the new disk is in the old one's node")
     equal(disks(cluster)[name]["placement"], "in", "after a dry run")
-    has(cluster.cli("disk", "remove", name, status=1), "cairn disk drain", "a disk with shards")
-    cluster.cli("disk", "drain", name)
+    has(cluster.output("disk", "remove", name, status=1), "cairn disk drain", "a disk with shards")
+    cluster.output("disk", "drain", name)
     equal(disks(cluster)[name]["placement"], "draining", "draining")
-    cluster.cli("disk", "in", name)
+    cluster.output("disk", "in", name)
     equal(disks(cluster)[name]["placement"], "in", "in again")
-    cluster.cli("disk", "drain", name)
+    cluster.output("disk", "drain", name)
     fill(cluster, "e")
     until("it can be removed", lambda: cluster.try_cli("disk", "remove", name, "--dry-run"))
-    cluster.cli("disk", "remove", name)
+    cluster.output("disk", "remove", name)
     true(name not in disks(cluster), "the removed disk is listed")
     cluster.await_whole()
     for prefix in "abcde":
@@ -172,13 +168,13 @@ def unmounted(cluster):
     name = f"node1:{paths['node1']}"
     cluster.await_log("voter1", "empty_disk_waits")
     until("the reason is told", lambda: disks(cluster)[name]["reason"])
-    has(cluster.log("node1"), f"dir_not_mounted path={paths['node1']}", "the node's log")
-    has(cluster.cli("status"), ["mount the disk", f"cairn disk replace --for {name}"], "what status says")
+    has(cluster.log_of("node1"), f"dir_not_mounted path={paths['node1']}", "the node's log")
+    has(cluster.output("status"), ["mount the disk", f"cairn disk replace --for {name}"], "what status says")
     fill(cluster, "b")
     await_checks(cluster.process("voter1")["admin"], "cairn_map_checks_total")
-    until("groups are planned", lambda: not json.loads(cluster.cli("rebalance", "status", "--json"))["planning"])
+    until("groups are planned", lambda: not cluster.ask("rebalance", "status")["planning"])
     equal({disk["id"] for disk in disks(cluster).values()}, {disk["id"] for disk in before.values()}, "the disks of the cluster")
-    equal(cluster.log("voter1").count("disk_taken_over"), 0, "disks taken over")
+    equal(cluster.log_of("voter1").count("disk_taken_over"), 0, "disks taken over")
     mount(paths["node1"])  # while the node runs
     until("the mounted disk is in service, without a restart", lambda: disks(cluster)[name]["state"] == "online")
     cluster.tool("stop", "node2")
@@ -196,9 +192,9 @@ def unmounted(cluster):
     # It was a new disk after all: it takes the places at a word, though the node has it in service already.
     name = f"node5:{unmount(cluster, 'node5')}"
     until("the reason is told", lambda: disks(cluster)[name]["reason"])
-    dry = json.loads(cluster.cli("disk", "replace", "--for", name, "--dry-run", "--json"))
+    dry = cluster.ask("disk", "replace", "--for", name, "--dry-run")
     true(dry["shards_to_rebuild"] > 0, f"a dry run: {dry}")
-    cluster.cli("disk", "replace", "--for", name)
+    cluster.output("disk", "replace", "--for", name)
     cluster.await_disks(6)
     cluster.await_whole()
     check(cluster, "a")
@@ -214,12 +210,12 @@ def taken_back(cluster):
     fill(cluster, "a")
     cluster.await_whole()
     before = disks(cluster)
-    cluster.cli("repair", "pause")
+    cluster.output("repair", "pause")
     paths = [unmount(cluster, node) for node in ("node1", "node2")]
-    until("both are replaced", lambda: cluster.log("voter1").count("disk_taken_over") == 2)
+    until("both are replaced", lambda: cluster.log_of("voter1").count("disk_taken_over") == 2)
     for path in paths:
         mount(path)
-    until("both are taken back", lambda: cluster.log("voter1").count("disk_taken_back") == 2)
+    until("both are taken back", lambda: cluster.log_of("voter1").count("disk_taken_back") == 2)
     cluster.await_disks(6)
     equal({name: disk["id"] for name, disk in disks(cluster).items()}, {name: disk["id"] for name, disk in before.items()}, "disks")
     cluster.await_map()
@@ -228,7 +224,7 @@ def taken_back(cluster):
     check(cluster, "a")
     for node in ("node3", "node4"):
         cluster.tool("start", node)
-    cluster.cli("repair", "resume")
+    cluster.output("repair", "resume")
     cluster.await_disks(6)
     cluster.await_whole()
     check(cluster, "a")
@@ -260,9 +256,9 @@ def swapped(cluster):
     cluster.tool("start", "node1")
     until("the dead disk is where the healthy one was", lambda: disks(cluster).get(f"node1:{second}", {}).get("id") == two)
     until("the healthy one serves", lambda: disks(cluster).get(f"node1:{first}", {}).get("state") == "online")
-    has(cluster.cli("disk", "replace", "--for", f"node1:{first}", status=1), "in service", "the healthy one")
+    has(cluster.output("disk", "replace", "--for", f"node1:{first}", status=1), "in service", "the healthy one")
     for dry_run in (["--dry-run"], []):
-        cluster.cli("disk", "replace", "--for", f"node1:{second}", *dry_run)
+        cluster.output("disk", "replace", "--for", f"node1:{second}", *dry_run)
     cluster.await_disks(12)
     cluster.await_whole()
     check(cluster, "a")

@@ -5,13 +5,11 @@
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
-import json
 import os
 import signal
 import time
 
-from tests.cluster.cluster import with_cluster
-from tests.cluster.voters import leader_of, voters_of
+from tests.cluster.cluster_world import leader_of, restart_with, voters_of, with_cluster
 from tests.harness.process import freeze
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.store_client import read_metric
@@ -21,20 +19,13 @@ PROCESSES = {"voters": 3, "nodes": 2, "disks": 1, "gateways": 2}
 ROUNDS = 90
 
 
-def restart_with(cluster, name, *options):
-    state = cluster.state()
-    next(process for process in state["processes"] if process["name"] == name)["options"] = list(options)
-    cluster.state_write(state)
-    cluster.tool("restart", name)
-
-
 def answered(cluster):
     return {voter["name"]: read_metric(voter["admin"], "cairn_metadata_follower_reads_total") for voter in voters_of(cluster)}
 
 
 def write_and_read(cluster):
     """Through gateway2 and gateway1. Returns how many reads each voter has answered as a follower."""
-    writer, reader, before = cluster.s3(1), cluster.s3(0), answered(cluster)
+    writer, reader, before = cluster.gateway_s3(1), cluster.gateway_s3(0), answered(cluster)
     for number in range(ROUNDS):
         equal(writer.put("bucket", "k", b"%d" % number).status, 200, "put")
         equal(reader.get("bucket", "k").body, b"%d" % number, "what was just written")
@@ -44,7 +35,7 @@ def write_and_read(cluster):
 def prepare(cluster):
     equal(cluster.s3().make_bucket("bucket").status, 200, "make bucket")
     until("the cluster has its level", lambda: cluster.status()["links"]["follower_reads"])
-    has(cluster.cli("status"), ["TLS 1.3 in user space", "reads by all voters"], "status")
+    has(cluster.output("status"), ["TLS 1.3 in user space", "reads by all voters"], "status")
 
 
 def spread(cluster):
@@ -53,11 +44,11 @@ def spread(cluster):
     restart_with(cluster, "gateway1", "--metadata-reads", "spread")
     until("a third of the reads at each follower", lambda: sorted(write_and_read(cluster).values()) == [0, ROUNDS // 3, ROUNDS // 3])
     follower = next(voter for voter in voters_of(cluster) if voter["name"] != leader_of(cluster)["name"])
-    reader, gateway = cluster.s3(0), cluster.process("gateway1")["admin"]
+    reader, gateway = cluster.gateway_s3(0), cluster.process("gateway1")["admin"]
     begun, before = time.monotonic(), read_metric(gateway, "cairn_metadata_follower_failures_total")
     freeze(follower["pid"])
     try:
-        equal(cluster.s3(1).put("bucket", "k", b"new").status, 200, "put")
+        equal(cluster.gateway_s3(1).put("bucket", "k", b"new").status, 200, "put")
         for _ in range(ROUNDS):
             equal(reader.get("bucket", "k").body, b"new", "get beside a follower that hangs")
         slow = read_metric(gateway, "cairn_metadata_follower_failures_total") - before
@@ -76,11 +67,11 @@ def near(cluster):
     cluster.tool("add", "metadata")
     restart_with(cluster, "voter4", "--zone", "far")
     restart_with(cluster, "gateway1", "--zone", "far")
-    equal({node["name"]: node["zone"] for node in json.loads(cluster.cli("node", "list", "--json"))["nodes"]}["voter4"], "far", "its zone")
+    equal({node["name"]: node["zone"] for node in cluster.ask("node", "list")["nodes"]}["voter4"], "far", "its zone")
     wanted = {"voter1": 0, "voter2": 0, "voter3": 0, "voter4": ROUNDS}
     until("all reads at the stand-by", lambda: write_and_read(cluster) == wanted)
     cluster.tool("kill", "voter4")
-    equal(cluster.s3(0).get("bucket", "k").status, 200, "get without it")
+    equal(cluster.gateway_s3(0).get("bucket", "k").status, 200, "get without it")
 
 
 def a_stand_by_answers_its_zone(_world):

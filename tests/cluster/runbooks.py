@@ -26,7 +26,7 @@ import subprocess
 import sys
 import threading
 
-from tests.cluster.cluster import pattern
+from tests.cluster.cluster_world import pattern
 from tests.harness.paths import binary
 from tests.harness.ports import free_ports
 from tests.harness.real_disks import RealDisk, offered

@@ -16,28 +16,11 @@ import subprocess
 import threading
 import time
 
-from tests.cluster.cluster import BINARY, Cluster, check, fill, with_cluster
+from tests.cluster.cluster_world import BINARY, check, fill, leader_of, metadata_list, voters_of, with_cluster
 from tests.harness import latency
 from tests.harness.ports import free_ports
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
-
-
-def metadata_list(cluster, admin):
-    """What the voter at that admin address says of the quorum; None: it does not answer."""
-    done = subprocess.run([BINARY, "metadata", "list", "--json", "--admin", admin], env=dict(os.environ, **cluster.keys),
-                          capture_output=True, text=True, timeout=60, check=False)
-    return json.loads(done.stdout) if done.returncode == 0 else None
-
-
-def voters_of(cluster):
-    return [p for p in cluster.state()["processes"] if p["role"] == "metadata"]
-
-
-def leader_of(cluster):
-    def leader():
-        return next((voter for voter in voters_of(cluster) if (metadata_list(cluster, voter["admin"]) or {}).get("leads")), None)
-    return until("a voter leads", leader)
 
 
 def is_running(pid):
@@ -99,7 +82,7 @@ def leaders(cluster):
         if way == signal.SIGSTOP:  # it takes connections and never answers: an operator who names all voters does not wait for it
             others = [one["admin"] for one in voters_of(cluster) if one["name"] != voter["name"]]
             shown = subprocess.run([BINARY, "metadata", "list", "--json", "--admin", ",".join([voter["admin"], *others])],
-                                   env=dict(os.environ, **cluster.keys), capture_output=True, text=True, timeout=120, check=False)
+                                   env=dict(os.environ, **cluster.key_variables), capture_output=True, text=True, timeout=120, check=False)
             equal(shown.returncode, 0, f"asked while {voter['name']} hangs: {shown.stderr}")
             os.kill(voter["pid"], signal.SIGCONT)
             until("the stopped one follows", lambda: not (metadata_list(cluster, voter["admin"]) or {"leads": True})["leads"])
@@ -109,7 +92,7 @@ def leaders(cluster):
         equal(writer.refused, [], f"{way.name}: refused writes")
         print(f"  {way.name}: longest wait for a write {writer.gap:.2f} s of {len(writer.acked)} writes")
     until("all voters are current", lambda: cluster.status()["metadata_replicas_behind"] == 0)
-    equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
+    equal(cluster.ask("fsck")["clean"], True, "fsck")
 
 
 def a_majority_is_away(_world):
@@ -130,7 +113,7 @@ def majorities(cluster):
     left = metadata_list(cluster, voters[0]["admin"])
     true(left is not None and not left["leads"], f"the voter that is left says who is there, and leads nobody: {left}")
     equal([m["role"] for m in left["members"]], ["voter"] * 3, "members")
-    has(cluster.cli("status", status=1), "the metadata has no leader", "status without a majority")
+    has(cluster.output("status", status=1), "the metadata has no leader", "status without a majority")
     cluster.tool("start", voters[1]["name"])
     # what lies on disks too, once the gateway's session is renewed
     until("get with two of three", lambda: all(s3.get("bucket", key).status == 200 for key in ("a100", "a70000")))
@@ -174,7 +157,7 @@ def recovery(cluster):
     equal(done.returncode, 0, f"recovery: {done.stderr}")
     for voter in lost:
         has(done.stdout, voter["name"], "the voters that are removed")
-    cluster.shown["admin"] = kept["admin"]
+    cluster.admin = kept["admin"]
     cluster.tool("start", kept["name"])
     until("it answers alone", lambda: cluster.s3().get("bucket", "a100").status == 200)
     until("the gateway has a new session", lambda: cluster.s3().put("bucket", "probe", bytes(300000)).status == 200)
@@ -182,19 +165,19 @@ def recovery(cluster):
     check(cluster, "a")
     fill(cluster, "b")
     ports = free_ports(2)
-    token = json.loads(cluster.cli("token", "create", "--role", "metadata", "--json"))["token"]
-    argv = [BINARY, "metadata", "--data", os.path.join(cluster.folder, "new"), "--name", "new", "--listen",
+    token = cluster.ask("token", "create", "--role", "metadata")["token"]
+    argv = [BINARY, "metadata", "--data", os.path.join(cluster.base, "new"), "--name", "new", "--listen",
             f"127.0.0.1:{ports[0]}", "--admin-listen", f"127.0.0.1:{ports[1]}", "--join", cluster.voter, "--token", token]
-    child = subprocess.Popen(argv, stdout=open(os.path.join(cluster.folder, "new.log"), "wb"), stderr=subprocess.STDOUT)
+    child = subprocess.Popen(argv, stdout=open(os.path.join(cluster.base, "new.log"), "wb"), stderr=subprocess.STDOUT)
     try:
         until("another voter", lambda: subprocess.run(
-            [BINARY, "metadata", "promote", "new", "--admin", kept["admin"]], env=dict(os.environ, **cluster.keys),
+            [BINARY, "metadata", "promote", "new", "--admin", kept["admin"]], env=dict(os.environ, **cluster.key_variables),
             capture_output=True, timeout=60, check=False).returncode == 0)
         cluster.tool("restart", kept["name"])  # what it has of the change is durable
         until("two voters", lambda: cluster.s3().get("bucket", "b100").status == 200)
         check(cluster, "b")
         until("all is whole", lambda: cluster.status()["degraded_stripes"] == 0 and not cluster.status()["needs_salvage"])
-        equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
+        equal(cluster.ask("fsck")["clean"], True, "fsck")
     finally:
         child.terminate()
         equal(child.wait(60), 0, "end of the new voter")
@@ -213,7 +196,7 @@ def answers(cluster):
                   ("durability",)):
         seen = []
         for address in addresses:
-            done = subprocess.run([BINARY, *words, "--json", "--admin", address], env=dict(os.environ, **cluster.keys),
+            done = subprocess.run([BINARY, *words, "--json", "--admin", address], env=dict(os.environ, **cluster.key_variables),
                                   capture_output=True, text=True, timeout=60, check=False)
             equal(done.returncode, 0, f"cairn {words} at {address}: {done.stderr}")
             seen.append(json.loads(done.stdout))
@@ -222,11 +205,11 @@ def answers(cluster):
             equal([one["degraded_stripes"] for one in seen], [0, 0, 0], "degraded stripes by each voter")
             true(all(one["state"] == "ok" for one in seen), f"state by each voter: {[one['state'] for one in seen]}")
     for address in addresses:
-        done = subprocess.run([BINARY, "fsck", "--json", "--admin", address], env=dict(os.environ, **cluster.keys),
+        done = subprocess.run([BINARY, "fsck", "--json", "--admin", address], env=dict(os.environ, **cluster.key_variables),
                               capture_output=True, text=True, timeout=120, check=False)
         equal((done.returncode, json.loads(done.stdout)["clean"]), (0, True), f"fsck at {address}: {done.stderr}")
         done = subprocess.run([BINARY, "explain", "bucket", "no such key", "--admin", address],
-                              env=dict(os.environ, **cluster.keys), capture_output=True, text=True, timeout=60, check=False)
+                              env=dict(os.environ, **cluster.key_variables), capture_output=True, text=True, timeout=60, check=False)
         equal(done.returncode, 1, "explain of what is not there")
         has(done.stderr, "no", f"why, from {address}")
 
@@ -244,8 +227,8 @@ def joins(cluster):
     children, admins = [], [first["admin"]]
     try:
         for number in range(2):
-            token = json.loads(cluster.cli("token", "create", "--role", "metadata", "--json"))["token"]
-            folder = os.path.join(cluster.folder, f"v{number + 2}")
+            token = cluster.ask("token", "create", "--role", "metadata")["token"]
+            folder = os.path.join(cluster.base, f"v{number + 2}")
             admins.append(f"127.0.0.1:{ports[2 * number + 1]}")
             argv = [BINARY, "metadata", "--data", folder, "--name", f"v{number + 2}", "--listen",
                     f"127.0.0.1:{ports[2 * number]}", "--admin-listen", admins[-1], "--join", cluster.voter, "--token", token]
@@ -255,14 +238,14 @@ def joins(cluster):
                 m["name"] for m in metadata_list(cluster, first["admin"])["members"]])
             member = [m for m in metadata_list(cluster, first["admin"])["members"] if m["name"] == f"v{number + 2}"][0]
             equal(member["role"], "stand-by", "role of one that has joined")
-            has(cluster.cli("metadata", "promote", "nobody", status=1), "no metadata process", "promoting nobody")
+            has(cluster.output("metadata", "promote", "nobody", status=1), "no metadata process", "promoting nobody")
             until("promote", lambda name=f"v{number + 2}": subprocess.run(
-                [BINARY, "metadata", "promote", name, "--admin", first["admin"]], env=dict(os.environ, **cluster.keys),
+                [BINARY, "metadata", "promote", name, "--admin", first["admin"]], env=dict(os.environ, **cluster.key_variables),
                 capture_output=True, timeout=60, check=False).returncode == 0)
         equal([m["role"] for m in metadata_list(cluster, first["admin"])["members"]], ["voter"] * 3, "three voters")
-        cluster.shown["admin"] = ",".join(admins)
+        cluster.admin = ",".join(admins)
         # The first one leaves for good: the two that came go on, the node's and gateway's next start finds them.
-        cluster.cli("metadata", "remove", first["name"])
+        cluster.output("metadata", "remove", first["name"])
         until("two voters", lambda: [m["role"] for m in (metadata_list(cluster, admins[1]) or {"members": []})[
             "members"]] == ["voter"] * 2)
         cluster.tool("kill", first["name"])
@@ -270,7 +253,7 @@ def joins(cluster):
         until("writes without the first voter", lambda: len(writer.acked) > before + 10)
         until("the gateway has noted where the voters are", lambda: all(
             cluster.voter not in open(path, encoding="utf-8").read() and f":{ports[2]}" in open(path, encoding="utf-8").read()
-            for path in glob.glob(os.path.join(cluster.folder, "c", "gateway1", "data", "identity"))))
+            for path in glob.glob(os.path.join(cluster.base, "c", "gateway1", "data", "identity"))))
         writer.stop()
         equal(writer.refused, [], "refused writes while voters came and went")
         cluster.tool("restart", "gateway1")

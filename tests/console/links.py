@@ -11,7 +11,7 @@ from unittest import mock
 
 import botocore.auth
 
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.console.console_client import ROOT, Console, fetch
 from tests.console.port import as_root, as_user, url_of
 from tests.harness.server_world import equal, has, run_cases, true

@@ -12,7 +12,7 @@ import signal
 import socket
 from pathlib import Path
 
-from tests.cluster.cluster import BINARY, with_cluster
+from tests.cluster.cluster_world import BINARY, with_cluster
 from tests.console.api_world import Admin, run_cases
 from tests.harness.process import freeze
 from tests.tenants.tenant_world import allow, equal, has, policy, until, user
@@ -118,7 +118,7 @@ def cluster_check(cluster):
     admin = next(voter for voter in voters if not voter.call("metadata")["leads"])
     until("both gateways are known", lambda: admin.call("traffic")["gateways"] == 2)
     equal(admin.call("audit")["searched"], 5, "gateways and voters")
-    views_check(admin, [cluster.s3(0), cluster.s3(1)])
+    views_check(admin, [cluster.gateway_s3(0), cluster.gateway_s3(1)])
     admin.call("groups", {"name": "analysts"})
     until("a follower's record is found", lambda: admin.call("audit", operation="/groups")["records"])
     gateway = next(row for row in processes if row["role"] == "gateway")
@@ -137,7 +137,7 @@ def views_of_a_cluster(world):
                        f'set -- "$@" --audit-file "{world.base}/audit$$.json";; esac\n'
                        f'exec "{BINARY}" "$@"\n')
     program.chmod(0o755)
-    with_cluster(cluster_check, nodes=3, voters=3, binary=str(program))
+    with_cluster(cluster_check, nodes=3, voters=3, program=str(program))
 
 
 if __name__ == "__main__":

@@ -18,7 +18,7 @@ from unittest import mock
 import botocore.auth
 
 from tests.caching.proxies import Nginx
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.console.console_client import ROOT, Console, fetch
 from tests.harness.ports import free_ports
 from tests.harness.server_world import equal, has, run_cases, true, until
@@ -395,7 +395,8 @@ def relay(world, cluster):
     root, voters = Console(first, cluster.shown).session(), ["voter1", "voter2", "voter3"]
     equal([root.s3("PUT", "/lake").status, root.s3("PUT", "/lake/a", bytes(1 << 20)).status], [200, 200], "S3")
     keys = json.loads(root.admin("users", {"name": "observer", "account": "root", "policy": "cairn/Observer"}).body)
-    records = [(name, line) for name in (*voters, "gateway1") for line in cluster.log(name).splitlines() if "path=/admin/v1/users " in line]
+    records = [(name, line) for name in (*voters, "gateway1") for line in cluster.log_of(name).splitlines()
+               if "path=/admin/v1/users " in line]
     (leader, record), = records
     has(record, "principal=arn:aws:iam::000000000000:root")
     observer = Console(second, keys).session()
@@ -413,8 +414,8 @@ def relay(world, cluster):
     until("the gateway prints the console's address", lambda: "web console" in by_hand.out)
     unknown = Console(second, dict(zip(("access_key", "secret_key"), own_root.values(), strict=True))).session()
     equal([unknown.admin("config").status, unknown.admin("status").status], [200, 403], "root keys that only the gateway accepts")
-    cluster.cli("policy", "put", "office", written(world, "office.json", policy(allow("cairn:IdentityWrite", Condition=OFFICE))))
-    cluster.cli("policy", "attach", "office", "--user", "observer")
+    cluster.output("policy", "put", "office", written(world, "office.json", policy(allow("cairn:IdentityWrite", Condition=OFFICE))))
+    cluster.output("policy", "attach", "office", "--user", "observer")
     observer = Console(second, keys).session()
     equal([observer.admin("users", {"name": "other"}, headers).status for headers in ({}, FROM_OFFICE)], [403, 200], "the client's address")
     equal(by_hand.stop(), 0, "exit status")

@@ -6,7 +6,7 @@
 import json
 import shutil
 
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.console.console_client import Console
 from tests.console.port import as_root
 from tests.harness import past_program
@@ -33,7 +33,7 @@ def newer_gateway(cluster):
         root = Console(cluster.shown["consoles"][0], cluster.shown).session()
         equal(root.s3("PUT", "/lake").status, 200, "S3")
         has(root.admin("status").body.decode(), "finish the upgrade")
-        cluster.cli("user", "create", "second", "--account", "root")
+        cluster.output("user", "create", "second", "--account", "root")
         attach = "AttachUserPolicy&UserName=second&PolicyArn=arn%3Aaws%3Aiam%3A%3Aaws%3Apolicy%2FAdministrator"
         has(root.iam(attach).body.decode(), "cairn/Administrator needs level 12")
         root.call("SignOut")
@@ -44,7 +44,7 @@ def newer_gateway(cluster):
 
 
 def an_older_leader_is_named_as_the_cause(_world):
-    with_cluster(newer_gateway, nodes=3, disks=1, gateways=1, binary=past_program.program_of(RELEASED))
+    with_cluster(newer_gateway, nodes=3, disks=1, gateways=1, program=past_program.program_of(RELEASED))
 
 
 if __name__ == "__main__":

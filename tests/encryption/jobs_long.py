@@ -12,7 +12,7 @@ import random
 import time
 
 from tests.backup.backup import Site, fsck_clean, metric, packed, salvaged
-from tests.cluster.cluster import fill, pattern, with_cluster
+from tests.cluster.cluster_world import fill, pattern, with_cluster
 from tests.encryption.jobs_world import begin, key_make, put, same, segment_bytes, shapes, smalls
 from tests.encryption.sse_world import MIB, PLAIN, S3_MODE, Mode, default_put, kms_modes, ok, told
 from tests.harness.inventories import configure, delivered
@@ -97,7 +97,7 @@ def in_a_cluster(_world):
     """Gateways do the work, and the voter that leads opens an inventory."""
     def test(cluster):
         def verb(*words):
-            return json.loads(cluster.cli(*words, "--json"))
+            return cluster.ask(*words)
         s3, kms = cluster.s3(), kms_modes(verb("kms", "key", "create")["arn"])[0]
         for bucket in ("bucket", "reports"):
             ok(s3.make_bucket(bucket), "make bucket")

@@ -3,7 +3,7 @@
 import hashlib
 import os
 
-from tests.cluster.cluster import pattern
+from tests.cluster.cluster_world import pattern
 from tests.encryption.sse_world import MIB, PROXIED, UNIT, Upload, b64, customer_mode, ok, told
 from tests.harness.server_world import equal
 from tests.jobs.jobs import ask

@@ -11,7 +11,7 @@ import os
 import signal
 import subprocess
 
-from tests.cluster.cluster import Cluster
+from tests.cluster.cluster_world import Cluster
 from tests.encryption.kms_world import complaint, file_of, get, kms_of, lake, metric, put, raw
 from tests.harness.process import freeze
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
@@ -295,13 +295,13 @@ def changes_hold_at_every_gateway(world):
             made = set(pool.map(lambda kms: kms.describe_key(KeyId="alias/aws/s3")["KeyMetadata"]["Arn"], [kms_of(one), kms_of(other)]))
         equal(len(made), 1, "default keys")
         has(put(other, "a", "reports"), "not found")
-        key = json.loads(cluster.cli("kms", "key", "create", "reports", "--json"))["id"]
+        key = cluster.ask("kms", "key", "create", "reports")["id"]
         equal([put(other, "a", "reports"), get(one, "a")], ["ok", "ok"], "a new key")
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             for change, wanted in ((lambda: raw(one, "RotateKeyOnDemand", {"KeyId": key}), "ok"),
                                    (lambda: kms_of(one).disable_key(KeyId=key), "is disabled"),
-                                   (lambda: cluster.cli("kms", "key", "enable", key), "ok"),
-                                   (lambda: cluster.cli("kms", "key", "schedule-delete", key), "pending deletion")):
+                                   (lambda: cluster.output("kms", "key", "enable", key), "ok"),
+                                   (lambda: cluster.output("kms", "key", "schedule-delete", key), "pending deletion")):
                 under_way = pool.submit(change)
                 while not under_way.done():  # so that the other gateway has the record in memory
                     put(one, "a", key)
@@ -309,12 +309,12 @@ def changes_hold_at_every_gateway(world):
                     true(said == "ok" or "is disabled" in said or "pending deletion" in said, said)
                 under_way.result()
                 has(get(other, "a"), wanted)
-        equal(json.loads(cluster.cli("kms", "cluster-key", "rotate", "--json")), {"generation": 2}, "the cluster key")
+        equal(cluster.ask("kms", "cluster-key", "rotate"), {"generation": 2}, "the cluster key")
         other.s3.put_object(Bucket="lake", Key="late", Body=b"late", ServerSideEncryption="AES256")
         equal([get(other, "early"), get(one, "late")], ["ok", "ok"], "both generations")
+        cluster.stop()  # It fails if a process does not end.
     finally:
-        left = cluster.close()
-    equal(left, "", "processes that did not end")
+        cluster.close()
 
 
 def a_stand_by_has_the_keys(world):

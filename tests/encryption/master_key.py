@@ -20,8 +20,7 @@ import threading
 import urllib.parse
 from pathlib import Path
 
-from tests.cluster.cluster import BINARY, with_cluster  # isort: skip
-from tests.cluster.voters import leader_of, metadata_list, voters_of  # isort: skip
+from tests.cluster.cluster_world import BINARY, leader_of, metadata_list, voters_of, with_cluster  # isort: skip
 from tests.encryption.open_credentials import Locked, key_of_file, open_credentials
 from tests.encryption.sse_world import PROXIED, SSE, customer
 from tests.encryption.transit_mock import TransitMock
@@ -353,16 +352,16 @@ def words_of(voter):
 def options_set(cluster, name, *options):
     state = cluster.state()
     next(process for process in state["processes"] if process["name"] == name)["options"] = list(options)
-    Path(cluster.folder, "c", "cluster.json").write_text(json.dumps(state))
+    Path(cluster.base, "c", "cluster.json").write_text(json.dumps(state))
 
 
 def split(cluster):
     """Returns the recovery file, and what it holds."""
     datas = [voter["data"] for voter in voters_of(cluster)]
-    recovery, credentials = os.path.join(cluster.folder, "recovery"), opens(datas[:1])
+    recovery, credentials = os.path.join(cluster.base, "recovery"), opens(datas[:1])
     has(cluster.status()["master_key"]["advice"], ["cairn recovery export", "cairn master-key split"], "what status asks for")
     equal(run("credentials", "--export", recovery, datas[0]).returncode, 0, "export")
-    has(cluster.cli("master-key", "split", recovery), "any 2 of 3 voters", "split")
+    has(cluster.output("master-key", "split", recovery), "any 2 of 3 voters", "split")
     until("no voter has them in clear", lambda: all(seals(data) for data in datas))
     return recovery, credentials
 
@@ -393,9 +392,9 @@ def voters_share_it(world):
         for options in (("--recovery-file", recovery), ()):
             options_set(cluster, voters[0]["name"], *options)
             cluster.tool("restart", voters[0]["name"])
-            cluster.shown["admin"] = voters[0]["admin"]
+            cluster.admin = voters[0]["admin"]
             until("it answers", lambda: cluster.try_cli("status"))
-        has(cluster.cli("status"), "the only voter's disk reveals", "status")
+        has(cluster.output("status"), "the only voter's disk reveals", "status")
     with_cluster(case, nodes=3, disks=1, gateways=1, voters=3)
 
 
@@ -405,7 +404,7 @@ def split_is_cut_short(world, name, doomed):
         fill(cluster.s3())
         voters = voters_of(cluster)
         names, datas = [voter["name"] for voter in voters], [voter["data"] for voter in voters]
-        recovery, credentials = os.path.join(cluster.folder, "recovery"), opens(datas[:1])
+        recovery, credentials = os.path.join(cluster.base, "recovery"), opens(datas[:1])
         equal(run("credentials", "--export", recovery, datas[0]).returncode, 0, "export")
         for number in doomed:
             cluster.tool("kill", names[number])
@@ -443,17 +442,17 @@ def shares_follow_the_voters(_world):
     def case(cluster):
         recovery, credentials = split(cluster)
         Path(recovery + ".damaged").write_text(Path(recovery).read_text().replace("cluster_secret=", "cluster_secret=0"))
-        has(cluster.cli("master-key", "split", recovery + ".damaged", status=1), "damaged", "a damaged recovery file")
+        has(cluster.output("master-key", "split", recovery + ".damaged", status=1), "damaged", "a damaged recovery file")
         leader = leader_of(cluster)
         gone, other = [voter for voter in voters_of(cluster) if voter["name"] != leader["name"]]
-        cluster.shown["admin"] = leader["admin"]
+        cluster.admin = leader["admin"]
         cluster.tool("kill", gone["name"])
-        has(cluster.cli("master-key", "rotate", status=1), "2 of 3 voters answer", "a rotation without it")
+        has(cluster.output("master-key", "rotate", status=1), "2 of 3 voters answer", "a rotation without it")
         cluster.tool("add", "metadata")
         new = voters_of(cluster)[-1]
         until("the new one is a member", lambda: len(metadata_list(cluster, leader["admin"])["members"]) == 4)
         until("it is promoted", lambda: cluster.try_cli("metadata", "promote", new["name"]))
-        cluster.cli("metadata", "remove", gone["name"])
+        cluster.output("metadata", "remove", gone["name"])
         datas = [leader["data"], other["data"], new["data"]]
         until("new shares", lambda: [cluster.status()["master_key"][name] for name in ("holders", "settled")] == [3, True]
               and seals(leader["data"], "shares")[0][1] != seals(gone["data"], "shares")[0][1])
@@ -461,7 +460,7 @@ def shares_follow_the_voters(_world):
         equal([opens([gone["data"], data]) for data in datas], [None] * 3, "the removed voter and one other")
         equal(telling(new["data"], forms_of(credentials)), [], "files of the new voter with a secret")
         before = cluster.status()["master_key"]["id"]
-        true(json.loads(cluster.cli("master-key", "rotate", "--json"))["id"] != before, "the key stayed")
+        true(cluster.ask("master-key", "rotate")["id"] != before, "the key stayed")
     with_cluster(case, nodes=3, disks=1, gateways=1, voters=3)
 
 

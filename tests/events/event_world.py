@@ -5,7 +5,7 @@ import threading
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.cluster.voters import leader_of
+from tests.cluster.cluster_world import leader_of
 from tests.harness.ports import free_port
 from tests.harness.server_world import equal, true
 from tests.harness.waiting import until
@@ -84,7 +84,7 @@ def storm(cluster, bucket, writes, writers=8, keys_each=25):
     written = {}
 
     def write(writer, numbers):
-        s3 = cluster.s3(1)
+        s3 = cluster.gateway_s3(1)
         for number in numbers:
             key = f"w{writer}/key {number % keys_each}"
             answer = s3.put(bucket, key, b"x")
@@ -121,13 +121,13 @@ def arrivals_check(messages, written):
 
 
 def target_shown(cluster, name):
-    return next(row for row in json.loads(cluster.cli("target", "list", "--json"))["targets"] if row["name"] == name)
+    return next(row for row in cluster.ask("target", "list")["targets"] if row["name"] == name)
 
 
 def through_faults(cluster, name, receiver, words, writes=10000):
     """The receiver is down during all writes; the leader changes; the gateway that delivers is killed when it has begun to."""
-    arn = json.loads(cluster.cli("target", "add", name, *words, "--json"))["arn"]
-    bucket, s3 = f"storm-{name}", cluster.s3(1)
+    arn = cluster.ask("target", "add", name, *words)["arn"]
+    bucket, s3 = f"storm-{name}", cluster.gateway_s3(1)
     equal(s3.make_bucket(bucket).status, 200, "make bucket")
     versioning = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
     equal(s3.request("PUT", f"/{bucket}", "versioning=", versioning).status, 200, "versioning")

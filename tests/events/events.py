@@ -16,7 +16,7 @@ import socket
 import threading
 import time
 
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.events.event_world import Hook, configure, key_of, records_of, rule, through_faults
 from tests.harness.s3http import md5_base64
 from tests.harness.server_world import equal, has, run_cases, true

@@ -8,7 +8,7 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files, CAIRN_WRIT
 import functools
 import os
 
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.events.brokers import BROKERS, Amqp, Kafka, Mqtt, Nats, Postgresql
 from tests.events.event_world import Hook, configure, key_of, records_of, rule, through_faults
 from tests.harness.conda import programs

@@ -9,6 +9,7 @@ import signal
 import struct
 import subprocess
 import sys
+import tempfile
 
 from tests.harness import scratch
 from tests.harness.counter import Counter, NeedsPrivilege, Skip, choose, equal, true  # noqa: F401
@@ -123,8 +124,9 @@ class Up(StoreClient):
 
 
 class World:
-    def __init__(self):
-        self.base = scratch.make("cairn-server-test-")
+    def __init__(self, below=None):
+        """`below` is the parent of its folder, for a benchmark that measures a certain file system."""
+        self.base = os.path.abspath(tempfile.mkdtemp(dir=below)) if below else scratch.make("cairn-server-test-")
         os.chmod(self.base, 0o755)
         self.running, self.count, self.keys = [], 0, (None, None)
         self.cleanup, self.names = contextlib.ExitStack(), collections.Counter()

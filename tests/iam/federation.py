@@ -19,7 +19,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.harness.paths import binary
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -331,13 +331,14 @@ def every_gateway_goes_by_the_provider(_world):
     def case(cluster):
         here, there = (int(url.rpartition(":")[2]) for url in cluster.shown["gateways"])
         issuer = MockIssuer()
-        cluster.cli("idp", "add", "mock", "oidc", issuer.url, f"client-id={CLIENT}")
-        cluster.cli("idp", "attach", "mock", "readwrite", "--user", "ann")
-        has(cluster.cli("idp", "test", "mock") + cluster.cli("idp", "show", "mock"), ["'p256'", "user ann has the policies: readwrite"])
+        cluster.output("idp", "add", "mock", "oidc", issuer.url, f"client-id={CLIENT}")
+        cluster.output("idp", "attach", "mock", "readwrite", "--user", "ann")
+        has(cluster.output("idp", "test", "mock") + cluster.output("idp", "show", "mock"),
+            ["'p256'", "user ann has the policies: readwrite"])
         for words in (("session", "revoke", "--subject", "ann"), ("idp", "remove", "mock")):
             ann = Caller(there, sts(here, "AssumeRoleWithWebIdentity", WebIdentityToken=issuer.token()))
             equal(outcome(ann.s3.list_buckets), "ok", "keys of the other gateway")
-            cluster.cli(*words)
+            cluster.output(*words)
             true(outcome(ann.s3.list_buckets) != "ok", f"keys after {words}")
     with_cluster(case, nodes=3, disks=1, gateways=2)
 

@@ -11,7 +11,7 @@ import random
 import re
 import time
 
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -298,10 +298,10 @@ def a_key_is_known_at_every_gateway(_world):
 
 def gateways(cluster):
     def verb(*words):
-        return json.loads(cluster.cli(*words, "--json"))
+        return cluster.ask(*words)
 
     def clients(shown):
-        found = [cluster.s3(0), cluster.s3(1)]
+        found = [cluster.gateway_s3(0), cluster.gateway_s3(1)]
         for s3 in found:
             s3.access, s3.secret = shown["access_key"], shown["secret_key"]
         return found
@@ -323,7 +323,7 @@ def gateways(cluster):
     cluster.tool("start", "voter1")
     cluster.await_whole()
     equal(status_of(s3s[0]), (403, "InvalidAccessKeyId"), "an unknown key")
-    equal(holding(cluster.folder, [s3s[0].secret]), [], "files with a secret")
+    equal(holding(cluster.base, [s3s[0].secret]), [], "files with a secret")
 
 
 CASES = {case.__name__: case for case in (

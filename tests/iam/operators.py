@@ -9,7 +9,7 @@ import re
 import subprocess
 import time
 
-from tests.cluster.cluster import Cluster
+from tests.cluster.cluster_world import Cluster
 from tests.harness.conda import programs
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
@@ -223,15 +223,14 @@ def service_accounts_with_mc(world):
 def in_a_cluster(world):
     cluster = Cluster(nodes=3, disks=1, gateways=2)
     try:
-        made = json.loads(cluster.cli("user", "create", "pat", "--account", "root", "--policy", "cairn/OnCall", "--json"))
-        pat = Caller(cluster.s3(0).port, made)
+        made = cluster.ask("user", "create", "pat", "--account", "root", "--policy", "cairn/OnCall")
+        pat = Caller(cluster.gateway_s3(0).port, made)
         session = pat.session(pat.sts.get_session_token())
-        gateways = [session.at(cluster.s3(number).port) for number in (0, 1)]
+        gateways = [session.at(cluster.gateway_s3(number).port) for number in (0, 1)]
         equal([outcome(at.sts.get_caller_identity) for at in gateways], ["ok"] * 2, "before")
-        cluster.keys = keys_of(session)  # a voter knows him
-        cluster.cli("session", "revoke", "--user", "pat")
+        cluster.run("session", "revoke", "--user", "pat", env=keys_of(session))  # a voter knows him
         equal([outcome(at.sts.get_caller_identity) for at in gateways], ["InvalidClientTokenId"] * 2, "when the verb has returned")
-        cluster.cli("status", status=1)
+        cluster.run("status", status=1, env=keys_of(session))
     finally:
         cluster.close()
 

@@ -6,7 +6,7 @@
 import json
 import time
 
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.harness.server_world import equal, run_cases, true
 from tests.iam.iam_world import Caller, account_of, allow, member, outcome, policy, root_of, tags, tenant, trust
 

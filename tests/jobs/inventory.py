@@ -15,7 +15,7 @@ import re
 import signal
 import time
 
-from tests.cluster.cluster import await_checks, await_idle_job_worker, with_cluster
+from tests.cluster.cluster_world import await_checks, await_idle_job_worker, with_cluster
 from tests.harness.inventories import (FIELDS, ODD_KEYS, configuration, configure, csv_rows, delivered, document_put, every_kind,
                                        rows_wanted, same_rows)
 from tests.harness.past_program import program_of
@@ -234,7 +234,7 @@ def begun(s3, name):
 
 
 def job_of(cluster, name):
-    jobs = json.loads(cluster.cli("job", "list", "--json"))["jobs"]
+    jobs = cluster.ask("job", "list")["jobs"]
     return next((job for job in jobs if job["kind"] == "inventory" and job["target"]["prefix"] == f"bucket/{name}/"), {})
 
 
@@ -274,7 +274,7 @@ def in_cluster(cluster):
     key, manifest, files = delivered(s3, f"bucket/{name}/")
     equal(sorted(row["Key"] for row in csv_rows(manifest, files)), names, "keys")
     true(set(first) < set(files), f"{first} are not among {list(files)}")
-    job = json.loads(cluster.cli("batch", "delete", "--from", f"s3://reports/{key}", "--dry-run", "--json"))
+    job = cluster.ask("batch", "delete", "--from", f"s3://reports/{key}", "--dry-run")
     equal(counts(job), ("done", len(names), {}), "as the list of a batch")
 
 

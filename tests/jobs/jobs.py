@@ -13,8 +13,7 @@ import threading
 import time
 import urllib.parse
 
-from tests.cluster.cluster import await_idle_job_worker, pattern, with_cluster
-from tests.cluster.voters import leader_of
+from tests.cluster.cluster_world import await_idle_job_worker, leader_of, pattern, with_cluster
 from tests.harness.s3http import S3, md5_base64
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -421,13 +420,13 @@ def in_cluster(cluster):
     versioned(s3, "copies")
     names = sorted(f"{number % 7}/{number:05}" for number in range(5 * PAGE))
     fill(cluster.s3, "bucket", names)
-    job = json.loads(cluster.cli("batch", "tag", "--from", "s3://bucket", "--tags", "a=1", "--report", "s3://copies/report", "--wait",
+    job = json.loads(cluster.output("batch", "tag", "--from", "s3://bucket", "--tags", "a=1", "--report", "s3://copies/report", "--wait",
                                  "--json"))
     equal(report_lines(s3, job), [f"bucket,{name},null,done" for name in names], "report of a job in ranges")
     true(len({key.rpartition("/")[2][:2] for key in s3.list_all("copies", job["report"]["prefix"] + "results/")}) > 1, "it had one range")
-    before = json.loads(cluster.cli("bucket", "show", "copies", "--json"))["objects"]
+    before = cluster.ask("bucket", "show", "copies")["objects"]
 
-    number = str(json.loads(cluster.cli("batch", "copy", "--from", "s3://bucket", "--to", "s3://copies/c/", "--rate", "500",
+    number = str(json.loads(cluster.output("batch", "copy", "--from", "s3://bucket", "--to", "s3://copies/c/", "--rate", "500",
                                         "--json"))["id"])
     until("it has begun", lambda: shown_in(cluster, number)["done"] > 0)
     worker = shown_in(cluster, number)["ranges"][0]["worker"]
@@ -441,8 +440,8 @@ def in_cluster(cluster):
     cluster.tool("start", leader)
     s3 = cluster.s3()
     equal((counts(job), s3.list_all("copies", "c/")), (("done", len(names), {}), [f"c/{name}" for name in names]), "copies")
-    equal(json.loads(cluster.cli("bucket", "show", "copies", "--json"))["objects"], before + len(names), "versions")
-    equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
+    equal(cluster.ask("bucket", "show", "copies")["objects"], before + len(names), "versions")
+    equal(cluster.ask("fsck")["clean"], True, "fsck")
 
 
 if __name__ == "__main__":

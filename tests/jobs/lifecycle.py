@@ -14,8 +14,7 @@ import subprocess
 import time
 from unittest import mock
 
-from tests.cluster.cluster import await_checks, await_idle_job_worker, pattern, with_cluster
-from tests.cluster.voters import leader_of, voters_of
+from tests.cluster.cluster_world import await_checks, await_idle_job_worker, leader_of, pattern, voters_of, with_cluster
 from tests.harness.past_program import program_of
 from tests.harness.s3http import S3, md5_base64
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
@@ -307,8 +306,8 @@ def agreed(cluster, ahead):
     s3 = cluster.s3()
     equal((s3.make_bucket("bucket").status, s3.put("bucket", "k", b"x").status), (200, 200), "put")
     rules_put(s3, "bucket", rule("r", expires(2)))
-    cluster.cli("lifecycle", "start", "bucket")
-    until("the day is known", lambda: json.loads(cluster.cli("bucket", "show", "bucket", "--json"))["lifecycle_rules"]["pass_ended"])
+    cluster.output("lifecycle", "start", "bucket")
+    until("the day is known", lambda: cluster.ask("bucket", "show", "bucket")["lifecycle_rules"]["pass_ended"])
     first, second, third = [voter["name"] for voter in voters_of(cluster)]
 
     def restart(name, env=()):
@@ -324,13 +323,13 @@ def agreed(cluster, ahead):
         raise AssertionError(f"never {what}")
 
     restart(first, ahead)
-    leads_in_the_end("the day waits", lambda: "lifecycle_day_waits" in cluster.log(first), [second, third])
+    leads_in_the_end("the day waits", lambda: "lifecycle_day_waits" in cluster.log_of(first), [second, third])
     until("the leader has planned its jobs", lambda: read_metric(cluster.process(first)["admin"], "cairn_job_planner_rounds_total"))
     await_idle_job_worker(cluster.process("gateway1")["admin"])
     equal(keys(s3, "bucket"), ["k"], "objects")
     restart(second, ahead)
     leads_in_the_end("the object has gone", lambda: s3.get("bucket", "k").status == 404, [third])
-    has(cluster.log(first) + cluster.log(second), "lifecycle_day_agreed", "log")
+    has(cluster.log_of(first) + cluster.log_of(second), "lifecycle_day_agreed", "log")
 
 
 def asleep_after_an_upgrade(world):

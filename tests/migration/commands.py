@@ -10,7 +10,7 @@ import json
 import os
 import zipfile
 
-from tests.cluster.cluster import BINARY
+from tests.cluster.cluster_world import BINARY
 from tests.harness.past_program import program_of
 from tests.harness.ports import free_port
 from tests.harness.s3http import S3
@@ -446,10 +446,10 @@ def all_starts_are_refused(world, source, target, cause):
 
 def an_unfinished_upgrade_refuses(world):
     source, target = connected(world, "photos", target_type=lambda world: ClusterTarget(
-        world, binary=program_of(RELEASED), voters=1, nodes=3, gateways=1))
+        world, program=program_of(RELEASED), voters=1, nodes=3, gateways=1))
     voter, *others = (process["name"] for process in target.cluster.state()["processes"])
     target.cluster.tool("restart", voter, "--binary", BINARY)
-    target.cluster.cli("status", "--wait", "60s")
+    target.cluster.output("status", "--wait", "60s")
     all_starts_are_refused(world, source, target, "need level 11")
     for name in others:
         target.cluster.tool("restart", name, "--binary", BINARY)

@@ -19,7 +19,7 @@ import threading
 import botocore.exceptions
 import botocore.handlers
 
-from tests.cluster.cluster import Cluster
+from tests.cluster.cluster_world import Cluster
 from tests.harness.conda import programs
 from tests.harness.ports import free_port
 from tests.harness.process import kill_group, run
@@ -186,7 +186,7 @@ class ClusterTarget(TargetCommands):
         self.world, self.cluster = world, Cluster(**{"nodes": 4, "disks": 1, "voters": 3, **shape})
         world.cleanup.callback(self.cluster.close)
         shown = self.cluster.shown
-        self.keys, self.admin, self.url = (shown["access_key"], shown["secret_key"]), shown["admin"], shown["gateways"][0]
+        self.keys, self.admin, self.url = self.cluster.keys, self.cluster.admin, self.cluster.url
         self.ports = [int(url.rpartition(":")[2]) for url in shown["gateways"]]
         self.port, self.s3 = self.ports[0], client(self.ports[0], *self.keys)
 

@@ -14,7 +14,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.cluster.voters import leader_of
+from tests.cluster.cluster_world import leader_of
 from tests.harness.counter import Counter
 from tests.harness.process import fill_tree, need, run
 from tests.harness.s3http import S3

@@ -15,7 +15,7 @@ import boto3
 import botocore.config
 import botocore.exceptions
 
-from tests.cluster.cluster import BINARY
+from tests.cluster.cluster_world import BINARY
 from tests.harness.past_program import program_of
 from tests.harness.server_world import NeedsPrivilege, run_cases
 from tests.migration.bucket_comparison import assert_equals_model
@@ -128,14 +128,14 @@ def a_served_key_counts_in_a_cluster(world):
 
 
 def a_rolling_upgrade_claims_no_more_than_it_checks(world):
-    target = ClusterTarget(world, binary=program_of("5b02ddc"), voters=1, nodes=3, gateways=1)
+    target = ClusterTarget(world, program=program_of("5b02ddc"), voters=1, nodes=3, gateways=1)
     source = MockSource(world, [Version("key", [b"text"])])
     voter, *nodes, gateway = (process["name"] for process in target.cluster.state()["processes"])
 
     def upgrade(*names):
         for name in names:
             target.cluster.tool("restart", name, "--binary", BINARY)
-        target.cluster.cli("status", "--wait", "60s")
+        target.cluster.output("status", "--wait", "60s")
 
     upgrade(voter)
     target.connect(source)

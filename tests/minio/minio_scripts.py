@@ -12,7 +12,7 @@ import os
 import subprocess
 import zipfile
 
-from tests.cluster.cluster import Cluster
+from tests.cluster.cluster_world import Cluster
 from tests.events.event_world import Hook, configure, key_of, rule
 from tests.harness.conda import programs
 from tests.harness.past_program import program_of
@@ -303,11 +303,11 @@ def a_cluster_has_the_mode_and_read_events(world):
         os.chmod(wrapper, 0o755)
         cluster.tool("restart", "gateway1", "--binary", wrapper)
         cluster.tool("restart", "gateway2")  # without the option
-        gateways = [cluster.s3(number) for number in (0, 1)]
+        gateways = [cluster.gateway_s3(number) for number in (0, 1)]
         gateways[0].make_bucket("bucket")
         gateways[0].put("bucket", "k", bytes(3 << 20))
         equal([cluster.status()["compat"], *(preflight(s3, "/bucket/k")[0] for s3 in gateways)], ["minio", 200, 200], "the mode")
-        cluster.cli("target", "add", "hook", "webhook", hook.url)
+        cluster.output("target", "add", "hook", "webhook", hook.url)
         equal(configure(gateways[0], "bucket", rule(ARN, "ObjectAccessed:*")).status, 200, "the rule")
         asked = {s3.get("bucket", "k").headers["x-amz-request-id"] for s3 in gateways * 2}
         equal({record["responseElements"]["x-amz-request-id"] for record in hook.records(4)}, asked, "events")
@@ -316,7 +316,7 @@ def a_cluster_has_the_mode_and_read_events(world):
 
 
 def a_mixed_cluster_refuses_the_new_forms(_):
-    cluster = Cluster(nodes=3, disks=1, gateways=1, binary=program_of("34b47c5"))
+    cluster = Cluster(nodes=3, disks=1, gateways=1, program=program_of("34b47c5"))
     try:
         cluster.tool("restart", "gateway1", "--binary", binary())
         s3 = cluster.s3()

@@ -14,7 +14,7 @@ import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.events.event_world import Hook
 from tests.harness.ports import free_port
 from tests.harness.s3http import S3, md5_base64
@@ -324,13 +324,14 @@ def what_is_lost_is_told(world):
 def each_gateway_delivers_its_lines(_world):
     def run(cluster):
         for bucket in ("bucket", "logs"):
-            ok(cluster.s3(0).make_bucket(bucket))
-        ok(log_to(cluster.s3(0), "bucket"))
-        ids = [ok(cluster.s3(number % 2).put("bucket", f"{number}", b"x")).headers["x-amz-request-id"] for number in range(400)]
+            ok(cluster.gateway_s3(0).make_bucket(bucket))
+        ok(log_to(cluster.gateway_s3(0), "bucket"))
+        ids = [ok(cluster.gateway_s3(number % 2).put("bucket", f"{number}", b"x")).headers["x-amz-request-id"] for number in range(400)]
         for name in ("gateway1", "gateway2"):
             cluster.tool("stop", name)
             cluster.tool("start", name)
-        equal((len(cluster.s3(0).list_all("logs")), sorted(line["id"] for line in lines_of(cluster.s3(0)))), (2, sorted(ids)), "files and lines")
+        equal((len(cluster.gateway_s3(0).list_all("logs")), sorted(line["id"] for line in lines_of(cluster.gateway_s3(0)))),
+              (2, sorted(ids)), "files and lines")
 
     with_cluster(run, nodes=3, disks=1, voters=1)
 

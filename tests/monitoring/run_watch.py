@@ -19,8 +19,7 @@ import signal
 import subprocess
 import time
 
-from tests.cluster.cluster import Cluster
-from tests.cluster.voters import leader_of
+from tests.cluster.cluster_world import Cluster, leader_of
 from tests.events.event_world import Hook, configure, rule
 from tests.harness import past_program
 from tests.harness.cluster_store import Machines
@@ -56,7 +55,7 @@ def admin(up):
 
 
 def processes(cluster):
-    return json.loads(read(cluster.folder, "c", "cluster.json"))["processes"]
+    return json.loads(read(cluster.base, "c", "cluster.json"))["processes"]
 
 
 def admins(cluster):
@@ -70,10 +69,10 @@ def cluster_of(options=None, **sizes):
     try:
         if options:
             cluster.tool("down")
-            state = json.loads(read(cluster.folder, "c", "cluster.json"))
+            state = json.loads(read(cluster.base, "c", "cluster.json"))
             for process in state["processes"]:
                 process["options"] = options.get(process["role"], [])
-            write(os.path.join(cluster.folder, "c", "cluster.json"), json.dumps(state))
+            write(os.path.join(cluster.base, "c", "cluster.json"), json.dumps(state))
             cluster.tool("up")
         yield cluster
     finally:
@@ -128,8 +127,8 @@ def a_quiet_night(world):
     far, alone, near = (Store(world, name, *voter) for name in ("far", "alone", "near"))
     with cluster_of({"metadata": voter, "gateway": named}, nodes=3, gateways=2) as cluster:
         def of_cluster(*words):
-            return json.loads(cluster.cli(*words, "--json"))
-        stores = {"main": (of_cluster, cluster.shown["gateways"], tuple(cluster.keys.values()), far),
+            return cluster.ask(*words)
+        stores = {"main": (of_cluster, cluster.shown["gateways"], cluster.keys, far),
                   "alone": (alone.verb, [alone.url], alone.keys, near)}
         with Prometheus(world, main=admins(cluster), alone=admin(alone.up), far=admin(far.up)) as prometheus:
             anns = []

@@ -10,7 +10,7 @@ import shlex
 import subprocess
 import threading
 
-from tests.cluster.cluster import BINARY, with_cluster
+from tests.cluster.cluster_world import BINARY, with_cluster
 from tests.harness.ports import free_ports
 from tests.harness.process import need
 from tests.harness.server_world import equal, has, run_cases, true
@@ -41,11 +41,11 @@ def reads_go_on(s3, ended):
 
 def watched(cluster):
     addresses = ",".join(cluster.process(name)["admin"] for name in ("gateway1", "voter1"))
-    command, env = [BINARY, "top", "--interval", "1s", "--admin", addresses], dict(os.environ, **cluster.keys)
+    command, env = [BINARY, "top", "--interval", "1s", "--admin", addresses], dict(os.environ, **cluster.key_variables)
     s3, ended = cluster.s3(), threading.Event()
     equal((s3.make_bucket("bucket").status, s3.put("bucket", "key", os.urandom(200000)).status), (200, 200), "an object")
     reader = threading.Thread(target=reads_go_on, args=(s3, ended))
-    terminal = Terminal(cluster.folder, command, env)
+    terminal = Terminal(cluster.base, command, env)
     reader.start()
     try:
         terminal.shows(r"^Health +ok; 3 of 3 disks up")
@@ -59,7 +59,7 @@ def watched(cluster):
         terminal.shows(r"^NODE .*\nnode2 +.* (absent|fenced)")
         cluster.tool("kill", "gateway1")
         terminal.shows(r"^! cannot ask")
-        job = json.loads(cluster.cli("batch", "verify", "s3://bucket", "--json"))  # no gateway takes it
+        job = cluster.ask("batch", "verify", "s3://bucket")  # no gateway takes it
         terminal.shows(rf"^{job['id']} +verify +running .* bucket$")
         terminal.tmux("resize-window", "-x", "40", "-y", "5")
         terminal.shows(r"\Acairn .*\nHealth +degraded")
@@ -69,7 +69,7 @@ def watched(cluster):
         ended.set()
         terminal.tmux("kill-server")
 
-    for change, words, said in (({"CAIRN_SECRET_KEY": "wrong-wrong"}, ["--admin", cluster.shown["admin"]], "key"),
+    for change, words, said in (({"CAIRN_SECRET_KEY": "wrong-wrong"}, ["--admin", cluster.admin], "key"),
                                 ({}, ["--admin", f"127.0.0.1:{free_ports(1)[0]}"], "is the server running"),
                                 ({}, ["--interval", "soon"], "--interval must be")):
         done = subprocess.run([BINARY, "top", *words], env=env | change, capture_output=True, text=True, check=False)

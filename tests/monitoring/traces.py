@@ -16,8 +16,7 @@ import tempfile
 import threading
 import time
 
-from tests.cluster.cluster import with_cluster
-from tests.cluster.reads import restart_with
+from tests.cluster.cluster_world import restart_with, with_cluster
 from tests.harness import gomod
 from tests.harness.ports import free_ports
 from tests.harness.s3http import quote
@@ -136,7 +135,7 @@ def through_all_roles(cluster, collector):
     restart_with(cluster, "gateway1", "--traces-endpoint", collector.url, "--traces-one-in", "0")
     s3, body, key = cluster.s3(), os.urandom(3 << 20), 'a "b"/<ü>'
     equal(s3.make_bucket("bucket").status, 200, "make bucket")
-    nodes = json.loads(cluster.cli("node", "list", "--json"))["nodes"]
+    nodes = cluster.ask("node", "list")["nodes"]
     ids = {role: {node["id"] for node in nodes if node["role"] == role} for role in ("metadata", "storage-node", "gateway")}
     began = time.time_ns()
     put_trace, put = traced(s3, "PUT", f"/bucket/{key}", body)

@@ -3,7 +3,6 @@
 
     tests/packages/release_test.py [--list | CASE...]
 """
-import json
 import os
 import re
 import shutil
@@ -14,7 +13,7 @@ from pathlib import Path
 
 import yaml
 
-from tests.cluster.cluster import Cluster, with_cluster
+from tests.cluster.cluster_world import Cluster, with_cluster
 from tests.harness import conda
 from tests.harness.counter import Counter, choose, equal, true
 from tests.harness.paths import binary
@@ -90,9 +89,9 @@ def a_cluster_shows_its_commits(_folder: Path) -> None:
 
     def check(cluster: Cluster) -> None:
         def builds() -> set[tuple[str, str, int]]:
-            return {(node["version"], node["commit"], node["level"]) for node in json.loads(cluster.cli("node", "list", "--json"))["nodes"]}
+            return {(node["version"], node["commit"], node["level"]) for node in cluster.ask("node", "list")["nodes"]}
         until(lambda: f"every process reports its build: {builds()}", lambda: builds() == {(version, built, int(level))})
-        heading, *rows = cluster.cli("node", "list").splitlines()
+        heading, *rows = cluster.output("node", "list").splitlines()
         equal({row[heading.index("COMMIT"):] for row in rows}, {built})
         equal(read_metric(cluster.process("gateway1")["admin"], f'cairn_build_info{{version="{version}",commit="{built}"}}'), 1)
     with_cluster(check, nodes=3, disks=1, gateways=1)

@@ -14,8 +14,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.cluster.cluster import pattern, with_cluster
-from tests.cluster.disks import clean
+from tests.cluster.cluster_world import clean, pattern, with_cluster
 from tests.harness import latency
 from tests.harness.s3http import S3
 from tests.harness.server_world import equal, has, run_cases, true
@@ -246,19 +245,19 @@ def a_stop_lets_slowed_transfers_end(world):
 # ---- two gateways ----
 
 def client(cluster, gateway, keys):
-    s3 = cluster.s3(gateway)
+    s3 = cluster.gateway_s3(gateway)
     return S3(s3.host, s3.port, keys["access_key"], keys["secret_key"])
 
 
 def cluster_user(cluster, name):
-    keys = json.loads(cluster.cli("user", "create", name, "--policy", "readwrite", "--json"))
+    keys = cluster.ask("user", "create", name, "--policy", "readwrite")
     equal(client(cluster, 0, keys).make_bucket(name).status, 200, "make bucket")
     return keys
 
 
 def gateway_metrics(cluster, gateway):
     admin = [process for process in cluster.state()["processes"] if process["role"] == "gateway"][gateway]["admin"]
-    root = cluster.s3(gateway)
+    root = cluster.gateway_s3(gateway)
     return signed_metrics(int(admin.rpartition(":")[2]), root.access, root.secret)
 
 
@@ -283,11 +282,11 @@ def writers_reach_a_quota_and_never_pass_it(cluster):
     ann = cluster_user(cluster, "ann")
     s3 = client(cluster, 0, ann)
     equal(s3.make_bucket("ann-2").status, 200, "make bucket")
-    cluster.cli("quota", "set", "bucket", "ann", "--objects", "100")
+    cluster.output("quota", "set", "bucket", "ann", "--objects", "100")
     equal(race(cluster, ann, lambda s3, writer, count: s3.put("ann", f"{writer}-{count}", b"")), 100, "objects")
     equal(len(s3.list_all("ann")), 100, "listed")
-    cluster.cli("quota", "remove", "bucket", "ann")
-    cluster.cli("quota", "set", "user", "ann", "--size", "30MiB")
+    cluster.output("quota", "remove", "bucket", "ann")
+    cluster.output("quota", "set", "user", "ann", "--size", "30MiB")
     upload = s3.request("POST", "/ann-2/parts", "uploads=").value("UploadId")
     body = pattern("body", MIB)
 
@@ -298,7 +297,7 @@ def writers_reach_a_quota_and_never_pass_it(cluster):
     equal(race(cluster, ann, object_or_part), 30, "objects and parts in two buckets")
     parts = s3.request("GET", "/ann-2/parts", f"uploadId={upload}").values("PartNumber")
     equal(len(s3.list_all("ann", "large-")) + len(parts), 30, "listed")
-    equal(used(json.loads(cluster.cli("quota", "show", "user", "ann", "--json"))), {"user ann": 30 * MIB}, "used")
+    equal(used(cluster.ask("quota", "show", "user", "ann")), {"user ann": 30 * MIB}, "used")
     true(clean(cluster), "fsck")
 
 
@@ -337,7 +336,7 @@ class Load:
 
 def a_rate_is_the_clusters(cluster):
     fast, slow = cluster_user(cluster, "fast"), cluster_user(cluster, "slow")
-    cluster.cli("rate", "set", "account", "slow", "--requests", "40")
+    cluster.output("rate", "set", "account", "slow", "--requests", "40")
 
     def shares(*gateways):
         return [sample(gateway_metrics(cluster, i), 'cairn_rate_share{scope="account",name="slow",kind="requests"}') for i in gateways]
@@ -364,8 +363,8 @@ def a_rate_is_the_clusters(cluster):
 
 def bytes_are_slowed(cluster):
     keys = cluster_user(cluster, "bytes")
-    other = json.loads(cluster.cli("key", "create", "bytes", "--json"))
-    cluster.cli("rate", "set", "key", keys["access_key"], "--bytes-in", "1MiB", "--bytes-out", "1MiB")
+    other = cluster.ask("key", "create", "bytes")
+    cluster.output("rate", "set", "key", keys["access_key"], "--bytes-in", "1MiB", "--bytes-out", "1MiB")
     with latency.limit("a new rate at a gateway", 5):
         until("the gateway knows", lambda: f'name="{keys["access_key"]}"' in gateway_metrics(cluster, 0))
     body = pattern("body", 3 * MIB)

@@ -17,8 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 import botocore.exceptions
 
 from tests.chaos.workload import BUCKET, run_worker
-from tests.cluster.cluster import with_cluster
-from tests.cluster.voters import leader_of
+from tests.cluster.cluster_world import leader_of, with_cluster
 from tests.harness.counter import Counter
 from tests.harness.server_world import equal
 from tests.harness.waiting import until
@@ -29,15 +28,15 @@ B = {"Bucket": BUCKET}
 
 class Side:
     def __init__(self, cluster):
-        self.cluster, self.keys = cluster, (cluster.shown["access_key"], cluster.shown["secret_key"])
+        self.cluster, self.keys = cluster, cluster.keys
         self.ports = [int(url.rpartition(":")[2]) for url in cluster.shown["gateways"]]
         self.s3, self.link = client(self.ports[0], *self.keys), Link(self.ports[1])
         self.written, self.deleted, self.changes = set(), set(), 0
         versioned(self.s3, BUCKET, lock=True)
 
     def send_to(self, other):
-        self.cluster.cli("remote", "add", "other", other.link.url, f"access-key={other.keys[0]}", f"secret-key={other.keys[1]}")
-        replicate(self.cluster.s3(0), rule("other", BUCKET, everything=True), bucket=BUCKET)
+        self.cluster.output("remote", "add", "other", other.link.url, f"access-key={other.keys[0]}", f"secret-key={other.keys[1]}")
+        replicate(self.cluster.gateway_s3(0), rule("other", BUCKET, everything=True), bucket=BUCKET)
 
     def change(self, source):
         """A new version of a few keys, or another tag, lock or the end of one that either side has written."""

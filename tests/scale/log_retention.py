@@ -14,8 +14,8 @@ import threading
 import urllib.request
 
 from tests.backup.backup import PLACE, Site
-from tests.cluster.cluster import BINARY, Cluster
-from tests.cluster.voters import Writer, leader_of, voters_of
+from tests.cluster.cluster_world import BINARY, Cluster, leader_of, voters_of
+from tests.cluster.voters import Writer
 from tests.harness.s3http import md5_base64
 from tests.harness.server_world import equal, run_cases, true
 from tests.harness.waiting import until
@@ -73,7 +73,7 @@ def a_follower_that_missed_a_gib_needs_no_checkpoint(_world):
             cluster.tool("restart", voter["name"])
         cluster.tool("start", absent["name"])
         until("the follower catches up", lambda: metric(absent, "cairn_raft_applied_index") >= applied)
-        true("metadata_checkpoint_fetched_from" not in cluster.log(absent["name"]), "the follower fetched a checkpoint")
+        true("metadata_checkpoint_fetched_from" not in cluster.log_of(absent["name"]), "the follower fetched a checkpoint")
         until("the log is released", lambda: metric(leader, "cairn_raft_retained_bytes") + metric(other, "cairn_raft_retained_bytes") == 0)
 
 
@@ -96,7 +96,7 @@ def a_backup_outlasts_ten_checkpoints(world):
         until("some objects are written", lambda: "a100" in writer.acked)
         acknowledged = list(writer.acked)
 
-        argv = [BINARY, "metadata", "backup", "--to", PLACE, "--json", "--admin", cluster.shown["admin"],
+        argv = [BINARY, "metadata", "backup", "--to", PLACE, "--json", "--admin", cluster.admin,
                 "--endpoint", f"http://127.0.0.1:{valve.server_address[1]}"]
         with subprocess.Popen(argv, env=site.env, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as backup:
             try:
@@ -122,7 +122,7 @@ def a_backup_works_through_a_load_balancer(world):
     with Site(world, nodes=3, disks=1, gateways=1, voters=3) as site:
         ports = [int(voter["admin"].rpartition(":")[2]) for voter in voters_of(site.cluster)]
         with Valve(*ports) as balancer:
-            site.cluster.shown["admin"] = f"127.0.0.1:{balancer.server_address[1]}"
+            site.cluster.admin = f"127.0.0.1:{balancer.server_address[1]}"
             equal(site.backup()["source"], "leader", "the backup's source")
             balancer.shutdown()
 
@@ -140,7 +140,7 @@ def a_voter_from_before_a_recovery_is_no_source(world):
         site.cairn("metadata", "recover", "--data", recovered["data"], "--i-accept-data-loss", admin=False)
         cluster.tool("start", recovered["name"])
         until("the recovered voter leads", lambda: metric(recovered, "cairn_metadata_leader") == 1)
-        cluster.shown["admin"] = f"{recovered['admin']},{stale['admin']}"
+        cluster.admin = f"{recovered['admin']},{stale['admin']}"
         made = site.backup()
         equal(made["source"], f"http://{recovered['admin']}", "the backup's source")
         true(metric(stale, "cairn_raft_applied_index") > made["index"], "the stale voter seemed to be ahead")

@@ -3,13 +3,12 @@
 
     tests/server/downloads.py [CASE...]
 """
-import json
 import os
 import socket
 from pathlib import Path
 from typing import Any
 
-from tests.cluster.cluster import BINARY, Cluster, with_cluster
+from tests.cluster.cluster_world import BINARY, Cluster, with_cluster
 from tests.harness.counter import Skip
 from tests.harness.page_cache import evict, is_cached, need_reads_from_memory
 from tests.harness.past_program import program_of
@@ -44,10 +43,8 @@ def read_blocks(s3: S3, blocks: range) -> None:
 
 def last_shards(store: Server | Cluster) -> list[Shard]:
     """The shards of the last part."""
-    def ask(*words: str) -> Any:
-        return json.loads(store.cli(*words, "--json")) if isinstance(store, Cluster) else store.ask(*words)
-    folders = {disk["id"]: disk["path"] for disk in ask("disk", "list")["disks"]}
-    return [shard | {"folder": folders[shard["disk"]]} for shard in ask("explain", "bucket", "k")["extents"][-1]["shards"]]
+    folders = {disk["id"]: disk["path"] for disk in store.ask("disk", "list")["disks"]}
+    return [shard | {"folder": folders[shard["disk"]]} for shard in store.ask("explain", "bucket", "k")["extents"][-1]["shards"]]
 
 
 def a_stopped_client_holds_one_unit(_world: object) -> None:
@@ -91,7 +88,7 @@ def check_repair(cluster: Cluster) -> None:
 
     def is_found() -> bool:
         download(cluster.s3())  # a GET avoids a disk that was slow a moment ago
-        return "shard_corrupt" in cluster.log(node)
+        return "shard_corrupt" in cluster.log_of(node)
     until("the node reports the damage", is_found)
     until("it is rebuilt", lambda: rebuilt(cluster) > before)
 
@@ -111,8 +108,8 @@ def check_mixed(upgraded: list[str]) -> None:
         until("the object can be read", lambda: cluster.s3().get("bucket", "k").status == 200)
         read_blocks(cluster.s3(), range(8))
         check_repair(cluster)
-        true(all("0x0211" not in cluster.log(node) for node in cluster.homes().values()), "no node has refused a prefetch")
-    with_cluster(check, binary=program_of(BEFORE_PREFETCH), **SMALL_CLUSTER)
+        true(all("0x0211" not in cluster.log_of(node) for node in cluster.homes().values()), "no node has refused a prefetch")
+    with_cluster(check, program=program_of(BEFORE_PREFETCH), **SMALL_CLUSTER)
 
 
 def a_new_gateway_reads_from_old_nodes(_world: object) -> None:

@@ -22,7 +22,7 @@ from pathlib import Path
 
 import boto3
 
-from tests.cluster.cluster import await_checks
+from tests.cluster.cluster_world import await_checks
 from tests.harness.ports import free_port
 from tests.harness.s3http import S3
 from tests.harness.server_world import NeedsPrivilege, Skip, as_nobody, equal, has, open_files, run_cases, superblock_edit, true

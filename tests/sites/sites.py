@@ -18,7 +18,7 @@ import types
 
 import botocore.exceptions
 
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import PATIENCE_SECONDS, until
 from tests.quotas.quotas import text
@@ -36,11 +36,11 @@ class Big:
 
     def __init__(self, cluster):
         self.cluster, self.url = cluster, cluster.shown["gateways"][0]
-        self.port, self.keys = int(self.url.rpartition(":")[2]), (cluster.shown["access_key"], cluster.shown["secret_key"])
+        self.port, self.keys = int(self.url.rpartition(":")[2]), cluster.keys
         self.s3 = client(self.port, *self.keys)
 
     def verb(self, *words):
-        return json.loads(self.cluster.cli(*words, "--json"))
+        return self.cluster.ask(*words)
 
     remote = Store.remote
 

@@ -9,8 +9,7 @@ import hashlib
 import json
 import re
 
-from tests.cluster.cluster import pattern, with_cluster
-from tests.cluster.disks import clean
+from tests.cluster.cluster_world import clean, pattern, with_cluster
 from tests.harness.server_world import equal, has, run_cases, true
 
 SIZES = (100, 50000, 3 << 20, 70 << 20)  # inline, whole copies, one extent, two
@@ -91,31 +90,31 @@ def several_classes_at_once(_world):
 
 
 def several(cluster):
-    s3 = cluster.s3(0)
-    other = cluster.s3(1)
+    s3 = cluster.gateway_s3(0)
+    other = cluster.gateway_s3(1)
     equal(s3.request("PUT", "/bucket").status, 200, "bucket")
     refused = put(s3, "bucket", "nothing", b"x", "SMALL", 400)
     equal(refused.code, "InvalidStorageClass", "a class that nobody made")
-    cluster.cli("class", "set", "WIDE", CODES["WIDE"])  # of all twelve disks, but nothing is in it yet
-    dry = json.loads(cluster.cli("node", "drain", "node6", "--dry-run", "--json"))
+    cluster.output("class", "set", "WIDE", CODES["WIDE"])  # of all twelve disks, but nothing is in it yet
+    dry = cluster.ask("node", "drain", "node6", "--dry-run")
     equal((dry["failure_domains"]["breaks"], dry["failure_domains"]["node"]["exposed_after"]), (["node"], 0), "five nodes for 4+2")
     for name, code in CODES.items():
-        has(cluster.cli("class", "set", name, code), [name, code], "class set")
+        has(cluster.output("class", "set", name, code), [name, code], "class set")
         for size in SIZES:  # at once, by another gateway than the next
             put(s3 if size % 3 else other, "bucket", f"{name}-{size}", pattern(f"{name}-{size}", size), name)
     for size in SIZES:
         put(s3, "bucket", f"plain-{size}", pattern(f"plain-{size}", size))
         put(s3, "bucket", f"label-{size}", pattern(f"label-{size}", size), "ONEZONE_IA")
-    listed = {entry["name"]: entry for entry in json.loads(cluster.cli("class", "list", "--json"))["classes"]}
+    listed = {entry["name"]: entry for entry in cluster.ask("class", "list")["classes"]}
     equal({name: entry["erasure"] for name, entry in listed.items()}, {"STANDARD": "4+2", **CODES}, "class list")
     equal((listed["WIDE"]["disks"], listed["WIDE"]["losses"], listed["WIDE"]["overhead"]), (12, 4, 1.5), "8+4")
     everything = [(name, code, name) for name, code in CODES.items()]
     everything += [("plain", "4+2", "STANDARD"), ("label", "4+2", "ONEZONE_IA")]
     for name, code, shown in everything:
-        check(cluster.cli, s3, "bucket", name, code, shown)
+        check(cluster.output, s3, "bucket", name, code, shown)
     page = s3.request("GET", "/bucket", "list-type=2&prefix=WIDE").body.decode()
     equal(set(re.findall("<StorageClass>([^<]*)", page)), {"WIDE"}, "StorageClass in a listing")
-    has(cluster.cli("node", "drain", "node6", status=1), ["10 disks", "12 shards"], "a drain that 8+4 forbids")
+    has(cluster.output("node", "drain", "node6", status=1), ["10 disks", "12 shards"], "a drain that 8+4 forbids")
     refusals(cluster)
     copies_and_uploads(cluster, s3)
     bucket_class(cluster, s3)
@@ -129,58 +128,58 @@ def several(cluster):
     cluster.await_disks(12)
     cluster.await_whole()
     for name, code, shown in everything:
-        check(cluster.cli, s3, "bucket", name, code, shown)
+        check(cluster.output, s3, "bucket", name, code, shown)
     # The name goes, the objects stay.
-    cluster.cli("class", "remove", "SMALL")
+    cluster.output("class", "remove", "SMALL")
     equal(put(s3, "bucket", "nothing", b"x", "SMALL", 400).code, "InvalidStorageClass", "a class that was removed")
-    check(cluster.cli, s3, "bucket", "SMALL", "2+1", "SMALL")
+    check(cluster.output, s3, "bucket", "SMALL", "2+1", "SMALL")
     true(clean(cluster), "fsck")
 
 
 def refusals(cluster):
-    has(cluster.cli("class", "set", "HUGE", "12+4", status=1), ["16 disks", "12+4"], "more disks than there are")
-    has(cluster.cli("class", "set", "STANDARD", "12+4", status=1), ["16 disks", "12+4"], "a default that does not fit")
-    has(cluster.cli("class", "set", "small", "2+1", status=1), "A-Z", "small letters")
-    has(cluster.cli("class", "set", "X", "2+0", status=1), "redundancy", "no parity")
-    has(cluster.cli("class", "set", "X", "1+0", status=1), "parity", "one copy")
-    has(cluster.cli("class", "set", "X", "six", status=1), "K+M", "no code")
-    has(cluster.cli("class", "remove", "NONE", status=1), "no such storage class", "an unknown class")
-    has(cluster.cli("bucket", "class", "bucket", "NONE", status=1), "no such storage class", "an unknown class")
-    has(cluster.cli("bucket", "class", "nowhere", "WIDE", status=1), "no such bucket", "an unknown bucket")
+    has(cluster.output("class", "set", "HUGE", "12+4", status=1), ["16 disks", "12+4"], "more disks than there are")
+    has(cluster.output("class", "set", "STANDARD", "12+4", status=1), ["16 disks", "12+4"], "a default that does not fit")
+    has(cluster.output("class", "set", "small", "2+1", status=1), "A-Z", "small letters")
+    has(cluster.output("class", "set", "X", "2+0", status=1), "redundancy", "no parity")
+    has(cluster.output("class", "set", "X", "1+0", status=1), "parity", "one copy")
+    has(cluster.output("class", "set", "X", "six", status=1), "K+M", "no code")
+    has(cluster.output("class", "remove", "NONE", status=1), "no such storage class", "an unknown class")
+    has(cluster.output("bucket", "class", "bucket", "NONE", status=1), "no such storage class", "an unknown class")
+    has(cluster.output("bucket", "class", "nowhere", "WIDE", status=1), "no such bucket", "an unknown bucket")
 
 
 def copies_and_uploads(cluster, s3):
     big = pattern("plain-73400320", 70 << 20)
     copy(s3, "bucket", "copied", "/bucket/plain-73400320", "WIDE")
-    equal(codes(cluster.cli, "bucket", "copied"), (["8+4", "8+4"], "WIDE"), "a copy in another class")
+    equal(codes(cluster.output, "bucket", "copied"), (["8+4", "8+4"], "WIDE"), "a copy in another class")
     tag = get(s3, "bucket", "copied", big).headers["etag"]
     equal(tag, s3.request("HEAD", "/bucket/plain-73400320").headers["etag"], "its ETag")
     copy(s3, "bucket", "copied", "/bucket/copied", "COPIES")  # onto itself: what aws s3 cp does to change the class
-    equal(codes(cluster.cli, "bucket", "copied"), (["1+2", "1+2"], "COPIES"), "onto itself in another class")
+    equal(codes(cluster.output, "bucket", "copied"), (["1+2", "1+2"], "COPIES"), "onto itself in another class")
     get(s3, "bucket", "copied", big)
     copy(s3, "bucket", "back", "/bucket/copied")  # the class does not come along
-    equal(codes(cluster.cli, "bucket", "back"), (["4+2", "4+2"], "STANDARD"), "a copy without a class")
+    equal(codes(cluster.output, "bucket", "back"), (["4+2", "4+2"], "STANDARD"), "a copy without a class")
     get(s3, "bucket", "back", big)
     part = pattern("part", 6 << 20)
     upload(s3, "bucket", "parts", [part, "/bucket/plain-73400320", pattern("end", 100000)], "WIDE")
     get(s3, "bucket", "parts", part + big + pattern("end", 100000))
-    equal(codes(cluster.cli, "bucket", "parts"), (["8+4"] * 4, "WIDE"), "parts")
+    equal(codes(cluster.output, "bucket", "parts"), (["8+4"] * 4, "WIDE"), "parts")
 
 
 def bucket_class(cluster, s3):
     equal(s3.request("PUT", "/second").status, 200, "bucket")
     put(s3, "second", "before", pattern("before", 3 << 20))
-    has(cluster.cli("bucket", "class", "second", "COPIES"), "1+2", "bucket class")
+    has(cluster.output("bucket", "class", "second", "COPIES"), "1+2", "bucket class")
     put(s3, "second", "after", pattern("after", 3 << 20))
     put(s3, "second", "named", pattern("named", 3 << 20), "SMALL")
-    equal(codes(cluster.cli, "second", "before"), (["4+2"], "STANDARD"), "what was there")
-    equal(codes(cluster.cli, "second", "after"), (["1+2"], "STANDARD"), "what came after")
-    equal(codes(cluster.cli, "second", "named"), (["2+1"], "SMALL"), "a class of its own")
-    listed = {entry["name"]: entry["erasure"] for entry in json.loads(cluster.cli("bucket", "list", "--json"))["buckets"]}
+    equal(codes(cluster.output, "second", "before"), (["4+2"], "STANDARD"), "what was there")
+    equal(codes(cluster.output, "second", "after"), (["1+2"], "STANDARD"), "what came after")
+    equal(codes(cluster.output, "second", "named"), (["2+1"], "SMALL"), "a class of its own")
+    listed = {entry["name"]: entry["erasure"] for entry in cluster.ask("bucket", "list")["buckets"]}
     equal(listed, {"bucket": "4+2", "second": "1+2"}, "bucket list")
-    cluster.cli("bucket", "class", "second", "STANDARD")
+    cluster.output("bucket", "class", "second", "STANDARD")
     put(s3, "second", "again", pattern("again", 3 << 20))
-    equal(codes(cluster.cli, "second", "again"), (["4+2"], "STANDARD"), "back")
+    equal(codes(cluster.output, "second", "again"), (["4+2"], "STANDARD"), "back")
 
 
 def classes_of_one_server(world):

@@ -15,7 +15,7 @@ from base64 import b64encode
 from hashlib import md5
 from pathlib import Path
 
-from tests.cluster.cluster import pattern, with_cluster
+from tests.cluster.cluster_world import pattern, with_cluster
 from tests.harness.server_world import NeedsPrivilege, equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.storage_classes.classes import copy, get, put, upload
@@ -26,15 +26,6 @@ RULE = b"""<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter><Prefix
 <Transition><Days>0</Days><StorageClass>FAST</StorageClass></Transition></Rule></LifecycleConfiguration>"""
 REPLICATION = b"""<ReplicationConfiguration><Role>far</Role><Rule><Status>Enabled</Status><Prefix></Prefix>
 <Destination><Bucket>arn:aws:s3:::bucket</Bucket></Destination></Rule></ReplicationConfiguration>"""
-
-
-def cli_of(server):
-    """Works like Cluster.cli."""
-    def cli(*words, status=0):
-        code, out, err = server.cli(*words, json_wanted=False)
-        equal(code, status, f"cairn {words}: {err}")
-        return err if status else out
-    return cli
 
 
 def ask(cli, *words):
@@ -68,8 +59,8 @@ def classes_set(cli, s3):
 def mixed_server(world, fast_count, *options):
     fast = [world.dir(f"fast{number}") for number in range(fast_count)]
     server = world.up(world.dirs(4) + fast, *OPTIONS, *options)
-    classes_set(cli_of(server), server.s3())
-    return server, cli_of(server), server.s3()
+    classes_set(server.output, server.s3())
+    return server, server.output, server.s3()
 
 
 def writes_and_moves_honor_the_medium(world):
@@ -106,7 +97,7 @@ def migrated_and_replicated_objects_honor_the_medium(world):
     server, cli, s3 = mixed_server(world, 3)
     other = world.up([world.dir("other")])
     for near, far in ((server, other), (other, server)):
-        cli_of(near)("remote", "add", "far", f"http://127.0.0.1:{far.port}", f"access-key={far.access}", f"secret-key={far.secret}",
+        near.output("remote", "add", "far", f"http://127.0.0.1:{far.port}", f"access-key={far.access}", f"secret-key={far.secret}",
                      "--default")
     cli("class", "set", "STANDARD_IA", "2+1", "--medium", "nvme")
     source = other.s3()
@@ -138,7 +129,7 @@ def a_medium_is_corrected_and_inherited(world):
     cli("disk", "medium", "auto", lost)
     equal(server.stop(), 0, "stop")
     server = world.up(sorted(str(path) for path in Path(lost).parent.iterdir()), *OPTIONS)
-    cli = cli_of(server)
+    cli = server.output
     equal([disk["path"] for disk in ask(cli, "disk", "list", "--medium", "ssd")["disks"]], [wrong], "the command outlasts the option")
     cli("disk", "medium", "nvme", lost)
     shutil.rmtree(lost)
@@ -156,7 +147,7 @@ def a_spare_has_the_medium_of_the_lost_disk(world):
     equal(server.stop(), 0, "stop")
     shutil.rmtree(lost)
     slow, fast = world.dir("slow"), world.dir("fast9")
-    cli = cli_of(world.up([*dirs, slow, fast], *OPTIONS, "--repair-wait", "5s"))
+    cli = world.up([*dirs, slow, fast], *OPTIONS, "--repair-wait", "5s").output
     used = until("a spare is used", lambda: {disk["path"] for disk in ask(cli, "disk", "list")["disks"]} - set(dirs))
     equal(used, {fast}, "the spare")
     until("the shard is rebuilt", lambda: media(cli, "key") == {"nvme"})
@@ -213,7 +204,7 @@ def a_full_medium_refuses_only_its_own_writes(world):
         raise NeedsPrivilege("mounting needs root")
     try:
         server = world.up(world.dirs(4) + [os.path.join(mount, name) for name in "abc"], *OPTIONS)
-        cli, s3 = cli_of(server), server.s3()
+        cli, s3 = server.output, server.s3()
         classes_set(cli, s3)
         keys = itertools.count()
 
@@ -235,7 +226,7 @@ def a_cluster_repairs_and_drains_within_a_medium(_world):
 
 def label_nodes(cluster):
     """The first disk of each node is NVMe. The first node says so itself, and the command tells the others."""
-    cli, state = cluster.cli, cluster.state()
+    cli, state = cluster.output, cluster.state()
     nodes = [process for process in state["processes"] if process["role"] == "storage-node"]
     nodes[0]["options"] = ["--medium", "hdd", "--medium", f"nvme:{nodes[0]['dirs'][0]}"]
     cluster.state_write(state)
@@ -251,7 +242,7 @@ def label_nodes(cluster):
 
 
 def repairs_and_drains(cluster):
-    cli, s3 = cluster.cli, cluster.s3()
+    cli, s3 = cluster.output, cluster.s3()
     label_nodes(cluster)
     classes_set(cli, s3)
     put(s3, "bucket", "fast", BODY, "FAST")
@@ -281,7 +272,7 @@ def commands_cope_with_many_disks_and_buckets(_world):
 
 def many_disks(cluster):
     """There are more disks, buckets and groups than one request, turn or page takes."""
-    cli, s3 = cluster.cli, cluster.s3()
+    cli, s3 = cluster.output, cluster.s3()
     for number in range(1001):
         equal(s3.make_bucket(f"bucket{number}").status, 200, "a bucket")
     cli("disk", "medium", "hdd", "*")
@@ -290,13 +281,13 @@ def many_disks(cluster):
     text = cli("status")
     has(text, "hdd: 258 of 258 disks online")
     true(len(text.splitlines()) < 60, text)
-    bundle = os.path.join(cluster.folder, "support.tar.gz")
+    bundle = os.path.join(cluster.base, "support.tar.gz")
     cli("support", "bundle", "--output", bundle)
     with tarfile.open(bundle) as files:
         topology = json.load(files.extractfile(next(name for name in files.getnames() if name.endswith("topology.json"))))
     ids = [group["id"] for group in topology["groups"]]
     true(len(ids) > 1000 and ids == list(range(1, len(ids) + 1)) and len(topology["disks"]) == 258, "the pages are joined")
-    twin, new = Path(cluster.folder, "twin"), Path(cluster.folder, "new")
+    twin, new = Path(cluster.base, "twin"), Path(cluster.base, "new")
     twin.mkdir()
     new.mkdir()
     shutil.copy(Path(cluster.process("node2")["dirs"][0], "disk"), twin)

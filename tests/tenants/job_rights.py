@@ -5,7 +5,7 @@
 """
 import json
 
-from tests.cluster.cluster import BINARY, with_cluster
+from tests.cluster.cluster_world import BINARY, with_cluster
 from tests.harness.past_program import program_of
 from tests.tenants.tenant_world import (allow, arns, deny, equal, file_of, has, link, member, outcome, policy, read, run_cases, two_tenants,
                                         user, verb, versioned)
@@ -154,13 +154,13 @@ def a_user_cannot_drop_inherited_denials(world):
 
 def a_snapshot_warns_during_an_upgrade(_world):
     def check(cluster):
-        equal(cluster.s3(0).make_bucket("bucket").status, 200, "make bucket")
+        equal(cluster.gateway_s3(0).make_bucket("bucket").status, 200, "make bucket")
         cluster.tool("restart", cluster.state()["processes"][0]["name"], "--binary", BINARY)
-        cluster.cli("status", "--wait", "60s")
+        cluster.output("status", "--wait", "60s")
         for kind in ("snapshot", "clone"):
-            has(json.loads(cluster.cli("bucket", kind, "bucket", kind, "--json"))["warning"], f"this {kind} does not inherit")
+            has(cluster.ask("bucket", kind, "bucket", kind)["warning"], f"this {kind} does not inherit")
 
-    with_cluster(check, binary=program_of("34b47c5"), voters=1, nodes=3, disks=1, gateways=1)
+    with_cluster(check, program=program_of("34b47c5"), voters=1, nodes=3, disks=1, gateways=1)
 
 
 if __name__ == "__main__":

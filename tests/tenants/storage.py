@@ -8,7 +8,7 @@ import itertools
 import json
 import re
 
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.console.console_client import FORM, Console
 from tests.iam.iam_world import trust
 from tests.iam.mock_issuer import CLIENT

@@ -8,7 +8,7 @@ import math
 import os
 import tarfile
 
-from tests.cluster.cluster import BINARY
+from tests.cluster.cluster_world import BINARY
 from tests.harness.past_program import program_of
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT
@@ -278,17 +278,17 @@ def apply_defines_a_class(world):
 
 
 def an_unfinished_upgrade_refuses(world):
-    store, _ = connected(world, store_type=lambda world: ClusterStore(world, binary=program_of(RELEASED), voters=1, nodes=3, gateways=1))
+    store, _ = connected(world, store_type=lambda world: ClusterStore(world, program=program_of(RELEASED), voters=1, nodes=3, gateways=1))
     body = store.put("key", MIB)
     voter, *others = (process["name"] for process in store.cluster.state()["processes"])
     store.cluster.tool("restart", voter, "--binary", BINARY)
-    store.cluster.cli("status", "--wait", "60s")
+    store.cluster.output("status", "--wait", "60s")
     refused(store, ["COLD", *PLACE], "need level 11", "cairn node list")
     equal((class_names(store), store.verb("usage")["usage"][0]["bytes"]), (["STANDARD"], MIB), "classes and usage at level 10")
     for name in others:
         store.cluster.tool("restart", name, "--binary", BINARY)
     until("the level has risen", lambda: store.run("class", "set", "COLD", *PLACE).returncode == 0)
-    store.cluster.cli("status", "--wait", "60s")
+    store.cluster.output("status", "--wait", "60s")
     store.move()
     equal((store.tier()["versions"], store.get("key") == body), (1, True), "an object of the previous release")
 

@@ -3,7 +3,7 @@
 import os
 import subprocess
 
-from tests.cluster.cluster import ROOT
+from tests.harness.server_world import ROOT
 from tests.tiering.move_checks import assert_bodies, await_bundles, await_held, await_sweeps, delete_all, only
 from tests.tiering.tier_world import MIB, CairnRemote, ClusterStore, equal, has, run_cases, tiered, true, until
 

@@ -2,7 +2,8 @@
 import concurrent.futures
 import contextlib
 
-from tests.cluster.cluster import await_checks, read_metric
+from tests.cluster.cluster_world import await_checks
+from tests.harness.store_client import read_metric
 from tests.tiering.tier_world import equal, is_probe, until
 
 

@@ -182,7 +182,7 @@ def a_cache_serves_tiered_data_and_sees_restores(world):
     cluster.state_write(state)
     cluster.tool("start", "gateway2")
     store.s3.put_bucket_tagging(Bucket="bucket", Tagging={"TagSet": [{"Key": "cairn:max-stale-seconds", "Value": "300"}]})
-    edge, bodies = cluster.s3(1), {key: store.put(key, MIB) for key in ("COLD", "WARM")}
+    edge, bodies = cluster.gateway_s3(1), {key: store.put(key, MIB) for key in ("COLD", "WARM")}
     for key in bodies:
         store.move(f"bucket/{key}", to=key)
     until("the cache is loaded", lambda: read_metric(gateway["admin"], "cairn_cache_loading") == 0)

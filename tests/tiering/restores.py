@@ -6,7 +6,7 @@ import os
 import pathlib
 import subprocess
 
-from tests.cluster.voters import leader_of
+from tests.cluster.cluster_world import leader_of
 from tests.events import event_world
 from tests.harness.counter import NeedsPrivilege
 from tests.harness.process import need, run

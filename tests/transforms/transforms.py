@@ -28,7 +28,7 @@ import boto3
 import botocore.config
 import botocore.exceptions
 
-from tests.cluster.cluster import with_cluster
+from tests.cluster.cluster_world import with_cluster
 from tests.events import event_world  # noqa: F401 (it puts the other modules on the path)
 from tests.harness.ports import free_port
 from tests.harness.process import freeze
@@ -521,17 +521,17 @@ def addresses_and_settings_are_checked(world):
 
 def every_gateway_goes_by_a_path_at_once(_world):
     def run(cluster):
-        ok(cluster.s3(0).make_bucket("bucket"))
-        ok(cluster.s3(0).put("bucket", "key", b"stored"))
-        cluster.cli("transform", "add", "upper", Function(upper).url)
-        s3, pid = cluster.s3(1), cluster.process("gateway2")["pid"]
+        ok(cluster.gateway_s3(0).make_bucket("bucket"))
+        ok(cluster.gateway_s3(0).put("bucket", "key", b"stored"))
+        cluster.output("transform", "add", "upper", Function(upper).url)
+        s3, pid = cluster.gateway_s3(1), cluster.process("gateway2")["pid"]
         equal(get(s3, "upper").body, b"STORED", "at the second gateway")
         with ThreadPoolExecutor(1) as pool:
             freeze(pid)
             try:
-                cluster.cli("transform", "bind", "upper", "bucket")
+                cluster.output("transform", "bind", "upper", "bucket")
                 waiting = pool.submit(s3.get, "bucket", "key")
-                equal(cluster.s3(0).get("bucket", "key").body, b"STORED", "at the first gateway")
+                equal(cluster.gateway_s3(0).get("bucket", "key").body, b"STORED", "at the first gateway")
             finally:
                 os.kill(pid, signal.SIGCONT)
             equal(waiting.result().body, b"STORED", "at a gateway that has heard nothing")

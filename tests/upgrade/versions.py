@@ -23,8 +23,7 @@ import time
 import urllib.request
 from pathlib import Path
 
-from tests.cluster.cluster import BINARY, pattern, with_cluster
-from tests.cluster.voters import leader_of, metadata_list, voters_of
+from tests.cluster.cluster_world import BINARY, leader_of, metadata_list, pattern, voters_of, with_cluster
 from tests.harness import latency
 from tests.harness.past_program import build, program_of, source_of
 from tests.harness.process import need
@@ -77,7 +76,7 @@ class Writer(threading.Thread):
 
     def __init__(self, cluster, bucket):
         super().__init__()
-        self.gateways, self.bucket = [cluster.s3(0), cluster.s3(1)], bucket
+        self.gateways, self.bucket = [cluster.gateway_s3(0), cluster.gateway_s3(1)], bucket
         self.ended, self.written, self.problem = threading.Event(), {}, None
         equal(self.gateways[0].make_bucket(bucket).status, 200, "make bucket")
         self.start()
@@ -139,7 +138,7 @@ class Upgrade:
     def step(self, name):
         self.cluster.tool("restart", name, "--binary", self.new)
         self.upgraded.add(name)
-        self.cluster.cli("status", "--wait", "60s")
+        self.cluster.output("status", "--wait", "60s")
 
     def lead(self, new):
         """A voter of the new program leads from here on, or one of the old."""
@@ -172,7 +171,7 @@ class Upgrade:
         last.end()
         for one in (writer, last):
             one.check()
-        equal(json.loads(self.cluster.cli("fsck", "--json"))["clean"], True, "fsck")
+        equal(self.cluster.ask("fsck")["clean"], True, "fsck")
 
 
 def level_of_source(folder):
@@ -185,7 +184,7 @@ def level_ours():
 
 
 def levels(cluster):
-    return {node["name"]: node["level"] for node in json.loads(cluster.cli("node", "list", "--json"))["nodes"]}
+    return {node["name"]: node["level"] for node in cluster.ask("node", "list")["nodes"]}
 
 
 def level_of(cluster):
@@ -203,7 +202,7 @@ def tag(s3, path):
 
 def both_serve(upgrade, _new_leads):
     """Buckets come and go, and tags are set, through an old gateway and through a new one; the other one sees them."""
-    gateways = upgrade.cluster.s3(0), upgrade.cluster.s3(1)
+    gateways = upgrade.cluster.gateway_s3(0), upgrade.cluster.gateway_s3(1)
     for s3, other in (gateways, reversed(gateways)):
         equal((s3.make_bucket("passing").status, other.request("DELETE", "/passing").status), (200, 204), "a bucket that comes and goes")
         equal((s3.put("first", "tagged", b"1").status, tag(s3, "/first/tagged").status), (200, 200), "an object with tags")
@@ -220,7 +219,7 @@ def level_4_waits(upgrade, new_leads):
     """What older voters do not know is refused by a new gateway, whoever leads."""
     for number in (1, 2):
         if f"gateway{number}" in upgrade.upgraded:
-            s3 = upgrade.cluster.s3(number - 1)
+            s3 = upgrade.cluster.gateway_s3(number - 1)
             answer = s3.request("PUT", "/first", "default-storage-class", CLASS)
             equal((answer.status, answer.code), (501, "NotImplemented"), f"a default storage class through gateway{number}")
             answer = s3.request("GET", "/first/k", "part=&partNumber=1&uploadId=x")
@@ -230,14 +229,14 @@ def level_4_waits(upgrade, new_leads):
 def jobs_wait(upgrade, new_leads):
     """Nothing is renamed, and no job begins, while some process would not know what to make of it."""
     cluster = upgrade.cluster
-    s3 = cluster.s3(0)
+    s3 = cluster.gateway_s3(0)
     equal(s3.put("first", "stays", b"1").status, 200, "put")
     equal(s3.request("PUT", "/first/renamed", "renameObject=", headers={"x-amz-rename-source": "stays"}).status, 501, "RenameObject")
     equal(s3.delete("first", "stays").status, 204, "delete")
     if new_leads:
-        admins, cluster.shown["admin"] = cluster.shown["admin"], leader_of(cluster)["admin"]  # older voters do not know the routes
-        has(cluster.cli("batch", "verify", "--from", "s3://first", status=1), "cairn node list", "batch")
-        cluster.shown["admin"] = admins
+        admins, cluster.admin = cluster.admin, leader_of(cluster)["admin"]  # older voters do not know the routes
+        has(cluster.output("batch", "verify", "--from", "s3://first", status=1), "cairn node list", "batch")
+        cluster.admin = admins
 
 
 def limits_wait(upgrade, new_leads):
@@ -245,17 +244,17 @@ def limits_wait(upgrade, new_leads):
     cluster, name = upgrade.cluster, f"user-{len(upgrade.upgraded)}-{int(new_leads)}"
     if level_of(cluster) < 2:
         return  # there are no users
-    keys = json.loads(cluster.cli("user", "create", name, "--policy", "readwrite", "--json"))
-    s3 = cluster.s3(0)
+    keys = cluster.ask("user", "create", name, "--policy", "readwrite")
+    s3 = cluster.gateway_s3(0)
     s3.access, s3.secret = keys["access_key"], keys["secret_key"]
     equal(s3.make_bucket(name).status, 200, "a user's bucket")
     if new_leads:
-        admins, cluster.shown["admin"] = cluster.shown["admin"], leader_of(cluster)["admin"]  # older voters do not know the routes
+        admins, cluster.admin = cluster.admin, leader_of(cluster)["admin"]  # older voters do not know the routes
         for words in (("quota", "set", "user", name, "--size", "1"), ("rate", "set", "account", name, "--requests", "1")):
-            has(cluster.cli(*words, status=1), ["need level 5", "upgrade every process"], words[0])
-        equal(json.loads(cluster.cli("bucket", "show", name, "--json"))["quotas"], [], "bucket show")
-        cluster.cli("user", "delete", name, "--force")
-        cluster.shown["admin"] = admins
+            has(cluster.output(*words, status=1), ["need level 5", "upgrade every process"], words[0])
+        equal(cluster.ask("bucket", "show", name)["quotas"], [], "bucket show")
+        cluster.output("user", "delete", name, "--force")
+        cluster.admin = admins
 
 
 def level_6_waits(upgrade, new_leads):
@@ -263,48 +262,48 @@ def level_6_waits(upgrade, new_leads):
     cluster = upgrade.cluster
     if not new_leads:
         return
-    admins, cluster.shown["admin"] = cluster.shown["admin"], leader_of(cluster)["admin"]  # older voters do not know the route
+    admins, cluster.admin = cluster.admin, leader_of(cluster)["admin"]  # older voters do not know the route
     older = sorted({process["name"] for process in cluster.state()["processes"]} - set(upgrade.upgraded))
     until("the status names the older processes", lambda: sorted(cluster.status()["links"]["older"]) == older)
-    has(cluster.cli("status"), ["reads by the leader alone", "the slower protocol of an older release with"], "status")
-    has(cluster.cli("bucket", "etag", "first", "opaque", status=1), ["need level 6", "upgrade every process"], "bucket etag")
-    cluster.shown["admin"] = admins
+    has(cluster.output("status"), ["reads by the leader alone", "the slower protocol of an older release with"], "status")
+    has(cluster.output("bucket", "etag", "first", "opaque", status=1), ["need level 6", "upgrade every process"], "bucket etag")
+    cluster.admin = admins
 
 
 def journals_wait(upgrade, new_leads):
     """Nothing is recorded that some voter would leave out; a configuration that asks for nothing passes."""
     cluster = upgrade.cluster
     if "gateway1" in upgrade.upgraded:
-        s3 = cluster.s3(0)
+        s3 = cluster.gateway_s3(0)
         equal((s3.request("POST", "/first", "changes=&reader=r").status,
                s3.request("PUT", "/first", "notification=", b"<NotificationConfiguration/>").status), (501, 200), "a reader, and no rules")
     if new_leads:
-        admins, cluster.shown["admin"] = cluster.shown["admin"], leader_of(cluster)["admin"]  # older voters do not know the routes
+        admins, cluster.admin = cluster.admin, leader_of(cluster)["admin"]  # older voters do not know the routes
         for words in (("target", "add", "t", "webhook", "http://127.0.0.1:1/"), ("changes", "first", "--reader", "r")):
-            has(cluster.cli(*words, status=1), ["need level 7", "upgrade every process"], words[0])
-        cluster.shown["admin"] = admins
+            has(cluster.output(*words, status=1), ["need level 7", "upgrade every process"], words[0])
+        cluster.admin = admins
 
 
 def replication_waits(upgrade, new_leads):
     cluster = upgrade.cluster
     if "gateway1" in upgrade.upgraded:
-        equal(cluster.s3(0).request("DELETE", "/first", "replication=").status, 204, "no rules")
+        equal(cluster.gateway_s3(0).request("DELETE", "/first", "replication=").status, 204, "no rules")
     if new_leads:
-        admins, cluster.shown["admin"] = cluster.shown["admin"], leader_of(cluster)["admin"]  # older voters do not know the routes
+        admins, cluster.admin = cluster.admin, leader_of(cluster)["admin"]  # older voters do not know the routes
         for words in (("remote", "add", "r", "http://127.0.0.1:1", "access-key=a", "secret-key=s"),
                       ("transform", "add", "t", "http://127.0.0.1:1/")):
-            has(cluster.cli(*words, status=1), ["need level 8", "upgrade every process"], words[0])
-        cluster.shown["admin"] = admins
+            has(cluster.output(*words, status=1), ["need level 8", "upgrade every process"], words[0])
+        cluster.admin = admins
 
 
 def identities_wait(upgrade, keys):
     """A user of before signs in at the new gateway and at the old; what older programs could not read is not written."""
     cluster = upgrade.cluster
     for number in (0, 1):
-        s3 = cluster.s3(number)
+        s3 = cluster.gateway_s3(number)
         s3.access, s3.secret = keys["access_key"], keys["secret_key"]
         equal(s3.request("GET", "/").status, 200, f"a user at gateway{number + 1}")
-    answers = [cluster.s3(0).request("PUT", "/first", "abac=", ABAC % status).status for status in (b"Enabled", b"Disabled")]
+    answers = [cluster.gateway_s3(0).request("PUT", "/first", "abac=", ABAC % status).status for status in (b"Enabled", b"Disabled")]
     equal(answers, [501, 200], "ABAC")
 
 
@@ -314,7 +313,7 @@ def is_sealed(cluster, name):
 
 
 def from_previous(cluster, old, level):
-    keys = json.loads(cluster.cli("user", "create", "before", "--policy", "readwrite", "--json")) if level >= 2 else None
+    keys = cluster.ask("user", "create", "before", "--policy", "readwrite") if level >= 2 else None
 
     def mixed(upgrade, new_leads):
         both_serve(upgrade, new_leads)
@@ -335,20 +334,20 @@ def from_previous(cluster, old, level):
         true(level >= SEALED_LEVEL or not is_sealed(cluster, "gateway1"), "the release before could not read a gateway's credentials")
     Upgrade(cluster, old, BINARY).run(mixed)
     until("the cluster's level is ours", lambda: level_of(cluster) == level_ours())
-    equal(cluster.s3(0).request("PUT", "/first", "default-storage-class", CLASS).status, 200, "a default storage class at last")
+    equal(cluster.gateway_s3(0).request("PUT", "/first", "default-storage-class", CLASS).status, 200, "a default storage class at last")
     until("a gateway that runs seals its credentials", lambda: is_sealed(cluster, "gateway1"))
     if keys:
-        cluster.cli("user", "disable", "before")  # the first change at this level builds the index
-        s3 = cluster.s3(1)
+        cluster.output("user", "disable", "before")  # the first change at this level builds the index
+        s3 = cluster.gateway_s3(1)
         s3.access, s3.secret = keys["access_key"], keys["secret_key"]
         equal(s3.request("GET", "/").code, "InvalidAccessKeyId", "a disabled user")
-        cluster.cli("user", "enable", "before")
+        cluster.output("user", "enable", "before")
         equal(s3.request("GET", "/").status, 200, "a user of before, by the index")
 
 
 def previous_to_this(_world):
     for old, level in releases():
-        with_cluster(lambda cluster, old=old, level=level: from_previous(cluster, old, level), binary=old, **PROCESSES)
+        with_cluster(lambda cluster, old=old, level=level: from_previous(cluster, old, level), program=old, **PROCESSES)
 
 
 def build_of(program):
@@ -358,16 +357,16 @@ def build_of(program):
 
 
 def builds(cluster):
-    return {node["name"]: (node["version"], node["commit"]) for node in json.loads(cluster.cli("node", "list", "--json"))["nodes"]}
+    return {node["name"]: (node["version"], node["commit"]) for node in cluster.ask("node", "list")["nodes"]}
 
 
 def tables(cluster):
-    return set(Path(cluster.folder).rglob("*.sst"))
+    return set(Path(cluster.base).rglob("*.sst"))
 
 
 def database_ids(cluster):
     """RocksDB gives each new database a random one."""
-    return {path: path.read_text() for path in Path(cluster.folder).rglob("IDENTITY")}
+    return {path: path.read_text() for path in Path(cluster.base).rglob("IDENTITY")}
 
 
 def roll_back(cluster, old, level):
@@ -397,14 +396,14 @@ def roll_back(cluster, old, level):
     # The leader accepts a restarted gateway's heartbeats only once the previous process has been silent for 3.5 seconds.
     until(lambda: f"every process is at level {level}: {levels(cluster)}", lambda: set(levels(cluster).values()) == {level})
     equal(level_of(cluster), level, "the cluster's level after the rollback")
-    equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
+    equal(cluster.ask("fsck")["clean"], True, "fsck")
     equal(database_ids(cluster), databases, "the databases")
 
 
 def a_cluster_rolls_back(_world):
     level, commit = earlier_commits()[-1]
     old = program_of(commit)
-    with_cluster(lambda cluster: roll_back(cluster, old, level), binary=old, **PROCESSES)
+    with_cluster(lambda cluster: roll_back(cluster, old, level), program=old, **PROCESSES)
 
 
 def not_yet(upgrade, new_leads):
@@ -415,9 +414,9 @@ def not_yet(upgrade, new_leads):
     until("the leader has heard of every process", lambda: levels(cluster) == wanted)
     until("the cluster is at the level of the oldest", lambda: level_of(cluster) == ours)
     if new_leads and "node1" not in upgrade.upgraded:
-        until("node1 was asked by a method of the next release", lambda: "method 0x028c is not known here" in cluster.log("node1"))
+        until("node1 was asked by a method of the next release", lambda: "method 0x028c is not known here" in cluster.log_of("node1"))
     if new_leads:
-        has(cluster.cli("bucket", "class", "first", "STANDARD", status=1),
+        has(cluster.output("bucket", "class", "first", "STANDARD", status=1),
             f"this needs level {ours + 1}, and the cluster is at level {ours}")
 
 
@@ -429,7 +428,7 @@ def this_to_next(_world):
 def go_on(cluster, new):
     Upgrade(cluster, BINARY, new).run(not_yet)
     until("the cluster's level rises", lambda: level_of(cluster) == level_ours() + 1)
-    cluster.cli("bucket", "class", "first", "STANDARD")
+    cluster.output("bucket", "class", "first", "STANDARD")
     refused(cluster)
 
 

@@ -5,11 +5,10 @@
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
-import json
 import os
 import re
 
-from tests.cluster.cluster import pattern, with_cluster
+from tests.cluster.cluster_world import pattern, with_cluster
 from tests.harness.server_world import equal, run_cases, true
 from tests.harness.waiting import until
 
@@ -128,12 +127,12 @@ def of_a_cluster(_world):
 
 
 def in_cluster(cluster):
-    s3 = cluster.s3(0)
+    s3 = cluster.gateway_s3(0)
     equal(s3.make_bucket("bucket").status, 200, "make bucket")
     fill(s3, range(OBJECTS))
-    until("an object is in an extent", lambda: json.loads(cluster.cli("explain", "bucket", key(OBJECTS // 2), "--json")).get("extents"))
-    check(cluster.s3(1), range(OBJECTS))
-    equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
+    until("an object is in an extent", lambda: cluster.ask("explain", "bucket", key(OBJECTS // 2)).get("extents"))
+    check(cluster.gateway_s3(1), range(OBJECTS))
+    equal(cluster.ask("fsck")["clean"], True, "fsck")
 
 
 if __name__ == "__main__":

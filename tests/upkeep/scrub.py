@@ -5,10 +5,9 @@
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
-import json
 import os
 
-from tests.cluster.cluster import check, fill, pattern, with_cluster
+from tests.cluster.cluster_world import check, fill, pattern, with_cluster
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
 
@@ -27,32 +26,32 @@ def damage_of_a_cluster_is_mended(_world):
 
 
 def rebuilt(cluster):
-    return json.loads(cluster.cli("repair", "status", "--json"))["rebuilt_extents"]
+    return cluster.ask("repair", "status")["rebuilt_extents"]
 
 
 def cluster_mended(cluster):
     fill(cluster, "a")
     cluster.await_whole()
-    shown = json.loads(cluster.cli("scrub", "status", "--json"))["disks"]
+    shown = cluster.ask("scrub", "status")["disks"]
     equal(sorted(disk["node"] for disk in shown), [f"node{n}" for n in range(1, 7)], "whose disks")
     true(all(disk["shards"] > 0 and disk["damaged_shards"] == 0 for disk in shown), f"at first: {shown}")
     until("every disk was read once",
-          lambda: all(d["age_seconds"] is not None for d in json.loads(cluster.cli("scrub", "status", "--json"))["disks"]))
-    extents = json.loads(cluster.cli("explain", "bucket", f"a{5 << 20}", "--json"))["extents"]
+          lambda: all(d["age_seconds"] is not None for d in cluster.ask("scrub", "status")["disks"]))
+    extents = cluster.ask("explain", "bucket", f"a{5 << 20}")["extents"]
     shard = extents[0]["shards"][1]
     node = cluster.homes()[shard["disk"]]
     before = rebuilt(cluster)  # a slow machine may have missed a shard of a write
     flip(cluster.process(node)["dirs"][0], shard)
-    has(cluster.cli("scrub", "start", "0123456789", status=1), "no disk", "an unknown disk")
-    has(cluster.cli("scrub", "start", shard["disk"]), "1 disks", "scrub start")
+    has(cluster.output("scrub", "start", "0123456789", status=1), "no disk", "an unknown disk")
+    has(cluster.output("scrub", "start", shard["disk"]), "1 disks", "scrub start")
     cluster.await_log(node, "shard_corrupt")
     until("it is rebuilt", lambda: rebuilt(cluster) > before)
     cluster.await_whole()
-    now = json.loads(cluster.cli("explain", "bucket", f"a{5 << 20}", "--json"))["extents"]
+    now = cluster.ask("explain", "bucket", f"a{5 << 20}")["extents"]
     equal([s["state"] for s in now[0]["shards"]], ["ok"] * 6, "the shards afterwards")
-    damaged = {disk["node"]: disk["damaged_shards"] for disk in json.loads(cluster.cli("scrub", "status", "--json"))["disks"]}
+    damaged = {disk["node"]: disk["damaged_shards"] for disk in cluster.ask("scrub", "status")["disks"]}
     true(damaged[node] > 0 and sum(damaged.values()) == damaged[node], f"found: {damaged}")
-    has(cluster.cli("scrub", "status"), ["LAST PASS", node], "scrub status")
+    has(cluster.output("scrub", "status"), ["LAST PASS", node], "scrub status")
     check(cluster, "a")
 
 

@@ -11,7 +11,7 @@ import os
 import signal
 import time
 
-from tests.cluster.cluster import await_checks, check, fill, pattern, with_cluster
+from tests.cluster.cluster_world import await_checks, check, fill, pattern, with_cluster
 from tests.harness import latency
 from tests.harness.process import freeze
 from tests.harness.server_world import equal, has, run_cases, true
@@ -20,11 +20,11 @@ from tests.harness.waiting import until
 
 
 def repair(cluster):
-    return json.loads(cluster.cli("repair", "status", "--json"))
+    return cluster.ask("repair", "status")
 
 
 def rebalance(cluster):
-    return json.loads(cluster.cli("rebalance", "plan", "--json"))
+    return cluster.ask("rebalance", "plan")
 
 
 def leader_or_none(cluster):
@@ -41,13 +41,13 @@ def paused(cluster):
     fill(cluster, "a")
     cluster.await_whole()
     equal(repair(cluster)["paused"], False, "paused at first")
-    has(cluster.cli("repair", "pause"), "paused", "pause")
-    equal(json.loads(cluster.cli("repair", "pause", "--json")), {"action": "pause", "paused": True}, "paused again")
+    has(cluster.output("repair", "pause"), "paused", "pause")
+    equal(cluster.ask("repair", "pause"), {"action": "pause", "paused": True}, "paused again")
     node = cluster.homes()[next(iter(cluster.extents("a")))["shards"][0]["disk"]]
     cluster.tool("kill", node)
     away = until("a disk given up", lambda: [d for d in repair(cluster)["disks_away"] if d["given_up"]])
     equal([(d["node"], d["maintenance"], d["given_up_in_seconds"]) for d in away], [(node, False, None)], "disks away")
-    has(cluster.cli("repair", "run", status=1), "resume", "repair run while it is paused")
+    has(cluster.output("repair", "run", status=1), "resume", "repair run while it is paused")
     old = leader_or_none(cluster)
     cluster.tool("kill", old)
     until("another leader", lambda: leader_or_none(cluster) not in (None, old))
@@ -55,9 +55,9 @@ def paused(cluster):
     shown = repair(cluster)
     equal((shown["paused"], shown["rebuilt_extents"]), (True, 0), "under the next leader")
     true(cluster.status()["degraded_stripes"] > 0, "rebuilt while paused")
-    has(cluster.cli("repair", "status"), ["paused: run 'cairn repair resume'", node], "repair status")
+    has(cluster.output("repair", "status"), ["paused: run 'cairn repair resume'", node], "repair status")
     cluster.tool("start", old)
-    cluster.cli("repair", "resume")  # also by the one that has just started
+    cluster.output("repair", "resume")  # also by the one that has just started
     cluster.await_nothing_on({node}, "a")
     cluster.await_whole()
     true(repair(cluster)["queued_extents"] == 0, "queued extents in the end")
@@ -71,24 +71,24 @@ def a_silent_node_is_given_up_by_command(_world):
 def given_up(cluster):
     fill(cluster, "a")
     cluster.await_whole()
-    nothing = json.loads(cluster.cli("repair", "run", "--json"))
+    nothing = cluster.ask("repair", "run")
     equal((nothing["disks_given_up"], nothing["shards_to_rebuild"]), (0, 0), "run with nothing to do")
     homes = cluster.homes()
     node = homes[next(iter(cluster.extents("a")))["shards"][0]["disk"]]
-    cluster.cli("node", "maintenance", node)
+    cluster.output("node", "maintenance", node)
     killed = time.monotonic()
     cluster.tool("kill", node)
     until("the disk is away", lambda: [d for d in repair(cluster)["disks_away"] if d["maintenance"]])
-    has(cluster.cli("repair", "status"), "maintenance", "repair status")
-    equal(json.loads(cluster.cli("repair", "run", "--dry-run", "--json"))["disks_given_up"], 0, "a node in maintenance")
-    cluster.cli("node", "in", node)
+    has(cluster.output("repair", "status"), "maintenance", "repair status")
+    equal(cluster.ask("repair", "run", "--dry-run")["disks_given_up"], 0, "a node in maintenance")
+    cluster.output("node", "in", node)
     away = until("the disk is waited for", lambda: [d for d in repair(cluster)["disks_away"] if not d["maintenance"]])
     true(599 - (time.monotonic() - killed) <= away[0]["given_up_in_seconds"] <= 600, f"ten minutes by default: {away}")
-    dry = json.loads(cluster.cli("repair", "run", "--dry-run", "--json"))
+    dry = cluster.ask("repair", "run", "--dry-run")
     true(dry["dry_run"] and dry["disks_given_up"] == 1 and dry["shards_to_rebuild"] > 0 and dry["bytes_to_rebuild"] > 0 and
          dry["unreadable_extents"] == 0, f"dry run: {dry}")
     equal([d["given_up"] for d in repair(cluster)["disks_away"]], [False], "after a dry run")
-    run = json.loads(cluster.cli("repair", "run", "--json"))
+    run = cluster.ask("repair", "run")
     equal({k: run[k] for k in ("disks_given_up", "shards_to_rebuild")}, {k: dry[k] for k in ("disks_given_up", "shards_to_rebuild")}, "run")
     cluster.await_nothing_on({node}, "a")
     cluster.await_whole()
@@ -104,29 +104,29 @@ def rebalanced(cluster):
         fill(cluster, name)
     cluster.await_whole()
     equal((rebalance(cluster)["shards_to_move"], rebalance(cluster)["stopped"]), (0, False), "at first")
-    cluster.cli("rebalance", "stop")
+    cluster.output("rebalance", "stop")
     added = json.loads(cluster.tool("add", "storage-node", "--disks", "1", "--json"))
     cluster.await_disks(7)
     plan = rebalance(cluster)  # at once: it waits for the planner
     true(plan["stopped"] and plan["shards_to_move"] > 0 and plan["bytes_to_move"] > 0, f"plan: {plan}")
-    dry = json.loads(cluster.cli("rebalance", "start", "--dry-run", "--json"))
+    dry = cluster.ask("rebalance", "start", "--dry-run")
     equal((dry["stopped"], dry["shards_to_move"]), (True, plan["shards_to_move"]), "a dry run of start")
     voter = cluster.process("voter1")["admin"]
     before = read_metric(voter, "cairn_repair_checks_total")
 
     def has_made_passes():
-        cluster.cli("repair", "run")  # an idle worker sleeps for up to a minute
+        cluster.output("repair", "run")  # an idle worker sleeps for up to a minute
         return read_metric(voter, "cairn_repair_checks_total") >= before + 5 and repair(cluster)["extents_under_way"] == 0
     until("repair has made passes in which it could have moved shards", has_made_passes)
     equal(rebalance(cluster)["moved_shards"], 0, "moved while stopped")
-    has(cluster.cli("rebalance", "status"), ["stopped", "To move"], "rebalance status")
+    has(cluster.output("rebalance", "status"), ["stopped", "To move"], "rebalance status")
     true(added["name"] not in {cluster.homes()[s["disk"]] for e in cluster.extents("a") for s in e["shards"]}, "moved while stopped")
-    cluster.cli("repair", "pause")
-    cluster.cli("rebalance", "start")
+    cluster.output("repair", "pause")
+    cluster.output("rebalance", "start")
     await_checks(voter, "cairn_repair_checks_total")
     shown = rebalance(cluster)
     equal((shown["stopped"], shown["paused"], shown["moved_shards"]), (False, True, 0), "while repair is paused")
-    cluster.cli("repair", "resume")
+    cluster.output("repair", "resume")
     done = until("all moved", lambda: (lambda p: p if p["shards_to_move"] == 0 else None)(rebalance(cluster)))
     true(done["moved_shards"] >= plan["shards_to_move"] and done["moved_bytes"] > 0, f"in the end {done}, planned {plan}")
     homes = cluster.homes()
@@ -135,7 +135,7 @@ def rebalanced(cluster):
     cluster.await_whole()
     for name in "abcdef":
         check(cluster, name)
-    equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
+    equal(cluster.ask("fsck")["clean"], True, "fsck")
 
 
 SHARED_OBJECTS, SHARED_BYTES = 80, 6 << 20
@@ -175,7 +175,7 @@ def shared(cluster):
     cluster.tool("kill", nodes[0])
     until("the disk is away", lambda: repair(cluster)["disks_away"])
     until("all others ask for work", lambda: sum(w["takes_extents"] > 1 for w in workers(cluster).values()) == len(nodes))  # and the gateway
-    lost = json.loads(cluster.cli("repair", "run", "--json"))["shards_to_rebuild"]
+    lost = cluster.ask("repair", "run")["shards_to_rebuild"]
     killed = until("a storage node at work", lambda: stopped_at_work(cluster), pause_seconds=0)
     cluster.tool("kill", killed)
     with latency.limit("reassigning the leases of a dead worker", 10):
@@ -187,14 +187,14 @@ def shared(cluster):
     true(len(worked) >= 5, f"spread: {worked}")  # each takes more when it is done, so the shares depend on the scheduler
     true(any(w["role"] == "gateway" for w in worked.values()), f"the gateway is idle, and works: {worked}")
     true(sum(w["done_bytes"] for w in worked.values()) >= shown["rebuilt_bytes"] >= lost * SHARED_BYTES // 4, f"bytes: {shown}")
-    has(cluster.cli("repair", "status"), ["Workers", *worked], "repair status")
+    has(cluster.output("repair", "status"), ["Workers", *worked], "repair status")
     cluster.tool("start", killed)
     until("its disk is back", lambda: len(repair(cluster)["disks_away"]) == 1)  # its shards may be rebuilt already, but the drain needs it
     cluster.await_whole()
 
     leader, leaving = leader_or_none(cluster), next(name for name in nodes[1:] if name != killed)
     pid, before = cluster.process(leader)["pid"], moves_seen(repair(cluster))
-    cluster.cli("node", "drain", leaving)
+    cluster.output("node", "drain", leaving)
     until("moves have begun", lambda: moves_seen(repair(cluster)) > before, pause_seconds=0)
     os.kill(pid, signal.SIGKILL)
     until("another leader", lambda: leader_or_none(cluster) not in (None, leader))
@@ -212,20 +212,20 @@ def shared(cluster):
 def crowded(cluster):
     s3 = cluster.s3()
     equal(s3.make_bucket("bucket").status, 200, "make bucket")
-    cluster.cli("durability", "rule", "disk")  # the default rule writes no crowded stripes
-    cluster.cli("repair", "pause")
+    cluster.output("durability", "rule", "disk")  # the default rule writes no crowded stripes
+    cluster.output("repair", "pause")
     cluster.tool("kill", "node3")
 
     def has_three_shards():
-        (extent,) = json.loads(cluster.cli("explain", "bucket", "probe", "--json"))["extents"]
+        (extent,) = cluster.ask("explain", "bucket", "probe")["extents"]
         return [shard["state"] for shard in extent["shards"]] == ["ok"] * 3 and cluster.status()["degraded_stripes"] == 0
     until("an object is whole on two nodes",  # once the gateway takes spares
           lambda: s3.put("bucket", "probe", pattern("probe", 200000)).status == 200 and has_three_shards())
     cluster.tool("start", "node3")
-    cluster.cli("status", "--wait", "50s")
-    has(cluster.cli("status", "--wait", "1s", "--spread", status=1), "stripes are crowded")
-    cluster.cli("repair", "resume")
-    cluster.cli("status", "--wait", "50s", "--spread")
+    cluster.output("status", "--wait", "50s")
+    has(cluster.output("status", "--wait", "1s", "--spread", status=1), "stripes are crowded")
+    cluster.output("repair", "resume")
+    cluster.output("status", "--wait", "50s", "--spread")
     cluster.tool("kill", "node1")
     equal(s3.get("bucket", "probe").body, pattern("probe", 200000), "the object without the next node")
 
