@@ -122,8 +122,8 @@ class Cluster(Roles):
                 if "is not served here" in line][:3]
 
 
-def with_cluster(case, **options):
-    with contextlib.closing(Cluster(**options)) as cluster:
+def with_cluster(case, kind=Cluster, **options):
+    with contextlib.closing(kind(**options)) as cluster:
         case(cluster)
         if cluster.program == BINARY:  # An older program may lack what this one asks for.
             equal(cluster.unserved(), [], "calls that a port of the cluster does not know")

@@ -23,7 +23,7 @@ from tests.harness.ports import free_port
 from tests.harness.s3http import S3
 from tests.harness.server_world import crc32c, equal, has, run_cases, true
 from tests.harness.waiting import until
-from tests.replication.replica_world import Link, Store, client, replicate, rule, rules_put, status, versioned
+from tests.replication.replica_world import Link, Partner, client, replicate, rule, rules_put, status, versioned
 from tests.sites.sites import join, reached
 from tests.upkeep.packing import metric
 
@@ -75,24 +75,24 @@ def kms_rule(key, **more):
 
 
 def pair(world, link=None, *options):
-    here, there = Store(world, "here", *PROXIED, *options), Store(world, "there", *PROXIED)
-    versioned(here.s3)
-    versioned(there.s3)
+    here, there = Partner(world, "here", *PROXIED, *options), Partner(world, "there", *PROXIED)
+    versioned(here.boto)
+    versioned(there.boto)
     link = link and link(there.port)
     here.remote("far", link.url if link else there.url, there.keys)
     return here, there, link
 
 
 def ends(here, key, mode, state, words=None):
-    s3 = here.up.s3()
+    s3 = here.s3()
     until(f"{key} is {state}",
           lambda: s3.request("HEAD", f"/bucket/{key}", headers=mode.read).headers["x-amz-replication-status"] == state)
     if words:
-        has(here.shown()["error"], words)
+        has(here.destination()["error"], words)
 
 
 def fails(here, key, mode, words):
-    ok(here.up.s3().request("PUT", f"/bucket/{key}", "", WORDS, mode.write), f"put {mode}")
+    ok(here.s3().request("PUT", f"/bucket/{key}", "", WORDS, mode.write), f"put {mode}")
     ends(here, key, mode, "FAILED", words)
 
 
@@ -101,14 +101,14 @@ def user(store, name, *statements):
     with open(path, "w", encoding="utf-8") as file:
         json.dump({"Version": "2012-10-17",
                    "Statement": [{"Effect": "Allow", "Action": action, "Resource": resource} for action, resource in statements]}, file)
-    store.verb("policy", "put", name, path)
-    made = store.verb("user", "create", name, "--policy", name, "--account", "root")
-    return store.up.s3(made["access_key"], made["secret_key"])
+    store.ask("policy", "put", name, path)
+    made = store.ask("user", "create", name, "--policy", name, "--account", "root")
+    return store.s3(made["access_key"], made["secret_key"])
 
 
 def rules_keep_objects_sealed(world):
     here, there, _ = pair(world)
-    s3, arn, other_arn, far_arn = here.up.s3(), key_create(here.up), key_create(here.up), key_create(there.up)
+    s3, arn, other_arn, far_arn = here.s3(), key_create(here), key_create(here), key_create(there)
     modes = kms_modes(arn)
     refused(rules_put(s3, kms_rule("")), 400, "InvalidRequest", "no key for the copies")
     refused(rules_put(s3, kms_rule("a b")), 400, "InvalidArgument", "no key's name")
@@ -116,20 +116,20 @@ def rules_keep_objects_sealed(world):
     fails(here, "unasked", modes[0], "SseKmsEncryptedObjects")
 
     replicate(user(here, "author", ("s3:*", "*"), ("kms:Decrypt", arn)), kms_rule(far_arn))
-    here.verb("replication", "resync", "bucket", "--failed")
+    here.ask("replication", "resync", "bucket", "--failed")
     ends(here, "unasked", modes[0], "COMPLETED")
-    ok(default_put(there.up.s3(), "bucket"), "a default there")
+    ok(default_put(there.s3(), "bucket"), "a default there")
     made = fill(s3, [PLAIN, S3_MODE, CUSTOMER, *modes], in_parts=(CUSTOMER, modes[0]))
     here.becomes("current")
-    compare(s3, there.up.s3(), made, lambda mode: Mode("there", mode.write[SSE], far_arn) if mode.arn else mode if mode.is_sealed else S3_MODE)
-    equal(files_with(there.dirs, WORDS), [], "files there that tell")
+    compare(s3, there.s3(), made, lambda mode: Mode("there", mode.write[SSE], far_arn) if mode.arn else mode if mode.is_sealed else S3_MODE)
+    equal(files_with(there.disks, WORDS), [], "files there that tell")
 
     fails(here, "forbidden", kms_modes(other_arn)[0], "kms:Decrypt")
-    here.verb("user", "delete", "author", "--force")
+    here.ask("user", "delete", "author", "--force")
     ok(s3.request("PUT", "/bucket/orphaned", "", WORDS, modes[0].write), "a write without an author")
-    until("the status says why", lambda: "put them again" in here.shown()["error"])
+    until("the status says why", lambda: "put them again" in here.destination()["error"])
     for key in ("forbidden", "orphaned"):
-        equal(there.up.s3().request("HEAD", f"/bucket/{key}").status, 404, key)
+        equal(there.s3().request("HEAD", f"/bucket/{key}").status, 404, key)
     here.stop()
     there.stop()
 
@@ -152,24 +152,24 @@ class Stranger(Link):
 
 def other_services_encrypt_or_get_nothing(world):
     here, there, link = pair(world, Stranger)
-    s3 = here.up.s3()
+    s3 = here.s3()
     replicate(s3, rule("far"))
     made = fill(s3, [S3_MODE], in_parts=(S3_MODE,))
     here.becomes("current")
-    compare(s3, there.up.s3(), made, same=SAME)
-    true("x-amz-meta-cairn-source-version" in get(there.up.s3(), "0-100", S3_MODE).headers, "it was taken for another service")
+    compare(s3, there.s3(), made, same=SAME)
+    true("x-amz-meta-cairn-source-version" in get(there.s3(), "0-100", S3_MODE).headers, "it was taken for another service")
     fails(here, "customer", CUSTOMER, "SSE-C")
     link.tells = False
     fails(here, "ignored", S3_MODE, "without encrypting it")
     link.knows_encryption = False
     fails(here, "unknown", S3_MODE, "enable that encryption on the remote")
-    equal({row["Key"] for row in there.s3.list_object_versions(Bucket="bucket")["Versions"]}, set(made), "what is there")
+    equal({row["Key"] for row in there.boto.list_object_versions(Bucket="bucket")["Versions"]}, set(made), "what is there")
     here.stop()
 
 
 def minio_encrypts_once_it_has_a_key(world):
-    here, port, names = Store(world, "here"), free_port(), ("minio-root", "minio-root-secret")
-    s3, there = here.up.s3(), S3("127.0.0.1", port, *names)
+    here, port, names = Partner(world, "here"), free_port(), ("minio-root", "minio-root-secret")
+    s3, there = here.s3(), S3("127.0.0.1", port, *names)
     command = [os.path.join(programs("minio-server"), "minio"), "server", "--address", f"127.0.0.1:{port}", world.dir("minio")]
 
     @contextlib.contextmanager
@@ -181,27 +181,27 @@ def minio_encrypts_once_it_has_a_key(world):
             finally:
                 process.kill()
 
-    versioned(here.s3)
+    versioned(here.boto)
     here.remote("far", f"http://127.0.0.1:{port}", names)
     replicate(s3, kms_rule("theirs"))
     with minio():
         ok(s3.put("bucket", "plain", b"x"), "put")
-        until("MinIO says that the bucket is not there", lambda: here.shown()["reason"] == "bucket")
+        until("MinIO says that the bucket is not there", lambda: here.destination()["reason"] == "bucket")
         versioned(client(port, *names))
         fails(here, "early", S3_MODE, "enable that encryption on the remote")
     with minio(MINIO_KMS_SECRET_KEY=f"theirs:{b64(os.urandom(32))}"):
-        modes = [S3_MODE, kms_modes(key_create(here.up))[0]]
+        modes = [S3_MODE, kms_modes(key_create(here))[0]]
         made = {**fill(s3, modes, in_parts=modes), "early": (S3_MODE, WORDS)}
-        here.verb("replication", "resync", "bucket", "--failed")
+        here.ask("replication", "resync", "bucket", "--failed")
         here.becomes("current")
         compare(s3, there, made, lambda mode: Mode("there", "aws:kms", "arn:aws:kms:theirs") if mode.arn else mode, ("x-amz-meta-said",))
         equal(files_with([command[-1]], bytes_of("first", 64)), [], "files there that tell")
 
 
 def a_stand_by_reads_everything(world):
-    first, second = Store(world, "first", *PROXIED), Store(world, "second", *PROXIED)
-    s3, far, old_arn, arn = first.up.s3(), second.up.s3(), key_create(first.up), key_create(first.up)
-    versioned(first.s3)
+    first, second = Partner(world, "first", *PROXIED), Partner(world, "second", *PROXIED)
+    s3, far, old_arn, arn = first.s3(), second.s3(), key_create(first), key_create(first)
+    versioned(first.boto)
     modes, old = [PLAIN, S3_MODE, CUSTOMER, *kms_modes(arn)], kms_modes(old_arn)[0]
     made = fill(s3, modes, in_parts=modes[-1:])
     ok(default_put(s3, "bucket", "aws:kms", arn), "a default, which is not for what is there")
@@ -213,10 +213,10 @@ def a_stand_by_reads_everything(world):
     for key in ("moved", "1-100"):
         ok(update(s3, f"bucket/{key}", arn), "a rewrap")
     made.update({"moved": (modes[3], WORDS), "1-100": (modes[3], made["1-100"][1])})
-    first.s3.put_object_acl(Bucket="bucket", Key="5-100", ACL="public-read")  # its wrap goes along once more
-    first.verb("kms", "key", "disable", old_arn)
+    first.boto.put_object_acl(Bucket="bucket", Key="5-100", ACL="public-read")  # its wrap goes along once more
+    first.ask("kms", "key", "disable", old_arn)
     reached(second)
-    second.verb("site", "promote")
+    second.ask("site", "promote")
     compare(s3, far, made)
     ok(far.request("PUT", "/bucket/new", "", WORDS, modes[3].write), "a write under the first site's key")
     first.stop()
@@ -224,9 +224,9 @@ def a_stand_by_reads_everything(world):
 
 
 def large_and_packed_objects_stay_sealed(world):
-    first, second = Store(world, "first", *PROXIED), Store(world, "second", *PROXIED, "--encryption", "on")
-    s3 = first.up.s3()
-    first.s3.create_bucket(Bucket="bucket")
+    first, second = Partner(world, "first", *PROXIED), Partner(world, "second", *PROXIED, "--encryption", "on")
+    s3 = first.s3()
+    first.boto.create_bucket(Bucket="bucket")
     made = {"large": (S3_MODE, bytes_of("large", 130 * MIB)), "plain": (PLAIN, WORDS),
             **{f"small-{number}": (CUSTOMER, bytes_of(str(number), 3000)) for number in range(600)}}
     for key, (mode, data) in made.items():
@@ -236,36 +236,36 @@ def large_and_packed_objects_stay_sealed(world):
     upload.part(10000, b"")
     upload.complete()
     made["ends-empty"] = CUSTOMER, made["large"][1][:65 * MIB]
-    until("some are packed", lambda: metric(first.up, "cairn_objects_packed_total") > 0)
+    until("some are packed", lambda: metric(first, "cairn_objects_packed_total") > 0)
     join(first, second)
     reached(second)
-    compare(s3, second.up.s3(), made, lambda mode: mode if mode.is_sealed else S3_MODE)
-    equal(second.s3.get_object_tagging(Bucket="bucket", Key="large")["TagSet"], [{"Key": "a", "Value": TAG.decode()}], "tags")
-    equal(files_with(second.dirs, WORDS) + files_with(second.dirs, TAG), [], "files at a stand-by with --encryption on that tell")
+    compare(s3, second.s3(), made, lambda mode: mode if mode.is_sealed else S3_MODE)
+    equal(second.boto.get_object_tagging(Bucket="bucket", Key="large")["TagSet"], [{"Key": "a", "Value": TAG.decode()}], "tags")
+    equal(files_with(second.disks, WORDS) + files_with(second.disks, TAG), [], "files at a stand-by with --encryption on that tell")
     first.stop()
     second.stop()
 
 
 def what_is_owed_is_sent_whatever_a_job_tags(world):
     here, there, link = pair(world, Link)
-    s3 = here.up.s3()
+    s3 = here.s3()
     replicate(s3, rule("far", match="<Tag><Key>a</Key><Value>1</Value></Tag>"))
     link.cut()
     ok(s3.request("PUT", "/bucket/k", "", WORDS, {**S3_MODE.write, "x-amz-tagging": "a=1"}), "put")
-    here.verb("batch", "tag", "--from", "s3://bucket", "--tags", "a=2", "--wait")
+    here.ask("batch", "tag", "--from", "s3://bucket", "--tags", "a=2", "--wait")
     link.cut(False)
     here.becomes("current")
-    equal(get(there.up.s3(), "k", S3_MODE).body, WORDS, "the copy")
+    equal(get(there.s3(), "k", S3_MODE).body, WORDS, "the copy")
     here.stop()
     there.stop()
 
 
 def a_key_service_is_waited_for(world):
     here, there, link = pair(world, Link, "--key-cache", "1s")
-    s3, service, far_arn = here.up.s3(), Link(there.port), key_create(there.up)  # the other store is the key service too
-    here.verb("kms", "service", "add", "outside", "aws", service.url, "region=us-east-1", f"access-key={there.keys[0]}",
+    s3, service, far_arn = here.s3(), Link(there.port), key_create(there)  # the other store is the key service too
+    here.ask("kms", "service", "add", "outside", "aws", service.url, "region=us-east-1", f"access-key={there.keys[0]}",
               f"secret-key={there.keys[1]}")
-    mode = kms_modes(here.verb("kms", "key", "create", "--service", "outside", "--remote-key", far_arn)["arn"])[0]
+    mode = kms_modes(here.ask("kms", "key", "create", "--service", "outside", "--remote-key", far_arn)["arn"])[0]
     replicate(s3, kms_rule(far_arn))
     link.cut()
     context = {f"{SSE}-context": b64(b'{"of":"a client"}')}
@@ -273,13 +273,13 @@ def a_key_service_is_waited_for(world):
     service.cut()
     until("the cached key ends", lambda: s3.request("GET", "/bucket/k").status == 503)
     link.cut(False)
-    until("more tries than other versions get", lambda: here.shown()["failures"].get("source", 0) > 12, 150)
-    equal((here.shown()["state"], here.shown()["failed"]), ("waiting", 0), "meanwhile")
-    has(here.shown()["error"], "outside")
+    until("more tries than other versions get", lambda: here.destination()["failures"].get("source", 0) > 12, 150)
+    equal((here.destination()["state"], here.destination()["failed"]), ("waiting", 0), "meanwhile")
+    has(here.destination()["error"], "outside")
     service.cut(False)
     here.becomes("current")
-    equal(get(there.up.s3(), "k", mode).body, WORDS, "the copy")
-    true(files_with(there.dirs, b'"of":"a client"'), "its context is there")
+    equal(get(there.s3(), "k", mode).body, WORDS, "the copy")
+    true(files_with(there.disks, b'"of":"a client"'), "its context is there")
 
 
 def uint(number):
@@ -311,9 +311,9 @@ def parcel(s3, key, sealed, method="PUT", query="", piece=None, spoil=lambda bod
 
 
 def a_forged_parcel_gives_nothing(world):
-    store = Store(world, "here", *PROXIED)
-    versioned(store.s3)
-    s3, writer = store.up.s3(), user(store, "writer", ("s3:PutObject", "*"))
+    store = Partner(world, "here", *PROXIED)
+    versioned(store.boto)
+    s3, writer = store.s3(), user(store, "writer", ("s3:PutObject", "*"))
     good = envelope(WORDS, field(b"Content-Type") + field(b"text/sealed"))
     ok(parcel(s3, "good", good), "a parcel")
     equal((got := get(s3, "good", CUSTOMER)).body, WORDS, "its bytes")
@@ -345,7 +345,7 @@ def a_forged_parcel_gives_nothing(world):
         refused(copy(s3, f"bucket/{key}", "bucket/k", CUSTOMER.source), 500, "InternalError", f"a copy of {key}")
     denial = {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::bucket/guarded",
               "Condition": {"Null": {f"s3:{SSE}-customer-algorithm": "false"}}}
-    store.s3.put_bucket_policy(Bucket="bucket", Policy=json.dumps({"Version": "2012-10-17", "Statement": [denial]}))
+    store.boto.put_bucket_policy(Bucket="bucket", Policy=json.dumps({"Version": "2012-10-17", "Statement": [denial]}))
     refused(parcel(user(store, "bringer", ("s3:*", "*")), "guarded", good), 403, "AccessDenied", "where a policy denies SSE-C")
     ok(default_put(s3, "bucket", more="<BlockedEncryptionTypes><EncryptionType>SSE-C</EncryptionType></BlockedEncryptionTypes>"), "a block")
     refused(parcel(s3, "k", good), 403, "AccessDenied", "where SSE-C is blocked")

@@ -19,7 +19,7 @@ from tests.harness.paths import binary
 from tests.harness.ports import free_port
 from tests.harness.server_world import ROOT, Skip, equal, has, run_cases, true
 from tests.harness.waiting import until
-from tests.quotas.quotas import text, user, verb
+from tests.quotas.quota_world import user
 
 
 def begin(world, **more):
@@ -34,7 +34,7 @@ def puts(s3, *keys):
 
 
 def lines(up, reader, *more):
-    return [json.loads(line) for line in text(up, "changes", "bucket", "--reader", reader, "--json", *more).splitlines()]
+    return [json.loads(line) for line in up.output("changes", "bucket", "--reader", reader, "--json", *more).splitlines()]
 
 
 def keys(changes):
@@ -49,7 +49,7 @@ def feed(s3, query, method="POST", bucket="bucket"):
 def each_reader_has_its_place(world):
     up, s3 = begin(world)
     puts(s3, "before")
-    has(text(up, "changes", "bucket", "--reader", "one", "--since", "1", status=1), "no reader, so its changes are not recorded")
+    has(up.output("changes", "bucket", "--reader", "one", "--since", "1", status=1), "no reader, so its changes are not recorded")
     equal((lines(up, "one"), lines(up, "slow")), ([], []), "new readers")
     puts(s3, "a", "b\x1b")
     time.sleep(0.01)
@@ -65,19 +65,19 @@ def each_reader_has_its_place(world):
     equal(lines(up, "one", "--since", str(first[1]["sequence"])), first[1:], "since a sequence")
     equal(lines(up, "third", "--since", between), first[2:], "since a time")
     equal(lines(up, "third", "--since", "oldest"), first, "since the oldest")
-    has(text(up, "changes", "bucket", "--reader", "one", "--since", str(1 << 40), status=1), "has not reached")
-    has(text(up, "changes", "bucket", "--reader", "one", "--since", "2020-01-01", status=1),
+    has(up.output("changes", "bucket", "--reader", "one", "--since", str(1 << 40), status=1), "has not reached")
+    has(up.output("changes", "bucket", "--reader", "one", "--since", "2020-01-01", status=1),
         f"the oldest available is sequence {(1 << 32) + 1},")
-    has(text(up, "changes", "bucket", "--reader", "one", "--since", "soon", status=1), "'since' must be")
-    has(text(up, "journal"), "bucket               feed    slow                          3")
-    has(text(up, "changes", "bucket", "--reader", "slow"), "b\\x1b\n")
-    has(text(up, "changes", "bucket", "--reader", "one", "--since", str(first[0]["sequence"]), status=1),
+    has(up.output("changes", "bucket", "--reader", "one", "--since", "soon", status=1), "'since' must be")
+    has(up.output("journal"), "bucket               feed    slow                          3")
+    has(up.output("changes", "bucket", "--reader", "slow"), "b\\x1b\n")
+    has(up.output("changes", "bucket", "--reader", "one", "--since", str(first[0]["sequence"]), status=1),
         f"sequence {first[2]['sequence'] + 1},")
     for reader in ("one", "slow", "third"):
-        verb(up, "changes", "bucket", "--reader", reader, "--remove")
-    equal(verb(up, "journal")["readers"], [], "readers")
-    has(text(up, "changes", "nothing", "--reader", "one", status=1), "no bucket 'nothing'")
-    verb(up, "fsck")
+        up.ask("changes", "bucket", "--reader", reader, "--remove")
+    equal(up.ask("journal")["readers"], [], "readers")
+    has(up.output("changes", "nothing", "--reader", "one", status=1), "no bucket 'nothing'")
+    up.ask("fsck")
 
 
 def what_was_not_written_comes_again(world):
@@ -118,9 +118,9 @@ def over_http(world):
     equal(s3.make_bucket("quiet").status, 200, "make bucket")
     pool = ThreadPoolExecutor(2)
     earlier = pool.submit(feed, up.s3(), "reader=earlier&wait=50", bucket="quiet")  # its time runs out first
-    until("the earlier poll has come", lambda: len(verb(up, "journal")["readers"]) == 2)
+    until("the earlier poll has come", lambda: len(up.ask("journal")["readers"]) == 2)
     poll = pool.submit(feed, up.s3(), f"reader=r&ack={page['cursor']}&wait=50")
-    until("the poll has acknowledged its cursor", lambda: all(reader["waiting"] == 0 for reader in verb(up, "journal")["readers"]))
+    until("the poll has acknowledged its cursor", lambda: all(reader["waiting"] == 0 for reader in up.ask("journal")["readers"]))
     puts(s3, "late")
     page = poll.result()
     equal((keys(page["changes"]), earlier.done()), (["late"], False), "a long poll is ended by a change, and not by its time")
@@ -134,7 +134,7 @@ def over_http(world):
     answers = []
     waits = threading.Thread(target=lambda: answers.append(feed(up.s3(), "reader=waits&wait=50")))
     waits.start()
-    until("it has come", lambda: len(verb(up, "journal")["readers"]) == 3)
+    until("it has come", lambda: len(up.ask("journal")["readers"]) == 3)
     equal(feed(s3, "reader=r", "DELETE")[0], 204, "removed")
     equal(up.stop(), 0, "exit status")
     waits.join()
@@ -144,13 +144,13 @@ def over_http(world):
 def a_gap_is_never_silent(world):
     up, s3 = begin(world)
     cursor = feed(s3, "reader=r")["cursor"]
-    verb(up, "journal", "limit", "--age", "1s")
+    up.ask("journal", "limit", "--age", "1s")
     puts(s3, "old")
-    until("dropped", lambda: verb(up, "journal")["readers"][0]["dropped"] == 1)
-    verb(up, "journal", "limit", "--age", "1d")
+    until("dropped", lambda: up.ask("journal")["readers"][0]["dropped"] == 1)
+    up.ask("journal", "limit", "--age", "1d")
     puts(s3, "new")
     equal((feed(s3, "reader=r"), feed(s3, f"reader=r&ack={cursor}")), ((410, "ChangesGone"),) * 2, "over HTTP")
-    has(text(up, "changes", "bucket", "--reader", "r", "--follow", status=1), "fell behind by more than the journal's limits")
+    has(up.output("changes", "bucket", "--reader", "r", "--follow", status=1), "fell behind by more than the journal's limits")
     equal(keys(lines(up, "r", "--since", "oldest")), ["new"], "from the oldest on")
 
 

@@ -21,7 +21,7 @@ from tests.events.event_world import Hook, configure, key_of, records_of, rule, 
 from tests.harness.s3http import md5_base64
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
-from tests.quotas.quotas import text, user, verb
+from tests.quotas.quota_world import user
 
 VERSIONED = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 ALL = ("ObjectCreated:*", "ObjectRemoved:*", "ObjectTagging:*", "ObjectAcl:Put", "ObjectRetention:Put", "MultipartUpload:*",
@@ -35,7 +35,7 @@ def ok(answer):
 
 def begin(world, hook, *settings, options=(), rules=None):
     up = world.up(world.dirs(3), *options)
-    arn = verb(up, "target", "add", "hook", "webhook", hook.url, *settings)["arn"]
+    arn = up.ask("target", "add", "hook", "webhook", hook.url, *settings)["arn"]
     s3 = up.s3()
     ok(s3.make_bucket("bucket"))
     ok(configure(s3, "bucket", rule(arn, *(rules or ()), name="all")))
@@ -43,7 +43,7 @@ def begin(world, hook, *settings, options=(), rules=None):
 
 
 def shown(up, name="hook"):
-    return next(row for row in verb(up, "target", "list")["targets"] if row["name"] == name)
+    return next(row for row in up.ask("target", "list")["targets"] if row["name"] == name)
 
 
 def put_document(s3, path, query, body):
@@ -118,7 +118,7 @@ def each_change_has_its_name(world):
     by_rule = {record["eventName"]: record for record in records[15:17]}
     equal(sorted(by_rule), ["LifecycleExpiration:DeleteMarkerCreated", "LifecycleTransition"], "by rules")
     equal(by_rule["LifecycleTransition"]["lifecycleEventData"], {"transitionEventData": {"destinationStorageClass": "INTELLIGENT_TIERING"}}, "class")
-    verb(up, "fsck")
+    up.ask("fsck")
 
 
 def configurations_are_checked(world):
@@ -142,7 +142,7 @@ def configurations_are_checked(world):
     equal(s3.request("GET", "/bucket", "notification=").body, before, "after refusals")
 
     other = Hook()
-    verb(up, "target", "add", "other", "webhook", other.url, "format=minio")
+    up.ask("target", "add", "other", "webhook", other.url, "format=minio")
     ok(configure(s3, "bucket", rule("arn:minio:sqs::other:webhook", prefix="m/"), rule(arn, name="jpg", prefix="p/", suffix=".jpg"),
                  rule("arn:aws:sns:us-east-1:000000000000:hook", name="png", prefix="p/", suffix=".png", element="Topic"),
                  rule("arn:aws:lambda:us-east-1:000000000000:function:hook", name="f", prefix="f/", element="CloudFunction"),
@@ -157,11 +157,11 @@ def configurations_are_checked(world):
     equal([(message["EventName"], message["Key"]) for message in other.taken], [("s3:ObjectCreated:Put", "bucket/m/1")], "as MinIO")
     true(len(hook.taken) <= 4, "no second test message")
 
-    has(text(up, "target", "remove", "other", status=1), "the bucket bucket sends events to it")
+    has(up.output("target", "remove", "other", status=1), "the bucket bucket sends events to it")
     ok(configure(s3, "bucket"))
     equal(s3.request("GET", "/bucket", "notification=").values("Id"), [], "switched off")
-    verb(up, "target", "remove", "other")
-    until("the journal is gone", lambda: verb(up, "journal")["readers"] == [] and up.status()["journal"]["bytes"] == 0)
+    up.ask("target", "remove", "other")
+    until("the journal is gone", lambda: up.ask("journal")["readers"] == [] and up.status()["journal"]["bytes"] == 0)
 
 
 def rules_are_those_of_the_changes_time(world):
@@ -176,14 +176,14 @@ def rules_are_those_of_the_changes_time(world):
         ok(s3.delete("bucket", key))
     ok(s3.request("DELETE", "/bucket"))
     has(until("it is said", lambda: up.status()["targets_failing"])[0]["error"], "connect")
-    has(text(up, "status"), "Target        hook has been failing since")
-    verb(up, "fsck")
+    has(up.output("status"), "Target        hook has been failing since")
+    up.ask("fsck")
     up.kill()
     up = world.up(world.dirs(3))
     hook.start()
     equal([(record["s3"]["configurationId"], record["eventName"], key_of(record)) for record in hook.records(3)],
           [("as", "ObjectCreated:Put", "a"), ("bs", "ObjectCreated:Put", "b"), ("bs", "ObjectRemoved:Delete", "b")], "events")
-    until("nothing is left", lambda: verb(up, "journal")["readers"] == [] and shown(up)["failing_since"] is None)
+    until("nothing is left", lambda: up.ask("journal")["readers"] == [] and shown(up)["failing_since"] is None)
 
 
 def signed_and_as_cloudevents(world):
@@ -203,7 +203,7 @@ def signed_and_as_cloudevents(world):
     event = json.loads(body)
     equal([event[name] for name in ("specversion", "id", "source", "type", "subject")],
           ["1.0", headers["webhook-id"], "aws:s3.us-east-1.bucket", "com.amazonaws.s3.ObjectCreated:Put", "a b"], "the envelope")
-    said = up.log + text(up, "target", "list") + json.dumps(verb(up, "target", "list"))
+    said = up.log + up.output("target", "list") + json.dumps(up.ask("target", "list"))
     up.stop()
     stored = b""
     for folder, _, files in os.walk(world.dir("d1")):
@@ -216,7 +216,7 @@ def signed_and_as_cloudevents(world):
 def the_verbs(world):
     hook = Hook()
     up = world.up(world.dirs(3))
-    has(text(up, "target", "list"), "There are no targets")
+    has(up.output("target", "list"), "There are no targets")
     for words, said in ((["a b", "webhook", hook.url], "name must be 1 to 64"), (["t", "pigeon", hook.url], "webhook, lambda"),
                         (["t", "webhook", "ftp://127.0.0.1/x"], "must look like https://"),
                         (["t", "webhook", "nonsense"], "must look like"),
@@ -225,20 +225,20 @@ def the_verbs(world):
                         (["t", "webhook", hook.url, "timeout=0"], "positive integer"),
                         (["t", "webhook", hook.url, "authorization=a\nb"], "one line"),
                         (["t", "redis", "redis://127.0.0.1:1"], "needs stream=")):
-        has(text(up, "target", "add", *words, status=1), said)
-    has(text(up, "target", "add", "t", "webhook", hook.url, "secret", status=2), "SETTING=VALUE")
+        has(up.output("target", "add", *words, status=1), said)
+    has(up.output("target", "add", "t", "webhook", hook.url, "secret", status=2), "SETTING=VALUE")
     away = Hook(up=False)
-    has(text(up, "target", "add", "t", "webhook", away.url), "arn:cairn:sqs:us-east-1:t:webhook")
-    has(text(up, "target", "test", "t", status=1), "connect")
-    has(text(up, "target", "add", "t", "webhook", hook.url, status=1), "--replace")
-    verb(up, "target", "add", "t", "webhook", hook.url, "--replace")
-    has(text(up, "target", "test", "t"), "accepted a test message")
+    has(up.output("target", "add", "t", "webhook", away.url), "arn:cairn:sqs:us-east-1:t:webhook")
+    has(up.output("target", "test", "t", status=1), "connect")
+    has(up.output("target", "add", "t", "webhook", hook.url, status=1), "--replace")
+    up.ask("target", "add", "t", "webhook", hook.url, "--replace")
+    has(up.output("target", "test", "t"), "accepted a test message")
     equal([message["Event"] for message in hook.taken], ["s3:TestEvent"], "messages")
-    has(text(up, "target", "test", "nobody", status=1), "no target 'nobody'")
+    has(up.output("target", "test", "nobody", status=1), "no target 'nobody'")
     with open(f"/proc/{up.process.pid}/maps") as maps:
         equal(re.findall(r"lib(?:rdkafka|nats|rabbitmq|pq|mosquitto)\.so", maps.read()), [], "libraries that no target needs")
-    verb(up, "target", "remove", "t")
-    equal(verb(up, "target", "list")["targets"], [], "targets")
+    up.ask("target", "remove", "t")
+    equal(up.ask("target", "list")["targets"], [], "targets")
 
 
 def a_bad_webhook_holds_up_itself_alone(world):
@@ -255,7 +255,7 @@ def a_bad_webhook_holds_up_itself_alone(world):
     urls["moved"] = Hook(lambda *_: (307, {"location": elsewhere.url})).url
     picky = Hook(lambda _, message: 200 if "Records" in message and key_of(message["Records"][0]) != "picky/2" else 400)
     urls["picky"] = picky.url
-    arns = {name: verb(up, "target", "add", name, "webhook", url, "parallel=1", "timeout=600")["arn"] for name, url in urls.items()}
+    arns = {name: up.ask("target", "add", name, "webhook", url, "parallel=1", "timeout=600")["arn"] for name, url in urls.items()}
     ok(configure(s3, "bucket", rule(arn, prefix="good/"), *(rule(arns[name], prefix=name + "/") for name in arns)))
     for name in (*arns, "good"):
         for i in range(1, 4):
@@ -264,7 +264,7 @@ def a_bad_webhook_holds_up_itself_alone(world):
     until("each says why", lambda: all(shown(up, name)["error"] for name in ("garbage", "moved", "picky")))
     has(shown(up, "moved")["error"], "redirects are not followed")
     equal(([key_of(record) for record in picky.records(1)], elsewhere.seen), (["picky/1"], []), "what has come")
-    has(text(up, "target", "skip", "picky", "bucket"), "picky/2")
+    has(up.output("target", "skip", "picky", "bucket"), "picky/2")
     equal([key_of(record) for record in picky.records(2)], ["picky/1", "picky/3"], "after the skip")
     equal(shown(up, "picky")["dropped"], 1, "counted")
     until("the one that never answers is called", lambda: select.select([listeners["never"]], [], [], 0)[0])
@@ -290,10 +290,10 @@ def forbidden_ranges_get_nothing(world):
     has(world.cairn("server", "--forbid-targets", "10.0.0.0/33", world.dir("d1")).stderr, "not a list of address ranges")
     up, s3, _ = begin(world, hook, options=("--forbid-targets", "127.0.0.0/8,::1"))
     ok(s3.put("bucket", "a", b""))
-    verb(up, "target", "add", "redis", "redis", f"redis://127.0.0.1:{hook.port}", "stream=s")
-    verb(up, "target", "add", "kafka", "kafka", f"kafka://127.0.0.1:{hook.port}/t", "timeout=1")
+    up.ask("target", "add", "redis", "redis", f"redis://127.0.0.1:{hook.port}", "stream=s")
+    up.ask("target", "add", "kafka", "kafka", f"kafka://127.0.0.1:{hook.port}/t", "timeout=1")
     for name in ("hook", "redis", "kafka"):
-        has(text(up, "target", "test", name, status=1), "--forbid-targets")
+        has(up.output("target", "test", name, status=1), "--forbid-targets")
     equal(hook.seen, [], "requests")
 
 
@@ -301,7 +301,7 @@ def a_function_is_tried_three_times(world):
     """Against a mock of Lambda's Invoke; AWS's emulator is in run_brokers.py."""
     function = Hook(lambda _, message: (200, {"x-amz-function-error": "Unhandled"} if key_of(message["Records"][0]) == "bad" else {}))
     up = world.up(world.dirs(3))
-    arn = verb(up, "target", "add", "f", "lambda", function.url.removesuffix("/hook"), "function=thumbs", "access-key=AK",
+    arn = up.ask("target", "add", "f", "lambda", function.url.removesuffix("/hook"), "function=thumbs", "access-key=AK",
                "secret-key=SK")["arn"]
     s3 = up.s3()
     for bucket in ("one", "two"):
@@ -321,13 +321,13 @@ def a_function_is_tried_three_times(world):
 def beyond_the_limit_the_oldest_go(world):
     hook = Hook(up=False)
     up, s3, _ = begin(world, hook, "parallel=1")
-    verb(up, "journal", "limit", "--size", "64KiB")
+    up.ask("journal", "limit", "--size", "64KiB")
     for i in range(600):
         ok(s3.put("bucket", f"{i:03}", b""))
-    until("within its limit", lambda: verb(up, "journal")["readers"][0]["journal_bytes"] <= 65536)
-    reader = verb(up, "journal")["readers"][0]
+    until("within its limit", lambda: up.ask("journal")["readers"][0]["journal_bytes"] <= 65536)
+    reader = up.ask("journal")["readers"][0]
     true(reader["dropped"] > 0 and reader["dropped"] + reader["waiting"] == 600, f"{reader}")
-    until("the alarm", lambda: "\ncairn_journal_readers_behind 1\n" in up.http("/metrics")[1] and "DROPPED" in text(up, "status"))
+    until("the alarm", lambda: "\ncairn_journal_readers_behind 1\n" in up.http("/metrics")[1] and "DROPPED" in up.output("status"))
     has(up.log, "event=changes_dropped bucket=bucket")
     hook.start()
     equal([key_of(record) for record in hook.records(reader["waiting"])], [f"{i:03}" for i in range(reader["dropped"], 600)], "the newest")

@@ -15,7 +15,6 @@ from tests.harness.conda import programs
 from tests.harness.ports import free_port
 from tests.harness.server_world import equal, has, run_cases
 from tests.harness.waiting import until
-from tests.quotas.quotas import text, verb
 
 WRITES = int(os.environ.get("CAIRN_WRITES", "10000"))
 
@@ -27,16 +26,16 @@ def alone(kind, world):
     try:
         broker.start()
         for number, (words, why) in enumerate(broker.refusals()):
-            verb(up, "target", "add", f"wrong-{number}", *words)
-            has(text(up, "target", "test", f"wrong-{number}", status=1), why)
+            up.ask("target", "add", f"wrong-{number}", *words)
+            has(up.output("target", "test", f"wrong-{number}", status=1), why)
         for number, words in enumerate(broker.others()):
-            verb(up, "target", "add", f"other-{number}", *words)
-            verb(up, "target", "test", f"other-{number}")
-        arn = verb(up, "target", "add", "a", *broker.words)["arn"]
+            up.ask("target", "add", f"other-{number}", *words)
+            up.ask("target", "test", f"other-{number}")
+        arn = up.ask("target", "add", "a", *broker.words)["arn"]
         equal((s3.make_bucket("bucket").status, configure(s3, "bucket", rule(arn)).status), (200, 200), "the bucket")
         for key in ("before", "after"):
             equal(s3.put("bucket", key, b"").status, 200, "put")
-            until(f"'{key}' is delivered", lambda: verb(up, "target", "list")["targets"][0]["waiting"] == 0)
+            until(f"'{key}' is delivered", lambda: up.ask("target", "list")["targets"][0]["waiting"] == 0)
             if key == "before":
                 broker.stop()
                 broker.start()
@@ -47,7 +46,7 @@ def alone(kind, world):
 
 
 def waiting(up):
-    return verb(up, "target", "list")["targets"][0]["waiting"]
+    return up.ask("target", "list")["targets"][0]["waiting"]
 
 
 def refuses_one(kind, world):
@@ -56,12 +55,12 @@ def refuses_one(kind, world):
     s3, large = up.s3(), "ä" * 500
     try:
         broker.limit(2500)
-        arn = verb(up, "target", "add", "a", *broker.words)["arn"]
+        arn = up.ask("target", "add", "a", *broker.words)["arn"]
         for bucket in ("bucket", "other"):
             equal((s3.make_bucket(bucket).status, configure(s3, bucket, rule(arn)).status), (200, 200), "a bucket")
         for key in ("1", "2", "3", large, "4"):
             equal(s3.put("bucket", key, b"").status, 200, "put")
-        has(text(up, "target", "skip", "a", "bucket"), "test message")
+        has(up.output("target", "skip", "a", "bucket"), "test message")
         equal(waiting(up), 5, "events that wait for the broker to start")
         broker.start()
         until("the events before the large one are delivered", lambda: waiting(up) == 2)
@@ -70,7 +69,7 @@ def refuses_one(kind, world):
         equal(s3.put("other", "5", b"").status, 200, "put")
         until("the other bucket's event is delivered", lambda: waiting(up) == 2)
         equal(up.log.count("target_back"), recoveries, "recoveries, as of a broker that was down")
-        equal(verb(up, "target", "skip", "a", "bucket")["key"], large, "what is skipped")
+        equal(up.ask("target", "skip", "a", "bucket")["key"], large, "what is skipped")
         until("nothing waits", lambda: waiting(up) == 0)
         equal(sorted({key_of(record) for record in records_of(broker.messages())}), list("12345"), "events")
     finally:
@@ -83,7 +82,7 @@ def kafka_compacted(world):
     try:
         broker.append("server.properties", "log.cleanup.policy=compact")
         broker.start()
-        arn = verb(up, "target", "add", "a", *broker.but(record_key="path"))["arn"]
+        arn = up.ask("target", "add", "a", *broker.but(record_key="path"))["arn"]
         for bucket in ("one", "two"):
             equal([s3.make_bucket(bucket).status, configure(s3, bucket, rule(arn)).status, s3.put(bucket, "k", b"").status], [200] * 3, bucket)
         until("nothing waits", lambda: waiting(up) == 0)
@@ -99,8 +98,8 @@ def postgresql_locked(world):
         broker.limit(2500)
         broker.start()
         broker.sql("BEGIN; LOCK cairn_events; PREPARE TRANSACTION 'holds the lock'")
-        verb(up, "target", "add", "a", *broker.but(timeout=2))
-        text(up, "target", "test", "a", status=1)
+        up.ask("target", "add", "a", *broker.but(timeout=2))
+        up.output("target", "test", "a", status=1)
         until("no backend is left", lambda: broker.sql("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'cairn'") == "0\n")
     finally:
         broker.stop()
@@ -109,7 +108,8 @@ def postgresql_locked(world):
 def ca_file_needs_tls(world):
     up, port = world.up(world.dirs(1)), free_port()
     for kind, *settings in (["kafka"], ["amqp"], ["mqtt"], ["postgresql", "sslmode=disable"]):
-        has(text(up, "target", "add", "a", kind, f"{kind}://127.0.0.1:{port}/x", "ca-file=/ca.pem", *settings, status=1), "ca-file needs TLS")
+        has(up.output("target", "add", "a", kind, f"{kind}://127.0.0.1:{port}/x", "ca-file=/ca.pem", *settings, status=1),
+            "ca-file needs TLS")
 
 
 def storm(kind, world):
@@ -126,8 +126,8 @@ def kafka_scram(world):
     broker, up = Kafka(world.base), world.up(world.dirs(3), env={"LD_LIBRARY_PATH": libraries})
     try:
         broker.start()
-        verb(up, "target", "add", "scram", *broker.but(sasl="SCRAM-SHA-512", password="scram-secret"))
-        verb(up, "target", "test", "scram")
+        up.ask("target", "add", "scram", *broker.but(sasl="SCRAM-SHA-512", password="scram-secret"))
+        up.ask("target", "test", "scram")
     finally:
         broker.stop()
 
@@ -136,7 +136,7 @@ def kafka_audit(world):
     broker = Kafka(world.base)
     up = world.up(world.dirs(3), "--audit-target", "siem")
     try:
-        verb(up, "target", "add", "siem", *broker.words)
+        up.ask("target", "add", "siem", *broker.words)
         s3 = up.s3()
         equal(s3.make_bucket("bucket").status, 200, "the bucket")
         ids = [s3.put("bucket", f"{number}", b"").headers["x-amz-request-id"] for number in range(1000)]

@@ -27,21 +27,21 @@ PATH_KEYS = ("/leading", "a//b", "a/../b", "./c", "..", "a", "a/b")
 def target_of(world, source, *settings, target_type=Target):
     target = target_type(world)
     target.connect(source, *settings)
-    target.s3.create_bucket(Bucket="reports")
+    target.boto.create_bucket(Bucket="reports")
     return target
 
 
 def copy(target, *words, status=0):
-    return target.verb("migrate", "start", "old", "--wait", "--report", "s3://reports", *words, status=status)["migrations"][0]["copy"]
+    return target.ask("migrate", "start", "old", "--wait", "--report", "s3://reports", *words, status=status)["migrations"][0]["copy"]
 
 
 def verify(target, *words, status=0):
-    return target.verb("migrate", "verify", "old", "--report", "s3://reports", *words, status=status)["migrations"][0]["verify"]
+    return target.ask("migrate", "verify", "old", "--report", "s3://reports", *words, status=status)["migrations"][0]["verify"]
 
 
 def copy_when(target, what, condition):
     def job():
-        return json.loads(target.run("migrate", "status", "--json").stdout)["migrations"][0]["copy"]
+        return json.loads(target.attempt("migrate", "status", "--json").stdout)["migrations"][0]["copy"]
     return until(lambda: f"{what}: {job()}", lambda: condition(found := job()) and found)
 
 
@@ -53,7 +53,7 @@ def copy_end(target):
 
 def assert_report(target, job, wanted):
     """`wanted` lists every line as (key, result, words of the reason)."""
-    files = target.s3.list_objects_v2(Bucket="reports", Prefix=job["report"]["prefix"] + "results/").get("Contents", [])
+    files = target.boto.list_objects_v2(Bucket="reports", Prefix=job["report"]["prefix"] + "results/").get("Contents", [])
     text = "".join(read(target, file["Key"], "reports").decode() for file in files)
     lines = sorted((urllib.parse.unquote_plus(key), result, reason) for _, key, _, result, reason in csv.reader(text.splitlines()))
     equal([line[:2] for line in lines], [line[:2] for line in sorted(wanted)], f"the report: {text}")
@@ -63,12 +63,12 @@ def assert_report(target, job, wanted):
 
 def assert_no_uploads(target):
     """Those of a migration would be listed once it has finished."""
-    target.verb("migrate", "finish", "old", "--force")
-    equal(target.s3.list_multipart_uploads(Bucket="bucket").get("Uploads", []), [], "uploads")
+    target.ask("migrate", "finish", "old", "--force")
+    equal(target.boto.list_multipart_uploads(Bucket="bucket").get("Uploads", []), [], "uploads")
 
 
 def put(store, key, body=b"text", bucket="bucket", **settings):
-    return store.s3.put_object(Bucket=bucket, Key=key, Body=body, **settings).get("VersionId")
+    return store.boto.put_object(Bucket=bucket, Key=key, Body=body, **settings).get("VersionId")
 
 
 def put_many(store, keys, bucket="bucket"):
@@ -77,11 +77,11 @@ def put_many(store, keys, bucket="bucket"):
 
 
 def read(store, key, bucket="bucket", **settings):
-    return store.s3.get_object(Bucket=bucket, Key=key, **settings)["Body"].read()
+    return store.boto.get_object(Bucket=bucket, Key=key, **settings)["Body"].read()
 
 
 def tag(store, key, value):
-    store.s3.put_object_tagging(Bucket="bucket", Key=key, Tagging={"TagSet": [{"Key": "stage", "Value": value}]})
+    store.boto.put_object_tagging(Bucket="bucket", Key=key, Tagging={"TagSet": [{"Key": "stage", "Value": value}]})
 
 
 def downloads(source, prefix=""):
@@ -91,50 +91,50 @@ def downloads(source, prefix=""):
 
 def move_and_compare(source, target, buckets=("bucket",), ignore=()):
     job = copy(target)
-    rows = list(version_rows(source.s3))
+    rows = list(version_rows(source.boto))
     equal((job["done"], job["bytes"]), (len(rows), sum(row.get("Size", 0) for row in rows)), "versions and bytes")
     assert_report(target, job, [])
     equal(verify(target, "--bytes")["done"], len(rows), "verified versions")
     assert_no_uploads(target)
     source.link.assert_only_read()
     for bucket in buckets:
-        assert_same_bucket(source.s3, target.s3, bucket, ignore=ignore)
+        assert_same_bucket(source.boto, target.boto, bucket, ignore=ignore)
 
 
 def fill_other_buckets(source):
     for bucket in ("plain", "suspended", "void", "gaps"):
-        source.s3.create_bucket(Bucket=bucket)
+        source.boto.create_bucket(Bucket=bucket)
     put_many(source, ("d-1", "d.1", "d/", "d/1", "d0", *ODD_KEYS), "plain")
-    put_parts(source.s3, "gaps", "key", {2: os.urandom(5 * MIB), 5: os.urandom(5 * MIB + 1), 7: b"end"})
+    put_parts(source.boto, "gaps", "key", {2: os.urandom(5 * MIB), 5: os.urandom(5 * MIB + 1), 7: b"end"})
     put_many(source, ("null-below", "null-above", "null-marker"), "suspended")
-    source.s3.put_bucket_versioning(Bucket="suspended", VersioningConfiguration={"Status": "Enabled"})
+    source.boto.put_bucket_versioning(Bucket="suspended", VersioningConfiguration={"Status": "Enabled"})
     put_many(source, ("null-below", "null-above", "null-marker"), "suspended")
-    source.s3.put_bucket_versioning(Bucket="suspended", VersioningConfiguration={"Status": "Suspended"})
+    source.boto.put_bucket_versioning(Bucket="suspended", VersioningConfiguration={"Status": "Suspended"})
     put(source, "null-above", b"newer", "suspended")
-    source.s3.delete_object(Bucket="suspended", Key="null-marker")
+    source.boto.delete_object(Bucket="suspended", Key="null-marker")
 
 
 def everything_arrives_from_cairn(world):
     source = CairnSource(world)
-    fill(source.s3)
+    fill(source.boto)
     fill_other_buckets(source)
     put_many(source, PATH_KEYS)
     put(source, "encrypted/dsse", os.urandom(MIB), ServerSideEncryption="aws:kms:dsse", Tagging="b=1&a=2", StorageClass="STANDARD_IA")
-    put_parts(source.s3, "bucket", "parts/kms", [os.urandom(5 * MIB), b"end"], ServerSideEncryption="aws:kms", Tagging="a=1")
+    put_parts(source.boto, "bucket", "parts/kms", [os.urandom(5 * MIB), b"end"], ServerSideEncryption="aws:kms", Tagging="a=1")
     target = target_of(world, source)
     move_and_compare(source, target, ("bucket", "plain", "suspended", "gaps"))
-    head = target.s3.head_object(Bucket="bucket", Key="encrypted/dsse")
+    head = target.boto.head_object(Bucket="bucket", Key="encrypted/dsse")
     equal((head["ServerSideEncryption"], head["StorageClass"]), ("aws:kms:dsse", "STANDARD_IA"), "encryption and class")
     target.stop()
 
 
 def everything_arrives_from_minio(world):
     source = Minio(world)
-    fill(source.s3, kms_key=KMS_KEY)
+    fill(source.boto, kms_key=KMS_KEY)
     fill_other_buckets(source)
-    put_parts(source.s3, "bucket", "parts/kms", [os.urandom(12 * MIB) for _ in range(6)], ServerSideEncryption="aws:kms",
+    put_parts(source.boto, "bucket", "parts/kms", [os.urandom(12 * MIB) for _ in range(6)], ServerSideEncryption="aws:kms",
               SSEKMSKeyId=KMS_KEY, Tagging="a=1")
-    put_parts(source.s3, "bucket", "parts/empty", [b""])
+    put_parts(source.boto, "bucket", "parts/empty", [b""])
     target = target_of(world, source)
     move_and_compare(source, target, ("bucket", "plain", "suspended"))
     equal(read(target, "key", "gaps", PartNumber=3), b"end", "the last part, which MinIO does not serve by its position")
@@ -142,16 +142,16 @@ def everything_arrives_from_minio(world):
 
 def everything_arrives_from_seaweedfs(world):
     source = SeaweedFs(world, "seaweed")
-    versioned(source.s3, lock=True)
-    source.s3.create_bucket(Bucket="plain")
+    versioned(source.boto, lock=True)
+    source.boto.create_bucket(Bucket="plain")
     for bucket in ("bucket", "plain"):
         put_many(source, ("d-1", "d.1", "d/1", "d0", *ODD_KEYS[:4]), bucket)
         for size in (0, 5000, 9 * MIB):
             put(source, "sizes", os.urandom(size), bucket, Metadata={"color": "blue"}, Tagging="team=data", ContentType="text/plain")
-        source.s3.delete_object(Bucket=bucket, Key="d0")
-        source.s3.delete_object(Bucket=bucket, Key="d-1")
+        source.boto.delete_object(Bucket=bucket, Key="d0")
+        source.boto.delete_object(Bucket=bucket, Key="d-1")
         put(source, "d-1", bucket=bucket)
-        put_parts(source.s3, bucket, "parts", [os.urandom(size) for size in (5 * MIB + 7, 9 * MIB, 11)])
+        put_parts(source.boto, bucket, "parts", [os.urandom(size) for size in (5 * MIB + 7, 9 * MIB, 11)])
     put(source, "locked", ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=days(2), ObjectLockLegalHoldStatus="ON")
     target = target_of(world, source)
     move_and_compare(source, target, ("bucket", "plain"), ignore=["parts"])  # its HEAD ignores the part number
@@ -160,7 +160,7 @@ def everything_arrives_from_seaweedfs(world):
 
 def pages_lose_nothing(world, source):
     """A page ends within the versions of "d/many". SeaweedFS fills its first page from "d/", and skips "d-"."""
-    versioned(source.s3)
+    versioned(source.boto)
     keys = [f"d{separator}{number:03}" for separator, count in (("-", 10), ("/", 960), ("0", 10)) for number in range(count)]
     keys += ["d/many"] * 60
     put_many(source, keys)
@@ -168,8 +168,8 @@ def pages_lose_nothing(world, source):
     equal(copy(target)["done"], len(keys), "versions")
     equal(len([path for _, path in source.link.requests if path.startswith("/bucket/")]), len(keys), "requests for objects")
     equal(verify(target)["done"], len(keys), "verified versions")
-    target.verb("migrate", "finish", "old")
-    equal([row["Key"] for row in version_rows(target.s3)], sorted(keys), "keys")
+    target.ask("migrate", "finish", "old")
+    equal([row["Key"] for row in version_rows(target.boto)], sorted(keys), "keys")
 
 
 def pages_of_minio_lose_nothing(world):
@@ -182,20 +182,20 @@ def pages_of_seaweedfs_lose_nothing(world):
 
 def small_pages_of_seaweedfs_are_in_order(world):
     source, chance = SeaweedFs(world, "seaweed"), random.Random(1)
-    versioned(source.s3)
+    versioned(source.boto)
     keys = sorted("a" + "".join(chance.choices(("-a", ".a", ".z", "/a", "/a", "0"), k=chance.randrange(4))) for _ in range(50))
     put_many(source, keys)
     target = target_of(world, source)
-    target.verb("migrate", "start", "old", "--paused")
-    equal([row["Key"] for row in version_rows(target.s3, page=3)], keys, "versions")
-    pages = target.s3.get_paginator("list_objects_v2").paginate(Bucket="bucket", PaginationConfig={"PageSize": 3})
+    target.ask("migrate", "start", "old", "--paused")
+    equal([row["Key"] for row in version_rows(target.boto, page=3)], keys, "versions")
+    pages = target.boto.get_paginator("list_objects_v2").paginate(Bucket="bucket", PaginationConfig={"PageSize": 3})
     equal([row["Key"] for page in pages for row in page.get("Contents", [])], sorted(set(keys)), "objects")
 
 
 def an_etag_that_is_no_md5_does_no_harm(world):
     source, replica = Minio(world), CairnSource(world, name="replica")
-    versioned(source.s3)
-    versioned(replica.s3)
+    versioned(source.boto)
+    versioned(replica.boto)
     put(source, "key", ServerSideEncryption="aws:kms", SSEKMSKeyId=KMS_KEY)
     target = target_of(world, source)
     move_and_compare(source, target)
@@ -204,26 +204,26 @@ def an_etag_that_is_no_md5_does_no_harm(world):
     with_kms = rule("replica", existing=True, more="<EncryptionConfiguration><ReplicaKmsKeyID>alias/aws/s3</ReplicaKmsKeyID>"
                     "</EncryptionConfiguration>").replace("<ReplicaMod", "<SseKmsEncryptedObjects><Status>Enabled</Status>"
                                                           "</SseKmsEncryptedObjects><ReplicaMod")
-    replicate(target.up.s3(), with_kms)
-    until(lambda: f"the replica: {target.shown()}", lambda: code_of(replica.s3.head_object, Bucket="bucket", Key="key") is None)
+    replicate(target.s3(), with_kms)
+    until(lambda: f"the replica: {target.destination()}", lambda: code_of(replica.boto.head_object, Bucket="bucket", Key="key") is None)
 
 
 def a_repeated_start_copies_the_difference(world, source_type=CairnSource):
     source = source_type(world)
-    versioned(source.s3, lock=True)
+    versioned(source.boto, lock=True)
     ids = {key: put(source, key) for key in ("same", "newer", "tagged", "held", "retained", "lost", "marked")}
-    source.s3.create_bucket(Bucket="plain")
+    source.boto.create_bucket(Bucket="plain")
     put_many(source, ("overwritten", "lost"), "plain")
     target = target_of(world, source)
     copy(target)
     put(source, "newer", b"second")
     put(source, "overwritten", b"second", "plain")
     tag(source, "tagged", "late")
-    source.s3.put_object_legal_hold(Bucket="bucket", Key="held", LegalHold={"Status": "ON"})
-    source.s3.put_object_retention(Bucket="bucket", Key="retained", Retention={"Mode": "GOVERNANCE", "RetainUntilDate": days(1)})
-    source.s3.delete_object(Bucket="bucket", Key="lost", VersionId=ids["lost"])
-    source.s3.delete_object(Bucket="plain", Key="lost")
-    source.s3.delete_object(Bucket="bucket", Key="marked")
+    source.boto.put_object_legal_hold(Bucket="bucket", Key="held", LegalHold={"Status": "ON"})
+    source.boto.put_object_retention(Bucket="bucket", Key="retained", Retention={"Mode": "GOVERNANCE", "RetainUntilDate": days(1)})
+    source.boto.delete_object(Bucket="bucket", Key="lost", VersionId=ids["lost"])
+    source.boto.delete_object(Bucket="plain", Key="lost")
+    source.boto.delete_object(Bucket="bucket", Key="marked")
     assert_report(target, verify(target, status=1), [
         ("newer", "missing", "not been copied"), ("marked", "missing", "not been copied"), ("tagged", "differs", "tags"),
         ("held", "differs", "legal hold"), ("retained", "differs", "retention"), ("lost", "extra", "no longer")])
@@ -233,9 +233,9 @@ def a_repeated_start_copies_the_difference(world, source_type=CairnSource):
     assert_report(target, verify(target, status=1), [("lost", "extra", "no longer")])
     assert_report(target, copy(target, "--prune"), [("lost", "done", "removed")])
     verify(target, "--bytes")
-    target.verb("migrate", "finish", "old")
+    target.ask("migrate", "finish", "old")
     for bucket in ("bucket", "plain"):
-        assert_same_bucket(source.s3, target.s3, bucket)
+        assert_same_bucket(source.boto, target.boto, bucket)
 
 
 def a_repeated_start_from_minio(world):
@@ -244,7 +244,7 @@ def a_repeated_start_from_minio(world):
 
 def locks_that_cannot_be_read_stop_the_copy(world):
     source = Minio(world)
-    versioned(source.s3, lock=True)
+    versioned(source.boto, lock=True)
     put(source, "key", ObjectLockLegalHoldStatus="ON")
     statements = [{"Effect": effect, "Action": [action], "Resource": ["arn:aws:s3:::*"]}
                   for effect, action in (("Allow", "s3:*"), ("Deny", "s3:GetObjectLegalHold"))]
@@ -260,13 +260,13 @@ def locks_that_cannot_be_read_stop_the_copy(world):
 
 def changes_made_here_are_no_differences(world):
     source = CairnSource(world)
-    source.s3.create_bucket(Bucket="bucket")
+    source.boto.create_bucket(Bucket="bucket")
     put_many(source, ("deleted", "overwritten", "same", "tagged"))
     target = target_of(world, source)
-    target.verb("migrate", "start", "old", "--paused")
-    target.s3.delete_object(Bucket="bucket", Key="deleted")
+    target.ask("migrate", "start", "old", "--paused")
+    target.boto.delete_object(Bucket="bucket", Key="deleted")
     put_many(target, ("a-new", "overwritten", "z-new"))
-    target.verb("migrate", "resume", "old", "--wait")
+    target.ask("migrate", "resume", "old", "--wait")
     tag(target, "tagged", "here")
     copy(target, "--prune")
     equal(sorted(downloads(source)), ["/bucket/same", "/bucket/tagged"], "downloads")
@@ -277,13 +277,13 @@ def changes_made_here_are_no_differences(world):
 
 def stalled_in_third_part(world):
     source = CairnSource(world)
-    versioned(source.s3)
+    versioned(source.boto)
     put(source, "first")
-    put_parts(source.s3, "bucket", "large", [os.urandom(5 * MIB), os.urandom(5 * MIB), b"end"], ServerSideEncryption="AES256")
+    put_parts(source.boto, "bucket", "large", [os.urandom(5 * MIB), os.urandom(5 * MIB), b"end"], ServerSideEncryption="AES256")
     put(source, "later")
     target = target_of(world, source)
     source.link.hold(lambda _, path: path.startswith("/bucket/large") and len(downloads(source, "large")) == 3)
-    target.verb("migrate", "start", "old")
+    target.ask("migrate", "start", "old")
     until("the third part is asked for", lambda: source.link.held)
     job = copy_when(target, "progress", lambda job: job["passed_bytes"] == 10 * MIB + 8 and job["total"] and job["seen"])
     equal((job["seen"], job["total"], job["total_bytes"]), (1, 3, 10 * MIB + 11), "progress")
@@ -293,20 +293,20 @@ def stalled_in_third_part(world):
 
 def a_crash_keeps_the_copied_parts(world):
     source, target = stalled_in_third_part(world)
-    target.up.kill()
+    target.kill()
     source.link.release()
     target.start()
     equal(copy_end(target)["done"], 3, "versions")
     equal(len(downloads(source, "large")), 4, "downloads of parts")
     assert_no_uploads(target)
-    assert_same_bucket(source.s3, target.s3)
+    assert_same_bucket(source.boto, target.boto)
 
 
 def an_overtaken_upload_is_aborted(world):
     source, target = stalled_in_third_part(world)
     target.stop()
     source.link.release()
-    source.s3.delete_object(Bucket="bucket", Key="large", VersionId=source.s3.head_object(Bucket="bucket", Key="large")["VersionId"])
+    source.boto.delete_object(Bucket="bucket", Key="large", VersionId=source.boto.head_object(Bucket="bucket", Key="large")["VersionId"])
     target.start()
     copy_end(target)
     assert_no_uploads(target)
@@ -314,8 +314,8 @@ def an_overtaken_upload_is_aborted(world):
 
 def abandoning_leaves_no_upload(world):
     _, target = stalled_in_third_part(world)
-    target.verb("migrate", "abandon", "old", "--force")
-    until("no upload is left", lambda: "Uploads" not in target.s3.list_multipart_uploads(Bucket="bucket"))
+    target.ask("migrate", "abandon", "old", "--force")
+    until("no upload is left", lambda: "Uploads" not in target.boto.list_multipart_uploads(Bucket="bucket"))
 
 
 def an_outage_is_waited_out(world):
@@ -325,7 +325,7 @@ def an_outage_is_waited_out(world):
     has(copy_when(target, "it waits", lambda job: job["waiting"])["waiting"], ["remote 'old'"])
     source.link.cut(False)
     copy_end(target)
-    has(target.up.log, ["migration_waits", "migration_continues"])
+    has(target.log, ["migration_waits", "migration_continues"])
     verify(target, "--bytes")
 
 
@@ -336,13 +336,13 @@ def full_disks_are_waited_out(world):
             raise NeedsPrivilege("a tmpfs cannot be mounted")
         world.cleanup.callback(subprocess.run, ["umount", "--lazy", folder], check=False)
     source, target = stalled_in_third_part(world)
-    for folder in target.dirs:
+    for folder in target.disks:
         space = os.statvfs(folder)
         subprocess.run(["fallocate", "-l", str(space.f_bavail * space.f_bsize - 16 * MIB), os.path.join(folder, "others")], check=True)
-    target.up.wait_status("full", lambda status: status["writes_refused"])
+    target.wait_status("full", lambda status: status["writes_refused"])
     source.link.release()
     copy_when(target, "it waits", lambda job: job["waiting"])
-    for folder in target.dirs:
+    for folder in target.disks:
         os.remove(os.path.join(folder, "others"))
     copy_end(target)
     verify(target, "--bytes")
@@ -352,7 +352,7 @@ def gateways_share_the_bandwidth(world):
     """A slow machine only makes the copy slower, so the lower bound always holds. A gateway may count itself alone at first."""
     source = CairnSource(world)
     for bucket in ("one", "two", "three", "four"):
-        source.s3.create_bucket(Bucket=bucket)
+        source.boto.create_bucket(Bucket=bucket)
         put(source, "key", os.urandom(2 * MIB), bucket)
     target = target_of(world, source, "bandwidth=1MiB", target_type=ClusterTarget)
     began = time.monotonic()
@@ -391,7 +391,8 @@ def mock_bad_objects_are_reported(world):
     assert_report(target, copy(target, status=1), [(version.key, result, words) for version, result, words in bad])
     equal(verify(target, status=1)["failed"], len(bad), "differences")
     assert_no_uploads(target)
-    equal({row["Key"]: read(target, row["Key"]) == body for row in version_rows(target.s3)}, {"good": True, "recovers": True}, "the bucket")
+    equal({row["Key"]: read(target, row["Key"]) == body for row in version_rows(target.boto)}, {"good": True, "recovers": True},
+          "the bucket")
 
 
 def mock_only_bytes_show_other_contents(world):
@@ -419,7 +420,7 @@ def mock_other_contents_are_not_forgotten(world):
     verify(target, "--bytes", status=1)
     source.intercept = lambda _key, _query: refusal(503, "SlowDown")
     verify(target, "--no-wait")
-    target.verb("migrate", "start", "old", "bucket")  # This cancels the waiting comparison.
+    target.ask("migrate", "start", "old", "bucket")  # This cancels the waiting comparison.
     source.intercept = lambda _key, _query: None
     copy(target)
     assert_report(target, verify(target, status=1), [("key", "differs", "contents")])
@@ -438,13 +439,13 @@ def unfinished_comparison(world):
     source.versions[0].spoil = flipped
     source.intercept = lambda key, _query: key == "last" and refusal(503, "SlowDown")
     verify(target, "--bytes", "--no-wait")
-    until("the finding", lambda: json.loads(target.run("migrate", "status", "--json").stdout)["migrations"][0]["verify"]["failed"])
+    until("the finding", lambda: json.loads(target.attempt("migrate", "status", "--json").stdout)["migrations"][0]["verify"]["failed"])
     return source, target
 
 
 def mock_a_canceled_comparison_keeps_its_finding(world):
     source, target = unfinished_comparison(world)
-    target.verb("migrate", "start", "old", "bucket")
+    target.ask("migrate", "start", "old", "bucket")
     source.intercept = lambda _key, _query: None
     copy(target)
     assert_report(target, verify(target, status=1), [("first", "differs", "contents")])
@@ -453,11 +454,11 @@ def mock_a_canceled_comparison_keeps_its_finding(world):
 def mock_a_finding_outlives_the_address(world):
     source, target = unfinished_comparison(world)
     target.connect(MockSource(world, source.versions), "--replace", "--moved")
-    until("the end of the dropped job", lambda: {job["state"] for job in target.verb("job", "list")["jobs"]} == {"done", "canceled"})
+    until("the end of the dropped job", lambda: {job["state"] for job in target.ask("job", "list")["jobs"]} == {"done", "canceled"})
     assert_report(target, verify(target, status=1), [("first", "differs", "contents")])
-    has(target.run("migrate", "status").stdout, ["does not repair a version's contents"])
-    target.s3.delete_object(Bucket="bucket", Key="first", VersionId="null")
-    target.s3.put_object(Bucket="bucket", Key="first", Body=b"right")
+    has(target.attempt("migrate", "status").stdout, ["does not repair a version's contents"])
+    target.boto.delete_object(Bucket="bucket", Key="first", VersionId="null")
+    target.boto.put_object(Bucket="bucket", Key="first", Body=b"right")
     verify(target)
 
 
@@ -478,7 +479,7 @@ def mock_commands_do_not_lose_to_the_worker(world):
     target = target_of(world, MockSource(world, [Version("key", [b"contents"])]))
     copy(target)
     with concurrent.futures.ThreadPoolExecutor(3) as pool:
-        list(pool.map(lambda options: target.verb("migrate", "start", "old", "bucket", *options), [[], ["--prune"]] * 50))
+        list(pool.map(lambda options: target.ask("migrate", "start", "old", "bucket", *options), [[], ["--prune"]] * 50))
     copy(target)
     verify(target)
 
@@ -510,8 +511,8 @@ def mock_aws_keeps_its_order_within_a_second(world):
     source.versions = versions
     copy(target)
     equal(verify(target, "--bytes")["done"], len(ids), "verified versions")
-    target.verb("migrate", "finish", "old")
-    equal([row["VersionId"] for row in version_rows(target.s3)], ids, "the order")
+    target.ask("migrate", "finish", "old")
+    equal([row["VersionId"] for row in version_rows(target.boto)], ids, "the order")
     equal(read(target, "a key+", PartNumber=1), ids[0].encode(), "the first part")
 
 
@@ -543,9 +544,9 @@ def mock_nothing_is_lost_silently(world):
     source.intercept = quirks
     target = target_of(world, source)
     equal(copy(target)["done"], len(versions), "copied versions")
-    equal(target.s3.get_object_tagging(Bucket="bucket", Key="parts")["TagSet"], [{"Key": "color", "Value": "red"}], "the tags")
-    equal(target.up.s3().request("DELETE", "/bucket/key/hidden", "tagging=").status, 503, "a change of the key that is not listed")
-    equal(target.s3.head_object(Bucket="bucket", Key=hidden.key)["ContentLength"], 6, "its size afterwards")
+    equal(target.boto.get_object_tagging(Bucket="bucket", Key="parts")["TagSet"], [{"Key": "color", "Value": "red"}], "the tags")
+    equal(target.s3().request("DELETE", "/bucket/key/hidden", "tagging=").status, 503, "a change of the key that is not listed")
+    equal(target.boto.head_object(Bucket="bucket", Key=hidden.key)["ContentLength"], 6, "its size afterwards")
     assert_report(target, verify(target, status=1), [(hidden.key, "missing", "does not list")])
     failures = iter([refusal(503, "SlowDown")])
     source.intercept = lambda _, query: "tagging" in query and next(failures, refusal(403, "AccessDenied"))

@@ -17,25 +17,25 @@ def numbered_parts():
 
 def last_boundary(store):
     start = (PART_COUNT - 1) * PART_BYTES
-    answer = store.s3.get_object(Bucket="bucket", Key="large", Range=f"bytes={start - 100}-{start + 100}")
+    answer = store.boto.get_object(Bucket="bucket", Key="large", Range=f"bytes={start - 100}-{start + 100}")
     return answer["ETag"], answer["ContentRange"], answer["Body"].read()
 
 
 def an_object_above_5_gib_arrives(world):
     source, target = Minio(world), Target(world)
-    source.s3.create_bucket(Bucket="bucket")
-    put_parts(source.s3, "bucket", "large", numbered_parts())
+    source.boto.create_bucket(Bucket="bucket")
+    put_parts(source.boto, "bucket", "large", numbered_parts())
     wanted = last_boundary(source)
     target.timeout = None
     target.connect(source)
-    target.verb("migrate", "start", "old")
+    target.ask("migrate", "start", "old")
     equal(last_boundary(target), wanted, "a range while the object is copied")
-    until("the copy has ended", lambda: target.verb("migrate", "status")["migrations"][0]["copy"]["ended"], 1800)
-    target.verb("migrate", "verify", "old", "--bytes")
-    target.verb("migrate", "finish", "old")
+    until("the copy has ended", lambda: target.ask("migrate", "status")["migrations"][0]["copy"]["ended"], 1800)
+    target.ask("migrate", "verify", "old", "--bytes")
+    target.ask("migrate", "finish", "old")
     source.stop()
     equal(last_boundary(target), wanted, "a range of the copy")
-    last = target.s3.head_object(Bucket="bucket", Key="large", PartNumber=PART_COUNT)
+    last = target.boto.head_object(Bucket="bucket", Key="large", PartNumber=PART_COUNT)
     equal((last["PartsCount"], last["ContentLength"]), (PART_COUNT, PART_BYTES), "the last part")
 
 

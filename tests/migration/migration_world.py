@@ -3,14 +3,13 @@
     def case(world):
         source, target = Minio(world), Target(world)    # or CairnSource(world), ClusterTarget(world)
         target.connect(source)                          # the remote "old", through source.link
-        fill(source.s3)
-        target.verb("migrate", "start", "old", "--wait")
-        assert_same_bucket(source.s3, target.s3)
+        fill(source.boto)
+        target.ask("migrate", "start", "old", "--wait")
+        assert_same_bucket(source.boto, target.boto)
 
-`s3` is a boto3 client that does not retry and does not use the link. Everything stops when the case ends.
+`boto` is a boto3 client that does not retry and does not use the link. Everything stops when the case ends.
 """
 import base64
-import json
 import os
 import re
 import subprocess
@@ -24,10 +23,11 @@ from tests.harness.conda import programs
 from tests.harness.ports import free_port
 from tests.harness.process import kill_group, run
 from tests.harness.server_world import equal, has, true  # noqa: F401
+from tests.harness.store_client import port_of
 from tests.harness.waiting import until
 from tests.migration.bucket_comparison import assert_same_bucket, bucket_content, version_rows  # noqa: F401
 from tests.replication import replica_world
-from tests.replication.replica_world import MIB, Link, Store, code_of, days, versioned
+from tests.replication.replica_world import MIB, Link, Partner, code_of, days, versioned
 
 KMS_KEY = "source-key"
 # MinIO accepts all of these. It refuses keys with "//", with "." or ".." as a segment, or with a segment of more than 255 bytes.
@@ -82,7 +82,7 @@ class ForeignSource:
     def __init__(self, world, name, keys=None):
         self.world, self.port, self.keys = world, free_port(), keys or (f"{name}-root", f"{name}-root-secret")
         self.folder, self.log_path = world.dir(name), os.path.join(world.base, f"{name}.log")
-        self.url, self.s3, self.link = f"http://127.0.0.1:{self.port}", client(self.port, *self.keys), SourceLink(self.port)
+        self.url, self.boto, self.link = f"http://127.0.0.1:{self.port}", client(self.port, *self.keys), SourceLink(self.port)
         self.process = None
         world.cleanup.callback(self.stop)
         self.start()
@@ -107,7 +107,7 @@ class ForeignSource:
     def serves(self):
         true(self.process.poll() is None, f"the source has ended: {self.log_tail()}")
         try:
-            return code_of(self.s3.list_buckets) is None
+            return code_of(self.boto.list_buckets) is None
         except botocore.exceptions.BotoCoreError:
             return False
 
@@ -137,58 +137,31 @@ class Minio(ForeignSource):
         return run([os.path.join(programs("minio-client"), "mc"), *words], self.world.environment(alias), cwd=self.world.base)
 
 
-class CairnSource(Store):
+class CairnSource(Partner):
     def __init__(self, world, *options, name="source"):
         super().__init__(world, name, *options)
         self.link = SourceLink(self.port)
 
 
 class TargetCommands:
-    """A subclass provides world, keys and admin."""
-
-    timeout = 300  # None leaves it to the suite's limit, for commands whose time grows with the data.
-
-    def run(self, *words):
-        keys = {"CAIRN_ACCESS_KEY": self.keys[0], "CAIRN_SECRET_KEY": self.keys[1]}
-        return self.world.cairn(*words, "--admin", self.admin, env=keys, timeout=self.timeout)
-
-    def text(self, *words, status=0):
-        """Both outputs of a command that must end with this status."""
-        done = self.run(*words)
-        equal(done.returncode, status, f"cairn {words}: {done.stdout}{done.stderr}")
-        return done.stdout + done.stderr
-
-    def verb(self, *words, status=0):
-        """The command's JSON, parsed."""
-        done = self.run(*words, "--json")
-        equal(done.returncode, status, f"cairn {words}: {done.stdout}{done.stderr}")
-        return json.loads(done.stdout)
-
     def connect(self, source, *settings, name="old"):
-        return self.verb("remote", "add", name, source.link.url, f"access-key={source.keys[0]}", f"secret-key={source.keys[1]}", *settings)
+        return self.ask("remote", "add", name, source.link.url, f"access-key={source.keys[0]}", f"secret-key={source.keys[1]}", *settings)
 
 
-class Target(TargetCommands, Store):
-    """`cairn server`. After stop() or up.kill(), start() brings it back on the same S3 port."""
+class Target(TargetCommands, Partner):
+    """`cairn server`. After stop() or kill(), start() brings it back on the same S3 port."""
 
     def __init__(self, world, *options, name="target"):
         super().__init__(world, name, *options)
 
-    @property
-    def admin(self):
-        return f"127.0.0.1:{self.up.admin_port}"
 
-
-class ClusterTarget(TargetCommands):
-    """Three voters, four storage nodes and two gateways. cluster.tool("kill" or "start", NAME) controls them."""
+class ClusterTarget(TargetCommands, Cluster):
+    """Three voters, four storage nodes and two gateways. tool("kill" or "start", NAME) controls them."""
 
     def __init__(self, world, **shape):
-        self.world, self.cluster = world, Cluster(**{"nodes": 4, "disks": 1, "voters": 3, **shape})
-        world.cleanup.callback(self.cluster.close)
-        shown = self.cluster.shown
-        self.keys, self.admin, self.url = self.cluster.keys, self.cluster.admin, self.cluster.url
-        self.ports = [int(url.rpartition(":")[2]) for url in shown["gateways"]]
-        self.port, self.s3 = self.ports[0], client(self.ports[0], *self.keys)
+        super().__init__(**{"nodes": 4, "disks": 1, "voters": 3, **shape}, world=world)
+        self.timeout, self.ports = 300, [port_of(gateway) for gateway in self.gateways]
+        self.boto = client(self.port, *self.keys)
 
 
 def put_parts(s3, bucket, key, bodies, **settings):

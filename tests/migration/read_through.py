@@ -28,24 +28,24 @@ BUCKET = {"Bucket": "bucket"}
 def paused(world, source, *options, buckets=("bucket",)):
     target = Target(world, *options)
     target.connect(source)
-    target.verb("migrate", "start", "old", *buckets, "--paused")
+    target.ask("migrate", "start", "old", *buckets, "--paused")
     return target
 
 
 def complete(target):
-    target.verb("migrate", "resume", "old", "--wait")
-    target.verb("migrate", "verify", "old", "--bytes")
-    target.verb("migrate", "finish", "old")
+    target.ask("migrate", "resume", "old", "--wait")
+    target.ask("migrate", "verify", "old", "--bytes")
+    target.ask("migrate", "finish", "old")
 
 
 def source_with(source, *keys, versions=False, **settings):
     """Each object's content is its key."""
     if versions:
-        versioned(source.s3)
+        versioned(source.boto)
     else:
-        source.s3.create_bucket(**BUCKET)
+        source.boto.create_bucket(**BUCKET)
     for key in keys:
-        source.s3.put_object(**BUCKET, Key=key, Body=key.encode(), **settings)
+        source.boto.put_object(**BUCKET, Key=key, Body=key.encode(), **settings)
     return source
 
 
@@ -80,9 +80,9 @@ def allow_everyone(s3, **more):
 def applications_switch_at_the_start(world):
     source = source_with(CairnSource(world), "gone/key", "kept/key", "replaced")
     target = paused(world, source)
-    s3 = target.s3
+    s3 = target.boto
     equal(read(s3, "kept/key", Range="bytes=2-5"), b"pt/k", "a range from the source")
-    equal(target.up.s3().request("PUT", "/bucket/kept/key", headers={"if-none-match": "*"}).status, 412, "If-None-Match")
+    equal(target.s3().request("PUT", "/bucket/kept/key", headers={"if-none-match": "*"}).status, 412, "If-None-Match")
     s3.put_object(**BUCKET, Key="replaced", Body=b"new")
     s3.delete_object(**BUCKET, Key="gone/key")
     equal(listed(s3, Delimiter="/", page=1), [["kept/"], ["replaced"]], "both sides")
@@ -131,16 +131,16 @@ def answers_to(raw, requests):
 
 
 def reads_equal_those_after_the_copy(world, source, **settings):
-    fill(source.s3, **settings)
+    fill(source.boto, **settings)
     target = paused(world, source)
-    assert_same_bucket(source.s3, target.s3)
-    requests = list(read_requests(source.s3))
-    before = answers_to(target.up.s3(), requests)
+    assert_same_bucket(source.boto, target.boto)
+    requests = list(read_requests(source.boto))
+    before = answers_to(target.s3(), requests)
     source.link.cut()
-    equal(code_of(target.s3.get_object, **BUCKET, Key="sizes"), "ServiceUnavailable", "reading has copied nothing")
+    equal(code_of(target.boto.get_object, **BUCKET, Key="sizes"), "ServiceUnavailable", "reading has copied nothing")
     source.link.cut(False)
     complete(target)
-    after = answers_to(target.up.s3(), requests)
+    after = answers_to(target.s3(), requests)
     equal([(name, before[name] - answer, answer - before[name]) for name, answer in after.items() if answer != before[name]], [],
           "differences, as (request, before, after)")
     target.stop()
@@ -156,13 +156,13 @@ def reads_from_cairn(world):
 
 def a_download_keeps_to_its_clients_pace(world):
     source, part = source_with(CairnSource(world), "small"), os.urandom(16 * MIB)
-    put_parts(source.s3, "bucket", "large", [part] * 12)
+    put_parts(source.boto, "bucket", "large", [part] * 12)
     target = paused(world, source)
-    body, start = target.s3.get_object(**BUCKET, Key="large")["Body"], source.link.bytes
+    body, start = target.boto.get_object(**BUCKET, Key="large")["Body"], source.link.bytes
     for count in range(1, 5):
         true(body.read(len(part)) == part, "the content")
         for _ in range(20):
-            equal(read(target.s3, "small"), b"small", "another read meanwhile")
+            equal(read(target.boto, "small"), b"small", "another read meanwhile")
         true(source.link.bytes - start < count * len(part) + 96 * MIB, "only socket buffers are filled ahead of the client")
     source.link.cut()
     try:
@@ -170,7 +170,7 @@ def a_download_keeps_to_its_clients_pace(world):
         true(False, "a download that has lost its source ends as if it were complete")
     except (botocore.exceptions.BotoCoreError, urllib3.exceptions.HTTPError):
         source.link.cut(False)
-    target.s3.get_object(**BUCKET, Key="large")["Body"].close()
+    target.boto.get_object(**BUCKET, Key="large")["Body"].close()
     target.stop()
 
 
@@ -190,15 +190,15 @@ def listings_equal_those_after_the_copy(world, source, versioning):
     chance = random.Random(43)
     source_with(source, *keys)
     if versioning:
-        source.s3.put_bucket_versioning(**BUCKET, VersioningConfiguration={"Status": "Enabled"})
+        source.boto.put_bucket_versioning(**BUCKET, VersioningConfiguration={"Status": "Enabled"})
         for key in chance.choices(keys, k=12):
-            chance.choice((source.s3.put_object, source.s3.put_object, source.s3.delete_object))(**BUCKET, Key=key)
-        for change in (source.s3.put_object, source.s3.delete_object):
+            chance.choice((source.boto.put_object, source.boto.put_object, source.boto.delete_object))(**BUCKET, Key=key)
+        for change in (source.boto.put_object, source.boto.delete_object):
             change(**BUCKET, Key="only-markers/key")
-        source.s3.put_bucket_versioning(**BUCKET, VersioningConfiguration={"Status": versioning})
+        source.boto.put_bucket_versioning(**BUCKET, VersioningConfiguration={"Status": versioning})
     target = paused(world, source)
-    s3 = target.s3
-    equal(history(s3, 2), history(source.s3), "before any change")
+    s3 = target.boto
+    equal(history(s3, 2), history(source.boto), "before any change")
     for key in ["a/new", "b/../odd", "b//odd", "/odd", "c/" + "long" * 80, *chance.sample(keys, 3)]:
         s3.put_object(**BUCKET, Key=key, Body=b"new")
     for key, version, *_ in chance.sample(history(s3), 3):
@@ -226,7 +226,7 @@ def listings_with_suspended_versioning(world):
 def a_listing_passes_pages_of_deleted_keys(world):
     keys = [f"folder/{number:04}" for number in range(1200)]
     source = source_with(Minio(world), *keys, *(f"other{number}/key" for number in range(9)))
-    s3 = paused(world, source).s3
+    s3 = paused(world, source).boto
     equal(listed(s3, Prefix="folder/"), [keys[:1000], keys[1000:]], "full pages")
     source.link.requests.clear()
     equal((len(listed(s3, Delimiter="/")[0]), len(source.link.requests)), (10, 1), "prefixes, and requests to the source")
@@ -241,13 +241,13 @@ def a_bucket_is_emptied_page_by_page(world):
     source = source_with(Minio(world), *["a", "b", "c"] * 5, versions=True)
     target = paused(world, source)
     for key in "aaabd":
-        target.s3.put_object(**BUCKET, Key=key)
-    for page in target.s3.get_paginator("list_object_versions").paginate(**BUCKET, PaginationConfig={"PageSize": 2}):
+        target.boto.put_object(**BUCKET, Key=key)
+    for page in target.boto.get_paginator("list_object_versions").paginate(**BUCKET, PaginationConfig={"PageSize": 2}):
         versions = [{"Key": row["Key"], "VersionId": row["VersionId"]} for row in page["Versions"]]
-        equal(target.s3.delete_objects(**BUCKET, Delete={"Objects": versions}).get("Errors"), None, "errors")
-    equal(history(target.s3), [], "before the copy")
+        equal(target.boto.delete_objects(**BUCKET, Delete={"Objects": versions}).get("Errors"), None, "errors")
+    equal(history(target.boto), [], "before the copy")
     complete(target)
-    equal(history(target.s3), [], "after the copy")
+    equal(history(target.boto), [], "after the copy")
 
 
 def a_listing_outlasts_the_copy(world):
@@ -255,9 +255,9 @@ def a_listing_outlasts_the_copy(world):
     target = paused(world, source)
     source.link.hold(lambda _, path: "delimiter=held" in path)
     with ThreadPoolExecutor() as pool:
-        pages = pool.submit(listed, target.s3, Delimiter="held")
+        pages = pool.submit(listed, target.boto, Delimiter="held")
         until("the listing waits for the source", lambda: source.link.held)
-        target.s3.delete_object(**BUCKET, Key="b")
+        target.boto.delete_object(**BUCKET, Key="b")
         complete(target)
         source.link.release()
         equal(pages.result(), [["a", "c"]], "the listing")
@@ -268,7 +268,7 @@ def a_listing_outlasts_the_copy(world):
 def conditions_see_the_source(world):
     source = source_with(Minio(world), "put", "delete", "copy", "parts", "batch", "race", versions=True)
     target = paused(world, source)
-    s3, raw = target.s3, target.up.s3()
+    s3, raw = target.boto, target.s3()
     upload = s3.create_multipart_upload(**BUCKET, Key="parts")["UploadId"]
     part = s3.upload_part(**BUCKET, Key="parts", UploadId=upload, PartNumber=1, Body=b"part")["ETag"]
     parts = f"<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{part}</ETag></Part></CompleteMultipartUpload>".encode()
@@ -286,7 +286,7 @@ def conditions_see_the_source(world):
     for key, condition in (("race", {"if-match": etag("race")}), ("absent", {"if-none-match": "*"})):
         source.link.hold(lambda *_: True)
         with ThreadPoolExecutor(8) as pool:
-            writes = [pool.submit(target.up.s3().request, "PUT", f"/bucket/{key}", "", b"%d" % n, condition) for n in range(8)]
+            writes = [pool.submit(target.s3().request, "PUT", f"/bucket/{key}", "", b"%d" % n, condition) for n in range(8)]
             until("all writers ask the source", lambda: len(source.link.held) == 8)
             source.link.release()
         equal(sorted(write.result().status for write in writes), [200] + [412] * 7, f"writers of {key}")
@@ -297,8 +297,8 @@ def conditions_see_the_source(world):
 
 def the_locks_of_the_source_hold(world):
     source = Minio(world)
-    fill(source.s3)
-    s3 = paused(world, source).s3
+    fill(source.boto)
+    s3 = paused(world, source).boto
     compliance, governance, held = ({"Key": row["Key"], "VersionId": row["VersionId"]} for row in version_rows(s3, prefix="locked/"))
     equal(code_of(s3.put_object_retention, **BUCKET, **compliance, Retention={"Mode": "GOVERNANCE", "RetainUntilDate": days(5)}),
           "AccessDenied", "weakening a retention")
@@ -315,11 +315,11 @@ def the_locks_of_the_source_hold(world):
 
 def changes_fetch_their_object(world):
     source = source_with(Minio(world), "tag", "untag", "acl", "copy", "part", "rename", "taken", "form", Tagging="from=source")
-    source.s3.put_object(**BUCKET, Key="sealed", Body=b"sealed", ServerSideEncryption="AES256")
-    put_parts(source.s3, "bucket", "parts", [bytes(5 * MIB), b"end"], ChecksumAlgorithm="CRC32")
+    source.boto.put_object(**BUCKET, Key="sealed", Body=b"sealed", ServerSideEncryption="AES256")
+    put_parts(source.boto, "bucket", "parts", [bytes(5 * MIB), b"end"], ChecksumAlgorithm="CRC32")
     target = paused(world, source)
-    target.verb("compat", "set", "bucket", "--acls", "obey")
-    s3, raw, tags = target.s3, target.up.s3(), [{"Key": "from", "Value": "here"}]
+    target.ask("compat", "set", "bucket", "--acls", "obey")
+    s3, raw, tags = target.boto, target.s3(), [{"Key": "from", "Value": "here"}]
     s3.put_object_tagging(**BUCKET, Key="tag", Tagging={"TagSet": tags})
     s3.delete_object_tagging(**BUCKET, Key="untag")
     s3.put_object_acl(**BUCKET, Key="acl", ACL="public-read")
@@ -347,7 +347,7 @@ def changes_fetch_their_object(world):
 
 def bucket_changes_are_refused_with_the_cause(world):
     target = paused(world, source_with(CairnSource(world), "key"))
-    raw, enabled = target.up.s3(), b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
+    raw, enabled = target.s3(), b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
     for answer in (raw.request("DELETE", "/bucket"), raw.request("PUT", "/bucket", "versioning=", enabled)):
         equal((answer.status, answer.code), (409, "InvalidBucketState"), "the refusal")
         has(answer.value("Message"), "being migrated")
@@ -358,7 +358,7 @@ def bucket_changes_are_refused_with_the_cause(world):
 def a_lost_source_gives_503(world):
     source = source_with(Minio(world), "key", "fetched", "replaced", "deleted", versions=True)
     target = paused(world, source)
-    s3, raw = target.s3, target.up.s3()
+    s3, raw = target.boto, target.s3()
     version = s3.head_object(**BUCKET, Key="key")["VersionId"]
     s3.delete_object_tagging(**BUCKET, Key="fetched")
     requests = [("GET", "/bucket", query, {}) for query in ("", "list-type=2", "versions=", "cairn-archive=")]
@@ -382,17 +382,17 @@ def a_lost_source_gives_503(world):
 
 def a_silent_source_delays_no_other(world):
     silent, other = source_with(CairnSource(world), "key"), CairnSource(world, name="other")
-    other.s3.create_bucket(Bucket="other")
-    other.s3.put_object(Bucket="other", Key="key", Body=b"other")
+    other.boto.create_bucket(Bucket="other")
+    other.boto.put_object(Bucket="other", Key="key", Body=b"other")
     target = paused(world, silent)
     target.connect(other, name="second")
-    target.verb("migrate", "start", "second", "--paused")
+    target.ask("migrate", "start", "second", "--paused")
     silent.link.hold(lambda *_: True)
     with ThreadPoolExecutor(150) as pool:
-        reads = [pool.submit(target.up.s3().request, "GET", "/bucket/key") for _ in range(150)]
+        reads = [pool.submit(target.s3().request, "GET", "/bucket/key") for _ in range(150)]
         until("the reads wait", lambda: read_metric(target.admin, "cairn_s3_requests_active") >= 150)
-        equal(target.s3.get_object(Bucket="other", Key="key")["Body"].read(), b"other", "a read from the other source")
-        target.s3.put_object(**BUCKET, Key="new")
+        equal(target.boto.get_object(Bucket="other", Key="key")["Body"].read(), b"other", "a read from the other source")
+        target.boto.put_object(**BUCKET, Key="new")
         true(not any(waiting.done() for waiting in reads), "the first reads are still waiting")
         target.stop()
     silent.link.release()
@@ -403,9 +403,9 @@ def slow_listings_delay_no_read(world):
     target = paused(world, source)
     source.link.hold(lambda _, path: "max-keys" in path)
     with ThreadPoolExecutor(32) as pool:
-        listings = [pool.submit(target.up.s3().request, "GET", "/bucket") for _ in range(32)]
+        listings = [pool.submit(target.s3().request, "GET", "/bucket") for _ in range(32)]
         until("the listings have all of their threads", lambda: len(source.link.held) == 32)
-        equal(read(target.s3, "key"), b"key", "a read from the same source")
+        equal(read(target.boto, "key"), b"key", "a read from the same source")
         source.link.release()
     equal({listing.result().status for listing in listings}, {200}, "the listings")
     target.stop()
@@ -415,10 +415,10 @@ def slow_listings_delay_no_read(world):
 
 def refused_callers_never_reach_the_source(world):
     source = source_with(CairnSource(world), "key")
-    source.s3.put_object(**BUCKET, Key="public", Body=b"public", Tagging="public=yes")
+    source.boto.put_object(**BUCKET, Key="public", Body=b"public", Tagging="public=yes")
     target = paused(world, source)
-    made = target.verb("user", "create", "uploader", "--policy", "writeonly")
-    uploader = target.up.s3(made["access_key"], made["secret_key"])
+    made = target.ask("user", "create", "uploader", "--policy", "writeonly")
+    uploader = target.s3(made["access_key"], made["secret_key"])
     source.link.requests.clear()
     for path in ("", "?versions", "/key", "/absent", "/key?tagging", "/key?acl", "/key?versionId=null"):
         equal(unsigned(target.port, f"/bucket{path}").status, 403, path)
@@ -428,7 +428,7 @@ def refused_callers_never_reach_the_source(world):
     equal(source.link.requests, [], "requests to the source")
     by_tag = {"Condition": {"StringEquals": {"s3:ExistingObjectTag/public": "yes"}}}
     for more, statuses in (({}, [200, 200, 403]), (by_tag, [200, 403, 403])):
-        allow_everyone(target.s3, **more)
+        allow_everyone(target.boto, **more)
         equal([unsigned(target.port, f"/bucket/{key}").status for key in ("public", "key", "absent")], statuses, f"the policy {more}")
 
 
@@ -437,20 +437,20 @@ def encryption_protects_what_has_not_arrived(world):
     secret, name = bytes(range(32)), "x-amz-server-side-encryption-customer"
     customer = {f"{name}-algorithm": "AES256", f"{name}-key": base64.b64encode(secret).decode(), f"{name}-key-md5": md5_base64(secret),
                 "x-forwarded-proto": "https", "x-forwarded-for": "127.0.0.1"}
-    equal(source.up.s3().request("PUT", "/bucket/customer", "", b"secret", customer).code, "", "an upload with SSE-C")
+    equal(source.s3().request("PUT", "/bucket/customer", "", b"secret", customer).code, "", "an upload with SSE-C")
     target = paused(world, source)
-    allow_everyone(target.s3)
-    equal((unsigned(target.port, "/bucket/kms").status, read(target.s3, "kms")), (403, b"kms"), "without and with the right to the key")
-    answer = target.up.s3().request("GET", "/bucket/customer")
+    allow_everyone(target.boto)
+    equal((unsigned(target.port, "/bucket/kms").status, read(target.boto, "kms")), (403, b"kms"), "without and with the right to the key")
+    answer = target.s3().request("GET", "/bucket/customer")
     equal(answer.status, 503, "an object that cannot be copied")
     has(answer.value("Message"), "cannot be carried over")
 
 
 def odd_keys_name_no_other_object(world):
     source = source_with(Minio(world), "x", "a/x")
-    source.s3.create_bucket(Bucket="other")
-    source.s3.put_object(Bucket="other", Key="x", Body=b"private")
-    s3 = paused(world, source).s3
+    source.boto.create_bucket(Bucket="other")
+    source.boto.put_object(Bucket="other", Key="x", Body=b"private")
+    s3 = paused(world, source).boto
     for key in ("../other/x", "a/../../other/x", "..\\other\\x", "%2e%2e/other/x", "./x", "a//x", "a/../x", "x?acl", "..", "k" * 300):
         equal(code_of(s3.get_object, **BUCKET, Key=key), "NoSuchKey", f"reading {key}")
         equal(code_of(s3.delete_object_tagging, **BUCKET, Key=key), "NoSuchKey", f"fetching {key}")
@@ -464,9 +464,9 @@ def odd_keys_name_no_other_object(world):
 def websites_archives_and_transforms(world):
     keys, port = ["docs/index.html", "error.html", "index.html"], free_port()
     source = source_with(CairnSource(world), *keys)
-    source.s3.put_object(**BUCKET, Key="large", Body=b"x" * MIB)
+    source.boto.put_object(**BUCKET, Key="large", Body=b"x" * MIB)
     target = paused(world, source, "--website-domain", "site.test", "--website-listen", f"127.0.0.1:{port}")
-    s3, raw = target.s3, target.up.s3()
+    s3, raw = target.boto, target.s3()
     allow_everyone(s3)
     s3.put_bucket_website(**BUCKET,
                           WebsiteConfiguration={"IndexDocument": {"Suffix": "index.html"}, "ErrorDocument": {"Key": "error.html"}})
@@ -476,8 +476,8 @@ def websites_archives_and_transforms(world):
     with zipfile.ZipFile(io.BytesIO(raw.request("GET", "/bucket", "cairn-archive=").body)) as archive:
         true({name.removeprefix("bucket/"): archive.read(name) for name in archive.namelist()} ==
              {"large": b"x" * MIB, **{key: key.encode() for key in [*keys, "new"]}}, f"the archive: {archive.namelist()}")
-    transforms.add(target.up, "upper", transforms.upper)
-    target.verb("transform", "bind", "upper", "bucket/large")
+    transforms.add(target, "upper", transforms.upper)
+    target.ask("transform", "bind", "upper", "bucket/large")
     true(read(s3, "large") == b"X" * MIB, "a bound transform applies")
     s3.delete_object(**BUCKET, Key="docs")
     source.link.cut()
@@ -487,20 +487,20 @@ def websites_archives_and_transforms(world):
 
 def a_caching_gateway_keeps_nothing_of_the_source(world):
     source, target = source_with(CairnSource(world), "key", "other"), ClusterTarget(world, voters=1)
-    state = target.cluster.state()
+    state = target.state()
     gateway = next(process for process in state["processes"] if process["role"] == "gateway")
     gateway["options"] = ["--cache", world.dir("cache"), "--cache-size", "16MiB"]
-    target.cluster.state_write(state)
+    target.state_write(state)
     for step in ("stop", "start"):
-        target.cluster.tool(step, gateway["name"])
+        target.tool(step, gateway["name"])
     target.connect(source)
-    target.verb("migrate", "start", "old", "--paused")
-    target.s3.put_bucket_tagging(**BUCKET, Tagging={"TagSet": [{"Key": "cairn:max-stale-seconds", "Value": "300"}]})
-    target.s3.delete_object_tagging(**BUCKET, Key="other")
-    until("the cache answers", lambda: "age" in target.s3.head_object(**BUCKET, Key="other")["ResponseMetadata"]["HTTPHeaders"])
-    equal([read(target.s3, "key") for _ in range(3)], [b"key"] * 3, "reads from the source")
+    target.ask("migrate", "start", "old", "--paused")
+    target.boto.put_bucket_tagging(**BUCKET, Tagging={"TagSet": [{"Key": "cairn:max-stale-seconds", "Value": "300"}]})
+    target.boto.delete_object_tagging(**BUCKET, Key="other")
+    until("the cache answers", lambda: "age" in target.boto.head_object(**BUCKET, Key="other")["ResponseMetadata"]["HTTPHeaders"])
+    equal([read(target.boto, "key") for _ in range(3)], [b"key"] * 3, "reads from the source")
     client(target.ports[1], *target.keys).put_object(**BUCKET, Key="key", Body=b"new")
-    equal((read(target.s3, "key"), listed(target.s3)), (b"new", [["key", "other"]]), "after a write through the other gateway")
+    equal((read(target.boto, "key"), listed(target.boto)), (b"new", [["key", "other"]]), "after a write through the other gateway")
 
 
 CASES = {case.__name__: case for case in (

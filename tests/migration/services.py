@@ -21,7 +21,7 @@ PARTITIONS = [f"events/hour=2026-01-01 10%3A00%3A00/part-{number:04}" for number
 
 
 def read(target, key, bucket="bucket", **settings):
-    return target.s3.get_object(Bucket=bucket, Key=key, **settings)["Body"].read()
+    return target.boto.get_object(Bucket=bucket, Key=key, **settings)["Body"].read()
 
 
 def keys_of(s3, bucket):
@@ -32,23 +32,23 @@ def begin(world, source, bodies):
     """Plans and starts a migration, and reads `bodies` from the source through the target."""
     target = Target(world)
     target.connect(source)
-    for plan in target.verb("migrate", "plan", "old")["buckets"]:
+    for plan in target.ask("migrate", "plan", "old")["buckets"]:
         equal([row for row in plan["problems"] if row["blocks"] or row["setting"] == "sample"], [], f"problems of {plan['bucket']}")
         true(plan["sampled"] > 0, "the plan has read objects")
-    target.verb("migrate", "start", "old", "--paused")
+    target.ask("migrate", "start", "old", "--paused")
     for key, body in bodies.items():
         true(read(target, key, ChecksumMode="ENABLED") == body, f"{key} before the copy")
         true(read(target, key, Range="bytes=1-2") == body[1:3], f"a range of {key}")
-    equal(target.s3.get_object_tagging(Bucket="bucket", Key="packed")["TagSet"], [], "tags before the copy")
-    count = target.s3.head_object(Bucket="bucket", Key="parts", PartNumber=1)["PartsCount"]
+    equal(target.boto.get_object_tagging(Bucket="bucket", Key="packed")["TagSet"], [], "tags before the copy")
+    count = target.boto.head_object(Bucket="bucket", Key="parts", PartNumber=1)["PartsCount"]
     true(b"".join(read(target, "parts", PartNumber=number + 1) for number in range(count)) == bodies["parts"], "the joined parts")
     return target
 
 
 def finish(target):
     """Returns the texts of what is proved, and of what is not."""
-    target.verb("migrate", "resume", "old", "--wait")
-    target.verb("migrate", "verify", "old", "--bytes")
+    target.ask("migrate", "resume", "old", "--wait")
+    target.ask("migrate", "verify", "old", "--bytes")
     proved, _, unproved = target.text("migrate", "finish", "old").partition("Not proved:")
     has(proved, ["byte by byte", "second kind of listing"])
     return proved, unproved
@@ -65,26 +65,26 @@ def fill_versions(s3):
 
 def real_source(service, world):
     source, bodies = service(world), {key: os.urandom(300_000) for key in ODD_KEYS[:3]}
-    source.s3.create_bucket(Bucket="bucket")
+    source.boto.create_bucket(Bucket="bucket")
     with concurrent.futures.ThreadPoolExecutor(1 if service is SeaweedFs else 8) as pool:  # it fails some concurrent PUTs
-        list(pool.map(lambda key: source.s3.put_object(Bucket="bucket", Key=key, Body=bodies.get(key, b"row")), [*PARTITIONS, *bodies]))
+        list(pool.map(lambda key: source.boto.put_object(Bucket="bucket", Key=key, Body=bodies.get(key, b"row")), [*PARTITIONS, *bodies]))
     bodies |= {"parts": os.urandom(11 * MIB), "packed": PACKED}
-    source.s3.put_object(Bucket="bucket", Key="packed", Body=PACKED, ContentEncoding="gzip")
+    source.boto.put_object(Bucket="bucket", Key="packed", Body=PACKED, ContentEncoding="gzip")
     parts = [bodies["parts"][at:at + 5 * MIB] for at in range(0, 11 * MIB, 5 * MIB)]
-    put_parts(source.s3, "bucket", "parts", parts, ChecksumAlgorithm="CRC32")
+    put_parts(source.boto, "bucket", "parts", parts, ChecksumAlgorithm="CRC32")
     if service is not Garage:
-        fill_versions(source.s3)
+        fill_versions(source.boto)
     target = begin(world, source, bodies)
-    equal(keys_of(target.s3, "bucket"), sorted([*PARTITIONS, *bodies]), "keys before the copy")
+    equal(keys_of(target.boto, "bucket"), sorted([*PARTITIONS, *bodies]), "keys before the copy")
     proved, unproved = finish(target)
     source.link.assert_only_read()
-    equal(keys_of(target.s3, "bucket"), sorted([*PARTITIONS, *bodies]), "keys")
+    equal(keys_of(target.boto, "bucket"), sorted([*PARTITIONS, *bodies]), "keys")
     for key, body in bodies.items():
         true(read(target, key, ChecksumMode="ENABLED") == body, key)
     if service is Garage:
         has(unproved, ["tags:", "old versions:"])
     else:
-        assert_same_bucket(source.s3, target.s3, "versions")
+        assert_same_bucket(source.boto, target.boto, "versions")
     if service is Ceph:
         true("own count agrees" in proved and "the total" not in unproved, proved + unproved)
 
@@ -104,8 +104,8 @@ def mock_source(service, world):
     model = [dataclasses.replace(version, id=version.id if service.is_versioned else "null") for version in source.versions]
     if service.is_versioned and not service.has_markers:
         model[0].id = f"{model[1].id}-deleted"
-    assert_equals_model(target.s3, model)
-    equal(target.s3.head_object(Bucket="bucket", Key="packed")["Metadata"], {"color": "blue"}, "metadata")
+    assert_equals_model(target.boto, model)
+    equal(target.boto.head_object(Bucket="bucket", Key="packed")["Metadata"], {"color": "blue"}, "metadata")
 
 
 def tier_round_trip(world, remote, stored_keys):
@@ -114,24 +114,24 @@ def tier_round_trip(world, remote, stored_keys):
 
     store, bodies = Target(world), {f"key-{size}": os.urandom(size) for size in (5000, 200_000, 6 * MIB)}
     store.connect(remote)
-    store.verb("class", "set", "COLD", "--remote", "old", "--bucket", "bucket", "--keep-deleted", "0")
+    store.ask("class", "set", "COLD", "--remote", "old", "--bucket", "bucket", "--keep-deleted", "0")
     bookkeeping = set(stored_keys())
-    store.s3.create_bucket(Bucket="data")
+    store.boto.create_bucket(Bucket="data")
     for key, body in bodies.items():
-        store.s3.put_object(Bucket="data", Key=key, Body=body)
+        store.boto.put_object(Bucket="data", Key=key, Body=body)
     for storage_class in ("COLD", "STANDARD"):
-        equal(store.verb("batch", "change-class", "s3://data", "--class", storage_class, "--wait")["done"], len(bodies), "moved objects")
+        equal(store.ask("batch", "change-class", "s3://data", "--class", storage_class, "--wait")["done"], len(bodies), "moved objects")
         true(storage_class != "COLD" or bundles(), "the remote has bundles")
         for key, body in bodies.items():
             true(read(store, key, "data") == body and read(store, key, "data", Range="bytes=100-4000") == body[100:4001], key)
     until(lambda: f"the bundles are deleted: {bundles()}", lambda: all("cairn-" in key for key in bundles()))
-    equal(json.loads(store.run("status", "--json").stdout)["problems"], [], "problems")
+    equal(json.loads(store.attempt("status", "--json").stdout)["problems"], [], "problems")
 
 
 def real_tier(service, world):
     remote = service(world)
-    remote.s3.create_bucket(Bucket="bucket")
-    tier_round_trip(world, remote, lambda: [key for key in keys_of(remote.s3, "bucket") if not key.endswith("/")])
+    remote.boto.create_bucket(Bucket="bucket")
+    tier_round_trip(world, remote, lambda: [key for key in keys_of(remote.boto, "bucket") if not key.endswith("/")])
 
 
 def mock_tier(service, world):
@@ -142,11 +142,11 @@ def mock_tier(service, world):
 
 def minio_with_hidden_keys(world, scans=False):
     source, target = Minio(world, scans=scans), Target(world)
-    source.s3.create_bucket(Bucket="bucket")
+    source.boto.create_bucket(Bucket="bucket")
     for key in ("logs/2024/x", "logs/y", "logs"):
-        source.s3.put_object(Bucket="bucket", Key=key, Body=b"text")
+        source.boto.put_object(Bucket="bucket", Key=key, Body=b"text")
     target.connect(source)
-    target.verb("migrate", "start", "old", "--wait")
+    target.ask("migrate", "start", "old", "--wait")
     return source, target
 
 
@@ -166,20 +166,20 @@ def minio_counts_hidden_keys(world):
     source, target = minio_with_hidden_keys(world, scans=True)
     root = S3("127.0.0.1", source.port, *source.keys)
     until("MinIO's scan", lambda: b'"objectsCount":3' in root.request("GET", "/minio/admin/v3/datausageinfo").body, 400)
-    equal(target.verb("migrate", "verify", "old")["migrations"][0]["proof"]["count_is_higher"], True)
+    equal(target.ask("migrate", "verify", "old")["migrations"][0]["proof"]["count_is_higher"], True)
     has(target.text("migrate", "finish", "old", status=1), ["counts more keys", "--accept-count"])
     has(target.text("migrate", "finish", "old", "--accept-count").partition("Not proved:")[2], ["counts more keys"])
 
 
 def minio_ends_listings_early(world):
     source, target = Minio(world), Target(world)
-    source.s3.create_bucket(Bucket="bucket")
+    source.boto.create_bucket(Bucket="bucket")
     for key in [f"d-{number}" for number in range(30)] + ["d/1", "d/2", "d/3"]:
-        source.s3.put_object(Bucket="bucket", Key=key, Body=b"text")
+        source.boto.put_object(Bucket="bucket", Key=key, Body=b"text")
     target.connect(source)
-    target.verb("migrate", "start", "old", "--paused")
+    target.ask("migrate", "start", "old", "--paused")
     for side in (source, target):
-        keys = [row["Key"] for row in side.s3.list_objects(Bucket="bucket", Marker="d/1", MaxKeys=5).get("Contents", [])]
+        keys = [row["Key"] for row in side.boto.list_objects(Bucket="bucket", Marker="d/1", MaxKeys=5).get("Contents", [])]
         print(f"{type(side).__name__} lists {keys}")
     equal(keys, ["d/2", "d/3"], "the keys after the marker")
     finish(target)

@@ -95,10 +95,10 @@ class Scenario:
         self.restic(store, "backup", self.world.dir(name))
 
     def fill_source(self):
-        fill(self.source.s3, "kinds", KMS_KEY)
-        versioned(self.source.s3, "versioned", lock=True)
-        self.source.s3.create_bucket(Bucket="plain")
-        self.each_model(self.source, lambda model: model.fill(self.options.objects // len(self.models), self.source.s3))
+        fill(self.source.boto, "kinds", KMS_KEY)
+        versioned(self.source.boto, "versioned", lock=True)
+        self.source.boto.create_bucket(Bucket="plain")
+        self.each_model(self.source, lambda model: model.fill(self.options.objects // len(self.models), self.source.boto))
         for command in ("user add old backup backup-secret", "policy attach old readwrite --user backup",
                         f"user svcacct add old backup --access-key {BACKUP_KEYS[0]} --secret-key {BACKUP_KEYS[1]}",
                         "cluster iam export old"):
@@ -133,13 +133,13 @@ class Scenario:
             time.sleep(0.5)  # Each poll starts a process.
             return [(row["bucket"], row["state"],
                      [(row[job] or {}).get(count) for job in ("copy", "verify") for count in ("seen", "total")])
-                    for row in self.target.verb("migrate", "status", "old")["migrations"]]
+                    for row in self.target.ask("migrate", "status", "old")["migrations"]]
         self.wait_while_moving(wanted, progress, lambda rows: all(state != passing for _, state, _ in rows))
-        equal([row for row in self.target.verb("migrate", "status", "old")["migrations"] if row["state"] != wanted], [], f"not {wanted}")
+        equal([row for row in self.target.ask("migrate", "status", "old")["migrations"] if row["state"] != wanted], [], f"not {wanted}")
         self.say(wanted)
 
     def suffer(self, fault):
-        cluster = self.target.cluster
+        cluster = self.target
         name = leader_of(cluster)["name"] if fault == "leader" else fault
         self.phases.append(fault)
         if fault == "source":
@@ -158,7 +158,7 @@ class Scenario:
         pace, cold_count = CopyPace(self.source.link), sum(COLD in key for model in self.models for key in model.histories)
         share = cold_count // (len(FAULTS) + 1)
         pace.allow(0)
-        self.target.verb("migrate", "resume", "old")
+        self.target.ask("migrate", "resume", "old")
         for fault in random.Random(self.options.seed).sample(FAULTS, len(FAULTS)):
             pace.allow(share)
             self.wait_while_moving("the copy", lambda: len(pace.admitted), lambda count: count >= pace.allowed_count - share // 2)
@@ -184,23 +184,23 @@ class Scenario:
 
     def migrate(self):
         self.target.connect(self.source)
-        self.target.verb("migrate", "users", os.path.join(self.world.base, "old-iam-info.zip"), "--yes")
-        self.target.verb("migrate", "start", "old", "--paused")
-        assert_same_bucket(self.source.s3, self.target.s3, "kinds")
+        self.target.ask("migrate", "users", os.path.join(self.world.base, "old-iam-info.zip"), "--yes")
+        self.target.ask("migrate", "start", "old", "--paused")
+        assert_same_bucket(self.source.boto, self.target.boto, "kinds")
         self.back_up(self.target, "during")
         with self.load():
             self.await_answers()
             self.copy_through_faults()
-            self.target.verb("migrate", "verify", "old", "--bytes", "--no-wait")
+            self.target.ask("migrate", "verify", "old", "--bytes", "--no-wait")
             self.await_state("verifying", "verified")
             self.target.timeout = None  # The finish compares both sides once more.
-            self.target.verb("migrate", "finish", "old")
+            self.target.ask("migrate", "finish", "old")
             self.await_answers()
 
     def check_result(self):
         self.source.link.assert_only_read()
         self.source.link.cut()
-        assert_same_bucket(self.source.s3, self.target.s3, "kinds")
+        assert_same_bucket(self.source.boto, self.target.boto, "kinds")
         self.each_model(self.target, BucketModel.check_all)
         self.restic(self.target, "check", "--read-data")
         equal(len(json.loads(self.restic(self.target, "snapshots", "--json"))), 2, "restic's snapshots")

@@ -63,7 +63,7 @@ def archive(world, **files):
 
 def imported(target, path, *options, status=0):
     """{"KIND NAME": "ACTION: DETAILS"}, after checking that the import did what its plan said."""
-    plan, done = (target.verb("migrate", "users", path, mode, *options, status=status)["items"] for mode in ("--dry-run", "--yes"))
+    plan, done = (target.ask("migrate", "users", path, mode, *options, status=status)["items"] for mode in ("--dry-run", "--yes"))
     equal(done, plan, "the import and its plan")
     true(SECRET_END not in json.dumps(done), "a secret is printed")
     return {f"{item['kind']} {item['name']}": f"{item['action']}: {'; '.join(item['details'])}" for item in done}
@@ -74,8 +74,8 @@ def with_action(items, action):
 
 
 def with_bucket(store):
-    store.s3.create_bucket(Bucket="bucket")
-    store.s3.put_object(Bucket="bucket", Key="object", Body=b"x")
+    store.boto.create_bucket(Bucket="bucket")
+    store.boto.put_object(Bucket="bucket", Key="object", Body=b"x")
     return store
 
 
@@ -108,13 +108,13 @@ def it_plans_asks_and_repeats(world):
     path = archive(world, **files, svcaccts=keys)
     has(target.text("migrate", "users", path, status=2), ["minio-readonly", "8 to create", "confirm with --yes"])
     has(answer_on_terminal(target, path, b"n\n"), "not needed.\nContinue? [y/N] cairn: nothing was imported")
-    equal(target.verb("user", "list")["users"], [], "users before the answer is yes")
+    equal(target.ask("user", "list")["users"], [], "users before the answer is yes")
     has(answer_on_terminal(target, path, b"y\n"), "8 created, 1 already here, 0 skipped, 1 not needed")
     equal([rights(target, name) for name in ("backup", "analyst", *keys)],
           ["read list write", "read", "read", "", "", "read list write"], "rights")
-    shown = target.verb("key", "show", "nightly")
+    shown = target.ask("key", "show", "nightly")
     equal((shown["name"], shown["description"], shown["expires"][:19]), ("night", "one", "2099-01-01T00:00:00"), "the key")
-    true(SECRET_END not in target.up.log and base64.b64encode(Path(path).read_bytes()).decode()[:24] not in target.up.log,
+    true(SECRET_END not in target.log and base64.b64encode(Path(path).read_bytes()).decode()[:24] not in target.log,
          "the log has the archive")
 
     files["policies"]["readonly"] = policy(statement("Allow", "s3:GetBucketLocation s3:GetObject"))
@@ -130,8 +130,8 @@ def what_exists_is_left_alone(world):
     imported(target, archive(world, policies={"data": EVERYTHING}, users=users("owner", "promoted"), groups={"team": group()},
                              user_mappings=mappings(owner="data", promoted="data"), group_mappings=mappings(team="data"),
                              svcaccts={**key("taken", "owner"), **key("also-taken", "owner"), **key("of-root", target.keys[0])}))
-    target.verb("policy", "attach", "cairn/OnCall", "--user", "root-service-accounts")
-    before = target.verb("key", "list")["keys"]
+    target.ask("policy", "attach", "cairn/OnCall", "--user", "root-service-accounts")
+    before = target.ask("key", "list")["keys"]
     items = imported(target, archive(
         world, policies={"data": READ}, groups={"team": group("member")}, user_mappings=mappings(analyst="data", owner="data"),
         users={**users("analyst", "Analyst", "promoted", "member", "taken", "root", "root-service-accounts", target.keys[0]),
@@ -139,7 +139,7 @@ def what_exists_is_left_alone(world):
         svcaccts={**key("also-taken", "analyst"), **key("of-owner", "owner"), **key("of-promoted", "promoted"),
                   **key("analyst", "analyst"), **key("second-of-root", target.keys[0])}), status=1)
     equal((with_action(items, "create"), with_action(items, "exists")), (["policy data", "user analyst"], []), f"of {items}")
-    equal([row for row in target.verb("key", "list")["keys"] if row["access_key"] != "analyst"], before, "the other keys")
+    equal([row for row in target.ask("key", "list")["keys"] if row["access_key"] != "analyst"], before, "the other keys")
     equal((rights(target, "analyst"), rights(target, "owner")), ("read", "read list write"), "rights")
 
 
@@ -161,7 +161,7 @@ def a_skipped_policy_widens_nothing(world):
                   **key("child", "direct")})
     items = imported(target, path, status=1)
     equal(with_action(items, "create"), ["policy all", "user plain"], f"of {items}")
-    equal([row["access_key"] for row in target.verb("key", "list")["keys"]], ["plain"], "keys")
+    equal([row["access_key"] for row in target.ask("key", "list")["keys"]], ["plain"], "keys")
     causes = {"policy guard": "aws:groups", "user member": "'guests'", "key orphan": "--root-user",
               "mapping external": "cairn idp attach PROVIDER all --user external", "mapping cn=a b": "all --group 'cn=a b'",
               "mapping limited": "'guard' is not imported"}
@@ -183,13 +183,13 @@ def bad_archives_are_refused(world):
         true(cause in message and SECRET_END not in message, f"{cause}: {message}")
     has(target.text("migrate", "users", __file__, status=1), "not a ZIP archive")
     has(target.text("migrate", "users", world.base, status=1), "directory")
-    equal(target.verb("user", "list")["users"], [], "users")
+    equal(target.ask("user", "list")["users"], [], "users")
 
     def plan(data):
         body = json.dumps({"archive": base64.b64encode(data).decode(), "dry_run": True}).encode()
         return admin.request("POST", "/admin/v1/migration-users", "", body)
 
-    admin, seeded = S3("127.0.0.1", target.up.admin_port, *target.keys), random.Random(1)
+    admin, seeded = S3("127.0.0.1", target.admin_port, *target.keys), random.Random(1)
     whole = Path(archive(world, policies={"data": READ}, users=users("backup"), user_mappings=mappings(backup="data"))).read_bytes()
     expected = plan(whole)
     equal(expected.status, 200, "the whole archive")
@@ -202,7 +202,7 @@ def bad_archives_are_refused(world):
 def many_users_join_an_account_of_a_cluster(world):
     target = with_bucket(ClusterTarget(world))
     target.timeout = None
-    owner = target.verb("account", "create", "tenant")
+    owner = target.ask("account", "create", "tenant")
     client(target.port, owner["access_key"], owner["secret_key"]).create_bucket(Bucket="theirs")
     names, keys = [f"user{number}" for number in range(300)], key("of-root", "old-root")
     for number in range(16):
@@ -279,8 +279,8 @@ def keys_may_do_what_they_did_in_minio(world):
         source.mc("admin", *command.split())
     imported(target, "old-iam-info.zip", "--root-user", source.keys[0])
     for store in (source, target):
-        versioned(store.s3, "bucket")
-        versioned(store.s3, "other")
+        versioned(store.boto, "bucket")
+        versioned(store.boto, "other")
     for name in (*holders, "member", *accounts):
         before, after = allowed_requests(source, name), allowed_requests(target, name)
         equal(bool(before), name not in ("left", "paused", "stopped", "of-left"), f"whether MinIO lets {name} in")

@@ -31,12 +31,12 @@ def finishes(target, source):
     """Acts like an operator who repeats the copy once, and forces nothing."""
     name = source.bucket
     for _ in range(2):
-        target.run("migrate", "start", name, "--wait")
-        source.use(target.s3)
-        target.run("migrate", "verify", name)
-        if target.run("migrate", "finish", name, "--no-recheck").returncode == 0:
+        target.attempt("migrate", "start", name, "--wait")
+        source.use(target.boto)
+        target.attempt("migrate", "verify", name)
+        if target.attempt("migrate", "finish", name, "--no-recheck").returncode == 0:
             print(f"{name} has finished: {type(source).__name__} {source.variant}")
-            assert_equals_model(target.s3, source.versions, name)
+            assert_equals_model(target.boto, source.versions, name)
             return True
     return False
 
@@ -53,7 +53,7 @@ def judge(world, fault, variants, harmless=()):
     with concurrent.futures.ThreadPoolExecutor(3) as pool:
         results = list(pool.map(lambda source: finishes(target, source), sources))
     for source, has_finished in zip(sources[:len(harmless) + 1], results, strict=False):
-        true(has_finished, f"{source.variant}: {target.run('migrate', 'status', source.bucket).stdout}")
+        true(has_finished, f"{source.variant}: {target.attempt('migrate', 'status', source.bucket).stdout}")
     target.stop()
 
 
@@ -97,28 +97,28 @@ def refused_calls(world):
 def started(world, source, *words, target_type=Target):
     target = target_type(world)
     target.connect(source)
-    target.verb("migrate", "start", "old", *words)
+    target.ask("migrate", "start", "old", *words)
     return target
 
 
 def read_after_the_comparison(world, target_type):
     source = Hiding(world, random.Random(1), "read")
     target = started(world, source, "--wait", target_type=target_type)
-    target.verb("migrate", "verify", "old")
-    source.use(target.s3)
+    target.ask("migrate", "verify", "old")
+    source.use(target.boto)
     return source, target
 
 
 def a_served_key_outlives_a_crash(world):
     source, target = read_after_the_comparison(world, Target)
-    target.up.kill()
+    target.kill()
     target.start()
     has(target.text("migrate", "finish", "old", "--no-recheck", status=1), ["has not arrived"])
     target.text("fsck")
     source.rows = lambda query: MockSource.rows(source, query)
     for words in (["start", "old", "--wait"], ["verify", "old"], ["finish", "old"]):
-        target.verb("migrate", *words)
-    assert_equals_model(target.s3, source.versions)
+        target.ask("migrate", *words)
+    assert_equals_model(target.boto, source.versions)
 
 
 def a_served_key_counts_in_a_cluster(world):
@@ -130,38 +130,38 @@ def a_served_key_counts_in_a_cluster(world):
 def a_rolling_upgrade_claims_no_more_than_it_checks(world):
     target = ClusterTarget(world, program=program_of("5b02ddc"), voters=1, nodes=3, gateways=1)
     source = MockSource(world, [Version("key", [b"text"])])
-    voter, *nodes, gateway = (process["name"] for process in target.cluster.state()["processes"])
+    voter, *nodes, gateway = (process["name"] for process in target.state()["processes"])
 
     def upgrade(*names):
         for name in names:
-            target.cluster.tool("restart", name, "--binary", BINARY)
-        target.cluster.output("status", "--wait", "60s")
+            target.tool("restart", name, "--binary", BINARY)
+        target.output("status", "--wait", "60s")
 
     upgrade(voter)
     target.connect(source)
-    target.verb("migrate", "start", "old", "--wait")
+    target.ask("migrate", "start", "old", "--wait")
     has(target.text("migrate", "verify", "old"), ["an older release took part"])
     upgrade(gateway)
     has(target.text("migrate", "verify", "old"), ["recorded from format level 12 on"])
     source.versions.append(Version("late", [b"text"], "1"))
-    target.s3.head_object(Bucket="bucket", Key="late")
+    target.boto.head_object(Bucket="bucket", Key="late")
     has(target.text("migrate", "start", "old", "--wait", status=1), ["needs format level 12"])
     upgrade(*nodes)
-    until("the level has risen", lambda: target.run("migrate", "start", "old", "--wait").returncode == 0)
+    until("the level has risen", lambda: target.attempt("migrate", "start", "old", "--wait").returncode == 0)
     has(target.text("migrate", "verify", "old"), ["every key that clients had read"])
 
 
 def a_new_bucket_is_noticed(world):
     source = CairnSource(world)
-    source.s3.create_bucket(Bucket="first")
+    source.boto.create_bucket(Bucket="first")
     target = started(world, source, "--wait")
-    source.s3.create_bucket(Bucket="invoices")
-    equal(target.verb("migrate", "verify", "old", status=1)["unmigrated"], ["invoices"])
+    source.boto.create_bucket(Bucket="invoices")
+    equal(target.ask("migrate", "verify", "old", status=1)["unmigrated"], ["invoices"])
     for words in ([], ["--no-recheck"]):
         has(target.text("migrate", "finish", "old", *words, status=1), ["invoices"])
     has(target.text("migrate", "finish", "old", "first"), ["not migrated: invoices"])
     for words in (["start", "old", "invoices", "--paused"], ["finish", "old", "invoices", "--force"]):
-        target.verb("migrate", *words)
+        target.ask("migrate", *words)
         has(target.text("migrate", "finish", "old", "first"), ["or not proved: invoices"])
 
 
@@ -172,7 +172,7 @@ def refusals_are_not_absence(world):
     has(target.text("migrate", "start", "old", status=1), ["404"])
     source.intercept = lambda _, query: "versions" in query and refusal(501, "NotImplemented")
     has(target.text("migrate", "start", "old", status=1), ["--without old-versions"])
-    target.verb("migrate", "start", "old", "--wait", "--without", "old-versions")
+    target.ask("migrate", "start", "old", "--wait", "--without", "old-versions")
     has(target.text("migrate", "verify", "old").partition("Not proved:")[2], ["old versions"])
     source.intercept = lambda key, query: not key and query.keys() <= {"max-buckets"} and refusal(403, "AccessDenied")
     has(target.text("migrate", "finish", "old", "--no-recheck"), ["did not list its buckets"])
@@ -189,13 +189,13 @@ def a_late_fallback_loses_no_version(world):
 def a_tier_at_the_source_is_named(world):
     source, target = CairnSource(world), Target(world)
     for bucket in ("archive", "data"):
-        source.s3.create_bucket(Bucket=bucket)
+        source.boto.create_bucket(Bucket=bucket)
     for name in ("old", "far"):
         target.connect(source, name=name)
-    target.verb("class", "set", "COLD", "--remote", "far", "--bucket", "archive", "--prefix", "cairn")
+    target.ask("class", "set", "COLD", "--remote", "far", "--bucket", "archive", "--prefix", "cairn")
     has(target.text("migrate", "start", "old", status=1), ["archive: tier:", "COLD"])
-    target.verb("migrate", "start", "old", "data", "--wait")
-    target.verb("migrate", "verify", "old", "data")
+    target.ask("migrate", "start", "old", "data", "--wait")
+    target.ask("migrate", "verify", "old", "data")
     has(target.text("migrate", "finish", "old", "data"), ["Do not delete the source's bucket archive", "COLD"])
 
 
@@ -205,7 +205,7 @@ def damage_shows_in_plans_and_reads(world):
 
     def is_served(key):
         try:
-            return code_of(lambda: target.s3.get_object(Bucket="bucket", Key=key)["Body"].read()) is None
+            return code_of(lambda: target.boto.get_object(Bucket="bucket", Key=key)["Body"].read()) is None
         except botocore.exceptions.BotoCoreError:
             return False
 
@@ -215,7 +215,7 @@ def damage_shows_in_plans_and_reads(world):
     target = Target(world)
     target.connect(MockSource(world, [*versions, Version("long id", [b"text"], "v" * 200)]))
     has(target.text("migrate", "plan", "old"), [*(f"problem  bucket: sample: '{one.key}'" for one in versions), "cannot keep their ids"])
-    target.verb("migrate", "start", "old", "--paused")
+    target.ask("migrate", "start", "old", "--paused")
     for version in versions:
         true(not is_served(version.key), f"the damaged {version.key} is refused")
         version.spoil = None
@@ -228,27 +228,27 @@ def unchecked_contents_are_named(world):
     target = started(world, source, "--wait")
     for words, is_proved in (([], False), (["--bytes"], True), ([], True), (None, False)):
         if words is None:
-            target.verb("migrate", "start", "old", "--wait")
-        proof = target.verb("migrate", "verify", "old", *(words or []))["migrations"][0]["proof"]
+            target.ask("migrate", "start", "old", "--wait")
+        proof = target.ask("migrate", "verify", "old", *(words or []))["migrations"][0]["proof"]
         has(" ".join(proof["proved" if is_proved else "unproved"]), ["the contents"])
 
 
 def a_hidden_marker_is_not_absence(world):
     source = Minio(world)
-    versioned(source.s3, "bucket")
-    ids = {key: source.s3.put_object(Bucket="bucket", Key=key, Body=b"text")["VersionId"] for key in ("a", "a/b")}
-    source.s3.delete_object(Bucket="bucket", Key="a/b")
+    versioned(source.boto, "bucket")
+    ids = {key: source.boto.put_object(Bucket="bucket", Key=key, Body=b"text")["VersionId"] for key in ("a", "a/b")}
+    source.boto.delete_object(Bucket="bucket", Key="a/b")
     target = started(world, source, "--paused")
     hidden = {"Bucket": "bucket", "Key": "a/b", "VersionId": ids["a/b"]}
-    target.s3.head_object(**hidden)
+    target.boto.head_object(**hidden)
     has(target.text("migrate", "resume", "old", "--wait", status=1), ["does not list it"])
     has(target.text("migrate", "verify", "old", status=1), ["has not arrived"])
-    equal(target.s3.get_object(**hidden)["Body"].read(), b"text")
+    equal(target.boto.get_object(**hidden)["Body"].read(), b"text")
 
 
 def force_shows_no_refuted_proof(world):
     _, target = read_after_the_comparison(world, Target)
-    equal(target.verb("migrate", "finish", "old", "--force")["migrations"][0]["proof"]["proved"], [])
+    equal(target.ask("migrate", "finish", "old", "--force")["migrations"][0]["proof"]["proved"], [])
 
 
 def unread_locks_are_named(world):
@@ -269,14 +269,14 @@ def a_throttled_sample_is_no_problem(world):
 
 def a_listed_folder_must_arrive(world):
     source = Minio(world)
-    source.s3.create_bucket(Bucket="bucket")
+    source.boto.create_bucket(Bucket="bucket")
     for key in ("logs/2024/x", "logs/2024/y", "logs"):
-        source.s3.put_object(Bucket="bucket", Key=key, Body=b"text")
+        source.boto.put_object(Bucket="bucket", Key=key, Body=b"text")
     target = started(world, source, "--wait")
-    target.verb("migrate", "verify", "old")
-    equal(target.s3.list_objects_v2(Bucket="bucket", Prefix="logs/2024/")["KeyCount"], 2)
+    target.ask("migrate", "verify", "old")
+    equal(target.boto.list_objects_v2(Bucket="bucket", Prefix="logs/2024/")["KeyCount"], 2)
     has(target.text("migrate", "finish", "old", "--no-recheck", status=1), ["logs/2024/x"])
-    target.verb("migrate", "start", "old", "--wait")
+    target.ask("migrate", "start", "old", "--wait")
     has(target.text("migrate", "verify", "old", status=1), ["may omit others"])
 
 
@@ -289,25 +289,25 @@ def small_disks_mount(world):
 
 
 def disks_fill(target):
-    versioned(target.s3, "other")
-    for folder in target.dirs:
+    versioned(target.boto, "other")
+    for folder in target.disks:
         space = os.statvfs(folder)
         subprocess.run(["fallocate", "-l", str(space.f_bavail * space.f_bsize - 2 * MIB), os.path.join(folder, "others")], check=True)
-    until("even a delete marker is refused", lambda: code_of(target.s3.delete_object, Bucket="other", Key="key"))
+    until("even a delete marker is refused", lambda: code_of(target.boto.delete_object, Bucket="other", Key="key"))
 
 
 def full_metadata_serves_no_new_key_after_verification(world):
     small_disks_mount(world)
     source = CairnSource(world)
-    versioned(source.s3, "bucket")
-    source.s3.put_object(Bucket="bucket", Key="folder/early", Body=b"text")
+    versioned(source.boto, "bucket")
+    source.boto.put_object(Bucket="bucket", Key="folder/early", Body=b"text")
     target = started(world, source, "--wait")
-    target.verb("migrate", "verify", "old")
+    target.ask("migrate", "verify", "old")
     disks_fill(target)
-    source.s3.put_object(Bucket="bucket", Key="late", Body=b"text")
-    equal(code_of(target.s3.head_object, Bucket="bucket", Key="late"), "503", "a key that would be forgotten")
-    target.s3.head_object(Bucket="bucket", Key="folder/early")
-    equal(target.s3.list_objects_v2(Bucket="bucket", Prefix="folder/")["KeyCount"], 1, "keys that have arrived")
+    source.boto.put_object(Bucket="bucket", Key="late", Body=b"text")
+    equal(code_of(target.boto.head_object, Bucket="bucket", Key="late"), "503", "a key that would be forgotten")
+    target.boto.head_object(Bucket="bucket", Key="folder/early")
+    equal(target.boto.list_objects_v2(Bucket="bucket", Prefix="folder/")["KeyCount"], 1, "keys that have arrived")
 
 
 def full_metadata_serves_only_listed_keys(world):
@@ -316,8 +316,8 @@ def full_metadata_serves_only_listed_keys(world):
     target = started(world, source, "--paused")
     disks_fill(target)
     for version in source.rows({}):
-        target.s3.head_object(Bucket="bucket", Key=version.key)
-    equal(code_of(source.use, s3=target.s3), "503", "a key that would be forgotten")
+        target.boto.head_object(Bucket="bucket", Key=version.key)
+    equal(code_of(source.use, s3=target.boto), "503", "a key that would be forgotten")
 
 
 def a_refused_confirmation_confirms_nothing(world):
@@ -330,7 +330,7 @@ def a_refused_confirmation_confirms_nothing(world):
         def rows(self, query):
             return [] if "marker" in query else super().rows(query)
     target = started(world, EndingEarly(world, [Version(key, [b"text"]) for key in ("d/1", "d/2")]), "--paused")
-    true(code_of(target.s3.list_objects, Bucket="bucket", Marker="d/1"), "the listing fails")
+    true(code_of(target.boto.list_objects, Bucket="bucket", Marker="d/1"), "the listing fails")
 
 
 def a_short_confirmation_confirms_nothing(world):
@@ -347,7 +347,7 @@ def a_short_confirmation_confirms_nothing(world):
             return dataclasses.replace(page, end=3) if marker == "d/1" else page
     keys = [f"d/{number}" for number in range(1, 6)]
     target = started(world, EndingEarly(world, [Version(key, [b"text"]) for key in keys]), "--paused")
-    pages = target.s3.get_paginator("list_objects").paginate(Bucket="bucket", Marker="d/1")
+    pages = target.boto.get_paginator("list_objects").paginate(Bucket="bucket", Marker="d/1")
     equal([row["Key"] for page in pages for row in page.get("Contents", [])], keys[1:], "the keys")
 
 
@@ -360,7 +360,7 @@ def empty_pages_in_a_cycle_stop_the_copy(world):
     target = started(world, source, "--paused")
     source.intercept = lambda _key, query: "versions" in query and empty_page("b" if query.get("key-marker") == "a" else "a")
     has(target.text("migrate", "start", "old", "--wait", status=1), ["the listing does not advance"])
-    equal(code_of(lambda: target.s3.list_object_versions(Bucket="bucket")), "ServiceUnavailable", "a client's listing")
+    equal(code_of(lambda: target.boto.list_object_versions(Bucket="bucket")), "ServiceUnavailable", "a client's listing")
     has(target.text("migrate", "plan", "old", status=1), ["listing does not advance"])
 
 
@@ -373,7 +373,8 @@ def full_pages_in_a_cycle_stop_the_copy(world):
             return dataclasses.replace(page, start=start, end=start + 1, resume=start + 1) if "versions" in query else page
     target = started(world, Cycling(world, [Version("key", [b"text"], name) for name in ("v3", "v2", "v1")]), "--paused")
     for marker in ("a", "z"):
-        equal(code_of(target.s3.list_object_versions, Bucket="bucket", KeyMarker=marker), "ServiceUnavailable", f"a listing after {marker}")
+        equal(code_of(target.boto.list_object_versions, Bucket="bucket", KeyMarker=marker), "ServiceUnavailable",
+              f"a listing after {marker}")
     has(target.text("migrate", "start", "old", "--wait", status=1), ["the listing does not advance"])
 
 
@@ -391,9 +392,9 @@ def endless_pages_end_a_clients_request(world):
         return empty_page(f"{query.get('prefix', '')}{next(markers):09}")
 
     source.intercept = endless
-    patient = boto3.session.Session().client("s3", "us-east-1", endpoint_url=target.s3.meta.endpoint_url,
+    patient = boto3.session.Session().client("s3", "us-east-1", endpoint_url=target.boto.meta.endpoint_url,
                                              aws_access_key_id=target.keys[0], aws_secret_access_key=target.keys[1],
-                                             config=target.s3.meta.config.merge(botocore.config.Config(read_timeout=450)))
+                                             config=target.boto.meta.config.merge(botocore.config.Config(read_timeout=450)))
     requests = [(patient.get_object, {"Key": "odd//key"}), (patient.delete_object_tagging, {"Key": "key"}),
                 (patient.list_object_versions, {}), (patient.list_object_versions, {"Prefix": "odd/../"})]
     started_at = time.monotonic()
@@ -406,7 +407,7 @@ def endless_pages_end_a_clients_request(world):
     time.sleep(3)
     equal(next(markers), pages + 1, "the count of pages after the last answer")
     source.intercept = lambda _key, _query: None
-    equal(target.s3.get_object(Bucket="bucket", Key="odd//key")["Body"].read(), b"text", "a read from the recovered source")
+    equal(target.boto.get_object(Bucket="bucket", Key="odd//key")["Body"].read(), b"text", "a read from the recovered source")
 
 
 def a_repeated_marker_is_no_progress(world):

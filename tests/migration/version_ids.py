@@ -13,7 +13,7 @@ from tests.harness.server_world import run_cases
 from tests.harness.waiting import until
 from tests.jobs.inventory import ended
 from tests.jobs.jobs import batch, counts, list_write, report_lines
-from tests.migration.migration_world import (KMS_KEY, Minio, Store, Target, assert_same_bucket, client, code_of, days, equal, fill, has,
+from tests.migration.migration_world import (KMS_KEY, Minio, Partner, Target, assert_same_bucket, client, code_of, days, equal, fill, has,
                                              true, version_rows, versioned)
 from tests.migration.mock_source import MockSource, Version
 from tests.replication import replica_world
@@ -28,31 +28,31 @@ def ids_of(s3, **listing):
 
 
 def states(store):
-    return [row["state"] for row in store.verb("migrate", "status")["migrations"]]
+    return [row["state"] for row in store.ask("migrate", "status")["migrations"]]
 
 
 def paused(world):
     """The source's key has three versions and then a delete marker. Their ids are returned oldest first."""
     source, target = Minio(world), Target(world)
-    versioned(source.s3, lock=True)
-    ids = [source.s3.put_object(**KEY, Body=b"%d" % number, Tagging=f"number={number}")["VersionId"] for number in range(3)]
-    ids.append(source.s3.delete_object(**KEY)["VersionId"])
+    versioned(source.boto, lock=True)
+    ids = [source.boto.put_object(**KEY, Body=b"%d" % number, Tagging=f"number={number}")["VersionId"] for number in range(3)]
+    ids.append(source.boto.delete_object(**KEY)["VersionId"])
     target.connect(source)
-    target.verb("migrate", "start", "old", "--paused")
+    target.ask("migrate", "start", "old", "--paused")
     return source, target, ids
 
 
 def complete(target):
-    target.verb("migrate", "resume", "old", "--wait")
-    target.verb("migrate", "verify", "old")
-    target.verb("migrate", "finish", "old")
+    target.ask("migrate", "resume", "old", "--wait")
+    target.ask("migrate", "verify", "old")
+    target.ask("migrate", "finish", "old")
 
 
 def requests_use_them(world):
     source, target, ids = paused(world)
     complete(target)
     source.stop()
-    s3, raw, first = target.s3, target.up.s3(), {**KEY, "VersionId": ids[0]}
+    s3, raw, first = target.boto, target.s3(), {**KEY, "VersionId": ids[0]}
     equal(ids_of(s3, page=1), ids[::-1], "pages of one version")
     for answer in (s3.get_object(**first), s3.head_object(**first), s3.get_object_tagging(**first), s3.delete_object_tagging(**first),
                    s3.put_object_tagging(**first, Tagging={"TagSet": []}), s3.get_object_attributes(**first, ObjectAttributes=["ETag"])):
@@ -98,9 +98,9 @@ def long_ids_need_a_migration(world):
         return [row["Code"] for row in answer.get("Errors", [])]
 
     target, ids = Target(world), [f"{number}{'aB' * 20}+/" for number in range(3)]
-    s3 = target.s3
+    s3 = target.boto
     target.connect(MockSource(world, [Version("key", [b"content"], version) for version in ids[:2]]))
-    target.verb("migrate", "start", "old", "--paused")
+    target.ask("migrate", "start", "old", "--paused")
     complete(target)
     equal((answers("bucket", ids[2]), batch_errors("bucket", ids[2])), (({"NoSuchVersion"}, None), []), "a migrated bucket")
     versioned(s3, "versioned")
@@ -109,11 +109,11 @@ def long_ids_need_a_migration(world):
     for bucket in ("versioned", "plain"):
         equal((answers(bucket, ids[2]), batch_errors(bucket, ids[2])), (({"InvalidArgument"}, "InvalidArgument"), ["InvalidArgument"]),
               bucket)
-    partner = Store(world, "partner")
-    versioned(partner.s3)
+    partner = Partner(world, "partner")
+    versioned(partner.boto)
     target.remote("partner", partner.url, partner.keys)
-    replica_world.replicate(target.up.s3(), replica_world.rule("partner", everything=True, existing=True))
-    s3 = partner.s3
+    replica_world.replicate(target.s3(), replica_world.rule("partner", everything=True, existing=True))
+    s3 = partner.boto
     until("both versions are replicated", lambda: ids_of(s3) == ids[:2])
     equal((answers("bucket", ids[0]), batch_errors("bucket", ids[1])), (({None}, None), []), "replicas in an ordinary bucket")
 
@@ -132,90 +132,90 @@ def policies_see_them(world):
     reading = {"Principal": "*", "Action": "s3:GetObjectVersion", "Resource": "arn:aws:s3:::bucket/*"}
     denials = [{**reading, "Effect": "Deny", "Condition": {"StringEquals": condition}}
                for condition in ({"s3:VersionId": ids[0]}, {"s3:ExistingObjectTag/number": "1"})]
-    target.s3.delete_public_access_block(**BUCKET)
-    target.s3.put_bucket_policy(**BUCKET,
+    target.boto.delete_public_access_block(**BUCKET)
+    target.boto.put_bucket_policy(**BUCKET,
                                 Policy=json.dumps({"Version": "2012-10-17", "Statement": [{**reading, "Effect": "Allow"}, *denials]}))
     equal([anonymous_status(target, version) for version in ids[:3]], [403, 403, 200], "denied by id, denied by tag, and allowed")
 
 
 def events_and_jobs_show_them(world):
     _, target, ids = paused(world)
-    up, raw, hook = target.up, target.up.s3(), event_world.Hook()
-    arn = target.verb("target", "add", "hook", "webhook", hook.url)["arn"]
+    up, raw, hook = target, target.s3(), event_world.Hook()
+    arn = target.ask("target", "add", "hook", "webhook", hook.url)["arn"]
     rule = event_world.rule(arn, "ObjectCreated:*", "ObjectRemoved:*", "ObjectAccessed:*")
     equal((event_world.configure(raw, "bucket", rule).status, lines(up, "feed")), (200, []), "a rule and a reader")
     has(target.text("batch", "delete", "--from", "s3://bucket", status=1), "being migrated", "a job before the finish")
     has(target.text("bucket", "snapshot", "bucket", "frozen", status=1), "being migrated", "a snapshot before the finish")
     complete(target)
-    target.s3.delete_object(**KEY, VersionId=ids[0])
-    target.s3.head_object(**KEY, VersionId=ids[1])
+    target.boto.delete_object(**KEY, VersionId=ids[0])
+    target.boto.head_object(**KEY, VersionId=ids[1])
     equal([record["s3"]["object"]["versionId"] for record in hook.records(2)], ids[:2], "events: none for the copy")
     equal(sorted((change["cause"], change["version_id"]) for change in lines(up, "feed")),
           sorted([("client", ids[0])] + [("migration", version) for version in ids]), "the change feed")
     has(target.text("explain", "bucket", "key", "--version-id", ids[1], "--json"), ids[1], "explain")
 
-    target.s3.create_bucket(Bucket="reports")
+    target.boto.create_bucket(Bucket="reports")
     inventories.configure(raw, "bucket", "all", versions="All")
     ended(up, "all")
     equal([row["VersionId"] for row in inventories.csv_rows(*inventories.delivered(raw, "bucket/all/")[1:])], ids[:0:-1], "an inventory")
     listed = list_write(world, "Bucket,Key,VersionId\n" + "".join(f"bucket,key,{version}\n" for version in ids[:2]))
-    job = json.loads(target.run("batch", "delete", "--from", listed, "--report", "s3://reports", "--wait", "--json").stdout)
+    job = json.loads(target.attempt("batch", "delete", "--from", listed, "--report", "s3://reports", "--wait", "--json").stdout)
     equal([line.split(",")[2] for line in report_lines(raw, job)], sorted(ids[:2]), "the report also names the version that was gone")
-    equal(ids_of(target.s3), ids[:1:-1], "what the job has left")
+    equal(ids_of(target.boto), ids[:1:-1], "what the job has left")
 
 
 def copies_keep_them(world):
     """The standby follows the migration, and replication starts after it. MinIO's ETag for SSE-KMS only looks like an MD5."""
-    source, target, standby, partner = Minio(world), Target(world), Store(world, "standby"), Store(world, "partner")
-    fill(source.s3, kms_key=KMS_KEY)
-    versioned(partner.s3, lock=True)
+    source, target, standby, partner = Minio(world), Target(world), Partner(world, "standby"), Partner(world, "partner")
+    fill(source.boto, kms_key=KMS_KEY)
+    versioned(partner.boto, lock=True)
     sites.join(target, standby)
     target.connect(source)
     target.remote("partner", partner.url, partner.keys)
-    target.verb("migrate", "start", "old", "--paused")
-    arn = partner.verb("kms", "key", "create")["arn"]
+    target.ask("migrate", "start", "old", "--paused")
+    arn = partner.ask("kms", "key", "create")["arn"]
     key = f"<EncryptionConfiguration><ReplicaKmsKeyID>{arn}</ReplicaKmsKeyID></EncryptionConfiguration>"
     rule = replica_world.rule("partner", everything=True, existing=True, more=key)
     rule = rule.replace("</SourceSel", replica_world.status("SseKmsEncryptedObjects", True) + "</SourceSel")
-    equal(replica_world.rules_put(target.up.s3(), rule).status, 409, "replication rules before the finish")
+    equal(replica_world.rules_put(target.s3(), rule).status, 409, "replication rules before the finish")
     complete(target)
-    replica_world.replicate(target.up.s3(), rule)
-    wanted = set(ids_of(source.s3)) - {"null"}  # the replica of a null version gets an id
-    until(lambda: f"these are replicated: {wanted - set(ids_of(partner.s3))}", lambda: wanted <= set(ids_of(partner.s3)))
-    equal(ids_of(partner.s3, page=2), ids_of(partner.s3), "pages of replicas")
-    deleted = ids_of(source.s3, prefix="sizes")[2]
+    replica_world.replicate(target.s3(), rule)
+    wanted = set(ids_of(source.boto)) - {"null"}  # the replica of a null version gets an id
+    until(lambda: f"these are replicated: {wanted - set(ids_of(partner.boto))}", lambda: wanted <= set(ids_of(partner.boto)))
+    equal(ids_of(partner.boto, page=2), ids_of(partner.boto), "pages of replicas")
+    deleted = ids_of(source.boto, prefix="sizes")[2]
     for store in (source, target):
-        store.s3.delete_object(**BUCKET, Key="sizes", VersionId=deleted)
-    until("the delete is replicated", lambda: deleted not in ids_of(partner.s3))
-    equal(counts(batch(target.up, "change-class", "--from", "s3://bucket", "--class", "REDUCED_REDUNDANCY"))[2], {}, "a class change")
-    equal(counts(batch(target.up, "verify", "--from", "s3://bucket"))[2], {}, "no ETag is mistaken for damage")
+        store.boto.delete_object(**BUCKET, Key="sizes", VersionId=deleted)
+    until("the delete is replicated", lambda: deleted not in ids_of(partner.boto))
+    equal(counts(batch(target, "change-class", "--from", "s3://bucket", "--class", "REDUCED_REDUNDANCY"))[2], {}, "a class change")
+    equal(counts(batch(target, "verify", "--from", "s3://bucket"))[2], {}, "no ETag is mistaken for damage")
     sites.reached(target)
     for store in (target, standby):
-        assert_same_bucket(source.s3, store.s3)
-        true(store.verb("fsck")["clean"], "fsck")
+        assert_same_bucket(source.boto, store.boto)
+        true(store.ask("fsck")["clean"], "fsck")
     for prefix in ("sizes", "revived", "parts/", "encrypted/"):
-        assert_same_bucket(source.s3, partner.s3, prefix=prefix)
-    standby.verb("site", "promote")
+        assert_same_bucket(source.boto, partner.boto, prefix=prefix)
+    standby.ask("site", "promote")
     equal(states(standby), ["finished"], "the migration after a promotion")
 
 
 def a_promotion_must_be_forced(world):
-    target, standby = paused(world)[1], Store(world, "standby")
+    target, standby = paused(world)[1], Partner(world, "standby")
     sites.join(target, standby)
     sites.reached(target)
     equal(states(standby), ["incomplete"], "the migration at the standby")
     sites.refused(standby, ["bucket was still migrating", "--force"], "site", "promote")
-    standby.verb("site", "promote", "--force")
+    standby.ask("site", "promote", "--force")
     equal(states(standby), ["abandoned"], "the migration afterwards")
-    true(standby.verb("fsck")["clean"], "fsck")
+    true(standby.ask("fsck")["clean"], "fsck")
 
 
 def salvage_restores_them(world):
     """The backup is older than the copy, and the source is gone."""
     source, names = Minio(world), [f"small/{number:03}" for number in range(100)]
-    versioned(source.s3, "archive")
+    versioned(source.boto, "archive")
     for key, size in [("large", 100_000)] * 3 + [(name, 8000) for name in names]:
-        source.s3.put_object(Bucket="archive", Key=key, Body=os.urandom(size))
+        source.boto.put_object(Bucket="archive", Key=key, Body=os.urandom(size))
     with backup.Site(world, nodes=3, disks=1, gateways=1) as site:
         shown = site.cluster.shown
         backup.fill(site.cluster, "a")
@@ -231,9 +231,9 @@ def salvage_restores_them(world):
         equal(backup.salvaged(site)["objects_refused"], 0, "refused objects")
         site.cairn("migrate", "finish", "old", "--force")
         s3 = client(int(shown["gateways"][0].rpartition(":")[2]), shown["access_key"], shown["secret_key"])
-        assert_same_bucket(source.s3, s3, "archive", "large")
+        assert_same_bucket(source.boto, s3, "archive", "large")
         restored = set(ids_of(s3, bucket="archive", prefix="small/"))
-        true(len(restored) >= 50 and restored <= set(ids_of(source.s3, bucket="archive")), f"ids of packed objects: {restored}")
+        true(len(restored) >= 50 and restored <= set(ids_of(source.boto, bucket="archive")), f"ids of packed objects: {restored}")
 
 
 CASES = (requests_use_them, long_ids_need_a_migration, policies_see_them, events_and_jobs_show_them, copies_keep_them,

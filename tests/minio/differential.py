@@ -129,7 +129,7 @@ class Comparison:
 
     def new_cairn(self, name):
         target = Target(self.world, "--compat", "minio-exact", name=name)
-        target.verb("kms", "key", "create", KMS_KEY)
+        target.ask("kms", "key", "create", KMS_KEY)
         return Side(target)
 
     def change_policies(self):
@@ -149,11 +149,11 @@ class Comparison:
         self.cairn = self.new_cairn("migrated")
         target = self.cairn.store
         self.minio.mc("admin", "cluster", "iam", "export", "it")
-        target.verb("migrate", "users", str(Path(self.world.base, "it-iam-info.zip")), "--yes")
+        target.ask("migrate", "users", str(Path(self.world.base, "it-iam-info.zip")), "--yes")
         target.connect(self.minio.store)
-        target.verb("migrate", "start", "old", "--wait")
-        target.verb("migrate", "verify", "old")
-        target.verb("migrate", "finish", "old")
+        target.ask("migrate", "start", "old", "--wait")
+        target.ask("migrate", "verify", "old")
+        target.ask("migrate", "finish", "old")
 
     def statements_for(self, request):
         user = KEYS_OF.get(request.who, request.who)

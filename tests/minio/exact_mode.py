@@ -27,7 +27,7 @@ def read_status(side, path, who=ANONYMOUS, query=""):
 
 
 def settings(store, bucket="bucket"):
-    return store.verb("bucket", "show", bucket)["compat"]
+    return store.ask("bucket", "show", bucket)["compat"]
 
 
 def keys_of(side, bucket="bucket"):
@@ -35,7 +35,7 @@ def keys_of(side, bucket="bucket"):
 
 
 def noticed(store):
-    return [row["command"].split()[3] for row in store.verb("status")["notices"] if row["id"] == "public_acl"]
+    return [row["command"].split()[3] for row in store.ask("status")["notices"] if row["id"] == "public_acl"]
 
 
 def encrypted_with(key):
@@ -46,14 +46,14 @@ def acls_are_not_stored_until_the_bucket_opts_in(world):
     side, store = start(world, "minio-exact")
     side.must("PUT", "/open", headers={"x-amz-acl": "public-read-write", "x-amz-object-ownership": "ObjectWriter"})
     side.must("PUT", "/open/before", headers=PUBLIC)
-    equal((read_status(side, "/open/before"), store.verb("bucket", "show", "open")["acls_can_publish"]), (403, False), "while ignored")
+    equal((read_status(side, "/open/before"), store.ask("bucket", "show", "open")["acls_can_publish"]), (403, False), "while ignored")
     ownership = "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></OwnershipControls>"
     has(side.send(ROOT, "PUT", "/open", "ownershipControls", ownership).body.decode(), ["NotImplemented", "--acls obey"], "the refusal")
-    store.verb("compat", "set", "open", "--acls", "obey")
+    store.ask("compat", "set", "open", "--acls", "obey")
     side.must("PUT", "/open/after", headers=PUBLIC)
     equal([read_status(side, path) for path in ("/open", "/open/before", "/open/after")], [403, 403, 200], "after opting in")
     equal(noticed(store), [], "notices")
-    equal([row["acls_can_publish"] for row in store.verb("bucket", "list")["buckets"]], [False, True], "the list")
+    equal([row["acls_can_publish"] for row in store.ask("bucket", "list")["buckets"]], [False, True], "the list")
     for words in (("bucket", "list"), ("bucket", "show", "open"), ("access", "report", "--bucket", "open")):
         true("make single objects public" in store.text(*words).replace("cannot make", ""), f"{words} mentions object ACLs")
 
@@ -68,8 +68,8 @@ def the_first_public_grant_raises_a_notice(world):
         side.must("PUT", "/changed")
         side.must("PUT", "/changed", "acl", headers=PUBLIC)
         equal((read_status(side, "/bucket/key"), noticed(store)), (200, expected), f"in the mode {mode}")
-    store.verb("compat", "set", "bucket", "--acls", "ignore")
-    store.verb("compat", "set", "created", "--acls", "obey")
+    store.ask("compat", "set", "bucket", "--acls", "ignore")
+    store.ask("compat", "set", "created", "--acls", "obey")
     side.must("PUT", "/created/key", headers=PUBLIC)
     side.must("DELETE", "/changed")
     equal((read_status(side, "/bucket/key"), noticed(store)), (403, []), "after the operator's decisions")
@@ -82,29 +82,29 @@ def a_cluster_adopts_the_mode_after_a_preview(world):
         side.must("PUT", path)
     side.must("PUT", "/bucket/key", headers=PUBLIC)
     has(store.text("compat", "adopt", "--dry-run"), ["1 of those are public", "keys that begin with one", "acls=ignore"], "the preview")
-    true(store.run("compat", "adopt").returncode != 0, "it asks first")
-    equal((settings(store), store.verb("status")["compat"], read_status(side, "/bucket/key")), (CLASSIC, "aws", 200), "after the preview")
+    true(store.attempt("compat", "adopt").returncode != 0, "it asks first")
+    equal((settings(store), store.ask("status")["compat"], read_status(side, "/bucket/key")), (CLASSIC, "aws", 200), "after the preview")
     store.text("compat", "adopt", "--yes")
     side.must("PUT", "/later")
     equal([settings(store, name) for name in ("bucket", "later", "slashed")], [EXACT, EXACT, {**EXACT, "slashes": "keep"}], "settings")
     equal((read_status(side, "/bucket/key"), read_status(side, "/slashed//key", ROOT)), (403, 200), "reads")
-    equal([row["changed"] for row in store.verb("compat", "adopt", "--yes")["buckets"]], [{}] * 3, "a repetition")
+    equal([row["changed"] for row in store.ask("compat", "adopt", "--yes")["buckets"]], [{}] * 3, "a repetition")
     for words, cause in ((("slashed", "--slashes", "trim"), "begin with one"), (("none", "--acls", "obey"), "no bucket"),
                          (("bucket", "--acls", "obey", "--upload-expiry", "soon"), "duration"), (("bucket", "--access", "x"), "aws or")):
         has(store.text("compat", "set", *words, status=1), [cause], "the refusal")
-    store.verb("compat", "set", "bucket", "--access", "aws", "--dry-run")
+    store.ask("compat", "set", "bucket", "--access", "aws", "--dry-run")
     equal(settings(store), EXACT, "settings after refusals and a dry run")
 
 
 def add_tenant(side, name):
-    tenant = side.store.verb("user", "create", name, "--policy", "readwrite")
+    tenant = side.store.ask("user", "create", name, "--policy", "readwrite")
     side.clients[name] = type(side.clients[ROOT])("127.0.0.1", side.store.port, tenant["access_key"], tenant["secret_key"])
 
 
 def adopting_publishes_nothing(world):
     side, store = start(world, "aws")
     add_tenant(side, "tenant")
-    store.verb("kms", "key", "create", "ours")
+    store.ask("kms", "key", "create", "ours")
     policy = policy_of(statement("Allow", "GetObject PutObject", "bucket/*", Principal="*"),
                        statement("Deny", "GetObject", "bucket//secret/*", Principal="*"))
     side.must("PUT", "/bucket", "policy", json.dumps(policy))
@@ -123,8 +123,8 @@ def grants_can_be_given_and_revoked(world):
     side.must("PUT", "/bucket/key")
     for name in ("ann", "bob"):
         side.add_user(name)
-        store.verb("bucket", "allow", "bucket", "--user", name, "--read", "--endpoint", store.url)
-    store.verb("bucket", "deny", "bucket", "--user", "ann", "--endpoint", store.url)
+        store.ask("bucket", "allow", "bucket", "--user", name, "--read", "--endpoint", store.url)
+    store.ask("bucket", "deny", "bucket", "--user", "ann", "--endpoint", store.url)
     equal([read_status(side, "/bucket/key", name) for name in ("ann", "bob")], [403, 200], "reads")
 
 
@@ -176,15 +176,15 @@ def no_key_hides_behind_a_slash(world):
     side, store = start(world, "minio-exact")
     side.must("PUT", "/bucket///a//b", body="x")
     side.must("PUT", "/bucket//moved", "renameObject", headers={"x-amz-rename-source": "/bucket//a/b"})
-    form = store.s3.generate_presigned_post("bucket", "/posted")["fields"] | {"file": "x"}
+    form = store.boto.generate_presigned_post("bucket", "/posted")["fields"] | {"file": "x"}
     body = "".join(f'--b\r\nContent-Disposition: form-data; name="{name}"\r\n\r\n{value}\r\n' for name, value in form.items()) + "--b--\r\n"
     equal(side.clients[ANONYMOUS].request("POST", "/bucket", "", body.encode(), {"content-type": "multipart/form-data; boundary=b"}).status,
           204, "a form upload")
     equal(side.send(ROOT, "PUT", "/bucket//", body="x").status, 409, "a key of one slash")
     side.must("PUT", "/source")
-    store.verb("compat", "set", "source", "--slashes", "keep")
+    store.ask("compat", "set", "source", "--slashes", "keep")
     side.must("PUT", "/source//kept", body="x")
-    true(store.run("batch", "copy", "s3://source", "s3://bucket", "--wait").returncode == 1, "a job reports the key")
+    true(store.attempt("batch", "copy", "s3://source", "s3://bucket", "--wait").returncode == 1, "a job reports the key")
     equal((keys_of(side), keys_of(side, "source")), (["moved", "posted"], ["/kept"]), "keys")
 
 
@@ -200,7 +200,7 @@ def only_idle_uploads_expire(world):
         side.must("PUT", "/bucket/busy", f"partNumber=1&uploadId={busy}", "x")
         return side.must("GET", "/bucket", "uploads").values("Key")
     equal(len(uploads_after_a_part()), 211, "uploads")
-    store.verb("compat", "set", "bucket", "--upload-expiry", "10s")
+    store.ask("compat", "set", "bucket", "--upload-expiry", "10s")
     until("the idle uploads have expired", lambda: uploads_after_a_part() == ["busy"])
     equal(side.must("GET", "/another", "uploads").values("Key"), ["kept"], "uploads of another bucket")
 
@@ -208,14 +208,14 @@ def only_idle_uploads_expire(world):
 def clones_and_a_standby_get_the_settings(world):
     side, store = start(world, "minio-exact")
     side.must("PUT", "/bucket//key", body="x", headers=PUBLIC)
-    store.verb("bucket", "clone", "bucket", "clone", "--wait")
+    store.ask("bucket", "clone", "bucket", "clone", "--wait")
     standby = Target(world, name="standby")
     store.remote("far", standby.url, standby.keys)
-    store.verb("site", "add", "far")
+    store.ask("site", "add", "far")
     until("the objects are there", lambda: all(read_status(Side(standby), f"/{name}/key", ROOT) == 200 for name in ("bucket", "clone")))
     equal([settings(standby), settings(standby, "clone")], [EXACT] * 2, "the standby's settings")
     has(standby.text("compat", "set", "bucket", "--acls", "obey", status=1), ["standby"], "a change at the standby")
-    store.verb("compat", "set", "bucket", "--acls", "obey", "--access", "aws", "--slashes", "keep", "--upload-expiry", "off")
+    store.ask("compat", "set", "bucket", "--acls", "obey", "--access", "aws", "--slashes", "keep", "--upload-expiry", "off")
     side.must("PUT", "/bucket//key", body="y")
     until("the standby follows", lambda: settings(standby) == CLASSIC and keys_of(Side(standby)) == ["/key", "key"])
 
@@ -228,10 +228,10 @@ def migrated_buckets_keep_their_behavior_in_any_store(world):
     old.add_user("app", "readwrite")
     old.must("PUT", "/photos//pub/a", body="x", headers=encrypted_with(KMS_KEY))
     old.mc("admin", "cluster", "iam", "export", "it")
-    store.verb("migrate", "users", str(Path(world.base, "it-iam-info.zip")), "--yes")
+    store.ask("migrate", "users", str(Path(world.base, "it-iam-info.zip")), "--yes")
     store.connect(old.store)
     for words in (("start", "old", "--paused"), ("resume", "old", "--wait"), ("verify", "old"), ("finish", "old")):
-        store.verb("migrate", *words)
+        store.ask("migrate", *words)
         equal(side.send("app", "PUT", "/photos//new", "", "x", PUBLIC).status, 200, f"an upload after {words[0]}")
         equal([read_status(side, "/photos//pub/a"), read_status(side, "/photos/pub/a", "app"), read_status(side, "/photos/new")],
               [200, 200, 403], f"reads after {words[0]}")
@@ -240,9 +240,9 @@ def migrated_buckets_keep_their_behavior_in_any_store(world):
 
 def a_bucket_lends_only_its_own_accounts_keys(world):
     side, store = start(world, "minio-exact")
-    store.verb("kms", "key", "create", "ours")
+    store.ask("kms", "key", "create", "ours")
     side.must("PUT", "/strict")
-    store.verb("compat", "set", "strict", "--access", "aws")
+    store.ask("compat", "set", "strict", "--access", "aws")
     for bucket in ("bucket", "strict"):
         arn = side.must("PUT", f"/{bucket}/key", "", "x", encrypted_with("ours")).headers["x-amz-server-side-encryption-aws-kms-key-id"]
     side.put_policy("no-kms", policy_of({"Effect": "Deny", "Action": ["kms:*"], "Resource": ["*"]}))
@@ -262,7 +262,7 @@ def only_policies_from_mc_have_minios_meaning(world):
     side.mc("version", "enable", "it/bucket")
     policy = policy_of(statement("Allow", "*", "bucket/*"), statement("Deny", "DeleteObject", "bucket/*"))
     side.put_policy("from-mc", policy)
-    store.verb("policy", "put", "native", str(side.file_of(policy)))
+    store.ask("policy", "put", "native", str(side.file_of(policy)))
     for name in ("from-mc", "native", "readwrite"):
         side.add_user(name, name)
     side.mc("admin", "accesskey", "create", "it", "readwrite", "--access-key", "key", "--secret-key", secret_of("key"),

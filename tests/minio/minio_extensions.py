@@ -79,12 +79,12 @@ def details(client, query=LISTINGS[0]):
 
 
 def fill(store):
-    versioned(store.s3)
+    versioned(store.boto)
     for key, headers in (("kept", {"x-amz-tagging": "old=1"}), ("kept", {"x-amz-tagging": "keep=yes&a%20b=c%2Bd"}), ("gone", {}),
                          ("plain", {"cache-control": "no-store", "x-amz-meta-two-words": "<&>"}),
                          ("secret", {SSE: "AES256", "x-amz-tagging": "keep=yes", "x-amz-meta-color": "blue"})):
         ok(raw(store).put("bucket", key, b"x", {"content-type": "text/plain", **headers}))
-    store.s3.delete_object(**BUCKET, Key="gone")
+    store.boto.delete_object(**BUCKET, Key="gone")
 
 
 def entry(name, data=b"", **fields):
@@ -100,8 +100,8 @@ def snowball(client, body, headers=None):
 
 
 def contents(store):
-    rows = store.s3.list_objects_v2(**BUCKET).get("Contents", [])
-    return {row["Key"]: store.s3.get_object(**BUCKET, Key=row["Key"])["Body"].read() for row in rows}
+    rows = store.boto.list_objects_v2(**BUCKET).get("Contents", [])
+    return {row["Key"]: store.boto.get_object(**BUCKET, Key=row["Key"])["Body"].read() for row in rows}
 
 
 def audited(world, operation):
@@ -123,8 +123,8 @@ def listings_match_minio(world):
 
 def listings_of_encrypted_objects(world):
     store = Target(world, "--trusted-proxies", "127.0.0.1", "--audit-file", f"{world.base}/audit.json")
-    client, arn, key = raw(store), store.verb("kms", "key", "create")["arn"], os.urandom(32)
-    store.s3.create_bucket(**BUCKET)
+    client, arn, key = raw(store), store.ask("kms", "key", "create")["arn"], os.urandom(32)
+    store.boto.create_bucket(**BUCKET)
     common = {"x-amz-tagging": "keep=yes", "x-amz-meta-color": "blue", "x-amz-meta-not*xml": "1", "x-forwarded-proto": "https"}
     ok(client.put("bucket", "kms", b"x", {**common, SSE: "aws:kms", f"{SSE}-aws-kms-key-id": arn}))
     ok(client.put("bucket", "own", b"x", {**common, f"{SSE}-customer-algorithm": "AES256", f"{SSE}-customer-key-md5": md5_base64(key),
@@ -132,7 +132,7 @@ def listings_of_encrypted_objects(world):
     equal([(tags, metadata.get("X-Amz-Meta-Color")) for _, tags, metadata in details(client)],
           [([("keep", "yes")], "blue"), ([("keep", "yes")], None)], "tags and metadata")
     until("each object is audited", lambda: audited(world, "HeadObject") == [("kms", 200), ("own", 200)])
-    store.verb("kms", "key", "disable", arn)
+    store.ask("kms", "key", "disable", arn)
     until("only the tags are left", lambda: [(tags, metadata.get("X-Amz-Meta-Color")) for _, tags, metadata in details(client)]
           == [([("keep", "yes")], None)] * 2)
 
@@ -141,7 +141,7 @@ def listings_during_a_migration(world):
     source, target = Minio(world), Target(world, *EXACT)
     fill(source)
     target.connect(source)
-    target.verb("migrate", "start", "old", "--paused")
+    target.ask("migrate", "start", "old", "--paused")
     for query in LISTINGS:
         equal(details(raw(target), query), details(raw(source), query), query)
     source.link.watch = lambda data: b"tagging" not in data
@@ -152,14 +152,14 @@ def listings_during_a_migration(world):
 
 def a_rate_shortens_pages(world):
     store = Target(world, *EXACT)
-    store.s3.create_bucket(**BUCKET)
+    store.boto.create_bucket(**BUCKET)
     keys = [f"{number:03}" for number in range(300)]
     ok(snowball(raw(store), b"".join(map(entry, keys)), {"x-amz-tagging": "a=b"}))
     client = user_denied(store, {})
-    store.verb("rate", "set", "key", "ann", "--requests", "5")
+    store.ask("rate", "set", "key", "ann", "--requests", "5")
     first = until("a short page", lambda: (page := listing(client)).value("IsTruncated") == "true" and page)
     equal(first.values("UserTags"), ["a=b"] * len(first.values("Key")), "the tags of the short page")
-    rest = store.s3.list_objects_v2(**BUCKET, ContinuationToken=first.value("NextContinuationToken"))
+    rest = store.boto.list_objects_v2(**BUCKET, ContinuationToken=first.value("NextContinuationToken"))
     equal(first.values("Key") + [row["Key"] for row in rest["Contents"]], keys, "the keys of both pages")
 
 
@@ -168,7 +168,7 @@ def snowballs_match_minio(world):
                     entry("large", os.urandom(3 * MIB + 1)), entry("ü/u\u0308/" + "n" * 200, b"2")])
     seen = []
     for store in (Minio(world), Target(world, "--compat", "minio", name="loose"), Target(world, *EXACT)):
-        store.s3.create_bucket(**BUCKET)
+        store.boto.create_bucket(**BUCKET)
         minio_py(store, "for packs in (False, True): client.upload_snowball_objects("
                         "'bucket', [SnowballObject(f'py{packs}', data=io.BytesIO(b'abc'), length=3)], compression=packs)")
         ok(snowball(raw(store), tar, {"x-amz-storage-class": ""}))
@@ -176,21 +176,21 @@ def snowballs_match_minio(world):
         seen.append({key: md5_base64(data) for key, data in contents(store).items()})
         equal((len(seen[-1]), seen[-1]), (11, seen[0]), "the objects of Cairn and MinIO")
     store = Target(world, name="aws")
-    store.s3.create_bucket(**BUCKET)
+    store.boto.create_bucket(**BUCKET)
     ok(snowball(raw(store), tar))
     equal(list(contents(store)), ["archive.tar"], "the objects in AWS mode")
 
 
 def each_entry_is_a_put(world):
     store, hook = Target(world, *EXACT, "--audit-file", f"{world.base}/audit.json"), event_world.Hook()
-    versioned(store.s3, lock=True)
-    ok(event_world.configure(raw(store), "bucket", event_world.rule(store.verb("target", "add", "hook", "webhook", hook.url)["arn"])))
+    versioned(store.boto, lock=True)
+    ok(event_world.configure(raw(store), "bucket", event_world.rule(store.ask("target", "add", "hook", "webhook", hook.url)["arn"])))
     client, tar = user_denied(store, {"s3:PutObject": "denied"}), entry("a", bytes(MIB)) + entry("a", b"last")
     ok(snowball(client, tar, {SSE: "AES256", "content-md5": md5_base64(tar), "x-amz-object-lock-mode": "GOVERNANCE",
                               "x-amz-object-lock-retain-until-date": days(1).strftime("%Y-%m-%dT%H:%M:%SZ")}))
-    head = store.s3.head_object(**BUCKET, Key="a")
+    head = store.boto.head_object(**BUCKET, Key="a")
     equal((head["ServerSideEncryption"], head["ObjectLockMode"], head["Metadata"]), ("AES256", "GOVERNANCE", {}), "the entry's settings")
-    equal([row["Size"] for row in store.s3.list_object_versions(**BUCKET)["Versions"]], [4, MIB], "versions, newest first")
+    equal([row["Size"] for row in store.boto.list_object_versions(**BUCKET)["Versions"]], [4, MIB], "versions, newest first")
     equal([event_world.key_of(record) for record in hook.records(2)], ["a", "a"], "events")
     refusal = snowball(client, entry("./denied"))
     equal((refusal.code, refusal.value("Key")), ("AccessDenied", "denied"), "a denied entry")
@@ -198,14 +198,14 @@ def each_entry_is_a_put(world):
     until("each entry is audited", lambda: audited(world, "PutObject") == records)
     ok(snowball(client, entry("denied") + entry("b"), {OPTION + "ignore-errors": "true"}))
     equal(snowball(client, entry("a"), {"if-none-match": "*"}).status, 412, "a condition")
-    store.verb("quota", "set", "bucket", "bucket", "--size", "2MiB")
+    store.ask("quota", "set", "bucket", "bucket", "--size", "2MiB")
     equal(snowball(client, gzip.compress(entry("c", bytes(2 * MIB)))).code, "QuotaExceeded", "an entry above the quota")
     equal(contents(store), {"a": b"last", "b": b""}, "the objects")
 
 
 def bad_archives_store_nothing(world):
     store, good = Target(world, *EXACT), entry("good", b"x")
-    store.s3.create_bucket(**BUCKET)
+    store.boto.create_bucket(**BUCKET)
     bomb = gzip.compress(good + entry("bomb", size=4096 * MIB)) + gzip.compress(bytes(MIB)) * 4096
     for body, words in (
             (good + entry("a/../b"), ".."), (good + entry("k" * 1025), "1,024"), (good + entry("\udcff"), "UTF-8"),
@@ -229,7 +229,7 @@ def the_rest_is_refused(world):
         archive.writestr("inner", "x")
     for mode in ("minio", "minio-exact"):
         store = Target(world, "--compat", mode, name=mode)
-        store.s3.create_bucket(**BUCKET)
+        store.boto.create_bucket(**BUCKET)
         for method, path, query, headers in (
                 ("DELETE", "", "minio-inventory=&id=1", {}), ("GET", "", "qos=", {}), ("PUT", "", "replication-reset=", {}),
                 ("PUT", "", "", {"x-minio-force-create": "true"}), ("PUT", "/k", "", {"x-minio-source-mtime": "2020-01-01T00:00:00Z"}),
@@ -238,7 +238,7 @@ def the_rest_is_refused(world):
         url = raw(store).presign("PUT", "/bucket/k", 600, query="x-amz-meta-snowball-auto-extract=true")
         equal(urllib3.PoolManager().request("PUT", store.url + url, body=entry("other")).status, 501, "a presigned snowball")
         fan_out = {"x-minio-fanout-list": '{"key":"other"}'}
-        form = store.s3.generate_presigned_post("bucket", "k", fan_out, [fan_out])
+        form = store.boto.generate_presigned_post("bucket", "k", fan_out, [fan_out])
         equal(urllib3.PoolManager().request("POST", form["url"], fields={**form["fields"], "file": ("f", b"x")}).status, 501, "a fan-out")
         mc(store, "cp", "-a", "a.zip", "m/bucket")
         has(mc(store, "ls", "--zip", "m/bucket/a.zip/", works=False), "ZIP", "mc ls --zip")
@@ -259,7 +259,7 @@ def copies_keep_their_tags(world):
     limited = user_denied(store, {"s3:GetObjectTagging": "kept"})
     true("x-amz-tagging" not in ok(limited.get("bucket", "kept", asks)).headers, "no tags without the right")
     largest = [{"Key": f"{number}" + "字" * 127, "Value": "字" * 256} for number in range(10)]
-    store.s3.put_object_tagging(**BUCKET, Key="plain", Tagging={"TagSet": largest})
+    store.boto.put_object_tagging(**BUCKET, Key="plain", Tagging={"TagSet": largest})
     equal(ok(limited.get("bucket", "plain", asks)).headers["x-amz-tagging"].count("="), 10, "the largest tags")
 
 
@@ -268,19 +268,19 @@ def metadata_keeps_its_form(world):
         return {name: value for name, value in ok(raw(store).stat("bucket", key)).headers.items() if "-meta-" in name}
 
     source, target, replica = Minio(world), Target(world, *EXACT), Target(world, *EXACT, name="replica")
-    versioned(source.s3)
+    versioned(source.boto)
     ok(raw(source).put("bucket", "migrated", b"x", ODD_METADATA))
     expected = metadata(source, "migrated")
     equal(set(expected), set(ODD_METADATA), "MinIO's headers")
     target.connect(source)
-    target.verb("migrate", "start", "old", "--paused")
+    target.ask("migrate", "start", "old", "--paused")
     equal(metadata(target, "migrated"), expected, "before it has arrived")
     for words in (("resume", "old", "--wait"), ("verify", "old"), ("finish", "old")):
-        target.verb("migrate", *words)
+        target.ask("migrate", *words)
     ok(raw(target).put("bucket", "put", b"x", {**ODD_METADATA, SSE: "AES256"}))
     raw(target).multipart_put("bucket", "parts", [bytes(5 * MIB), b"x"], ODD_METADATA)
-    target.s3.copy_object(**BUCKET, Key="copied", CopySource="bucket/put")
-    versioned(replica.s3)
+    target.boto.copy_object(**BUCKET, Key="copied", CopySource="bucket/put")
+    versioned(replica.boto)
     target.remote("replica", replica.url, replica.keys)
     replica_world.replicate(raw(target), replica_world.rule("replica", existing=True))
     until("the replicas have arrived", lambda: len(contents(replica)) == 4)
@@ -288,7 +288,7 @@ def metadata_keeps_its_form(world):
         equal((metadata(target, key), metadata(replica, key)), (expected, expected), key)
     mc(replica, "mb", "m/copy")
     mc(replica, "mirror", "-a", "m/bucket", "m/copy")  # it sends back what a listing has told it
-    equal(replica.s3.list_objects_v2(Bucket="copy")["KeyCount"], 4, "mirrored replicas")
+    equal(replica.boto.list_objects_v2(Bucket="copy")["KeyCount"], 4, "mirrored replicas")
 
 
 run_cases("minio_extensions", {case.__name__: case for case in (

@@ -20,7 +20,7 @@ from tests.harness.ports import free_port
 from tests.harness.s3http import S3, md5_base64
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import PATIENCE_SECONDS, until
-from tests.quotas.quotas import text, user, verb
+from tests.quotas.quota_world import user
 
 VERSIONED = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 FIELDS = ["owner", "bucket", "time", "address", "requester", "id", "operation", "key", "uri", "status", "error", "sent", "size", "total",
@@ -144,7 +144,7 @@ def a_target_must_fit(world):
         has(answer.value("Message"), why)
     equal(log_to(s3, "bucket", prefix="p" * 1000).code, "InvalidArgument", "a prefix that leaves no room")
     equal(log_to(s3, "bucket", more="<TargetGrants><Grant/></TargetGrants>").code, "NotImplemented", "grants")
-    made = verb(up, "user", "create", "bob", "--account", "root")
+    made = up.ask("user", "create", "bob", "--account", "root")
     ok(document(s3, "/bucket", "policy=", json.dumps({"Version": "2012-10-17", "Statement": [{
         "Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::000000000000:user/bob"}, "Action": "s3:*", "Resource": "arn:aws:s3:::bucket"}]})))
     answer = log_to(up.s3(made["access_key"], made["secret_key"]), "bucket")
@@ -187,7 +187,7 @@ def files_come_by_time_and_by_size(world):
 
 
 def found(up, *words):
-    return [json.loads(line) for line in text(up, "audit", "find", "--json", *words).splitlines()]
+    return [json.loads(line) for line in up.output("audit", "find", "--json", *words).splitlines()]
 
 
 def apart(answer):
@@ -200,7 +200,7 @@ def who_deleted_this_key(world):
     path = os.path.join(world.dir("audit"), "audit.json")
     dirs, up, s3 = begin(world, "--audit-file", path)
     ok(s3.request("PUT", "/bucket", "versioning=", VERSIONED))
-    made = verb(up, "user", "create", "ann", "--account", "root", "--policy", "readwrite")
+    made = up.ask("user", "create", "ann", "--account", "root", "--policy", "readwrite")
     ann = up.s3(made["access_key"], made["secret_key"])
     ok(document(s3, "/bucket", "policy=", json.dumps({"Version": "2012-10-17", "Statement": [
         {"Sid": "Open", "Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::bucket/*"},
@@ -214,7 +214,7 @@ def who_deleted_this_key(world):
     equal(s3.raw(s3.head("PUT", "/bucket/kept", {"host": "anybody", "content-length": "0"})).status, 403, "nobody")
     url = s3.presign("GET", "/bucket/signed", 60)
     equal(s3.raw(s3.head("GET", url, {"host": f"{s3.host}:{s3.port}"})).status, 404, "presigned")
-    verb(up, "target", "add", "hook", "webhook", Hook().url, "secret=hush-hush")
+    up.ask("target", "add", "hook", "webhook", Hook().url, "secret=hush-hush")
     until("written", lambda: metric(up, 'cairn_audit_records_waiting{outlet="file"}') == 0)
 
     put, read, entry, removed = found(up, "--key", key)
@@ -231,7 +231,7 @@ def who_deleted_this_key(world):
     equal(denied["decision"], {"effect": "Deny", "action": "s3:DeleteObject", "by": "bucket-policy", "statement": 2, "sid": "Keep"}, "a Deny")
     equal((forged["error"], "principal" in forged, "decision" in forged), ("SignatureDoesNotMatch", False, False), "a wrong secret")
     equal(nobody["decision"], {"effect": "Deny", "action": "s3:PutObject", "by": "rule", "reason": "nothing allows it"}, "no Allow")
-    shown = text(up, "audit", "find", "--key", key, "--operation", "delete").splitlines()
+    shown = up.output("audit", "find", "--key", key, "--operation", "delete").splitlines()
     equal(len(shown), 2, "lines")
     true(re.search(rf"ann +127\.0\.0\.1 +204  DeleteObjects bucket/.*  delete marker {marker}  \(allowed by user-policy readwrite, statement 1\)$",
                    shown[0]), shown[0])
@@ -287,7 +287,7 @@ def a_target_gets_the_audit_when_it_comes(world):
     ids = [ok(s3.put("bucket", f"{number}", b"")).headers["x-amz-request-id"] for number in range(300)]
     until("said", lambda: "there is no target 'siem'" in up.log)
     # One call at a time: of parallel calls, some could fail just before the hook starts, and the others would then be repeated.
-    verb(up, "target", "add", "siem", "webhook", hook.url, "parallel=1")
+    up.ask("target", "add", "siem", "webhook", hook.url, "parallel=1")
     with socket.create_server(("127.0.0.1", hook.port)) as listener:  # one delivery is known to fail
         listener.settimeout(PATIENCE_SECONDS)
         listener.accept()[0].close()
@@ -302,7 +302,7 @@ def what_is_lost_is_told(world):
     folder = world.dir("audit")
     path = os.path.join(folder, "audit.json")
     _, up, s3 = begin(world, "--audit-file", path, "--audit-target", "never")
-    made = verb(up, "user", "create", "ann", "--account", "root")  # who may do nothing: each key is refused at once
+    made = up.ask("user", "create", "ann", "--account", "root")  # who may do nothing: each key is refused at once
     ann = up.s3(made["access_key"], made["secret_key"])
     os.rename(folder, f"{folder}.away")
     ok(s3.put("bucket", "first", b""))

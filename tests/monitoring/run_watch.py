@@ -31,9 +31,8 @@ from tests.harness.waiting import until
 from tests.jobs.lifecycle import clock_ahead, expires, rule as lifecycle_rule, rules_put
 from tests.monitoring.logs import deletion, document, log_to
 from tests.monitoring.watch_world import WAIT_S, Prometheus, alert_names, dashboards, filled, read, write, written
-from tests.quotas.quotas import verb
 from tests.replication import replica_world
-from tests.replication.replica_world import Store
+from tests.replication.replica_world import Partner
 from tests.server.overload import slow_syncs
 from tests.upkeep.scrub import flip
 
@@ -124,13 +123,13 @@ def a_quiet_night(world):
     """A cluster and a `cairn server`, each with a stand-by, in one Prometheus. Clients' own errors and a rate's SlowDown are no alert."""
     named = ["--metrics-names"]
     voter = [*named, "--cost-per-gib-month", "0.5", "--fsck-every", "15s"]
-    far, alone, near = (Store(world, name, *voter) for name in ("far", "alone", "near"))
+    far, alone, near = (Partner(world, name, *voter) for name in ("far", "alone", "near"))
     with cluster_of({"metadata": voter, "gateway": named}, nodes=3, gateways=2) as cluster:
         def of_cluster(*words):
             return cluster.ask(*words)
         stores = {"main": (of_cluster, cluster.shown["gateways"], cluster.keys, far),
-                  "alone": (alone.verb, [alone.url], alone.keys, near)}
-        with Prometheus(world, main=admins(cluster), alone=admin(alone.up), far=admin(far.up)) as prometheus:
+                  "alone": (alone.ask, [alone.url], alone.keys, near)}
+        with Prometheus(world, main=admins(cluster), alone=admin(alone), far=admin(far)) as prometheus:
             anns = []
             for ask, urls, keys, stand_by in stores.values():
                 anns.append(tenant_begin(ask, urls[0], stand_by))
@@ -163,7 +162,7 @@ def machines_are_scraped_on_both_paths(world):
     """One of the four has no voter."""
     cluster = Machines(4, args=["--metrics-names", "--cost-per-gib-month", "0.5", "--fsck-every", "15s"], world=world).start()
     with Prometheus(world, main=cluster.gateway_admins, machines=cluster.gateway_admins) as prometheus:
-        ann = tenant_begin(cluster.ask, cluster.url, Store(world, "far"))
+        ann = tenant_begin(cluster.ask, cluster.url, Partner(world, "far"))
         equal(bench(world, cluster.keys, cluster.url, "mixed", "--size", "100KiB", "--objects", "50", "--concurrency", "2", "--duration",
                     "4s").wait(), 0)
         cluster.ask("batch", "verify", "s3://hers")
@@ -289,13 +288,13 @@ def data_is_damaged(world):
     ok(s3.put("bucket", "k", bytes(5 * MIB)))
     with Prometheus(world, main=admin(up)) as prometheus:
         prometheus.fires("CairnFsckLate")  # the first one comes after a day
-        verb(up, "fsck")
+        up.ask("fsck")
         prometheus.ends("CairnFsckLate")
         prometheus.silent("CairnDataUnreadable", "CairnFsckFindings", "CairnDiskDown")
-        paths = {disk["id"]: disk["path"] for disk in verb(up, "disk", "list")["disks"]}
-        for shard in verb(up, "explain", "bucket", "k")["extents"][0]["shards"][:2]:
+        paths = {disk["id"]: disk["path"] for disk in up.ask("disk", "list")["disks"]}
+        for shard in up.ask("explain", "bucket", "k")["extents"][0]["shards"][:2]:
             flip(paths[shard["disk"]], shard)
-        verb(up, "scrub", "start")
+        up.ask("scrub", "start")
         prometheus.fires("CairnDataUnreadable")
         shutil.rmtree(dirs[2])
         equal(prometheus.fires("CairnDiskDown"), [f"The disk {dirs[2]} is out of service."], "summaries")
@@ -341,7 +340,7 @@ def limits_are_reached(world):
     up = world.up(world.dirs(1))
     s3 = up.s3()
     ok(s3.make_bucket("bucket"))
-    verb(up, "quota", "set", "bucket", "bucket", "--objects", "1")
+    up.ask("quota", "set", "bucket", "bucket", "--objects", "1")
     with Prometheus(world, main=admin(up)) as prometheus, contextlib.ExitStack() as connections:
         prometheus.silent()
         ok(s3.put("bucket", "k", b"x"))
@@ -362,11 +361,11 @@ def targets_fail(world):
     hook, function = Hook(up=False), Hook(lambda *_: (200, {"x-amz-function-error": "Unhandled"}))
     up = world.up(world.dirs(1))
     s3 = up.s3()
-    verb(up, "journal", "limit", "--size", "64KiB")
+    up.ask("journal", "limit", "--size", "64KiB")
     for bucket, element, words in (("hooked", "Queue", ("webhook", hook.url)), ("called", "CloudFunction", (
             "lambda", function.url.removesuffix("/hook"), "function=f", "access-key=AK", "secret-key=SK"))):
         ok(s3.make_bucket(bucket))
-        ok(configure(s3, bucket, rule(verb(up, "target", "add", bucket, *words)["arn"], element=element)))
+        ok(configure(s3, bucket, rule(up.ask("target", "add", bucket, *words)["arn"], element=element)))
     with Prometheus(world, main=admin(up)) as prometheus:
         prometheus.silent()
         ok(s3.put("called", "k", b""))
@@ -383,19 +382,19 @@ def targets_fail(world):
 
 
 def remotes_fail(world):
-    here, there, stand_by = (Store(world, name) for name in ("here", "there", "stand-by"))
+    here, there, stand_by = (Partner(world, name) for name in ("here", "there", "stand-by"))
     for store in (here, there):
-        replica_world.versioned(store.s3)
-    there.s3.put_bucket_policy(Bucket="bucket", Policy=json.dumps({"Statement": [
+        replica_world.versioned(store.boto)
+    there.boto.put_bucket_policy(Bucket="bucket", Policy=json.dumps({"Statement": [
         {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::bucket/*"}]}))
     here.remote("there", there.url, there.keys)
-    replica_world.replicate(here.up.s3(), replica_world.rule("there"))
+    replica_world.replicate(here.s3(), replica_world.rule("there"))
     here.remote("far", stand_by.url, stand_by.keys)
-    here.verb("site", "add", "far")
-    with Prometheus(world, main=admin(here.up)) as prometheus:
+    here.ask("site", "add", "far")
+    with Prometheus(world, main=admin(here)) as prometheus:
         until("a cursor", lambda: prometheus.query("cairn_site_cursor_seconds > 0"))
         prometheus.silent()
-        ok(here.up.s3().put("bucket", "k", b"x"))
+        ok(here.s3().put("bucket", "k", b"x"))
         prometheus.fires("CairnReplicationFails")
         stand_by.stop()
         prometheus.fires("CairnSiteBehind")
@@ -415,7 +414,7 @@ def logs_lose_records(world):
     s3 = up.s3()
     for bucket in ("bucket", "logs"):
         ok(s3.make_bucket(bucket))
-    made = verb(up, "user", "create", "ann", "--account", "root")  # who may do nothing: each key is refused at once, with a record
+    made = up.ask("user", "create", "ann", "--account", "root")  # who may do nothing: each key is refused at once, with a record
     ann, body = up.s3(made["access_key"], made["secret_key"]), deletion(*(f"{number:01000}" for number in range(1000)))
     with Prometheus(world, main=admin(up)) as prometheus:
         prometheus.silent()
@@ -430,8 +429,8 @@ def the_clock_jumps(world):
     up = world.up(world.dirs(1))
     ok(up.s3().make_bucket("bucket"))
     rules_put(up.s3(), "bucket", lifecycle_rule("r", expires(30)))
-    verb(up, "lifecycle", "start", "bucket")
-    until("the day is known", lambda: verb(up, "bucket", "show", "bucket")["lifecycle_rules"]["pass_ended"])
+    up.ask("lifecycle", "start", "bucket")
+    until("the day is known", lambda: up.ask("bucket", "show", "bucket")["lifecycle_rules"]["pass_ended"])
     equal(up.stop(), 0, "stop")
     up = world.up(world.dirs(1), env=clock_ahead(world, 30 * 86400))
     with Prometheus(world, main=admin(up)) as prometheus:
@@ -439,8 +438,8 @@ def the_clock_jumps(world):
 
 
 def labels_are_wrong(world):
-    one, other, bare = (Store(world, name) for name in ("one", "other", "bare"))
-    with Prometheus(world, f"      - targets: {json.dumps(admin(bare.up))}\n", main=admin(one.up) + admin(other.up)) as prometheus:
+    one, other, bare = (Partner(world, name) for name in ("one", "other", "bare"))
+    with Prometheus(world, f"      - targets: {json.dumps(admin(bare))}\n", main=admin(one) + admin(other)) as prometheus:
         until("both", lambda: len(prometheus.firing("CairnScrapeMislabeled")) == 2)
         prometheus.fires("CairnScrapeMislabeled")
         has(prometheus.notice(), "Two stores have the same label")

@@ -7,7 +7,6 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
 import json
 import os
-import re
 import socket
 import tarfile
 import threading
@@ -19,25 +18,9 @@ from tests.harness import latency
 from tests.harness.s3http import S3
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
+from tests.quotas.quota_world import metrics_of, sample, signed_metrics, user
 
 MIB = 1 << 20
-
-
-def verb(up, *words):
-    status, out, err = up.cli(*words)
-    equal(status, 0, f"cairn {words}: {err}")
-    return out
-
-
-def text(up, *words, status=0):
-    got, out, err = up.cli(*words, json_wanted=False)
-    equal(got, status, f"cairn {words}: {out}{err}")
-    return out if status == 0 else err
-
-
-def user(up, name, *more):
-    made = verb(up, "user", "create", name, "--policy", "readwrite", *more)
-    return up.s3(made["access_key"], made["secret_key"])
 
 
 def filled(s3, bucket, size):
@@ -53,34 +36,21 @@ def used(shown):
     return {f"{quota['scope']} {quota['name']}": quota["bytes"] for quota in shown["quotas"]}
 
 
-def sample(metrics, line):
-    found = re.search(rf"^{re.escape(line)} (\S+)$", metrics, re.MULTILINE)
-    return float(found.group(1)) if found else None
-
-
-def signed_metrics(port, access, secret):
-    return S3("127.0.0.1", port, access, secret).request("GET", "/metrics").body.decode()
-
-
-def metrics_of(up):
-    return signed_metrics(up.admin_port, up.access, up.secret)
-
-
 # ---- one server ----
 
 def the_verbs(world):
     up = world.up(world.dirs(1))
     filled(up.s3(), "photos", 1536)
-    equal(text(up, "quota", "list") + text(up, "rate", "list"), "There are no quotas.\nThere are no rates.\n", "empty lists")
+    equal(up.output("quota", "list") + up.output("rate", "list"), "There are no quotas.\nThere are no rates.\n", "empty lists")
     quota = {"scope": "bucket", "name": "photos", "state": "ok", "bytes": 1536, "objects": 1, "max_bytes": 3 << 29, "max_objects": 20000,
              "soft_bytes": None, "soft_objects": None}
-    equal(verb(up, "quota", "set", "bucket", "photos", "--size", "1.5GiB", "--objects=20k")["quotas"], [quota], "set")
+    equal(up.ask("quota", "set", "bucket", "photos", "--size", "1.5GiB", "--objects=20k")["quotas"], [quota], "set")
     quota.update(max_objects=None, soft_bytes=10**9)
-    verb(up, "quota", "set", "bucket", "photos", "--soft-size", "1GB", "--objects", "none")
-    equal((verb(up, "quota", "list")["quotas"], verb(up, "bucket", "show", "photos")["quotas"]), ([quota], [quota]), "the others stay")
+    up.ask("quota", "set", "bucket", "photos", "--soft-size", "1GB", "--objects", "none")
+    equal((up.ask("quota", "list")["quotas"], up.ask("bucket", "show", "photos")["quotas"]), ([quota], [quota]), "the others stay")
     for words in (("quota", "show", "bucket", "photos"), ("bucket", "show", "photos")):
-        has(text(up, *words), "bucket photos: 1.5 KiB of 1.5 GiB (soft limit 953.7 MiB), 1 objects\n", words[0])
-    has(text(up, "quota", "set", "bucket", "photos", "--size", "1KiB"), ["photos is full", "Reads and deletes still work"], "too low")
+        has(up.output(*words), "bucket photos: 1.5 KiB of 1.5 GiB (soft limit 953.7 MiB), 1 objects\n", words[0])
+    has(up.output("quota", "set", "bucket", "photos", "--size", "1KiB"), ["photos is full", "Reads and deletes still work"], "too low")
     user(up, "bob", "--account", "root")
     for status, words, said in (
             (2, "quota set bucket photos", "specify a limit"), (2, "quota set bucket photos --size lots", "500MiB"),
@@ -93,16 +63,16 @@ def the_verbs(world):
             (2, "rate set account root --requests 0", "'none'"), (2, "rate set account root --bytes-in 10", "at least 1024 bytes"),
             (1, "rate set key NOKEY --requests 1", "no access key"), (1, "rate set account bob --requests 1", "in the account 'root'"),
             (1, "rate remove account root", "has no rate"), (1, "quota show user x" + "é" * 40, "no user 'x")):
-        has(text(up, *words.split(), status=status), said, words)
-    verb(up, "rate", "set", "account", "000000000000", "--bytes-in", "1MiB")
-    has(text(up, "rate", "set", "account", "root", "--requests", "9k"), "account root: 9000 requests, 1.0 MiB in per second", "rate set")
+        has(up.output(*words.split(), status=status), said, words)
+    up.ask("rate", "set", "account", "000000000000", "--bytes-in", "1MiB")
+    has(up.output("rate", "set", "account", "root", "--requests", "9k"), "account root: 9000 requests, 1.0 MiB in per second", "rate set")
     equal(up.stop(), 0, "stop")
     up = world.up(world.dirs(1))
     equal(sample(metrics_of(up), 'cairn_rate_limit{scope="account",name="root",kind="requests"}'), 9000, "from the start on")
     equal(refused_by(up.s3().put("photos", "more", b"x")), "bucket", "after a restart")
-    verb(up, "quota", "remove", "bucket", "photos")
-    verb(up, "rate", "remove", "account", "root")
-    equal((up.s3().put("photos", "more", b"x").status, verb(up, "quota", "list"), verb(up, "rate", "list")),
+    up.ask("quota", "remove", "bucket", "photos")
+    up.ask("rate", "remove", "account", "root")
+    equal((up.s3().put("photos", "more", b"x").status, up.ask("quota", "list"), up.ask("rate", "list")),
           (200, {"quotas": []}, {"rates": []}), "removed")
 
 
@@ -117,9 +87,9 @@ def lists_have_pages(world):
         equal(S3(**admin).request("POST", "/admin/v1/quotas", body=body).status, 200, "quota")
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(make, names))
-    equal([quota["name"] for quota in verb(up, "quota", "list")["quotas"]], names, "quota list")
-    has(text(up, "quota", "show", "user", "bob"), "many-0019 and 990 more", "his buckets")
-    has(text(up, "status"), ["many-0019 is full", "and 990 more"], "status")
+    equal([quota["name"] for quota in up.ask("quota", "list")["quotas"]], names, "quota list")
+    has(up.output("quota", "show", "user", "bob"), "many-0019 and 990 more", "his buckets")
+    has(up.output("status"), ["many-0019 is full", "and 990 more"], "status")
     with latency.limit("metrics of 1,010 quotas", 10):
         until("all are watched", lambda: sample(metrics_of(up), 'cairn_quotas{state="full"}') == 1010)
     for limit in (-1, 1.5, "1"):
@@ -135,42 +105,42 @@ def accounts_and_users(world):
                              (bob, "bobs", 4000), (root, "roots", 500)):
         filled(s3, bucket, size)
     equal(bob.make_bucket("roots").status, 200, "a bucket that is there")
-    equal(verb(up, "quota", "unassign", "ann-old")["quota_user"], None, "as one from before buckets had users")
-    shown = verb(up, "quota", "set", "user", "ann", "--size", "130")
+    equal(up.ask("quota", "unassign", "ann-old")["quota_user"], None, "as one from before buckets had users")
+    shown = up.ask("quota", "set", "user", "ann", "--size", "130")
     equal((used(shown), shown["buckets"]), ({"user Ann": 120}, ["ann-1", "ann-old"]), "who is her own account gets what is nobody's")
-    shown = verb(up, "quota", "set", "user", "bob", "--size", "4500")
+    shown = up.ask("quota", "set", "user", "bob", "--size", "4500")
     equal((used(shown), shown["buckets"], shown["unassigned_bucket_count"]), ({"user bob": 4000}, ["bobs"], 1), "in a shared account")
-    equal(used(verb(up, "quota", "set", "account", "ann", "--size", "200")), {"account Ann": 123}, "an account")
+    equal(used(up.ask("quota", "set", "account", "ann", "--size", "200")), {"account Ann": 123}, "an account")
     refusal = helper.put("ann-1", "more", bytes(11))  # whoever writes
     equal(refused_by(refusal), "user", "her quota")
     has(refusal.value("Message"), ["the user Ann", "120 B of 130 B", "any of the buckets"], "message")
     equal(refused_by(ann.put("ann-helper", "more", bytes(78))), "account", "the account's")
     equal((ann.put("ann-helper", "more", bytes(77)).status, bob.put("roots", "more", bytes(1000)).status), (200, 200), "elsewhere")
-    equal(used(verb(up, "quota", "assign", "roots", "BOB")), {"user bob": 5500}, "assigned")
+    equal(used(up.ask("quota", "assign", "roots", "BOB")), {"user bob": 5500}, "assigned")
     equal(refused_by(root.put("roots", "again", b"x")), "user", "the root keys too")
-    verb(up, "quota", "unassign", "ann-old")
-    equal(used(verb(up, "quota", "set", "user", "ann", "--size", "131"))["user Ann"], 100, "what was taken from her is not given back")
-    second = verb(up, "key", "create", "ann")["access_key"]
+    up.ask("quota", "unassign", "ann-old")
+    equal(used(up.ask("quota", "set", "user", "ann", "--size", "131"))["user Ann"], 100, "what was taken from her is not given back")
+    second = up.ask("key", "create", "ann")["access_key"]
     for words in (("account", "ann"), ("key", ann.access), ("key", second), ("key", bob.access), ("account", "root")):
-        verb(up, "rate", "set", *words, "--requests", "5k")
-    has(text(up, "user", "show", "ann"), ["user Ann: 100 B of 131 B", "account Ann is full: 200 B of 200 B", "account Ann: 5000 requests",
+        up.ask("rate", "set", *words, "--requests", "5k")
+    has(up.output("user", "show", "ann"), ["user Ann: 100 B of 131 B", "account Ann is full: 200 B of 200 B", "account Ann: 5000 requests",
                                           f"key {second}: 5000 requests"], "user show")
-    verb(up, "key", "delete", second)
-    verb(up, "user", "delete", "helper")
-    equal((len(verb(up, "quota", "list")["quotas"]), len(verb(up, "rate", "list")["rates"])), (3, 4), "the account's stay")
-    verb(up, "user", "delete", "bob")
-    verb(up, "user", "delete", "ann", "--force")
-    equal((verb(up, "quota", "list")["quotas"], [rate["name"] for rate in verb(up, "rate", "list")["rates"]]), ([], ["root"]), "left")
+    up.ask("key", "delete", second)
+    up.ask("user", "delete", "helper")
+    equal((len(up.ask("quota", "list")["quotas"]), len(up.ask("rate", "list")["rates"])), (3, 4), "the account's stay")
+    up.ask("user", "delete", "bob")
+    up.ask("user", "delete", "ann", "--force")
+    equal((up.ask("quota", "list")["quotas"], [rate["name"] for rate in up.ask("rate", "list")["rates"]]), ([], ["root"]), "left")
     user(up, "bob", "--account", "root")
-    equal(used(verb(up, "quota", "set", "user", "bob", "--size", "1")), {"user bob": 0}, "another of that name")
-    equal(verb(up, "fsck")["findings"], [], "fsck")
+    equal(used(up.ask("quota", "set", "user", "bob", "--size", "1")), {"user bob": 0}, "another of that name")
+    equal(up.ask("fsck")["findings"], [], "fsck")
 
 
 def soft_limits_warn(world):
     up = world.up(world.dirs(1))
     ann = user(up, "ann")
     filled(ann, "bucket", 100)
-    verb(up, "quota", "set", "account", "ann", "--soft-size", "100", "--size", "8MiB")
+    up.ask("quota", "set", "account", "ann", "--soft-size", "100", "--size", "8MiB")
     head = ann.sign("PUT", "/bucket/large", "", {"content-length": str(8 * MIB)}, "UNSIGNED-PAYLOAD")
 
     def is_refused_by_its_head():
@@ -179,9 +149,9 @@ def soft_limits_warn(world):
             return b" 403 " in probe.makefile("rb").readline()
     with latency.limit("the first quota at a gateway", 2):  # docs/features/quotas.md
         until("the gateway knows that there are quotas", is_refused_by_its_head)
-    equal((up.status()["quota_warnings"], "Quotas" in text(up, "status")), ([], False), "at the soft limit")
+    equal((up.status()["quota_warnings"], "Quotas" in up.output("status")), ([], False), "at the soft limit")
     equal(ann.put("bucket", "more", b"x").status, 200, "beyond it")
-    has(text(up, "status"), ["State         ok", "Quotas        account ann is over its soft limit: 101 B of 8.0 MiB"], "status")
+    has(up.output("status"), ["State         ok", "Quotas        account ann is over its soft limit: 101 B of 8.0 MiB"], "status")
     with latency.limit("the log line of a soft limit", 10):
         until("the log", lambda: "level=warn event=quota_soft_limit_passed scope=account name=ann bytes=101 " in up.log)
     equal(refused_by(ann.raw(ann.head("PUT", "/bucket/large", head), "PUT")), "account", "without a byte of its body")
@@ -200,9 +170,9 @@ def names_are_not_for_everybody(world):
     up = world.up(world.dirs(1))
     ann = user(up, "ann-herself")
     filled(ann, "her-bucket", 1)
-    verb(up, "quota", "set", "bucket", "her-bucket", "--size", "1GB")
-    verb(up, "quota", "set", "user", "ann-herself", "--size", "1GB")
-    verb(up, "rate", "set", "key", ann.access, "--requests", "9k")
+    up.ask("quota", "set", "bucket", "her-bucket", "--size", "1GB")
+    up.ask("quota", "set", "user", "ann-herself", "--size", "1GB")
+    up.ask("rate", "set", "key", ann.access, "--requests", "9k")
     names = ["ann-herself", "her-bucket", ann.access]
 
     def named(metrics):
@@ -223,7 +193,7 @@ def names_are_not_for_everybody(world):
     up = restarted("--metrics-names")
     equal(named(up.http("/metrics")[1]), names, "--metrics-names")
     bundle = os.path.join(world.base, "bundle.tar.gz")
-    text(up, "support", "bundle", "--output", bundle)
+    up.output("support", "bundle", "--output", bundle)
     with tarfile.open(bundle) as files:
         [metrics] = [files.extractfile(file).read().decode() for file in files if file.name.endswith("/metrics.txt")]
     equal(named(metrics), names[:-1], "a support bundle has no key")
@@ -232,7 +202,7 @@ def names_are_not_for_everybody(world):
 def a_stop_lets_slowed_transfers_end(world):
     up = world.up(world.dirs(1))
     filled(up.s3(), "bucket", MIB)
-    verb(up, "rate", "set", "account", "root", "--bytes-in", "1KiB", "--bytes-out", "1KiB")
+    up.ask("rate", "set", "account", "root", "--bytes-in", "1KiB", "--bytes-out", "1KiB")
     with latency.limit("a new rate at a gateway", 5):
         until("the gateway knows", lambda: "cairn_rate_limit" in metrics_of(up))
     with ThreadPoolExecutor(2) as pool:

@@ -18,7 +18,7 @@ from tests.harness.s3http import md5_base64
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.remotes.outbound_mocks import KEYS, MockService, s3_answer, tunnel_to
-from tests.replication.replica_world import MIB, Store, client, code_of, content, days, replicate, rule, upload, versioned
+from tests.replication.replica_world import MIB, Partner, client, code_of, content, days, replicate, rule, upload, versioned
 from tests.replication.replication import B, keys, put, state
 
 SIGNED = (f"access-key={KEYS[0]}", f"secret-key={KEYS[1]}")
@@ -26,12 +26,12 @@ ACCOUNT = "111122223333"
 
 
 def said(store, *words):
-    return "".join(store.up.cli(*words, json_wanted=False)[1:])
+    return "".join(store.cli(*words, json_wanted=False)[1:])
 
 
 def source(world, *options):
-    here = Store(world, "here", *options)
-    versioned(here.s3)
+    here = Partner(world, "here", *options)
+    versioned(here.boto)
     return here
 
 
@@ -42,7 +42,7 @@ def aws_rules_put(store, role="service-role/s3crr_role", **changes):
     rules = {"Role": f"arn:aws:iam::123456789012:role/{role}", "Rules": [{
         "ID": "all", "Priority": 1, "Filter": {"Prefix": ""}, "Status": "Enabled", "DeleteMarkerReplication": {"Status": "Disabled"},
         "Destination": {**destination, **changes}}]}
-    store.s3.put_bucket_replication(**B, ReplicationConfiguration=rules)
+    store.boto.put_bucket_replication(**B, ReplicationConfiguration=rules)
     return rules
 
 
@@ -54,17 +54,18 @@ def backups_list(world, endpoint, **env):
 def lambda_and_kms_are_signed_as_aws_wants(world):
     key = base64.b64encode(bytes(32)).decode()
     here, aws = source(world), MockService(lambda _: (200, {}, json.dumps({"Plaintext": key, "CiphertextBlob": key}).encode()))
-    here.verb("target", "add", "resize", "lambda", aws.url, "function=resize:live", *SIGNED, "session-token=the-token")
-    here.verb("target", "test", "resize")
-    here.verb("kms", "service", "add", "cloud", "aws", aws.url, "region=eu-west-1", "session-token=the-token", *SIGNED)
-    here.verb("kms", "key", "create", "outer", "--service", "cloud", "--remote-key", "k")
+    here.ask("target", "add", "resize", "lambda", aws.url, "function=resize:live", *SIGNED, "session-token=the-token")
+    here.ask("target", "test", "resize")
+    here.ask("kms", "service", "add", "cloud", "aws", aws.url, "region=eu-west-1", "session-token=the-token", *SIGNED)
+    here.ask("kms", "key", "create", "outer", "--service", "cloud", "--remote-key", "k")
     equal({(one.target, one.is_signed(), one.headers["x-amz-security-token"]) for one in aws.seen},
           {("/2015-03-31/functions/resize%3Alive/invocations", True, "the-token"), ("/", True, "the-token")}, "requests")
-    true("the-token" not in json.dumps(here.verb("kms", "status")), "the token is secret")
+    true("the-token" not in json.dumps(here.ask("kms", "status")), "the token is secret")
 
     aws.answer = lambda _: (400, {}, b'{"__type": "AccessDeniedException", "Message": "not this key"}')
-    equal(code_of(put, s3=here.s3, key="a", ServerSideEncryption="aws:kms", SSEKMSKeyId="alias/outer"), "KMS.DisabledException", "one key")
-    true("key_service_fails" not in here.up.log, "a refused key is not an outage")
+    equal(code_of(put, s3=here.boto, key="a", ServerSideEncryption="aws:kms", SSEKMSKeyId="alias/outer"), "KMS.DisabledException",
+          "one key")
+    true("key_service_fails" not in here.log, "a refused key is not an outage")
 
 
 def every_caller_takes_a_proxy(world):
@@ -72,18 +73,18 @@ def every_caller_takes_a_proxy(world):
     proxy = MockService(tunnel_to(service.port))
     url, via = f"http://localhost:{service.port}", f"proxy=http://ann:sesame@127.0.0.1:{proxy.port}"
     here = source(world, "--forbid-targets", "::1/128")
-    here.verb("transform", "add", "far", url, via)
-    put(here.s3, "a")
-    here.up.s3().request("GET", "/bucket/a", "transform=far")
+    here.ask("transform", "add", "far", url, via)
+    put(here.boto, "a")
+    here.s3().request("GET", "/bucket/a", "transform=far")
     equal((len(proxy.seen), len(service.seen)), (1, 1), "a transform")
-    here.verb("target", "add", "cache", "purge", url, via)
+    here.ask("target", "add", "cache", "purge", url, via)
     has(said(here, "target", "test", "cache"), "a teapot")
     equal((len(proxy.seen), service.seen[-1].method), (2, "PURGE"), "a purge")
     for command, words in ((["target"], ["webhook", url]), (["remote"], [url, *SIGNED]), (["idp"], ["oidc", url, "client-id=c"]),
                            (["kms", "service"], ["aws", url, "region=r", *SIGNED])):
         before = len(proxy.seen)
         has(said(here, *command, "add", "far", *words, "proxy=nonsense"), "HOST:PORT")
-        true("sesame" not in json.dumps(here.verb(*command, "add", "far", *words, via)), f"{command} shows the password")
+        true("sesame" not in json.dumps(here.ask(*command, "add", "far", *words, via)), f"{command} shows the password")
         has(said(here, *command, "test", "far"), ["418", "a teapot"])
         true(len(proxy.seen) > before, f"{command} has bypassed the proxy")
     equal({(one.method, one.target, one.headers["Proxy-Authorization"]) for one in proxy.seen},
@@ -95,13 +96,13 @@ def every_caller_takes_a_proxy(world):
 def a_proxy_weakens_no_filter(world):
     service, proxy = MockService(), MockService()
     here = source(world, "--tenant-issuer-proxy", proxy.url)
-    here.verb("user", "create", "acme")
+    here.ask("user", "create", "acme")
     issuer = ["idp", "add", "theirs", "oidc", f"https://localhost:{service.port}", "client-id=c", "--account", "acme"]
     has(said(here, *issuer, f"proxy={proxy.url}"), "root's account")
-    has(said(here, "idp", "test", here.verb(*issuer)["name"]), "not public")
+    has(said(here, "idp", "test", here.ask(*issuer)["name"]), "not public")
     for name, ranges, words in (("both", "127.0.0.1/32,::1/128", "its address is"), ("proxy", "127.0.0.1/32", "address of its proxy is")):
-        store = Store(world, name, "--forbid-targets", ranges)
-        store.verb("target", "add", "far", "webhook", f"http://localhost:{service.port}", f"proxy={proxy.url}")
+        store = Partner(world, name, "--forbid-targets", ranges)
+        store.ask("target", "add", "far", "webhook", f"http://localhost:{service.port}", f"proxy={proxy.url}")
         has(said(store, "target", "test", "far"), f"{words} blocked by --forbid-targets")
     equal(service.seen + proxy.seen, [], "requests")
 
@@ -111,10 +112,10 @@ def s3_requests_are_as_aws_wants(world):
     has(said(here, "remote", "add", "aws", aws.url, *SIGNED, "addressing=virtual"), "needs a host name")
     here.remote("aws", "http://s3.test:80", KEYS, "addressing=virtual", "session-token=the-token", f"proxy={aws.url}", "--default")
     aws_rules_put(here)
-    put(here.s3, "empty", b"")
-    here.verb("bucket", "etag", "bucket", "opaque")
-    put(here.s3, "opaque", os.urandom(3 * MIB), ChecksumAlgorithm="CRC32")
-    upload(here.s3, "parts", (5 * MIB, 1))
+    put(here.boto, "empty", b"")
+    here.ask("bucket", "etag", "bucket", "opaque")
+    put(here.boto, "opaque", os.urandom(3 * MIB), ChecksumAlgorithm="CRC32")
+    upload(here.boto, "parts", (5 * MIB, 1))
     here.becomes("current")
     puts = [one for one in aws.seen if one.method == "PUT"]
     equal(len(puts), 4, "uploads")
@@ -132,14 +133,14 @@ def a_200_must_hold_its_result(world):
     here = source(world)
     aws = MockService(lambda one: (200, {}, b"  \n") if one.method == "POST" and "uploadId" in one.target else s3_answer(one))
     here.remote("aws", aws.url, KEYS)
-    replicate(here.up.s3(), rule("aws"))
-    upload(here.s3, "parts", (1,))
+    replicate(here.s3(), rule("aws"))
+    upload(here.boto, "parts", (1,))
     has(here.becomes("waiting")["error"], "200 without a result")
-    equal(state(here.s3, "parts"), "PENDING", "without a result")
+    equal(state(here.boto, "parts"), "PENDING", "without a result")
     aws.answer = s3_answer
-    put(here.s3, "/kept")
+    put(here.boto, "/kept")
     here.becomes("current")
-    equal((state(here.s3, "parts"), state(here.s3, "/kept")), ("COMPLETED", "COMPLETED"), "with a result; a service that keeps slashes")
+    equal((state(here.boto, "parts"), state(here.boto, "/kept")), ("COMPLETED", "COMPLETED"), "with a result; a service that keeps slashes")
     aws.answer = lambda _: (200, {}, b"<html>Welcome</html>")
     has(backups_list(world, aws.url).stderr, "200 without a result")
     aws.answer = lambda _: (400, {}, b"<Error><Code>InvalidRequest</Code><Message>Its own words.</Message></Error>")
@@ -154,12 +155,12 @@ def retry_after_is_heeded(world):
     mocks = {name: throttling() for name in ("collector", "webhook", "remote", "backup", "issuer")}
     here = source(world, "--traces-endpoint", mocks["collector"].url, "--traces-one-in", "1")
     here.remote("far", mocks["remote"].url, KEYS)
-    replicate(here.up.s3(), rule("far"))
-    arn = here.verb("target", "add", "hook", "webhook", mocks["webhook"].url)["arn"]
-    event_world.configure(here.up.s3(), "bucket", event_world.rule(arn))
-    put(here.s3, "a")
+    replicate(here.s3(), rule("far"))
+    arn = here.ask("target", "add", "hook", "webhook", mocks["webhook"].url)["arn"]
+    event_world.configure(here.s3(), "bucket", event_world.rule(arn))
+    put(here.boto, "a")
     equal(backups_list(world, mocks["backup"].url).returncode, 0, "the second attempt")
-    here.verb("idp", "add", "corp", "oidc", mocks["issuer"].url, "client-id=c", "timeout=30")
+    here.ask("idp", "add", "corp", "oidc", mocks["issuer"].url, "client-id=c", "timeout=30")
     said(here, "idp", "test", "corp")
     until("second attempts", lambda: all(len(mock.seen) >= 2 for mock in mocks.values()))
     equal([name for name, mock in mocks.items() if mock.seen[1].time - mock.seen[0].time < 1.99], [], "called again too soon")
@@ -192,7 +193,7 @@ def a_collector_gets_only_the_retries_of_otlp(world):
     here = source(world, "--traces-endpoint", collector.url, "--traces-one-in", "1", "--traces-ca-file", tls[0],
                   "--traces-proxy", proxy.url)
     until("the first batch", lambda: collector.seen)
-    put(here.s3, "a")
+    put(here.boto, "a")
     until("three requests", lambda: len(collector.seen) >= 3)
     first, second, third = (one.body for one in collector.seen[:3])
     equal((first == second, second == third, bool(proxy.seen)), (True, False, True), "again after 502; after 404; through the proxy")
@@ -208,118 +209,119 @@ def a_bad_service_holds_up_only_itself(world):
         return answer
     bad = {"slow": (endless(b" ", 0.1), "in time"), "huge": (endless(bytes(MIB), 0), "longer than"),
            "garbage": (lambda one: one.connection.sendall(b"\x1b[2J\xff" * 99), "HTTP")}
-    here, there = source(world), Store(world, "there")
-    versioned(there.s3)
+    here, there = source(world), Partner(world, "there")
+    versioned(there.boto)
     here.remote("well", there.url, there.keys)
     for name, (answer, _) in bad.items():
         url = MockService(answer).url
         here.remote(name, url, KEYS, "timeout=1")
-        here.verb("kms", "service", "add", name, "vault", url, "token=t")
-    replicate(here.up.s3(), *(rule(name, priority=number) for number, name in enumerate([*bad, "well"])))
-    put(here.s3, "a")
-    until("the sound remote has it", lambda: keys(there.s3) == ["a"])
-    here.up.wait_status("each is named", lambda status: {row["name"] for row in status["key_services_failing"] if row["error"]} == set(bad)
+        here.ask("kms", "service", "add", name, "vault", url, "token=t")
+    replicate(here.s3(), *(rule(name, priority=number) for number, name in enumerate([*bad, "well"])))
+    put(here.boto, "a")
+    until("the sound remote has it", lambda: keys(there.boto) == ["a"])
+    here.wait_status("each is named", lambda status: {row["name"] for row in status["key_services_failing"] if row["error"]} == set(bad)
                         == {row["remote"] for row in status["replication_troubled"] if bad[row["remote"]][1] in row["error"]})
     here.stop()
 
 
 def rules_for_aws_go_to_the_default_remote(world):
-    here, there, other = source(world), Store(world, "there"), MockService(s3_answer)
-    versioned(there.s3)
+    here, there, other = source(world), Partner(world, "there"), MockService(s3_answer)
+    versioned(there.boto)
     here.remote("far", there.url, there.keys)
     equal(code_of(aws_rules_put, store=here), "InvalidRequest", "without a default")
     here.remote("other", other.url, KEYS, "--default")
     here.remote("far", there.url, there.keys, "--replace", "--default")
     here.remote("far", there.url, there.keys, "--replace")
-    equal({row["name"]: row["default"] for row in here.verb("remote", "list")["remotes"]}, {"far": True, "other": False}, "defaults")
+    equal({row["name"]: row["default"] for row in here.ask("remote", "list")["remotes"]}, {"far": True, "other": False}, "defaults")
     equal(code_of(aws_rules_put, store=here, Account="1"), "InvalidArgument", "not an account")
     aws_rules_put(here, role="other")
-    equal(here.shown()["remote"], "other", "a role that names a remote")
-    equal(aws_rules_put(here), here.s3.get_bucket_replication(**B)["ReplicationConfiguration"], "read back")
-    put(here.s3, "a")
+    equal(here.destination()["remote"], "other", "a role that names a remote")
+    equal(aws_rules_put(here), here.boto.get_bucket_replication(**B)["ReplicationConfiguration"], "read back")
+    put(here.boto, "a")
     shown = here.becomes("current")
-    equal((keys(there.s3), shown["threshold_seconds"], shown["late"]), (["a"], 900, False), "in time")
+    equal((keys(there.boto), shown["threshold_seconds"], shown["late"]), (["a"], 900, False), "in time")
     here.remote("far", there.url, there.keys, "--replace", "--no-default", "bandwidth=10kB")
     equal(code_of(aws_rules_put, store=here), "InvalidRequest", "no default any more")
     here.stop()
     here.start()  # so that the bandwidth holds at once
-    put(here.s3, "slow", os.urandom(5 * MIB))
+    put(here.boto, "slow", os.urandom(5 * MIB))
     here.stop()
     library = os.path.join(world.base, "clock_shift.so")
     subprocess.run(["cc", "-shared", "-fPIC", "-o", library, os.path.join(os.path.dirname(__file__), "../chaos/clock_shift.c")], check=True)
     later = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": "1000", "ASAN_OPTIONS": "verify_asan_link_order=0"}
-    up = world.up(here.dirs, env={**later, "CAIRN_ROOT_ACCESS_KEY": here.keys[0], "CAIRN_ROOT_SECRET_KEY": here.keys[1]})
+    up = world.up(here.disks, env={**later, "CAIRN_ROOT_ACCESS_KEY": here.keys[0], "CAIRN_ROOT_SECRET_KEY": here.keys[1]})
     up.access, up.secret = here.keys
     has(up.cli("status", env=later, json_wanted=False)[1], "later than its rules allow")
 
 
 def the_default_remote_respects_accounts(world):
-    here, aws = Store(world, "here"), MockService(s3_answer)
-    acme = here.verb("user", "create", "acme", "--policy", "readwrite")
-    here.verb("user", "create", "beta")
-    here.s3 = client(here.port, acme["access_key"], acme["secret_key"])
-    versioned(here.s3)
+    here, aws = Partner(world, "here"), MockService(s3_answer)
+    acme = here.ask("user", "create", "acme", "--policy", "readwrite")
+    here.ask("user", "create", "beta")
+    here.boto = client(here.port, acme["access_key"], acme["secret_key"])
+    versioned(here.boto)
     here.remote("theirs", aws.url, KEYS, "--accounts", "beta", "--default")
     equal(code_of(aws_rules_put, store=here), "InvalidRequest", "a default that is not for this account")
     here.remote("open", aws.url, KEYS, "--default")
     equal(code_of(aws_rules_put, store=here, role="theirs"), "InvalidRequest", "a named remote is not replaced by the default")
     aws_rules_put(here)
-    equal(here.shown()["remote"], "open", "the remote")
+    equal(here.destination()["remote"], "open", "the remote")
 
 
 def replicas_go_below_an_earlier_copy(world):
-    here, there = Store(world, "here"), Store(world, "there")
+    here, there = Partner(world, "here"), Partner(world, "there")
     for store in (here, there):
-        versioned(store.s3, lock=True)
+        versioned(store.boto, lock=True)
     for number in range(12):
         for key in "abc":
-            put(here.s3, key, bytes([number]))
-    put(there.s3, "a", Tagging="a=b", ObjectLockMode="COMPLIANCE", ObjectLockRetainUntilDate=days(1))
-    put(there.s3, "b", os.urandom(MIB), ServerSideEncryption="AES256")
-    upload(there.s3, "c", (5 * MIB, 1))
-    put(there.s3, "c")
-    before = content(there.s3)
+            put(here.boto, key, bytes([number]))
+    put(there.boto, "a", Tagging="a=b", ObjectLockMode="COMPLIANCE", ObjectLockRetainUntilDate=days(1))
+    put(there.boto, "b", os.urandom(MIB), ServerSideEncryption="AES256")
+    upload(there.boto, "c", (5 * MIB, 1))
+    put(there.boto, "c")
+    before = content(there.boto)
     here.remote("far", there.url, there.keys)
-    replicate(here.up.s3(), rule("far", existing=True))
-    equal(until("the end of the walk", lambda: (row := here.shown())["state"] in ("current", "incomplete") and row)["failed"], 0, "failed")
-    after = content(there.s3, page=2)
-    for key, originals in content(here.s3).items():
+    replicate(here.s3(), rule("far", existing=True))
+    equal(until("the end of the walk", lambda: (row := here.destination())["state"] in ("current", "incomplete") and row)["failed"], 0,
+          "failed")
+    after = content(there.boto, page=2)
+    for key, originals in content(here.boto).items():
         equal(after[key][:-12], before[key], f"what {key} had")
         equal(after[key][-12:], [{**row, "latest": False} for row in originals], f"the replicas of {key}")
-    equal(code_of(there.s3.delete_object, **B, Key="a", VersionId=before["a"][0]["id"]), "AccessDenied", "the lock")
-    there.verb("fsck")
+    equal(code_of(there.boto.delete_object, **B, Key="a", VersionId=before["a"][0]["id"]), "AccessDenied", "the lock")
+    there.ask("fsck")
 
 
 def a_clone_keeps_a_key_that_gets_a_replica(world):
-    here, there = source(world), Store(world, "there")
-    versioned(there.s3)
-    put(here.s3, "z", b"older")
-    put(there.s3, "z", b"newer")
+    here, there = source(world), Partner(world, "there")
+    versioned(there.boto)
+    put(here.boto, "z", b"older")
+    put(there.boto, "z", b"newer")
     for number in range(100):
-        put(there.s3, f"a{number}")
-    job = str(there.verb("bucket", "clone", "bucket", "clone", "--rate", "10")["id"])
-    equal(there.verb("job", "pause", job)["state"], "paused", "the clone")
+        put(there.boto, f"a{number}")
+    job = str(there.ask("bucket", "clone", "bucket", "clone", "--rate", "10")["id"])
+    equal(there.ask("job", "pause", job)["state"], "paused", "the clone")
     here.remote("far", there.url, there.keys)
-    replicate(here.up.s3(), rule("far", existing=True))
-    until("the replica", lambda: len(there.s3.list_object_versions(**B, Prefix="z")["Versions"]) == 2)
-    there.verb("job", "resume", job)
-    until("the end of the clone", lambda: there.verb("job", "show", job)["state"] == "done")
-    equal(there.s3.get_object(Bucket="clone", Key="z")["Body"].read(), b"newer", "the key in the clone")
+    replicate(here.s3(), rule("far", existing=True))
+    until("the replica", lambda: len(there.boto.list_object_versions(**B, Prefix="z")["Versions"]) == 2)
+    there.ask("job", "resume", job)
+    until("the end of the clone", lambda: there.ask("job", "show", job)["state"] == "done")
+    equal(there.boto.get_object(Bucket="clone", Key="z")["Body"].read(), b"newer", "the key in the clone")
 
 
 def status_names_a_collector_an_issuer_and_a_transform(world):
     def failing():
-        return {row["kind"]: row["error"] for row in here.up.status()["services_failing"]}
+        return {row["kind"]: row["error"] for row in here.status()["services_failing"]}
 
     def part(value):
         return base64.urlsafe_b64encode(json.dumps(value).encode()).decode().rstrip("=")
 
     service = MockService(lambda _: (503, {}, b'{"message": "out of order"}'))
     here = source(world, "--traces-endpoint", service.url, "--traces-one-in", "1")
-    here.verb("transform", "add", "shrink", service.url)
-    here.verb("idp", "add", "corp", "oidc", service.url, "client-id=c", "policy=readonly")
-    put(here.s3, "a")
-    here.up.s3().request("GET", "/bucket/a", "transform=shrink")
+    here.ask("transform", "add", "shrink", service.url)
+    here.ask("idp", "add", "corp", "oidc", service.url, "client-id=c", "policy=readonly")
+    put(here.boto, "a")
+    here.s3().request("GET", "/bucket/a", "transform=shrink")
     claims = {"iss": service.url, "aud": "c", "sub": "s", "exp": int(time.time()) + 600}
     token = ".".join(part(value) for value in ({"alg": "RS256"}, claims, "signature"))
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", here.port)) as sts:
@@ -329,7 +331,7 @@ def status_names_a_collector_an_issuer_and_a_transform(world):
     until("each is named", lambda: set(failing()) == {"collector", "issuer", "transform"})
     has(said(here, "status"), ["collector traces", "issuer corp", "transform shrink", "503: out of order"])
     service.answer = lambda _: (200, {}, b"fine")
-    equal(here.up.s3().request("GET", "/bucket/a", "transform=shrink").body, b"fine", "the transform")
+    equal(here.s3().request("GET", "/bucket/a", "transform=shrink").body, b"fine", "the transform")
     until("those that have recovered are gone", lambda: set(failing()) == {"issuer"})
 
 
@@ -340,12 +342,12 @@ def logs_hold_no_password_or_token(world):
     secrets = (*SIGNED, "session-token=sesame")
     for command, words in ((["target"], ["lambda", proxy.url, *secrets]), (["remote"], [proxy.url, *secrets]), (["transform"], [proxy.url]),
                            (["idp"], ["oidc", proxy.url, "client-id=c"]), (["kms", "service"], ["aws", proxy.url, "region=r", *secrets])):
-        here.verb(*command, "add", "far", *words, f"proxy={via}")
+        here.ask(*command, "add", "far", *words, f"proxy={via}")
     bundle = os.path.join(world.base, "bundle.tar.gz")
     said(here, "support", "bundle", "--output", bundle)
     with gzip.open(bundle) as file:
         true(b"sesame" not in file.read(), "the support bundle holds the password")
-    true("sesame" not in here.up.log, "the log holds the password")
+    true("sesame" not in here.log, "the log holds the password")
 
 
 CASES = {case.__name__: case for case in (

@@ -47,8 +47,8 @@ def mock_googles_own_markers_are_followed(world):
             return dataclasses.replace(answer, body=body)
     versions = [Version(key, [b"x" * n], id=f"{n:08}-0000-4000-8000-000000000000") for key in "ab" for n in (3, 2, 1)]
     target = connected(world, Google(world, versions, page_rows=2))
-    target.verb("migrate", "start", "old", "--wait")
-    equal([(row["Key"], row["Size"]) for row in version_rows(target.s3)], [(key, n) for key in "ab" for n in (3, 2, 1)], "versions")
+    target.ask("migrate", "start", "old", "--wait")
+    equal([(row["Key"], row["Size"]) for row in version_rows(target.boto)], [(key, n) for key in "ab" for n in (3, 2, 1)], "versions")
 
 
 def mock_throttling_fails_nothing(world):
@@ -61,12 +61,12 @@ def mock_throttling_fails_nothing(world):
             refused.append(key)
             return refusal(429, "TooManyRequests") if len(refused) % 2 else refusal(503, "SlowDown")
         return None
-    target.verb("migrate", "start", "old", "--paused")
+    target.ask("migrate", "start", "old", "--paused")
     source.intercept = throttle
-    target.verb("migrate", "resume", "old", "--wait")
+    target.ask("migrate", "resume", "old", "--wait")
     equal(len(refused), 45, "refusals during the copy")
     refused.clear()
-    target.verb("migrate", "verify", "old", "--bytes")
+    target.ask("migrate", "verify", "old", "--bytes")
     equal(len(refused), 45, "refusals during the comparison")
 
 
@@ -95,8 +95,8 @@ def mock_aws_regions_charges_and_pages_of_buckets(world):
     target = connected(world, source)
     has(target.text("migrate", "plan", "old", status=1), "AccessDenied")
     target.connect(source, "requester-pays=on", "--replace")
-    target.verb("remote", "test", "old")
-    equal([row["bucket"] for row in target.verb("migrate", "plan", "old")["buckets"]], ["first", "second"], "the buckets")
+    target.ask("remote", "test", "old")
+    equal([row["bucket"] for row in target.ask("migrate", "plan", "old")["buckets"]], ["first", "second"], "the buckets")
     source.intercept = lambda _key, _query: with_headers(refusal(301, "PermanentRedirect"), {"x-amz-bucket-region": "eu-west-1"})
     has(target.text("migrate", "plan", "old", "first", status=1), "region=eu-west-1")
 
@@ -126,17 +126,17 @@ def total_bandwidth_caps_the_sum(world, store_type=ServerStore):
     store, remote = tiered(world, store_type=store_type)
     has(add(store, "far", remote.link.url, remote.keys, "--replace", "total-bandwidth=1", status=1), "'total-bandwidth' must be")
     add(store, "far", remote.link.url, remote.keys, "--replace", "total-bandwidth=512KiB")
-    store.verb("remote", "test", "far")  # A gateway now replicates with the new settings.
-    for s3, bucket in ((remote.s3, "old"), (remote.s3, "copy"), (store.s3, "replicated")):
+    store.ask("remote", "test", "far")  # A gateway now replicates with the new settings.
+    for s3, bucket in ((remote.boto, "old"), (remote.boto, "copy"), (store.boto, "replicated")):
         versioned(s3, bucket)
-    remote.s3.put_object(Bucket="old", Key="key", Body=os.urandom(MIB))
+    remote.boto.put_object(Bucket="old", Key="key", Body=os.urandom(MIB))
     replicate(S3("127.0.0.1", store.port, *store.keys), rule("far", "copy"), bucket="replicated")
     store.put("key", MIB)
     began = time.monotonic()
     store.put("key", MIB, bucket="replicated")
-    store.verb("migrate", "start", "far", "old")
+    store.ask("migrate", "start", "far", "old")
     store.move()
-    store.verb("migrate", "status", "far", "--wait")
+    store.ask("migrate", "status", "far", "--wait")
     until("the replica", lambda: remote.bundles("copy"))
     true(time.monotonic() - began > 7.5, "four transfers of two seconds each")
 
@@ -153,7 +153,7 @@ def new_keys_of_a_tier_are_tried(world):
     def replace(keys, *more, status=0):
         return add(store, "far", remote.link.url, keys, "--replace", *more, status=status)
     has(replace((remote.keys[0], "mistyped"), status=1), ["old settings were kept", "class COLD", "SignatureDoesNotMatch"])
-    user = remote.verb("user", "create", "next", "--account", "root", "--policy", "readwrite")
+    user = remote.ask("user", "create", "next", "--account", "root", "--policy", "readwrite")
     keys = user["access_key"], user["secret_key"]
     true(store.get("key") == body, "the object after the refusal")
     replace(keys, "bandwidth=50MiB")
@@ -161,13 +161,13 @@ def new_keys_of_a_tier_are_tried(world):
     remote.link.cut()
     has(replace(keys, "parallel=2"), "no longer apply: bandwidth=50MiB", "a change of limits during an outage")
     replace(keys, "region=far", f"proxy=http://user:unsaid@127.0.0.1:{remote.port}", "session-token=unsaid", "--force")
-    row, = store.verb("remote", "list")["remotes"]
+    row, = store.ask("remote", "list")["remotes"]
     equal(row["settings"], {"region": "far", **dict.fromkeys(("access-key", "secret-key", "proxy", "session-token"))}, "the settings")
     true("unsaid" not in json.dumps(row), "secrets")
 
 
 def tenant_of(target, name):
-    user = target.verb("user", "create", name, "--policy", "readwrite")
+    user = target.ask("user", "create", name, "--policy", "readwrite")
     keys = user["access_key"], user["secret_key"]
     s3 = client(target.port, *keys)
     versioned(s3, name)
@@ -182,7 +182,7 @@ def a_second_address_does_not_bypass_an_owner(world):
     replicate(acme, rule("old", "copy"), bucket="acme")
     equal(rules_put(beta, rule("alias", "copy"), bucket="beta").code, "AccessDenied", "another account")
     replicate(acme, rule("alias", "copy"), bucket="acme")
-    target.verb("remote", "share", "alias", "copy", "--accounts", "beta")
+    target.ask("remote", "share", "alias", "copy", "--accounts", "beta")
     replicate(beta, rule("alias", "copy"), bucket="beta")
 
 
@@ -193,11 +193,11 @@ def forbid_versions(link):
 def a_second_address_does_not_open_a_source_or_tier(world, may_list=True, has_marker=True):
     store, remote = tiered(world)
     if not has_marker:
-        for row in remote.s3.list_objects_v2(Bucket="tier")["Contents"]:
-            remote.s3.delete_object(Bucket="tier", Key=row["Key"])
-    remote.s3.put_bucket_versioning(Bucket="tier", VersioningConfiguration={"Status": "Enabled"})
-    versioned(remote.s3, "ledger")
-    remote.s3.put_object(Bucket="ledger", Key="first", Body=b"text")
+        for row in remote.boto.list_objects_v2(Bucket="tier")["Contents"]:
+            remote.boto.delete_object(Bucket="tier", Key=row["Key"])
+    remote.boto.put_bucket_versioning(Bucket="tier", VersioningConfiguration={"Status": "Enabled"})
+    versioned(remote.boto, "ledger")
+    remote.boto.put_object(Bucket="ledger", Key="first", Body=b"text")
     true("other account" not in store.text("migrate", "plan", "far", "ledger"), "a plan without tenants")
     store.connect(remote, name="twin")
     alias = FaultLink(remote.port)
@@ -227,11 +227,11 @@ def a_lost_marker_does_not_open_a_tier(world):
 def the_same_name_at_another_store_is_no_obstacle(world):
     store, remote = tiered(world)
     other = CairnRemote(world, name="other")
-    other.s3.put_bucket_versioning(Bucket="tier", VersioningConfiguration={"Status": "Enabled"})
+    other.boto.put_bucket_versioning(Bucket="tier", VersioningConfiguration={"Status": "Enabled"})
     for side in (remote, other):
-        versioned(side.s3, "ledger")
-    remote.s3.put_object(Bucket="ledger", Key="first", Body=b"text")
-    store.verb("migrate", "start", "far", "ledger")
+        versioned(side.boto, "ledger")
+    remote.boto.put_object(Bucket="ledger", Key="first", Body=b"text")
+    store.ask("migrate", "start", "far", "ledger")
     store.connect(other, name="other")
     s3, raw = tenant_of(store, "acme")
     for key in ("by a listing", "by its identity"):

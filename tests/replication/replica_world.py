@@ -1,5 +1,6 @@
 """What the tests of replication share: stores that keep their ports, a link that can be cut, rules, and what makes two buckets equal."""
 import datetime
+import functools
 import hashlib
 import os
 import socket
@@ -9,12 +10,11 @@ import boto3
 import botocore.config
 import botocore.exceptions
 
-from tests.events import event_world  # noqa: F401 (it puts the other modules on the path)
-from tests.harness.ports import free_port
+from tests.cluster.cluster_world import Cluster
 from tests.harness.s3http import md5_base64
+from tests.harness.server import Server
 from tests.harness.server_world import equal, true
 from tests.harness.waiting import PATIENCE_SECONDS, until
-from tests.quotas.quotas import verb
 
 MIB = 1 << 20
 
@@ -38,38 +38,46 @@ def code_of(call, **arguments):
     return None
 
 
-class Store:
-    """`cairn server`, which comes back on the same port."""
+class PartnerCommands:
+    """What replication adds to a store of any form."""
 
-    def __init__(self, world, name, *options):
-        self.world, self.options, self.port = world, options, free_port()
-        self.dirs, self.keys = [world.dir(f"{name}{i}") for i in range(3)], (f"{name}-root", f"{name}-root-secret")
-        self.url, self.s3 = f"http://127.0.0.1:{self.port}", client(self.port, *self.keys)
-        self.start()
-
-    def start(self):
-        self.world.keys = self.keys
-        self.up = self.world.up(self.dirs, *self.options, s3=f"127.0.0.1:{self.port}",
-                                env={"CAIRN_ROOT_ACCESS_KEY": self.keys[0], "CAIRN_ROOT_SECRET_KEY": self.keys[1]})
-        self.up.access, self.up.secret = self.keys
-
-    def stop(self):
-        equal(self.up.stop(), 0, f"exit status; {self.up.log[-3000:]}")
-
-    def verb(self, *words):
-        return verb(self.up, *words)
+    @functools.cached_property
+    def boto(self):
+        """A boto3 client that does not retry."""
+        return client(self.port, *self.keys)
 
     def remote(self, name, url, keys, *more):
-        return self.verb("remote", "add", name, url, f"access-key={keys[0]}", f"secret-key={keys[1]}", *more)
+        return self.ask("remote", "add", name, url, f"access-key={keys[0]}", f"secret-key={keys[1]}", *more)
 
-    def shown(self, bucket="bucket"):
-        return self.verb("replication", "status", bucket)["destinations"][0]
+    def destination(self, bucket="bucket"):
+        return self.ask("replication", "status", bucket)["destinations"][0]
 
     def becomes(self, state, bucket="bucket"):
         def there():
-            rows = self.verb("replication", "status", bucket)["destinations"]
+            rows = self.ask("replication", "status", bucket)["destinations"]
             return all(row["state"] == state for row in rows) and rows[0]
-        return until(lambda: f"{bucket} is {state}: {self.shown(bucket)}", there)
+        return until(lambda: f"{bucket} is {state}: {self.destination(bucket)}", there)
+
+
+class Partner(PartnerCommands, Server):
+    """A running server with three directories, whose root keys follow from its name."""
+
+    def __init__(self, world, name, *options):
+        disks = [world.dir(f"{name}{i}") for i in range(3)]
+        super().__init__(disks, options, name=name, world=world, keys=(f"{name}-root", f"{name}-root-secret"))
+        self.start()
+
+    def is_ready(self):
+        """The banner is enough, because some cases start a store that cannot take writes."""
+        return "  access key" in self.log
+
+    def stop(self):
+        equal(super().stop(), 0, f"exit status; {self.log[-3000:]}")
+        return 0
+
+
+class PartnerCluster(PartnerCommands, Cluster):
+    pass
 
 
 class Link:

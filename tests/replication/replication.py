@@ -17,8 +17,8 @@ from tests.harness.conda import programs
 from tests.harness.ports import free_port
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
-from tests.quotas.quotas import metrics_of, sample, text
-from tests.replication.replica_world import (MIB, Link, Store, assert_equal, client, code_of, content, days, replicate, rule, rules_put,
+from tests.quotas.quota_world import metrics_of, sample
+from tests.replication.replica_world import (MIB, Link, Partner, assert_equal, client, code_of, content, days, replicate, rule, rules_put,
                                              upload, versioned)
 
 B = {"Bucket": "bucket"}
@@ -27,10 +27,10 @@ ODD_KEYS = ("a b+c&d=e?f#g%41", "ü/€/😀", "../dots/./x", "//slashes//", "k"
 
 
 def pair(world, *more, lock=False):
-    here, there = Store(world, "here"), Store(world, "there")
+    here, there = Partner(world, "here"), Partner(world, "there")
     link = Link(there.port)
     for store in (here, there):
-        versioned(store.s3, lock=lock)
+        versioned(store.boto, lock=lock)
     here.remote("far", link.url, there.keys, *more)
     return here, there, link
 
@@ -72,52 +72,52 @@ def of_every_kind(s3):
 
 def a_version_is_the_same_there(world):
     here, there, link = pair(world, lock=True)
-    has(text(here.up, "remote", "test", "far"), "accepts the keys")
-    put(here.s3, "older")
+    has(here.output("remote", "test", "far"), "accepts the keys")
+    put(here.boto, "older")
     link.cut()
-    replicate(here.up.s3(), rule("far", everything=True))
-    of_every_kind(here.s3)
-    here.verb("bucket", "etag", "bucket", "opaque")
-    put(here.s3, "opaque", os.urandom(100000))
-    upload(here.s3, "opaque parts", (5 * MIB, 1))
-    long = put(here.s3, "long tags")
-    tag(here.s3, "long tags", long, **{f"{number}" * 128: "ä" * 256 for number in range(10)})
+    replicate(here.s3(), rule("far", everything=True))
+    of_every_kind(here.boto)
+    here.ask("bucket", "etag", "bucket", "opaque")
+    put(here.boto, "opaque", os.urandom(100000))
+    upload(here.boto, "opaque parts", (5 * MIB, 1))
+    long = put(here.boto, "long tags")
+    tag(here.boto, "long tags", long, **{f"{number}" * 128: "ä" * 256 for number in range(10)})
     shown = here.becomes("waiting")
-    owed = [row for key, rows in content(here.s3).items() if key != "older" for row in rows]
+    owed = [row for key, rows in content(here.boto).items() if key != "older" for row in rows]
     equal((shown["pending"], shown["pending_bytes"], shown["reason"]), (len(owed), sum(row.get("ContentLength", 0) for row in owed), "away"), "lag")
-    equal((state(here.s3, "sizes"), state(here.s3, "older")), ("PENDING", None), "while it is away")
-    has(text(here.up, "status"), "Replication   bucket -> far/bucket")
+    equal((state(here.boto, "sizes"), state(here.boto, "older")), ("PENDING", None), "while it is away")
+    has(here.output("status"), "Replication   bucket -> far/bucket")
     link.cut(False)
     equal(here.becomes("current")["copied"], len(owed), "copied")
-    equal((state(here.s3, "sizes"), state(there.s3, "sizes")), ("COMPLETED", "REPLICA"), "status")
-    assert_equal({key: rows for key, rows in content(here.s3).items() if key != "older"}, content(there.s3, page=2), "the first copy")
-    equal(there.s3.head_object(**B, Key="parts", PartNumber=2)["ContentLength"], 5 * MIB + 1, "its parts")
+    equal((state(here.boto, "sizes"), state(there.boto, "sizes")), ("COMPLETED", "REPLICA"), "status")
+    assert_equal({key: rows for key, rows in content(here.boto).items() if key != "older"}, content(there.boto, page=2), "the first copy")
+    equal(there.boto.head_object(**B, Key="parts", PartNumber=2)["ContentLength"], 5 * MIB + 1, "its parts")
 
-    sizes, locked = ([row["id"] for row in content(here.s3)[key]] for key in ("sizes", "locked"))
-    tag(here.s3, "sizes", sizes[1], other="tag")
-    here.s3.delete_object_tagging(**B, Key="sizes", VersionId=sizes[2])
-    here.s3.delete_object(**B, Key="sizes", VersionId=sizes[0])
-    here.s3.delete_object(**B, Key="deleted", VersionId=content(here.s3)["deleted"][1]["id"])
-    retain(here.s3, "locked", locked[0], "GOVERNANCE", 2)
-    here.s3.put_object_legal_hold(**B, Key="locked", LegalHold={"Status": "OFF"})
+    sizes, locked = ([row["id"] for row in content(here.boto)[key]] for key in ("sizes", "locked"))
+    tag(here.boto, "sizes", sizes[1], other="tag")
+    here.boto.delete_object_tagging(**B, Key="sizes", VersionId=sizes[2])
+    here.boto.delete_object(**B, Key="sizes", VersionId=sizes[0])
+    here.boto.delete_object(**B, Key="deleted", VersionId=content(here.boto)["deleted"][1]["id"])
+    retain(here.boto, "locked", locked[0], "GOVERNANCE", 2)
+    here.boto.put_object_legal_hold(**B, Key="locked", LegalHold={"Status": "OFF"})
     here.becomes("current")
     before = link.bytes
-    here.verb("replication", "resync", "bucket")
+    here.ask("replication", "resync", "bucket")
     equal(here.becomes("current")["copied"], len(owed) + 1, "a resync sends the older one alone")
     true(link.bytes - before < 100000, f"a resync took {link.bytes - before} bytes")
-    assert_equal(content(here.s3), content(there.s3), "after changes")
-    equal(sample(metrics_of(here.up), "cairn_replication_copied_total"), len(owed) + 1, "metric")
+    assert_equal(content(here.boto), content(there.boto), "after changes")
+    equal(sample(metrics_of(here), "cairn_replication_copied_total"), len(owed) + 1, "metric")
     for store in (here, there):
-        store.verb("fsck")
+        store.ask("fsck")
         store.stop()
 
 
 def rules_choose(world):
     here, there, link = pair(world)
-    versioned(there.s3, "second")
-    put(here.s3, "logs/old")
-    put(here.s3, "tagged/old", Tagging="copy=yes")
-    here.s3.put_bucket_replication(**B, ReplicationConfiguration={"Role": "arn:aws:iam::000000000000:role/far", "Rules": [
+    versioned(there.boto, "second")
+    put(here.boto, "logs/old")
+    put(here.boto, "tagged/old", Tagging="copy=yes")
+    here.boto.put_bucket_replication(**B, ReplicationConfiguration={"Role": "arn:aws:iam::000000000000:role/far", "Rules": [
         {"Priority": 1, "Status": "Enabled", "Filter": {"Prefix": "logs/"}, "DeleteMarkerReplication": {"Status": "Disabled"},
          "ExistingObjectReplication": {"Status": "Enabled"}, "Destination": {"Bucket": "arn:aws:s3:::bucket"}},
         {"Priority": 2, "Status": "Enabled", "Filter": {"Prefix": "logs/cold/"}, "DeleteMarkerReplication": {"Status": "Enabled"},
@@ -126,58 +126,60 @@ def rules_choose(world):
          "DeleteMarkerReplication": {"Status": "Disabled"}, "Destination": {"Bucket": "arn:aws:s3:::second"}},
         {"Priority": 4, "Status": "Disabled", "Filter": {}, "DeleteMarkerReplication": {"Status": "Disabled"},
          "Destination": {"Bucket": "arn:aws:s3:::second"}}]})
-    equal(len(here.s3.get_bucket_replication(**B)["ReplicationConfiguration"]["Rules"]), 4, "rules")
-    made = {key: put(here.s3, key, **more) for key,
+    equal(len(here.boto.get_bucket_replication(**B)["ReplicationConfiguration"]["Rules"]), 4, "rules")
+    made = {key: put(here.boto, key, **more) for key,
             more in (("logs/a", {}), ("logs/both", {"Tagging": "copy=yes&x=y"}), ("logs/cold/b", {}),
                                                              ("logs/cold/c", {}), ("other", {"Tagging": "copy=no"}), ("logs/gone", {}))}
     here.becomes("current")
     link.cut()
-    tag(here.s3, "retagged", put(here.s3, "retagged", Tagging="copy=yes"), copy="before it has gone")
+    tag(here.boto, "retagged", put(here.boto, "retagged", Tagging="copy=yes"), copy="before it has gone")
     link.cut(False)
-    tag(here.s3, "logs/a", made["logs/a"], copy="yes")
-    tag(here.s3, "other", made["other"], copy="yes")
-    tag(here.s3, "logs/both", made["logs/both"], copy="no more")
-    here.s3.delete_object(**B, Key="logs/a")
-    here.s3.delete_object(**B, Key="logs/cold/c")
-    here.s3.delete_object(**B, Key="logs/gone", VersionId=made["logs/gone"])
+    tag(here.boto, "logs/a", made["logs/a"], copy="yes")
+    tag(here.boto, "other", made["other"], copy="yes")
+    tag(here.boto, "logs/both", made["logs/both"], copy="no more")
+    here.boto.delete_object(**B, Key="logs/a")
+    here.boto.delete_object(**B, Key="logs/cold/c")
+    here.boto.delete_object(**B, Key="logs/gone", VersionId=made["logs/gone"])
     here.becomes("current")
-    equal((keys(there.s3), keys(there.s3, "second")), (["logs/a", "logs/both", "logs/cold/b", "logs/gone", "logs/old"], ["logs/both", "retagged"]), "there")
-    equal(there.s3.get_object_tagging(Bucket="second", Key="logs/both")["TagSet"], [{"Key": "copy", "Value": "no more"}], "its tags")
-    equal((there.s3.head_object(**B, Key="logs/cold/b")["StorageClass"], state(here.s3, "other")), ("STANDARD_IA", None), "class, status")
-    equal(code_of(here.s3.put_bucket_versioning, **B, VersioningConfiguration={"Status": "Suspended"}), "InvalidBucketState", "suspend")
-    has(text(here.up, "remote", "remove", "far", status=1), "the bucket bucket is replicated to it")
-    here.s3.delete_bucket_replication(**B)
-    equal((state(here.s3, "logs/both"), here.verb("journal")["readers"]), ("COMPLETED", []), "without rules")
-    here.verb("remote", "remove", "far")
+    equal((keys(there.boto), keys(there.boto, "second")),
+          (["logs/a", "logs/both", "logs/cold/b", "logs/gone", "logs/old"], ["logs/both", "retagged"]), "there")
+    equal(there.boto.get_object_tagging(Bucket="second", Key="logs/both")["TagSet"], [{"Key": "copy", "Value": "no more"}], "its tags")
+    equal((there.boto.head_object(**B, Key="logs/cold/b")["StorageClass"], state(here.boto, "other")), ("STANDARD_IA", None),
+          "class, status")
+    equal(code_of(here.boto.put_bucket_versioning, **B, VersioningConfiguration={"Status": "Suspended"}), "InvalidBucketState", "suspend")
+    has(here.output("remote", "remove", "far", status=1), "the bucket bucket is replicated to it")
+    here.boto.delete_bucket_replication(**B)
+    equal((state(here.boto, "logs/both"), here.ask("journal")["readers"]), ("COMPLETED", []), "without rules")
+    here.ask("remote", "remove", "far")
     here.stop()
 
 
 def what_is_wrong_is_refused(world):
-    here = Store(world, "here", "--forbid-targets", "127.0.0.2/32")
-    raw, keys_of = here.up.s3(), ("access-key=a", "secret-key=unsaid")
-    here.s3.create_bucket(**B)
+    here = Partner(world, "here", "--forbid-targets", "127.0.0.2/32")
+    raw, keys_of = here.s3(), ("access-key=a", "secret-key=unsaid")
+    here.boto.create_bucket(**B)
     for words, said in ((("http://h/bucket", *keys_of), "rules name the buckets"), (("http://h", "access-key=a"), "secret-key"),
                         (("ftp://h", *keys_of), "https://"), *((("http://h", *keys_of, f"bandwidth={rate}"), "'bandwidth' must be")
                                                                 for rate in ("fast", "1", "8-8=1M", "8-25=1M", "1M,2M", "8-9=1M,"))):
-        has(text(here.up, "remote", "add", "far", *words, status=1), said)
+        has(here.output("remote", "add", "far", *words, status=1), said)
     with socket.create_server(("127.0.0.2", 0)) as forbidden:
         here.remote("far", f"http://127.0.0.2:{forbidden.getsockname()[1]}", ("a", "unsaid"))
-        has(text(here.up, "remote", "test", "far", status=1), "--forbid-targets")
+        has(here.output("remote", "test", "far", status=1), "--forbid-targets")
     here.remote("far", here.url, ("a", "unsaid"), "--replace")
-    has(text(here.up, "remote", "test", "far", status=1), "InvalidAccessKeyId")
-    true("unsaid" not in text(here.up, "remote", "list") + here.up.log, "a secret is shown")
-    equal((rules_put(raw, rule("far")).code, here.verb("target", "list")["targets"]), ("InvalidRequest", []), "without versioning")
-    here.s3.put_bucket_versioning(**B, VersioningConfiguration={"Status": "Enabled"})
+    has(here.output("remote", "test", "far", status=1), "InvalidAccessKeyId")
+    true("unsaid" not in here.output("remote", "list") + here.log, "a secret is shown")
+    equal((rules_put(raw, rule("far")).code, here.ask("target", "list")["targets"]), ("InvalidRequest", []), "without versioning")
+    here.boto.put_bucket_versioning(**B, VersioningConfiguration={"Status": "Enabled"})
     for rules, code in (([], "MalformedXML"), ([rule("nobody")], "InvalidRequest"), ([rule("far", "No_Bucket")], "InvalidArgument"),
                         ([rule("far"), rule("far")], "InvalidRequest"), ([rule("far", match=TAG, everything=True)], "InvalidRequest"),
                         ([rule("far", match=f"<Prefix/>{TAG}")], "MalformedXML"), ([rule("far", more="<Account>1</Account>")], "InvalidArgument"),
                         ([rule("far", f"bucket{number}", priority=number) for number in range(8)], "InvalidRequest")):
         equal(rules_put(raw, *rules).code, code, f"{rules}")
-    has(text(here.up, "replication", "resync", "bucket", status=1), "no such destination")
+    has(here.output("replication", "resync", "bucket", status=1), "no such destination")
     here.remote("far", here.url, here.keys, "--replace")
     replicate(raw, rule("far"))
-    put(here.s3, "k")
-    until("it is told", lambda: "the source bucket itself" in (here.shown()["error"] or ""))
+    put(here.boto, "k")
+    until("it is told", lambda: "the source bucket itself" in (here.destination()["error"] or ""))
     for header in ("", "AAAA", "not base64"):
         equal(raw.put("bucket", "k", b"x", {"x-amz-cairn-replica": header}).code, "InvalidArgument", f"the manifest {header!r}")
     equal(raw.request("PUT", "/bucket/k", "tagging=", b"", {"x-amz-cairn-replica": "AAAA"}).code, "NotImplemented", "where none belongs")
@@ -198,20 +200,20 @@ def locked(count):
 
 
 def a_replica_takes_rights(world):
-    here = Store(world, "here")
-    versioned(here.s3, lock=True)
-    put(here.s3, "first")
-    put(here.s3, "between")
-    version = put(here.s3, "k")
+    here = Partner(world, "here")
+    versioned(here.boto, lock=True)
+    put(here.boto, "first")
+    put(here.boto, "between")
+    version = put(here.boto, "k")
 
     def user(name, allowed, denied="s3:GetObjectTorrent", **condition):
         path = os.path.join(world.base, f"{name}.json")
         with open(path, "w", encoding="utf-8") as file:
             json.dump({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": allowed, "Resource": "*"},
                                                               {"Effect": "Deny", "Action": denied, "Resource": "*", **condition}]}, file)
-        here.verb("policy", "put", name, path)
-        made = here.verb("user", "create", name, "--policy", name, "--account", "root")
-        return here.up.s3(made["access_key"], made["secret_key"])
+        here.ask("policy", "put", name, path)
+        made = here.ask("user", "create", name, "--policy", name, "--account", "root")
+        return here.s3(made["access_key"], made["secret_key"])
 
     writer, careful = user("writer", ["s3:PutObject", "s3:DeleteObject"]), user("careful", "s3:*",
                                                                                 ["s3:DeleteObjectVersion", "s3:PutObjectLegalHold"])
@@ -226,33 +228,33 @@ def a_replica_takes_rights(world):
             ("a lock of 29 days", modest.put("bucket", "k", b"x", locked(29)), 200),
             ("a lock of 32 days", modest.put("bucket", "k", b"x", locked(32)), 403),
             ("a mirror that is not root", careful.put("bucket", "k", b"x", manifest(flags=1)), 403),
-            ("a null version of no mirror", here.up.s3().put("bucket", "k", b"x", manifest(flags=2)), 400),
+            ("a null version of no mirror", here.s3().put("bucket", "k", b"x", manifest(flags=2)), 400),
             ("of next week", careful.put("bucket", "k", b"x", manifest(time_ms=int(days(7).timestamp() * 1000))), 400),
             ("below the first version", careful.put("bucket", "first", b"x", manifest()), 200),
             ("of long ago", careful.put("bucket", "k", b"x", manifest()), 200)):
         equal(answer.status, wanted, f"{what}: {answer.body}")
-    equal(here.s3.head_object(**B, Key="k")["VersionId"], version, "the current version")
+    equal(here.boto.head_object(**B, Key="k")["VersionId"], version, "the current version")
     here.stop()
 
 
 def a_policy_that_demands_tags_takes_tagged_replicas(world):
-    here, there = Store(world, "here"), Store(world, "there")
+    here, there = Partner(world, "here"), Partner(world, "there")
     for store in (here, there):
-        versioned(store.s3)
-    there.s3.put_bucket_policy(**B, Policy=json.dumps({"Version": "2012-10-17", "Statement": [{
+        versioned(store.boto)
+    there.boto.put_bucket_policy(**B, Policy=json.dumps({"Version": "2012-10-17", "Statement": [{
         "Effect": "Deny", "Principal": "*", "Action": ["s3:PutObject", "s3:ReplicateObject"], "Resource": "arn:aws:s3:::bucket/*",
         "Condition": {"StringNotEquals": {"s3:RequestObjectTag/team": "a"}}}]}))
     here.remote("far", there.url, there.keys)
-    replicate(here.up.s3(), rule("far"))
+    replicate(here.s3(), rule("far"))
 
     def outcome(key):
-        return until(key, lambda: (status := here.s3.head_object(**B, Key=key)["ReplicationStatus"]) != "PENDING" and status)
+        return until(key, lambda: (status := here.boto.head_object(**B, Key=key)["ReplicationStatus"]) != "PENDING" and status)
 
     for key, size, tags, wanted in (("small", 1, "team=a", "COMPLETED"), ("large", 2 * MIB, "team=a", "COMPLETED"),
                                     ("other", 1, "team=b", "FAILED")):
-        put(here.s3, key, bytes(size), Tagging=tags)
+        put(here.boto, key, bytes(size), Tagging=tags)
         equal(outcome(key), wanted, key)
-    here.s3.put_object_tagging(**B, Key="small", Tagging={"TagSet": [{"Key": "team", "Value": "b"}]})
+    here.boto.put_object_tagging(**B, Key="small", Tagging={"TagSet": [{"Key": "team", "Value": "b"}]})
     equal(outcome("small"), "FAILED", "a change to a denied tag")
 
 
@@ -260,115 +262,116 @@ def both_sides_write(world):
     here, there, link = pair(world, lock=True)
     back = Link(here.port)
     there.remote("near", back.url, here.keys)
-    replicate(here.up.s3(), rule("far", everything=True))
-    replicate(there.up.s3(), rule("near", everything=True))
-    shared = put(here.s3, "shared")
+    replicate(here.s3(), rule("far", everything=True))
+    replicate(there.s3(), rule("near", everything=True))
+    shared = put(here.boto, "shared")
     here.becomes("current")
     link.cut()
     back.cut()
-    written = [put((here, there, there)[number % 3].s3, "k", f"{number}".encode()) for number in range(60)]
-    here.s3.delete_object(**B, Key="k")
-    last = put(there.s3, "k", b"last")
-    tag(here.s3, "shared", shared, by="here")
-    tag(there.s3, "shared", shared, by="there")
-    retain(here.s3, "shared", shared, "COMPLIANCE", 3)
-    retain(there.s3, "shared", shared, "COMPLIANCE", 2)
+    written = [put((here, there, there)[number % 3].boto, "k", f"{number}".encode()) for number in range(60)]
+    here.boto.delete_object(**B, Key="k")
+    last = put(there.boto, "k", b"last")
+    tag(here.boto, "shared", shared, by="here")
+    tag(there.boto, "shared", shared, by="there")
+    retain(here.boto, "shared", shared, "COMPLIANCE", 3)
+    retain(there.boto, "shared", shared, "COMPLIANCE", 2)
     link.cut(False)
     back.cut(False)
     for store in (here, there, here, there):
         store.becomes("current")
-    found = content(here.s3)
-    assert_equal(found, content(there.s3, page=7), "both sides")
+    found = content(here.boto)
+    assert_equal(found, content(there.boto, page=7), "both sides")
     equal(([row["id"] for row in found["k"] if "marker" not in row], found["k"][0]["latest"]), ([last, *reversed(written)], True), "by their times")
     equal((found["shared"][0]["tags"], (found["shared"][0]["ObjectLockRetainUntilDate"] - days(0)).days), ([("by", "there")], 2), "later tags, longer lock")
-    there.s3.delete_object(**B, Key="k", VersionId=written[0])
-    here.s3.delete_object(**B, Key="k", VersionId=last)
+    there.boto.delete_object(**B, Key="k", VersionId=written[0])
+    here.boto.delete_object(**B, Key="k", VersionId=last)
     for store in (here, there, here, there):
         store.becomes("current")
-    assert_equal(content(here.s3), content(there.s3), "after deletes")
-    equal(code_of(there.s3.head_object, **B, Key="k"), "404", "the marker is on top")
-    equal((here.shown()["copied"], there.shown()["copied"]), (22, 41), "nothing went back")
+    assert_equal(content(here.boto), content(there.boto), "after deletes")
+    equal(code_of(there.boto.head_object, **B, Key="k"), "404", "the marker is on top")
+    equal((here.destination()["copied"], there.destination()["copied"]), (22, 41), "nothing went back")
     for store in (here, there):
-        store.verb("fsck")
+        store.ask("fsck")
         store.stop()
 
 
 def each_side_keeps_its_own_rules(world):
-    here, there = Store(world, "here", "--lifecycle-day", "1s"), Store(world, "there")
+    here, there = Partner(world, "here", "--lifecycle-day", "1s"), Partner(world, "there")
     for store, other in ((here, there), (there, here)):
-        versioned(store.s3, lock=store is there)
+        versioned(store.boto, lock=store is there)
         store.remote("other", other.url, other.keys)
-    there.s3.put_object_lock_configuration(**B, ObjectLockConfiguration={
+    there.boto.put_object_lock_configuration(**B, ObjectLockConfiguration={
         "ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 30}}})
     for store in (here, there):
-        replicate(store.up.s3(), rule("other", everything=True))
-    version = put(here.s3, "k")
+        replicate(store.s3(), rule("other", everything=True))
+    version = put(here.boto, "k")
     here.becomes("current")
-    tag(there.s3, "k", version, by="there")
+    tag(there.boto, "k", version, by="there")
     there.becomes("current")
-    equal([(row["tags"], row.get("ObjectLockMode")) for store in (here, there) for row in content(store.s3)["k"]],
+    equal([(row["tags"], row.get("ObjectLockMode")) for store in (here, there) for row in content(store.boto)["k"]],
           [([("by", "there")], None), ([("by", "there")], "COMPLIANCE")], "a default retention")
-    here.s3.put_bucket_lifecycle_configuration(**B, LifecycleConfiguration={"Rules": [
+    here.boto.put_bucket_lifecycle_configuration(**B, LifecycleConfiguration={"Rules": [
         {"Status": "Enabled", "Filter": {}, "Expiration": {"Days": 1}}]})
-    until("it expires", lambda: not keys(here.s3))
-    here.verb("replication", "resync", "bucket")
+    until("it expires", lambda: not keys(here.boto))
+    here.ask("replication", "resync", "bucket")
     here.becomes("current")
-    equal(keys(there.s3), ["k"], "after a marker of lifecycle")
+    equal(keys(there.boto), ["k"], "after a marker of lifecycle")
     here.stop()
 
 
 def it_converges_alone(world):
     here, there, link = pair(world)
-    here.verb("journal", "limit", "--size", "64KiB")
-    made = there.verb("user", "create", "copier", "--policy", "readwrite", "--account", "root")
+    here.ask("journal", "limit", "--size", "64KiB")
+    made = there.ask("user", "create", "copier", "--policy", "readwrite", "--account", "root")
     here.remote("far", link.url, (made["access_key"], made["secret_key"]), "--replace")
-    replicate(here.up.s3(), rule("far"))
+    replicate(here.s3(), rule("far"))
     link.cut()
-    raw = here.up.s3()
+    raw = here.s3()
     for number in range(700):
         equal(raw.put("bucket", f"{number % 100}/{'long' * 30}", f"{number}".encode()).status, 200, "put")
-    until("the journal drops changes", lambda: here.shown()["changes_dropped"] > 0)
-    there.verb("quota", "set", "bucket", "bucket", "--objects", "10")
+    until("the journal drops changes", lambda: here.destination()["changes_dropped"] > 0)
+    there.ask("quota", "set", "bucket", "bucket", "--objects", "10")
     link.cut(False)
-    until("it is full", lambda: here.shown()["reason"] == "full")
-    there.verb("user", "delete", "copier", "--force")
-    there.verb("quota", "remove", "bucket", "bucket")
-    until("the keys are not known", lambda: here.shown()["reason"] == "keys")
+    until("it is full", lambda: here.destination()["reason"] == "full")
+    there.ask("user", "delete", "copier", "--force")
+    there.ask("quota", "remove", "bucket", "bucket")
+    until("the keys are not known", lambda: here.destination()["reason"] == "keys")
     here.remote("far", link.url, there.keys, "--replace")
-    until("it goes on", lambda: here.shown()["pending"] < 650)
+    until("it goes on", lambda: here.destination()["pending"] < 650)
     for store in (here, there):
-        store.up.kill()
+        store.kill()
     for store in (here, there):
         store.start()
     shown = here.becomes("current")
     equal((shown["pending"], shown["failed"], shown["lag_seconds"]), (0, 0, 0), "lag")
-    assert_equal(content(here.s3), content(there.s3), "at the end")
-    has(text(here.up, "replication", "status"), ["bucket -> far/bucket: current", "full ", "keys ", "Dropped"])
+    assert_equal(content(here.boto), content(there.boto), "at the end")
+    has(here.output("replication", "status"), ["bucket -> far/bucket: current", "full ", "keys ", "Dropped"])
     here.stop()
 
 
 def a_refusal_holds_up_no_other(world):
     here, there, link = pair(world)
-    there.s3.put_bucket_policy(**B, Policy=json.dumps({"Version": "2012-10-17", "Statement": [
+    there.boto.put_bucket_policy(**B, Policy=json.dumps({"Version": "2012-10-17", "Statement": [
         {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::bucket/no/*"}]}))
-    replicate(here.up.s3(), rule("far"))
+    replicate(here.s3(), rule("far"))
     for key in ("no/1", "yes/1", "no/2", "yes/2"):
-        put(here.s3, key)
+        put(here.boto, key)
     shown = here.becomes("incomplete")
-    equal((shown["failed"], shown["reason"], keys(there.s3), state(here.s3, "no/1")), (2, "denied", ["yes/1", "yes/2"], "FAILED"), "refused")
-    has(text(here.up, "replication", "status"), ["2 objects; to retry them now", "denied: 403 AccessDenied"])
-    until("a retry is planned", lambda: here.shown()["retry"])
-    there.s3.delete_bucket_policy(**B)
-    here.verb("replication", "resync", "bucket", "--failed")
+    equal((shown["failed"], shown["reason"], keys(there.boto), state(here.boto, "no/1")), (2, "denied", ["yes/1", "yes/2"], "FAILED"),
+          "refused")
+    has(here.output("replication", "status"), ["2 objects; to retry them now", "denied: 403 AccessDenied"])
+    until("a retry is planned", lambda: here.destination()["retry"])
+    there.boto.delete_bucket_policy(**B)
+    here.ask("replication", "resync", "bucket", "--failed")
     here.becomes("current")
-    equal(state(here.s3, "no/1"), "COMPLETED", "after a retry")
+    equal(state(here.boto, "no/1"), "COMPLETED", "after a retry")
 
     parts = []
     link.watch = lambda data: b"partNumber=" not in data[:200] or parts.append(data) or len(parts) != 2
-    upload(here.s3, "parts", (5 * MIB, 5 * MIB, 1))
+    upload(here.boto, "parts", (5 * MIB, 5 * MIB, 1))
     here.becomes("current")
     equal([part.split(b"partNumber=")[1][:1] for part in parts], [b"1", b"2", b"2", b"3"], "a part that fails is sent again, alone")
-    assert_equal(content(here.s3), content(there.s3), "at the end")
+    assert_equal(content(here.boto), content(there.boto), "at the end")
     here.stop()
 
 
@@ -376,17 +379,17 @@ def bandwidth_is_kept(world):
     hour = datetime.datetime.now(datetime.UTC).hour
     here, there, link = pair(world, f"bandwidth={(hour + 3) % 24}-{(hour + 4) % 24}=10kB,{hour}-{(hour + 2) % 24}=1MiB,1GiB")
     for number in range(6):
-        put(here.s3, f"{number}", bytes(MIB // 2))
+        put(here.boto, f"{number}", bytes(MIB // 2))
     began = time.monotonic()
-    replicate(here.up.s3(), rule("far", existing=True))
+    replicate(here.s3(), rule("far", existing=True))
     here.becomes("current")
     true(time.monotonic() - began > 2.8, f"3 MiB at 1 MiB a second took {time.monotonic() - began:.1f} s")
     before = link.bytes
-    upload(here.s3, "long", (60 * MIB, 1))
+    upload(here.boto, "long", (60 * MIB, 1))
     until("it is on its way", lambda: link.bytes > before + MIB // 2)
     here.stop()
     true(link.bytes - before < 60 * MIB, "a stop waits for a transfer")
-    equal(there.s3.list_multipart_uploads(**B).get("Uploads"), None, "uploads that are left there")
+    equal(there.boto.list_multipart_uploads(**B).get("Uploads"), None, "uploads that are left there")
 
 
 def without_names(found):
@@ -407,46 +410,47 @@ def to_minio(world):
                                                         "MINIO_BROWSER": "off",
                                                         "MINIO_UPDATE": "off"}), stdout=log, stderr=log)
     try:
-        here, there = Store(world, "here"), client(port, *names)
-        versioned(here.s3, lock=True)
-        old = [put(here.s3, "old", f"{number}".encode()) for number in range(3)]
+        here, there = Partner(world, "here"), client(port, *names)
+        versioned(here.boto, lock=True)
+        old = [put(here.boto, "old", f"{number}".encode()) for number in range(3)]
         link = Link(port)
         here.remote("minio", link.url, names)
-        replicate(here.up.s3(), rule("minio", everything=True))
-        put(here.s3, "old", b"newest")
-        until("MinIO says that the bucket is not there", lambda: here.shown()["reason"] == "bucket")
-        of_every_kind(here.s3)  # while it waits, so that each key is listed first: MinIO takes a PUT of //slashes//, but no listing
+        replicate(here.s3(), rule("minio", everything=True))
+        put(here.boto, "old", b"newest")
+        until("MinIO says that the bucket is not there", lambda: here.destination()["reason"] == "bucket")
+        of_every_kind(here.boto)  # while it waits, so that each key is listed first: MinIO takes a PUT of //slashes//, but no listing
         versioned(there, lock=True)
-        crowded = put(here.s3, "crowded", Metadata={"much": "m" * 2000})
-        shorter, ended = (put(here.s3, key, ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=days(9)) for key in ("shorter", "ended"))
+        crowded = put(here.boto, "crowded", Metadata={"much": "m" * 2000})
+        shorter, ended = (put(here.boto, key, ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=days(9))
+                          for key in ("shorter", "ended"))
         shown = here.becomes("incomplete")
-        refused = [key for key in ODD_KEYS if state(here.s3, key) == "FAILED"]
+        refused = [key for key in ODD_KEYS if state(here.boto, key) == "FAILED"]
         true(shown["failed"] == len(refused) and ODD_KEYS[0] not in refused, f"keys that MinIO takes: {shown}")
-        found = content(here.s3)
+        found = content(here.boto)
         for key in refused:
-            here.s3.delete_object(**B, Key=key, VersionId=found[key][0]["id"])
-        tag(here.s3, "sizes", found["sizes"][1]["id"], other="tag")
-        here.s3.delete_object(**B, Key="sizes", VersionId=found["sizes"][2]["id"])
-        here.s3.delete_object(**B, Key="deleted", VersionId=found["deleted"][1]["id"])
-        here.s3.delete_object(**B, Key="copied")
-        retain(here.s3, "locked", found["locked"][0]["id"], "GOVERNANCE", 2)
-        here.s3.put_object_legal_hold(**B, Key="locked", LegalHold={"Status": "OFF"})
-        tag(here.s3, "crowded", crowded, other="tag")
-        retain(here.s3, "shorter", shorter, "GOVERNANCE", 1, BypassGovernanceRetention=True)
-        here.s3.put_object_retention(**B, Key="ended", VersionId=ended, Retention={}, BypassGovernanceRetention=True)
+            here.boto.delete_object(**B, Key=key, VersionId=found[key][0]["id"])
+        tag(here.boto, "sizes", found["sizes"][1]["id"], other="tag")
+        here.boto.delete_object(**B, Key="sizes", VersionId=found["sizes"][2]["id"])
+        here.boto.delete_object(**B, Key="deleted", VersionId=found["deleted"][1]["id"])
+        here.boto.delete_object(**B, Key="copied")
+        retain(here.boto, "locked", found["locked"][0]["id"], "GOVERNANCE", 2)
+        here.boto.put_object_legal_hold(**B, Key="locked", LegalHold={"Status": "OFF"})
+        tag(here.boto, "crowded", crowded, other="tag")
+        retain(here.boto, "shorter", shorter, "GOVERNANCE", 1, BypassGovernanceRetention=True)
+        here.boto.put_object_retention(**B, Key="ended", VersionId=ended, Retention={}, BypassGovernanceRetention=True)
         puts = []  # the way is cut when the old ones are there, and the newest is not yet above them
         link.watch = lambda data: not data.startswith(b"PUT /bucket/old ") or puts.append(data) or len(puts) != len(old) + 1
         for _ in range(2):
             here.becomes("current")
-            here.verb("replication", "resync", "bucket")
+            here.ask("replication", "resync", "bucket")
         here.becomes("current")
-        mine, theirs = without_names(content(here.s3)), without_names(content(there))
+        mine, theirs = without_names(content(here.boto)), without_names(content(there))
         equal([row["bytes"] for row in theirs.pop("old")], [row["bytes"] for row in mine["old"] + mine.pop("old")[:1]], f"the newest again, above {old}")
         assert_equal(mine, theirs, "MinIO")
-        put(here.s3, "report", b"without a slash")
+        put(here.boto, "report", b"without a slash")
         here.becomes("current")
-        put(here.s3, "/report", b"with a slash")
-        here.s3.delete_object(**B, Key="/report")
+        put(here.boto, "/report", b"with a slash")
+        here.boto.delete_object(**B, Key="/report")
         has(here.becomes("incomplete")["error"], "leading slash")
         equal(there.get_object(**B, Key="report")["Body"].read(), b"without a slash", "the key that MinIO takes it for")
         here.stop()

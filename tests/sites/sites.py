@@ -21,28 +21,13 @@ import botocore.exceptions
 from tests.cluster.cluster_world import with_cluster
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import PATIENCE_SECONDS, until
-from tests.quotas.quotas import text
-from tests.replication.replica_world import MIB, Link, Store, assert_equal, client, code_of, content, upload, versioned
+from tests.replication.replica_world import MIB, Link, Partner, PartnerCluster, assert_equal, client, code_of, content, upload, versioned
 
 PLAIN, KEPT, LOCKED = ({"Bucket": name} for name in ("plain", "kept", "locked"))
 DOCUMENTS = ("get_bucket_versioning", "get_object_lock_configuration", "get_bucket_policy", "get_bucket_acl", "get_bucket_tagging",
              "get_bucket_cors", "get_bucket_lifecycle_configuration", "get_public_access_block", "list_bucket_metrics_configurations")
 SPOILT = b"on its way"
 BLOCK = b"<PublicAccessBlockConfiguration><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>"
-
-
-class Big:
-    """A cluster, with what these tests use of a Store."""
-
-    def __init__(self, cluster):
-        self.cluster, self.url = cluster, cluster.shown["gateways"][0]
-        self.port, self.keys = int(self.url.rpartition(":")[2]), cluster.keys
-        self.s3 = client(self.port, *self.keys)
-
-    def verb(self, *words):
-        return self.cluster.ask(*words)
-
-    remote = Store.remote
 
 
 class Spoiling(Link):
@@ -62,8 +47,8 @@ def now_ms():
 def site_of(store, what, holds):
     """Its status, once that holds."""
     def look():
-        return holds(shown := store.verb("site", "status")) and shown
-    return until(lambda: f"{what}: {store.verb('site', 'status')}", look)
+        return holds(shown := store.ask("site", "status")) and shown
+    return until(lambda: f"{what}: {store.ask('site', 'status')}", look)
 
 
 def reached(store):
@@ -78,7 +63,7 @@ def held(store, words):
 
 def join(first, second, url=None):
     first.remote("far", url or second.url, second.keys)
-    equal(first.verb("site", "add", "far")["role"], "first", "role")
+    equal(first.ask("site", "add", "far")["role"], "first", "role")
 
 
 def document(s3, name, bucket):
@@ -89,21 +74,21 @@ def document(s3, name, bucket):
 
 
 def buckets_of(store):
-    return [row["name"] for row in store.verb("bucket", "list")["buckets"]]
+    return [row["name"] for row in store.ask("bucket", "list")["buckets"]]
 
 
 def assert_alike(first, second):
     equal(buckets_of(second), buckets_of(first), "buckets")
     for bucket in buckets_of(first):
-        assert_equal(content(first.s3, bucket), content(second.s3, bucket), bucket)
+        assert_equal(content(first.boto, bucket), content(second.boto, bucket), bucket)
         for name in DOCUMENTS:
-            equal(document(second.s3, name, bucket), document(first.s3, name, bucket), f"{name} of {bucket}")
+            equal(document(second.boto, name, bucket), document(first.boto, name, bucket), f"{name} of {bucket}")
     for noun in ("user", "group", "policy"):
-        equal(second.verb(noun, "list"), first.verb(noun, "list"), f"{noun} list")
+        equal(second.ask(noun, "list"), first.ask(noun, "list"), f"{noun} list")
 
 
 def user(store, name, policy, *more):
-    made = store.verb("user", "create", name, "--policy", policy, *more)
+    made = store.ask("user", "create", name, "--policy", policy, *more)
     return made["access_key"], made["secret_key"]
 
 
@@ -123,15 +108,15 @@ def empty(s3, bucket):
 
 
 def refused(store, words, *verb):
-    has(text(store.up, *verb, status=1), words, f"cairn {verb}")
+    has(store.output(*verb, status=1), words, f"cairn {verb}")
 
 
 def everything_is_mirrored(world):
-    first, second = Store(world, "first"), Store(world, "second")
-    link, seen, s3 = Link(second.port), [], first.s3
+    first, second = Partner(world, "first"), Partner(world, "second")
+    link, seen, s3 = Link(second.port), [], first.boto
     link.watch = lambda data: seen.append(data) or True
     ann, bob = user(first, "ann", "readwrite"), user(first, "bob", "readonly", "--account", "root")
-    first.verb("group", "create", "staff")
+    first.ask("group", "create", "staff")
     anns = client(first.port, *ann)
     anns.create_bucket(Bucket="anns")
     anns.put_object(Bucket="anns", Key="hers", Body=b"hers", ACL="public-read")
@@ -173,25 +158,25 @@ def everything_is_mirrored(world):
     anns.delete_bucket(Bucket="anns")
     s3.create_bucket(Bucket="anns")  # another one, of another owner
     s3.put_object(Bucket="anns", Key="hers", Body=b"root's")
-    first.verb("user", "delete", "bob", "--force")
-    first.verb("group", "delete", "staff")
+    first.ask("user", "delete", "bob", "--force")
+    first.ask("group", "delete", "staff")
     true(held(first, "does not answer")["cursor_ms"] <= moment, "the cursor stands while the link is cut")
     link.cut(False)
     shown = reached(second)
     equal([shown[name] for name in ("deletes_lost", "buckets_left", "failed")], [0, 0, 0], "what did not go well")
     assert_alike(first, second)
     equal(code_of(client(second.port, *bob).list_buckets), "InvalidAccessKeyId", "a deleted user")
-    sent = b"".join(seen) + (first.up.log + second.up.log).encode()
+    sent = b"".join(seen) + (first.log + second.log).encode()
     true(b"/_cairn/site" in sent and all(secret.encode() not in sent for secret in (ann[1], bob[1], second.keys[1])), "secrets")
-    has(second.up.http("/metrics")[1], 'cairn_site_role{role="stand-by"} 1')
-    equal(first.up.s3().request("PUT", "/kept/x", "", b"x", {"x-amz-cairn-mirror": "1"}).status, 503, "the mirror's header, past a Deny")
+    has(second.http("/metrics")[1], 'cairn_site_role{role="stand-by"} 1')
+    equal(first.s3().request("PUT", "/kept/x", "", b"x", {"x-amz-cairn-mirror": "1"}).status, 503, "the mirror's header, past a Deny")
     first.stop()
     second.stop()
 
 
 def a_stand_by_only_reads(world):
-    first, second = Store(world, "first"), Store(world, "second", "--lifecycle-day", "1s")
-    s3, there = first.s3, second.s3
+    first, second = Partner(world, "first"), Partner(world, "second", "--lifecycle-day", "1s")
+    s3, there = first.boto, second.boto
     first.remote("self", first.url, first.keys)
     refused(first, "this site itself", "site", "add", "self")
     refused(first, "no remote", "site", "add", "far")
@@ -199,7 +184,7 @@ def a_stand_by_only_reads(world):
     refused(first, "not its root keys", "site", "add", "far")
     first.remote("far", second.url, second.keys, "--replace")
     refused(first, "it has users", "site", "add", "far")
-    second.verb("user", "delete", "own", "--force")
+    second.ask("user", "delete", "own", "--force")
     there.create_bucket(Bucket="own")
     refused(first, "it has buckets", "site", "add", "far")
     there.delete_bucket(Bucket="own")
@@ -210,13 +195,13 @@ def a_stand_by_only_reads(world):
         "Rules": [{"ID": "soon", "Status": "Enabled", "Filter": {}, "Expiration": {"Days": 1}}]})  # a second, at the stand-by
     s3.put_bucket_policy(**PLAIN, Policy=policy("plain", "Allow", "s3:GetObject"))
     account = {"x-amz-account-id": "0" * 12}
-    equal(first.up.s3().request("PUT", "/v20180820/configuration/publicAccessBlock", "", BLOCK, account).status, 200, "root's block")
-    first.verb("site", "add", "far")
+    equal(first.s3().request("PUT", "/v20180820/configuration/publicAccessBlock", "", BLOCK, account).status, 200, "root's block")
+    first.ask("site", "add", "far")
     reached(second)
-    has(second.up.s3().request("GET", "/v20180820/configuration/publicAccessBlock", "", b"", account).body.decode(), ">true<")
-    equal(second.verb("lifecycle", "list")["buckets"][0]["state"], "asleep", "the rules of a stand-by")
+    has(second.s3().request("GET", "/v20180820/configuration/publicAccessBlock", "", b"", account).body.decode(), ">true<")
+    equal(second.ask("lifecycle", "list")["buckets"][0]["state"], "asleep", "the rules of a stand-by")
 
-    answer = second.up.s3().put("plain", "new", b"x")
+    answer = second.s3().put("plain", "new", b"x")
     equal(answer.status, 403, "a client's write")
     has(answer.value("Message"), "cairn site promote")
     key, tags = {**PLAIN, "Key": "key"}, {"Tagging": {"TagSet": [{"Key": "a", "Value": "b"}]}}
@@ -233,30 +218,30 @@ def a_stand_by_only_reads(world):
     refused(first, "only one standby", "site", "add", "far")
     assert_alike(first, second)
 
-    equal(first.verb("site", "remove"), {"role": "none"}, "after remove")
-    equal(first.verb("replication", "status")["destinations"], [], "mirrors")
+    equal(first.ask("site", "remove"), {"role": "none"}, "after remove")
+    equal(first.ask("replication", "status")["destinations"], [], "mirrors")
     refused(first, "it has buckets", "site", "add", "far")
-    second.verb("site", "promote")
-    second.verb("lifecycle", "start", "plain")
+    second.ask("site", "promote")
+    second.ask("lifecycle", "start", "plain")
     until("the rules act once they are woken", lambda: code_of(there.get_object, **key) == "NoSuchKey")
     first.stop()
     second.stop()
 
 
 def it_converges_alone(world):
-    first, second = Store(world, "first"), Store(world, "second")
-    link, s3 = Spoiling(second.port), first.s3
+    first, second = Partner(world, "first"), Partner(world, "second")
+    link, s3 = Spoiling(second.port), first.boto
     s3.create_bucket(**PLAIN)
     s3.put_object(**PLAIN, Key="old", Body=SPOILT)
     link.spoils = True
     join(first, second, link.url)
     equal(held(second, "the bucket plain has failed versions")["cursor"], None, "the cursor while a version is missing")
     refused(second, "--force", "site", "promote")
-    second.verb("quota", "set", "bucket", "plain", "--size", "1")  # to the sender the same as full disks
+    second.ask("quota", "set", "bucket", "plain", "--size", "1")  # to the sender the same as full disks
     link.spoils = False
-    first.verb("replication", "resync", "plain", "--failed")
+    first.ask("replication", "resync", "plain", "--failed")
     equal(held(second, "QuotaExceeded")["cursor"], None, "the cursor while there is no room")
-    second.verb("quota", "remove", "bucket", "plain")
+    second.ask("quota", "remove", "bucket", "plain")
 
     second.stop()
     s3.put_object(**PLAIN, Key="old", Body=b"while it was away")
@@ -264,14 +249,14 @@ def it_converges_alone(world):
     versioning(s3, KEPT, "Suspended")
     s3.put_object(**KEPT, Key="key", Body=b"stale")
     user(first, "ann", "readonly")
-    first.up.kill()
+    first.kill()
     second.keys = ("other-root", "other-root-secret")
-    second.s3 = client(second.port, *second.keys)
+    second.boto = client(second.port, *second.keys)
     second.start()
     first.start()
-    equal(code_of(second.s3.create_bucket, Bucket="own"), "AccessDenied", "a stand-by after its restart")
+    equal(code_of(second.boto.create_bucket, Bucket="own"), "AccessDenied", "a stand-by after its restart")
     held(first, "not its root keys")
-    has(text(first.up, "status"), "not its root keys")
+    has(first.output("status"), "not its root keys")
     first.remote("far", link.url, second.keys, "--replace")
     reached(second)
     assert_alike(first, second)
@@ -286,7 +271,7 @@ def it_converges_alone(world):
 def an_overwrite_hides_nothing(first, second, link, in_its_turn):
     """A null version is replaced by one that is a page of the journal further on and does not get through either: before its turn, or
     between the offer and the reading of its bytes."""
-    s3, stopped, arm, offered, go_on = first.s3, [], threading.Event(), threading.Event(), threading.Event()
+    s3, stopped, arm, offered, go_on = first.boto, [], threading.Event(), threading.Event(), threading.Event()
 
     def watch(data):
         if arm.is_set() and b"/kept/key?replica" in data:
@@ -342,13 +327,13 @@ def history_check(s3, history, cursor_ms):
 def copy_of(store):
     """Returns what puts the store back to now."""
     store.stop()
-    for folder in store.dirs:
+    for folder in store.disks:
         subprocess.run(["cp", "-a", "--sparse=always", folder, folder + ".copy"], check=True)
     store.start()
 
     def restore():
         store.stop()
-        for folder in store.dirs:
+        for folder in store.disks:
             shutil.rmtree(folder)
             os.rename(folder + ".copy", folder)
         store.start()
@@ -356,60 +341,61 @@ def copy_of(store):
 
 
 def pair(world, name):
-    first, second = Store(world, name), Store(world, f"{name}-second")
+    first, second = Partner(world, name), Partner(world, f"{name}-second")
     link = Link(second.port)
-    first.s3.create_bucket(**PLAIN)
-    first.s3.put_object(**PLAIN, Key="k", Body=name.encode())
+    first.boto.create_bucket(**PLAIN)
+    first.boto.put_object(**PLAIN, Key="k", Body=name.encode())
     join(first, second, link.url)
     reached(second)
     return first, second, link
 
 
 def waits_for(store, words):
-    until(words, lambda: words in (store.shown("plain")["error"] or ""))
+    until(words, lambda: words in (store.destination("plain")["error"] or ""))
 
 
 def a_site_that_goes_back_destroys_nothing(world):
     first, second, link = pair(world, "first")
     link.cut()
-    first.s3.delete_object(**PLAIN, Key="k")
+    first.boto.delete_object(**PLAIN, Key="k")
     first_back = copy_of(first)
     link.cut(False)
-    first.s3.put_object(**PLAIN, Key="k", Body=b"later")
+    first.boto.put_object(**PLAIN, Key="k", Body=b"later")
     user(first, "ann", "readonly")
     for _ in range(2):
-        first.s3.put_object(**PLAIN, Key="more", Body=b"x")
+        first.boto.put_object(**PLAIN, Key="more", Body=b"x")
         reached(second)
     first_back()
     held(first, "ahead of this site")
     waits_for(first, "ahead of this site")
-    equal((second.s3.get_object(**PLAIN, Key="k")["Body"].read(), len(second.verb("user", "list")["users"])), (b"later", 1), "the stand-by")
-    second.verb("batch", "verify", "s3://plain")
+    equal((second.boto.get_object(**PLAIN, Key="k")["Body"].read(), len(second.ask("user", "list")["users"])), (b"later", 1),
+          "the stand-by")
+    second.ask("batch", "verify", "s3://plain")
 
     other, its_second, _ = pair(world, "other")
     its_back = copy_of(its_second)
     first.remote("far", its_second.url, its_second.keys, "--replace")
     waits_for(first, "not the store that was added")
-    equal(its_second.s3.get_object(**PLAIN, Key="k")["Body"].read(), b"other", "the stand-by of another site")
+    equal(its_second.boto.get_object(**PLAIN, Key="k")["Body"].read(), b"other", "the stand-by of another site")
     moment = now_ms()
     for _ in range(2):
-        other.s3.put_object(**PLAIN, Key="lost", Body=b"x")
+        other.boto.put_object(**PLAIN, Key="lost", Body=b"x")
         reached(other)
     its_back()
     held(other, "has lost data")
-    true(its_second.verb("site", "promote")["cursor_ms"] < moment, "a cursor past what it has")
+    true(its_second.ask("site", "promote")["cursor_ms"] < moment, "a cursor past what it has")
 
 
 def the_first_site_is_lost(world):
-    with_cluster(lambda cluster: rehearsal(world, Big(cluster)), nodes=3, disks=1, gateways=1)
+    with_cluster(lambda cluster: rehearsal(world, cluster), PartnerCluster, nodes=3, disks=1, gateways=1)
 
 
 def rehearsal(world, second):
-    first, link, history = Store(world, "first"), Link(second.port), {}
+    first, link, history = Partner(world, "first"), Link(second.port), {}
     writer, reader = user(first, "writer", "readwrite", "--account", "root"), user(first, "reader", "readonly", "--account", "root")
-    first.s3.create_bucket(**PLAIN)
-    versioned(first.s3, "kept")
-    first.s3.put_object(**PLAIN, Key="contested", Body=b"old")
+    first.boto.create_bucket(**PLAIN)
+    versioned(first.boto, "kept")
+    first.boto.put_object(**PLAIN, Key="contested", Body=b"old")
     join(first, second, link.url)
     threads = [threading.Thread(target=write_on, args=(client(first.port, *writer), number, history), daemon=True) for number in range(2)]
     for thread in threads:
@@ -417,79 +403,79 @@ def rehearsal(world, second):
     until("some load", lambda: len(history) > 30)
     reached(second)
     link.watch = lambda data: not data.startswith(b"PUT ")  # a cursor that did not wait for objects would run on
-    first.s3.delete_object(**PLAIN, Key="contested")
+    first.boto.delete_object(**PLAIN, Key="contested")
     held(second, "waits")
-    first.up.kill()
+    first.kill()
     for thread in threads:
         thread.join()
 
-    promoted = second.verb("site", "promote")
-    before, after = history_check(second.s3, history, promoted["cursor_ms"])
+    promoted = second.ask("site", "promote")
+    before, after = history_check(second.boto, history, promoted["cursor_ms"])
     true(before > 25 and after > 0, f"{before} writes before the cursor, {after} after it")
     writes, reads = client(second.port, *writer), client(second.port, *reader)
     writes.put_object(**PLAIN, Key="contested", Body=b"new")
     equal(reads.get_object(**PLAIN, Key="contested")["Body"].read(), b"new", "what the reader reads")
     equal(code_of(reads.put_object, **PLAIN, Key="x", Body=b"x"), "AccessDenied", "what he may not")
 
-    listed = [second.s3.list_object_versions(**bucket)["Versions"] for bucket in (PLAIN, KEPT)]
+    listed = [second.boto.list_object_versions(**bucket)["Versions"] for bucket in (PLAIN, KEPT)]
     link.watch = lambda _data: True
     first.start()
-    first.s3.put_object(**PLAIN, Key="contested", Body=b"of the old first site")
-    first.verb("user", "delete", "reader", "--force")
+    first.boto.put_object(**PLAIN, Key="contested", Body=b"of the old first site")
+    first.ask("user", "delete", "reader", "--force")
     site_of(first, "it knows that it is replaced", lambda shown: shown["role"] == "replaced")
-    has(text(first.up, "site", "status"), "REPLACED")
-    until("both mirrors have tried", lambda: all("promoted" in (first.shown(name)["error"] or "") for name in ("plain", "kept")))
-    equal([second.s3.list_object_versions(**bucket)["Versions"] for bucket in (PLAIN, KEPT)], listed, "versions since")
+    has(first.output("site", "status"), "REPLACED")
+    until("both mirrors have tried", lambda: all("promoted" in (first.destination(name)["error"] or "") for name in ("plain", "kept")))
+    equal([second.boto.list_object_versions(**bucket)["Versions"] for bucket in (PLAIN, KEPT)], listed, "versions since")
     equal(reads.get_object(**PLAIN, Key="contested")["Body"].read(), b"new", "the key that both have written")
-    equal(second.verb("site", "status")["cursor"], promoted["cursor"], "the cursor since")
+    equal(second.ask("site", "status")["cursor"], promoted["cursor"], "the cursor since")
     first.stop()
 
-    third = Store(world, "third")  # the way back: an empty site, and the same once more
+    third = Partner(world, "third")  # the way back: an empty site, and the same once more
     join(second, third)
     reached(third)
-    third.verb("site", "promote")
-    history_check(third.s3, history, promoted["cursor_ms"])
+    third.ask("site", "promote")
+    history_check(third.boto, history, promoted["cursor_ms"])
     client(third.port, *writer).put_object(**PLAIN, Key="contested", Body=b"back")
     third.stop()
 
 
 def paused_rules_stay_paused_after_a_promotion(world):
-    first, second = Store(world, "first", "--lifecycle-day", "2s"), Store(world, "second", "--lifecycle-day", "2s")
-    made = first.verb("account", "create", "acme")
+    first, second = Partner(world, "first", "--lifecycle-day", "2s"), Partner(world, "second", "--lifecycle-day", "2s")
+    made = first.ask("account", "create", "acme")
     client(first.port, made["access_key"], made["secret_key"]).create_bucket(Bucket="paused")
-    first.s3.create_bucket(Bucket="other")
-    first.verb("account", "suspend", "acme", "--pause-lifecycle")
-    first.s3.put_object(Bucket="paused", Key="k", Body=b"x")
+    first.boto.create_bucket(Bucket="other")
+    first.ask("account", "suspend", "acme", "--pause-lifecycle")
+    first.boto.put_object(Bucket="paused", Key="k", Body=b"x")
     rules = {"Rules": [{"ID": "all", "Status": "Enabled", "Filter": {}, "Expiration": {"Days": 1}}]}
     join(first, second)
     reached(second)
     first.stop()
-    second.verb("site", "promote")
-    second.s3.put_object(Bucket="other", Key="k", Body=b"x")
+    second.ask("site", "promote")
+    second.boto.put_object(Bucket="other", Key="k", Body=b"x")
     for bucket in ("paused", "other"):
-        second.s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration=rules)
-    until("the later object of root's bucket has expired", lambda: second.s3.list_objects_v2(Bucket="other")["KeyCount"] == 0)
-    shown = second.verb("bucket", "show", "paused")
+        second.boto.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration=rules)
+    until("the later object of root's bucket has expired", lambda: second.boto.list_objects_v2(Bucket="other")["KeyCount"] == 0)
+    shown = second.ask("bucket", "show", "paused")
     equal((shown["objects"], shown["lifecycle_rules"]["paused"]), (1, True), "the suspended account's bucket")
-    second.verb("account", "resume", "acme")
-    until("its object has expired", lambda: second.s3.list_objects_v2(Bucket="paused")["KeyCount"] == 0)
+    second.ask("account", "resume", "acme")
+    until("its object has expired", lambda: second.boto.list_objects_v2(Bucket="paused")["KeyCount"] == 0)
     second.stop()
 
 
 def a_speedtest_is_not_mirrored(world):
-    first, second = Store(world, "first"), Store(world, "second")
+    first, second = Partner(world, "first"), Partner(world, "second")
     join(first, second)
     words = ["speedtest", "s3", "--size", "1KiB", "--concurrency", "1", "--force"]
-    tester = world.spawn_any([*words, "--duration", "60s", "--admin", f"127.0.0.1:{first.up.admin_port}"],
+    tester = world.spawn_any([*words, "--duration", "60s", "--admin", f"127.0.0.1:{first.admin_port}"],
                              env={"CAIRN_ACCESS_KEY": first.keys[0], "CAIRN_SECRET_KEY": first.keys[1]})
     until("the test bucket exists", lambda: buckets_of(first))
     reached(first)
     equal((len(buckets_of(first)), buckets_of(second)), (1, []), "buckets")
     second.remote("back", first.url, first.keys, "--accounts", "root")
-    first.verb("site", "switch", "--reverse-remote", "back", "--yes")
+    first.ask("site", "switch", "--reverse-remote", "back", "--yes")
     tester.stop()
     until("the former primary removes the test bucket", lambda: not buckets_of(first))
-    equal(first.verb(*words)["skipped"], [{"part": "s3", "reason": "this site takes no writes from clients"}], "at the standby")
+    equal(first.ask(*words)["skipped"], [{"part": "s3", "reason": "this site takes no writes from clients"}], "at the standby")
 
 
 CASES = {case.__name__: case for case in (everything_is_mirrored, a_stand_by_only_reads, it_converges_alone,

@@ -4,7 +4,7 @@
     tests/tenants/authors.py [CASE...]
 """
 from tests.iam.iam_world import tenant, trust
-from tests.replication.replica_world import Store
+from tests.replication.replica_world import Partner
 from tests.replication.replication import manifest
 from tests.tenants.tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, outcome, policy, read, refusal,
                                         root_of, run_cases, two_tenants, until, upgraded, user, verb, versioned, warnings_of, with_release)
@@ -12,7 +12,7 @@ from tests.tenants.tenant_world import (Caller, allow, arns, deny, equal, file_o
 
 def with_remote(world):
     up, acme, beta = two_tenants(world)
-    far = Store(world, "far").up
+    far = Partner(world, "far")
     versioned(root_of(far), "copy")
     versioned(acme, "acmes")
     versioned(beta, "betas")
@@ -22,7 +22,7 @@ def with_remote(world):
 
 def with_standby(world):
     up, acme, beta = two_tenants(world)
-    far = Store(world, "far").up
+    far = Partner(world, "far")
     versioned(acme, "acmes")
     remote_add(up, far)
     verb(up, "site", "add", "far")
@@ -263,7 +263,7 @@ def the_standbys_remote_is_closed_to_tenants(world):
 
 def deletes_reach_a_full_destination(world):
     up, acme, _ = two_tenants(world)
-    far = Store(world, "far").up
+    far = Partner(world, "far")
     holder = tenant(far, "holder")
     versioned(holder, "copy")
     versioned(acme, "acmes")

@@ -3,7 +3,7 @@
 
     tests/tenants/limits.py [CASE...]
 """
-from tests.replication.replica_world import Store
+from tests.replication.replica_world import Partner
 from tests.tenants.tenant_world import (allow, arns, equal, has, link, outcome, policy, refusal, root_of, run_cases, two_tenants, until,
                                         upgraded, verb, versioned, with_release)
 
@@ -152,7 +152,7 @@ def parts_count_until_their_upload_ends(world):
 def limits_reach_a_standby_once_it_is_upgraded(world):
     up, acme, _ = two_tenants(world)
     with with_release():
-        far = Store(world, "far")
+        far = Partner(world, "far")
     acme.s3.create_bucket(**B)
     verb(up, "remote", "add", "far", far.url, f"access-key={far.keys[0]}", f"secret-key={far.keys[1]}")
     verb(up, "site", "add", "far")
@@ -162,9 +162,9 @@ def limits_reach_a_standby_once_it_is_upgraded(world):
     far.start()
     acme.s3.create_bucket(Bucket="second")
     limits(up, "--buckets=1", "--readers=none")
-    until("the limits arrive", lambda: limits(far.up) == limits(up))
-    has(far.up.cli("account", "limits", "acme", "--buckets=9")[2], "standby")
-    far.verb("site", "promote")
+    until("the limits arrive", lambda: limits(far) == limits(up))
+    has(far.cli("account", "limits", "acme", "--buckets=9")[2], "standby")
+    far.ask("site", "promote")
     equal(outcome(acme.at(far.port).s3.create_bucket, Bucket="third"), "TooManyBuckets", "after the promotion")
 
 

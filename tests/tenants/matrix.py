@@ -13,7 +13,7 @@ import urllib.parse
 import urllib3
 
 from tests.harness.s3http import md5_base64
-from tests.replication.replica_world import Store
+from tests.replication.replica_world import Partner
 from tests.tenants.matrix_calls import actions, admin_routes, call, mc_open, mc_routes, mc_seal, site_enum, site_seal
 from tests.tenants.matrix_victim import SECRET, Victim
 from tests.tenants.tenant_world import allow, equal, policy, root_of, run_cases, true, unsigned, until, verb
@@ -169,7 +169,7 @@ def mc_admin_refuses_outsiders(world):
 def site_messages_refuse_outsiders(world):
     """The messages are even sealed with the standby's root secret, so only their signature keeps them out."""
     victim = Victim(world)
-    first, far = victim.up, Store(world, "far").up
+    first, far = victim.up, Partner(world, "far")
     asks, scopes = site_enum("site_ask"), site_enum("site_scope")
     owner = verb(first, "account", "show", "acme")["canonical_id"].encode()
     names = {"IDENTITIES": f"user/{victim.account}/theirs".encode(), "BUCKETS": b"victim", "BLOCKS": owner, "LIMITS": owner,

@@ -13,7 +13,7 @@ from tests.harness.past_program import program_of
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT
 from tests.minio.from_minio import blocks_of, path_with, type_in
-from tests.quotas.quotas import metrics_of
+from tests.quotas.quota_world import metrics_of
 from tests.replication.replica_world import replicate, rule, rules_put, versioned
 from tests.tiering.move_checks import delete_all, put_many
 from tests.tiering.tier_world import (MIB, CairnRemote, ClusterStore, MinioRemote, ServerStore, client, connected, equal, has, run_cases,
@@ -28,11 +28,11 @@ def refused(store, words, *expected, status=1):
 
 
 def class_names(store):
-    return [row["name"] for row in store.verb("class", "list")["classes"]]
+    return [row["name"] for row in store.ask("class", "list")["classes"]]
 
 
 def put_rule(remote, prefix, **actions):
-    remote.s3.put_bucket_lifecycle_configuration(Bucket="tier", LifecycleConfiguration={"Rules": [
+    remote.boto.put_bucket_lifecycle_configuration(Bucket="tier", LifecycleConfiguration={"Rules": [
         {"ID": "tidy", "Status": "Enabled", "Filter": {"Prefix": prefix}, **actions}]})
 
 
@@ -74,7 +74,7 @@ def the_place_is_probed(world):
     for action, condition in (("s3:PutObject", lambda method, _: method == "PUT"), ("s3:GetObject", lambda method, _: method == "GET"),
                               ("s3:ListBucket", lambda _, path: "prefix=" in path),
                               ("s3:DeleteObject", lambda method, _: method == "DELETE")):
-        equal(remote.s3.list_objects_v2(Bucket="tier")["KeyCount"], 0, "test objects that were left behind")
+        equal(remote.boto.list_objects_v2(Bucket="tier")["KeyCount"], 0, "test objects that were left behind")
         remote.link.refuse(condition, 403, "AccessDenied")
         refused(store, ["COLD", *PLACE], action, "AccessDenied")
     remote.link.heal()
@@ -85,7 +85,7 @@ def the_place_is_probed(world):
     store.remote("self", store.url, store.keys)
     refused(store, ["COLD", "--remote", "self", "--bucket", "bucket"], "this store itself")
     equal(class_names(store), ["STANDARD"], "after the refusals")
-    equal([row["accounts"] for row in store.verb("remote", "list")["remotes"]], [None, None], "a refusal restricts no remote")
+    equal([row["accounts"] for row in store.ask("remote", "list")["remotes"]], [None, None], "a refusal restricts no remote")
 
     remote.link.heal()
     put_rule(remote, "", Transitions=[{"Days": 30, "StorageClass": "GLACIER"}])
@@ -102,19 +102,19 @@ def the_settings_of_a_minio_bucket_are_checked(world):
     equal(store.define("--prefix", "cold")["warnings"], [], "beside the rule")
     put_rule(remote, "", NoncurrentVersionExpiration={"NoncurrentDays": 1}, Expiration={"ExpiredObjectDeleteMarker": True})
     equal(store.define()["prefix"], "cold/", "with a rule that spares current objects")
-    versioned(remote.s3, "locked", lock=True)
-    remote.s3.put_object_lock_configuration(Bucket="locked", ObjectLockConfiguration={
+    versioned(remote.boto, "locked", lock=True)
+    remote.boto.put_object_lock_configuration(Bucket="locked", ObjectLockConfiguration={
         "ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}}})
     has(store.text("class", "set", "COLD", "--bucket", "locked"), ["noncurrent versions", "default retention"], "a locked bucket")
 
 
 def tenants_cannot_reach_the_tier(world):
     store, remote = connected(world)
-    user = store.verb("user", "create", "tenant", "--policy", "readwrite")
+    user = store.ask("user", "create", "tenant", "--policy", "readwrite")
     keys = user["access_key"], user["secret_key"]
     tenant, raw = client(store.port, *keys), S3("127.0.0.1", store.port, *keys)
     versioned(tenant, "theirs")
-    versioned(remote.s3, "spare")
+    versioned(remote.boto, "spare")
     replicate(raw, rule("far", "spare"), bucket="theirs")
     refused(store, ["COLD", *PLACE], "another account's bucket theirs")
     tenant.delete_bucket_replication(Bucket="theirs")
@@ -128,16 +128,16 @@ def tenants_cannot_reach_the_tier(world):
 def no_rule_writes_into_the_tier(world):
     """A tenant can use a second remote for the same service, and a user of root's account even the class's own."""
     store, remote = tiered(world)
-    remote.s3.put_bucket_versioning(Bucket="tier", VersioningConfiguration={"Status": "Enabled"})
-    versioned(remote.s3, "spare")
+    remote.boto.put_bucket_versioning(Bucket="tier", VersioningConfiguration={"Status": "Enabled"})
+    versioned(remote.boto, "spare")
     body = store.put("key", MIB)
     store.move()
     bundle, = remote.bundles()
     store.connect(remote, name="alias")
     for bucket in ("tier", "spare"):
-        store.verb("remote", "share", "far", bucket, "--accounts", "*")
+        store.ask("remote", "share", "far", bucket, "--accounts", "*")
     for name, through, account in (("tenant", "alias", []), ("backup", "far", ["--account", "root"])):
-        user = store.verb("user", "create", name, "--policy", "readwrite", *account)
+        user = store.ask("user", "create", name, "--policy", "readwrite", *account)
         keys = user["access_key"], user["secret_key"]
         s3 = client(store.port, *keys)
         versioned(s3, name)
@@ -157,7 +157,7 @@ def a_class_with_data_stays(world):
     (bundle, size), = remote.bundles().items()
     equal([store.tier()[name] for name in ("versions", "bytes", "bundles", "stored_bytes")], [1, MIB, 1, size], "the totals")
     has(store.text("explain", "bucket", "key"), [f"tier/{bundle}", "need RestoreObject"], "explain")
-    store.s3.restore_object(Bucket="bucket", Key="key", RestoreRequest={"Days": 1})
+    store.boto.restore_object(Bucket="bucket", Key="key", RestoreRequest={"Days": 1})
     until("the restore has ended", lambda: store.tier()["restored"] == 1)
     has(store.text("explain", "bucket", "key"), ["restored until", "a restored copy"], "explain after a restore")
     has(store.text("class", "remove", "COLD", status=1), "batch change-class", "removing it")
@@ -170,12 +170,12 @@ def a_class_with_data_stays(world):
     has(store.text("class", "list"), "delay (--keep-deleted) lasts until", "why it is kept")
     has(store.text("class", "remove", "COLD", status=1), "deleted data", "removing it too early")
     remote.link.cut()
-    store.verb("class", "set", "COLD", "--keep-deleted", "0")
+    store.ask("class", "set", "COLD", "--keep-deleted", "0")
     until("the deletion waits for the remote", lambda: "not confirmed" in store.tier()["kept_because"])
     remote.link.heal()
     until("the bundle is deleted", lambda: store.tier()["bundles"] == 0)
-    store.verb("class", "remove", "COLD")
-    store.verb("remote", "remove", "far")
+    store.ask("class", "remove", "COLD")
+    store.ask("remote", "remove", "far")
     equal((store.get("key") == body, remote.bundles()), (True, {}), "at the end")
 
 
@@ -189,7 +189,7 @@ def a_class_without_its_remote_is_removed(world):
     store.move()
     remote.link.cut()
     delete_all(store, keys)
-    until("the status names the way out", lambda: "lost-objects.md" in store.run("status").stdout)
+    until("the status names the way out", lambda: "lost-objects.md" in store.attempt("status").stdout)
     has(store.text("class", "remove", "COLD", "--force", status=1), "move its versions", "while a version is left")
     delete_all(store, [last])
     until("all bundles are dead", lambda: store.tier()["deleted_bundles"] == 101)
@@ -197,11 +197,11 @@ def a_class_without_its_remote_is_removed(world):
     has(store.text("class", "remove", "COLD", status=1), "--force", "without force")
     has(store.text("class", "remove", "COLD", "--force"), "stays at the remote", "with force")
     equal((class_names(store), store.tier("OTHER")["bundles"]), (["STANDARD", "OTHER"], 1), "what is left")
-    store.verb("class", "set", "OTHER", "--keep-deleted", "0")
+    store.ask("class", "set", "OTHER", "--keep-deleted", "0")
     until("the deletion waits for the remote", lambda: "not confirmed" in store.tier("OTHER")["kept_because"])
-    store.verb("class", "remove", "OTHER", "--force")
-    store.verb("remote", "remove", "far")
-    true(store.verb("fsck")["clean"], "fsck")
+    store.ask("class", "remove", "OTHER", "--force")
+    store.ask("remote", "remove", "far")
+    true(store.ask("fsck")["clean"], "fsck")
 
 
 def the_status_names_the_fix(world):
@@ -210,16 +210,16 @@ def the_status_names_the_fix(world):
     store.move()
     remote.link.refuse(lambda *_: True, 403, "Denied\x1b[2J")
     fix = advised(store, "tier_unreadable")["command"]
-    true("\x1b" not in store.run("status").stdout + store.text("class", "list"), "the remote's text is escaped")
-    has(metrics_of(store.up), ['cairn_tier_failing{class="COLD"} 1', f'cairn_tier_live_bytes{{class="COLD"}} {MIB}'], "metrics")
-    with tarfile.open(store.verb("support", "bundle", "--output", os.path.join(world.base, "support.tar.gz"))["file"]) as archive:
+    true("\x1b" not in store.attempt("status").stdout + store.text("class", "list"), "the remote's text is escaped")
+    has(metrics_of(store), ['cairn_tier_failing{class="COLD"} 1', f'cairn_tier_live_bytes{{class="COLD"}} {MIB}'], "metrics")
+    with tarfile.open(store.ask("support", "bundle", "--output", os.path.join(world.base, "support.tar.gz"))["file"]) as archive:
         classes = archive.extractfile(next(name for name in archive.getnames() if name.endswith("classes.json")))
         equal(json.load(classes)["classes"][1]["state"], "unreadable", "the support bundle")
     remote.link.refuse(lambda method, _: method == "PUT")
     has(advised(store, "tier_unwritable")["text"], "InsufficientStorage", "a full remote")
     put_rule(remote, "", Expiration={"Days": 30})
     has(advised(store, "tier_endangered")["text"], "'tidy'", "a rule that was added later")
-    remote.s3.delete_bucket_lifecycle(Bucket="tier")
+    remote.boto.delete_bucket_lifecycle(Bucket="tier")
 
     stranger = CairnRemote(world, name="stranger")
     has(remote_replace(store, stranger, status=1), "--moved", "a new URL")
@@ -229,31 +229,31 @@ def the_status_names_the_fix(world):
     has(store.text(*fix.split()[1:]), "data may be missing", "a test that writes the marker again")
     remote.link.heal()
     remote_replace(store, remote, "--moved")
-    equal(store.verb(*fix.split()[1:])["warnings"], [], "a test of the right store")
+    equal(store.ask(*fix.split()[1:])["warnings"], [], "a test of the right store")
     has(store.text("status", "--wait", "120s"), "Tier          COLD", "after the fix")
 
     remote.link.hold(lambda *_: True)
     until("a test waits for the remote", lambda: remote.link.held)
-    store.verb("class", "list")
+    store.ask("class", "list")
     store.stop()
 
 
 def usage_has_the_price_of_each_class(world):
     store, _ = tiered(world, "--cost-per-gib-month", "2", options=["--cost-per-gib-month", "10"])
     store.define("--prefix", "unpriced", name="UNPRICED")
-    store.s3.create_bucket(Bucket="bucket-2")
+    store.boto.create_bucket(Bucket="bucket-2")
     store.put("hot", MIB, bucket="bucket-2")
     for key, size in (("hot", MIB), ("cold", 2 * MIB), ("unpriced", MIB)):
         store.put(key, size)
     store.move("bucket/cold")
     store.move("bucket/unpriced", to="UNPRICED")
     for words, mean_prices in ((["--every", "hour"], [6, 10]), (["--name", "bucket"], [6]), (["--by", "account"], [6.8])):
-        rows = store.verb("usage", "--since", "1h", *words)["usage"]
+        rows = store.ask("usage", "--since", "1h", *words)["usage"]
         equal([round(row["cost"] / row["gib_months"], 6) for row in rows], mean_prices, f"prices with {words}")
         equal({tier["class"]: tier["bytes"] for tier in rows[0]["tiers"]}, {"COLD": 2 * MIB, "UNPRICED": MIB}, f"tiers with {words}")
     has(store.text("usage"), "of which in COLD, at 2 per", "the table")
     store.move(to="STANDARD")
-    row = store.verb("usage", "--since", "1h")["usage"][0]
+    row = store.ask("usage", "--since", "1h")["usage"][0]
     true("tiers" not in row and math.isclose(row["cost"], 10 * row["gib_months"]), f"after the move back: {row}")
 
 
@@ -268,7 +268,7 @@ def apply_defines_a_class(world):
 
     settings = "bucket: tier, prefix: cold, archive: true, keep_deleted: 30d, cost_per_gib_month: 0.0036"
     has(apply("prefix: cold", "--dry-run", status=2), "needs 'remote' and 'bucket'", "no bucket")
-    remote.s3.put_bucket_versioning(Bucket="tier", VersioningConfiguration={"Status": "Enabled"})
+    remote.boto.put_bucket_versioning(Bucket="tier", VersioningConfiguration={"Status": "Enabled"})
     has(apply(settings, "--yes"), "is versioned", "the probe's warning")
     true("COLD" not in apply(settings, "--dry-run"), "a second run has nothing to do")
     apply("bucket: tier, keep_deleted: 0", "--yes")
@@ -280,23 +280,23 @@ def apply_defines_a_class(world):
 def an_unfinished_upgrade_refuses(world):
     store, _ = connected(world, store_type=lambda world: ClusterStore(world, program=program_of(RELEASED), voters=1, nodes=3, gateways=1))
     body = store.put("key", MIB)
-    voter, *others = (process["name"] for process in store.cluster.state()["processes"])
-    store.cluster.tool("restart", voter, "--binary", BINARY)
-    store.cluster.output("status", "--wait", "60s")
+    voter, *others = (process["name"] for process in store.state()["processes"])
+    store.tool("restart", voter, "--binary", BINARY)
+    store.output("status", "--wait", "60s")
     refused(store, ["COLD", *PLACE], "need level 11", "cairn node list")
-    equal((class_names(store), store.verb("usage")["usage"][0]["bytes"]), (["STANDARD"], MIB), "classes and usage at level 10")
+    equal((class_names(store), store.ask("usage")["usage"][0]["bytes"]), (["STANDARD"], MIB), "classes and usage at level 10")
     for name in others:
-        store.cluster.tool("restart", name, "--binary", BINARY)
-    until("the level has risen", lambda: store.run("class", "set", "COLD", *PLACE).returncode == 0)
-    store.cluster.output("status", "--wait", "60s")
+        store.tool("restart", name, "--binary", BINARY)
+    until("the level has risen", lambda: store.attempt("class", "set", "COLD", *PLACE).returncode == 0)
+    store.output("status", "--wait", "60s")
     store.move()
     equal((store.tier()["versions"], store.get("key") == body), (1, True), "an object of the previous release")
 
 
 def the_page_is_typed(world):
     remote, store = CairnRemote(world), ServerStore(world)
-    remote.s3.create_bucket(Bucket="cold-data")
-    store.s3.create_bucket(Bucket="photos")
+    remote.boto.create_bucket(Bucket="cold-data")
+    store.boto.create_bucket(Bucket="photos")
     body = store.put("2019/beach.jpg", MIB, bucket="photos")
     with open(os.path.join(world.base, "secret.txt"), "w", encoding="utf-8") as file:
         file.write(remote.keys[1])

@@ -17,10 +17,10 @@ def move_and_delete(store, key="key", to="COLD"):
 def clones_and_snapshots_keep_a_bundle(world):
     store, remote = tiered(world, "--keep-deleted", "0")
     bodies = {"large": store.put("large", MIB), "small": store.put("small", 20_000)}
-    store.verb("bucket", "clone", "bucket", "hot", "--wait")
+    store.ask("bucket", "clone", "bucket", "hot", "--wait")
     store.move()
-    store.verb("bucket", "clone", "bucket", "clone", "--wait")
-    store.verb("bucket", "snapshot", "bucket", "snapshot", "--wait")
+    store.ask("bucket", "clone", "bucket", "clone", "--wait")
+    store.ask("bucket", "snapshot", "bucket", "snapshot", "--wait")
     for deleted, left in (("bucket", "clone"), ("clone", "snapshot")):
         delete_all(store, bodies, deleted)
         move_and_delete(store, "witness")
@@ -36,7 +36,7 @@ def a_read_keeps_a_bundle(world):
     store, remote = tiered(world, "--keep-deleted", "0")
     body = store.put("key", 60 * MIB)
     store.move()
-    stream = store.s3.get_object(Bucket="bucket", Key="key")["Body"]
+    stream = store.boto.get_object(Bucket="bucket", Key="key")["Body"]
     delete_all(store, ["key"])
     await_sweeps(store.admin)
     true(stream.read() == body, "the download is complete")
@@ -52,8 +52,8 @@ def a_wrong_clock_does_not_end_the_delay(world):
     store.stop()
     remote.stop()
     clock = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(30 * 86400)}
-    remote_ahead = world.up(remote.dirs, s3=f"127.0.0.1:{remote.port}", env=clock)  # otherwise it would refuse the store's signatures
-    ahead = world.up(store.dirs, env=clock)
+    remote_ahead = world.up(remote.disks, s3=f"127.0.0.1:{remote.port}", env=clock)  # otherwise it would refuse the store's signatures
+    ahead = world.up(store.disks, env=clock)
     await_sweeps(f"127.0.0.1:{ahead.admin_port}")
     ahead.stop()
     remote_ahead.stop()
@@ -74,9 +74,9 @@ def a_put_that_arrives_late_is_deleted(world):
     key = until("the first deletion", lambda: remote.link.sent("DELETE"))[0].removeprefix("/tier/")
     await_sweeps(store.admin)
     equal(len(remote.link.sent("DELETE")), 1, "deletions during the first day")
-    remote.s3.put_object(Bucket="tier", Key=key, Body=b"late")
+    remote.boto.put_object(Bucket="tier", Key=key, Body=b"late")
     store.stop()
-    store.options = ("--lifecycle-day", "1s")
+    store.args = ("--lifecycle-day", "1s")
     store.start()
     await_bundles(store, remote, 0)
 
@@ -93,7 +93,7 @@ def a_failing_remote_holds_up_no_other(world):
     until("the other tier is empty", lambda: not other.bundles())
     remote.link.refuse(only("DELETE"), 403, "AccessDenied")
     remote.link.release()
-    until("the refusal is logged", lambda: "tier_delete_failed" in store.up.log)
+    until("the refusal is logged", lambda: "tier_delete_failed" in store.log)
     remote.link.heal()
     await_bundles(store, remote, 0)
 
@@ -113,8 +113,8 @@ def backups_keep_bundles(world):
         equal(len(remote.bundles()), count, "bundles")
 
     back_up(status=1)
-    equal(store.verb("metadata", "backup-destinations")["destinations"], [], "destinations after a backup to a missing bucket")
-    remote.s3.create_bucket(Bucket="backups")
+    equal(store.ask("metadata", "backup-destinations")["destinations"], [], "destinations after a backup to a missing bucket")
+    remote.boto.create_bucket(Bucket="backups")
     for key in ("first", "second"):
         store.put(key, MIB)
     store.move()
@@ -125,7 +125,7 @@ def backups_keep_bundles(world):
     back_up()
     delete_all(store, ["second"])
     assert_kept(2)
-    remote.s3.delete_object(Bucket="backups", Key=oldest)
+    remote.boto.delete_object(Bucket="backups", Key=oldest)
     back_up()
     await_bundles(store, remote, 1)
     assert_kept(1)

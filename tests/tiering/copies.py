@@ -12,7 +12,7 @@ from tests.tiering.tier_world import MIB, ClusterStore, equal, has, put_parts, r
 
 def restart(store, dirs):
     store.stop()
-    store.dirs = dirs
+    store.disks = dirs
     store.start()
 
 
@@ -22,7 +22,7 @@ def a_copy_of_a_server_spares_the_original(world):
     store.move()
     until("the class is watched", lambda: is_ownership_known(store.admin))
     store.stop()
-    original, copy = store.dirs, [f"{path}-copy" for path in store.dirs]
+    original, copy = store.disks, [f"{path}-copy" for path in store.disks]
     for source, target in zip(original, copy, strict=True):
         subprocess.run(["cp", "-a", "--sparse=always", source, target], check=True)
     store.start()
@@ -40,7 +40,7 @@ def a_copy_of_a_server_spares_the_original(world):
     assert_bodies(store, bodies)
     until("the original has noticed the copy", lambda: "tier_deletions_held" in store.advice())
     restart(store, copy)
-    store.verb("metadata", "forget-backups", "original")
+    store.ask("metadata", "forget-backups", "original")
     until("the copy has deleted its bundles", lambda: len(remote.bundles()) == 1)
 
 
@@ -48,7 +48,7 @@ def an_overtaken_backup_starts_again(world):
     store, remote = tiered(world, store_type=lambda world: ClusterStore(world, voters=1, gateways=1))
     keys = dict(zip(("CAIRN_ACCESS_KEY", "CAIRN_SECRET_KEY", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"), store.keys + remote.keys,
                     strict=True))
-    remote.s3.create_bucket(Bucket="backups")
+    remote.boto.create_bucket(Bucket="backups")
     command = ("metadata", "backup", "--to", "s3://backups/site", "--endpoint", remote.link.url, "--admin", store.admin)
     first = {}
 
@@ -61,10 +61,10 @@ def an_overtaken_backup_starts_again(world):
         slow = pool.submit(world.cairn, *command, env=keys)
         await_held(remote)
         equal(world.cairn(*command, env=keys).returncode, 0, "the status of the fast backup")
-        (before,) = store.verb("metadata", "backup-destinations")["destinations"]
+        (before,) = store.ask("metadata", "backup-destinations")["destinations"]
         remote.link.release()
         equal(slow.result().returncode, 0, slow.result().stderr)
-    (after,) = store.verb("metadata", "backup-destinations")["destinations"]
+    (after,) = store.ask("metadata", "backup-destinations")["destinations"]
     equal(after["oldest_index"], before["oldest_index"], "the oldest index")
 
 
@@ -72,21 +72,21 @@ def a_lost_restored_copy_is_read_from_the_remote(world):
     store, _ = tiered(world, "--archive")
     bodies = {"plain": store.put("plain", 5 * MIB), "sealed": store.put("sealed", MIB, ServerSideEncryption="AES256"),
               "small": store.put("small", 3000, ServerSideEncryption="AES256")}
-    put_parts(store.s3, "bucket", "parts", [bodies["plain"], b"end"])
+    put_parts(store.boto, "bucket", "parts", [bodies["plain"], b"end"])
     bodies["parts"] = bodies["plain"] + b"end"
     store.move()
     await_no_local_data(store)
     for key in bodies:
-        restore_and_wait(store.s3, key)
-    for segment in [file for path in store.dirs for file in pathlib.Path(path, "segments").iterdir()]:
+        restore_and_wait(store.boto, key)
+    for segment in [file for path in store.disks for file in pathlib.Path(path, "segments").iterdir()]:
         with segment.open("r+b") as file:
             file.write(bytes(min(segment.stat().st_size, 64 * MIB)))
     assert_bodies(store, bodies)
     true(store.get("plain", Range="bytes=70000-") == bodies["plain"][70000:], "a range")
     equal(store.get("parts", PartNumber=2), b"end", "a part")
-    until("fsck names the objects", lambda: "restored_copy_unreadable" in store.run("fsck", "--json").stdout)
+    until("fsck names the objects", lambda: "restored_copy_unreadable" in store.attempt("fsck", "--json").stdout)
     for key, body in bodies.items():
-        store.s3.copy_object(Bucket="bucket", Key="copy", CopySource=f"bucket/{key}")
+        store.boto.copy_object(Bucket="bucket", Key="copy", CopySource=f"bucket/{key}")
         true(store.get("copy") == body, f"the copy of {key}")
     store.move(to="STANDARD")
     assert_bodies(store, bodies)

@@ -13,20 +13,20 @@ def quick_tier(world):
 
 def crash(store, remote):
     """A request that the link holds is lost."""
-    store.up.kill()
+    store.kill()
     remote.link.cut()
     remote.link.heal()
     store.start()
 
 
 def assert_completed(store, remote, job, bodies):
-    store.verb("job", "wait", job)
+    store.ask("job", "wait", job)
     assert_class(store, "COLD")
     await_no_local_data(store)
     until("only live bundles are left", lambda: (tier := store.tier())["bundles"] == len(remote.bundles()) and not tier["deleted_bundles"])
     equal(store.tier()["live_bytes"], sum(map(len, bodies.values())), "live bytes")
     assert_bodies(store, bodies)
-    store.verb("fsck")
+    store.ask("fsck")
     delete_all(store, bodies)
     await_bundles(store, remote, 0)
 
@@ -59,7 +59,7 @@ def move_4_some_versions_moved(world):
     job = start_move(store)
     await_held(remote)
     remote.link.release()
-    until("a version has moved", lambda: store.s3.head_object(Bucket="bucket", Key=min(bodies)).get("StorageClass"), pause_seconds=0.001)
+    until("a version has moved", lambda: store.boto.head_object(Bucket="bucket", Key=min(bodies)).get("StorageClass"), pause_seconds=0.001)
     crash(store, remote)
     print("moved before the kill:", store.tier()["live_bytes"] // 1100)
     assert_completed(store, remote, job, bodies)
@@ -68,7 +68,7 @@ def move_4_some_versions_moved(world):
 def move_5_half_of_a_version_moved(world):
     store, remote = quick_tier(world)
     parts = [os.urandom(5 * MIB) for _ in range(3)]
-    put_parts(store.s3, "bucket", "key", parts)
+    put_parts(store.boto, "bucket", "key", parts)
     remote.link.hold(lambda *request: only("PUT")(*request) and len(remote.link.sent("PUT")) > 1)
     job = start_move(store)
     await_held(remote)
@@ -82,14 +82,14 @@ def move_5_half_of_a_version_moved(world):
 def move_back_half_done(world):
     store, remote = quick_tier(world)
     parts = [os.urandom(5 * MIB) for _ in range(2)]
-    put_parts(store.s3, "bucket", "key", parts)
+    put_parts(store.boto, "bucket", "key", parts)
     store.move()
     last = remote.link.sent("PUT")[-1]
     remote.link.hold(lambda _method, path: path == last)
     job = start_move(store, to="STANDARD")
     await_held(remote)
     crash(store, remote)
-    store.verb("job", "wait", job)
+    store.ask("job", "wait", job)
     await_bundles(store, remote, 0)
     assert_bodies(store, {"key": b"".join(parts)})
 
@@ -129,8 +129,8 @@ def delete_3_condemned(world):
 
 def delete_4_deleted(world):
     store, remote = deletion_held(world)
-    store.up.kill()
-    remote.s3.delete_object(Bucket="tier", Key=await_held(remote))
+    store.kill()
+    remote.boto.delete_object(Bucket="tier", Key=await_held(remote))
     remote.link.heal()
     store.start()
     await_bundles(store, remote, 0)

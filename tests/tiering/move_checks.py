@@ -14,7 +14,7 @@ def only(verb):
 
 def start_move(store, source="bucket", to="COLD"):
     """Returns the job's number, as text."""
-    return str(store.verb("batch", "change-class", f"s3://{source}", "--class", to, "--all-versions")["id"])
+    return str(store.ask("batch", "change-class", f"s3://{source}", "--class", to, "--all-versions")["id"])
 
 
 def put_many(store, count, size, prefix="small/"):
@@ -26,12 +26,12 @@ def put_many(store, count, size, prefix="small/"):
 def delete_all(store, keys, bucket="bucket"):
     keys = list(keys)
     for first in range(0, len(keys), 1000):
-        store.s3.delete_objects(Bucket=bucket, Delete={"Objects": [{"Key": key} for key in keys[first:first + 1000]]})
+        store.boto.delete_objects(Bucket=bucket, Delete={"Objects": [{"Key": key} for key in keys[first:first + 1000]]})
 
 
 def classes(store, bucket="bucket"):
     """(key, class) of all versions."""
-    pages = store.s3.get_paginator("list_object_versions").paginate(Bucket=bucket)
+    pages = store.boto.get_paginator("list_object_versions").paginate(Bucket=bucket)
     return [(row["Key"], row["StorageClass"]) for page in pages for row in page.get("Versions", [])]
 
 

@@ -23,15 +23,15 @@ class SeaweedRemote(TierBucket, SeaweedFs):
 def described(store):
     """All that a GET tells about each version, apart from its class."""
     found = []
-    for row in store.s3.list_object_versions(Bucket="bucket")["Versions"]:
-        answer = store.s3.get_object(Bucket="bucket", Key=row["Key"], VersionId=row["VersionId"], ChecksumMode="ENABLED")
+    for row in store.boto.list_object_versions(Bucket="bucket")["Versions"]:
+        answer = store.boto.get_object(Bucket="bucket", Key=row["Key"], VersionId=row["VersionId"], ChecksumMode="ENABLED")
         found.append({**answer, "Key": row["Key"], "Body": hash(answer["Body"].read()), "ResponseMetadata": None, "StorageClass": None})
     return found
 
 
 def put_rules(store, *rules, bucket="bucket"):
     rules = [{"Status": "Enabled", "Filter": ANY_SIZE, **rule} for rule in rules]
-    store.s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration={"Rules": rules})
+    store.boto.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration={"Rules": rules})
 
 
 def transitions(*names):
@@ -44,10 +44,10 @@ def await_classes(store, *wanted):
 
 def round_trip(world, remote_type):
     store, remote = tiered(world, "--keep-deleted", "0", remote_type=remote_type)
-    remote.s3.create_bucket(Bucket="second")
+    remote.boto.create_bucket(Bucket="second")
     store.define("--keep-deleted", "0", name="COLDER", bucket="second")
-    store.s3.delete_bucket(Bucket="bucket")
-    fill(store.s3)
+    store.boto.delete_bucket(Bucket="bucket")
+    fill(store.boto)
     before = described(store)
     for name in ("COLD", "COLDER"):
         equal(store.move(to=name)["done"], len(before), "versions")
@@ -56,12 +56,12 @@ def round_trip(world, remote_type):
         equal(described(store), before, f"versions in {name}")
     await_bundles(store, remote, 0)
     locked = next(row for row in before if row["Key"] == "locked/compliance")
-    equal(code_of(lambda: store.s3.delete_object(Bucket="bucket", Key=locked["Key"], VersionId=locked["VersionId"])), "AccessDenied")
+    equal(code_of(lambda: store.boto.delete_object(Bucket="bucket", Key=locked["Key"], VersionId=locked["VersionId"])), "AccessDenied")
     store.move(to="STANDARD")
     until("the second tier is empty", lambda: not remote.bundles("second"))
     assert_class(store, "STANDARD")
     equal(described(store), before, "versions that came back")
-    store.verb("fsck")
+    store.ask("fsck")
 
 
 def every_kind_of_version_goes_and_returns(world):
@@ -78,8 +78,8 @@ def seaweedfs_is_a_tier(world):
 
 def encrypted_data_leaves_encrypted(world):
     store, remote = tiered(world, options=("--trusted-proxies", "127.0.0.1/32"))
-    store.s3.meta.events.register("before-sign.s3", lambda request, **_: request.headers.add_header("X-Forwarded-Proto", "https"))
-    store.verb("kms", "key", "create", "tiered")
+    store.boto.meta.events.register("before-sign.s3", lambda request, **_: request.headers.add_header("X-Forwarded-Proto", "https"))
+    store.ask("kms", "key", "create", "tiered")
     own = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
     modes = {"s3": {"ServerSideEncryption": "AES256"}, "own": own,
              "kms": {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "alias/tiered"},
@@ -87,16 +87,16 @@ def encrypted_data_leaves_encrypted(world):
     bodies = {f"{name}/{size}": store.put(f"{name}/{size}", size, Metadata={"note": "confidential"}, **mode)
               for name, mode in modes.items() for size in (100, 5000, 200_000, 2 * MIB)}
     upload = {"Bucket": "bucket", "Key": "s3/slice"}
-    upload["UploadId"] = store.s3.create_multipart_upload(**upload, **modes["s3"])["UploadId"]
-    part = store.s3.upload_part_copy(**upload, PartNumber=1, CopySource=f"bucket/s3/{2 * MIB}", CopySourceRange="bytes=70001-1900000")
-    store.s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": part["CopyPartResult"]["ETag"]}]})
+    upload["UploadId"] = store.boto.create_multipart_upload(**upload, **modes["s3"])["UploadId"]
+    part = store.boto.upload_part_copy(**upload, PartNumber=1, CopySource=f"bucket/s3/{2 * MIB}", CopySourceRange="bytes=70001-1900000")
+    store.boto.complete_multipart_upload(**upload, MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": part["CopyPartResult"]["ETag"]}]})
     bodies["s3/slice"] = bodies[f"s3/{2 * MIB}"][70001:1900001]
     plain = store.put("plain", 5000)
     for name in ("COLD", "STANDARD"):
         store.move(to=name)
         for key, body in bodies.items():
             true(store.get(key, **(own if key.startswith("own/") else {})) == body, f"{key} in {name}")
-    stored = b"".join(remote.s3.get_object(Bucket="tier", Key=key)["Body"].read() for key in remote.bundles())
+    stored = b"".join(remote.boto.get_object(Bucket="tier", Key=key)["Body"].read() for key in remote.bundles())
     true(plain in stored, "plain data is found at the remote")
     true(b"confidential" not in stored and not any(body[:32] in stored for body in bodies.values()), "encrypted data is readable there")
 
@@ -131,7 +131,7 @@ def a_large_object_has_a_bundle_for_each_extent(world):
 def rules_move_current_and_older_versions(world):
     store, remote = tiered(world, options=SHORT_DAY)
     store.define("--prefix", "archive", "--archive", name="ARCHIVE")
-    versioned(store.s3)
+    versioned(store.boto)
     bodies = [store.put("key", 200_000) for _ in range(3)]
     store.put("small", 5000)
     older = {"NoncurrentVersionTransitions": [{"NoncurrentDays": 1, "NewerNoncurrentVersions": 1, "StorageClass": "ARCHIVE"}]}
@@ -152,7 +152,7 @@ def rules_only_move_outwards(world):
     put_rules(store, transitions("GLACIER_IR"))
     until("the version that only had the class's name has moved", lambda: store.tier("GLACIER_IR")["live_bytes"] == MIB)
     put_rules(store, transitions("DEEP_ARCHIVE"))
-    equal(store.verb("lifecycle", "preview", "bucket")["versions"], [], "the preview")
+    equal(store.ask("lifecycle", "preview", "bucket")["versions"], [], "the preview")
     store.put("later", MIB)
     await_classes(store, ("labeled", "GLACIER_IR"), ("later", "DEEP_ARCHIVE"))
 
@@ -161,7 +161,7 @@ def a_remote_that_hangs_holds_up_no_other_work(world):
     store, remote = tiered(world, options=SHORT_DAY)
     bodies = put_many(store, 10, 4 * MIB, "a/")
     store.put("z", 100)
-    store.s3.create_bucket(Bucket="other")
+    store.boto.create_bucket(Bucket="other")
     store.put("key", MIB, "other")
     remote.link.hold(only("PUT"))
     past = "2020-01-01T00:00:00Z"
@@ -169,11 +169,11 @@ def a_remote_that_hangs_holds_up_no_other_work(world):
     await_held(remote)
     equal([key for key, _ in classes(store)], list(bodies), "keys when the first move begins")
     job = start_move(store, "other")
-    store.verb("batch", "verify", "s3://bucket", "--wait")
-    store.verb("job", "cancel", job)
-    equal(store.verb("job", "wait", job, status=1)["state"], "canceled")
+    store.ask("batch", "verify", "s3://bucket", "--wait")
+    store.ask("job", "cancel", job)
+    equal(store.ask("job", "wait", job, status=1)["state"], "canceled")
     store.stop()
-    true("tier_move_failed" not in store.up.log, "all this happened before the requests timed out")
+    true("tier_move_failed" not in store.log, "all this happened before the requests timed out")
     remote.link.heal()
     store.start()
     await_classes(store, *((key, "COLD") for key in bodies))
@@ -188,13 +188,13 @@ def a_restart_fails_no_object_of_a_job(world):
     remote.link.hold(only("GET"))
     job = start_move(store, to="STANDARD")
     await_held(remote)
-    with socket.create_connection(("127.0.0.1", store.up.admin_port)) as slow:
+    with socket.create_connection(("127.0.0.1", store.admin_port)) as slow:
         slow.sendall(b"POST /admin/v1/jobs HTTP/1.1\r\nHost: store\r\nContent-Length: 2\r\n\r\n{")
-        store.verb("job", "show", job)
+        store.ask("job", "show", job)
         store.stop()
     remote.link.heal()
     store.start()
-    equal(store.verb("job", "wait", job)["done"], len(bodies), "versions")
+    equal(store.ask("job", "wait", job)["done"], len(bodies), "versions")
     assert_class(store, "STANDARD")
 
 
@@ -224,7 +224,7 @@ def rules_try_again_after_an_outage(world):
     store.put("key", MIB)
     remote.link.refuse(only("PUT"))
     put_rules(store, transitions("COLD"), {"Filter": {"Prefix": "log"}, "Expiration": {"Days": 1}})
-    until("a move has failed", lambda: "tier_move_failed" in store.up.log)
+    until("a move has failed", lambda: "tier_move_failed" in store.log)
     store.put("log", 100)
     await_classes(store, ("key", "STANDARD"))
     remote.link.heal()
@@ -240,7 +240,7 @@ def changes_during_a_move_win(world):
     delete_all(store, ["deleted"])
     bodies = {"kept": bodies["kept"], "replaced": store.put("replaced", 20_000)}
     remote.link.heal()
-    equal(store.verb("job", "wait", job)["changed"], 2, "versions that had changed")
+    equal(store.ask("job", "wait", job)["changed"], 2, "versions that had changed")
     equal(classes(store), [("kept", "COLD"), ("replaced", "STANDARD")])
     assert_bodies(store, bodies)
 
@@ -249,11 +249,11 @@ def a_slow_move_takes_turns(world):
     """A slow machine only makes the move slower, so the lower bound always holds. A turn lasts a minute."""
     store, remote = tiered(world, settings=["bandwidth=1MiB"])
     parts = [os.urandom(5 * MIB) for _ in range(9)]
-    put_parts(store.s3, "bucket", "key", parts)
+    put_parts(store.boto, "bucket", "key", parts)
     began, job = time.monotonic(), start_move(store)
-    until("the job has ended", lambda: store.verb("job", "show", job)["ended"], 400, 2)
+    until("the job has ended", lambda: store.ask("job", "show", job)["ended"], 400, 2)
     true(time.monotonic() - began > 75, "45 MiB were written and read back at 1 MiB a second")
-    equal(store.verb("job", "wait", job)["done"], 1, "versions")
+    equal(store.ask("job", "wait", job)["done"], 1, "versions")
     equal(len(remote.link.sent("PUT")), len(parts), "uploads")
     assert_bodies(store, {"key": b"".join(parts)})
 
@@ -269,7 +269,7 @@ def full_disks_are_relieved(world):
     for number in range(200):
         if code_of(lambda number=number: store.put(f"rule/{number}", 16 * MIB)):
             break
-    store.up.wait_status("full", lambda status: status["writes_refused"])
+    store.wait_status("full", lambda status: status["writes_refused"])
     store.define()
     put_rules(store, {**transitions("COLD"), "Filter": {"Prefix": "rule/1"}})
     store.move("bucket/batch/")
@@ -284,10 +284,10 @@ def a_cluster_moves_while_its_processes_are_killed(world):
     remote.link.hold(only("GET"))
     put_rules(store, transitions("COLD"))
     await_held(remote)
-    leader = next(row["name"] for row in store.verb("metadata", "list")["members"] if row["leads"])
+    leader = next(row["name"] for row in store.ask("metadata", "list")["members"] if row["leads"])
     for action in ("kill", "start"):
         for name in (leader, "gateway1", "gateway2"):
-            store.cluster.tool(action, name)
+            store.tool(action, name)
         remote.link.heal()
     await_classes(store, *((key, "COLD") for key in bodies))
     assert_bodies(store, dict(list(bodies.items())[::-7]))

@@ -38,8 +38,8 @@ def move_alone(store, remote, prefix):
 
 def rewrite(remote, bundle, change):
     """Returns the bundle's bytes as they were."""
-    original = remote.s3.get_object(Bucket="tier", Key=bundle)["Body"].read()
-    remote.s3.put_object(Bucket="tier", Key=bundle, Body=change(original))
+    original = remote.boto.get_object(Bucket="tier", Key=bundle)["Body"].read()
+    remote.boto.put_object(Bucket="tier", Key=bundle, Body=change(original))
     return original
 
 
@@ -74,7 +74,7 @@ def a_failing_remote_gives_503(world):
                 (206, "NotTheRange")]
     for fault in [link.cut, link.corrupt, *(lambda refusal=refusal: link.refuse(is_download, *refusal) for refusal in refusals)]:
         fault()
-        equal(status_of(store.s3, "key"), 503, "the status")
+        equal(status_of(store.boto, "key"), 503, "the status")
         link.heal()
         true(store.get("key") == body, "the bytes afterwards")
     answers = iter([True])
@@ -88,7 +88,7 @@ def damage_cuts_the_stream(world):
     rewrite(remote, move_alone(store, remote, "key"), flip(29 * MIB))
     received = bytearray()
     try:
-        for chunk in store.s3.get_object(Bucket="bucket", Key="key")["Body"].iter_chunks(BLOCK):
+        for chunk in store.boto.get_object(Bucket="bucket", Key="key")["Body"].iter_chunks(BLOCK):
             received += chunk
     except botocore.exceptions.BotoCoreError:
         true(len(received) < 29 * MIB and body.startswith(received), "what has arrived is correct")
@@ -125,13 +125,13 @@ def a_hanging_remote_gives_503(world):
     store.move()
     remote.link.hold(is_download)
     with ThreadPoolExecutor(100) as pool:
-        equal(set(pool.map(lambda _: status_of(store.s3, "key"), range(100))), {503}, "the statuses")
+        equal(set(pool.map(lambda _: status_of(store.boto, "key"), range(100))), {503}, "the statuses")
     # Drop the abandoned downloads. Serving them all at once could make the next read time out.
     remote.link.refuses = is_download
     remote.link.release()
     until("the abandoned downloads are dropped", lambda: not remote.link.held)
     remote.link.heal()
-    equal(status_of(store.s3, "key"), 200, "the status afterwards")
+    equal(status_of(store.boto, "key"), 200, "the status afterwards")
 
 
 def fsck_names_the_affected_objects(world):
@@ -141,20 +141,20 @@ def fsck_names_the_affected_objects(world):
         store.put(key, 20_000)
     bundles = {prefix: move_alone(store, remote, prefix) for prefix in ("missing", "short", "flipped", "index", "good")}
     before = downloads(remote)
-    equal(store.verb("fsck")["checked"]["bundles"], 5, "bundles")
+    equal(store.ask("fsck")["checked"]["bundles"], 5, "bundles")
     equal(downloads(remote), before, "downloads after a plain fsck")
     changes = {"missing": bytes, "short": lambda data: data[:30_000], "flipped": flip(100), "index": flip(-50)}
     originals = {bundles[prefix]: rewrite(remote, bundles[prefix], change) for prefix, change in changes.items()}
-    remote.s3.delete_object(Bucket="tier", Key=bundles["missing"])
-    unreadable = {key for key in keys if status_of(store.s3, key) != 200}
-    report = store.verb("fsck", status=1)
+    remote.boto.delete_object(Bucket="tier", Key=bundles["missing"])
+    unreadable = {key for key in keys if status_of(store.boto, key) != 200}
+    report = store.ask("fsck", status=1)
     equal(report["findings_by_kind"], {"bundle_missing": 1, "bundle_damaged": 1, "tiered_object_unreadable": 2}, "the findings")
     equal(named_objects(report), {key for key in unreadable if "flipped" not in key}, "the objects")
-    report = store.verb("fsck", "--read-tiers", status=1)
+    report = store.ask("fsck", "--read-tiers", status=1)
     equal(report["findings_by_kind"], {"bundle_missing": 1, "bundle_damaged": 3, "tiered_object_unreadable": 3}, "the findings")
     equal(named_objects(report), unreadable, "the objects")
     for bundle, data in originals.items():
-        remote.s3.put_object(Bucket="tier", Key=bundle, Body=data)
+        remote.boto.put_object(Bucket="tier", Key=bundle, Body=data)
     has(store.text("fsck", "--read-tiers"), "5 bundles, with their contents")
 
 
@@ -166,9 +166,9 @@ def fsck_calls_nothing_lost_that_it_cannot_see(world):
     for fault in (link.cut, lambda: link.refuse(lambda *_: True, 404, "NoSuchBucket"),
                   lambda: link.refuse(lambda _, path: "?" not in path, 403, "AccessDenied")):
         fault()
-        equal(store.verb("fsck", "--read-tiers", status=1)["findings_by_kind"], {"tier_unreachable": 1}, "the findings")
+        equal(store.ask("fsck", "--read-tiers", status=1)["findings_by_kind"], {"tier_unreachable": 1}, "the findings")
         link.heal()
-    store.verb("fsck")
+    store.ask("fsck")
 
 
 def fsck_reports_unknown_bundles_and_leaves_them(world):
@@ -177,8 +177,8 @@ def fsck_reports_unknown_bundles_and_leaves_them(world):
     folder = move_alone(store, remote, "key").rpartition("/")[0]
     keys = [f"{folder}/{number:032x}" for number in (*range(1, 1003), 1 << 127)]  # more than a page, on both sides of the real one
     with ThreadPoolExecutor(4) as pool:
-        list(pool.map(lambda key: remote.s3.put_object(Bucket="tier", Key=key), [*keys, f"{folder}/notes.txt", "a/b/other"]))
-    equal(store.verb("fsck", status=1)["findings_by_kind"], {"bundle_unknown": len(keys)}, "the findings")
+        list(pool.map(lambda key: remote.boto.put_object(Bucket="tier", Key=key), [*keys, f"{folder}/notes.txt", "a/b/other"]))
+    equal(store.ask("fsck", status=1)["findings_by_kind"], {"bundle_unknown": len(keys)}, "the findings")
     equal(remote.link.sent("DELETE"), [], "deletes")
 
 

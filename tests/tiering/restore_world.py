@@ -36,9 +36,9 @@ def is_download(method, path):
 
 
 def metric(store, name):
-    return int(re.search(rf"^{name} (\d+)$", store.up.http("/metrics")[1], re.M)[1])
+    return int(re.search(rf"^{name} (\d+)$", store.http("/metrics")[1], re.M)[1])
 
 
 def user(store, name, *flags):
-    made = store.verb("user", "create", name, *flags)
+    made = store.ask("user", "create", name, *flags)
     return client(store.port, made["access_key"], made["secret_key"])

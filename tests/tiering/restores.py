@@ -30,9 +30,9 @@ def midnight_after(days):
 def assert_listed(store, status):
     """Debian's botocore is older than RestoreStatus."""
     for query in ("", "list-type=2", "versions="):
-        asked = store.up.s3().request("GET", "/bucket", query, headers={"x-amz-optional-object-attributes": "RestoreStatus"})
+        asked = store.s3().request("GET", "/bucket", query, headers={"x-amz-optional-object-attributes": "RestoreStatus"})
         equal(asked.body.decode().partition("<RestoreStatus>")[2].partition("</RestoreStatus>")[0], status, f"listing {query}")
-        true(b"RestoreStatus" not in store.up.s3().request("GET", "/bucket", query).body, "a listing that did not ask")
+        true(b"RestoreStatus" not in store.s3().request("GET", "/bucket", query).body, "a listing that did not ask")
 
 
 def expire(s3, key, bucket="bucket"):
@@ -46,10 +46,10 @@ def await_extents(store, count):
 
 def an_archived_object_needs_a_restore(world):
     store, remote = tiered(world, "--archive")
-    s3, body = store.s3, store.put("key", MIB)
+    s3, body = store.boto, store.put("key", MIB)
     equal(restore(s3, "key"), (403, ARCHIVED), "before the move")
     store.move()
-    refusal, head = store.up.s3().get("bucket", "key"), store.up.s3().stat("bucket", "key")
+    refusal, head = store.s3().get("bucket", "key"), store.s3().stat("bucket", "key")
     equal((refusal.status, refusal.code, refusal.value("StorageClass")), (403, ARCHIVED, "COLD"), "GET")
     equal((head.status, head.headers["x-cairn-archived"], head.headers.get("x-amz-restore")), (200, "true", None), "HEAD")
     assert_listed(store, "")
@@ -79,23 +79,23 @@ def an_archived_object_needs_a_restore(world):
 
 def every_kind_of_version_is_restored(world):
     store, remote = tiered(world, "--archive")
-    fill(store.s3, "all")
+    fill(store.boto, "all")
     store.put("two-extents", 65 * MIB, "all", ServerSideEncryption="AES256")
     store.put("small-encrypted", 5000, "all", ServerSideEncryption="AES256")
-    versions = [(row["Key"], row["VersionId"]) for row in store.s3.list_object_versions(Bucket="all")["Versions"]]
+    versions = [(row["Key"], row["VersionId"]) for row in store.boto.list_object_versions(Bucket="all")["Versions"]]
     bodies = [store.get(key, "all", VersionId=version) for key, version in versions]
     store.move("all")
     for key, version in versions:
         equal(code_of(store.get, key=key, bucket="all", VersionId=version), ARCHIVED, f"{key}, whatever its other versions are")
-        equal(restore(store.s3, key, bucket="all", VersionId=version), 202, key)
+        equal(restore(store.boto, key, bucket="all", VersionId=version), 202, key)
     for key, version in versions:
-        await_restored(store.s3, key, "all", VersionId=version)
+        await_restored(store.boto, key, "all", VersionId=version)
     remote.link.cut()
     for (key, version), body in zip(versions, bodies, strict=True):
         true(store.get(key, "all", VersionId=version) == body, f"the bytes of {key}")
     equal(metric(store, "cairn_restores_failures_total"), 0, "failures")
     remote.link.heal()
-    store.verb("fsck")
+    store.ask("fsck")
 
 
 def the_aws_cli_restores(world):
@@ -113,25 +113,25 @@ def the_aws_cli_restores(world):
                              check=False)
     has(refused.stderr, ARCHIVED)
     run([*aws, "s3api", "restore-object", *named, "--restore-request", "Days=2,GlacierJobParameters={Tier=Standard}"], env)
-    await_restored(store.s3, "key")
+    await_restored(store.boto, "key")
     for key, wanted in (("key", body), ("older", older)):
         run([*aws, "s3", "cp", f"s3://bucket/{key}", key], env, cwd=world.base)
         true(pathlib.Path(world.base, key).read_bytes() == wanted, f"the download of {key}")
-    equal(restore(store.s3, "older"), 200, "an object that had the class before it became archival")
+    equal(restore(store.boto, "older"), 200, "an object that had the class before it became archival")
 
 
 def a_restore_expires_and_sends_events(world):
     store, _ = tiered(world, "--archive", options=SHORT_DAYS)
     body, hook = store.put("key", MIB), event_world.Hook()
     store.move()
-    store.verb("target", "add", "hook", "webhook", hook.url)
+    store.ask("target", "add", "hook", "webhook", hook.url)
     rule = event_world.rule("arn:cairn:sqs:us-east-1:hook:webhook", "ObjectRestore:*")
-    equal(event_world.configure(store.up.s3(), "bucket", rule).status, 200, "the rule")
+    equal(event_world.configure(store.s3(), "bucket", rule).status, 200, "the rule")
     store.text("changes", "bucket", "--reader", "index")
-    restore_and_wait(store.s3, "key", LONGEST)
-    expiry = f"{expiry_of(store.s3, 'key'):%FT%T}.000Z"
+    restore_and_wait(store.boto, "key", LONGEST)
+    expiry = f"{expiry_of(store.boto, 'key'):%FT%T}.000Z"
     await_extents(store, 1)
-    expire(store.s3, "key")
+    expire(store.boto, "key")
     equal(code_of(store.get, key="key"), ARCHIVED, "after the expiry")
     await_extents(store, 0)
 
@@ -141,10 +141,10 @@ def a_restore_expires_and_sends_events(world):
     restored = {"restoreEventData": {"lifecycleRestorationExpiryTime": expiry, "lifecycleRestoreStorageClass": "COLD"}}
     equal([record.get("glacierEventData") for record in records], [None, restored, None, None], "their data")
     equal([record["userIdentity"]["principalId"] for record in records], ["root", "s3.amazonaws.com"] * 2, "who")
-    changes = [json.loads(line) for line in store.run("changes", "bucket", "--reader", "index", "--json").stdout.splitlines()]
+    changes = [json.loads(line) for line in store.attempt("changes", "bucket", "--reader", "index", "--json").stdout.splitlines()]
     equal([(change["what"], change.get("restored_until")) for change in changes],
           [("restore-post", None), ("restored", expiry), ("restore-post", None), ("restore-expired", None)], "the change feed")
-    restore_and_wait(store.s3, "key", LONGEST)
+    restore_and_wait(store.boto, "key", LONGEST)
     true(store.get("key") == body, "a second restore")
 
 
@@ -154,17 +154,17 @@ def a_clock_jump_expires_nothing(world):
     store, _ = tiered(world, "--archive", options=SHORT_DAYS)
     store.put("key", MIB)
     store.move()
-    restore_and_wait(store.s3, "key", LONGEST)
+    restore_and_wait(store.boto, "key", LONGEST)
     store.stop()
     shift = {"LD_PRELOAD": str(library), "CLOCK_SHIFT_S": str(30 * 86400), "CLOCK_SHIFT_FILE": str(later),
              "ASAN_OPTIONS": "verify_asan_link_order=0", "CAIRN_ROOT_ACCESS_KEY": store.keys[0], "CAIRN_ROOT_SECRET_KEY": store.keys[1]}
-    store.up = world.up(store.dirs, *SHORT_DAYS, s3=f"127.0.0.1:{store.port}", env=shift)
+    world.up(store.disks, *SHORT_DAYS, s3=f"127.0.0.1:{store.port}", admin=store.admin, env=shift)
     later.touch()
     until("the jump is noticed", lambda: metric(store, "cairn_lifecycle_day_waits_seconds") > 0)
     rounds = metric(store, "cairn_job_planner_rounds_total")
     until("a whole round has passed", lambda: metric(store, "cairn_job_planner_rounds_total") > rounds + 1)
     later.unlink()
-    has(restore_header(store.s3, "key"), "expiry-date")
+    has(restore_header(store.boto, "key"), "expiry-date")
 
 
 def a_restore_survives_outages_and_crashes(world):
@@ -172,8 +172,8 @@ def a_restore_survives_outages_and_crashes(world):
     body = store.put("key", 3 * MIB)
     store.move()
     remote.link.cut()
-    equal(restore(store.s3, "key"), 202, "while the remote is down")
-    until("an attempt fails", lambda: "object_restore_failed" in store.up.log)
+    equal(restore(store.boto, "key"), 202, "while the remote is down")
+    until("an attempt fails", lambda: "object_restore_failed" in store.log)
     remote.link.corrupt(is_download)
     remote.link.cut(False)
     until("wrong bytes are noticed", lambda: metric(store, "cairn_tier_damaged_reads_total") > 0)
@@ -183,11 +183,11 @@ def a_restore_survives_outages_and_crashes(world):
     held = len(remote.link.held)
     store.start()
     until("a download hangs again", lambda: len(remote.link.held) > held)
-    equal(restore_header(store.s3, "key"), ONGOING, "so far")
-    store.up.kill()
+    equal(restore_header(store.boto, "key"), ONGOING, "so far")
+    store.kill()
     remote.link.heal()
     store.start()
-    await_restored(store.s3, "key")
+    await_restored(store.boto, "key")
     true(store.get("key") == body, "the bytes")
 
 
@@ -196,9 +196,9 @@ def a_new_leader_continues(world):
     body = store.put("key", 3 * MIB, ServerSideEncryption="AES256")
     store.move()
     remote.link.hold(is_download)
-    equal(restore(store.s3, "key"), 202, "the request")
+    equal(restore(store.boto, "key"), 202, "the request")
     until("the download has begun", lambda: remote.link.held)
-    store.cluster.tool("kill", leader_of(store.cluster)["name"])
+    store.tool("kill", leader_of(store)["name"])
     remote.link.release()
     until("it is readable", lambda: code_of(store.get, key="key") is None)
     remote.link.cut()
@@ -210,13 +210,13 @@ def a_lost_bundle_holds_up_nothing(world):
     store.put("lost", MIB)
     store.move()
     for name in remote.bundles():
-        remote.s3.delete_object(Bucket="tier", Key=name)
+        remote.boto.delete_object(Bucket="tier", Key=name)
     store.put("whole", MIB)
     store.move()
-    equal(restore(store.s3, "lost", LONGEST), 202, "the request")
-    restore_and_wait(store.s3, "whole", LONGEST)
-    until("the request is canceled after a day", lambda: "the request was canceled" in store.up.log)
-    equal(restore_header(store.s3, "lost"), "", "its state")
+    equal(restore(store.boto, "lost", LONGEST), 202, "the request")
+    restore_and_wait(store.boto, "whole", LONGEST)
+    until("the request is canceled after a day", lambda: "the request was canceled" in store.log)
+    equal(restore_header(store.boto, "lost"), "", "its state")
 
 
 def a_version_changes_during_its_restore(world):
@@ -226,15 +226,15 @@ def a_version_changes_during_its_restore(world):
         store.put(key, MIB)
     store.move()
     remote.link.hold(is_download)
-    equal([restore(store.s3, key) for key in keys], [202] * 3, "the requests")
+    equal([restore(store.boto, key) for key in keys], [202] * 3, "the requests")
     until("a download has begun", lambda: remote.link.held)
-    store.s3.delete_object(Bucket="bucket", Key="deleted")
+    store.boto.delete_object(Bucket="bucket", Key="deleted")
     body = store.put("replaced", 10)
     remote.link.release()
-    await_restored(store.s3, "kept")
-    equal((store.get("replaced"), restore_header(store.s3, "replaced")), (body, ""), "the new version")
+    await_restored(store.boto, "kept")
+    equal((store.get("replaced"), restore_header(store.boto, "replaced")), (body, ""), "the new version")
     await_extents(store, 1)
-    store.s3.delete_object(Bucket="bucket", Key="kept")
+    store.boto.delete_object(Bucket="bucket", Key="kept")
     await_extents(store, 0)
 
 
@@ -242,15 +242,15 @@ def a_snapshot_has_its_own_restores(world):
     store, remote = tiered(world, "--archive", options=SHORT_DAYS)
     body = store.put("key", MIB)
     store.move()
-    restore_and_wait(store.s3, "key", LONGEST)
-    store.verb("bucket", "snapshot", "bucket", "frozen", "--wait")
+    restore_and_wait(store.boto, "key", LONGEST)
+    store.ask("bucket", "snapshot", "bucket", "frozen", "--wait")
     equal(code_of(store.get, key="key", bucket="frozen"), ARCHIVED, "in the snapshot")
     remote.link.cut()
-    restore_and_wait(store.s3, "key", LONGEST, "frozen")  # it shares the local copy
+    restore_and_wait(store.boto, "key", LONGEST, "frozen")  # it shares the local copy
     await_extents(store, 1)
-    expire(store.s3, "key")
+    expire(store.boto, "key")
     true(store.get("key", "frozen") == body, "after the other restore has expired")
-    expire(store.s3, "key", "frozen")
+    expire(store.boto, "key", "frozen")
     await_extents(store, 0)
 
 
@@ -265,12 +265,12 @@ def a_tier_that_hangs_holds_up_no_other(world):
     store.move("bucket/a/")
     store.move("bucket/b", to="OTHER")
     remote.link.hold(is_download)
-    equal({restore(store.s3, key) for key in keys}, {202}, "the requests")
+    equal({restore(store.boto, key) for key in keys}, {202}, "the requests")
     until("a download hangs", lambda: remote.link.held)
-    restore_and_wait(store.s3, "b")
+    restore_and_wait(store.boto, "b")
     remote.link.release()
     for key in keys:
-        await_restored(store.s3, key)
+        await_restored(store.boto, key)
 
 
 def restores_leave_space_free(world):
@@ -288,15 +288,15 @@ def restores_leave_space_free(world):
     store.move("theirs")
     clones = [f"clone{number}" for number in range(60)]  # each counts in full, so that the test needs little data
     for name in clones:
-        store.verb("bucket", "clone", "bucket", name, "--wait")
-        equal(restore(store.s3, "key", bucket=name), 202, name)
+        store.ask("bucket", "clone", "bucket", name, "--wait")
+        equal(restore(store.boto, "key", bucket=name), 202, name)
     until("a restore waits", lambda: metric(store, "cairn_restores_waiting_for_space") == 1)
     until("the status says so", lambda: "restores_lack_space" in store.advice())
     restore_and_wait(tenant, "key", bucket="theirs")
-    waiting = next(name for name in reversed(clones) if restore_header(store.s3, "key", name) == ONGOING)
+    waiting = next(name for name in reversed(clones) if restore_header(store.boto, "key", name) == ONGOING)
     for name in set(clones) - {waiting}:
-        store.s3.delete_object(Bucket=name, Key="key")
-    await_restored(store.s3, "key", waiting)
+        store.boto.delete_object(Bucket=name, Key="key")
+    await_restored(store.boto, "key", waiting)
     until("nothing waits", lambda: metric(store, "cairn_restores_waiting_for_space") == 0)
 
 
@@ -308,7 +308,7 @@ def restoring_and_reading_are_separate_rights(world):
     equal([restore(s3, key) for s3 in (reader, tenant) for key in ("key", "absent")], [(403, "AccessDenied")] * 4, "without the right")
     equal([code_of(s3.get_object, Bucket="bucket", Key="key") for s3 in (reader, tenant)], [ARCHIVED, "AccessDenied"], "reads")
     grant = {"Effect": "Allow", "Principal": "*", "Action": "s3:RestoreObject", "Resource": "arn:aws:s3:::bucket/*"}
-    store.s3.put_bucket_policy(Bucket="bucket", Policy=json.dumps({"Version": "2012-10-17", "Statement": [grant]}))
+    store.boto.put_bucket_policy(Bucket="bucket", Policy=json.dumps({"Version": "2012-10-17", "Statement": [grant]}))
     equal(restore(tenant, "key"), 202, "with the right")
     await_restored(reader, "key")
     equal([code_of(s3.get_object, Bucket="bucket", Key="key") for s3 in (reader, tenant)], [None, "AccessDenied"], "reads afterwards")

@@ -86,11 +86,11 @@ class TierBucket:
         super().__init__(world, *options, name=name)
         self.link = FaultLink(self.port)
         world.cleanup.callback(self.link.heal)
-        self.s3.create_bucket(Bucket="tier")
+        self.boto.create_bucket(Bucket="tier")
 
     def bundles(self, bucket="tier"):
         """{key: size} of what the store keeps here."""
-        pages = self.s3.get_paginator("list_objects_v2").paginate(Bucket=bucket)
+        pages = self.boto.get_paginator("list_objects_v2").paginate(Bucket=bucket)
         return {row["Key"]: row["Size"] for page in pages for row in page.get("Contents", []) if not is_probe(row["Key"])}
 
 
@@ -104,28 +104,28 @@ class MinioRemote(TierBucket, Minio):
 
 class TierCommands:
     def define(self, *flags, name="COLD", remote="far", bucket="tier"):
-        return self.verb("class", "set", name, "--remote", remote, "--bucket", bucket, *flags)
+        return self.ask("class", "set", name, "--remote", remote, "--bucket", bucket, *flags)
 
     def tier(self, name="COLD"):
         """The class's row of `cairn class list`."""
-        return next(row for row in self.verb("class", "list")["classes"] if row["name"] == name)
+        return next(row for row in self.ask("class", "list")["classes"] if row["name"] == name)
 
     def move(self, source="bucket", to="COLD", status=0):
         """Moves all versions below BUCKET[/PREFIX]. Returns the job's JSON."""
-        return self.verb("batch", "change-class", f"s3://{source}", "--class", to, "--all-versions", "--wait", status=status)
+        return self.ask("batch", "change-class", f"s3://{source}", "--class", to, "--all-versions", "--wait", status=status)
 
     def put(self, key, size, bucket="bucket", **settings):
         """Stores random bytes, and returns them."""
         body = os.urandom(size)
-        self.s3.put_object(Bucket=bucket, Key=key, Body=body, **settings)
+        self.boto.put_object(Bucket=bucket, Key=key, Body=body, **settings)
         return body
 
     def get(self, key, bucket="bucket", **settings):
-        return self.s3.get_object(Bucket=bucket, Key=key, **settings)["Body"].read()
+        return self.boto.get_object(Bucket=bucket, Key=key, **settings)["Body"].read()
 
     def advice(self):
         """The problems and notices of `cairn status`, by id."""
-        status = json.loads(self.run("status", "--json").stdout)
+        status = json.loads(self.attempt("status", "--json").stdout)
         return {row["id"]: row for row in status["problems"] + status["notices"]}
 
 
@@ -141,7 +141,7 @@ def connected(world, store_type=ServerStore, remote_type=CairnRemote, options=()
     """A store with a bucket and a remote, but no class. `options` are the server's, and `settings` the remote's."""
     remote, store = remote_type(world), store_type(world, *options)
     store.connect(remote, *settings, name="far")
-    store.s3.create_bucket(Bucket="bucket")
+    store.boto.create_bucket(Bucket="bucket")
     return store, remote
 
 

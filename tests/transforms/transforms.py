@@ -35,7 +35,7 @@ from tests.harness.process import freeze
 from tests.harness.s3http import S3, md5_base64
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import PATIENCE_SECONDS, until
-from tests.quotas.quotas import text, user, verb
+from tests.quotas.quota_world import user
 from tests.server.operate import certificate
 
 MIB = 1 << 20
@@ -125,7 +125,7 @@ def end(up):
 
 def add(up, name, answer, *words):
     function = Function(answer)
-    verb(up, "transform", "add", name, function.url, *words)
+    up.ask("transform", "add", name, function.url, *words)
     return function
 
 
@@ -190,7 +190,7 @@ def the_manuals_function_serves_boto3(world):
     with subprocess.Popen([sys.executable, "-c", source, str(port)], stderr=subprocess.DEVNULL) as function:
         try:
             until("the function listens", lambda: listens(port))
-            has(text(up, "transform", "add", "redact", f"http://127.0.0.1:{port}/"), "?transform=redact")
+            has(up.output("transform", "add", "redact", f"http://127.0.0.1:{port}/"), "?transform=redact")
             for count in (0, 1, 5000, 300000):  # nothing, in its record, in copies, in stripes
                 plain.put_object(Bucket="bucket", Key="a/b", Body=b"pin 1234\n" * count, ContentType="text/plain", Metadata={"pin": "1"})
                 got = named.get_object(Bucket="bucket", Key="a/b", ChecksumMode="ENABLED")
@@ -198,7 +198,7 @@ def the_manuals_function_serves_boto3(world):
                 equal((got["ContentType"], got["Metadata"], [name for name in got if name.startswith(("ETag", "Checksum"))]),
                       ("text/plain", {}, []), "what is said of the answer")
             equal(plain.get_object(Bucket="bucket", Key="a/b")["Body"].read()[:8], b"pin 1234", "without the name")
-            has(text(up, "transform", "bind", "redact", "bucket/a/"), "bucket/a/")
+            has(up.output("transform", "bind", "redact", "bucket/a/"), "bucket/a/")
             equal(plain.get_object(Bucket="bucket", Key="a/b")["Body"].read()[:8], b"pin ####", "below the path")
             equal(error_of(plain.download_file, Bucket="bucket", Key="a/b", Filename=os.path.join(world.base, "file"))[0], 501, "in ranges")
         finally:
@@ -255,10 +255,10 @@ def what_function_and_client_are_told(world):
             403, "SignatureDoesNotMatch", "a URL that has lost the name")
     ok(s3.put("bucket", "public", b"x", {"x-amz-acl": "public-read"}))
     equal(s3.raw(s3.head("GET", "/bucket/public?transform=f", host)).body, b"x", "anonymous")
-    verb(up, "transform", "bind", "f", "bucket/key")
+    up.ask("transform", "bind", "f", "bucket/key")
     refused(s3.raw(s3.head("GET", f"{url.path}?{url.query}&transform-redact=off", host)), 400, "InvalidRequest", "a parameter that is added")
     equal(len(function.calls), calls, "calls for what was refused")
-    true("hush-hush" not in up.log + text(up, "transform", "list") + json.dumps(verb(up, "transform", "list")), "the secret is shown")
+    true("hush-hush" not in up.log + up.output("transform", "list") + json.dumps(up.ask("transform", "list")), "the secret is shown")
     end(up)
 
 
@@ -285,8 +285,8 @@ def a_bound_path_gives_no_stored_byte(world):
         answer = S3("127.0.0.1", site, "", "").raw(s3.head("GET", path, {"host": "bucket"}))
         return answer.status, answer.headers.get("x-amz-error-code") or answer.body
 
-    verb(up, "transform", "bind", "upper", "s3://bucket/in/")
-    verb(up, "transform", "bind", "same", "bucket/in/deep")
+    up.ask("transform", "bind", "upper", "s3://bucket/in/")
+    up.ask("transform", "bind", "same", "bucket/in/deep")
     equal([s3.get("bucket", key).body for key in ("in/a", "in/deep/a", "inn")], [b"STORED", b"stored", b"stored"], "by the longest path")
     equal(get(s3, "upper", "in/a").body, b"STORED", "named too")
     equal([page("/in/a"), page("/in/a?transform=same"), page("/absent")], [(200, b"STORED")] * 2 + [(403, b"STORED")], "the website")
@@ -301,17 +301,17 @@ def a_bound_path_gives_no_stored_byte(world):
     equal(page("/in/a"), (410, "Gone"), "a page that the function refuses")
     function.answer = upper
 
-    has(text(up, "transform", "remove", "upper", status=1), "unbind")
-    has(text(up, "transform", "bind", "same", "bucket/in/", status=1), "--replace")
-    has(text(up, "transform", "unbind", "same", "bucket/in/", status=1), "not bound")
-    has(text(up, "transform", "bind", "upper", "buckt/in/", status=1), "no bucket 'buckt'")
+    has(up.output("transform", "remove", "upper", status=1), "unbind")
+    has(up.output("transform", "bind", "same", "bucket/in/", status=1), "--replace")
+    has(up.output("transform", "unbind", "same", "bucket/in/", status=1), "not bound")
+    has(up.output("transform", "bind", "upper", "buckt/in/", status=1), "no bucket 'buckt'")
     end(up)
     up = world.up(world.dirs(3))
     s3 = up.s3()
     equal(s3.get("bucket", "in/a").body, b"STORED", "after a restart")
-    equal(verb(up, "transform", "unbind", "upper", "bucket/in/")["paths"], [], "paths")
-    verb(up, "transform", "remove", "upper")
-    equal([(row["name"], row["paths"]) for row in verb(up, "transform", "list")["transforms"]],
+    equal(up.ask("transform", "unbind", "upper", "bucket/in/")["paths"], [], "paths")
+    up.ask("transform", "remove", "upper")
+    equal([(row["name"], row["paths"]) for row in up.ask("transform", "list")["transforms"]],
           [("same", [{"bucket": "bucket", "prefix": "in/deep", "accounts": ["root"]}])], "what is left")
     for request in ways.values():
         ok(request())
@@ -491,16 +491,16 @@ def addresses_and_settings_are_checked(world):
     up, s3 = begin(world)
     cert, key = certificate(world, "function")
     plain, secure = add(up, "plain", upper), Function(upper, (cert, key))
-    verb(up, "transform", "add", "trusted", secure.url + "?token=hidden", f"ca-file={cert}")
-    verb(up, "transform", "add", "untrusted", secure.url)
+    up.ask("transform", "add", "trusted", secure.url + "?token=hidden", f"ca-file={cert}")
+    up.ask("transform", "add", "untrusted", secure.url)
     equal((get(s3, "trusted").body, secure.calls[0].line), (b"STORED", b"POST /f?token=hidden HTTP/1.1\r\n"), "over TLS")
     refused(get(s3, "untrusted"), 400, "LambdaInvocationFailed")
     with socket.socket() as deaf:
         deaf.bind(("127.0.0.1", 0))
-        verb(up, "transform", "add", "away", f"http://127.0.0.1:{deaf.getsockname()[1]}/")
+        up.ask("transform", "add", "away", f"http://127.0.0.1:{deaf.getsockname()[1]}/")
         answer = get(s3, "away")
     refused(answer, 400, "LambdaInvocationFailed")
-    true(b"127.0.0.1" not in answer.body and "hidden" not in text(up, "transform", "list") + up.log, "a URL is told")
+    true(b"127.0.0.1" not in answer.body and "hidden" not in up.output("transform", "list") + up.log, "a URL is told")
     for words, said in ((["a b", plain.url], "name of 1 to 64"), (["plain", plain.url], "--replace"),
                         (["t", "ftp://127.0.0.1/"], "must look like"),
                         (["t", plain.url, "timeout=5"], "no setting 'timeout'"), (["t", plain.url, "secret=whsec_!"], "base64"),
@@ -511,7 +511,7 @@ def addresses_and_settings_are_checked(world):
     end(up)
 
     up = world.up(world.dirs(3), "--forbid-targets", "127.0.0.0/8,::1")
-    verb(up, "transform", "add", "named", plain.url.replace("127.0.0.1", "localhost"))
+    up.ask("transform", "add", "named", plain.url.replace("127.0.0.1", "localhost"))
     for name in ("plain", "named"):
         refused(get(up.s3(), name), 400, "LambdaInvocationFailed", name)
     equal(plain.calls, [], "calls of a forbidden address")
