@@ -9,12 +9,13 @@ import os
 import shutil
 
 from tests.as_code.providers import EXAMPLES, WAIT_S, execute, play, tofu_install
+from tests.harness.any_store import any_store
 from tests.harness.server_world import equal, run_cases, true
 from tests.iam.iam_world import Caller, outcome, tenant
 
 
 def lake(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     admin, home = tenant(up, "acme"), world.dir("home")
     admin.s3.create_bucket(Bucket="lake")
     return admin, f"http://127.0.0.1:{up.port}", {"PATH": os.environ["PATH"], "HOME": home, "AWS_EC2_METADATA_DISABLED": "true",

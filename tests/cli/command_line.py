@@ -9,6 +9,7 @@ import signal
 import subprocess
 from pathlib import Path
 
+from tests.harness.any_store import any_store
 from tests.harness.paths import binary
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -48,7 +49,7 @@ def every_command_has_help(world):
 
 
 def other_spellings_do_the_same(world):
-    up = world.up(world.dirs(1), "--audit-file", os.path.join(world.base, "audit"))
+    up = any_store(world, "--audit-file", os.path.join(world.base, "audit"))
     equal(up.s3().make_bucket("photos").status, 200, "make bucket")
     ask(up, "--json user add ann")
     equal(ask(up, "user info ann")["name"], "ann", "info")
@@ -76,7 +77,7 @@ def other_spellings_do_the_same(world):
 
 
 def a_policy_for_another_account_warns(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     equal(up.s3().make_bucket("photos").status, 200, "make bucket")
     for name, effect, resource in (("exact", "Allow", ["arn:aws:s3:::other", "arn:aws:s3:::photos/*"]),
                                    ("pattern", "Allow", "arn:aws:s3:::pho*"), ("absent", "Allow", "arn:aws:s3:::photo/*"),

@@ -15,6 +15,7 @@ import threading
 import urllib.parse
 from pathlib import Path
 
+from tests.harness.any_store import any_store
 from tests.harness.paths import binary
 from tests.harness.server_world import ROOT, equal, has, true
 from tests.harness.waiting import PATIENCE_SECONDS
@@ -28,11 +29,11 @@ class Shell:
     """Runs commands in an empty folder, against a new server that has the bucket `box`."""
 
     def __init__(self, world, *server_options):
-        self.up = world.up(world.dirs(1), *server_options)
+        scheme = "https" if "--tls-cert" in server_options else "http"
+        self.up = any_store(world, *server_options) if scheme == "http" else world.up(world.dirs(1), *server_options)
         self.s3 = self.up.s3()
         self.home = Path(world.base, "work")
         self.home.mkdir()
-        scheme = "https" if "--tls-cert" in server_options else "http"
         self.env = world.environment({
             "CAIRN_ACCESS_KEY": self.up.access, "CAIRN_SECRET_KEY": self.up.secret,
             "CAIRN_ENDPOINT": f"{scheme}://127.0.0.1:{self.up.port}", "CAIRN_ADMIN": f"{scheme}://127.0.0.1:{self.up.admin_port}",

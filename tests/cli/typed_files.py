@@ -5,6 +5,7 @@ import os
 import shutil
 from pathlib import Path
 
+from tests.harness.any_store import any_store
 from tests.harness.s3http import md5_base64
 from tests.harness.server_world import equal, has, run_cases, true
 
@@ -57,7 +58,7 @@ def environment_files(world):
 
 
 def lists_of_keys(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3 = up.s3()
     s3.make_bucket("lists")
     keys = {"a", "b c", "x y", "x+y", "pad", "pad ", "100%", "a,b"}
@@ -101,7 +102,7 @@ def lists_of_keys(world):
 
 
 def xml_documents(world):
-    s3 = world.up(world.dirs(1)).s3()
+    s3 = any_store(world).s3()
     s3.make_bucket("first")
 
     def put(selection, days="30"):
@@ -129,7 +130,7 @@ def xml_documents(world):
 
 
 def policies(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     for change, is_stored, word in (
         ({"Resource": "arn:aws:s3::first/*"}, True, "does not have the form"),
         ({"Resource": "arn:aws:s3:::first/* "}, True, "stray blank"),

@@ -11,6 +11,7 @@ import subprocess
 import time
 import urllib.parse
 
+from tests.harness.form import Form
 from tests.harness.paths import binary
 from tests.harness.store_client import read_metric
 from tests.tenants.tenant_world import allow, deny, equal, has, link, member, outcome, run_cases, true, two_tenants, until
@@ -103,6 +104,7 @@ def passes(caller, headers):
 
 
 def conditions_see_the_client_behind_a_trusted_proxy(world):
+    world.form = Form.SERVER
     named = ("--client-address-header", "X-Forwarded-For")
     up, acme = begin(world, "--trusted-proxies", "127.0.0.1,10.0.0.0/8", *named)
     secure = member(acme, "secure", allow("*"), deny("*", Condition={"Bool": {"aws:SecureTransport": "false"}}))

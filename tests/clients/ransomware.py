@@ -13,6 +13,7 @@ from xml.etree import ElementTree
 
 from tests.cli.objects_world import digest
 from tests.clients.veeam import send
+from tests.harness.any_store import any_store
 from tests.harness.paths import binary
 from tests.harness.process import need, run
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
@@ -69,7 +70,7 @@ def misuse(s3, stored):
 def the_page_survives_its_own_key(world):
     need("restic")
     need("aws")
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     url, root, home = f"http://127.0.0.1:{up.port}", up.s3(), Path(world.dir("work"))
     Path(home, "documents").mkdir()
     for name, data in FILES.items():

@@ -13,6 +13,7 @@ from xml.etree import ElementTree
 
 from tests.cli.objects_world import Shell, digest
 from tests.cluster.cluster_world import with_cluster
+from tests.harness.any_store import any_store
 from tests.harness.process import need, run
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
@@ -93,7 +94,7 @@ def the_documents(world):
 
 
 def ranges_and_conditions(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3 = disks_reported(filled(up.s3(), "box"))
     cairn(up, "quota set bucket box --size 1MB")
     for key in (SYSTEM, CAPACITY):
@@ -117,7 +118,7 @@ def ranges_and_conditions(world):
 
 
 def a_stored_object_comes_first(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3 = disks_reported(filled(up.s3(), "box"))
     configure(s3, "/box", "versioning", VERSIONING)
     configure(s3, "/box", "lifecycle", "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>"
@@ -136,7 +137,7 @@ def a_stored_object_comes_first(world):
 
 
 def capacity_follows_quotas(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     ann, bob = filled(user(up, "ann --policy readwrite"), "box", 1000), user(up, "bob --policy readwrite --account ann")
     filled(bob, "bobs", 200)
     filled(bob, "bobs-other", 30)
@@ -177,7 +178,7 @@ def only_the_buckets_account_is_told(world):
 
 def a_migration_does_not_report_its_source(world):
     """The source is another Cairn, which has virtual objects of its own, as MinIO does."""
-    old = world.up(world.dirs(1))
+    old = any_store(world)
     disks_reported(filled(old.s3(), "box", 7000))
     up = world.up(world.dirs(1, first=2))
     cairn(up, f"remote add old http://127.0.0.1:{old.port} access-key={old.access} secret-key={old.secret} --accounts root")
@@ -207,7 +208,7 @@ def at_a_clusters_gateways(_world):
 
 def they_are_audited(world):
     audit = Path(world.base, "audit.json")
-    up = world.up(world.dirs(1), "--audit-file", str(audit))
+    up = any_store(world, "--audit-file", str(audit))
     s3 = disks_reported(filled(up.s3(), "box"))
     configure(s3, "/box", "versioning", VERSIONING)
     equal(statuses(user(up, "eve --account root")), {403}, "a user without a policy")
@@ -216,7 +217,7 @@ def they_are_audited(world):
 
 
 def plain_requests_that_veeam_needs(world):
-    s3 = world.up(world.dirs(1)).s3()
+    s3 = any_store(world).s3()
     equal(s3.request("PUT", "/box", headers={"x-amz-bucket-object-lock-enabled": "true"}).status, 200, "CreateBucket")
     soon, later = (time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() + days * 86400)) for days in (1, 10))
     for folder in ("Veeam/", "Veeam/Backup/"):

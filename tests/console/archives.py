@@ -15,6 +15,7 @@ from pathlib import Path
 
 from tests.console.api_world import Admin, run_cases
 from tests.console.console_client import Console
+from tests.harness.any_store import any_store
 from tests.harness.s3http import quote
 from tests.iam.iam_world import Caller
 from tests.tenants.tenant_world import allow, deny, equal, has, link, member, policy, root_of, true, two_tenants, unsigned, until, versioned
@@ -63,7 +64,7 @@ def await_renewal(up):
 
 
 def a_folder_comes_back_whole(world):
-    root, rng = root_of(world.up(world.dirs(1))), random.Random(1)
+    root, rng = root_of(any_store(world)), random.Random(1)
     versioned(root, "shop")
     wanted = {"été/sub/": b""}
     root.s3.put_object(Bucket="shop", Key="photos/été/sub/")
@@ -82,7 +83,7 @@ def a_folder_comes_back_whole(world):
 
 
 def names_stay_inside_the_folder(world):
-    up, rng = world.up(world.dirs(1)), random.Random(2)
+    up, rng = any_store(world), random.Random(2)
     s3 = up.s3()
     s3.make_bucket("shop")
     pieces = ["/", "/", ".", "..", "\\", " ", "a", "C:", "%2E", "%2F", "%25", "%", "\n", "\u202e"]
@@ -163,7 +164,7 @@ def large_selections_use_up_only_their_own_account(world):
 
 
 def the_outcome_is_told_to_its_sign_in(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     root = root_of(up)
     root.s3.create_bucket(Bucket="shop")
     root.s3.put_object(Bucket="shop", Key="large", Body=LARGE)
@@ -184,7 +185,7 @@ def the_outcome_is_told_to_its_sign_in(world):
 
 
 def a_listing_url_does_not_open_an_archive(world):
-    up = world.up(world.dirs(1), "--signature-v2", "on")
+    up = any_store(world, "--signature-v2", "on")
     up.s3().make_bucket("shop")
     url = root_of(up).client("s3", signature_version="s3").generate_presigned_url("list_objects", {"Bucket": "shop"})
     has(unsigned(up.port, "GET", url[url.index("/shop"):] + "&cairn-archive").body.decode(), "archive must use Signature Version 4")
@@ -261,7 +262,7 @@ def damage_is_never_hidden(world):
 
 
 def beyond_four_gibibytes(world):
-    root = root_of(world.up(world.dirs(1), "--bucket-etag", "opaque"))
+    root = root_of(any_store(world, "--bucket-etag", "opaque"))
     root.s3.create_bucket(Bucket="shop")
     part, where = bytes(32 << 20), {"Bucket": "shop", "Key": "d/huge"}
     root.s3.put_object(Bucket="shop", Key="part", Body=part)

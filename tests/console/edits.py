@@ -7,6 +7,7 @@ import hashlib
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.console.api_world import Admin, run_cases
+from tests.harness.any_store import any_store
 from tests.harness.s3http import md5_base64
 from tests.iam.iam_world import trust
 from tests.tenants.tenant_world import allow, arns, equal, has, link, outcome, policy, root_of, two_tenants, versioned
@@ -30,7 +31,7 @@ def race(save):
 
 
 def one_editor_of_a_bucket_wins(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     root, admin = root_of(up), Admin(up.admin_port, up)
     versioned(root, "shop")
     own_url = f"http://127.0.0.1:{up.port}"
@@ -106,7 +107,7 @@ def tenants_have_revisions_in_iam(world):
 
 
 def draft_rules_are_previewed(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     admin, s3 = Admin(up.admin_port, up), up.s3()
     s3.make_bucket("shop")
     for key in ("logs/a", "kept"):

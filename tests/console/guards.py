@@ -10,6 +10,7 @@ from pathlib import Path
 
 from tests.console.console_client import Console, busy_application, fetch
 from tests.console.port import BEHIND_PROXY, as_root, as_user, url_of
+from tests.harness.any_store import any_store
 from tests.harness.s3http import S3
 from tests.harness.server_world import equal, has, run_cases, true, until
 from tests.iam.federation_world import Slapd, lake, ldap, web
@@ -39,7 +40,7 @@ def list_from(up, address, access, secret):
 
 def every_protocol_records_a_wrong_secret(world):
     audit = Path(world.base, "audit.json")
-    up = world.up(world.dirs(1), "--audit-file", str(audit))
+    up = any_store(world, "--audit-file", str(audit))
     wrong = Caller(up.port, {"AccessKeyId": up.access, "SecretAccessKey": "wrong"})
     attempts = [("s3", lambda: outcome(wrong.s3.list_buckets)), ("iam", lambda: outcome(wrong.iam.list_users)),
                 ("sts", lambda: outcome(wrong.sts.get_caller_identity)), ("kms", lambda: outcome(wrong.client("kms").list_keys)),
@@ -86,7 +87,7 @@ def guessing_is_slowed_but_the_user_gets_in(world):
 
 
 def a_flood_is_refused_and_logged_in_bounds(world):
-    up = world.up(world.dirs(1), *BEHIND_PROXY)
+    up = any_store(world, *BEHIND_PROXY)
     with ThreadPoolExecutor(64) as pool:
         flood = [pool.submit(list_from, up, "192.0.2.66", up.access, f"guess{number}") for number in range(600)]
         equal(list_from(up, "192.0.2.1", up.access, up.secret).status, 200, "the rightful user during the flood")
@@ -116,7 +117,7 @@ def a_flood_locks_nobody_out_at_its_own_address(world):
 
 
 def slowing_can_be_turned_off(world):
-    up = world.up(world.dirs(1), "--slow-failed-sign-ins", "off")
+    up = any_store(world, "--slow-failed-sign-ins", "off")
     for _ in range(3 * FREE_FAILURES):
         up.s3(up.access, "wrong").request("GET", "/")
     equal((failures(up), delayed(up)), (3 * FREE_FAILURES, 0))
@@ -138,7 +139,7 @@ def ldap_passwords_are_guarded_under_any_spelling(world):
 
 
 def the_console_queues_for_a_rate_and_signs_out_despite_it(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     keys = verb(up, "account", "create", "acme")
     verb(up, "rate", "set", "account", "acme", "--requests", "2")
     with busy_application(up.s3(keys["access_key"], keys["secret_key"])):

@@ -14,6 +14,8 @@ import botocore.auth
 from tests.cluster.cluster_world import with_cluster
 from tests.console.console_client import ROOT, Console, fetch
 from tests.console.port import as_root, as_user, url_of
+from tests.harness.any_store import any_store
+from tests.harness.form import Form
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.iam.federation_world import lake
 from tests.iam.iam_world import allow, policy, verb
@@ -55,7 +57,7 @@ def each_link_is_listed_and_revoked_alone(world):
 
 
 def a_link_never_opens_a_later_bucket(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3, keys = up.s3(), verb(up, "account", "create", "acme")
     tenant = up.s3(keys["access_key"], keys["secret_key"])
     s3.make_bucket("lake")
@@ -82,6 +84,7 @@ def share_days_later(world, days):
 
 
 def a_full_list_refuses_and_expired_lists_go(world):
+    world.form = Form.SERVER
     up, _ = lake(world)
     users = [as_user(up, f"user{number}", allow("s3:*")) for number in range(2)]
     kept = share(users[1], "bob/a", DurationSeconds=604800)["url"]

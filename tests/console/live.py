@@ -14,6 +14,7 @@ from pathlib import Path
 
 from tests.cluster.cluster_world import BINARY, with_cluster
 from tests.console.api_world import Admin, run_cases
+from tests.harness.any_store import any_store
 from tests.harness.process import freeze
 from tests.tenants.tenant_world import allow, equal, has, policy, until, user
 
@@ -65,7 +66,7 @@ def views_of_a_server(world):
 
 
 def bytes_count_during_a_transfer(world):
-    up, half = world.up(world.dirs(1)), bytes(32 << 20)
+    up, half = any_store(world), bytes(32 << 20)
     admin, s3 = Admin(up.admin_port, up), up.s3()
     s3.make_bucket("shop")
     connection = http.client.HTTPConnection("127.0.0.1", up.port, timeout=120)
@@ -97,7 +98,7 @@ def a_search_crosses_pieces_and_rotations(world):
     Path(f"{path}.3.gz").write_bytes(gzip.compress(b"{}"))
     Path(f"{path}.2").write_text("".join(lines[:200]) + '{"kind":"lost","count":4}\n{"kind":')
     path.write_text("".join(lines[200:]))
-    up = world.up(world.dirs(1), "--audit-file", str(path))
+    up = any_store(world, "--audit-file", str(path))
     admin = Admin(up.admin_port, up)
     equal([page["records"] for page in answered_pages(admin, key="none")], [[]] * 8, "bounded pages")
     equal([len(page["records"]) for page in answered_pages(admin, since="2026-01-20", limit=500)], [100], "older records are not read")

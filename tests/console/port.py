@@ -20,6 +20,8 @@ import botocore.auth
 from tests.caching.proxies import Nginx
 from tests.cluster.cluster_world import with_cluster
 from tests.console.console_client import ROOT, Console, fetch
+from tests.harness.any_store import any_store
+from tests.harness.form import Form
 from tests.harness.ports import free_ports
 from tests.harness.server_world import equal, has, run_cases, true, until
 from tests.iam.federation_world import PEOPLE, Slapd, lake, policy_make, readable, written
@@ -34,7 +36,7 @@ FROM_OFFICE = {"X-Forwarded-For": "192.0.2.7", "X-Forwarded-Proto": "https"}
 
 
 def url_of(up):
-    return re.search(r"web console\s+(\S+)", up.out).group(1) + "/"
+    return up.console_url
 
 
 def as_root(up, url=None, tls=None):
@@ -56,7 +58,7 @@ def link(console, key, **params):
 
 def a_session_reaches_every_api(world):
     audit = Path(world.base, "audit.json")
-    up = world.up(world.dirs(1), "--audit-file", str(audit))
+    up = any_store(world, "--audit-file", str(audit))
     page = fetch(url_of(up))
     has(page.headers["Content-Security-Policy"], ["default-src 'none'; script-src 'self';", f"frame-src 'self' http://127.0.0.1:{up.port};"])
     script = url_of(up) + re.search(r'src="([^"]+)"', page.body.decode()).group(1)
@@ -86,7 +88,7 @@ def a_session_reaches_every_api(world):
 
 
 def objects_never_become_documents(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3, root, api = up.s3(), as_root(up), url_of(up) + "api/s3?"
     s3.request("PUT", "/open", headers={"x-amz-acl": "public-read-write"})
     s3.put("open", "page", b"<p>", {"content-type": "text/html", "cache-control": "public, max-age=60", "x-amz-acl": "public-read"})
@@ -141,6 +143,7 @@ def a_session_has_the_rights_of_its_key(world):
 
 
 def renewals_end_after_twelve_hours_and_links_go_on(world):
+    world.form = Form.SERVER
     up, _ = lake(world)
     first = session = as_root(up)
     short, long = (link(first, "ann/a", DurationSeconds=seconds) for seconds in (7200, 86400))
@@ -234,7 +237,7 @@ def openid_attempt(up, **changes):
 
 
 def openid_checks_the_code_the_secret_and_the_nonce(world):
-    up, issuer = world.up(world.dirs(1)), MockIssuer()
+    up, issuer = any_store(world), MockIssuer()
     verb(up, "idp", "add", "company", "oidc", issuer.url, f"client-id={CLIENT}", "policy=readwrite")
     equal(Console(url_of(up)).call("ListProviders")["providers"], [], "an issuer for programs")
     verb(up, "idp", "set", "company", f"console-client={CLIENT}")
@@ -272,7 +275,7 @@ def federated_keys_follow_groups_and_revocations(world):
 
 
 def own_keys_obey_the_conditions_of_iam(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     frozen = {"StringEquals": {"aws:ResourceTag/keys": "frozen", "aws:ResourceAccount": "000000000000"}}
     analyst = as_user(up, "analyst", allow("iam:*AccessKey*"), allow("iam:*AccessKey*", Effect="Deny", Condition=frozen))
     key = analyst.call("CreateOwnKey")
@@ -300,7 +303,7 @@ def a_role_belongs_to_the_federated_key_that_assumed_it(world):
 
 
 def another_site_can_revoke_federated_keys(world):
-    primary, standby = world.up(world.dirs(1)), world.up(world.dirs(1, first=2))
+    primary, standby = any_store(world), world.up(world.dirs(1, first=2))
     for number in range(20):  # The primary's revision gets ahead of the standby's.
         policy_make(primary, "changing", allow("s3:*", f"arn:aws:s3:::bucket{number}"))
     mirrored = Console(url_of(standby), federated_key(primary))
@@ -375,7 +378,7 @@ def the_nginx_example_works(world):
 
 
 def sessions_work_at_a_standby(world):
-    primary, standby = world.up(world.dirs(1)), world.up(world.dirs(1, first=2))
+    primary, standby = any_store(world), world.up(world.dirs(1, first=2))
     keys = verb(primary, "user", "create", "analyst", "--policy", "readwrite")
     verb(primary, "remote", "add", "far", f"http://127.0.0.1:{standby.port}", f"access-key={standby.access}",
          f"secret-key={standby.secret}")

@@ -13,6 +13,8 @@ import subprocess
 
 from tests.cluster.cluster_world import Cluster
 from tests.encryption.kms_world import complaint, file_of, get, kms_of, lake, metric, put, raw
+from tests.harness.any_store import any_store
+from tests.harness.form import Form
 from tests.harness.process import freeze
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -162,6 +164,7 @@ def policies_decide_each_use(world):
 
 
 def a_key_is_destroyed_by_a_guarded_clock(world):
+    world.form = Form.SERVER
     up, root = lake(world)
     for name in ("doomed", "kept"):
         verb(up, "kms", "key", "create", name)
@@ -216,6 +219,7 @@ def far_and_near(world, *options):
 
 
 def another_cairn_is_a_key_service(world):
+    world.form = Form.SERVER
     far, up, root, words, keys = far_and_near(world)
     equal(verb(up, "kms", "service", "test", "far")["keys"], [{"remote_key": "alias/outer", "error": None}], "its test")
     has(verb(up, "kms", "key", "create", "--service", "far", "--remote-key", "alias/typo", code=1), "NotFoundException")
@@ -355,7 +359,7 @@ resource "aws_kms_alias" "state" {
 
 def opentofu_makes_a_key(world):
     from tests.as_code.providers import execute, tofu_install
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     boss, folder = tenant(up, "acme"), world.dir("tofu")
     program = tofu_install(folder)
     os.rename(file_of(world, TOFU), os.path.join(folder, "main.tf"))

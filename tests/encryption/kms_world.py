@@ -10,6 +10,7 @@ import botocore.awsrequest
 import botocore.credentials
 import botocore.exceptions
 
+from tests.harness.any_store import any_store
 from tests.harness.server_world import true
 from tests.iam.iam_world import root_of
 
@@ -55,8 +56,8 @@ def get(who, name):
     return complaint(read)
 
 
-def lake(world, *options, first=1):
-    up = world.up(world.dirs(1, first), *options)
+def lake(world, *options):
+    up = any_store(world, *options)
     root = root_of(up)
     root.s3.create_bucket(Bucket="lake")
     return up, root

@@ -12,6 +12,8 @@ import zlib
 
 from tests.encryption.sse_world import (MIB, PLAIN, PROXIED, S3_MODE, SSE, UNIT, Upload, b64, bytes_of, copy, customer, customer_mode,
                                         default_put, document_put, files_with, key_create, kms_modes, ok, refused, told, update)
+from tests.harness.any_store import any_store
+from tests.harness.form import Form
 from tests.harness.server_world import equal, run_cases, true
 from tests.harness.waiting import until
 
@@ -20,7 +22,7 @@ MINE, OTHER = customer_mode("mine"), customer_mode("other")
 
 
 def begin(world, count, *options):
-    up = world.up(world.dirs(count), *PROXIED, *options)
+    up = any_store(world, *PROXIED, *options, disks=count)
     s3 = up.s3()
     ok(s3.make_bucket("bucket"), "make bucket")
     return up, s3
@@ -66,6 +68,7 @@ def answers_name_the_mode(world):
 
 
 def bad_input_is_refused(world):
+    world.form = Form.SERVER
     up, s3 = begin(world, 1)
     ok(s3.put("bucket", "mine", b"secret", MINE.write), "put")
     ok(s3.put("bucket", "plain", b"open"), "put")
@@ -124,6 +127,7 @@ def bad_input_is_refused(world):
 
 
 def defaults_act(world):
+    world.form = Form.SERVER
     up, s3 = begin(world, 1)
     arn = key_create(up)
     kms, with_bucket_key, dsse = kms_modes(arn)
@@ -163,6 +167,7 @@ def defaults_act(world):
 
 def nothing_stands_in_clear(world):
     """Bytes, headers, metadata, checksums, tags and the customer's key are in no file; those of a plain object are found so."""
+    world.form = Form.SERVER
     up, s3 = begin(world, 3)
     secrets = {}
     for number, mode in enumerate((PLAIN, S3_MODE, MINE, *kms_modes(key_create(up)))):
@@ -221,6 +226,7 @@ def segment_bytes(world):
 
 def no_data_moves(world):
     """From mode to mode and bucket to bucket; each copy opens by its own key when all before it are gone."""
+    world.form = Form.SERVER
     up, s3 = begin(world, 3)
     ok(s3.make_bucket("other"), "make bucket")
     first, second = key_create(up), key_create(up)
@@ -273,6 +279,7 @@ def an_update_has_its_limits(world):
 
 def every_size_class_survives(world):
     """Packed, whole copies, one stripe, many, two extents, a stream of unknown length: with two of six disks gone, then repaired."""
+    world.form = Form.SERVER
     dirs = world.dirs(6)
     up, s3 = begin(world, 6)
     sizes = [3000] * 100 + [UNIT, UNIT + 1, 2 * UNIT, 500000, 8 * UNIT, 3 * MIB, EXTENT + 1]

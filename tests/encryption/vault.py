@@ -14,6 +14,7 @@ import urllib.request
 
 from tests.encryption.kms_world import file_of, get, lake, metric, put
 from tests.harness.conda import programs
+from tests.harness.form import Form
 from tests.harness.ports import free_port
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -123,6 +124,7 @@ def cache_ends(up):
 
 
 def sealed_and_gone(world):
+    world.form = Form.SERVER
     with Vault(world) as vault:
         token = vault.token()
         up, root = with_key(world, vault, f"token={token}")

@@ -18,6 +18,8 @@ import time
 
 from tests.cluster.cluster_world import with_cluster
 from tests.events.event_world import Hook, configure, key_of, records_of, rule, through_faults
+from tests.harness.any_store import any_store
+from tests.harness.form import Form
 from tests.harness.s3http import md5_base64
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -34,7 +36,7 @@ def ok(answer):
 
 
 def begin(world, hook, *settings, options=(), rules=None):
-    up = world.up(world.dirs(3), *options)
+    up = any_store(world, *options, disks=3)
     arn = up.ask("target", "add", "hook", "webhook", hook.url, *settings)["arn"]
     s3 = up.s3()
     ok(s3.make_bucket("bucket"))
@@ -166,6 +168,7 @@ def configurations_are_checked(world):
 
 def rules_are_those_of_the_changes_time(world):
     """Also across a restart, and where the bucket is gone before the target comes."""
+    world.form = Form.SERVER
     hook = Hook(up=False)
     up, s3, arn = begin(world, hook)
     for name, prefix in (("as", "a"), ("bs", "b")):
@@ -187,6 +190,7 @@ def rules_are_those_of_the_changes_time(world):
 
 
 def signed_and_as_cloudevents(world):
+    world.form = Form.SERVER
     hook, key = Hook(), os.urandom(24)
     path = os.path.join(world.base, "secret")
     with open(path, "wb") as file:
@@ -285,6 +289,7 @@ def a_refused_event_holds_up_its_bucket_alone(world):
 
 
 def forbidden_ranges_get_nothing(world):
+    world.form = Form.SERVER
     hook = Hook()
     hook.url = hook.url.replace("127.0.0.1", "localhost")
     has(world.cairn("server", "--forbid-targets", "10.0.0.0/33", world.dir("d1")).stderr, "not a list of address ranges")
@@ -300,7 +305,7 @@ def forbidden_ranges_get_nothing(world):
 def a_function_is_tried_three_times(world):
     """Against a mock of Lambda's Invoke; AWS's emulator is in run_brokers.py."""
     function = Hook(lambda _, message: (200, {"x-amz-function-error": "Unhandled"} if key_of(message["Records"][0]) == "bad" else {}))
-    up = world.up(world.dirs(3))
+    up = any_store(world, disks=3)
     arn = up.ask("target", "add", "f", "lambda", function.url.removesuffix("/hook"), "function=thumbs", "access-key=AK",
                "secret-key=SK")["arn"]
     s3 = up.s3()

@@ -11,6 +11,7 @@ import os
 from tests.cluster.cluster_world import with_cluster
 from tests.events.brokers import BROKERS, Amqp, Kafka, Mqtt, Nats, Postgresql
 from tests.events.event_world import Hook, configure, key_of, records_of, rule, through_faults
+from tests.harness.any_store import any_store
 from tests.harness.conda import programs
 from tests.harness.ports import free_port
 from tests.harness.server_world import equal, has, run_cases
@@ -21,7 +22,7 @@ WRITES = int(os.environ.get("CAIRN_WRITES", "10000"))
 
 def alone(kind, world):
     """Settings that work, those that say why they don't, and a broker that goes and comes under an open link."""
-    broker, up = kind(world.base), world.up(world.dirs(3))
+    broker, up = kind(world.base), any_store(world, disks=3)
     s3 = up.s3()
     try:
         broker.start()
@@ -51,7 +52,7 @@ def waiting(up):
 
 def refuses_one(kind, world):
     """A message that is too large holds up only what is behind it in its bucket, and skip drops no other."""
-    broker, up = kind(world.base), world.up(world.dirs(1))
+    broker, up = kind(world.base), any_store(world)
     s3, large = up.s3(), "ä" * 500
     try:
         broker.limit(2500)
@@ -77,7 +78,7 @@ def refuses_one(kind, world):
 
 
 def kafka_compacted(world):
-    broker, up = Kafka(world.base), world.up(world.dirs(1))
+    broker, up = Kafka(world.base), any_store(world)
     s3 = up.s3()
     try:
         broker.append("server.properties", "log.cleanup.policy=compact")
@@ -92,7 +93,7 @@ def kafka_compacted(world):
 
 
 def postgresql_locked(world):
-    broker, up = Postgresql(world.base), world.up(world.dirs(1))
+    broker, up = Postgresql(world.base), any_store(world)
     try:
         broker.append("data/postgresql.conf", "max_prepared_transactions = 1")
         broker.limit(2500)
@@ -106,7 +107,7 @@ def postgresql_locked(world):
 
 
 def ca_file_needs_tls(world):
-    up, port = world.up(world.dirs(1)), free_port()
+    up, port = any_store(world), free_port()
     for kind, *settings in (["kafka"], ["amqp"], ["mqtt"], ["postgresql", "sslmode=disable"]):
         has(up.output("target", "add", "a", kind, f"{kind}://127.0.0.1:{port}/x", "ca-file=/ca.pem", *settings, status=1),
             "ca-file needs TLS")
@@ -134,7 +135,7 @@ def kafka_scram(world):
 
 def kafka_audit(world):
     broker = Kafka(world.base)
-    up = world.up(world.dirs(3), "--audit-target", "siem")
+    up = any_store(world, "--audit-target", "siem", disks=3)
     try:
         up.ask("target", "add", "siem", *broker.words)
         s3 = up.s3()

@@ -15,6 +15,6 @@ def new_store(form=None, disks=6, **options):
     return Roles(**options)
 
 
-def any_store(world, *args, disks=1, **options):
+def any_store(world, *args, form=None, disks=1, **options):
     """A new, running store that ends with the world. `args` are options of `cairn server`."""
-    return new_store(disks=disks, args=args, world=world, **options).start()
+    return new_store(form or world.form, disks=disks, args=args, world=world, **options).start()

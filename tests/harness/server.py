@@ -22,13 +22,19 @@ class Server(Store):
     def __init__(self, disks=6, args=(), wrap=(), name="server", **options):
         super().__init__(name, args, **options)
         if isinstance(disks, int):
-            prefix = "disk" if self.owns_world else f"data/{self.name}-"
-            disks = [os.path.join(self.base, f"{prefix}{number}") for number in range(1, disks + 1)]
+            disks = self.default_disks(disks)
         self.disks = [os.path.abspath(disk) for disk in disks]
         for disk in self.disks:
             os.makedirs(disk, exist_ok=True)
         self.wrap, self.process, self.start_seconds = list(wrap), None, START_SECONDS
         self.log_path, self.log_start = os.path.join(self.base, f"{self.name}.log"), 0
+
+    def default_disks(self, count):
+        if self.owns_world:
+            return [os.path.join(self.base, f"disk{number}") for number in range(1, count + 1)]
+        if self.name == "server":  # This is the world's first, so a case can start it again with world.up(world.dirs(count)).
+            return self.world.dirs(count)
+        return [self.world.dir(f"{self.name}/d{number}") for number in range(1, count + 1)]
 
     @property
     def log(self):
@@ -72,24 +78,24 @@ class Server(Store):
         if self.process is not None and self.process.returncode is None:
             kill_group(self.process)
 
-    def terminate(self):
+    def send_signal(self, number):
         if not self.wrap:
-            self.process.terminate()
+            self.process.send_signal(number)
             return
         children = subprocess.run(["pgrep", "-P", str(self.process.pid)], capture_output=True, text=True, check=False).stdout
         for pid in children.split():  # The wrapper's only child is the server.
-            os.kill(int(pid), signal.SIGTERM)
+            os.kill(int(pid), number)
 
-    def stop(self):
+    def stop(self, number=signal.SIGTERM):
         if self.process is None:
             return 0
         if not self.missing():
-            self.terminate()
+            self.send_signal(number)
         try:
             return self.process.wait(STOP_SECONDS)
         except subprocess.TimeoutExpired:
             self.kill()
-            raise ServerFailed(f"the server did not end within {STOP_SECONDS} s of SIGTERM:\n{self.log_tail()}") from None
+            raise ServerFailed(f"the server did not end within {STOP_SECONDS} s of the signal:\n{self.log_tail()}") from None
 
     def restart(self):
         self.disks.reverse()  # Their order must not matter.

@@ -91,6 +91,10 @@ class Up(StoreClient):
         with open(self.err_path, errors="replace") as f:
             return f.read()
 
+    @property
+    def console_url(self):
+        return re.search(r"web console\s+(\S+)", self.out).group(1) + "/"
+
     def wait(self):
         until(lambda: f"the server is ready: {self.log[-2000:]}", lambda: "  access key" in self.out or self.process.poll() is not None,
               pause_seconds=0.02)
@@ -130,6 +134,7 @@ class World:
         os.chmod(self.base, 0o755)
         self.running, self.count, self.keys = [], 0, (None, None)
         self.cleanup, self.names = contextlib.ExitStack(), collections.Counter()
+        self.form = None  # A case that depends on one form sets it, for the helpers that call any_store().
 
     def unique_name(self, name):
         self.names[name] += 1

@@ -20,6 +20,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
 from tests.cluster.cluster_world import with_cluster
+from tests.harness.form import Form
 from tests.harness.paths import binary
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -181,7 +182,8 @@ def issuers_change_keys_and_misbehave(world):
                              (lambda handler: handler.say({"issuer": "https://else.test", "jwks_uri": issuer.url}), "identifies itself"),
                              (lambda handler: handler.say({"issuer": issuer.url, "jwks_uri": issuer.url}), "no key for signatures"),
                              (lambda handler: handler.say(b"", 302, Location="https://" + issuer.name), "another scheme"),
-                             (lambda handler: handler.say({"issuer": issuer.url, "jwks_uri": "file://" + up.out_path}), "another scheme")):
+                             (lambda handler: handler.say({"issuer": issuer.url, "jwks_uri": "file://" + up.log_paths()[0]}),
+                              "another scheme")):
         issuer.misbehave = misbehave
         has(verb(up, "idp", "test", "mock", code=1), [words])
     issuer.misbehave = drip
@@ -251,6 +253,7 @@ def people_of_a_directory_log_in(world):
 
 
 def certificates_become_keys(world):
+    world.form = Form.SERVER
     authority, stranger = Certificate(world, "authority"), Certificate(world, "authority")
     up, _ = lake(world)
     verb(up, "idp", "add", "machines", "certificate", f"ca=@{authority.file}")

@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from tests.harness import debian
+from tests.harness.any_store import any_store
 from tests.harness.ports import free_ports
 from tests.harness.waiting import until
 from tests.iam.iam_world import Caller, allow, outcome, policy, root_of, verb
@@ -37,7 +38,7 @@ def policy_make(up, name, *statements):
 
 def lake(world):
     """A server with the objects KEYS, and the policies `anns` and `bobs` that let read one each."""
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     root = root_of(up)
     root.s3.create_bucket(Bucket="lake")
     for key in KEYS:

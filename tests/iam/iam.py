@@ -7,6 +7,7 @@ import json
 import os
 import re
 
+from tests.harness.any_store import any_store
 from tests.harness.server_world import equal, run_cases, true
 from tests.harness.waiting import until
 from tests.iam.iam_world import ROOT_ACCOUNT, Caller, account_of, allow, member, outcome, policy, root_of, tags, tenant, trust, user, verb
@@ -17,7 +18,7 @@ NOTHING = policy(allow("s3:GetObject", "arn:aws:s3:::nowhere/*"))
 
 
 def acme(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     return up, tenant(up, "acme")
 
 

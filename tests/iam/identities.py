@@ -12,6 +12,7 @@ import re
 import time
 
 from tests.cluster.cluster_world import with_cluster
+from tests.harness.any_store import any_store
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -92,7 +93,7 @@ def users_are_made_and_shown(world):
 
 
 def keys_come_and_go(world):
-    up = world.up(world.dirs(3))
+    up = any_store(world, disks=3)
     secret_path = os.path.join(world.base, "secret")
     ann = ask(up, "user", "create", "ann", "--policy", "readwrite")
     with open(secret_path, "w", encoding="utf-8") as file:
@@ -133,7 +134,7 @@ def keys_come_and_go(world):
 
 
 def policies_and_groups_decide(world):
-    up = world.up(world.dirs(3))
+    up = any_store(world, disks=3)
     path = os.path.join(world.base, "policy.json")
     ann = client(up, ask(up, "user", "create", "ann"))
     equal(ann.make_bucket("anns-bucket").code, "AccessDenied", "a user without a policy")
@@ -172,7 +173,7 @@ def policies_and_groups_decide(world):
 
 def simulations_agree_with_requests(world):
     """`cairn policy simulate` says what the S3 port does, and which statement is why."""
-    up = world.up(world.dirs(3))
+    up = any_store(world, disks=3)
     owner = client(up, ask(up, "user", "create", "owner", "--policy", "readwrite"))
     guest = client(up, ask(up, "user", "create", "guest", "--policy", "readonly"))
     equal(owner.make_bucket("shared").status, 200, "make bucket")
@@ -226,7 +227,7 @@ def rights(s3s, buckets):
 
 def nobody_raises_his_own_rights(world):
     """The admin port is root's; and whatever a user sends, he may do afterwards what he could before."""
-    up = world.up(world.dirs(3))
+    up = any_store(world, disks=3)
     owner = client(up, ask(up, "user", "create", "owner", "--policy", "readwrite"))
     reader = client(up, ask(up, "user", "create", "reader", "--account", "owner", "--policy", "readonly"))
     stranger = client(up, ask(up, "user", "create", "stranger", "--policy", "consoleAdmin"))

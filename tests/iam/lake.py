@@ -7,8 +7,8 @@ import json
 import os
 import subprocess
 
-from tests.harness import iceberg
-from tests.harness import conda  # isort: skip
+from tests.harness import conda, iceberg  # isort: skip
+from tests.harness.any_store import any_store
 from tests.harness.process import need
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.iam.iam_world import ROOT_ACCOUNT, allow, policy, root_of
@@ -18,7 +18,7 @@ WRITE_S = 900
 
 
 def writes(world, client, programs, classes=""):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     root = root_of(up)
     root.s3.create_bucket(Bucket="lake")
     trust = policy({"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": ROOT_ACCOUNT}})

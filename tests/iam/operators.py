@@ -10,6 +10,7 @@ import subprocess
 import time
 
 from tests.cluster.cluster_world import Cluster
+from tests.harness.any_store import any_store
 from tests.harness.conda import programs
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
@@ -36,7 +37,7 @@ def refusal(up, who, *words):
 
 
 def an_operator_may_what_his_policies_name(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     pat = user(up, "pat", "--account", "root", "--policy", "cairn/OnCall")
     equal([refusal(up, pat, *words) for words in (["status"], ["user", "list"], ["scrub", "start"])], [""] * 3, "on call")
     has(refusal(up, pat, "user", "create", "eve"), "user/pat may not cairn:IdentityWrite")
@@ -71,7 +72,7 @@ def an_operator_may_what_his_policies_name(world):
 
 
 def roles_accounts_and_revocations(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     root_of(up).s3.create_bucket(Bucket="lake")
     ann = user(up, "ann", "--account", "root")
     role = verb(up, "role", "create", "etl", "--trust-user", "ann", "--policy", "readwrite", "--max-session", "2h")
@@ -122,7 +123,7 @@ def roles_accounts_and_revocations(world):
 
 
 def the_report_names_the_statement(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3 = root_of(up).s3
     s3.create_bucket(Bucket="lake")
     s3.delete_public_access_block(Bucket="lake")
@@ -174,7 +175,7 @@ def idle_keys_are_found(world):
 
 def service_accounts_with_mc(world):
     program = os.path.join(programs("minio-client"), "mc")
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     root = root_of(up)
     root.s3.create_bucket(Bucket="lake")
     ann, bob = (user(up, name, "--account", "root", "--policy", "readwrite") for name in ("ann", "bob"))

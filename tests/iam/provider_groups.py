@@ -5,6 +5,7 @@ import os
 import uuid
 from unittest import mock
 
+from tests.harness.form import Form
 from tests.harness.past_program import program_of
 from tests.harness.server_world import equal, run_cases
 from tests.iam.federation import issuer_add, refused
@@ -95,6 +96,7 @@ def names_compare_as_in_the_directory(world):
 
 
 def every_spelling_of_the_release_applies(world):
+    world.form = Form.SERVER
     with Slapd(world, [f"dn: cn=Ärzte Süd,{GROUPS}\nobjectClass: groupOfNames\nmember: cn=Bob,{PEOPLE}"]) as slapd:
         with mock.patch.dict(os.environ, {"CAIRN_BINARY": program_of("34b47c5")}):
             up, _ = lake(world)

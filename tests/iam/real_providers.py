@@ -15,6 +15,7 @@ import urllib.request
 
 from tests.harness import process
 from tests.harness.conda import programs
+from tests.harness.form import Form
 from tests.harness.paths import binary
 from tests.harness.ports import free_ports
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
@@ -111,6 +112,7 @@ def people_of_keycloak_log_in(world):
 
 
 def a_service_account_of_kubernetes_gets_keys(world):
+    world.form = Form.SERVER
     up, root = lake(world)
     with ControlPlane() as plane:
         def token(account, *audiences):

@@ -7,6 +7,7 @@ import json
 import time
 
 from tests.cluster.cluster_world import with_cluster
+from tests.harness.any_store import any_store
 from tests.harness.server_world import equal, run_cases, true
 from tests.iam.iam_world import Caller, account_of, allow, member, outcome, policy, root_of, tags, tenant, trust
 
@@ -17,7 +18,7 @@ READER = allow("s3:GetObject", OBJECTS + "*")
 
 
 def lake(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     admin = tenant(up, "acme")
     admin.s3.create_bucket(Bucket="lake")
     for key in ("mine/a", "theirs/a"):

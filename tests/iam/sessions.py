@@ -9,6 +9,8 @@ import string
 import urllib.error
 import urllib.request
 
+from tests.harness.any_store import any_store
+from tests.harness.form import Form
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
 
@@ -16,7 +18,7 @@ FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 
 
 def team(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     root = root_of(up)
     root.s3.create_bucket(Bucket="lake")
     for key in ("mine/a", "theirs/a"):
@@ -95,6 +97,7 @@ def the_account_in_a_bucket_policy_is_not_every_session(world):
 
 
 def tokens_are_not_forged(world):
+    world.form = Form.SERVER
     up, root, ann = team(world)
     one, other = (ann.sts.get_session_token()["Credentials"] for _ in range(2))
     token = one["SessionToken"]

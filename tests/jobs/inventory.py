@@ -16,6 +16,8 @@ import signal
 import time
 
 from tests.cluster.cluster_world import await_checks, await_idle_job_worker, with_cluster
+from tests.harness.any_store import any_store
+from tests.harness.form import Form
 from tests.harness.inventories import (FIELDS, ODD_KEYS, configuration, configure, csv_rows, delivered, document_put, every_kind,
                                        rows_wanted, same_rows)
 from tests.harness.past_program import program_of
@@ -29,7 +31,7 @@ UUID = "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"
 
 
 def started(world, *options, buckets=("bucket", "reports")):
-    up = world.up(world.dirs(1), *options)
+    up = any_store(world, *options)
     for bucket in buckets:
         equal(up.s3().make_bucket(bucket).status, 200, "make bucket")
     return up, up.s3()
@@ -144,6 +146,7 @@ def rights_are_asked_at_each_run(world):
 
 def asleep_after_an_upgrade(world):
     """Nobody has asked where those may write that an earlier release stored: each one sleeps until it is put again."""
+    world.form = Form.SERVER
     dirs = world.dirs(1)
     analytics = b"<AnalyticsConfiguration><Id>a</Id><StorageClassAnalysis/></AnalyticsConfiguration>"
     with program(program_of(FIRST_RELEASE)):

@@ -14,6 +14,7 @@ import time
 import urllib.parse
 
 from tests.cluster.cluster_world import await_idle_job_worker, leader_of, pattern, with_cluster
+from tests.harness.any_store import any_store
 from tests.harness.s3http import S3, md5_base64
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -80,7 +81,7 @@ def moment():
 
 def delete_and_tag(world):
     """Of a prefix, over several pages; a dry run first; the report names every object once; locks win."""
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3 = up.s3()
     equal((s3.make_bucket("bucket").status, s3.make_bucket("reports").status), (200, 200), "make bucket")
     names = [f"tmp/{number:04}" for number in range(2 * PAGE + 1)]
@@ -116,7 +117,7 @@ def delete_and_tag(world):
 
 def lists(world):
     """As a spreadsheet saves one; with versions; keys as they are. One that is wrong anywhere changes nothing."""
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3 = up.s3()
     versioned(s3, "bucket")
     many = [f"many/{number:04}" for number in range(5 * PAGE + 1)]
@@ -202,7 +203,7 @@ def copy_rename_and_clone(world):
 
 def undo_and_the_past(world):
     """Written over, deleted, made, and deleted before: all as it was; undo is undone; a clone of that moment."""
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3 = up.s3()
     versioned(s3, "bucket")
     for key in ("p/changed", "p/deleted", "p/same", "p/gone", "p/often", "q"):
@@ -313,7 +314,7 @@ def with_a_write_meanwhile(up, write, *words):
 
 def beside_clients(world):
     """What they write while a job runs stays; a key that they write over and over is in each snapshot."""
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3 = up.s3()
     equal((s3.make_bucket("bucket").status, s3.make_bucket("other").status), (200, 200), "make bucket")
     names = [f"{number:02}" for number in range(21)]
@@ -343,7 +344,7 @@ def beside_clients(world):
 
 def a_pass_that_waits(world):
     """Its delete markers are no older than they are: else the versions below them would go too early."""
-    up = world.up(world.dirs(1), *DAY)
+    up = any_store(world, *DAY)
     s3 = up.s3()
     versioned(s3, "bucket")
     fill(up.s3, "bucket", [f"{number:02}" for number in range(20)])
@@ -359,7 +360,7 @@ def a_pass_that_waits(world):
 
 
 def refusals(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3 = up.s3()
     equal((s3.make_bucket("bucket").status, s3.make_bucket("other").status), (200, 200), "make bucket")
     versioned(s3, "kept")

@@ -15,6 +15,7 @@ import time
 from unittest import mock
 
 from tests.cluster.cluster_world import await_checks, await_idle_job_worker, leader_of, pattern, voters_of, with_cluster
+from tests.harness.any_store import any_store
 from tests.harness.past_program import program_of
 from tests.harness.s3http import S3, md5_base64
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
@@ -79,7 +80,7 @@ def removed(up, bucket):
 
 def objects_uploads_and_counters(world):
     """By prefix, tag and size; nothing a day early; the bucket's counters fall with them."""
-    up = world.up(world.dirs(1), *DAY)
+    up = any_store(world, *DAY)
     s3 = up.s3()
     equal(s3.make_bucket("bucket").status, 200, "make bucket")
     began = time.time()
@@ -109,7 +110,7 @@ def objects_uploads_and_counters(world):
 
 def versions_markers_and_locks(world):
     """The current one gets a marker, older ones go but for the newest, then the marker; what is held stays, whatever the rules say."""
-    up = world.up(world.dirs(1), *DAY)
+    up = any_store(world, *DAY)
     s3 = up.s3()
     versioned(s3, "bucket")
     versioned(s3, "locked", {"x-amz-bucket-object-lock-enabled": "true"})
@@ -177,7 +178,7 @@ def transitions(world):
 
 def clients_change_their_mind(world):
     """While a pass removes what is tagged, others are tagged anew, and the rules of another bucket change: what got its 200 is there."""
-    up = world.up(world.dirs(1), *DAY)
+    up = any_store(world, *DAY)
     s3 = up.s3()
     equal((s3.make_bucket("bucket").status, s3.make_bucket("other").status), (200, 200), "make bucket")
     tagged = {"x-amz-tagging": "keep=no"}
@@ -414,7 +415,7 @@ def objects(cluster):
 
 def preview_says_what_goes(world):
     """More than a page of versions, an upload, a lock; with --json and without; and what is wrong with a question."""
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3 = up.s3()
     versioned(s3, "bucket", {"x-amz-bucket-object-lock-enabled": "true"})
     for number in range(1005):

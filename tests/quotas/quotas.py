@@ -15,6 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.cluster.cluster_world import clean, pattern, with_cluster
 from tests.harness import latency
+from tests.harness.any_store import any_store
 from tests.harness.s3http import S3
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -77,7 +78,7 @@ def the_verbs(world):
 
 
 def lists_have_pages(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     admin = {"host": "127.0.0.1", "port": up.admin_port, "access": up.access, "secret": up.secret}
     bob, names = user(up, "bob", "--account", "root"), [f"many-{i:04}" for i in range(1010)]
 
@@ -98,7 +99,7 @@ def lists_have_pages(world):
 
 
 def accounts_and_users(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     root, ann, bob = up.s3(), user(up, "Ann"), user(up, "bob", "--account", "root")
     helper = user(up, "helper", "--account", "ann")
     for s3, bucket, size in ((ann, "ann-1", 100), (ann, "ann-old", 20), (helper, "ann-helper", 3),
@@ -137,7 +138,7 @@ def accounts_and_users(world):
 
 
 def soft_limits_warn(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     ann = user(up, "ann")
     filled(ann, "bucket", 100)
     up.ask("quota", "set", "account", "ann", "--soft-size", "100", "--size", "8MiB")
@@ -200,7 +201,7 @@ def names_are_not_for_everybody(world):
 
 
 def a_stop_lets_slowed_transfers_end(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     filled(up.s3(), "bucket", MIB)
     up.ask("rate", "set", "account", "root", "--bytes-in", "1KiB", "--bytes-out", "1KiB")
     with latency.limit("a new rate at a gateway", 5):

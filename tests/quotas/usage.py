@@ -12,6 +12,7 @@ import os
 import subprocess
 import time
 
+from tests.harness.any_store import any_store
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.jobs.jobs import ask
@@ -94,7 +95,7 @@ def over_time(world):
 
 def accounts_and_prefixes(world):
     """Nobody asks while they are counted: the planner does it."""
-    up = world.up(world.dirs(1), "--lifecycle-day", "2s")
+    up = any_store(world, "--lifecycle-day", "2s")
     s3 = up.s3()
     user = ask(up, "user", "create", "ann", "--policy", "readwrite")
     ask(up, "user", "create", "bob", "--account", "ann")
@@ -127,7 +128,7 @@ def accounts_and_prefixes(world):
 
 def in_pages(world):
     """More buckets than one question, one command and one answer have."""
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     s3 = up.s3()
     wanted = {f"bucket-{number:04}": (number, 1) for number in range(1010)}
     for name, (size, _) in wanted.items():

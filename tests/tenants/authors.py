@@ -3,6 +3,7 @@
 
     tests/tenants/authors.py [CASE...]
 """
+from tests.harness.form import Form
 from tests.iam.iam_world import tenant, trust
 from tests.replication.replica_world import Partner
 from tests.replication.replication import manifest
@@ -218,6 +219,7 @@ def a_job_pauses_when_its_operator_is_deleted(world):
 
 
 def rules_of_the_release_go_on(world):
+    world.form = Form.SERVER
     with with_release():
         up, acme, beta, far = with_remote(world)
         replicate(member(acme, "blind", allow("s3:PutReplicationConfiguration")))

@@ -14,6 +14,7 @@ import statistics
 import sys
 import time
 
+from tests.harness.form import Form
 from tests.harness.server_world import World
 from tests.tenants.gate import BODY_BYTES, COSTLY, LONG_KEY
 from tests.tenants.tenant_world import allow, deny, equal, link, member, open_bucket, outcome, policy, true, two_tenants, until
@@ -138,6 +139,7 @@ def peak_resident_mib(up):
 
 def readers(world):
     """Downloads whose clients never read. CAIRN_BINARY names another program to compare with."""
+    world.form = Form.SERVER
     count = connections_allowed(CONNECTIONS // 2)
     up, acme, _ = two_tenants(world)
     open_bucket(acme, "bucket", "s3:GetObject")
@@ -151,6 +153,7 @@ def readers(world):
 
 
 def memory(world):
+    world.form = Form.SERVER
     count = connections_allowed(CONNECTIONS)
     up, _, _ = two_tenants(world)
     head = f"POST / HTTP/1.1\r\nHost: h\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: {BODY_BYTES}\r\n\r\n"

@@ -11,8 +11,9 @@ import pathlib
 import select
 import socket
 
+from tests.harness.form import Form
 from tests.harness.query_api import query
-from tests.tenants.tenant_world import (Caller, S3, account_of, allow, deny, equal, has, link, member, outcome, policy, read, refusal,
+from tests.tenants.tenant_world import (S3, Caller, account_of, allow, deny, equal, has, link, member, outcome, policy, read, refusal,
                                         run_cases, true, two_tenants, until, verb)
 
 BODY_BYTES = 128 << 10
@@ -98,6 +99,7 @@ def all_policies_of_a_request_share_one_budget(world):
 
 def costly_decisions_are_those_of_cheap_ones(world):
     """With a long key, the same policies are evaluated on a worker thread."""
+    world.form = Form.SERVER
     up, acme, beta = two_tenants(world)
     acme.s3.create_bucket(Bucket="bucket")
     acme.s3.put_bucket_policy(Bucket="bucket", Policy=policy(

@@ -5,6 +5,8 @@ import os
 import re
 from unittest import mock
 
+from tests.harness.any_store import any_store
+from tests.harness.form import Form
 from tests.harness.past_program import program_of
 from tests.tenants.tenant_world import (S3, account_of, allow, equal, file_of, has, outcome, policy, refusal, run_cases, two_tenants, until,
                                         user, verb)
@@ -49,6 +51,7 @@ def lists_read_only_the_callers_records(world):
 
 
 def keys_of_the_release_are_indexed(world):
+    world.form = Form.SERVER
     with mock.patch.dict(os.environ, {"CAIRN_BINARY": program_of("34b47c5")}):
         up, acme, beta = two_tenants(world)
         acme_ids, beta_ids = make_keys(acme, 20), make_keys(beta, 2)
@@ -91,7 +94,7 @@ def retiring_a_key_counts_its_locked_versions(world):
 
 
 def a_count_that_fails_does_not_stop_the_change(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     key = verb(up, "kms", "key", "create")["id"]
     writer = user(up, "writer", "--account", "root")
     verb(up, "policy", "put", "own", file_of(world, policy(allow("cairn:KmsWrite"))), "--user", "writer")

@@ -3,6 +3,7 @@
 
     tests/tenants/limits.py [CASE...]
 """
+from tests.harness.form import Form
 from tests.replication.replica_world import Partner
 from tests.tenants.tenant_world import (allow, arns, equal, has, link, outcome, policy, refusal, root_of, run_cases, two_tenants, until,
                                         upgraded, verb, versioned, with_release)
@@ -107,6 +108,7 @@ def readers_belong_to_who_made_them(world):
 
 
 def accounts_of_the_release_have_no_limits(world):
+    world.form = Form.SERVER
     with with_release():
         up, acme, beta = two_tenants(world)
         versioned(acme, "bucket")
@@ -150,6 +152,7 @@ def parts_count_until_their_upload_ends(world):
 
 
 def limits_reach_a_standby_once_it_is_upgraded(world):
+    world.form = Form.SERVER
     up, acme, _ = two_tenants(world)
     with with_release():
         far = Partner(world, "far")

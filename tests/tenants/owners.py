@@ -4,6 +4,7 @@
     tests/tenants/owners.py [CASE...]
 """
 from tests.events.event_world import Hook, key_of
+from tests.harness.form import Form
 from tests.harness.inventories import configure
 from tests.iam.iam_world import tenant, trust
 from tests.tenants.tenant_world import (allow, arns, deny, equal, has, link, outcome, policy, read, refusal, root_of, run_cases,
@@ -68,6 +69,7 @@ def a_target_serves_its_accounts(world):
 
 
 def a_removed_target_leaves_no_reader(world):
+    world.form = Form.SERVER
     up, acme, beta = two_tenants(world)
     verb(up, "target", "add", "hook", "webhook", Hook().url)
     for caller, bucket in ((acme, "bucket"), (beta, "betas")):
@@ -201,6 +203,7 @@ def an_inventory_does_not_follow_its_destinations_name(world):
 
 
 def bindings_of_the_release_get_owners(world):
+    world.form = Form.SERVER
     with with_release():
         up, acme, beta = two_tenants(world)
         filled(acme)

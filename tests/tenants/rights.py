@@ -6,6 +6,7 @@
 import os
 import re
 
+from tests.harness.form import Form
 from tests.harness.s3http import EMPTY
 from tests.tenants.tenant_world import (ROOT, Broken, Caller, account_of, allow, arns, deny, equal, file_of, has, link, member, open_bucket,
                                         outcome, policy, read, root_of, run_cases, true, two_tenants, unsigned, until, user, verb,
@@ -154,6 +155,7 @@ def partial_wildcards_allow_only_actions_of_aws(world):
 
 
 def policies_of_the_release_keep_their_meaning(world):
+    world.form = Form.SERVER
     with with_release():
         up, acme, _ = two_tenants(world)
         nobody, lister = member(acme, "nobody"), member(acme, "lister", allow("s3:List*"))

@@ -6,7 +6,6 @@
 import hashlib
 import itertools
 import json
-import re
 
 from tests.cluster.cluster_world import with_cluster
 from tests.console.console_client import FORM, Console
@@ -21,7 +20,7 @@ ALL_USERS = "uri=http://acs.amazonaws.com/groups/global/"
 
 
 def console_of(up, caller):
-    url = re.search(r"web console\s+(\S+)", up.out).group(1) + "/"
+    url = up.console_url
     return Console(url, {"access_key": caller.access, "secret_key": caller.secret}).session()
 
 

@@ -5,6 +5,7 @@ from unittest import mock
 
 import botocore.exceptions
 
+from tests.harness.any_store import any_store
 from tests.harness.past_program import program_of
 from tests.harness.s3http import S3, Broken
 from tests.harness.server_world import ROOT, equal, has, run_cases as run_named_cases, true
@@ -21,7 +22,7 @@ def run_cases(suite, cases):
 
 
 def two_tenants(world, *options):
-    up = world.up(world.dirs(1), *options)
+    up = any_store(world, *options)
     return up, tenant(up, "acme"), tenant(up, "beta")
 
 

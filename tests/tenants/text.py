@@ -9,6 +9,7 @@ import subprocess
 import urllib.parse
 
 from tests.cli.objects_world import serve
+from tests.harness.any_store import any_store
 from tests.harness.paths import binary
 from tests.tenants.tenant_world import (account_of, allow, arns, equal, file_of, has, member, policy, run_cases, true, two_tenants, until,
                                         user, verb)
@@ -202,7 +203,7 @@ def csv_cells_are_not_formulas(world):
 
 
 def usage_names_are_not_formulas(world):
-    up = world.up(world.dirs(1))
+    up = any_store(world)
     owner = user(up, "=1+1", "--policy", "aws/AdministratorAccess")
     owner.s3.create_bucket(Bucket="lake")
     owner.s3.put_object(Bucket="lake", Key="k", Body=b"x")

@@ -62,6 +62,8 @@ def a_named_form_is_kept(world):
     os.environ[VARIABLE] = "cluster"
     try:
         equal([new_store(form, world=world).form for form in (None, *Form)], [Form.CLUSTER, *Form], "the forms")
+        world.form = Form.SERVER
+        equal(any_store(world).form, Form.SERVER, "the form that a case has named")
     finally:
         del os.environ[VARIABLE]
         os.environ.update({} if before is None else {VARIABLE: before})
