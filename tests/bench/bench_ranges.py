@@ -14,6 +14,7 @@ import time
 from pathlib import Path
 
 from tests.harness.page_cache import evict
+from tests.harness.preload import preloaded
 from tests.harness.server import Server
 from tests.recovery.stores import TESTS, World
 
@@ -47,7 +48,7 @@ def main() -> None:
     if len(sys.argv) < 3 or sys.argv[1] not in ("real", "mock"):
         sys.exit(__doc__)
     with World() as world, contextlib.ExitStack() as stack:
-        environment = world.preload(TESTS / "bench" / "hard_disks.c") if sys.argv[1] == "mock" else {}
+        environment = preloaded(world.base, TESTS / "bench" / "hard_disks.c") if sys.argv[1] == "mock" else {}
         servers = []
         for number, program in enumerate(sys.argv[2:]):
             os.environ["CAIRN_BINARY"] = program

@@ -17,6 +17,7 @@ import subprocess
 import time
 
 from tests.bench import document
+from tests.harness import preload
 from tests.harness.paths import binary
 from tests.harness.server import Server
 
@@ -43,10 +44,8 @@ class SlowDisk:
     """Environment of a server, one of whose directories can be made slow."""
 
     def __init__(self, folder):
-        self.library, self.file = os.path.join(folder, "slow_disk.so"), os.path.join(folder, "slow")
-        subprocess.run(["cc", "-std=c11", "-D_GNU_SOURCE", "-shared", "-fPIC", "-O2", "-o", self.library,
-                        os.path.join(ROOT, "tests", "durability", "slow_disk.c")], check=True)
-        self.env = {"LD_PRELOAD": self.library, "CAIRN_SLOW_FILE": self.file}
+        self.file = os.path.join(folder, "slow")
+        self.env = preload.slow_disk(folder, self.file)
 
     def set(self, folder, ms):
         with open(f"{self.file}.new", "w", encoding="utf-8") as f:

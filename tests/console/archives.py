@@ -9,13 +9,13 @@ import os
 import random
 import re
 import socket
-import subprocess
 import zipfile
 from pathlib import Path
 
 from tests.console.api_world import Admin, run_cases
 from tests.console.console_client import Console
 from tests.harness.any_store import any_store
+from tests.harness.preload import shifted_clock
 from tests.harness.s3http import quote
 from tests.iam.iam_world import Caller
 from tests.tenants.tenant_world import allow, deny, equal, has, link, member, policy, root_of, true, two_tenants, unsigned, until, versioned
@@ -210,11 +210,9 @@ def changes_during_a_download(world):
 
 
 def a_download_lasts_as_long_as_its_sign_in(world):
-    library, later = Path(world.base, "clock_shift.so"), Path(world.base, "later")
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, TESTS / "chaos/clock_shift.c"], check=True)
+    later = Path(world.base, "later")
     for hours in (2, 13):
-        up = world.up([world.dir(f"after{hours}")],
-                      env={"LD_PRELOAD": str(library), "CLOCK_SHIFT_S": str(hours * 3600), "CLOCK_SHIFT_FILE": str(later)})
+        up = world.up([world.dir(f"after{hours}")], env=shifted_clock(world.base, hours * 3600, later))
         root = root_of(up)
         root.s3.create_bucket(Bucket="shop")
         for key, body in (("a", LARGE), ("b", b"b")):

@@ -12,10 +12,11 @@ from unittest import mock
 import botocore.auth
 
 from tests.cluster.cluster_world import with_cluster
-from tests.console.console_client import ROOT, Console, fetch
+from tests.console.console_client import Console, fetch
 from tests.console.port import as_root, as_user, url_of
 from tests.harness.any_store import any_store
 from tests.harness.form import Form
+from tests.harness.preload import shifted_clock
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.iam.federation_world import lake
 from tests.iam.iam_world import allow, policy, verb
@@ -74,9 +75,8 @@ def a_link_never_opens_a_later_bucket(world):
 
 
 def share_days_later(world, days):
-    library, seconds = f"{world.base}/clock_shift.so", days * 86400
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, ROOT / "tests/chaos/clock_shift.c"], check=True)
-    up = world.up(world.dirs(1), env={"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(seconds), "ASAN_OPTIONS": "verify_asan_link_order=0"})
+    seconds = days * 86400
+    up = world.up(world.dirs(1), env=shifted_clock(world.base, seconds))
     with mock.patch.object(botocore.auth, "SIGV4_TIMESTAMP", time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() + seconds))):
         root = as_root(up)
         root.call("RevokeShareLink", LinkId=share(root, "ann/a")["id"])

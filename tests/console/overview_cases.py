@@ -4,10 +4,11 @@ import csv
 import datetime
 import json
 import re
-import subprocess
 
-from tests.console.console_world import ROOT, equal, expect, run_cases, true, until
+from tests.console.console_world import equal, expect, run_cases, true, until
+from tests.harness.preload import shifted_clock
 from tests.harness.s3http import S3
+from tests.harness.server_world import World
 
 MIB = 1 << 20
 BUCKETS = ("backups", "photos", "warehouse", "logs", "models", "website", "invoices")
@@ -73,10 +74,8 @@ def a_grown_server_is_upgraded_and_its_space_is_drawn(world):
 
 def store_with_history(world, hours_ago):
     """Runs the server with its clock set back by each of these hours, and adds an object to every bucket each time."""
-    library = ROOT / "build" / "console_clock_shift.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, ROOT / "tests/chaos/clock_shift.c"], check=True)
-    store = world.server(disks=3, args=["--cost-per-gib-month", "730"],
-                         env={"LD_PRELOAD": str(library), "CLOCK_SHIFT_S": str(-3600 * hours_ago[0])})
+    folder = world.cleanup.enter_context(World()).base
+    store = world.server(disks=3, args=["--cost-per-gib-month", "730"], env=shifted_clock(folder, -3600 * hours_ago[0]))
     for hours, next_hours in zip(hours_ago, [*hours_ago[1:], 0], strict=True):
         when = datetime.datetime.now(datetime.UTC) - datetime.timedelta(hours=hours)
         store.ask("lifecycle", "confirm-day")

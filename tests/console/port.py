@@ -10,7 +10,6 @@ import re
 import secrets
 import socket
 import ssl
-import subprocess
 import time
 from pathlib import Path
 from unittest import mock
@@ -23,6 +22,7 @@ from tests.console.console_client import ROOT, Console, fetch
 from tests.harness.any_store import any_store
 from tests.harness.form import Form
 from tests.harness.ports import free_ports
+from tests.harness.preload import shifted_clock
 from tests.harness.server_world import equal, has, run_cases, true, until
 from tests.iam.federation_world import PEOPLE, Slapd, lake, policy_make, readable, written
 from tests.iam.iam_world import Caller, allow, outcome, policy, trust, verb
@@ -147,11 +147,9 @@ def renewals_end_after_twelve_hours_and_links_go_on(world):
     up, _ = lake(world)
     first = session = as_root(up)
     short, long = (link(first, "ann/a", DurationSeconds=seconds) for seconds in (7200, 86400))
-    library = f"{world.base}/clock_shift.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, ROOT / "tests/chaos/clock_shift.c"], check=True)
     for minutes in range(50, 751, 50):
         up.stop()
-        later = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(minutes * 60), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+        later = shifted_clock(world.base, minutes * 60)
         up = world.up(world.dirs(1), env=later)
         stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() + minutes * 60))
         first.url = session.url = url_of(up)

@@ -5,13 +5,13 @@
 """
 import json
 import re
-import subprocess
 import time
 from pathlib import Path
 
 from tests.caching.proxies import Nginx
-from tests.console.console_world import LAN_HOST, ROOT, equal, expect, run_cases, true, until
+from tests.console.console_world import LAN_HOST, equal, expect, run_cases, true, until
 from tests.harness import server_world
+from tests.harness.preload import shifted_clock
 from tests.iam.federation_world import PEOPLE, Slapd
 from tests.iam.mock_issuer import CLIENT, MockIssuer
 
@@ -154,9 +154,7 @@ def openid_refuses_a_foreign_answer_and_reports_a_refusal(world):
 
 
 def restart_two_hours_later(store):
-    library = f"{store.base}/clock_shift.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, ROOT / "tests/chaos/clock_shift.c"], check=True)
-    store.extra_env = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": "7200", "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    store.extra_env = shifted_clock(store.base, 7200)
     store.restart()
 
 

@@ -9,14 +9,14 @@ import concurrent.futures
 import json
 import os
 import signal
-import subprocess
 
 from tests.cluster.cluster_world import Cluster
 from tests.encryption.kms_world import complaint, file_of, get, kms_of, lake, metric, put, raw
 from tests.harness.any_store import any_store
 from tests.harness.form import Form
+from tests.harness.preload import shifted_clock
 from tests.harness.process import freeze
-from tests.harness.server_world import ROOT, equal, has, run_cases, true
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, member, outcome, policy, root_of, tenant, user, verb
 
@@ -183,9 +183,7 @@ def a_key_is_destroyed_by_a_guarded_clock(world):
     verb(up, "kms", "key", "show", "kept", "--days", "7", code=2)
     up.stop(signal.SIGKILL)
 
-    library = os.path.join(world.base, "clock_shift.so")
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, os.path.join(ROOT, "tests", "chaos", "clock_shift.c")], check=True)
-    later = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(91 * DAY_S), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    later = shifted_clock(world.base, 91 * DAY_S)
 
     def keys():
         return sorted((row["aliases"], row["state"], row["versions"]) for row in up.cli("kms", "key", "list", env=later)[1]["keys"])

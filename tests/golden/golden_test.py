@@ -19,6 +19,7 @@ from tests.golden.features import DOCUMENTS, document, feature_buckets, features
 from tests.golden.sets import HERE, S3, Set, addresses, binary, cairn, equal, ids_of, local_cluster, pattern, quote, true
 from tests.harness import s3http, scratch
 from tests.harness.counter import Counter, choose
+from tests.harness.preload import shifted_clock
 from tests.harness.server import Server
 from tests.harness.waiting import until
 
@@ -240,10 +241,7 @@ def two_days_after(golden):
     now = datetime.datetime.now(datetime.UTC)
     ahead = datetime.datetime.fromisoformat(golden.manifest["made"] + "T12:00:00Z") + datetime.timedelta(days=2) - now
     with Folder() as folder:
-        library = os.path.join(folder, "clock_shift.so")
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, os.path.join(HERE, "..", "chaos", "clock_shift.c")], check=True)
-        shifted = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(int(ahead.total_seconds())),
-                   "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+        shifted = shifted_clock(folder, int(ahead.total_seconds()))
         with mock.patch.dict(os.environ, shifted), mock.patch.object(s3http, "CLOCK_AHEAD", ahead):
             yield
 

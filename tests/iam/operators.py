@@ -12,6 +12,7 @@ import time
 from tests.cluster.cluster_world import Cluster
 from tests.harness.any_store import any_store
 from tests.harness.conda import programs
+from tests.harness.preload import shifted_clock
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -164,9 +165,7 @@ def idle_keys_are_found(world):
     equal(verb(up, "key", "show", gone.access)["last_used"], None, "its time went with the key")
     equal(verb(up, "access", "report")["noted_long_enough"], False, "on the first day")
     equal(up.stop(), 0, "exit status")
-    library = os.path.join(world.base, "clock_shift.so")
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, os.path.join(ROOT, "tests", "chaos", "clock_shift.c")], check=True)
-    later = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(91 * DAY_S), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    later = shifted_clock(world.base, 91 * DAY_S)
     up = world.up(dirs, env=later)
     equal(up.cli("status", env={**later, **keys_of(busy)})[0], 0, "a use after 91 days")
     until("only the idle ones", lambda: [row["name"] for row in up.cli("access", "report", env=later)[1]["unused"]] == [gone.access, idle.access])

@@ -10,15 +10,15 @@ import datetime
 import json
 import os
 import re
-import subprocess
 import time
 from unittest import mock
 
 from tests.cluster.cluster_world import await_checks, await_idle_job_worker, leader_of, pattern, voters_of, with_cluster
 from tests.harness.any_store import any_store
 from tests.harness.past_program import program_of
+from tests.harness.preload import shifted_clock
 from tests.harness.s3http import S3, md5_base64
-from tests.harness.server_world import ROOT, equal, has, run_cases, true
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.store_client import read_metric
 from tests.harness.waiting import NotReached, until
 
@@ -252,13 +252,6 @@ def killed_meanwhile(world):
     equal(up.stop(), 0, "end")
 
 
-def clock_ahead(world, seconds):
-    """The environment of a process whose clock is so."""
-    shift = os.path.join(world.base, "clock_shift.so")
-    subprocess.run(["cc", "-shared", "-fPIC", "-O2", "-o", shift, os.path.join(ROOT, "tests", "chaos", "clock_shift.c")], check=True)
-    return {"LD_PRELOAD": shift, "CLOCK_SHIFT_S": str(seconds)}
-
-
 def the_clock_is_a_year_ahead(world):
     """Nothing goes, and `status` says why; when somebody says that the clock is right, the rules go by it."""
     dirs = world.dirs(1)
@@ -270,7 +263,7 @@ def the_clock_is_a_year_ahead(world):
     until("the day is known", lambda: up.cli("bucket", "show", "bucket")[1]["lifecycle_rules"]["pass_ended"])
     equal(up.stop(), 0, "end")
 
-    ahead = clock_ahead(world, YEAR_S)  # the command as well: it signs with the time
+    ahead = shifted_clock(world.base, YEAR_S)  # the command as well: it signs with the time
     up = world.up(dirs, env=ahead)
 
     def ask(*words, json_wanted=True):
@@ -299,7 +292,7 @@ def program(path):
 
 
 def voters_agree_on_the_day(world):
-    with_cluster(lambda cluster: agreed(cluster, clock_ahead(world, 5 * 86400)), nodes=3, disks=1, gateways=1, voters=3)
+    with_cluster(lambda cluster: agreed(cluster, shifted_clock(world.base, 5 * 86400)), nodes=3, disks=1, gateways=1, voters=3)
 
 
 def agreed(cluster, ahead):

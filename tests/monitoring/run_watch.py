@@ -25,10 +25,11 @@ from tests.harness import past_program
 from tests.harness.cluster_store import Machines
 from tests.harness.paths import binary
 from tests.harness.ports import free_port
+from tests.harness.preload import shifted_clock
 from tests.harness.s3http import S3
 from tests.harness.server_world import NeedsPrivilege, equal, has, run_cases, true
 from tests.harness.waiting import until
-from tests.jobs.lifecycle import clock_ahead, expires, rule as lifecycle_rule, rules_put
+from tests.jobs.lifecycle import expires, rule as lifecycle_rule, rules_put
 from tests.monitoring.logs import deletion, document, log_to
 from tests.monitoring.watch_world import WAIT_S, Prometheus, alert_names, dashboards, filled, read, write, written
 from tests.replication import replica_world
@@ -240,7 +241,7 @@ def certificates_are_short(world):
 def the_authority_is_old(world):
     data, listen, admin_address = os.path.join(world.base, "voter"), f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
     subprocess.run([binary(), "cluster", "init", "--data", data, "--listen", listen], capture_output=True, check=True,
-                   env={**os.environ, **clock_ahead(world, -3550 * 86400)})
+                   env={**os.environ, **shifted_clock(world.base, -3550 * 86400)})
     with subprocess.Popen([binary(), "metadata", "--data", data, "--listen", listen, "--admin-listen", admin_address]) as voter:
         try:
             with Prometheus(world, main=[admin_address]) as prometheus:
@@ -432,7 +433,7 @@ def the_clock_jumps(world):
     up.ask("lifecycle", "start", "bucket")
     until("the day is known", lambda: up.ask("bucket", "show", "bucket")["lifecycle_rules"]["pass_ended"])
     equal(up.stop(), 0, "stop")
-    up = world.up(world.dirs(1), env=clock_ahead(world, 30 * 86400))
+    up = world.up(world.dirs(1), env=shifted_clock(world.base, 30 * 86400))
     with Prometheus(world, main=admin(up)) as prometheus:
         prometheus.fires("CairnLifecycleWaits")
 

@@ -8,7 +8,8 @@ import signal
 import subprocess
 
 from tests.harness.counter import NeedsPrivilege
-from tests.harness.server_world import ROOT, equal, has, open_files, run_cases, true
+from tests.harness.preload import slow_disk
+from tests.harness.server_world import equal, has, open_files, run_cases, true
 from tests.harness.tls_server import TlsServer
 from tests.harness.waiting import until
 
@@ -89,11 +90,8 @@ def a_forced_test_leaves_the_last_room_of_one_disk_alone(world):
 
 def a_slow_disk_is_named(world):
     """The disk is a mock: a preloaded library delays the syncs of one directory."""
-    library, delay, dirs = os.path.join(world.base, "slow_disk.so"), os.path.join(world.base, "delay"), world.dirs(3)
-    subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", library, os.path.join(ROOT, "tests", "durability", "slow_disk.c")],
-                   check=True)
-    up = world.up(dirs, env={"LD_PRELOAD": library, "CAIRN_SLOW_FILE": delay, "CAIRN_SLOW_SYNCS": "1",
-                             "ASAN_OPTIONS": "verify_asan_link_order=0"})
+    delay, dirs = os.path.join(world.base, "delay"), world.dirs(3)
+    up = world.up(dirs, env=slow_disk(world.base, delay, syncs=True))
     slow = os.path.realpath(dirs[1])
     with open(delay, "w", encoding="utf-8") as file:
         file.write(f"2000 {slow}\n")

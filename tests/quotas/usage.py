@@ -8,12 +8,11 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 import csv
 import datetime
 import io
-import os
-import subprocess
 import time
 
 from tests.harness.any_store import any_store
-from tests.harness.server_world import ROOT, equal, has, run_cases, true
+from tests.harness.preload import shifted_clock
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.jobs.jobs import ask
 from tests.jobs.lifecycle import versioned
@@ -31,13 +30,10 @@ class Shifted:
     """A server and its commands, at ten past an hour that is so many ahead. Clients of S3 sign with that time, too."""
 
     def __init__(self, world, hours, *options):
-        library = os.path.join(world.base, "clock_shift.so")
-        if not os.path.exists(library):
-            subprocess.run(["cc", "-shared", "-fPIC", "-O2", "-o", library, os.path.join(ROOT, "tests", "chaos", "clock_shift.c")],
-                           check=True)
+        if not hasattr(world, "first_hour"):
             world.first_hour = int(time.time()) // HOUR_S + 1
         self.now = (world.first_hour + hours) * HOUR_S + 600
-        self.env = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(self.now - int(time.time()))}
+        self.env = shifted_clock(world.base, self.now - int(time.time()))
         self.up = world.up(world.dirs(1), *options, env=self.env)
         self.ask("usage")
 

@@ -19,6 +19,7 @@ from tests.encryption.open_credentials import crc32c
 from tests.harness import past_program
 from tests.harness.counter import equal, true
 from tests.harness.paths import binary
+from tests.harness.preload import shifted_clock
 from tests.harness.process import freeze
 from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
@@ -577,7 +578,7 @@ def the_copies_of_a_destroyed_key_are_destroyed(world):
         return max(path.stat().st_size for path in (node.disks[0] / "key-copies").iterdir() if not path.suffix)
     empty_bytes_max = 110  # the name, the revision and the checksum
     true(all(largest_copy(node) > empty_bytes_max for node in cluster.nodes), "every disk has the key")
-    absent, voter, later = cluster.nodes[0].kill(), cluster.voters[0], world.shifted_clock(8 * DAY_S)
+    absent, voter, later = cluster.nodes[0].kill(), cluster.voters[0], shifted_clock(world.base, 8 * DAY_S)
     voter.kill().start(env=later).ready()
     until("the jump of the clock is noticed", lambda: "lifecycle_day_waits" in voter.log())
     cluster.run("lifecycle", "confirm-day", env=later)
@@ -703,7 +704,7 @@ def a_voter_recovers_from_a_clock_that_was_ahead(world):
     model = with_objects(cluster)
     voter = cluster.voters[0]
     certificate = (voter.data / "node.pem").read_text()
-    voter.kill().start(env=world.shifted_clock(100 * DAY_S))
+    voter.kill().start(env=shifted_clock(world.base, 100 * DAY_S))
     until("it has issued itself a certificate", lambda: (voter.data / "node.pem").read_text() != certificate)
     for member in cluster.members():
         member.kill().start()
@@ -713,7 +714,7 @@ def a_voter_recovers_from_a_clock_that_was_ahead(world):
 
 def a_gateway_with_a_wrong_clock_is_not_ready(world):
     cluster = Cluster(world)
-    gateway = cluster.gateways[0].kill().start(env=world.shifted_clock(3600))
+    gateway = cluster.gateways[0].kill().start(env=shifted_clock(world.base, 3600))
     until("the gateway blames its clock", lambda: gateway.page("/readyz")[1].startswith("not ready\nclock"))
     equal(gateway.page("/readyz")[0], 503, "the status of /readyz")
     until("the status names the clock", lambda: "clock_off" in cluster.advice("problems"))
@@ -790,7 +791,7 @@ def gateways_leave_the_map_after_their_certificates_have_expired(world):
     killed, removed = [cluster.join("gateway").ready().kill() for _ in range(2)]
     renewed = cluster.join("gateway").ready().kill()
     voter.kill().start().ready()
-    renewed.start(env=world.shifted_clock(50 * 60))
+    renewed.start(env=shifted_clock(world.base, 50 * 60))
     until("the certificate is renewed", lambda: "certificate_renewed" in renewed.log())
     renewed.kill()
     cluster.run("node", "remove", revoked.name)
@@ -800,7 +801,7 @@ def gateways_leave_the_map_after_their_certificates_have_expired(world):
     def ids():
         return {node["name"]: node["id"] for node in cluster.ask("node", "list")["nodes"]}
     before = ids()
-    world.env.update(world.shifted_clock(10 * DAY_S))
+    world.env.update(shifted_clock(world.base, 10 * DAY_S))
     for member in cluster.members():
         member.kill().start()
     voter.ready()

@@ -13,6 +13,7 @@ import time
 
 from tests.compression.compressible import CompressibleModel
 from tests.harness.counter import Counter, NeedsPrivilege, equal, true
+from tests.harness.preload import shifted_clock
 from tests.harness.waiting import until
 from tests.recovery.machine_cluster import MachineCluster
 from tests.recovery.model import LARGE_SIZES, Model, configure, delete_prefix
@@ -121,7 +122,7 @@ class Drill:
 
     def shift_clock(self):
         member = self.random.choice(self.cluster.members())
-        member.kill().start(env=self.world.shifted_clock(self.random.choice([-3600, 3600, 70 * DAY_S, 100 * DAY_S])))
+        member.kill().start(env=shifted_clock(self.world.base, self.random.choice([-3600, 3600, 70 * DAY_S, 100 * DAY_S])))
         time.sleep(self.random.uniform(1, 4))  # how long the fault lasts
         member.kill().start()
 

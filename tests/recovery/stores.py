@@ -51,7 +51,8 @@ class World:
     """Owns the files, processes and mounts of one case."""
 
     def __init__(self):
-        self.folder = Path(scratch.make("cairn-recovery-"))
+        self.base = scratch.make("cairn-recovery-")
+        self.folder = Path(self.base)
         self.processes, self.mounts = [], []
         self.env = {name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "CAIRN_", "MINIO_"))}
         self.env.update(HOME=str(self.folder), CAIRN_ACCESS_KEY=ACCESS, CAIRN_SECRET_KEY=SECRET, AWS_ACCESS_KEY_ID=ACCESS,
@@ -83,15 +84,6 @@ class World:
                           check=False).returncode != 0:
             raise NeedsPrivilege("this user may not mount a file system")
         self.mounts.append(path)
-
-    def preload(self, source):
-        library = self.folder / (source.stem + ".so")
-        if not library.exists():
-            subprocess.run(["cc", "-shared", "-fPIC", "-O2", "-o", library, source], check=True)
-        return {"LD_PRELOAD": str(library), "ASAN_OPTIONS": "verify_asan_link_order=0"}
-
-    def shifted_clock(self, seconds):
-        return {**self.preload(TESTS / "chaos" / "clock_shift.c"), "CLOCK_SHIFT_S": str(seconds)}
 
     @property
     def vault(self):

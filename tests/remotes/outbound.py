@@ -14,6 +14,7 @@ import subprocess
 import time
 
 from tests.events import event_world
+from tests.harness.preload import shifted_clock
 from tests.harness.s3http import md5_base64
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -246,9 +247,7 @@ def rules_for_aws_go_to_the_default_remote(world):
     here.start()  # so that the bandwidth holds at once
     put(here.boto, "slow", os.urandom(5 * MIB))
     here.stop()
-    library = os.path.join(world.base, "clock_shift.so")
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, os.path.join(os.path.dirname(__file__), "../chaos/clock_shift.c")], check=True)
-    later = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": "1000", "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    later = shifted_clock(world.base, 1000)
     up = world.up(here.disks, env={**later, "CAIRN_ROOT_ACCESS_KEY": here.keys[0], "CAIRN_ROOT_SECRET_KEY": here.keys[1]})
     up.access, up.secret = here.keys
     has(up.cli("status", env=later, json_wanted=False)[1], "later than its rules allow")

@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from tests.harness import past_program
 from tests.harness.counter import equal, true
 from tests.harness.paths import binary
+from tests.harness.preload import preloaded
 from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.model import Model
@@ -68,7 +69,7 @@ class Load:
 
 
 def sparse_cluster(world, **shape):
-    world.env.update(world.preload(TESTS / "scale" / "no_preallocation.c"))
+    world.env.update(preloaded(world.base, TESTS / "scale" / "no_preallocation.c"))
     return Cluster(world, **shape)
 
 

@@ -13,6 +13,7 @@ from pathlib import Path
 from tests.harness import past_program
 from tests.harness.counter import equal, true
 from tests.harness.paths import binary
+from tests.harness.preload import slow_disk
 from tests.harness.waiting import until
 from tests.recovery.clusters import RELEASED
 from tests.recovery.stores import MIB, TESTS, Cluster, Single, ok, run_cases
@@ -80,12 +81,11 @@ def a_node_goes_back_to_the_release(world):
 def restart_with_slow_disk(cluster):
     """A mock makes each read of a segment take a second. Returns the function that ends this."""
     world, node = cluster.world, cluster.nodes[0]
-    library, switch = world.folder / "slow_disk.so", world.folder / "slow"
-    subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", library, TESTS.parent / "tests/durability/slow_disk.c"], check=True)
+    switch = world.folder / "slow"
     put(cluster, range(8))
     stop(node)
     node.program = binary()
-    node.start("--scrub-every", "5s", env={"LD_PRELOAD": str(library), "CAIRN_SLOW_FILE": str(switch)})
+    node.start("--scrub-every", "5s", env=slow_disk(world.folder, switch))
     cluster.settle()
     switch.write_text(f"1000 {node.disks[0]}/segments")
     return lambda: switch.write_text(f"0 {node.disks[0]}/segments")

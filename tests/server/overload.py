@@ -13,7 +13,8 @@ import subprocess
 import time
 
 from tests.harness.paths import binary
-from tests.harness.server_world import ROOT, equal, run_cases, true
+from tests.harness.preload import slow_disk
+from tests.harness.server_world import equal, run_cases, true
 from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 
@@ -24,17 +25,14 @@ ROOM = 256  # OVERLOAD_ROOM_MIN: so many of each loop may always wait
 
 def slow_syncs(world):
     """(environment of a server, a function that sets how long its syncs take)"""
-    library, file = os.path.join(world.base, "slow_disk.so"), os.path.join(world.base, "slow")
-    subprocess.run(["cc", "-std=c11", "-D_GNU_SOURCE", "-shared", "-fPIC", "-O2", "-o", library,
-                    os.path.join(ROOT, "tests", "durability", "slow_disk.c")], check=True)
+    file = os.path.join(world.base, "slow")
 
     def set_seconds(seconds):
         with open(f"{file}.new", "w", encoding="utf-8") as f:
             f.write(f"{seconds * 1000} {os.path.realpath(os.path.join(world.base, 'data'))}\n")
         os.rename(f"{file}.new", file)
         time.sleep(0.3)  # it looks every 100 ms
-    env = {"LD_PRELOAD": library, "CAIRN_SLOW_FILE": file, "CAIRN_SLOW_SYNCS": "1", "ASAN_OPTIONS": "verify_asan_link_order=0"}
-    return env, set_seconds
+    return slow_disk(world.base, file, syncs=True), set_seconds
 
 
 def refused(up):

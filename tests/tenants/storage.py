@@ -9,9 +9,9 @@ import json
 
 from tests.cluster.cluster_world import with_cluster
 from tests.console.console_client import FORM, Console
+from tests.harness.preload import shifted_clock
 from tests.iam.iam_world import trust
 from tests.iam.mock_issuer import CLIENT
-from tests.jobs.lifecycle import clock_ahead
 from tests.tenants.tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, open_bucket, outcome, policy, read,
                                         root_of, run_cases, true, two_tenants, unsigned, user, verb)
 
@@ -147,7 +147,7 @@ def figures_follow_the_right_to_list(world):
 
 
 def history_has_only_the_own_account(world):
-    dirs, earlier = world.dirs(1), clock_ahead(world, -3 * 3600)
+    dirs, earlier = world.dirs(1), shifted_clock(world.base, -3 * 3600)
     up = world.up(dirs, env=earlier)
     keys = up.cli("account", "create", "acme", env=earlier)[1]
     as_acme = {**earlier, "CAIRN_ACCESS_KEY": keys["access_key"], "CAIRN_SECRET_KEY": keys["secret_key"]}

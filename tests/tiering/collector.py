@@ -1,9 +1,7 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """A bundle is deleted from its remote once nothing can need it, and no sooner."""
-import os
-import subprocess
 
-from tests.harness.server_world import ROOT
+from tests.harness.preload import shifted_clock
 from tests.tiering.move_checks import assert_bodies, await_bundles, await_held, await_sweeps, delete_all, only
 from tests.tiering.tier_world import MIB, CairnRemote, ClusterStore, equal, has, run_cases, tiered, true, until
 
@@ -45,13 +43,11 @@ def a_read_keeps_a_bundle(world):
 
 def a_wrong_clock_does_not_end_the_delay(world):
     store, remote = tiered(world)
-    library = os.path.join(world.base, "clock_shift.so")
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, os.path.join(ROOT, "tests", "chaos", "clock_shift.c")], check=True)
     move_and_delete(store)
     await_sweeps(store.admin)
     store.stop()
     remote.stop()
-    clock = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(30 * 86400)}
+    clock = shifted_clock(world.base, 30 * 86400)
     remote_ahead = world.up(remote.disks, s3=f"127.0.0.1:{remote.port}", env=clock)  # otherwise it would refuse the store's signatures
     ahead = world.up(store.disks, env=clock)
     await_sweeps(f"127.0.0.1:{ahead.admin_port}")

@@ -9,6 +9,7 @@ import subprocess
 from tests.cluster.cluster_world import leader_of
 from tests.events import event_world
 from tests.harness.counter import NeedsPrivilege
+from tests.harness.preload import shifted_clock
 from tests.harness.process import need, run
 from tests.tiering.restore_world import (ARCHIVED, ONGOING, await_restored, is_download, metric, restore, restore_and_wait, restore_header,
                                          user)
@@ -149,15 +150,13 @@ def a_restore_expires_and_sends_events(world):
 
 
 def a_clock_jump_expires_nothing(world):
-    library, later = pathlib.Path(world.base, "clock_shift.so"), pathlib.Path(world.base, "later")
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, pathlib.Path(__file__).parents[1] / "chaos/clock_shift.c"], check=True)
+    later = pathlib.Path(world.base, "later")
     store, _ = tiered(world, "--archive", options=SHORT_DAYS)
     store.put("key", MIB)
     store.move()
     restore_and_wait(store.boto, "key", LONGEST)
     store.stop()
-    shift = {"LD_PRELOAD": str(library), "CLOCK_SHIFT_S": str(30 * 86400), "CLOCK_SHIFT_FILE": str(later),
-             "ASAN_OPTIONS": "verify_asan_link_order=0", "CAIRN_ROOT_ACCESS_KEY": store.keys[0], "CAIRN_ROOT_SECRET_KEY": store.keys[1]}
+    shift = {**shifted_clock(world.base, 30 * 86400, later), **store.server_variables()}
     world.up(store.disks, *SHORT_DAYS, s3=f"127.0.0.1:{store.port}", admin=store.admin, env=shift)
     later.touch()
     until("the jump is noticed", lambda: metric(store, "cairn_lifecycle_day_waits_seconds") > 0)

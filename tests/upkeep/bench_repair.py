@@ -5,13 +5,14 @@ import statistics
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+from tests.harness.preload import preloaded
 from tests.recovery.stores import TESTS, Single, World, ok
 
 ROUNDS, CLIENTS, OBJECTS_EACH, OBJECT_BYTES = 3, 16, 125, 300000
 
 
 def measure(world):
-    server = Single(world, "slow", 6).up(env=world.preload(TESTS / "bench" / "hard_disks.c"))
+    server = Single(world, "slow", 6).up(env=preloaded(world.base, TESTS / "bench" / "hard_disks.c"))
     ok(server.s3().request("PUT", "/bucket"))
     body, objects = os.urandom(OBJECT_BYTES), CLIENTS * OBJECTS_EACH
 
