@@ -8,8 +8,10 @@ import itertools
 import json
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.harness.counter import equal
-from tests.recovery.stores import ACCESS, S3, SECRET, Cluster, Single, ok, run_cases, true, until
+from tests.harness.counter import equal, true
+from tests.harness.s3http import S3
+from tests.harness.waiting import until
+from tests.recovery.stores import ACCESS, SECRET, Cluster, Single, ok, run_cases
 
 USER_SECRET = "the-secret-of-a-user"
 

@@ -7,7 +7,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from tests.recovery.stores import Cluster, World
+from tests.recovery.stores import Cluster, RecoveryWorld
 
 TARGET_MS = 100
 
@@ -22,7 +22,7 @@ def measure(program: str | None, seconds: float) -> list[float]:
     """Milliseconds for each call, including the start of the command."""
     times: list[float] = []
     stop = threading.Event()
-    with World() as world, ThreadPoolExecutor() as pool:
+    with RecoveryWorld() as world, ThreadPoolExecutor() as pool:
         cluster = Cluster(world, program=program)
         script = pool.submit(change_users, cluster, stop)
         end = time.monotonic() + seconds

@@ -16,7 +16,7 @@ from pathlib import Path
 from tests.harness.page_cache import evict
 from tests.harness.preload import preloaded
 from tests.harness.server import Server
-from tests.recovery.stores import TESTS, World
+from tests.recovery.stores import TESTS, RecoveryWorld
 
 MIB = 1 << 20
 ROUNDS, PARTS, PART_BYTES = 5, 16, 8 * MIB
@@ -47,7 +47,7 @@ def compare(servers: list[Server], order: str, length: int, count: int) -> None:
 def main() -> None:
     if len(sys.argv) < 3 or sys.argv[1] not in ("real", "mock"):
         sys.exit(__doc__)
-    with World() as world, contextlib.ExitStack() as stack:
+    with RecoveryWorld() as world, contextlib.ExitStack() as stack:
         environment = preloaded(world.base, TESTS / "bench" / "hard_disks.c") if sys.argv[1] == "mock" else {}
         servers = []
         for number, program in enumerate(sys.argv[2:]):

@@ -49,7 +49,7 @@ class Balancer:
         """Returns when requests reach the store. It keeps running while the store restarts."""
         config, log_path = (Path(store.base, f"{store.name}-haproxy.{suffix}") for suffix in ("cfg", "log"))
         if self.process is None:
-            gateways = list(zip(store.gateways, store.gateway_admins, strict=True))
+            gateways = list(zip(store.gateway_addresses, store.gateway_admins, strict=True))
             config.write_text(rewritten(Path(CONFIG).read_text(), f"127.0.0.1:{self.port}", gateways))
             with log_path.open("wb") as log:
                 self.process = store.world.launch([self.program, "-db", "-f", config], log, log)

@@ -23,7 +23,7 @@ class Machines(Store):
         return [folder for name in self.names for folder in self.folders[name]]
 
     @property
-    def gateways(self):
+    def gateway_addresses(self):
         return [f"{host}:{self.gateway_port}" for host in self.hosts]
 
     @property

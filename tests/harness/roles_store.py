@@ -38,7 +38,7 @@ class Roles(Store):
         self.state_path, self.shown, self.given_options = Path(self.base, self.name, "cluster.json"), None, []
 
     @property
-    def gateways(self):
+    def gateway_addresses(self):
         return [process["listen"] for process in self.of_role("gateway")]
 
     @property

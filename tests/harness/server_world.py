@@ -10,6 +10,7 @@ import struct
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 from tests.harness import scratch
 from tests.harness.counter import Counter, NeedsPrivilege, Skip, choose, equal, true  # noqa: F401
@@ -128,10 +129,13 @@ class Up(StoreClient):
 
 
 class World:
+    """Owns the files, processes and mounts of one case. Whatever else must end with the case goes into `cleanup`."""
+
     def __init__(self, below=None):
         """`below` is the parent of its folder, for a benchmark that measures a certain file system."""
         self.base = os.path.abspath(tempfile.mkdtemp(dir=below)) if below else scratch.make("cairn-server-test-")
         os.chmod(self.base, 0o755)
+        self.folder, self.mounts = Path(self.base), []
         self.running, self.count, self.keys = [], 0, (None, None)
         self.cleanup, self.names = contextlib.ExitStack(), collections.Counter()
         self.form = None  # A case that depends on one form sets it, for the helpers that call any_store().
@@ -151,14 +155,21 @@ class World:
     def dirs(self, count, first=1, make=True):
         return [self.dir(f"d{i}", make) for i in range(first, first + count)]
 
+    def mount(self, path, megabytes):
+        path.mkdir(parents=True, exist_ok=True)
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m,mode=700", "tmpfs", path], capture_output=True,
+                          check=False).returncode != 0:
+            raise NeedsPrivilege("this user may not mount a file system")
+        self.mounts.append(path)
+
     def environment(self, env=None):
         plain = {k: v for k, v in os.environ.items() if not k.startswith(("CAIRN_", "AWS_", "MINIO_"))}
         home = os.path.join(self.base, "home")
         os.makedirs(home, exist_ok=True)
         return {**plain, "HOME": home, **(env or {})}
 
-    def cairn(self, *args, env=None, wrap=(), timeout=300):
-        return subprocess.run([*wrap, binary(), *args], env=self.environment(env), capture_output=True, text=True,
+    def cairn(self, *args, env=None, wrap=(), timeout=300, program=None):
+        return subprocess.run([*wrap, program or binary(), *args], env=self.environment(env), capture_output=True, text=True,
                               stdin=subprocess.DEVNULL, timeout=timeout, cwd=self.base)
 
     def spawn(self, dirs, *args, env=None, wrap=(), s3="127.0.0.1:0", admin="127.0.0.1:0"):
@@ -218,6 +229,8 @@ class World:
             if up.process.poll() is None:
                 up.process.kill()
                 up.process.wait()
+        for mount in self.mounts:
+            subprocess.run(["umount", "--lazy", mount], check=True)
         for parent, folders, _ in os.walk(self.base):
             for path in (os.path.join(parent, name) for name in folders):
                 if not os.path.islink(path):
@@ -254,12 +267,12 @@ def open_files(pid):
     return files
 
 
-def run_cases(suite, cases):
+def run_cases(suite, cases, new_world=World):
     """Each case gets a world of its own. Names on the command line choose."""
     counter = Counter(suite)
 
     def in_a_world(case):
-        with World() as world:
+        with new_world() as world:
             case(world)
     for name in choose(cases, sys.argv[1:]):
         counter.case(name, in_a_world, cases[name])

@@ -83,7 +83,7 @@ class StoreClient:
         return f"{self.host}:{self.admin_port}"
 
     @property
-    def gateways(self):
+    def gateway_addresses(self):
         """The S3 address of each process that serves requests."""
         return [f"{self.host}:{self.port}"]
 
@@ -104,7 +104,7 @@ class StoreClient:
 
     def gateway_s3(self, number, timeout=60):
         """A client of one gateway, past any balancer."""
-        return self.client_at(self.gateways[number], timeout=timeout)
+        return self.client_at(self.gateway_addresses[number], timeout=timeout)
 
     def client_environment(self):
         return client_environment(self.world.base, self.url, *self.keys)
@@ -114,7 +114,8 @@ class StoreClient:
 
     def attempt(self, *words, env=None, **options):
         """Runs a command as root, and returns the finished process whatever its exit status."""
-        return self.world.cairn(*words, *self.admin_words(), env={**self.key_variables, **(env or {})}, timeout=self.timeout, **options)
+        return self.world.cairn(*map(str, words), *self.admin_words(), env={**self.key_variables, **(env or {})}, timeout=self.timeout,
+                                **options)
 
     def run(self, *words, status=0, **options):
         """Like attempt(), but the command must end with this status, unless that is None."""

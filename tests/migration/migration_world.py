@@ -160,7 +160,7 @@ class ClusterTarget(TargetCommands, Cluster):
 
     def __init__(self, world, **shape):
         super().__init__(**{"nodes": 4, "disks": 1, "voters": 3, **shape}, world=world)
-        self.timeout, self.ports = 300, [port_of(gateway) for gateway in self.gateways]
+        self.timeout, self.ports = 300, [port_of(gateway) for gateway in self.gateway_addresses]
         self.boto = client(self.port, *self.keys)
 
 

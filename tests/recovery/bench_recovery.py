@@ -14,7 +14,7 @@ from tests.harness.past_program import program_of
 from tests.harness.paths import binary
 from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
-from tests.recovery.stores import MIB, TESTS, Cluster, World, ok
+from tests.recovery.stores import MIB, TESTS, Cluster, RecoveryWorld, ok
 
 
 def report(what, values, limit):
@@ -32,7 +32,7 @@ def put_rate(cluster, size, seconds):
 def cost(options):
     """The backup has no switch, so the comparison is with a program from before it."""
     def rate_of(program):
-        with World() as world:
+        with RecoveryWorld() as world:
             cluster = Cluster(world, voters=3, disks=2, code="4+2", program=program)
             if program is None:
                 cluster.await_backup()
@@ -65,7 +65,7 @@ def fill(cluster, count):
 
 
 def restore(options):
-    with World() as world:
+    with RecoveryWorld() as world:
         cluster = Cluster(world, disks=2, code="4+2", program=program_of("5b02ddc"))  # no backup may precede the filling
         cluster.run("recovery", "export", cluster.recovery_file)
         size = fill(cluster, options.objects)
@@ -87,7 +87,7 @@ def restore(options):
 
 
 def switch(options):
-    with World() as world, ThreadPoolExecutor(1) as pool:
+    with RecoveryWorld() as world, ThreadPoolExecutor(1) as pool:
         first, second = (Cluster(world, name, voters=3) for name in "ab")
         ok(second.s3().delete("probe", "probe"))
         ok(second.s3().request("DELETE", "/probe"))

@@ -17,7 +17,7 @@ from tests.harness.preload import shifted_clock
 from tests.harness.waiting import until
 from tests.recovery.machine_cluster import MachineCluster
 from tests.recovery.model import LARGE_SIZES, Model, configure, delete_prefix
-from tests.recovery.stores import DAY_S, Cluster, World, ok, restored_moment, take_space
+from tests.recovery.stores import DAY_S, Cluster, RecoveryWorld, ok, restored_moment, take_space
 
 VOTER_MEGABYTES = 160
 NODES_MAX = 6
@@ -326,7 +326,7 @@ class CompressedDrill(Drill):
 
 def run_seed(kind, seed, actions):
     print(f"again: tests/recovery/drill.py {kind.option}--seed {seed} {' '.join(actions)}", flush=True)
-    with World() as world:
+    with RecoveryWorld() as world:
         drill, start = kind(world, seed), time.monotonic()
         for action in actions:
             print(f"{time.monotonic() - start:7.1f} s  {action}", flush=True)

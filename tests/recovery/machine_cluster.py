@@ -63,7 +63,8 @@ class MachineCluster(Cluster):
     def members(self):
         return self.nodes
 
-    def admins(self):
+    @property
+    def admin(self):
         return ",".join(machine.admin for machine in self.nodes if machine.is_running())
 
     def start_all(self):

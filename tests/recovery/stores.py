@@ -2,25 +2,20 @@
 
 Unlike in deploy/local-cluster, every process here can change its address, its clock and its file system.
 """
-import json
 import os
 import re
 import secrets
 import shutil
 import subprocess
-import sys
 import time
-import urllib.error
-import urllib.request
 from datetime import datetime
 from pathlib import Path
 
-from tests.harness import scratch
-from tests.harness.counter import Counter, NeedsPrivilege, choose, true
+from tests.harness.counter import true
 from tests.harness.paths import binary
 from tests.harness.ports import free_port
-from tests.harness.s3http import S3
-from tests.harness.store_client import read_metric
+from tests.harness.server_world import World, run_cases as run_named_cases
+from tests.harness.store_client import StoreClient, http, port_of, read_metric
 from tests.harness.waiting import PATIENCE_SECONDS, until
 
 TESTS = Path(__file__).resolve().parents[1]
@@ -47,43 +42,25 @@ def take_space(folder, leave_percent):
     return path
 
 
-class World:
-    """Owns the files, processes and mounts of one case."""
+class RecoveryWorld(World):
+    """All its stores have the same root keys. A change of `env` or `root_keys` acts on every later process and command."""
 
     def __init__(self):
-        self.base = scratch.make("cairn-recovery-")
-        self.folder = Path(self.base)
-        self.processes, self.mounts = [], []
-        self.env = {name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "CAIRN_", "MINIO_"))}
-        self.env.update(HOME=str(self.folder), CAIRN_ACCESS_KEY=ACCESS, CAIRN_SECRET_KEY=SECRET, AWS_ACCESS_KEY_ID=ACCESS,
-                        AWS_SECRET_ACCESS_KEY=SECRET)
+        super().__init__()
+        self.env = super().environment({"HOME": self.base, "CAIRN_ACCESS_KEY": ACCESS, "CAIRN_SECRET_KEY": SECRET,
+                                        "AWS_ACCESS_KEY_ID": ACCESS, "AWS_SECRET_ACCESS_KEY": SECRET})
         self.root_keys = {"CAIRN_ROOT_ACCESS_KEY": ACCESS, "CAIRN_ROOT_SECRET_KEY": SECRET}
         self._vault = None
 
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        for process in self.processes:
-            process.kill()
-        for mount in self.mounts:
-            subprocess.run(["umount", "--lazy", mount], check=True)
-        scratch.remove(str(self.folder))
+    def environment(self, env=None):
+        return {**self.env, **(env or {})}
 
     def run(self, *words, status=0, env=None, program=None):
         """status=None accepts every exit status."""
         words = [str(word) for word in words]
-        done = subprocess.run([program or binary(), *words], env={**self.env, **(env or {})}, cwd=self.folder, capture_output=True,
-                              text=True, check=False)
+        done = self.cairn(*words, env=env, timeout=None, program=program)
         true(status in (None, done.returncode), f"cairn {' '.join(words)}: status {done.returncode}: {done.stdout}{done.stderr}")
         return done
-
-    def mount(self, path, megabytes):
-        path.mkdir(parents=True, exist_ok=True)
-        if subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m,mode=700", "tmpfs", path], capture_output=True,
-                          check=False).returncode != 0:
-            raise NeedsPrivilege("this user may not mount a file system")
-        self.mounts.append(path)
 
     @property
     def vault(self):
@@ -95,6 +72,8 @@ class World:
 
 
 class Process:
+    admin = None  # Each has its own. This hides the property that Single would inherit from StoreClient.
+
     def __init__(self, world, home, role, disks=0):
         self.world, self.home, self.role, self.name = world, home, role, home.name
         self.data = home / "system" / "data"
@@ -103,7 +82,7 @@ class Process:
         self.listen, self.admin = new_address(), new_address()
         self.program, self.child = binary(), None
         self.options = ["--trusted-proxies", "127.0.0.1"] if role in ("server", "gateway") else []
-        world.processes.append(self)
+        world.cleanup.callback(self.kill)
 
     def words(self):
         words = [self.role, "--s3-listen" if self.role in ("server", "gateway") else "--listen", self.listen]
@@ -137,10 +116,7 @@ class Process:
         """Status and text; status 0 if the admin port is closed."""
         true(self.is_running(), f"{self.name} has ended: {self.log()[-600:]}")
         try:
-            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{self.admin}{path}", timeout=30) as answer:
-                return answer.status, answer.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
+            return http(f"http://{self.admin}{path}", timeout=30)
         except OSError:
             return 0, ""
 
@@ -155,14 +131,19 @@ class Process:
         return self
 
 
-class Store:
+class Procedures(StoreClient):
     """What an operator does alike with a single server and a cluster."""
 
-    def run(self, *words, **options):
-        return self.world.run(*words, "--admin", self.admins(), **options)
+    access, secret, timeout = ACCESS, SECRET, None
+    key_variables = {}  # They come from the world, where a case can change them.
 
-    def ask(self, *words):
-        return json.loads(self.run(*words, "--json").stdout)
+    @property
+    def host(self):
+        return self.endpoint().rpartition(":")[0]
+
+    @property
+    def port(self):
+        return port_of(self.endpoint())
 
     def insist(self, *words):
         """The runbooks' `until cairn ...; do sleep; done`."""
@@ -172,10 +153,6 @@ class Store:
 
     def advice(self, kind):
         return {row["id"]: row for row in self.ask("status")[kind]}
-
-    def s3(self):
-        host, port = self.endpoint().split(":")
-        return S3(host, int(port), ACCESS, SECRET)
 
     def add_remote(self, name, other, *options):
         secret = self.world.folder / "secret"
@@ -200,16 +177,13 @@ class Store:
               lambda: (self.ask("site", "status")["cursor_ms"] or 0) > now_ms)
 
 
-class Single(Process, Store):
+class Single(Process, Procedures):
     def __init__(self, world, name, disks, *options):
         super().__init__(world, world.folder / name, "server", disks)
         self.options += options
 
     def up(self, *options, env=None):
         return self.kill().start(*options, env=env).ready()
-
-    def admins(self):
-        return self.admin
 
     def endpoint(self):
         return self.listen
@@ -221,7 +195,7 @@ class Single(Process, Store):
         return moved
 
 
-class Cluster(Store):
+class Cluster(Procedures):
     def __init__(self, world, name="c", voters=1, nodes=3, disks=1, voter_megabytes=0, program=None, code="2+1"):
         self.world, self.home, self.voter_megabytes = world, world.folder / name, voter_megabytes
         self.program = program or binary()
@@ -251,7 +225,8 @@ class Cluster(Store):
     def members(self):
         return self.voters + self.nodes + self.gateways
 
-    def admins(self):
+    @property
+    def admin(self):
         return ",".join(voter.admin for voter in self.voters if voter.is_running())
 
     def endpoint(self):
@@ -387,12 +362,4 @@ def restored_moment(printed):
 
 
 def run_cases(suite, cases):
-    counter = Counter(suite)
-    by_name = {case.__name__: case for case in cases}
-
-    def in_a_world(case):
-        with World() as world:
-            case(world)
-    for name in choose(by_name, sys.argv[1:]):
-        counter.case(name, in_a_world, by_name[name])
-    counter.finish()
+    run_named_cases(suite, {case.__name__: case for case in cases}, RecoveryWorld)

@@ -24,7 +24,7 @@ def counted(world, bucket, name):
 
 def four_times(world):
     """Clients that reach each gateway: a balancer that serves others too may send four requests to the same one."""
-    return [world.server.gateway_s3(i % len(world.server.gateways)) for i in range(4)]
+    return [world.server.gateway_s3(i % len(world.server.gateway_addresses)) for i in range(4)]
 
 
 def configured(world, inside=""):

@@ -6,8 +6,11 @@
 import shutil
 import subprocess
 
+from tests.harness.counter import NeedsPrivilege
 from tests.harness.past_program import program_of
-from tests.recovery.stores import ACCESS, MIB, SECRET, Cluster, NeedsPrivilege, Single, binary, ok, read_metric, run_cases
+from tests.harness.paths import binary
+from tests.harness.store_client import read_metric
+from tests.recovery.stores import ACCESS, MIB, SECRET, Cluster, Single, ok, run_cases
 from tests.tiering.tiers import FaultLink, boto, equal, is_probe, true, until
 
 RELEASED = "5b02ddc"

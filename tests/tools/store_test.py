@@ -39,7 +39,7 @@ def serves_and_restarts(form, world):
     store.start().kill()
     equal((store.alive(), processes_in(world)), (False, []), "after a kill")
     equal(store.start().url, url, "the address")
-    for number in range(len(store.gateways)):
+    for number in range(len(store.gateway_addresses)):
         true(store.gateway_s3(number).get("bucket", "key").body == BODY, f"the object at gateway {number}")
     store.close()
     equal(processes_in(world), [], "processes that are left")

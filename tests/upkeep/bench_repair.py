@@ -6,7 +6,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness.preload import preloaded
-from tests.recovery.stores import TESTS, Single, World, ok
+from tests.recovery.stores import TESTS, RecoveryWorld, Single, ok
 
 ROUNDS, CLIENTS, OBJECTS_EACH, OBJECT_BYTES = 3, 16, 125, 300000
 
@@ -36,6 +36,6 @@ def measure(world):
 if __name__ == "__main__":
     ratios = []
     for _ in range(ROUNDS):
-        with World() as each:
+        with RecoveryWorld() as each:
             ratios.append(measure(each))
     print(f"rebuilt / written: {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})")
