@@ -6,20 +6,18 @@ while objects are written, the cluster grows and shrinks by edits of that file. 
 """
 import json
 import os
-import random
 import re
 import shutil
 import signal
 import subprocess
-import threading
-import time
 
 from tests.as_code.machines import Machines, isolate, need_namespaces
 from tests.harness import scratch
 from tests.harness.counter import Counter, equal, true
 from tests.harness.debian import folders
+from tests.harness.load import Load, OnFailure
 from tests.harness.paths import binary
-from tests.harness.s3http import S3, Broken
+from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT
 from tests.harness.waiting import until
 
@@ -35,35 +33,11 @@ EXECS = ("strace", "-f", "--seccomp-bpf", "-qq", "-e", "trace=execve", "-e", "si
 WAIT_S = 600
 
 
-class Load(threading.Thread):
-    """Writes one object after another."""
-
-    def __init__(self):
-        super().__init__(daemon=True)
-        self.s3, self.written, self.failed, self.gap_s, self.ends = S3("10.0.0.1", 9000, "ANNKEY123456",
-                                                                       SECRET), [], 0, 0.0, threading.Event()
-
-    @staticmethod
-    def body(number):
-        return random.Random(number).randbytes(200_000)
-
-    def run(self):
-        last, number = time.monotonic(), 0
-        while not self.ends.wait(0.2):
-            number += 1
-            try:
-                status = self.s3.put("photos", str(number), self.body(number)).status
-            except (OSError, Broken):
-                status = 0
-            if status == 200:
-                self.written.append(number)
-                self.gap_s, last = max(self.gap_s, time.monotonic() - last), time.monotonic()
-            self.failed += status != 200
-
-
 class Place:
     def __init__(self, base, sshd, package):
-        self.base, self.machines, self.load = base, Machines(base, sshd), Load()
+        self.base, self.machines = base, Machines(base, sshd)
+        self.load = Load(lambda timeout: S3("10.0.0.1", 9000, "ANNKEY123456", SECRET, timeout=timeout), "photos", OnFailure.COUNT,
+                         clients=1, sizes=[200_000], pause_seconds=0.2)
         self.env = {"PATH": os.environ["PATH"], "HOME": f"{base}/home"}
         shutil.copy(package, f"{base}/cairn.deb")
         self.write("ann.secret", SECRET + "\n")
@@ -180,13 +154,9 @@ def shrinks_only_when_told(place):
 
 
 def nothing_is_lost(place):
-    load = place.load
-    load.ends.set()
-    load.join()
+    place.load.stop()
     equal(place.cli("status", "--wait", "5m")["degraded_stripes"], 0)
-    true(len(load.written) > 0, "something was written")
-    equal([number for number in load.written if load.s3.get("photos", str(number)).body != load.body(number)], [], "objects lost")
-    print(f"   {len(load.written)} objects written, {load.failed} writes failed, longest gap {load.gap_s:.1f} s (0.2 s between writes)")
+    place.load.verify()
 
 
 def changes_the_default_scheme(place):

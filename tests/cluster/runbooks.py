@@ -24,9 +24,9 @@ import re
 import shutil
 import subprocess
 import sys
-import threading
 
 from tests.cluster.cluster_world import pattern
+from tests.harness.load import Load, OnFailure
 from tests.harness.paths import binary
 from tests.harness.ports import free_ports
 from tests.harness.real_disks import RealDisk, offered
@@ -326,35 +326,6 @@ class Site:
             self.world.__exit__()
 
 
-class Load(threading.Thread):
-    """Puts objects until it is ended; what was acknowledged must be there."""
-
-    def __init__(self, s3):
-        super().__init__(daemon=True)
-        self.s3, self.ended, self.put = s3, threading.Event(), []
-        self.start()
-
-    def run(self):
-        number = 0
-        while not self.ended.is_set():
-            key = f"load{number}"
-            if self.s3.put("bucket", key, pattern(key, SIZES[number % 3])).status == 200:
-                self.put.append((key, SIZES[number % 3]))
-            number += 1
-
-    def await_puts(self):
-        before = len(self.put)
-        until("more objects are put", lambda: len(self.put) > before + 10)
-
-    def end(self):
-        self.await_puts()
-        self.ended.set()
-        self.join()
-        for key, size in self.put:
-            got = self.s3.get("bucket", key)
-            equal((got.status, got.body == pattern(key, size)), (200, True), key)
-
-
 SITE = []
 
 
@@ -388,14 +359,17 @@ def replace_a_disk(_world):
 
     def disk_is_lost():
         disk = site().real.get("s2/d1")
-        load = Load(site().s3("g1"))
-        load.await_puts()
+        load = Load(lambda timeout: site().s3("g1"), "bucket", OnFailure.COUNT, clients=1, sizes=SIZES, pause_seconds=0).start()
+        load.await_writes(11)
         if disk:
             disk.fail()
         else:
             shutil.rmtree(path)
         until_state(f"s2:{path}", ("fenced", "absent"))
-        load.end()
+        load.await_writes(11)
+        load.stop()
+        equal(load.broken, 0, "lost connections")
+        load.verify()
         if disk:
             disk.mount_new()
     site().run("Replace a disk", {0: disk_is_lost})

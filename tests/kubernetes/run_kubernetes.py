@@ -17,6 +17,7 @@ import time
 
 from tests.harness import process
 from tests.harness.counter import Counter, Skip, equal, true
+from tests.harness.load import Load
 from tests.harness.paths import binary
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT
@@ -24,7 +25,6 @@ from tests.harness.waiting import until
 from tests.kubernetes import schemas
 from tests.kubernetes.chart import EVERYTHING
 from tests.kubernetes.control_plane import START_S, ControlPlane
-from tests.kubernetes.load import Load
 from tests.kubernetes.release import CHART, WAIT_S, Release, is_ready
 from tests.kubernetes.workers import API, Workers, isolate, need_privileges
 

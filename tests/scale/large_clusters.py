@@ -3,14 +3,12 @@
 
     tests/scale/large_clusters.py [CASE...]
 """
-import contextlib
 import random
 import shutil
-import threading
-from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness import past_program
 from tests.harness.counter import equal, true
+from tests.harness.load import Load, OnFailure
 from tests.harness.paths import binary
 from tests.harness.preload import preloaded
 from tests.harness.store_client import read_metric
@@ -22,50 +20,10 @@ RELEASED = "34b47c5"  # the same program as 97b3db3
 OBJECT_BYTES = 150000  # large enough for erasure coding
 
 
-def body_of(number):
-    return random.Random(number).randbytes(OBJECT_BYTES)
-
-
-class Load:
-    """A client of the first gateway. It never retries, so every failed request fails the case."""
-
-    def __init__(self, cluster):
-        self.cluster, self.count, self.client = cluster, 0, None
-        ok(cluster.s3().request("PUT", "/load"))
-
-    def read(self, number):
-        true(ok(self.cluster.s3().request("GET", f"/load/{number}")).body == body_of(number), f"object {number} has its bytes")
-
-    def work(self, steps):
-        for _ in range(steps):
-            ok(self.cluster.s3().put("load", str(self.count), body_of(self.count)))
-            self.read(self.count // 2)
-            self.count += 1
-
-    def check(self):
-        for number in range(self.count):
-            self.read(number)
-
-    @contextlib.contextmanager
-    def running(self):
-        stop = threading.Event()
-
-        def run():
-            while not stop.wait(0.25):
-                self.work(1)
-        with ThreadPoolExecutor(1) as pool:
-            self.client = pool.submit(run)
-            try:
-                yield
-            finally:
-                stop.set()
-                self.client.result()
-
-    def await_progress(self):
-        wanted = self.count + 3
-        until("the client makes progress", lambda: self.client.done() or self.count >= wanted)
-        if self.client.done():
-            self.client.result()
+def load_on(cluster):
+    """A client of the first gateway."""
+    ok(cluster.s3().request("PUT", "/load"))
+    return Load(cluster.s3, "load", OnFailure.FAIL, clients=1, sizes=[OBJECT_BYTES], pause_seconds=0.25)
 
 
 def sparse_cluster(world, **shape):
@@ -86,7 +44,7 @@ def await_map(cluster):
 
 def await_shards(cluster, nodes, load):
     paths = {str(disk) for node in nodes for disk in node.disks}
-    until("the new nodes hold shards", lambda: load.await_progress() or
+    until("the new nodes hold shards", lambda: load.await_writes(3) or
           any(disk["path"] in paths and disk.get("shards") for disk in disks_of(cluster)))
 
 
@@ -95,9 +53,9 @@ def eight_nodes_of_sixty_disks_rebuild_a_node(world):
     cluster.gateways[0].ready()
     cluster.nodes += [cluster.join("storage-node", 60).ready() for _ in range(8)]  # 480 disks that open at once starve a small machine
     await_map(cluster)
-    model, load = Model(cluster, random.Random(1)), Load(cluster)
+    model, load = Model(cluster, random.Random(1)), load_on(cluster)
     model.work(20)
-    load.work(300)
+    load.write(300)
     true(sum(disk["shards"] > 0 for disk in disks_of(cluster)) > 400, "most disks hold shards")
     until("every disk has the KMS keys", lambda: all((disk / "key-copies").exists() for node in cluster.nodes for disk in node.disks))
 
@@ -106,7 +64,7 @@ def eight_nodes_of_sixty_disks_rebuild_a_node(world):
     true(cluster.ask("status")["placement_groups"] > 512, "there are so many groups that they are read in the background")
     until("the stripes tolerate two nodes", lambda: spare_nodes() == 2)
 
-    with load.running():
+    with load:
         lost = cluster.nodes.pop().kill()
         for disk in lost.disks:
             shutil.rmtree(disk)
@@ -121,18 +79,18 @@ def eight_nodes_of_sixty_disks_rebuild_a_node(world):
 
     for node in cluster.nodes[:2]:  # only complete stripes survive this
         node.kill()
-    load.check()
+    load.verify()
     model.check()
 
 
 def upgrade(cluster, member, load):
     member.child.terminate()
     equal(member.child.wait(), 0, f"the exit status of {member.name}")
-    load.await_progress()
+    load.await_writes(3)
     member.program = cluster.program
     member.start()
     cluster.settle()
-    load.await_progress()
+    load.await_writes(3)
 
 
 def grow_to_the_small_limits(cluster):
@@ -150,27 +108,27 @@ def grow_to_the_small_limits(cluster):
 def an_upgraded_cluster_grows_past_the_small_limits(world):
     cluster = sparse_cluster(world, voters=3, nodes=4, disks=7, code="2+2", program=past_program.program_of(RELEASED))
     cluster.gateways.append(cluster.join("gateway").ready())
-    model, load = Model(cluster, random.Random(1)), Load(cluster)
+    model, load = Model(cluster, random.Random(1)), load_on(cluster)
     model.work(20)
     cluster.program = binary()
     old_gateway, new_gateway = cluster.gateways
-    with load.running():
+    with load:
         upgrade(cluster, new_gateway, load)
     cluster.gateways.reverse()
-    with load.running():
+    with load:
         for member in cluster.nodes[:2] + cluster.voters + cluster.nodes[2:]:
             upgrade(cluster, member, load)
 
     # Shards on new nodes then come from the gateway. Moves would connect every node to every other, which times out on a busy machine.
     cluster.run("rebalance", "stop")
     cluster.gateways.reverse()  # the old one holds the level down, and has to cope with whatever is admitted
-    with load.running():
+    with load:
         grow_to_the_small_limits(cluster)
         await_shards(cluster, cluster.nodes[-10:], load)
-    load.check()
+    load.verify()
 
     cluster.gateways.reverse()
-    with load.running():
+    with load:
         upgrade(cluster, old_gateway, load)
         until("the refused disks have joined", lambda: len(disks_of(cluster)) == 260)
         cluster.nodes += [cluster.join("storage-node", 8).ready() for _ in range(4)]
@@ -179,7 +137,7 @@ def an_upgraded_cluster_grows_past_the_small_limits(world):
     equal(cluster.ask("status")["nodes_running"], 66, "the running storage nodes")
     equal({"disk_limit", "process_limit"} & set(cluster.advice("notices")), set(), "the notices about limits")
     cluster.insist("fsck")
-    load.check()
+    load.verify()
     model.check()
 
 

@@ -3,6 +3,7 @@
 
     tests/tools/store_test.py [CASE...]
 """
+import contextlib
 import functools
 import os
 import subprocess
@@ -12,6 +13,7 @@ from pathlib import Path
 from tests.harness.any_store import any_store, new_store
 from tests.harness.counter import equal, true
 from tests.harness.form import VARIABLE, Form
+from tests.harness.load import Load, OnFailure
 from tests.harness.paths import ROOT, python_path
 from tests.harness.server_world import has, run_cases
 
@@ -32,6 +34,14 @@ def serves_and_restarts(form, world):
     has(store.output("user", "disable", "nobody", status=1), "nobody")
     true(store.metric("cairn_s3_received_bytes_total") >= len(BODY) and store.memory_bytes() > 0, "metrics and memory")
     has(store.log, "level=info")
+
+    for on_failure in OnFailure:
+        with Load(store.s3, "bucket", on_failure, pause_seconds=0) as load:
+            load.await_writes(4)
+    store.s3().delete("bucket", f"load{load.acknowledged[0]}")
+    with contextlib.suppress(AssertionError):
+        load.verify()
+        raise RuntimeError("the load has overlooked a lost object")
 
     url = store.url
     equal((store.stop(), store.alive(), processes_in(world)), (0, False, []), "after a stop")
