@@ -34,6 +34,9 @@ class Machines(Store):
     def admin(self):
         return ",".join(self.gateway_admins)
 
+    def metric_pages(self):
+        return super().metric_pages() + [(admin, "/metrics/voter") for admin in self.gateway_admins]
+
     def give_new_disks(self, name):
         self.folders[name] = [self.world.dir(self.world.unique_name(f"{name}/d")) for _ in range(self.disks_each)]
 

@@ -53,6 +53,9 @@ class Roles(Store):
     def disks(self):
         return [folder for process in self.processes() for folder in process["dirs"]]
 
+    def metric_pages(self):
+        return super().metric_pages() + [(voter["admin"], "/metrics") for voter in self.of_role("metadata")]
+
     def tool(self, *words, must=True):
         """Runs deploy/local-cluster, as in tool("kill", "node1")."""
         env = {**os.environ, **self.extra_env, **self.port_range, "CAIRN_BINARY": self.program}

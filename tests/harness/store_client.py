@@ -158,6 +158,14 @@ class StoreClient:
         """The sum over its labels and over the gateways."""
         return sum(read_metric(admin, name) for admin in self.gateway_admins)
 
+    def metric_pages(self):
+        """The address and path of everything that Prometheus must scrape."""
+        return [(admin, "/metrics") for admin in self.gateway_admins]
+
+    def all_metrics(self):
+        """The text of all those pages, as root sees it."""
+        return "".join(self.client_at(admin).request("GET", path).body.decode() for admin, path in self.metric_pages())
+
     def metric_or(self, name, otherwise):
         try:
             return self.metric(name)

@@ -19,6 +19,7 @@ from tests.harness.s3http import S3, md5_base64
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.jobs.lifecycle import DAY, expires, rule, rules_put, versioned, versions
+from tests.quotas.quota_world import sample
 from tests.upkeep.packing import clean, packed
 from tests.upkeep.scrub import flip
 
@@ -98,7 +99,7 @@ def delete_and_tag(world):
     equal((counts(job), job["bytes"], s3.list_all("bucket")), (("done", len(names), {}), len(names), ["tmp", "tmq"]), "delete")
     equal(report_lines(s3, job), [f"bucket,{name},null,done" for name in names], "report")
     equal(counts(json.loads(s3.get("reports", job["report"]["prefix"] + "report.json").body)), counts(job), "report.json")
-    has(up.http("/metrics")[1], f'cairn_job_rows_total{{kind="delete",result="done"}} {len(names)}', "metrics")
+    equal(sample(up.all_metrics(), 'cairn_job_rows_total{kind="delete",result="done"}'), len(names), "metrics")
 
     versioned(s3, "locked", {"x-amz-bucket-object-lock-enabled": "true"})
     held = s3.put("locked", "held", b"1",

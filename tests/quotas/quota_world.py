@@ -10,13 +10,10 @@ def user(up, name, *more):
 
 
 def sample(metrics, line):
-    found = re.search(rf"^{re.escape(line)} (\S+)$", metrics, re.MULTILINE)
-    return float(found.group(1)) if found else None
+    """The sum over the processes that have it, or None."""
+    found = re.findall(rf"^{re.escape(line)} (\S+)$", metrics, re.MULTILINE)
+    return sum(map(float, found)) if found else None
 
 
 def signed_metrics(port, access, secret):
     return S3("127.0.0.1", port, access, secret).request("GET", "/metrics").body.decode()
-
-
-def metrics_of(up):
-    return signed_metrics(up.admin_port, up.access, up.secret)

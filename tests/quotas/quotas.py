@@ -19,7 +19,7 @@ from tests.harness.any_store import any_store
 from tests.harness.s3http import S3
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
-from tests.quotas.quota_world import metrics_of, sample, signed_metrics, user
+from tests.quotas.quota_world import sample, signed_metrics, user
 
 MIB = 1 << 20
 
@@ -69,7 +69,7 @@ def the_verbs(world):
     has(up.output("rate", "set", "account", "root", "--requests", "9k"), "account root: 9000 requests, 1.0 MiB in per second", "rate set")
     equal(up.stop(), 0, "stop")
     up = world.up(world.dirs(1))
-    equal(sample(metrics_of(up), 'cairn_rate_limit{scope="account",name="root",kind="requests"}'), 9000, "from the start on")
+    equal(sample(up.all_metrics(), 'cairn_rate_limit{scope="account",name="root",kind="requests"}'), 9000, "from the start on")
     equal(refused_by(up.s3().put("photos", "more", b"x")), "bucket", "after a restart")
     up.ask("quota", "remove", "bucket", "photos")
     up.ask("rate", "remove", "account", "root")
@@ -92,7 +92,7 @@ def lists_have_pages(world):
     has(up.output("quota", "show", "user", "bob"), "many-0019 and 990 more", "his buckets")
     has(up.output("status"), ["many-0019 is full", "and 990 more"], "status")
     with latency.limit("metrics of 1,010 quotas", 10):
-        until("all are watched", lambda: sample(metrics_of(up), 'cairn_quotas{state="full"}') == 1010)
+        until("all are watched", lambda: sample(up.all_metrics(), 'cairn_quotas{state="full"}') == 1010)
     for limit in (-1, 1.5, "1"):
         body = json.dumps({"scope": "bucket", "name": names[0], "max_bytes": limit}).encode()
         equal(S3(**admin).request("POST", "/admin/v1/quotas", body=body).status, 400, f"a limit of {limit!r}")
@@ -156,7 +156,7 @@ def soft_limits_warn(world):
     with latency.limit("the log line of a soft limit", 10):
         until("the log", lambda: "level=warn event=quota_soft_limit_passed scope=account name=ann bytes=101 " in up.log)
     equal(refused_by(ann.raw(ann.head("PUT", "/bucket/large", head), "PUT")), "account", "without a byte of its body")
-    metrics = metrics_of(up)
+    metrics = up.all_metrics()
     equal([sample(metrics, f'cairn_quota_{name}{{scope="account",name="ann"}}')
            for name in ("used_bytes", "soft_limit_bytes", "limit_bytes", "used_objects", "limit_objects")],
           [101, 100, 8 * MIB, 2, None], "metrics")
@@ -184,7 +184,7 @@ def names_are_not_for_everybody(world):
         again = world.up(world.dirs(1), *args, env=env)
         equal(again.s3(ann.access, ann.secret).get("her-bucket", "first").status, 200, "get")
         with latency.limit("metrics of quotas after a start", 10):
-            until("all are named to the root keys", lambda: named(metrics_of(again)) == names)
+            until("all are named to the root keys", lambda: named(again.all_metrics()) == names)
         return again
     up = restarted(MINIO_PROMETHEUS_AUTH_TYPE="public")
     s3 = up.s3()
@@ -205,10 +205,10 @@ def a_stop_lets_slowed_transfers_end(world):
     filled(up.s3(), "bucket", MIB)
     up.ask("rate", "set", "account", "root", "--bytes-in", "1KiB", "--bytes-out", "1KiB")
     with latency.limit("a new rate at a gateway", 5):
-        until("the gateway knows", lambda: "cairn_rate_limit" in metrics_of(up))
+        until("the gateway knows", lambda: "cairn_rate_limit" in up.all_metrics())
     with ThreadPoolExecutor(2) as pool:
         get, put = pool.submit(up.s3().get, "bucket", "first"), pool.submit(up.s3().put, "bucket", "second", bytes(MIB))
-        until("both are under way", lambda: sample(metrics_of(up), "cairn_s3_requests_active") == 2)
+        until("both are under way", lambda: sample(up.all_metrics(), "cairn_s3_requests_active") == 2)
         equal(up.stop(), 0, "stop")
         equal((len(get.result().body), put.result().status), (MIB, 200), "answers")
 

@@ -17,7 +17,7 @@ from tests.harness.conda import programs
 from tests.harness.ports import free_port
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
-from tests.quotas.quota_world import metrics_of, sample
+from tests.quotas.quota_world import sample
 from tests.replication.replica_world import (MIB, Link, Partner, assert_equal, client, code_of, content, days, replicate, rule, rules_put,
                                              upload, versioned)
 
@@ -106,7 +106,7 @@ def a_version_is_the_same_there(world):
     equal(here.becomes("current")["copied"], len(owed) + 1, "a resync sends the older one alone")
     true(link.bytes - before < 100000, f"a resync took {link.bytes - before} bytes")
     assert_equal(content(here.boto), content(there.boto), "after changes")
-    equal(sample(metrics_of(here), "cairn_replication_copied_total"), len(owed) + 1, "metric")
+    equal(sample(here.all_metrics(), "cairn_replication_copied_total"), len(owed) + 1, "metric")
     for store in (here, there):
         store.ask("fsck")
         store.stop()

@@ -13,7 +13,6 @@ from tests.harness.past_program import program_of
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT
 from tests.minio.from_minio import blocks_of, path_with, type_in
-from tests.quotas.quota_world import metrics_of
 from tests.replication.replica_world import replicate, rule, rules_put, versioned
 from tests.tiering.move_checks import delete_all, put_many
 from tests.tiering.tier_world import (MIB, CairnRemote, ClusterStore, MinioRemote, ServerStore, client, connected, equal, has, run_cases,
@@ -211,7 +210,7 @@ def the_status_names_the_fix(world):
     remote.link.refuse(lambda *_: True, 403, "Denied\x1b[2J")
     fix = advised(store, "tier_unreadable")["command"]
     true("\x1b" not in store.attempt("status").stdout + store.text("class", "list"), "the remote's text is escaped")
-    has(metrics_of(store), ['cairn_tier_failing{class="COLD"} 1', f'cairn_tier_live_bytes{{class="COLD"}} {MIB}'], "metrics")
+    has(store.all_metrics(), ['cairn_tier_failing{class="COLD"} 1', f'cairn_tier_live_bytes{{class="COLD"}} {MIB}'], "metrics")
     with tarfile.open(store.ask("support", "bundle", "--output", os.path.join(world.base, "support.tar.gz"))["file"]) as archive:
         classes = archive.extractfile(next(name for name in archive.getnames() if name.endswith("classes.json")))
         equal(json.load(classes)["classes"][1]["state"], "unreadable", "the support bundle")
