@@ -39,7 +39,7 @@ class Roles(Store):
 
     @property
     def gateway_addresses(self):
-        return [process["listen"] for process in self.of_role("gateway")]
+        return [url.removeprefix("http://") for url in self.shown["gateways"]]
 
     @property
     def gateway_admins(self):
@@ -48,6 +48,11 @@ class Roles(Store):
     @property
     def admin(self):
         return self.shown["admin"]
+
+    @admin.setter
+    def admin(self, addresses):
+        """Sends the following commands to other voters."""
+        self.shown["admin"] = addresses
 
     @property
     def disks(self):
