@@ -240,7 +240,8 @@ def roles_are_restarted_and_die_with_their_supervisor():
             until(f"there is a new {role}", lambda role=role: role in children_of(machine))
             cluster.await_complete()
         pids = children_of(machine).values()
-        machine.kill()
+        machine.send(signal.SIGKILL)  # Only the supervisor gets the signal.
+        machine.wait_for_exit(SERVER, -signal.SIGKILL)
         for pid in pids:  # this process is the first of its namespace, and inherits them
             equal(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), -signal.SIGKILL, "how a role ended")
         machine.start()

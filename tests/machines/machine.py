@@ -1,8 +1,10 @@
 """A machine: a network namespace, disks in memory, and named processes. It knows nothing about Cairn's roles."""
+import contextlib
 import os
 import shutil
 import signal
 import subprocess
+from pathlib import Path
 
 from tests.harness import process
 from tests.harness.waiting import PATIENCE_SECONDS
@@ -14,8 +16,25 @@ def mount_memory(path, options="mode=700"):
     subprocess.run(["mount", "-t", "tmpfs", "-o", options, "tmpfs", path], check=True)
 
 
+def child_pids(pid):
+    """The children of the process's main thread."""
+    return [int(child) for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
+
+
+def _reap_group(group):
+    """Returns the exit codes of the orphans in a process group. The test inherits them, as the first process of its PID namespace."""
+    codes = []
+    with contextlib.suppress(ChildProcessError):
+        while True:
+            codes.append(os.waitstatus_to_exitcode(os.waitpid(-group, 0)[1]))
+    return codes
+
+
 class Machine:
-    """Methods that take names of processes act on all processes if there is none."""
+    """Methods that take names of processes act on all processes if there is none.
+
+    Each named process leads a process group. Killing and freezing hit the whole group, as a fault of the machine would.
+    """
 
     def __init__(self, number, folder, disks_mib, zone, program, environment):
         self.name, self.zone, self.program, self.environment = f"m{number}", zone, program, environment
@@ -27,6 +46,7 @@ class Machine:
         self.arguments = {}  # of the program, by the name of the process
         self.processes = {}
         self.is_frozen = False
+        self.unreaped_exit_codes = []  # of children that had already ended when their parent was killed
 
     def __repr__(self):
         return self.name
@@ -61,18 +81,27 @@ class Machine:
             self.wait_for_exit(name)
 
     def kill(self):
-        self.send(signal.SIGKILL)
-        for name in list(self.processes):
+        self._send_to_groups(signal.SIGKILL)
+        for name, child in list(self.processes.items()):
             self.wait_for_exit(name, -signal.SIGKILL)
+            self.unreaped_exit_codes += [code for code in _reap_group(child.pid) if code != -signal.SIGKILL]
 
     def freeze(self):
         self.is_frozen = True
+        self._send_to_groups(signal.SIGSTOP)
         for child in self.processes.values():
             process.freeze(child.pid)
+            for pid in child_pids(child.pid):
+                process.freeze(pid)
 
     def thaw(self):
-        self.send(signal.SIGCONT)
+        self._send_to_groups(signal.SIGCONT)
         self.is_frozen = False
+
+    def _send_to_groups(self, number):
+        for child in self.processes.values():
+            with contextlib.suppress(ProcessLookupError):  # A process that has crashed is reported with its exit code instead.
+                os.killpg(child.pid, number)
 
     def crashes(self):
         return [f"{name} on {self} exited with {child.returncode}" for name, child in self.processes.items() if child.poll() is not None]

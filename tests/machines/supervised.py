@@ -12,7 +12,7 @@ from tests.machines.checked_workload import CheckedWorkload
 from tests.machines.client import BUCKET, SHAPES, Client, Shape
 from tests.machines.cluster import ADMIN_PORT, Cluster
 from tests.machines.layout import Layout
-from tests.machines.machine import mount_memory
+from tests.machines.machine import child_pids, mount_memory
 from tests.machines.rig import Rig
 from tests.machines.survival import assert_readable, store
 
@@ -78,9 +78,8 @@ def await_log(machine, *texts):
 
 def children_of(machine):
     """The pids of its roles, by name."""
-    pid = machine.processes[SERVER].pid
-    pids = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
-    return {Path(f"/proc/{child}/cmdline").read_text().partition("(")[2].partition(")")[0]: int(child) for child in pids}
+    pids = child_pids(machine.processes[SERVER].pid)
+    return {Path(f"/proc/{pid}/cmdline").read_text().partition("(")[2].partition(")")[0]: pid for pid in pids}
 
 
 class SupervisedCluster(Cluster):
