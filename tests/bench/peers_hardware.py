@@ -96,7 +96,7 @@ class CairnMachines(OnMachines, Cairn):
         self.cluster = supervised.SupervisedCluster(self.rig, [f"--erasure={self.hardware.data_shards}+{PARITY}"])
         self.cluster.start_all()
         self.cluster.await_complete()
-        follower = self.cluster.with_metadata("voter")[0].network.client_address
+        follower = self.cluster.in_position("follower")[0].network.client_address
         self.hosts.sort(key=lambda host: host != follower)  # a single client is not given the leader's short way
 
 

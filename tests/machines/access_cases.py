@@ -166,8 +166,10 @@ def any_machine_answers_every_admin_command():
             cluster.start(machine, "--audit-file", machine.folder / "audit.json")
         cluster.await_complete()
         cluster.store_samples()
-        (plain,), leader = cluster.with_metadata(None), cluster.leader()
-        cluster.voters = [plain]
+        (plain,), leader = cluster.in_position("non-voter"), cluster.leader()
+        listed = {name: row["metadata"] for name, row in cluster.listing().items()}
+        equal(listed, {machine.name: "voter" for machine in cluster.machines} | {plain.name: None, leader.name: "leader"}, "machine list")
+        cluster.admin_machines = [plain]
         cluster.rig.environment.update(AWS_ACCESS_KEY_ID=ACCESS_KEY, AWS_SECRET_ACCESS_KEY=SECRET_KEY)
         recovery, endpoint = plain.folder / "recovery.txt", f"http://{plain.network.client_address}:9000"
         for line in ("node list", "disk list", "metadata list", "master-key status", "durability", "fsck", "scrub start", "ca status",
@@ -188,7 +190,7 @@ def any_machine_answers_every_admin_command():
         alice = Client(plain, ADMIN_PORT)
         alice.access, alice.secret = user["access_key"], user["secret_key"]
         equal(alice.request("GET", "/admin/v1/machines").status, 403, "a tenant's request")
-        cluster.try_command("user", "create", "audited", voters=[leader]).check_returncode()
+        cluster.try_command("user", "create", "audited", through=[leader]).check_returncode()
         found = until("the change is audited", lambda: [record for record
                          in json.loads(admin.request("GET", "/admin/v1/audit").body)["records"]
                                                         if "audited" in json.dumps(record)])

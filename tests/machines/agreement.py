@@ -8,9 +8,10 @@ REPORT_SECONDS = 60  # in addition to the time that the fault has already lasted
 OBSERVATIONS = 3
 
 
-def has_majority(cluster):
-    """One fault leaves a majority of three voters connected, so only a single voter can be lost."""
-    return len(cluster.voters) > 1 or cluster.voters[0].is_running
+def has_majority(voters, effect):
+    """Whether some voter still reaches a majority. One fault can prevent that only if there are fewer than three."""
+    alive = [voter for voter in voters if voter.is_running]
+    return any(sum(not effect.separates(voter, other) for other in alive) > len(voters) / 2 for voter in alive)
 
 
 def running(cluster):
@@ -53,13 +54,13 @@ def _unreported_failures(cluster, effect, references):
     return {} if failures and is_alarming() else failures
 
 
-def assert_readiness(cluster, effect):
+def assert_readiness(cluster, effect, voters):
     """Exactly the gateways that can reach the leader are ready, and all are alive."""
     seen = expected = None
 
     def agrees():
         nonlocal seen, expected
-        leader = cluster.leader() if has_majority(cluster) else None
+        leader = cluster.leader() if has_majority(voters, effect) else None
         expected = {machine: 503 if leader is None or effect.separates(machine, leader) else 200 for machine in running(cluster)}
         seen = {machine: cluster.probe(machine) for machine in expected}
         return seen == expected

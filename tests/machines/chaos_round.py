@@ -20,7 +20,7 @@ def pick(machines, choice):
 class ChaosRound:
     def __init__(self, cluster, plan, verdicts):
         self.cluster, self.plan, self.check, self.say = cluster, plan, verdicts.check, verdicts.say
-        self.uploads = []
+        self.uploads, self.voters = [], cluster.voters()
         self.exempt_since = math.inf if cluster.layout.can_survive_a_machine else -math.inf
 
     def run(self):
@@ -67,8 +67,8 @@ class ChaosRound:
     def compare_status(self, effect, references):
         cluster = self.cluster
         if effect.cut_from:
-            self.check("a gateway is ready only if it reaches the leader", agreement.assert_readiness, cluster, effect)
-        if not agreement.has_majority(cluster):
+            self.check("a gateway is ready only if it reaches the leader", agreement.assert_readiness, cluster, effect, self.voters)
+        if not agreement.has_majority(self.voters, effect):
             return
         self.check("the status is not ok while a gateway fails", agreement.assert_outages_reported, cluster, effect, references)
         if effect.must_be_named:
@@ -103,13 +103,13 @@ class ChaosRound:
 
     def weakest_machine(self, extents):
         """The one that most extents need, or else the drawn one. A single voter is spared, since nothing can be read without it."""
-        candidates = self.cluster.machines if len(self.cluster.voters) > 1 else self.cluster.others(*self.cluster.voters)
+        candidates = self.cluster.machines if len(self.voters) > 1 else self.cluster.others(*self.voters)
         drawn = pick(candidates, self.plan.victim_choice)
         return max(candidates, key=lambda machine: (sum(extent.needs(machine) for extent in extents), machine is drawn))
 
     def assert_claim(self, claim, extents, survivors):
         data, service = claim.tolerance()
-        if len(self.cluster.voters) == 1:
+        if len(self.voters) == 1:
             assert service == 0, f"there is only one voter: {claim}"
         elif self.cluster.layout.can_survive_a_machine:
             assert data > 0 and service > 0, f"a connected cluster of this layout must tolerate the loss of a machine: {claim}"

@@ -1,30 +1,38 @@
 """A cluster on a rig, as its operator sees it."""
 import json
 import subprocess
+from concurrent.futures import as_completed
 
+from tests.harness.counter import equal
 from tests.harness.waiting import PATIENCE_SECONDS, until
-from tests.machines.client import Client
+from tests.machines import background
+from tests.machines.client import BUCKET, Client
 from tests.machines.rig import ACCESS_KEY, SECRET_KEY
 from tests.machines.status import Status
 
-METADATA_PORT, STORAGE_PORT = 7000, 7001
-ADMIN_PORT, GATEWAY_ADMIN_PORT = 9001, 9002
+ADMIN_PORT = 9001
 RESERVE_SHARE = 0.05
 POSITIONS = ("leader", "follower", "non-voter")
 
 
 class Cluster:
-    def __init__(self, rig):
-        self.rig, self.layout, self.machines = rig, rig.layout, rig.machines
-        self.voters = self.machines[:self.layout.voter_count]
+    """What both forms share. SupervisedCluster and SeparateRoles install them, and set these attributes."""
+
+    storage_port: int
+    health_port: int      # of the gateway's health checks
+    storage_process: str  # the process that an operator restarts in order to restart a storage node
+
+    def __init__(self, rig, machines, admin_machines):
+        """`admin_machines` are those that answer admin commands."""
+        self.rig, self.layout, self.machines, self.admin_machines = rig, rig.layout, machines, admin_machines
 
     def others(self, *excluded):
         return [machine for machine in self.machines if machine not in excluded]
 
-    def try_command(self, *words, voters=None):
-        """A frozen voter is left out, because it accepts the connection and a command never sends its request twice."""
-        voters = voters or [voter for voter in self.voters if not voter.is_frozen] or self.voters
-        addresses = ",".join(f"{voter.network.client_address}:{ADMIN_PORT}" for voter in voters)
+    def try_command(self, *words, through=None):
+        """A frozen machine is left out, because it accepts the connection and a command never sends its request twice."""
+        through = through or [machine for machine in self.admin_machines if not machine.is_frozen] or self.admin_machines
+        addresses = ",".join(f"{machine.network.client_address}:{ADMIN_PORT}" for machine in through)
         environment = {**self.rig.environment, "CAIRN_ACCESS_KEY": ACCESS_KEY, "CAIRN_SECRET_KEY": SECRET_KEY}
         return subprocess.run([self.rig.program, *words, "--admin", addresses], env=environment, stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, timeout=2 * PATIENCE_SECONDS, check=False)
@@ -37,8 +45,8 @@ class Cluster:
     def query(self, *words):
         return json.loads(self.command(*words, "--json"))
 
-    def status(self, voters=None):
-        return Status(self.try_command("status", "--json", voters=voters))
+    def status(self, through=None):
+        return Status(self.try_command("status", "--json", through=through))
 
     def await_status(self, what, condition, seconds=PATIENCE_SECONDS):
         status = None
@@ -67,24 +75,42 @@ class Cluster:
         self.await_status(f"the disks of {machine} are full", lambda status: all(
             disk["free_bytes"] < disk["total_bytes"] * RESERVE_SHARE for disk in status["disks"] if disk["node"] == machine.name))
 
-    @staticmethod
-    def probe(machine, path="/readyz"):
-        """The HTTP status of a health check of the machine's gateway."""
-        return Client(machine, GATEWAY_ADMIN_PORT).request("GET", path).status
+    def make_bucket(self, through=None):
+        equal(Client(through or self.machines[0]).make_bucket(BUCKET).status, 200, "CreateBucket")
 
-    def current_leader(self):
-        """None during an election. Each voter answers for itself, and a deposed leader may not know it yet."""
-        terms = {}
-        for voter in self.voters:
-            response = Client(voter, ADMIN_PORT).request("GET", "/admin/v1/metadata") if voter.is_running else None
-            if response and response.status == 200 and (view := json.loads(response.body))["leads"]:
-                terms[voter] = view["term"]
-        return max(terms, key=terms.get, default=None)
+    def probe(self, machine, path="/readyz"):
+        """The HTTP status of a health check of the machine's gateway."""
+        return Client(machine, self.health_port).request("GET", path).status
 
     def leader(self):
-        return until("a voter leads", self.current_leader)
+        return self.in_position("leader")[0]
+
+    def voters(self):
+        """The machines that vote. Only a leader can say, so ask before a fault that may leave none."""
+        positions = self._positions()
+        return [machine for machine in self.machines if machine.name in positions]
 
     def in_position(self, position):
-        leader = self.leader()
-        followers = [voter for voter in self.voters if voter is not leader]
-        return {"leader": [leader], "follower": followers, "non-voter": self.others(*self.voters)}[position]
+        positions = self._positions()
+        return [machine for machine in self.machines if positions.get(machine.name, "non-voter") == position]
+
+    def _positions(self):
+        """Maps the name of each voter to "leader" or "follower"."""
+        members = until("a voter leads", self._view_of_leader)["members"]
+        return {member["name"]: "leader" if member["leads"] else "follower" for member in members if member["role"] == "voter"}
+
+    def _view_of_leader(self):
+        """None during an election. A deposed leader may not know it yet, so the highest term counts.
+
+        A machine of `--cluster` relays the request to its leader, and answers late if it is cut off. So a majority of answers is enough.
+        """
+        requests = [background.start(Client(machine, ADMIN_PORT).request, "GET", "/admin/v1/metadata")
+                    for machine in self.admin_machines if machine.is_running]
+        views = []
+        for request in as_completed(requests):
+            response = request.result()
+            if response.status == 200 and (view := json.loads(response.body))["leads"]:
+                views.append(view)
+            if len(views) > len(requests) / 2:
+                break
+        return max(views, key=lambda view: view["term"], default=None)

@@ -6,7 +6,6 @@ import socket
 import time
 from pathlib import Path
 
-from tests.harness.counter import equal
 from tests.harness.s3http import EMPTY
 from tests.machines.client import BUCKET, MIB, Client, Shape
 from tests.machines.cluster import ADMIN_PORT
@@ -23,7 +22,7 @@ def _distant_cluster():
     with stopped_machines("2,2,2") as cluster, apart(cluster.machines, 30):
         cluster.start_all()
         cluster.await_complete()
-        equal(Client(cluster.machines[0]).make_bucket(BUCKET).status, 200, "CreateBucket")
+        cluster.make_bucket()
         yield cluster, store(cluster.machines[:1], [LARGE])
 
 

@@ -5,7 +5,6 @@ import functools
 import threading
 
 from tests.machines import background
-from tests.machines.cluster import STORAGE_PORT
 from tests.machines.network import BLOATED_QUEUE, SHORT_QUEUE
 
 FLAP_SECONDS = 3
@@ -78,15 +77,16 @@ def cut_from_follower(cluster, machine):
 
 def hidden_from_one_gateway(cluster, machine):
     peer = _peer(cluster, machine, "follower", "non-voter", "leader")
-    return _firewall([_from(peer, machine, f"tcp dport {STORAGE_PORT} drop")], Effect((machine, peer), stops_heartbeats=False))
+    rule = _from(peer, machine, f"tcp dport {cluster.storage_port} drop")
+    return _firewall([rule], Effect((machine, peer), stops_heartbeats=False))
 
 
-def closed_port(_cluster, machine, verdict="drop"):
-    return _firewall([(machine, f"tcp dport {STORAGE_PORT} {verdict}")], Effect((machine,), stops_heartbeats=False))
+def closed_port(cluster, machine, verdict="drop"):
+    return _firewall([(machine, f"tcp dport {cluster.storage_port} {verdict}")], Effect((machine,), stops_heartbeats=False))
 
 
 def all_ports_closed(cluster, _machine=None, verdict="drop"):
-    rules = [(machine, f"tcp dport {STORAGE_PORT} {verdict}") for machine in cluster.machines]
+    rules = [(machine, f"tcp dport {cluster.storage_port} {verdict}") for machine in cluster.machines]
     return _firewall(rules, Effect(tuple(cluster.machines), stops_heartbeats=False))
 
 

@@ -130,7 +130,7 @@ def a_dead_machine_is_replaced_under_its_name():
 
 def an_absent_voter_is_replaced_by_another_machine():
     with running_machines("2,2,2,2", "--repair-wait", "5s", "--erasure", "4+2") as cluster, cluster.under_load():
-        (spare,), away = cluster.with_metadata(None), cluster.leader()
+        (spare,), away = cluster.in_position("non-voter"), cluster.leader()
         away.network.unplug()
         until("the spare machine votes instead", lambda: set(cluster.voter_ids()) == {other.name for other in cluster.others(away)})
         until("the cut-off machine says whom it misses", lambda: spare.name in cluster.status([away]).error)

@@ -31,10 +31,10 @@ def _half_sent_uploads():
 def uploads_outlive_a_clean_restart():
     with _half_sent_uploads() as (cluster, bad, uploads):
         cluster.command("node", "maintenance", bad.name)
-        bad.send(signal.SIGTERM, "storage-node")
+        bad.send(signal.SIGTERM, cluster.storage_process)
         uploads.release()
-        bad.wait_for_exit("storage-node")
-        bad.start("storage-node")
+        bad.wait_for_exit(cluster.storage_process)
+        bad.start(cluster.storage_process)
 
 
 def _finish_during(fault):

@@ -25,10 +25,6 @@ class Layout:
         self.arguments = f"--layout {disks} --scheme {scheme}" + (f" --zones {zones}" if zones else "")
 
     @property
-    def voter_count(self):
-        return 3 if len(self.disks_mib) >= 3 else 1
-
-    @property
     def can_survive_a_machine(self):
         """Whether a whole stripe fits with at most M shards on each machine."""
         return sum(min(len(disks), self.parity_shards) for disks in self.disks_mib) >= self.data_shards + self.parity_shards

@@ -13,6 +13,7 @@ from tests.harness.counter import Counter
 from tests.machines import rounds
 from tests.machines.chaos_round import ChaosRound
 from tests.machines.checked_workload import CheckedWorkload
+from tests.machines.cluster import POSITIONS
 from tests.machines.deployment import running_cluster
 from tests.machines.faults import FAULTS
 from tests.machines.layout import Layout
@@ -23,8 +24,9 @@ SETTLING_SECONDS = 15
 
 def run(options, layout, counter):
     verdicts = Verdicts()
-    plans = rounds.draw_rounds(options.seed, layout, options.fault or list(FAULTS), SETTLING_SECONDS)
     with running_cluster(layout, keep_logs=options.keep) as cluster:
+        positions = [position for position in POSITIONS if cluster.in_position(position)]
+        plans = rounds.draw_rounds(options.seed, positions, options.fault or list(FAULTS), SETTLING_SECONDS)
         deadline = time.monotonic() + options.seconds
         try:
             with CheckedWorkload(cluster, options.seed) as workload:

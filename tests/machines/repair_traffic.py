@@ -9,8 +9,8 @@ import time
 from tests.harness.counter import equal
 from tests.harness.waiting import until
 from tests.machines import placement
-from tests.machines.client import BUCKET, MIB, Client, Shape
-from tests.machines.deployment import join, running_cluster
+from tests.machines.client import MIB, Shape
+from tests.machines.deployment import running_cluster
 from tests.machines.layout import DISK_MIB, Layout
 from tests.machines.supervised import stopped_machines, wipe
 from tests.machines.survival import assert_readable, store
@@ -58,7 +58,7 @@ def bytes_per_lost_byte():
     with stopped_machines("2,2,2") as cluster:
         cluster.start_all()
         cluster.await_complete()
-        equal(Client(cluster.machines[0]).make_bucket(BUCKET).status, 200, "CreateBucket")
+        cluster.make_bucket()
         writes, dead = _fill_and_kill(cluster)
         cluster.command("machine", "replace", dead.name)
         wipe(dead)
@@ -74,7 +74,7 @@ def bytes_per_lost_byte_after_early_join():
         writes, _ = _fill_and_kill(cluster)
         new = cluster.rig.add_machine([DISK_MIB] * 2)
         bytes_before = _link_bytes(cluster)
-        join(cluster, new, "storage-node")
+        cluster.join(new, "storage-node")
         until("the groups include the new disks", lambda: cluster.query("rebalance", "status")["extents_to_move"] > 0, pause_seconds=0.5)
         time.sleep(EARLY_SECONDS)
         cluster.command("repair", "run")

@@ -43,10 +43,9 @@ def draw_layout(seed):
     return random.Random(f"{seed} layout").choice(LAYOUTS)
 
 
-def draw_rounds(seed, layout, faults, settling_seconds):
-    """An endless series, in which every fault occurs once in each form before any is repeated."""
+def draw_rounds(seed, positions, faults, settling_seconds):
+    """An endless series, in which every fault occurs once as the lasting and once as the brief one before any is repeated."""
     source = random.Random(f"{seed} rounds")
-    positions = ["leader"] + ["follower"] * (layout.voter_count > 1) + ["non-voter"] * (len(layout.disks_mib) > layout.voter_count)
 
     def step(fault, seconds):
         return Step(fault, source.choice(positions), source.randrange(60), seconds, source.choice((0, 0.8)))

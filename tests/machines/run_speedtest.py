@@ -62,7 +62,7 @@ def a_speedtest_waits_for_the_end_of_an_upgrade():
     with running_cluster(Layout("2,2,2"), program=os.environ.get("CAIRN_OLD_BINARY") or past_program.program_of("5b02ddc")) as cluster:
         cluster.rig.program = PROGRAM
         _assert_refused(cluster, "earlier release", "--force")
-        for machine in cluster.voters:
+        for machine in cluster.voters():
             machine.stop("metadata")
             machine.program = PROGRAM
             machine.start("metadata")

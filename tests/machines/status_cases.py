@@ -4,7 +4,6 @@ from tests.harness.counter import equal
 from tests.harness.waiting import until
 from tests.machines import agreement, background, faults, placement
 from tests.machines.client import ONE_CALL, Client
-from tests.machines.cluster import STORAGE_PORT
 from tests.machines.deployment import running_cluster
 from tests.machines.layout import Layout
 from tests.machines.survival import assert_readable, assert_survives, store
@@ -28,7 +27,7 @@ def the_status_is_not_ok_while_no_gateway_can_read():
 def _close_one_port(verdict):
     with running_cluster(Layout("4,4,4")) as cluster:
         bad = cluster.machines[2]
-        address = f"{bad.network.address}:{STORAGE_PORT}"
+        address = cluster.storage_address(bad)
         expected = {(other.name, "gateway", bad.name, "storage-node", address) for other in cluster.others(bad)}
 
         def links(status):
@@ -55,9 +54,9 @@ def a_port_that_rejects_is_named():
 def a_gateway_that_is_cut_off_is_not_ready():
     with running_cluster(Layout("2,2,2")) as cluster:
         for fault in (faults.cut_from_leader, faults.cable):
-            bad = cluster.in_position("follower")[0]
+            bad, voters = cluster.in_position("follower")[0], cluster.voters()
             with fault(cluster, bad) as effect, latency.limit("until a gateway that is cut off is not ready", 10):
-                agreement.assert_readiness(cluster, effect)
+                agreement.assert_readiness(cluster, effect, voters)
             cluster.await_healthy()
             store([bad], [ONE_CALL])
 
@@ -83,7 +82,7 @@ def the_status_comes_from_the_majority():
             store(majority, [ONE_CALL])
             status = cluster.status([bad, *majority])
             assert status.offline_machines == {bad.name}, f"with {bad} as the first address: {status}"
-            alone = cluster.try_command("status", voters=[bad])
+            alone = cluster.try_command("status", through=[bad])
             assert "metadata recover" not in alone.stdout + alone.stderr, f"one voter advises a recovery: {alone.stdout}{alone.stderr}"
 
 

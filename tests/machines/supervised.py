@@ -9,7 +9,7 @@ from pathlib import Path
 from tests.harness.counter import equal
 from tests.harness.waiting import until
 from tests.machines.checked_workload import CheckedWorkload
-from tests.machines.client import BUCKET, SHAPES, Client, Shape
+from tests.machines.client import SHAPES, Shape
 from tests.machines.cluster import ADMIN_PORT, Cluster
 from tests.machines.layout import Layout
 from tests.machines.machine import child_pids, mount_memory
@@ -83,15 +83,17 @@ def children_of(machine):
 
 
 class SupervisedCluster(Cluster):
+    storage_port, health_port, storage_process = SUPERVISOR_PORT + 2, ADMIN_PORT, SERVER
+
     def __init__(self, rig, options=()):
-        super().__init__(rig)
-        self.voters = self.machines = list(rig.machines)  # every machine answers admin commands
+        machines = list(rig.machines)  # One list serves as both, because cases add machines to it and remove them.
+        super().__init__(rig, machines, admin_machines=machines)
         self.options, self.writes = list(options), []
         publish_names(rig.machines)
 
-    @staticmethod
-    def probe(machine, path="/readyz"):
-        return Client(machine, ADMIN_PORT).request("GET", path).status
+    def storage_address(self, machine):
+        """The address by which the status names the machine's storage node."""
+        return f"{machine}:{self.storage_port}"
 
     def words(self, machine, *options, listed=None):
         return [SERVER, "--cluster", ",".join(map(str, listed or self.machines)), *self.options, *options, *machine.disks]
@@ -115,14 +117,6 @@ class SupervisedCluster(Cluster):
     def voter_ids(self):
         return {name: process["id"] for name, row in self.listing().items() for process in row["processes"] if process.get("votes")}
 
-    def with_metadata(self, state):
-        """The machines that are "leader", "voter" or None."""
-        listing = until("the machines are listed", self.listing)
-        return [machine for machine in self.machines if listing[machine.name]["metadata"] == state]
-
-    def current_leader(self):
-        return next(iter(self.with_metadata("leader")), None)
-
     def await_complete(self):
         """Exactly these machines and disks are in service, with the right number of voters and no process left over."""
         voter_count = 5 if len(self.machines) >= 5 else min(3, len(self.machines))
@@ -139,7 +133,7 @@ class SupervisedCluster(Cluster):
 
     def store_samples(self, machines=None):
         machines = machines or self.machines
-        equal(Client(machines[0]).make_bucket(BUCKET).status, 200, "CreateBucket")
+        self.make_bucket(machines[0])
         self.writes = store(machines, SAMPLES)
 
     def check_samples(self, machines=None):

@@ -49,7 +49,7 @@ def mount(disk, file_system, mib, image_folder):
 class TightStore(SupervisedCluster):
     def __init__(self, rig, machine_count, options):
         super().__init__(rig, options)
-        self.voters = self.machines = self.machines[:machine_count]
+        del self.machines[machine_count:]
         self.is_single = machine_count == 1
         self.disks = [disk for machine in self.machines for disk in machine.disks]
 

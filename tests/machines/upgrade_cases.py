@@ -5,10 +5,11 @@ from tests.harness import past_program
 from tests.harness.counter import equal
 from tests.machines import placement
 from tests.machines.client import COPIED, INLINE, NO_ANSWER, ONE_CALL, STREAMED
-from tests.machines.deployment import ROLES, running_cluster
+from tests.machines.deployment import running_cluster
 from tests.machines.layout import Layout
 from tests.machines.load import Load
 from tests.machines.rig import PROGRAM
+from tests.machines.separate_roles import ROLES
 from tests.machines.survival import assert_ok, assert_survives, store
 
 RELEASE = "5b02ddc"
