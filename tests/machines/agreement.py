@@ -30,9 +30,16 @@ def failing_gateways(cluster, references):
     return {machine: probe.result() for machine, probe in probes.items() if probe.result()}
 
 
-def assert_named(cluster, effect):
-    suspects = " or ".join(map(str, effect.suspects))
-    cluster.await_status(f"the status names {suspects}", lambda status: any(map(status.names, effect.suspects)), REPORT_SECONDS)
+def assert_named(cluster, effect, voters):
+    """Two voters need the link between them for a majority. If it is unreliable, the command may say that there is no leader instead."""
+    may_lack_leader = len(voters) == 2 and not effect.is_steady
+    suspects, status = " or ".join(map(str, effect.suspects)), None
+
+    def is_reported():
+        nonlocal status
+        status = cluster.status()
+        return any(map(status.names, effect.suspects)) or (may_lack_leader and "the metadata has no leader" in status.error)
+    until(lambda: f"the status names {suspects}; the last answer was: {status}", is_reported, REPORT_SECONDS, pause_seconds=0.5)
 
 
 def assert_outages_reported(cluster, effect, references):

@@ -72,7 +72,7 @@ class ChaosRound:
             return
         self.check("the status is not ok while a gateway fails", agreement.assert_outages_reported, cluster, effect, references)
         if effect.must_be_named:
-            self.check("the status names the bad machine", agreement.assert_named, cluster, effect)
+            self.check("the status names the bad machine", agreement.assert_named, cluster, effect, self.voters)
         if effect.is_steady:
             victim = pick(cluster.others(*effect.suspects) or agreement.running(cluster), self.plan.victim_choice)
             self.check("the tolerance claimed during a fault is true", agreement.assert_further_loss_tolerated, cluster, effect, references,
@@ -90,7 +90,11 @@ class ChaosRound:
         self.check("every write survives any disk", placement.assert_safe, extents, "disk")
         if self.cluster.layout.can_survive_a_machine:
             self.check("every write that is not exempt survives any machine", placement.assert_safe, covered)
-        claim, victim = self.cluster.await_connected(), self.weakest_machine(covered or extents)
+        claim = self.cluster.await_connected()
+        if not self.dispensable_machines():
+            self.judge_without_majority(claim, extents)
+            return
+        victim = self.weakest_machine(covered or extents)
         self.say(f"killing {victim}; {claim}")
         excused = {extent.write for extent in extents if extent.needs(victim) and not self.is_covered(extent.write)}
         with survival.without(self.cluster, victim) as survivors:
@@ -98,19 +102,32 @@ class ChaosRound:
                        [write for write in writes if write not in excused])
             self.check("the tolerance claimed after healing is true", self.assert_claim, claim, extents, survivors)
 
+    def judge_without_majority(self, claim, extents):
+        """Both of two machines vote, so nothing can be read while one is dead. Its writes must be there when it returns."""
+        victim = pick(self.cluster.machines, self.plan.victim_choice)
+        self.say(f"killing and starting {victim}; {claim}")
+        self.check("the tolerance claimed after healing is true", self.assert_claim, claim, extents, [])
+        victim.kill()
+        victim.start()
+        self.cluster.await_connected()
+
+    def dispensable_machines(self):
+        """Those whose loss leaves a majority of the voters."""
+        return self.cluster.machines if len(self.voters) >= 3 else self.cluster.others(*self.voters)
+
     def is_covered(self, write):
         return write.ended < self.exempt_since
 
     def weakest_machine(self, extents):
-        """The one that most extents need, or else the drawn one. A single voter is spared, since nothing can be read without it."""
-        candidates = self.cluster.machines if len(self.voters) > 1 else self.cluster.others(*self.voters)
+        """The one that most extents need, or else the drawn one."""
+        candidates = self.dispensable_machines()
         drawn = pick(candidates, self.plan.victim_choice)
         return max(candidates, key=lambda machine: (sum(extent.needs(machine) for extent in extents), machine is drawn))
 
     def assert_claim(self, claim, extents, survivors):
         data, service = claim.tolerance()
-        if len(self.voters) == 1:
-            assert service == 0, f"there is only one voter: {claim}"
+        if len(self.voters) < 3:
+            assert service == 0, f"there are fewer than three voters: {claim}"
         elif self.cluster.layout.can_survive_a_machine:
             assert data > 0 and service > 0, f"a connected cluster of this layout must tolerate the loss of a machine: {claim}"
         if data > 0 or service > 0:
