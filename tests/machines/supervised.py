@@ -1,4 +1,5 @@
 """A cluster on a rig whose machines each run `cairn server --cluster`, and the things that happen to such machines."""
+import collections
 import contextlib
 import functools
 import itertools
@@ -78,8 +79,11 @@ def await_log(machine, *texts):
 
 def children_of(machine):
     """The pids of its roles, by name."""
-    pids = child_pids(machine.processes[SERVER].pid)
-    return {Path(f"/proc/{pid}/cmdline").read_text().partition("(")[2].partition(")")[0]: pid for pid in pids}
+    children = {}
+    for pid in child_pids(machine.processes[SERVER].pid):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The role has just ended.
+            children[Path(f"/proc/{pid}/cmdline").read_text().partition("(")[2].partition(")")[0]] = pid
+    return children
 
 
 class SupervisedCluster(Cluster):
@@ -89,14 +93,21 @@ class SupervisedCluster(Cluster):
         machines = list(rig.machines)  # One list serves as both, because cases add machines to it and remove them.
         super().__init__(rig, machines, admin_machines=machines)
         self.options, self.writes = list(options), []
+        self.role_pids = collections.defaultdict(set)  # by machine, pid of its supervisor, and role
         publish_names(rig.machines)
+
+    def install(self):
+        self.options += ["--erasure", self.layout.scheme]
+        self.start_all()
+        self.await_complete()
 
     def storage_address(self, machine):
         """The address by which the status names the machine's storage node."""
         return f"{machine}:{self.storage_port}"
 
     def words(self, machine, *options, listed=None):
-        return [SERVER, "--cluster", ",".join(map(str, listed or self.machines)), *self.options, *options, *machine.disks]
+        zone = ["--zone", machine.zone] if machine.zone else []
+        return [SERVER, "--cluster", ",".join(map(str, listed or self.machines)), *zone, *self.options, *options, *machine.disks]
 
     def start(self, machine, *options, listed=None):
         machine.arguments[SERVER] = self.words(machine, *options, listed=listed)
@@ -109,6 +120,27 @@ class SupervisedCluster(Cluster):
     def kill_all(self):
         for machine in self.machines:
             machine.kill()
+
+    def await_connected(self):
+        status = super().await_connected()
+        self._note_role_pids()
+        return status
+
+    def _note_role_pids(self):
+        for machine in self.machines:
+            if SERVER not in machine.processes or machine.crashes():
+                continue
+            for role, pid in children_of(machine).items():
+                self.role_pids[machine, machine.processes[SERVER].pid, role].add(pid)
+
+    def hidden_crashes(self):
+        """A supervisor logs a role that fails. One that exits with status 0 is not logged, and shows only in its successor's pid."""
+        self._note_role_pids()
+        logged = [f"{machine} logged {line}" for machine in self.machines for line in log_of(machine).splitlines()
+                  if "event=role_failed" in line]
+        unlogged = [f"a role on {machine} exited with {code}" for machine in self.machines for code in machine.unreaped_exit_codes]
+        restarted = [f"{role} on {machine} was restarted" for (machine, _, role), pids in self.role_pids.items() if role and len(pids) > 1]
+        return logged + unlogged + restarted
 
     def listing(self):
         done = self.try_command("machine", "list", "--json")
