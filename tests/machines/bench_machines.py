@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""Measures what one bad machine of four costs the clients of the other three gateways.
+"""Measures what one bad machine of four costs the clients of the other three gateways, with separate roles.
 
 Each gateway has two clients, which write and read 256 KiB three times a second and never retry. They must see no error, wait less
 than 5 seconds, and keep 70% of the rate that they had before the fault. CAIRN_BINARY names another program.
@@ -13,6 +13,7 @@ import time
 
 from tests.harness import latency
 from tests.harness.counter import Skip
+from tests.harness.form import Form
 from tests.machines.client import ONE_CALL
 from tests.machines.cluster import POSITIONS
 from tests.machines.deployment import running_cluster
@@ -65,7 +66,7 @@ def paced(machines):
 
 
 def measure(fault, position, options):
-    with running_cluster(Layout("2,2,2,2"), keep_logs=options.keep) as cluster:
+    with running_cluster(Layout("2,2,2,2"), Form.ROLES, keep_logs=options.keep) as cluster:
         bad = cluster.in_position(position)[0]
         print(f"\n{fault} on {bad} ({position}); {cluster.leader()} leads", flush=True)
         with paced([bad]), paced(cluster.others(bad)) as load:

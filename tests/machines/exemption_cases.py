@@ -2,6 +2,7 @@
 import signal
 
 from tests.harness.counter import equal
+from tests.harness.form import Form
 from tests.harness.waiting import until
 from tests.machines import faults, placement
 from tests.machines.client import MIB, ONE_CALL, Client, Shape
@@ -33,7 +34,8 @@ def a_machine_with_too_few_disks_causes_a_notice():
 
 
 def two_machines_keep_writing_while_one_is_offline():
-    with running_cluster(Layout("2,2", "2+2")) as cluster:
+    """It needs separate roles. With `--cluster` both machines vote, so neither may be offline."""
+    with running_cluster(Layout("2,2", "2+2"), Form.ROLES) as cluster:
         second = cluster.machines[1]
         writes = store(cluster.machines)
         with without(cluster, second) as survivors:
@@ -46,8 +48,11 @@ def two_machines_keep_writing_while_one_is_offline():
 
 
 def two_machines_keep_writing_while_one_is_stopping():
-    """The node waits for the upload for longer than a new write waits for a second node."""
-    with running_cluster(Layout("2,2", "2+2")) as cluster:
+    """The node waits for the upload for longer than a new write waits for a second node.
+
+    It needs separate roles. With `--cluster` a machine stops as a whole, and takes one of the two voters with it.
+    """
+    with running_cluster(Layout("2,2", "2+2"), Form.ROLES) as cluster:
         first, second = cluster.machines
         uploads = HeldUploads([first], [Shape("long", 32 * MIB)], sent_share=0.2, seconds_per_mib=1)
         uploads.release()

@@ -2,6 +2,7 @@
 import re
 
 from tests.harness.counter import equal
+from tests.harness.form import Form
 from tests.harness.waiting import until
 from tests.machines import faults, placement
 from tests.machines.client import BUCKET, COPIED, ONE_CALL, STREAMED, Client
@@ -96,7 +97,8 @@ def no_write_is_refused_for_the_sake_of_zones():
 
 
 def three_single_disks_can_change_the_default_scheme():
-    with running_cluster(Layout("1,1,1"), is_healthy=False) as cluster:
+    """It needs separate roles, because `--cluster` refuses to create a cluster with too few disks for its scheme."""
+    with running_cluster(Layout("1,1,1"), Form.ROLES, is_healthy=False) as cluster:
         text = " ".join(cluster.command("status").split())
         assert "cairn class set STANDARD 2+1" in text and "cairn bucket class" in text, f"the status lacks the commands: {text}"
         refusal = cluster.try_command("class", "set", "STANDARD", "5+2")

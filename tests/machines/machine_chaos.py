@@ -3,6 +3,7 @@
 status must agree with what clients experience.
 
 The seed fixes the layout and the faults, but not the kernel's timing. CAIRN_BINARY names another program.
+The machines run `cairn server --cluster`, or separate roles with CAIRN_TEST_FORM=roles.
 """
 import argparse
 import os
@@ -14,7 +15,7 @@ from tests.machines import rounds
 from tests.machines.chaos_round import ChaosRound
 from tests.machines.checked_workload import CheckedWorkload
 from tests.machines.cluster import POSITIONS
-from tests.machines.deployment import running_cluster
+from tests.machines.deployment import rig_form, running_cluster
 from tests.machines.faults import FAULTS
 from tests.machines.layout import Layout
 from tests.machines.verdicts import Verdicts
@@ -64,7 +65,8 @@ def arguments():
 def main():
     options, layout = arguments()
     faults = f" --fault {' '.join(options.fault)}" if options.fault else ""
-    print(f"To repeat it: tests/machines/machine_chaos.py --seconds {options.seconds} --seed {options.seed} {layout.arguments}{faults}")
+    print(f"To repeat it: CAIRN_TEST_FORM={rig_form()} tests/machines/machine_chaos.py --seconds {options.seconds} "
+          f"--seed {options.seed} {layout.arguments}{faults}")
     counter = Counter("machine_chaos")
     counter.case("the status is ok after each round, and no process crashes", run, options, layout, counter)
     counter.finish()

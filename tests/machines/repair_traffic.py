@@ -7,6 +7,7 @@ with packet headers, from the new machine's start until nothing is left to rebui
 import time
 
 from tests.harness.counter import equal
+from tests.harness.form import Form
 from tests.harness.waiting import until
 from tests.machines import placement
 from tests.machines.client import MIB, Shape
@@ -70,7 +71,7 @@ def bytes_per_lost_byte():
 
 def bytes_per_lost_byte_after_early_join():
     """With separate roles. A new node joins before the old one is given up, and healthy shards that moved to it would move again."""
-    with running_cluster(Layout("2,2,2")) as cluster:
+    with running_cluster(Layout("2,2,2"), Form.ROLES) as cluster:
         writes, _ = _fill_and_kill(cluster)
         new = cluster.rig.add_machine([DISK_MIB] * 2)
         bytes_before = _link_bytes(cluster)

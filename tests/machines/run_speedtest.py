@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""`cairn speedtest` on clusters of both kinds."""
+"""`cairn speedtest` on clusters of both kinds. So that one run covers both, two cases have separate roles as their default."""
 import json
 import os
 import sys
@@ -7,8 +7,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness import past_program
 from tests.harness.counter import Counter, choose, equal
+from tests.harness.form import Form
 from tests.machines import faults
-from tests.machines.deployment import running_cluster
+from tests.machines.deployment import rig_form, running_cluster
 from tests.machines.layout import Layout
 from tests.machines.rig import PROGRAM
 from tests.machines.supervised import running_machines
@@ -38,7 +39,7 @@ def a_speedtest_names_a_throttled_machine():
 
 
 def the_next_leader_cleans_up_after_a_speedtest():
-    with running_cluster(Layout("2,2,2")) as cluster, ThreadPoolExecutor() as pool:
+    with running_cluster(Layout("2,2,2"), rig_form(Form.ROLES)) as cluster, ThreadPoolExecutor() as pool:
         equal(len(cluster.query("speedtest", "links", *SMALL)["links"]), 3, "links")
         client = pool.submit(cluster.try_command, "speedtest", "s3", "--duration", "60s", "--size", "1KiB", "--concurrency", "1")
         cluster.await_status("the test writes", lambda status: status["objects"] > 0)
@@ -49,7 +50,7 @@ def the_next_leader_cleans_up_after_a_speedtest():
 
 
 def a_speedtest_spares_a_full_machine():
-    with running_cluster(Layout("2x256,2x256,2x256")) as cluster:
+    with running_cluster(Layout("2x256,2x256,2x256"), rig_form(Form.ROLES)) as cluster:
         full = cluster.machines[1]
         cluster.fill(full)
         _assert_refused(cluster, "the store is nearly full")
@@ -59,7 +60,9 @@ def a_speedtest_spares_a_full_machine():
 
 
 def a_speedtest_waits_for_the_end_of_an_upgrade():
-    with running_cluster(Layout("2,2,2"), program=os.environ.get("CAIRN_OLD_BINARY") or past_program.program_of("5b02ddc")) as cluster:
+    """The earlier release has only separate roles."""
+    released = os.environ.get("CAIRN_OLD_BINARY") or past_program.program_of("5b02ddc")
+    with running_cluster(Layout("2,2,2"), Form.ROLES, program=released) as cluster:
         cluster.rig.program = PROGRAM
         _assert_refused(cluster, "earlier release", "--force")
         for machine in cluster.voters():

@@ -3,6 +3,7 @@ import os
 
 from tests.harness import past_program
 from tests.harness.counter import equal
+from tests.harness.form import Form
 from tests.machines import placement
 from tests.machines.client import COPIED, INLINE, NO_ANSWER, ONE_CALL, STREAMED
 from tests.machines.deployment import running_cluster
@@ -17,7 +18,8 @@ STRIPED = [ONE_CALL] * 8 + [STREAMED]
 
 
 def _released_cluster(disks):
-    return running_cluster(Layout(disks), program=os.environ.get("CAIRN_OLD_BINARY") or past_program.program_of(RELEASE))
+    """That release has only separate roles."""
+    return running_cluster(Layout(disks), Form.ROLES, program=os.environ.get("CAIRN_OLD_BINARY") or past_program.program_of(RELEASE))
 
 
 def _upgrade_under_load(cluster):

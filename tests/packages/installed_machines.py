@@ -10,6 +10,7 @@ import time
 from pathlib import Path
 
 from tests.harness.counter import Counter, equal, true
+from tests.harness.form import Form
 from tests.harness.waiting import until
 from tests.machines.checked_workload import CheckedWorkload
 from tests.machines.client import BUCKET, COPIED, INLINE, NO_ANSWER, ONE_CALL, STREAMED, Client
@@ -79,8 +80,11 @@ def await_new_level(cluster):
 
 
 def a_cluster_upgrades_under_load(deb, systems):
-    """No request may fail at an upgraded gateway. A gateway of 0.9.0 may refuse an upload when a storage node stops."""
-    with running_cluster(THREE_MACHINES, **programs_of(systems)) as cluster:
+    """No request may fail at an upgraded gateway. A gateway of 0.9.0 may refuse an upload when a storage node stops.
+
+    That release has only separate roles.
+    """
+    with running_cluster(THREE_MACHINES, Form.ROLES, **programs_of(systems)) as cluster:
         writes, upgraded = store(cluster.machines, SAMPLES), []
         with CheckedWorkload(cluster, seed=1) as workload:
             for machine, system in zip(cluster.machines, systems, strict=True):
