@@ -140,7 +140,7 @@ def an_interrupted_suite_is_not_recorded(folder):
 
 
 def changes_choose_the_most_relevant_suites_first(folder):
-    clone = Clone(folder, settings=ONE_SUITE + another("web", "web") + another("long", "store", 30) + another("disk", "*disk*"))
+    clone = Clone(folder, settings=ONE_SUITE + another("web", "web") + another("long", "store", 30) + another("disk", "*disk.c"))
     clone.edit("store/disk.c")
     equal(clone.chosen(), ["disk", "sample", "long"], "before the commit")
     clone.commit()

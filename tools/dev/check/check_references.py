@@ -14,7 +14,7 @@ FILES = tree.files()
 FOLDERS = {"/".join(name.split("/")[:depth]) for name in FILES for depth in range(1, name.count("/") + 1)}
 KNOWN = {*FILES, *FOLDERS, *(os.path.splitext(name)[0] for name in FILES)}  # "gateway/s3/documents/s3_cors" means the .c and the .h
 NAMES = {os.path.basename(name) for name in FILES}
-DATA = re.compile(r"tests/fuzz/corpus/|tests/golden/[0-9a-f]+/|docs/images/|LICENSE")  # refers to nothing
+DATA = re.compile(r"tests/fuzz/corpus/|tests/golden/[0-9a-f]+/|tests/tools/cycles_test.py|docs/images/|LICENSE")  # refers to nothing
 SURFACE = "docs/internals/s3-surface.md"
 # A data directory and the admin port have a metadata/ too, and the manual a features/; docs/index.html is a key in the tests of websites.
 ELSEWHERE = re.compile(r"metadata/[\w/-]+|features/[a-z-]+\.md|docs/\w+(?:\.html)?")
