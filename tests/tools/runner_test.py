@@ -142,7 +142,7 @@ def no_mount_is_left(folder):
 
 def two_processes_get_different_ports(_folder):
     def overlap(ours, call):
-        theirs = subprocess.run([sys.executable, "-B", "-c", f"from tests.clients.lib import ports; print(*{call})"], cwd=catalog.ROOT,
+        theirs = subprocess.run([sys.executable, "-B", "-c", f"from tests.harness import ports; print(*{call})"], cwd=catalog.ROOT,
                                 capture_output=True, text=True, check=True).stdout
         return set(ours) & set(map(int, theirs.split()))
     # With so many, processes that merely drew at random would nearly always meet.
