@@ -1,4 +1,4 @@
-// Counts cases of a client in JavaScript: one line a case; the last line, by end(), counts. Run by lib/npm.py.
+// Counts cases of a client in JavaScript: one line a case; the last line, by end(), counts. Run by tests/harness/npm.py.
 const client = process.argv[2];
 let passed = 0, failed = 0;
 

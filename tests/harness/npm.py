@@ -17,8 +17,9 @@ def cases(server, counter, client, script):
 
     def prepare():
         need("node")
-        folder.append(install(os.path.join(os.path.dirname(HERE), client)))
-        for path in (os.path.join(os.path.dirname(HERE), "clients", client, script), os.path.join(HERE, "cases.mjs")):
+        source = os.path.join(os.path.dirname(HERE), "clients", client)
+        folder.append(install(source))
+        for path in (os.path.join(source, script), os.path.join(HERE, "cases.mjs")):
             shutil.copy(path, folder[0])
 
     if not counter.case(f"{client}: installed", prepare):
