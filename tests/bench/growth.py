@@ -137,8 +137,9 @@ def measure(server, size):
     if listed != size:
         raise SystemExit(f"{listed} of {size} keys are listed")
     server.kill()
+    server.start_seconds = START_SECONDS
     begin = time.monotonic()
-    server.start(START_SECONDS)
+    server.start()
     row.note(started=time.monotonic() - begin, memory_started=server.memory_bytes() / MIB)
     begin = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(DELETERS) as pool:
