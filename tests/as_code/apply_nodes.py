@@ -189,7 +189,7 @@ def goes_on_between_init_and_start(place):
                              "--config /etc/cairn/cairn.ini --erasure 1+1 2>&1")
     text = "erasure: 1+1\nbuckets: {one: {class: STANDARD}}\nnodes:\n" + M3.replace("storage-node", "storage-node, gateway")
     true("metadata m3: started" in place.apply(text, "--yes"), "the cluster that is there is taken")
-    equal(S3("10.0.0.3", 9000, "ONEMACHINE", "one-machines-secret").put("one", "a", Load.body(0)).status, 200)
+    equal(S3("10.0.0.3", 9000, "ONEMACHINE", "one-machines-secret").put("one", "a", os.urandom(200_000)).status, 200)
 
 
 def prepare():
