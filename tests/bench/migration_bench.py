@@ -15,7 +15,7 @@ from pathlib import Path
 
 from tests.bench import document
 from tests.bench.bench_command import bench
-from tests.bench.encryption import CondaMinio  # It also puts the test helpers on the path.
+from tests.bench.encryption import CondaMinio
 from tests.harness import conda, pypi
 from tests.harness.paths import binary
 from tests.harness.server import Server

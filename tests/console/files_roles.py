@@ -4,7 +4,7 @@ import functools
 from collections.abc import Callable
 from typing import Any
 
-from tests.console.console_world import World, expect  # isort: skip  (it sets the path of modules)
+from tests.console.console_world import World, expect
 from tests.console.files_page import names
 from tests.iam.iam_world import Caller, allow, member, root_of
 
