@@ -36,6 +36,7 @@ class Suite:
     group: str = ""
     for_release: bool = False
     quick: bool | list[str] = False
+    not_quick: list[str] = field(default_factory=list)
     lint: bool | list[str] = False
     ci: bool | list[str] = False
     packages: list[str] = field(default_factory=list)
@@ -96,7 +97,8 @@ def cases_of(suite: Suite) -> dict[str, str]:
     if suite.process == "script":
         return {WHOLE: ""}
     listed = _listed(suite)
-    named = [*suite.cases, *(name for tier in map(suite.share_in, FIXED_TIERS) if isinstance(tier, list) for name in tier)]
+    named = [*suite.cases, *suite.not_quick]
+    named += [name for tier in map(suite.share_in, FIXED_TIERS) if isinstance(tier, list) for name in tier]
     if unknown := [name for name in named if name not in listed]:
         raise CatalogError(f"tests/suites.toml names {', '.join(unknown)} for {suite.name}, but {suite.script} has no such case")
     if suite.cases:
@@ -113,7 +115,8 @@ def cases_in(suite: Suite, tier: str | None) -> dict[str, str]:
     # Listing takes as long as a short case, and a script fails by itself on a name that it does not know.
     cases = dict.fromkeys(share, "") if isinstance(share, list) else cases_of(suite)
     done = cases_in(suite, "quick") if tier == "ci" and suite.quick else {}
-    return {name: description for name, description in cases.items() if name not in done}
+    left_out = suite.not_quick if tier == "quick" else done
+    return {name: description for name, description in cases.items() if name not in left_out}
 
 
 def _listed(suite: Suite) -> dict[str, str]:

@@ -93,6 +93,8 @@ def the_tiers_take_their_cases(folder):
     project = Project(folder, "def one(): pass\ndef two(): pass\ndef three(): pass", 'quick = ["one"]\nci = true\ngroup = "rest"')
     for tier, count in ("quick", 1), ("ci", 2), ("rest", 3), ("short", 3):
         project.ends_with(f"{count} passed, 0 failed, 0 skipped", 0, f"--tier={tier}")
+    (project.folder / "tests/suites.toml").write_text('[sample]\nscript = "sample.py"\nbuild = []\nquick = true\nnot_quick = ["two"]')
+    project.ends_with("2 passed, 0 failed, 0 skipped", 0, "--tier=quick")
 
 
 def a_tier_cannot_name_a_case_that_is_gone(folder):
