@@ -6,7 +6,6 @@
 CAIRN_PACKED=1: also with small objects in packs, for which it waits. Cases that take longer are in jobs_long.py.
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
-# ruff: noqa: I001 (sse_world puts the other modules on the path)
 import hashlib
 import json
 import os

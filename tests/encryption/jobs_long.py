@@ -5,7 +5,6 @@
 
 CAIRN_OBJECTS: of the case `speed`, 20,000 unless it is set. CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
-# ruff: noqa: I001 (sse_world puts the other modules on the path)
 import json
 import os
 import random

@@ -1,5 +1,4 @@
 """Sealed objects of every shape, for the suites of jobs."""
-# ruff: noqa: I001 (sse_world puts the other modules on the path)
 import hashlib
 import os
 

@@ -14,7 +14,6 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.events import event_world  # noqa: F401 (it puts the other modules on the path)
 from tests.harness.paths import binary
 from tests.harness.ports import free_port
 from tests.harness.server_world import ROOT, Skip, equal, has, run_cases, true

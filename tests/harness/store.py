@@ -30,7 +30,7 @@ class Store(StoreClient, abc.ABC):
         self.owns_world, self.world = world is None, world or World()
         self.base, self.name = self.world.base, self.world.unique_name(name)
         self.args, self.extra_env = list(args), dict(env or {})
-        self.keys = keys or ("TEST" + secrets.token_hex(8).upper(), secrets.token_hex(20))
+        self.keys = keys or ("TEST" + secrets.token_hex(8).upper(), secrets.token_hex(19) + "-_")
         self.gateway_port, self.admin_port, self.website_port = free_ports(3)
         self.world.cleanup.callback(self.discard)
         if self.owns_world:

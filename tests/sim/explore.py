@@ -169,7 +169,7 @@ def main() -> int:
     arguments = parse_arguments()
     rows = ROW.findall((ROOT / "tests" / "sim" / "simulations.def").read_text(encoding="utf-8"))
     simulations = [Simulation(name, int(share), program, arguments.first_seed) for name, share, program in rows]
-    if subprocess.run([ROOT / "tools" / "build.sh", "release", *{each.program for each in simulations}], check=False).returncode != 0:
+    if subprocess.run([ROOT / "tools/dev/build.sh", "release", *{each.program for each in simulations}], check=False).returncode != 0:
         return 1
     print(f"CAIRN_FIRST_SEED={arguments.first_seed}, {arguments.minutes:g} min, {arguments.jobs} at once", flush=True)
     exploration = Exploration(simulations, 60 * arguments.minutes)

@@ -50,7 +50,7 @@ story() {
 run() { # WAY [PROGRAM]
     local target=cairn
     case $1 in sim) target=cluster_sim_test ;; unit) target=$2 ;; esac
-    if ! $tree/tools/build.sh release "$target" >"$work/out" 2>&1; then
+    if ! $tree/tools/dev/build.sh release "$target" >"$work/out" 2>&1; then
         tail -n 20 "$work/out"
         echo "$target does not build"
         exit 2
@@ -108,7 +108,7 @@ worker() { # NUMBER: takes the defects that no other worker has taken
     tree=build/planted/$1 work=$PLANTED_SHARED/worker-$1
     mkdir -p "$tree" "$work" && git ls-files -co --exclude-standard -z | xargs -0 cp --parents -t "$tree" || exit 2
     # In turns, so that only the first compiles and the others find its objects in the cache.
-    flock "$PLANTED_SHARED" $tree/tools/build.sh release cluster_sim_test >"$work/out" 2>&1 || { tail -n 20 "$work/out"; exit 2; }
+    flock "$PLANTED_SHARED" $tree/tools/dev/build.sh release cluster_sim_test >"$work/out" 2>&1 || { tail -n 20 "$work/out"; exit 2; }
     for name in "${names[@]}"; do
         mkdir "$PLANTED_SHARED/$name" 2>/dev/null || continue
         if judge "$name"; then echo "$name" >>"$PLANTED_SHARED/found"; fi

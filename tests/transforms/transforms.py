@@ -29,7 +29,6 @@ import botocore.config
 import botocore.exceptions
 
 from tests.cluster.cluster_world import with_cluster
-from tests.events import event_world  # noqa: F401 (it puts the other modules on the path)
 from tests.harness.ports import free_port
 from tests.harness.process import freeze
 from tests.harness.s3http import S3, md5_base64
