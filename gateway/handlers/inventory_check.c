@@ -141,7 +141,9 @@ static void fields_allowed(struct request *r)
     state->task = (struct key_task){ .service = request_store(r)->keys,
                                      .env = request_config(r)->env,
                                      .executor = r->executor,
-                                     .asker = { r->auth.principal, http_client_address(r->http), r->http->client_uses_tls },
+                                     .asker = { .principal = r->auth.principal,
+                                                .address = http_client_address(r->http),
+                                                .is_tls = r->http->client_uses_tls },
                                      .done = on_key_tried };
     if (key_task_make(&state->task, &choice)) {
         key_tried(r);
