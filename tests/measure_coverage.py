@@ -102,10 +102,12 @@ def write_report() -> None:
     subprocess.run(["llvm-profdata", "merge", "--sparse", *COUNTS.glob("*.profraw"), f"--output={merged}"], check=True)
     # The program holds only the objects that something refers to. The tests' library holds all but main.c.
     inputs = [str(BUILD / "cairn"), f"--object={BUILD}/tests/libcairn_shared.so", f"--instr-profile={merged}",
-              f"--compilation-dir={BUILD}", f"--ignore-filename-regex=^/usr/|^{BUILD}/"]
+              f"--compilation-dir={ROOT}", "--ignore-filename-regex=^/usr/|/build/coverage/"]
     lcov = subprocess.run(["llvm-cov", "export", "--format=lcov", *inputs], stdout=subprocess.PIPE, text=True, check=True).stdout
-    subprocess.run(["llvm-cov", "show", "--format=html", "--show-branches=count", f"--output-dir={REPORT}/html", *inputs], check=True)
     sources = list(read_lcov(lcov.splitlines()))
+    if not any(source.totals["LH"] for source in sources) or not all(os.path.isfile(source.path) for source in sources):
+        sys.exit("llvm-cov reports no line as reached, or names files that do not exist")
+    subprocess.run(["llvm-cov", "show", "--format=html", "--show-branches=count", f"--output-dir={REPORT}/html", *inputs], check=True)
     (REPORT / "folders.md").write_text(table_of(sources), encoding="utf-8")
     (REPORT / "unreached.txt").write_text("".join(f"{source.path}: {name}()\n" for source in sources for name in source.unreached),
                                           encoding="utf-8")
