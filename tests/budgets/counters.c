@@ -234,12 +234,14 @@ int clock_gettime(clockid_t clock, struct timespec *ret_time)
     return 0;
 }
 
-/* The kernel's clock goes on, so threads and loops that wait for a timer must wait without a time-out. */
+/*
+ * The kernel's clock goes on, so threads and loops that wait for a timer must wait without a time-out. This includes deadlines of the
+ * wall clock: RocksDB's timer thread uses those, and wakes about once a second on a store with many disks.
+ */
 int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex, const struct timespec *until)
 {
     clockid_t clock = until->tv_sec < UPTIME_SECONDS_MAX ? CLOCK_MONOTONIC : CLOCK_REALTIME;
-    return clock == CLOCK_MONOTONIC && clock_is_stopped() ? pthread_cond_wait(condition, mutex)
-                                                          : pthread_cond_clockwait(condition, mutex, clock, until);
+    return clock_is_stopped() ? pthread_cond_wait(condition, mutex) : pthread_cond_clockwait(condition, mutex, clock, until);
 }
 
 int epoll_wait(int fd, struct epoll_event *events, int count_max, int timeout_ms)
