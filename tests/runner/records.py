@@ -17,7 +17,7 @@ FOLDER = catalog.ROOT / "build" / "test-results"
 # With these a suite tests another program or form of store, or runs with other seeds or sizes than its own.
 # CAIRN_FIRST_SEED is not among them: CI always sets it, a range of seeds proves as much wherever it begins, and no cached suite uses it.
 OVERRIDES = re.compile(r"CAIRN_(\w*BINARY|IMAGE|DIST_CHECKOUT|BOTOCORE|PACKED|RELEASES|STEPS|WRITES|OBJECTS|SIMULATION|TEST_FORM)|"
-                       r"CLUSTER_FAULTS|RANDOM_REQUESTS|PLANTED_\w+|(?!CAIRN_FIRST_SEED$)\w+_SEEDS?")
+                       r"CLUSTER_(FAULTS|MOVE|VERSIONS)|RANDOM_REQUESTS|PLANTED_\w+|(?!CAIRN_FIRST_SEED$)\w+_SEEDS?")
 
 
 class State(StrEnum):

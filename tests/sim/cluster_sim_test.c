@@ -45,17 +45,28 @@ struct totals {
     uint64_t faults[FAULT_KINDS], moves, fills, fills_refused;
 };
 
+#define NOT_FORCED UINT64_MAX
+
+/* What the variables of run_cluster.sh impose on every seed. */
+static struct {
+    uint64_t faults, moves, versions;
+} forced;
+
+static uint64_t forced_or(uint64_t value, uint64_t drawn)
+{
+    return value != NOT_FORCED ? value : drawn;
+}
+
 /* Which faults a seed may have: an eighth of the seeds none (there every read must succeed), a third of the others one kind
  * alone, the rest a random set. CLUSTER_FAULTS overrides. */
 static unsigned faults_of(struct cluster_sim *c)
 {
-    const char *given = getenv("CLUSTER_FAULTS");
     uint64_t random = env_sim_random(c->sim);
     unsigned chosen = random % 3 == 0 ? 1u << (random >> 8) % FAULT_KINDS : (unsigned)(random >> 8) % (1u << FAULT_KINDS);
     if (random >> 56 < 32) {
         chosen = 0;
     }
-    return given != NULL ? (unsigned)strtoul(given, NULL, 0) : chosen;
+    return (unsigned)forced_or(forced.faults, chosen);
 }
 
 static bool quiet(struct cluster_sim *c, const struct workload *w, struct meta_status *ret_status)
@@ -108,9 +119,8 @@ static unsigned sweep(struct cluster_sim *c)
  * a third of the others. An empty disk takes a place only where that was given up: there is no operator who says so earlier. */
 static bool moves_begin(struct cluster_sim *c, const struct cluster_faults *faults, struct cluster_move *move)
 {
-    const char *given = getenv("CLUSTER_MOVE");
     uint64_t random = env_sim_random(c->sim);
-    bool moves = given != NULL ? given[0] == '1' : random % 5 == 0;
+    bool moves = forced_or(forced.moves, random % 5 == 0) == 1;
     bool replaced = (faults->enabled >> FAULT_WIPE & 1) != 0;
     if (moves || replaced || (random >> 32) % 3 == 0) {
         cluster_sim_coordinate(c, replaced || (random >> 8 & 1) != 0 ? GIVEN_UP_S : GIVEN_UP_LATE_S);
@@ -139,9 +149,8 @@ static unsigned moves_end(struct cluster_sim *c, struct cluster_move *move)
 /* In a third of the seeds. */
 static void versions_begin(struct cluster_sim *c)
 {
-    const char *given = getenv("CLUSTER_VERSIONS");
     uint64_t random = env_sim_random(c->sim);
-    if (given != NULL ? given[0] == '1' : random % 3 == 0) {
+    if (forced_or(forced.versions, random % 3 == 0) == 1) {
         cluster_sim_keep_versions(c);
     }
 }
@@ -415,6 +424,9 @@ int main(void)
         cmocka_unit_test(a_node_that_was_silent_at_the_plan_is_used),
         cmocka_unit_test(a_seed_is_replayed_exactly),
     };
+    forced.faults = seed_variable_or_exit("CLUSTER_FAULTS", 0, (1u << FAULT_KINDS) - 1, NOT_FORCED);
+    forced.moves = seed_variable_or_exit("CLUSTER_MOVE", 0, 1, NOT_FORCED);
+    forced.versions = seed_variable_or_exit("CLUSTER_VERSIONS", 0, 1, NOT_FORCED);
     cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -462,12 +462,7 @@ static uint64_t crash_at_step(const struct world *base, uint64_t step)
 
 static uint64_t stride(void)
 {
-    struct seed_variable given;
-    struct error e = ERROR_INIT;
-    if (seed_variable_read("NODE_SIM_STRIDE", 1, SEED_COUNT_MAX, &given, &e) != ERRC_OK) {
-        fail_msg("%s", e.text);
-    }
-    return given.is_set ? given.value : STRIDE_DEFAULT;
+    return seed_variable_or_exit("NODE_SIM_STRIDE", 1, SEED_COUNT_MAX, STRIDE_DEFAULT);
 }
 
 static void compaction_on_a_nearly_full_disk_survives_a_power_cut_at_each_step(void **state)

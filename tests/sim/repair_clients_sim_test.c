@@ -212,13 +212,7 @@ int main(void)
         cmocka_unit_test(a_hundred_nodes_rebuild_beside_clients),
     };
     char *list = getenv("REPAIR_NODES");
-    struct seed_variable given;
-    struct error e = ERROR_INIT;
-    if (seed_variable_read("REPAIR_SEED", 0, SEED_MAX, &given, &e) != ERRC_OK) {
-        print_error("%s\n", e.text);
-        return 2;
-    }
-    uint64_t seed = given.is_set ? given.value : 1;
+    uint64_t seed = seed_variable_or_exit("REPAIR_SEED", 0, SEED_MAX, 1);
     if (list == NULL) {
         return cmocka_run_group_tests(tests, NULL, NULL);
     }

@@ -8,8 +8,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define STATUS_BAD_SETTINGS 2
-
 /* It is NULL in builds without LeakSanitizer. */
 int __lsan_do_recoverable_leak_check(void) __attribute__((weak));
 

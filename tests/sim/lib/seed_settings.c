@@ -33,7 +33,7 @@ static enum errc number_parse(const char *text, uint64_t least, uint64_t most, u
     return ERRC_OK;
 }
 
-enum errc seed_variable_read(const char *name, uint64_t least, uint64_t most, struct seed_variable *ret, struct error *e)
+static enum errc seed_variable_read(const char *name, uint64_t least, uint64_t most, struct seed_variable *ret, struct error *e)
 {
     const char *text = getenv(name);
     *ret = (struct seed_variable){ .is_set = text != NULL };
@@ -41,6 +41,17 @@ enum errc seed_variable_read(const char *name, uint64_t least, uint64_t most, st
         return error_wrap(e, "%s", name);
     }
     return ERRC_OK;
+}
+
+uint64_t seed_variable_or_exit(const char *name, uint64_t least, uint64_t most, uint64_t unset_value)
+{
+    struct seed_variable given;
+    struct error e = ERROR_INIT;
+    if (seed_variable_read(name, least, most, &given, &e) != ERRC_OK) {
+        (void)fprintf(stderr, "%s\n", e.text);
+        exit(STATUS_BAD_SETTINGS);
+    }
+    return given.is_set ? given.value : unset_value;
 }
 
 static enum errc line_add(struct seed_settings *settings, enum simulation simulation, char *line, struct error *e)

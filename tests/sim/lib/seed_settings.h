@@ -11,6 +11,8 @@
 #define SEED_MAX       ((uint64_t)INT64_MAX)
 #define SEED_COUNT_MAX UINT64_C(1000000000)
 
+#define STATUS_BAD_SETTINGS 2
+
 #define RECORDED_SEEDS_MAX  256 /* for each simulation */
 #define RECORDED_SEEDS_FILE "tests/sim/recorded_seeds.txt"
 
@@ -42,8 +44,8 @@ struct seed_settings {
 /* Returns SIMULATION_COUNT if no simulation has the name. */
 enum simulation simulation_find(const char *name);
 
-/* A variable that is set must be a decimal number from `least` to `most`. */
-MUST_CHECK enum errc seed_variable_read(const char *name, uint64_t least, uint64_t most, struct seed_variable *ret, struct error *e);
+/* A variable that is set must be a decimal number from `least` to `most`. Otherwise the program ends with STATUS_BAD_SETTINGS. */
+uint64_t seed_variable_or_exit(const char *name, uint64_t least, uint64_t most, uint64_t unset_value);
 
 /* Checks every line of the file, and adds the seeds of one simulation to the settings. */
 MUST_CHECK enum errc seed_settings_add_recorded(struct seed_settings *settings, enum simulation simulation, FILE *file, struct error *e);

@@ -5,6 +5,7 @@
 #include "tools/cli/apply/apply_file.h"
 
 #include "common/base/mem.h"
+#include "tests/sim/lib/seed_settings.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -137,7 +138,7 @@ static void text_spoil(char *text, size_t len, uint64_t *seed)
 
 static void any_text_is_taken_or_refused_with_a_line(void **state)
 {
-    uint64_t seed = getenv("APPLY_SEED") != NULL ? strtoull(getenv("APPLY_SEED"), NULL, 10) : 1;
+    uint64_t seed = seed_variable_or_exit("APPLY_SEED", 0, SEED_MAX, 1);
     unsigned taken_count = 0;
     (void)state;
     for (unsigned round = 0; round < ROUNDS; round++) {
