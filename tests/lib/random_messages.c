@@ -939,7 +939,8 @@ void random_replica(struct meta_replica *to)
     to->etag = text(ETAG_BYTES_MAX);
     to->owner = text(128);
     attributes_draw(&to->attributes);
-    to->attributes.stamps[below(META_STAMP_COUNT)] = number();
+    const unsigned stamp = below(META_STAMP_COUNT);
+    to->attributes.stamps[stamp] = number();
 }
 
 void random_origin(struct meta_origin *to)
