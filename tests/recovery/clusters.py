@@ -41,6 +41,14 @@ def back_up(cluster, model):
     model.backed_up()
 
 
+def await_drained(cluster, nodes):
+    """Asks for these nodes by name: a new disk shows no shards either, until its next heartbeat."""
+    def is_drained():
+        shards = {disk["node"]: disk["shards"] for disk in cluster.ask("disk", "list")["disks"]}
+        return all(shards[node.name] == 0 for node in nodes) and cluster.ask("rebalance", "plan")["extents_to_move"] == 0
+    until("the drained disks are empty", is_drained)
+
+
 # ---- elections ----
 
 def a_majority_elects_a_voter_that_it_never_heard_of(world):
@@ -138,7 +146,7 @@ def a_restore_follows_shards_to_newer_nodes(world):
     for node in cluster.nodes[:2]:
         cluster.run("node", "drain", node.name)
     cluster.await_moves()
-    until("the drained disks are empty", lambda: sum(disk["shards"] == 0 for disk in cluster.ask("disk", "list")["disks"]) == 2)
+    await_drained(cluster, cluster.nodes[:2])
     model.work(20)
     cluster.lose_voters()
     voter = cluster.machine("metadata")
@@ -241,8 +249,7 @@ def moved_shards_survive_a_partial_salvage(world):
     cluster.run("repair", "resume")
     until("shards are moving", lambda: cluster.ask("repair", "status")["extents_under_way"] > 0)
     back_up(cluster, model)
-    until("the drained disks are empty", lambda: sum(disk["shards"] == 0 for disk in cluster.ask("disk", "list")["disks"]) == 2 and
-          cluster.ask("rebalance", "plan")["extents_to_move"] == 0)
+    await_drained(cluster, cluster.nodes[:2])
     targets = cluster.nodes[3:]
     restore_without(cluster, targets)
     cluster.run("metadata", "salvage", "--partial")
@@ -268,8 +275,7 @@ def a_partial_salvage_notices_extents_without_any_shard(world):
         cluster.run("node", "drain", node.name)
     back_up(cluster, model)
     cluster.run("repair", "resume")
-    until("the drained disks are empty", lambda: sum(disk["shards"] == 0 for disk in cluster.ask("disk", "list")["disks"]) == 3 and
-          cluster.ask("rebalance", "plan")["extents_to_move"] == 0)
+    await_drained(cluster, cluster.nodes[:3])
     restore_without(cluster, targets)
     true(cluster.ask("metadata", "salvage", "--partial")["extents_incomplete"] >= 30, "the salvage counts them")
     cluster.run("repair", "resume")
@@ -296,8 +302,7 @@ def a_voter_that_was_behind_recovers_moved_and_newer_objects(world):
     behind = next(voter for voter in cluster.voters if voter is not leader)
     cluster.run("repair", "resume")
     cluster.voters.remove(behind.kill())
-    until("the drained disks are empty", lambda: sum(disk["shards"] == 0 for disk in cluster.ask("disk", "list")["disks"]) == 2 and
-          cluster.ask("rebalance", "plan")["extents_to_move"] == 0)
+    await_drained(cluster, cluster.nodes[:2])
     newer = {f"newer{number}": random.randbytes(400000) for number in range(10)}
     for key, body in newer.items():
         ok(cluster.s3().put("probe", key, body))
