@@ -79,6 +79,7 @@ static void exit_note(struct role_process *process, bool has_succeeded)
     supervision_destroy(process->shared);
     process->shared = NULL;
     process->pid = 0;
+    process->is_killed = false;
 }
 
 void role_start(struct role_processes *roles, enum child_role role, struct supervision *shared, int fd)
@@ -109,6 +110,11 @@ void role_start(struct role_processes *roles, enum child_role role, struct super
     mem_free(argv);
 }
 
+static bool exit_is_failure(const struct role_process *process, int status)
+{
+    return status != 0 && !(process->is_killed && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
+}
+
 static void failure_log(enum child_role role, int status)
 {
     char *text =
@@ -127,7 +133,7 @@ void roles_reap(struct role_processes *roles)
             if (roles->of[role].pid != pid) {
                 continue;
             }
-            if (status != 0) {
+            if (exit_is_failure(&roles->of[role], status)) {
                 failure_log(role, status);
             }
             roles->of[role].may_blame_data = WIFSIGNALED(status) ? WTERMSIG(status) != SIGKILL : WEXITSTATUS(status) == EXIT_FAILURE;
@@ -141,27 +147,29 @@ void role_signal(struct role_processes *roles, enum child_role role, int number)
 {
     (void)pthread_mutex_lock(&roles->lock);
     if (roles->of[role].pid != 0) {
+        roles->of[role].is_killed |= number == SIGKILL;
         (void)kill(roles->of[role].pid, number);
     }
     (void)pthread_mutex_unlock(&roles->lock);
 }
 
-static bool stops_cleanly(enum child_role role, pid_t pid)
+static bool stops_cleanly(enum child_role role, const struct role_process *process)
 {
     const uint64_t deadline_ns = peer_deadline_ns(STOP_MS);
     int status = 0;
-    (void)kill(pid, SIGTERM);
-    while (waitpid(pid, &status, WNOHANG) == 0) {
+    (void)kill(process->pid, SIGTERM);
+    while (waitpid(process->pid, &status, WNOHANG) == 0) {
         if (peer_deadline_ns(0) > deadline_ns) {
             LOG_ERROR(log_event("role_failed"), log_text("role", role_name(role)), log_text("error", "it does not stop"));
             return false;
         }
         (void)usleep(STOP_POLL_US);
     }
-    if (status != 0) {
+    if (exit_is_failure(process, status)) {
         failure_log(role, status);
+        return false;
     }
-    return status == 0;
+    return true;
 }
 
 /* The lock is never released, so nothing starts again. The supervisor's own writes are atomic, and may be cut off anywhere. */
@@ -169,7 +177,7 @@ _Noreturn void roles_stop_and_exit(struct role_processes *roles, int status)
 {
     (void)pthread_mutex_lock(&roles->lock);
     for (enum child_role role = 0; role < CHILD_COUNT; role++) {
-        if (roles->of[role].pid != 0 && !stops_cleanly(role, roles->of[role].pid) && status == 0) {
+        if (roles->of[role].pid != 0 && !stops_cleanly(role, &roles->of[role]) && status == 0) {
             status = 1;
         }
     }

@@ -22,6 +22,7 @@ struct role_process {
     unsigned failures;  /* in a row */
     bool has_succeeded; /* the last one exited with status 0 */
     bool may_blame_data; /* the last one failed, and neither for its configuration nor because it was killed */
+    bool is_killed;      /* by the supervisor, so its end is not reported as a failure */
 };
 
 struct role_processes {

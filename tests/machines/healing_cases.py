@@ -164,6 +164,7 @@ def one_server_grows_to_five_machines_and_shrinks_to_four():
             leaving = cluster.leader()
             cluster.command("machine", "remove", leaving.name)
             leaving.wait_for_exit(SERVER)
+            assert "event=role_failed" not in log_of(leaving), "the removal of its voter is logged as a failure"
             cluster.machines.remove(leaving)
             cluster.await_complete()
             with without(cluster, cluster.leader()) as survivors:
