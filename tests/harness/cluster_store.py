@@ -1,5 +1,6 @@
 """The store as machines of `cairn server --cluster`. Each has a loopback address of its own, which needs no privileges."""
 from tests.harness.form import Form
+from tests.harness.process import role_pids
 from tests.harness.store import Store
 
 
@@ -69,7 +70,7 @@ class Machines(Store):
         return [name for name in self.names if name not in self.running or self.running[name].process.poll() is not None]
 
     def gateway_pids(self):
-        return [machine.process.pid for machine in self.running.values()]  # A machine's first process is its gateway.
+        return [role_pids(machine.process.pid)["gateway"] for machine in self.running.values()]
 
     def log_paths(self):
         return [machine.err_path for machine in self.running.values()]

@@ -1,10 +1,12 @@
 """Runs client programs; tells apart a program that is missing from one that fails."""
+import contextlib
 import glob
 import os
 import shutil
 import signal
 import subprocess
 import time
+from pathlib import Path
 
 from tests.harness.counter import Skip
 from tests.harness.waiting import until
@@ -27,6 +29,20 @@ def run(arguments, env, cwd=None, timeout=300, status=0, stdin=None):
         raise AssertionError(f"{' '.join(map(str, arguments))[:200]}: status {done.returncode}\n"
                              f"{(done.stdout + done.stderr)[-TAIL:]}")
     return done.stdout
+
+
+def child_pids(pid):
+    """The children of the process's main thread."""
+    return [int(child) for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
+
+
+def role_pids(supervisor):
+    """The pids of the roles that this process of `cairn server --cluster` has started, by name."""
+    children = {}
+    for pid in child_pids(supervisor):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The role has just ended.
+            children[Path(f"/proc/{pid}/cmdline").read_text().partition("(")[2].partition(")")[0]] = pid
+    return children
 
 
 def group_threads(group):

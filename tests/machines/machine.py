@@ -4,7 +4,6 @@ import os
 import shutil
 import signal
 import subprocess
-from pathlib import Path
 
 from tests.harness import process
 from tests.harness.waiting import PATIENCE_SECONDS
@@ -14,11 +13,6 @@ from tests.machines.network import Network
 def mount_memory(path, options="mode=700"):
     path.mkdir(parents=True)
     subprocess.run(["mount", "-t", "tmpfs", "-o", options, "tmpfs", path], check=True)
-
-
-def child_pids(pid):
-    """The children of the process's main thread."""
-    return [int(child) for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
 
 
 def _reap_group(group):
@@ -91,7 +85,7 @@ class Machine:
         self._send_to_groups(signal.SIGSTOP)
         for child in self.processes.values():
             process.freeze(child.pid)
-            for pid in child_pids(child.pid):
+            for pid in process.child_pids(child.pid):
                 process.freeze(pid)
 
     def thaw(self):

@@ -8,12 +8,13 @@ import subprocess
 from pathlib import Path
 
 from tests.harness.counter import equal
+from tests.harness.process import role_pids
 from tests.harness.waiting import until
 from tests.machines.checked_workload import CheckedWorkload
 from tests.machines.client import SHAPES, Shape
 from tests.machines.cluster import ADMIN_PORT, Cluster
 from tests.machines.layout import Layout
-from tests.machines.machine import child_pids, mount_memory
+from tests.machines.machine import mount_memory
 from tests.machines.rig import Rig
 from tests.machines.survival import assert_readable, store
 
@@ -79,11 +80,7 @@ def await_log(machine, *texts):
 
 def children_of(machine):
     """The pids of its roles, by name."""
-    children = {}
-    for pid in child_pids(machine.processes[SERVER].pid):
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The role has just ended.
-            children[Path(f"/proc/{pid}/cmdline").read_text().partition("(")[2].partition(")")[0]] = pid
-    return children
+    return role_pids(machine.processes[SERVER].pid)
 
 
 class SupervisedCluster(Cluster):

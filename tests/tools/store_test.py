@@ -15,7 +15,8 @@ from tests.harness.counter import equal, true
 from tests.harness.form import VARIABLE, Form
 from tests.harness.load import Load, OnFailure
 from tests.harness.paths import ROOT, python_path
-from tests.harness.server_world import has, run_cases
+from tests.harness.server_world import has, open_files, run_cases
+from tests.harness.store_client import port_of
 
 BODY = bytes(range(256)) * 2048
 
@@ -23,6 +24,12 @@ BODY = bytes(range(256)) * 2048
 def processes_in(world):
     found = subprocess.run(["pgrep", "--full", world.base], capture_output=True, text=True, check=False)
     return found.stdout.split()
+
+
+def listens_on(pid, address):
+    rows = map(str.split, Path("/proc/net/tcp").read_text().splitlines()[1:])
+    sockets = {f"socket:[{row[9]}]" for row in rows if row[1].endswith(f":{port_of(address):04X}")}
+    return bool(sockets & open_files(pid))
 
 
 def serves_and_restarts(form, world):
@@ -33,6 +40,8 @@ def serves_and_restarts(form, world):
     equal([store.status()["buckets"], store.admin_request("GET", "status")["buckets"]], [1, 1], "the buckets")
     has(store.output("user", "disable", "nobody", status=1), "nobody")
     true(store.metric("cairn_s3_received_bytes_total") >= len(BODY) and store.memory_bytes() > 0, "metrics and memory")
+    equal([listens_on(pid, address) for pid, address in zip(store.gateway_pids(), store.gateway_addresses, strict=True)],
+          [True] * len(store.gateway_addresses), "the measured processes are those that serve S3")
     has(store.log, "level=info")
 
     for on_failure in OnFailure:
