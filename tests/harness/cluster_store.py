@@ -69,6 +69,16 @@ class Machines(Store):
     def missing(self):
         return [name for name in self.names if name not in self.running or self.running[name].process.poll() is not None]
 
+    def role_failures(self):
+        """A supervisor starts a failed role again, so only its log shows the failure."""
+        return [line for line in self.log.splitlines(True) if "event=role_failed" in line]
+
+    def alive(self):
+        return super().alive() and not self.role_failures()
+
+    def log_tail(self, lines=12):
+        return "".join(self.role_failures()) + super().log_tail(lines)
+
     def gateway_pids(self):
         return [role_pids(machine.process.pid)["gateway"] for machine in self.running.values()]
 

@@ -6,6 +6,7 @@
 import contextlib
 import functools
 import os
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -17,6 +18,7 @@ from tests.harness.load import Load, OnFailure
 from tests.harness.paths import ROOT, python_path
 from tests.harness.server_world import has, open_files, run_cases
 from tests.harness.store_client import port_of
+from tests.harness.waiting import until
 
 BODY = bytes(range(256)) * 2048
 
@@ -64,6 +66,15 @@ def serves_and_restarts(form, world):
     equal(processes_in(world), [], "processes that are left")
 
 
+def a_supervisor_does_not_hide_a_crash(world):
+    store = any_store(world, form=Form.CLUSTER)
+    true(store.alive(), "the new store is alive")
+    os.kill(store.gateway_pids()[0], signal.SIGKILL)
+    until("the supervisor has logged the crash", lambda: "event=role_failed" in store.log)
+    equal((store.missing(), store.alive()), ([], False), "after the crash of a gateway")
+    has(store.log_tail(1), "event=role_failed")
+
+
 def an_unknown_form_is_an_error(_world):
     def python(value, *words):
         return subprocess.run([sys.executable, "-B", *words], env={**os.environ, **python_path(), VARIABLE: value}, cwd=ROOT,
@@ -89,7 +100,7 @@ def a_named_form_is_kept(world):
 
 
 CASES = {**{f"{form}_serves_and_restarts": functools.partial(serves_and_restarts, form) for form in Form},
-         **{case.__name__: case for case in (an_unknown_form_is_an_error, a_named_form_is_kept)}}
+         **{case.__name__: case for case in (a_supervisor_does_not_hide_a_crash, an_unknown_form_is_an_error, a_named_form_is_kept)}}
 
 if __name__ == "__main__":
     run_cases("store", CASES)
