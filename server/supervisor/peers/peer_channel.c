@@ -94,6 +94,9 @@ static bool may_repeat(const struct channel *channel, int result)
 {
     const int reason = SSL_get_error(channel->ssl, result);
     ERR_clear_error();
+    if (peer_deadline_ns(0) >= channel->deadline_ns) { /* a peer that keeps the socket ready must not prolong its time */
+        return false;
+    }
     return (reason == SSL_ERROR_WANT_READ || reason == SSL_ERROR_WANT_WRITE) &&
            timed_socket_wait(channel->fd, reason == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT, channel->deadline_ns);
 }
