@@ -140,7 +140,6 @@ struct extent bundle_extent_begin(struct bundle_builder *builder, struct extent_
     ASSERT(from->length > 0);
     builder->extent = reference.extent;
     builder->added_bytes = 0;
-    builder->entry_offset = index->len;
     reference_encode(index, &reference);
     enc_uint(index, source->wall_ms);
     enc_uint(index, source->version->row.seq);
@@ -173,14 +172,6 @@ void bundle_extent_append(struct bundle_builder *builder, struct slice bytes)
 void bundle_extent_end(struct bundle_builder *builder)
 {
     ASSERT(builder->added_bytes == builder->extent.stored_bytes);
-    builder->extent.stored_bytes = 0;
-}
-
-void bundle_extent_drop(struct bundle_builder *builder)
-{
-    ASSERT(builder->extent.stored_bytes > 0);
-    builder->bytes.len = builder->extent.remote.offset;
-    builder->index.len = builder->entry_offset;
     builder->extent.stored_bytes = 0;
 }
 

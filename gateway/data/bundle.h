@@ -40,7 +40,6 @@ struct bundle_builder {
     struct enc bytes, index;
     struct extent extent; /* that is being added */
     uint64_t added_bytes; /* of it */
-    size_t entry_offset;  /* of it, in the index */
 };
 
 /* One reference of a version that moves. Nothing is borrowed after bundle_extent_begin(). */
@@ -61,7 +60,6 @@ bool bundle_builder_has_room(const struct bundle_builder *builder);
 struct extent bundle_extent_begin(struct bundle_builder *builder, struct extent_id id, const struct bundle_source *source);
 void bundle_extent_append(struct bundle_builder *builder, struct slice bytes);
 void bundle_extent_end(struct bundle_builder *builder);
-void bundle_extent_drop(struct bundle_builder *builder);            /* its bytes could not be read */
 struct slice bundle_builder_finish(struct bundle_builder *builder); /* the whole bundle, until bundle_builder_done() */
 void bundle_builder_done(struct bundle_builder *builder);           /* a zeroed one is fine */
 

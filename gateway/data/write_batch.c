@@ -164,11 +164,6 @@ static uint64_t stripe_begin(const struct write_batch *batch, uint32_t stripe)
     return (uint64_t)stripe * batch->geometry->code.k * batch->geometry->code.cell_bytes;
 }
 
-uint64_t write_batch_begin(const struct write_batch *batch)
-{
-    return stripe_begin(batch, batch->first_stripe);
-}
-
 uint64_t write_batch_end(const struct write_batch *batch)
 {
     return stripe_begin(batch, batch->first_stripe + batch->stripe_count);

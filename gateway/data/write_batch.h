@@ -47,8 +47,7 @@ static inline bool write_batch_full(const struct write_batch *batch)
 }
 /* Bytes of the extent at `at` as one run inside a cell: reads data back out. ret_buffer: that they lie in, borrowed; may be NULL. */
 struct slice write_batch_peek(const struct write_batch *batch, uint64_t at, struct buffer **ret_buffer);
-/* Offsets in the extent: of its first byte, and of the first one behind it, as if the last stripe were full. */
-uint64_t write_batch_begin(const struct write_batch *batch);
+/* The offset in the extent of the first byte after it, as if the last stripe were full. */
 uint64_t write_batch_end(const struct write_batch *batch);
 
 #endif

@@ -469,11 +469,6 @@ void dispatch_request(void *data, struct http_request *http)
 {
     struct gateway *gateway = data;
     struct request *r = dispatch_begin(gateway, http);
-    const char *not_ready = atomic_load(&gateway->not_ready);
-    if (not_ready != NULL) {
-        request_fail_with(r, S3_ERROR_SERVICE_UNAVAILABLE, not_ready);
-        return;
-    }
     r->parse_error = (struct s3_error_info)S3_ERROR_INFO_INIT;
     r->parsed = s3_request_parse(&r->s3, &gateway->config.s3, r->arena, &r->parse_error);
     if (parse_is_final(r)) {

@@ -47,7 +47,6 @@ struct gateway {
     struct listing_turns *listings;
     struct range_runs *range_runs;
     struct transform_view transforms;
-    _Atomic(const char *) not_ready;     /* static text; NULL: ready */
     atomic_bool stops;                   /* requests that wait for changes end */
 };
 

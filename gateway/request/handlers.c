@@ -95,12 +95,6 @@ struct http_handler gateway_website_handler(struct gateway *gateway)
     };
 }
 
-void gateway_set_ready(struct gateway *gateway, bool ready, const char *why)
-{
-    ASSERT(ready || why != NULL);
-    atomic_store(&gateway->not_ready, ready ? NULL : why);
-}
-
 void gateway_overload_changed(struct gateway *gateway, unsigned loop_index, enum overload_kind kind)
 {
     const struct gateway_config *config = &gateway->config;

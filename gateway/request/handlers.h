@@ -115,9 +115,6 @@ struct http_handler gateway_handler(struct gateway *gateway);
 /* Likewise, for a front of its own on the same loops: the website endpoint. */
 struct http_handler gateway_website_handler(struct gateway *gateway);
 
-/* While false every request is answered 503 ServiceUnavailable with `why` (static text). True at first. */
-void gateway_set_ready(struct gateway *gateway, bool ready, const char *why);
-
 /* ---- counters, for /metrics ---- */
 
 #define GATEWAY_LATENCY_BUCKETS 16

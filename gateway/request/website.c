@@ -236,13 +236,8 @@ void website_request(void *data, struct http_request *http)
 {
     struct gateway *gateway = data;
     struct request *r = dispatch_begin(gateway, http);
-    const char *not_ready = atomic_load(&gateway->not_ready);
     r->site = request_zalloc(r, sizeof(*r->site));
     r->auth.principal = principal_anonymous();
-    if (not_ready != NULL) {
-        request_fail_with(r, S3_ERROR_SERVICE_UNAVAILABLE, not_ready);
-        return;
-    }
     if (s3_request_parse_site(&r->s3, &gateway->config.site, r->arena, &r->err) != S3_ERROR_NONE) {
         request_fail(r);
         return;

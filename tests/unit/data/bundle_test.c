@@ -83,9 +83,6 @@ static struct mock_bundle *bundle_make(uint64_t tier, const uint64_t *sizes, uns
     for (unsigned i = 0; i < count; object.length += sizes[i++]) {
         const struct bundle_source source = { .key = slice_str("key"), .version = &version, .from = &object.extents[i] };
         object.extents[i] = (struct meta_data_extent){ .length = sizes[i], .object_offset = object.length };
-        (void)bundle_extent_begin(&builder, bundle_id, &source);
-        bytes_append(&builder, 0, below(sizes[i]) % MIB);
-        bundle_extent_drop(&builder);
         object.extents[i].extent = bundle_extent_begin(&builder, (struct extent_id){ { 2, (uint8_t)i } }, &source);
         bytes_append(&builder, object.length, object.length + sizes[i]);
         bundle_extent_end(&builder);

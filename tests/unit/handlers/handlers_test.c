@@ -78,15 +78,6 @@ static void what_is_not_offered_is_501(void **state)
     expect("GET", "/bucket/k", NULL, NULL, 404, "<Code>NoSuchKey</Code>");
 }
 
-static void not_ready_is_503_with_a_reason(void **state)
-{
-    (void)state;
-    gateway_set_ready(world.gateway, false, "Starting.");
-    expect("GET", "/", NULL, NULL, 503, "Starting.");
-    gateway_set_ready(world.gateway, true, NULL);
-    expect("GET", "/", NULL, NULL, 200, "ListAllMyBucketsResult");
-}
-
 /* ---- buckets ---- */
 
 static void buckets_come_and_go(void **state)
@@ -1811,7 +1802,6 @@ int main(void)
         WORLD_TEST(strangers_learn_nothing),
         WORLD_TEST(every_response_has_ids),
         WORLD_TEST(what_is_not_offered_is_501),
-        WORLD_TEST(not_ready_is_503_with_a_reason),
         WORLD_TEST(buckets_come_and_go),
         WORLD_TEST(a_bucket_that_came_under_the_name_is_spared),
         WORLD_TEST(the_expected_owner_is_checked),
