@@ -77,6 +77,25 @@ def a_server_restores_and_salvages(world):
     equal(len(backup_names(world)), 2)
 
 
+def a_failed_restore_removes_only_what_it_fetched(world):
+    server = Single(world, "s", 3).up()
+    model, vault = backed_up(server), world.vault.s3()
+    lose_metadata(server)
+
+    def files():
+        return {path: path.is_file() and path.read_bytes() for disk in server.disks for path in disk.rglob("*") if path.name != "lock"}
+    before = files()
+    pieces = {key: ok(vault.get("backups", key)).body for key in vault.list_all("backups", "")}
+    largest = max(pieces, key=lambda key: len(pieces[key]))
+    ok(vault.put("backups", largest, pieces[largest][:-64] + bytes(64)))
+    true("cannot be decrypted" in restore(server, status=1).stderr, "the damage is named")
+    equal({path for path, _ in files().items() ^ before.items()}, set(), "changed files")
+    ok(vault.put("backups", largest, pieces[largest]))
+    restore(server)
+    model.restored(server.up("--recovery-file", server.home / "recovery.txt").ask("metadata", "salvage"))
+    model.check()
+
+
 def tiered_objects_outlive_every_disk(world):
     server = Single(world, "s", 3).up()
     server.run("recovery", "export", server.home / "recovery.txt")
@@ -159,4 +178,4 @@ def a_cluster_restores_from_the_remote(world):
 
 if __name__ == "__main__":
     run_cases("remote_backup", [a_server_restores_and_salvages, tiered_objects_outlive_every_disk, old_backups_expire_while_clients_write,
-                                problems_are_reported, a_cluster_restores_from_the_remote])
+                                problems_are_reported, a_cluster_restores_from_the_remote, a_failed_restore_removes_only_what_it_fetched])

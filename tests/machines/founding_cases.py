@@ -100,6 +100,29 @@ def a_joining_machine_is_killed_at_each_step():
     kill_at_each_rename("1,1,1", 1)
 
 
+def an_unfinished_founding_is_discarded_only_without_data():
+    process.need("strace")
+    with stopped_machines("1,1") as cluster:
+        founder, other = cluster.machines
+        cluster.start(other)
+        disk = founder.disks[0]
+        for step in itertools.count(1):
+            assert run_until_rename(cluster, founder, step, follows_children=False), "the founding was never interrupted"
+            if (disk / "voter/metadata").exists():
+                break
+        secret, marker = (disk / "credentials").read_bytes(), disk / "voter/of-the-first-attempt"
+        marker.touch()
+        (disk / "segments").mkdir()
+        assert "the directories hold data" in refusal(founder, cluster.words(founder), status=1)
+        assert marker.exists() and (disk / "credentials").read_bytes() == secret, "a refused start has removed something"
+        (disk / "segments").rmdir()
+        cluster.start(founder)
+        cluster.await_complete()
+        assert not marker.exists() and (disk / "credentials").read_bytes() != secret, "the first attempt is still in use"
+        cluster.store_samples()
+        cluster.check_samples()
+
+
 def fill_single_server(cluster, machine):
     machine.arguments[SERVER] = [SERVER, "--address", ":9000", "--admin-listen", f":{ADMIN_PORT}", *machine.disks]
     machine.start()
@@ -290,7 +313,7 @@ def founding_waits_for_fstab_and_key_files():
         until("the status names the difference", lambda: "protects nothing" in cluster.try_command("status").stdout, pause_seconds=1)
 
 
-CASES = [founding_waits_for_fstab_and_key_files,
+CASES = [founding_waits_for_fstab_and_key_files, an_unfinished_founding_is_discarded_only_without_data,
          machines_start_in_every_order, minios_command_works_unchanged, a_wiped_first_machine_founds_nothing,
          disks_that_are_mounted_late_are_used, disagreements_are_named_and_nothing_is_formatted, another_clusters_disks_are_refused,
          two_machines_say_that_neither_may_fail, roles_are_restarted_and_die_with_their_supervisor, the_metadata_can_have_its_own_disk,

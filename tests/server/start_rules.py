@@ -345,6 +345,14 @@ def what_others_made_is_not_removed(world):
     world.refused(dirs, [dirs[1], "not empty", "credentials"])
 
 
+def a_failed_first_start_removes_only_its_own_directories(world):
+    existing = world.dirs(1)[0]
+    created, failing = (os.path.join(world.base, "data", name) for name in ("created", "failing"))
+    no_space = ["strace", "-fqq", "-o", os.devnull, "-P", failing, "-e", "inject=?mkdir,mkdirat:error=ENOSPC"]
+    world.refused([existing, created, failing], [failing, "No space left"], wrap=no_space)
+    equal((os.listdir(existing), os.path.exists(created)), ([], False), "what is left")
+
+
 def a_lock_that_cannot_be_opened(world):
     """The only directory that is known: without its lock there is none, and this is no first start."""
     dirs = world.dirs(3)
