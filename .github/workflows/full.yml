@@ -65,3 +65,8 @@ jobs:
         with:
           persist-credentials: false
       - run: CAIRN_FIRST_SEED=$(date -u +%Y%m%d)500000000 make explore MINUTES=300
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-explore
+          path: build/explore
