@@ -62,7 +62,7 @@ types:
     fence: boolean -- Whether it would refuse writes once it is replaced.
     epoch: integer -- Each switch or rejoin raises it.
     step: enum(draining, taking-over, handing-over, comparing, rejoining, cleaning, restarting) | null -- Of a switch or rejoin. See
-      replication/site/README.md.
+      features/replication/site/README.md.
     next_command: string | null -- The command to run here.
     kept: KeptVersions | null
   KeptVersions:
