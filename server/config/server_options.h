@@ -61,7 +61,7 @@ struct server_options {
     enum server_command command;
     /* of `cairn server` as a machine of a cluster */
     const char *cluster, *metadata_dir; /* NULL: not given */
-    bool inits_cluster;
+    bool inits_cluster, allows_system_disk;
     struct machine_list *machines;   /* owned; NULL: it is a single server */
     struct supervision *supervision; /* set in the machine's role processes */
     /* of the roles of a cluster */

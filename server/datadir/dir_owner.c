@@ -18,15 +18,37 @@ static bool parent_take(char *path)
     return true;
 }
 
-/* Of a folder that everybody may write the lock in it counts: a start as another user has left it. */
+/* A start as another user leaves a lock, or rewrites files of a machine of a cluster. The folder counts only if it has none of them. */
 static bool is_foreign(const char *folder, unsigned *ret_owner)
 {
+    static const char *const names[] = { "lock", "machine", "voter", "voter/identity", "voter/metadata/state" };
     struct stat found;
-    char *lock = mem_format("%s/lock", folder);
-    bool there = stat(lock, &found) == 0 || stat(folder, &found) == 0;
-    mem_free(lock);
-    *ret_owner = there ? found.st_uid : geteuid();
+    bool has_files = false;
+    *ret_owner = geteuid();
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && *ret_owner == geteuid(); i++) {
+        char *path = mem_format("%s/%s", folder, names[i]);
+        if (stat(path, &found) == 0) {
+            has_files = true;
+            *ret_owner = found.st_uid;
+        }
+        mem_free(path);
+    }
+    if (!has_files && stat(folder, &found) == 0) {
+        *ret_owner = found.st_uid;
+    }
     return *ret_owner != geteuid();
+}
+
+static void chown_print(const char *const *dirs, unsigned count, FILE *out)
+{
+    (void)fprintf(out, "`chown -R %u", (unsigned)geteuid());
+    for (unsigned i = 0; i < count; i++) {
+        unsigned owner = 0;
+        if (is_foreign(dirs[i], &owner)) {
+            (void)fprintf(out, " %s", dirs[i]);
+        }
+    }
+    (void)fputc('`', out);
 }
 
 void dir_owner_print(const char *const *dirs, unsigned count, FILE *out)
@@ -42,7 +64,7 @@ void dir_owner_print(const char *const *dirs, unsigned count, FILE *out)
             (void)fprintf(out, "; '%s' belongs to user %u and this is user %u: start it as user %u, or ", path, owner, self, owner);
         }
         if (told && strcmp(path, dirs[i]) == 0) {
-            (void)fprintf(out, "`chown -R %u %s`", self, path);
+            chown_print(dirs + i, count - i, out);
         } else if (told) { /* what else lies in that folder is none of ours */
             (void)fprintf(out, "`mkdir -p %s && chown %u %s`", dirs[i], self, dirs[i]);
         }

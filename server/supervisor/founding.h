@@ -7,6 +7,6 @@
 
 MUST_CHECK enum errc founding_create(struct supervisor *supervisor, const json_t *layout, struct scheme scheme, struct error *e);
 /* From the single server in the directories. */
-MUST_CHECK enum errc founding_convert(struct supervisor *supervisor, struct error *e);
+MUST_CHECK enum errc founding_convert(struct supervisor *supervisor, const json_t *layout, struct error *e);
 
 #endif

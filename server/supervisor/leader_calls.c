@@ -3,10 +3,10 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/datadir/authority_bundle.h"
+#include "server/supervisor/decisions/round_plan.h"
 #include "server/supervisor/machine_restore.h"
 #include "server/supervisor/machine_self.h"
 #include "server/supervisor/peers/peer_survey.h"
-#include "server/supervisor/waiting_page.h"
 #include "tools/cli/cluster/cluster_verb.h"
 
 #include <string.h>
@@ -14,7 +14,6 @@
 #define VOTER_TIMEOUT_S 7 /* more than a voter waits for an election */
 #define CONTACT_MS      8000
 #define CHANGE_RETRY_MS 1000
-#define NO_LEADER       "the metadata has no leader that this machine reaches: "
 
 static enum errc authority_ask(const struct connection *voter, json_t **ret_answer, struct error *e)
 {
@@ -102,87 +101,51 @@ bool leader_change(struct supervisor *supervisor, json_t *request, const char *w
     return answer != NULL;
 }
 
-bool leader_state_set(struct supervisor *supervisor, const json_t *process, const char *state)
-{
-    char *what = mem_format("%s %s", member_text(process, "role"), state);
-    json_t *request = json_pack("{s:s,s:o,s:s}", "op", "set-state", "process", json_deep_copy(process), "state", state);
-    const bool is_set = leader_change(supervisor, request, what, member_text(process, "name"));
-    mem_free(what);
-    return is_set;
-}
-
 /* ---- the view ---- */
+
+struct cluster_view *leader_view_ask_own(struct supervisor *supervisor, struct error *e)
+{
+    json_auto_t *question = json_pack("{s:s}", "op", "view");
+    json_auto_t *answer = leader_call_serve(supervisor, question, e);
+    return answer != NULL ? cluster_view_parse(answer, e) : NULL;
+}
 
 static bool view_fetch(struct supervisor *supervisor, struct server_address contact)
 {
-    struct error e = ERROR_INIT;
+    struct error e = ERROR_INIT, problem = ERROR_INIT;
     supervisor->contact = contact;
-    supervisor->view = leader_call(supervisor, json_pack("{s:s}", "op", "view"), &e);
-    if (supervisor->view == NULL || (uint64_t)member_number(supervisor->view, "epoch") != machine_epoch(supervisor)) {
-        json_decref(supervisor->view);
-        supervisor->view = NULL;
+    json_auto_t *answer = leader_call(supervisor, json_pack("{s:s}", "op", "view"), &e);
+    struct cluster_view *view = answer != NULL ? cluster_view_parse(answer, &problem) : NULL;
+    if (problem.code != ERRC_OK) {
+        supervisor->view_problem = problem;
+    }
+    if (view == NULL || view->epoch != supervisor->state.record.epoch) {
+        cluster_view_destroy(view);
         supervisor->contact.port = 0;
         return false;
     }
-    supervisor_publish(supervisor, "view", json_deep_copy(supervisor->view));
+    supervisor->facts.view = supervisor->view = view;
+    supervisor_publish(supervisor, "view", json_deep_copy(answer));
     return true;
 }
 
-static void absence_judge(const struct supervisor *supervisor, struct peer_reply *reply)
-{
-    if (member_is(reply->answer, "stage", STAGE_EMPTY)) {
-        peer_reply_reject(reply, "its directories are empty: mount its disks");
-    } else if (!member_is(reply->answer, "cluster", member_text(supervisor->record, "cluster"))) {
-        peer_reply_reject(reply, FOREIGN_PEER_TEXT);
-    } else if (member_flag(reply->answer, "lacks_voter")) {
-        peer_reply_reject(reply, "the disk with its metadata is missing: mount it");
-    } else {
-        peer_reply_check_clock(reply);
-    }
-}
-
-static void absence_report(struct supervisor *supervisor, struct peer_survey *survey)
-{
-    peer_survey_run(supervisor, survey, &supervisor->root_key, "hello");
-    for (struct peer_reply *reply = survey->replies; reply < survey->replies + survey->count; reply++) {
-        if (reply->answer != NULL) {
-            absence_judge(supervisor, reply);
-        }
-    }
-    const bool lacks_voter = supervisor->voter_data == NULL && !member_is(supervisor->record, "voter", "");
-    if (lacks_voter) {
-        waiting_say(supervisor,
-                    NO_LEADER "its own copy in '%s' is missing. Mount that disk, and start all machines. If most copies are lost, see "
-                              "docs/operate/lost-majority.md, and if all are, restore.md",
-                    member_text(supervisor->record, "voter"));
-    } else if (!peer_survey_report(supervisor, survey, NO_LEADER)) {
-        waiting_say(supervisor,
-                    NO_LEADER "the voters are starting. If this lasts, read their logs, and open TCP port %u between all machines",
-                    machine_address(supervisor->listen, MACHINE_PORT_VOTER).port);
-    }
-}
-
-void leader_view_refresh(struct supervisor *supervisor)
+void leader_view_refresh(struct supervisor *supervisor, struct peer_survey *members)
 {
     const struct server_address former = supervisor->contact;
-    json_decref(supervisor->view);
-    const bool reaches_leader = view_fetch(supervisor, (struct server_address){ .port = 0 });
-    supervisor_announce(supervisor, json_pack("{s:b}", "reaches_leader", reaches_leader));
-    if (reaches_leader || (former.port != 0 && view_fetch(supervisor, former))) {
+    cluster_view_destroy(supervisor->view);
+    supervisor->facts.view = supervisor->view = NULL;
+    error_clear(&supervisor->view_problem);
+    supervisor->hello.reaches_leader = view_fetch(supervisor, (struct server_address){ .port = 0 });
+    supervisor_announce(supervisor);
+    if (supervisor->hello.reaches_leader || (former.port != 0 && view_fetch(supervisor, former))) {
         return;
     }
-    PEER_SURVEY(survey);
-    peer_survey_run(supervisor, &survey, &supervisor->member_key, "hello");
-    machine_epoch_follow_peers(supervisor, &survey);
-    for (unsigned i = 0; i < survey.count; i++) {
-        if ((uint64_t)member_number(survey.replies[i].answer, "epoch") > machine_epoch(supervisor)) {
-            peer_reply_reject(&survey.replies[i],
-                              "it has restored the metadata. If that was intended, move this machine's folder 'voter' away");
-        } else if (member_flag(survey.replies[i].answer, "reaches_leader") && view_fetch(supervisor, survey.replies[i].address)) {
+    peer_survey_run(supervisor, members, &supervisor->member_key, "hello");
+    FOR_EACH_OF (reply, members->replies, members->count) {
+        if (round_may_ask(&supervisor->state, reply) && view_fetch(supervisor, reply->address)) {
             return;
         }
     }
     /* An old view would not show that a stolen disk has been replaced, and would go on accepting its key. */
     supervisor_publish(supervisor, "view", json_object());
-    absence_report(supervisor, &survey);
 }

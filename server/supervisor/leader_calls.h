@@ -12,12 +12,12 @@
 json_t *leader_call(struct supervisor *supervisor, json_t *request, struct error *e);
 /* The same for a change that the next round repeats if necessary. Logs `what` or the failure, and returns whether it succeeded. */
 bool leader_change(struct supervisor *supervisor, json_t *request, const char *what, const char *machine);
-/* Puts a process of the view into a state, in that way. */
-bool leader_state_set(struct supervisor *supervisor, const json_t *process, const char *state);
-/* Sets supervisor->view, or says why there is none. */
-void leader_view_refresh(struct supervisor *supervisor);
+/* Sets supervisor->view, or NULL. If it has to ask the other members who reaches a leader, their replies are in `members`. */
+void leader_view_refresh(struct supervisor *supervisor, struct peer_survey *members);
 
-/* Passes a request to this machine's voter. Any thread. */
+/* Gives the view that this machine's voter reaches, or NULL. Any thread, like the next. */
+struct cluster_view *leader_view_ask_own(struct supervisor *supervisor, struct error *e);
+/* Passes a request to this machine's voter. */
 json_t *leader_call_serve(struct supervisor *supervisor, const json_t *request, struct error *e);
 
 #endif

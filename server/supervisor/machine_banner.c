@@ -27,16 +27,16 @@ static struct url url_of(const struct supervisor *supervisor, struct server_addr
 }
 
 /* NULL: any one machine may fail. */
-static const char *risk_of(const json_t *view)
+static const char *risk_of(const struct cluster_view *view)
 {
-    if (machine_staying_count(view) == 1) {
+    if (view_staying_count(view) == 1) {
         return "This cluster has one machine, and its metadata is on one disk. Neither may fail. Add two machines.";
     }
-    if (machine_staying_count(view) == 2) {
+    if (view_staying_count(view) == 2) {
         return "With two machines, neither may fail or restart, nor may a disk with their metadata: S3 stops until it is back, or until "
                "you recover the other machine, which may need the recovery file. Add a third machine.";
     }
-    if (!member_flag(view, "scheme_survives_machine")) {
+    if (!view->scheme_survives_machine) {
         return "This erasure scheme does not survive the loss of a machine. 'cairn status' suggests one that does.";
     }
     return NULL;
@@ -83,8 +83,8 @@ static void facts_print(const struct supervisor *supervisor)
     const struct server_options *options = supervisor->options;
     char usable[AMOUNT_TEXT_BYTES];
     size_t disks = 0;
-    FOR_EACH_IN (machine, supervisor->view, "machines") {
-        disks += json_array_size(json_object_get(machine, "disks"));
+    FOR_EACH_OF (machine, supervisor->view->machines, supervisor->view->machine_count) {
+        disks += machine->disk_count;
     }
     (void)printf("Cairn %s serves S3 on %s\n", CAIRN_VERSION, url_of(supervisor, options->s3_listen).text);
     if (strcmp(options->console, "on") == 0 && console_asset_count > 0) {
@@ -93,10 +93,10 @@ static void facts_print(const struct supervisor *supervisor)
     }
     (void)printf("  admin, health, metrics  %s\n", url_of(supervisor, options->admin_listen).text);
     (void)printf("  machine                 %s\n", supervisor->self->name);
-    (void)printf("  cluster                 machines: %u, disks: %zu\n", machine_staying_count(supervisor->view), disks);
-    (void)printf("  new buckets use         %s%s\n", member_text(supervisor->view, "erasure"),
+    (void)printf("  cluster                 machines: %u, disks: %zu\n", view_staying_count(supervisor->view), disks);
+    (void)printf("  new buckets use         %u+%u%s\n", supervisor->view->scheme.k, supervisor->view->scheme.m,
                  risk_of(supervisor->view) == NULL ? ", which survives the loss of any one machine" : "");
-    (void)printf("  usable capacity         %s\n", amount_text_size((uint64_t)member_number(supervisor->view, "usable_bytes"), usable));
+    (void)printf("  usable capacity         %s\n", amount_text_size(supervisor->view->usable_bytes, usable));
     (void)printf("  region                  %s\n", options->region);
     (void)printf("  access key              %s\n", supervisor->credentials.access_key);
 }

@@ -6,7 +6,6 @@
 
 /* Tells other machines what is in the directories. Call it before they can connect. */
 void machine_entry_announce(struct supervisor *supervisor);
-bool machine_entry_is_needed(const struct supervisor *supervisor);
 /* Returns when the machine has a record and the credentials. WOULD_BLOCK: disks with data have been mounted, so start again. */
 MUST_CHECK enum errc machine_entry_run(struct supervisor *supervisor, struct error *e);
 

@@ -5,7 +5,7 @@
 #include "common/io/log.h"
 #include "server/cluster/keys/key_keeper.h"
 #include "server/config/environment.h"
-#include "server/supervisor/machine_dirs.h"
+#include "server/supervisor/dir_access.h"
 #include "server/supervisor/peers/peer_socket.h"
 #include "server/supervisor/peers/peer_survey.h"
 #include "server/supervisor/share_dealer.h"
@@ -46,8 +46,8 @@ enum errc machine_keys_file_read(struct supervisor *supervisor, struct error *e)
     if (path == NULL) {
         return ERRC_OK;
     }
-    for (unsigned i = 0; i < supervisor->dir_count; i++) {
-        if (key_file_place_check(path, supervisor->dirs[i].found.path, e) != ERRC_OK) {
+    FOR_EACH_OF (dir, supervisor->facts.dirs, supervisor->facts.disk_count) {
+        if (dir->kind != DATA_DIR_UNREADABLE && key_file_place_check(path, dir->path, e) != ERRC_OK) {
             return e->code;
         }
     }
@@ -71,14 +71,51 @@ static void interim_key(const struct supervisor *supervisor, struct master_key *
     mem_wipe(bytes, sizeof(bytes));
 }
 
-static struct key_holders *holders_read(const struct supervisor *supervisor)
+static enum errc file_read(const struct dir_facts *dir, const char *path, void *data, struct error *e)
 {
-    struct key_holders *holders = key_holders_create(env_real(), supervisor->cluster);
-    for (unsigned i = 0; i < supervisor->dir_count; i++) {
-        if (supervisor->dirs[i].found.kind == DATA_DIR_KNOWN) {
-            const enum errc rc = key_holders_read(holders, supervisor->dirs[i].found.path, CREDENTIALS_NAME, NULL);
-            (void)rc; /* it then holds nothing, and is written again */
+    (void)dir;
+    return sealed_credentials_read(env_real(), path, CREDENTIALS_NAME, data, e);
+}
+
+static enum errc file_write(const struct dir_facts *dir, const char *path, void *data, struct error *e)
+{
+    (void)dir;
+    return sealed_credentials_write(env_real(), path, CREDENTIALS_NAME, data, e);
+}
+
+static enum errc holder_write(struct key_holders *holders, unsigned index, const struct sealed_credentials *file, struct error *e)
+{
+    struct supervisor *supervisor = holders->data;
+    const struct dir_facts *dir = supervisor->facts.dirs;
+    while (dir->path != holders->of[index].name) {
+        dir++;
+    }
+    if (dir->kind != DATA_DIR_KNOWN) {
+        return error_set(e, ERRC_CONFLICT, "the disk at '%s' has just changed", dir->path);
+    }
+    struct sealed_credentials copy = *file;
+    const enum errc rc = dir_access_run(supervisor, dir, file_write, &copy, sizeof(copy), e);
+    mem_wipe(&copy, sizeof(copy));
+    return rc;
+}
+
+/* A directory whose file cannot be read holds nothing, and is written again. */
+static struct key_holders *holders_read(struct supervisor *supervisor)
+{
+    struct key_holders *holders = key_holders_create(env_real(), supervisor->facts.cluster);
+    holders->write = holder_write;
+    holders->data = supervisor;
+    FOR_EACH_OF (dir, supervisor->facts.dirs, supervisor->facts.disk_count) {
+        if (dir->kind != DATA_DIR_KNOWN) {
+            continue;
         }
+        struct key_holder *holder = &holders->of[holders->count];
+        const enum errc rc = dir_access_run(supervisor, dir, file_read, &holder->file, sizeof(holder->file), NULL);
+        if (rc != ERRC_OK || !cluster_id_equal(holder->file.cluster, holders->cluster)) {
+            mem_wipe(&holder->file, sizeof(holder->file));
+        }
+        holder->name = dir->path;
+        holders->count += dir->kind == DATA_DIR_KNOWN;
     }
     return holders;
 }
@@ -88,7 +125,7 @@ static struct key_holders *holders_read(const struct supervisor *supervisor)
 void machine_keys_take(struct supervisor *supervisor, const struct credentials *credentials)
 {
     struct credentials *own = &supervisor->credentials;
-    supervisor->cluster = credentials->cluster;
+    supervisor->facts.cluster = credentials->cluster;
     struct key_holders *holders = holders_read(supervisor);
     master_key_of_cluster(credentials, &holders->given[holders->given_count++]);
     /* During a rotation, another machine's root keys say nothing about those that this one had. */
@@ -110,7 +147,7 @@ bool machine_keys_receive(struct supervisor *supervisor, const json_t *answer)
 {
     struct credentials told = { .generation = 0 };
     const bool is_valid = credentials_parse(member_text(answer, "credentials"), "the answer", &told, NULL) == ERRC_OK &&
-                          (cluster_id_is_zero(supervisor->cluster) || cluster_id_equal(told.cluster, supervisor->cluster));
+                          (cluster_id_is_zero(supervisor->facts.cluster) || cluster_id_equal(told.cluster, supervisor->facts.cluster));
     if (is_valid) {
         machine_keys_take(supervisor, &told);
     }
@@ -140,10 +177,10 @@ enum errc machine_keys_open(struct supervisor *supervisor, struct error *e)
 
 static bool shares_combine(struct supervisor *supervisor, const struct peer_survey *survey)
 {
-    struct key_holders *holders = key_holders_create(env_real(), supervisor->cluster);
-    holders->count += share_parse(supervisor, supervisor->record, &holders->of[0].file);
+    struct key_holders *holders = key_holders_create(env_real(), supervisor->facts.cluster);
+    holders->count += share_parse(supervisor, supervisor->state.record.shares, &holders->of[0].file);
     for (unsigned i = 0; i < survey->count && holders->count < KEY_HOLDERS_MAX; i++) {
-        holders->count += share_parse(supervisor, survey->replies[i].answer, &holders->of[holders->count].file);
+        holders->count += share_parse(supervisor, member_text(survey->replies[i].answer, "shares"), &holders->of[holders->count].file);
     }
     struct credentials found;
     const bool opens = key_holders_open(holders, &found);
@@ -155,19 +192,18 @@ static bool shares_combine(struct supervisor *supervisor, const struct peer_surv
     return opens;
 }
 
-static bool disk_key_read(const struct supervisor *supervisor, struct peer_key *ret)
+static bool disk_key_read(const struct machine_record *record, struct peer_key *ret)
 {
-    const json_t *stored = json_object_get(supervisor->record, "disk_key");
-    const char *hex = member_text(stored, "key");
-    (void)snprintf(ret->name, sizeof(ret->name), "%s", member_text(stored, "disk"));
-    return strlen(hex) == 2 * sizeof(ret->bytes) && hex_decode(hex, strlen(hex), ret->bytes);
+    id_hex(record->key_disk.bytes, ret->name);
+    memcpy(ret->bytes, record->disk_key, sizeof(ret->bytes));
+    return !disk_id_is_zero(record->key_disk);
 }
 
 static bool peers_unlock(struct supervisor *supervisor)
 {
     PEER_SURVEY(survey);
     struct peer_key disk_key;
-    if (disk_key_read(supervisor, &disk_key)) {
+    if (disk_key_read(&supervisor->state.record, &disk_key)) {
         peer_survey_run(supervisor, &survey, &disk_key, "unlock");
     }
     peer_survey_run(supervisor, &survey, &supervisor->root_key, "unlock");
@@ -179,23 +215,23 @@ static bool peers_unlock(struct supervisor *supervisor)
     if (shares_combine(supervisor, &survey)) {
         return true;
     }
-    for (struct peer_reply *reply = survey.replies; reply < survey.replies + survey.count; reply++) {
-        const bool is_foreign =
-            !member_is(reply->answer, "cluster", "") && !member_is(reply->answer, "cluster", member_text(supervisor->record, "cluster"));
-        if (reply->answer != NULL) {
+    FOR_EACH_OF (reply, survey.replies, survey.count) {
+        const struct cluster_id cluster = reply->hello.cluster;
+        const bool is_foreign = !cluster_id_is_zero(cluster) && !cluster_id_equal(cluster, supervisor->facts.cluster);
+        if (reply->is_usable) {
             peer_reply_reject(reply, "%s", is_foreign ? FOREIGN_PEER_TEXT : "it has none");
         }
     }
-    if (!peer_survey_report(supervisor, &survey, LOCKED)) {
-        waiting_say(supervisor, LOCKED "mount its other disks");
-    }
+    char text[MACHINE_TEXT_BYTES] = LOCKED "mount its other disks";
+    (void)peer_survey_explain(&survey, LOCKED, text, sizeof(text));
+    waiting_say(supervisor, "%s", text);
     return false;
 }
 
 enum errc machine_keys_unlock(struct supervisor *supervisor, struct error *e)
 {
     for (;; supervisor_pause(supervisor, SUPERVISOR_WAIT_MS)) {
-        machine_dirs_scan(supervisor);
+        dir_access_settle(supervisor);
         const enum errc rc = machine_keys_open(supervisor, e);
         if (rc != ERRC_UNAVAILABLE) {
             return rc;
@@ -210,33 +246,34 @@ enum errc machine_keys_unlock(struct supervisor *supervisor, struct error *e)
 /* ---- storing ---- */
 
 /* A machine with one disk cannot decrypt anything alone. After a change of the root keys, this key is all that it can show. */
-static json_t *disk_key_make(const struct supervisor *supervisor)
+static void disk_key_update(struct supervisor *supervisor, bool is_needed)
 {
+    struct machine_record *record = &supervisor->state.record;
     struct peer_key key = { .name = "" };
-    char hex[2 * SHA256_BYTES + 1];
-    for (unsigned i = 0; i < supervisor->dir_count; i++) {
-        if (supervisor->dirs[i].found.kind == DATA_DIR_KNOWN) {
-            id_hex(supervisor->dirs[i].found.disk.bytes, key.name);
+    record->key_disk = (struct disk_id){ { 0 } };
+    FOR_EACH_OF (dir, supervisor->facts.dirs, supervisor->facts.disk_count) {
+        if (is_needed && dir->kind == DATA_DIR_KNOWN) {
+            record->key_disk = dir->disk;
+            id_hex(dir->disk.bytes, key.name);
+            machine_keys_derive(supervisor, &key);
         }
     }
-    machine_keys_derive(supervisor, &key);
-    hex_encode(key.bytes, sizeof(key.bytes), hex);
-    return json_pack("{s:s,s:s}", "disk", key.name, "key", hex);
+    memcpy(record->disk_key, key.bytes, sizeof(key.bytes));
 }
 
 static struct key_plan plan_make(const struct supervisor *supervisor, struct key_holders *holders)
 {
-    struct key_plan plan = { .is_whole = holders->count == supervisor->dir_count };
+    struct key_plan plan = { .is_whole = holders->count == supervisor->facts.disk_count };
     struct master_key *of_cluster = &holders->given[holders->given_count++], *interim = &holders->given[holders->given_count++];
     master_key_of_cluster(&supervisor->credentials, of_cluster);
     interim_key(supervisor, interim);
     if (supervisor->keys.has_file_key) {
         holders->given[holders->given_count] = supervisor->keys.file_key;
         plan.key = &holders->given[holders->given_count++];
-    } else if (member_flag(supervisor->record, "alone") && supervisor->dir_count <= MACHINE_KEYS_THRESHOLD) {
+    } else if (supervisor->state.record.is_alone && supervisor->facts.disk_count <= MACHINE_KEYS_THRESHOLD) {
         plan.threshold = 1; /* as on a single server, the loss of a disk must not lose the key */
-    } else if (supervisor->dir_count == 1) {
-        plan.key = member_is(supervisor->record, "shares", "") ? interim : of_cluster;
+    } else if (supervisor->facts.disk_count == 1) {
+        plan.key = supervisor->state.record.shares[0] == '\0' ? interim : of_cluster;
     } else if (holders->count >= MACHINE_KEYS_THRESHOLD) {
         plan.threshold = MACHINE_KEYS_THRESHOLD;
     }
@@ -250,13 +287,13 @@ enum errc machine_keys_settle(struct supervisor *supervisor, struct error *e)
     struct key_holders *holders = holders_read(supervisor);
     const struct key_plan plan = plan_make(supervisor, holders);
     const enum errc rc = holders->count > 0 ? key_holders_settle(holders, &supervisor->credentials, &plan, &keys->standing, e) : ERRC_OK;
-    const bool needs_others = !keys->has_file_key && !member_flag(supervisor->record, "alone");
+    const bool needs_others = !keys->has_file_key && !supervisor->state.record.is_alone;
     if (rc == ERRC_OK) {
-        (void)machine_record_set(supervisor, "disk_key", needs_others && holders->count == 1 ? disk_key_make(supervisor) : NULL);
+        disk_key_update(supervisor, needs_others && holders->count == 1);
         keys->wants_rotation = keys->wants_rotation && !plan.is_whole;
     }
     if (rc == ERRC_OK && !needs_others && keys->standing.opens) {
-        (void)machine_record_set(supervisor, "shares", NULL);
+        supervisor->state.record.shares[0] = '\0';
     }
     keys->settle_due_ns = peer_deadline_ns(rc == ERRC_OK ? CHECK_MS : RETRY_MS);
     key_holders_destroy(holders);
@@ -292,7 +329,7 @@ static json_t *status_make(const struct supervisor *supervisor)
 {
     struct key_standing shown = supervisor->keys.standing;
     struct sealed_credentials file;
-    const bool is_shared = share_parse(supervisor, supervisor->record, &file);
+    const bool is_shared = share_parse(supervisor, supervisor->state.record.shares, &file);
     if (is_shared) {
         shown = (struct key_standing){ .threshold = file.seals[0].threshold,
                                        .holding = file.seals[0].dealt,
@@ -310,11 +347,12 @@ static json_t *status_make(const struct supervisor *supervisor)
 void machine_keys_follow(struct supervisor *supervisor)
 {
     struct error e = ERROR_INIT;
-    if (peer_deadline_ns(0) >= supervisor->keys.settle_due_ns) {
-        machine_dirs_scan(supervisor); /* a share must not land below a mount that has just gone */
-        if (machine_keys_settle(supervisor, &e) != ERRC_OK && supervisor_is_news(supervisor, e.text)) {
-            LOG_WARN(log_event("credentials_not_written"), log_error_of(&e));
-        }
+    bool is_due = peer_deadline_ns(0) >= supervisor->keys.settle_due_ns;
+    FOR_EACH_OF (dir, supervisor->facts.dirs, supervisor->facts.disk_count) {
+        is_due = is_due && !dir->is_stale; /* a slow disk has a share that cannot be read now */
+    }
+    if (is_due && machine_keys_settle(supervisor, &e) != ERRC_OK && supervisor_is_news(supervisor, e.text)) {
+        LOG_WARN(log_event("credentials_not_written"), log_error_of(&e));
     }
     const struct role_process *voter = &supervisor->roles.of[CHILD_VOTER];
     json_auto_t *status = voter->pid != 0 ? status_make(supervisor) : NULL;

@@ -6,15 +6,17 @@
 #include "common/io/log.h"
 #include "features/service/json_set.h"
 #include "server/datadir/unfinished_format.h"
+#include "server/supervisor/decisions/own_voter.h"
+#include "server/supervisor/dir_access.h"
 #include "server/supervisor/leader_calls.h"
 #include "server/supervisor/machine_dirs.h"
 #include "server/supervisor/machine_voter.h"
 #include "server/supervisor/peers/peer_survey.h"
+#include "server/supervisor/plan_actions.h"
 #include "server/supervisor/role_setup.h"
 
-#include <signal.h>
+#include <inttypes.h>
 #include <string.h>
-#include <sys/param.h>
 #include <unistd.h>
 
 #define AUTHORITY_PURPOSE  "certificate authority of a machine"
@@ -63,72 +65,41 @@ bool machine_authority_open(const char *sealed, struct recovery_file *secrets)
 }
 
 /* The voter of an interrupted restore has keys that are not encrypted yet. */
-static void leftovers_remove(const struct supervisor *supervisor)
+static enum errc leftover_remove(const struct dir_facts *dir, const char *path, void *data, struct error *e)
 {
-    for (unsigned i = 0; i <= supervisor->dir_count; i++) {
-        const char *dir = i < supervisor->dir_count ? supervisor->dirs[i].found.path : supervisor->metadata_dir;
-        char *path = dir != NULL ? mem_format("%s/" RESTORED_VOTER_NAME, dir) : NULL;
-        const enum errc rc = path != NULL ? folder_tree_remove(path, &(struct error)ERROR_INIT) : ERRC_OK;
-        (void)rc; /* tried again later */
-        mem_free(path);
+    (void)dir;
+    (void)data;
+    char *restored = mem_format("%s/" RESTORED_VOTER_NAME, path);
+    const enum errc rc = folder_tree_remove(restored, e);
+    mem_free(restored);
+    return rc;
+}
+
+static void authority_copy(struct supervisor *supervisor)
+{
+    struct machine_record *record = &supervisor->state.record;
+    struct error e = ERROR_INIT;
+    json_auto_t *answer = leader_call(supervisor, json_pack("{s:s}", "op", "authority"), &e);
+    json_int_t step = 0;
+    const char *sealed = "";
+    if (json_unpack(answer, "{s:I,s:s}", "step", &step, "sealed", &sealed) == 0 && strlen(sealed) < sizeof(record->authority)) {
+        record->authority_step = (uint64_t)step;
+        memcpy(record->authority, sealed, strlen(sealed) + 1);
     }
 }
 
 void machine_restore_follow(struct supervisor *supervisor)
 {
-    if (supervisor->view != NULL && supervisor_is_due(supervisor, "remove what a restore has left", LEFTOVER_MS)) {
-        leftovers_remove(supervisor);
+    const struct machine_record *record = &supervisor->state.record;
+    const bool cleans_up = supervisor_is_due(supervisor, "remove what a restore has left", LEFTOVER_MS);
+    FOR_EACH_OF (dir, supervisor->facts.dirs, supervisor->facts.dir_count) {
+        const enum errc rc =
+            cleans_up && dir->has_restored_voter ? dir_access_run(supervisor, dir, leftover_remove, NULL, 0, NULL) : ERRC_OK;
+        (void)rc; /* tried again later */
     }
-    const struct role_process *storage = &supervisor->roles.of[CHILD_STORAGE];
-    if (storage->pid != 0 && supervision_serves_restore(storage->shared)) {
-        role_signal(&supervisor->roles, CHILD_STORAGE, SIGTERM);
-    }
-    const json_t *stored = json_object_get(supervisor->record, "authority");
-    if ((stored != NULL && member_number(stored, "step") >= member_number(supervisor->view, "authority_step")) ||
-        !supervisor_is_due(supervisor, "copy the certificate authority", AUTHORITY_RETRY_MS)) {
-        return;
-    }
-    struct error e = ERROR_INIT;
-    json_t *authority = leader_call(supervisor, json_pack("{s:s}", "op", "authority"), &e);
-    if (authority != NULL) {
-        (void)machine_record_set(supervisor, "authority", authority);
-    }
-}
-
-/* ---- the epoch ---- */
-
-uint64_t machine_epoch(const struct supervisor *supervisor)
-{
-    return (uint64_t)member_number(supervisor->record, "epoch");
-}
-
-void machine_epoch_learn(struct supervisor *supervisor, long long epoch)
-{
-    if (epoch <= member_number(supervisor->record, "epoch")) {
-        return;
-    }
-    LOG_WARN(log_event("metadata_restored"), log_u64("epoch", (uint64_t)epoch));
-    (void)machine_record_set(supervisor, "epoch", json_integer(epoch));
-    machine_record_flush(supervisor);
-    supervisor_announce(supervisor, json_pack("{s:I}", "epoch", (json_int_t)epoch));
-    role_signal(&supervisor->roles, CHILD_GATEWAY, SIGKILL); /* it must not finish requests with the former voters */
-    role_signal(&supervisor->roles, CHILD_STORAGE, SIGTERM);
-    supervisor_wake(supervisor);
-}
-
-void machine_epoch_follow_peers(struct supervisor *supervisor, const struct peer_survey *survey)
-{
-    const long long own = member_number(supervisor->record, "epoch");
-    long long highest = own;
-    unsigned equal_count = 1, ahead_count = 0;
-    for (unsigned i = 0; i < survey->count; i++) {
-        const long long epoch = member_number(survey->replies[i].answer, "epoch");
-        equal_count += survey->replies[i].answer != NULL && epoch == own;
-        ahead_count += epoch > own;
-        highest = MAX(highest, epoch);
-    }
-    if (ahead_count > equal_count || (!machine_voter_has_metadata(supervisor) && supervisor->view == NULL)) {
-        machine_epoch_learn(supervisor, highest);
+    const bool is_current = record->authority[0] != '\0' && record->authority_step >= supervisor->view->authority_step;
+    if (!is_current && supervisor_is_due(supervisor, "copy the certificate authority", AUTHORITY_RETRY_MS)) {
+        authority_copy(supervisor);
     }
 }
 
@@ -144,18 +115,26 @@ static json_t *address_json(struct server_address address)
 static json_t *description_make(struct supervisor *supervisor)
 {
     PEER_SURVEY(peers);
+    const struct machine_facts *facts = &supervisor->facts;
+    const struct round_state *state = &supervisor->state;
     struct error why = ERROR_INIT;
-    struct env_stat stat = { .inode = 0 };
-    const char *dir = machine_voter_dir(supervisor, &why);
-    const bool has_dir = dir != NULL && env_real()->vt->stat_path(env_real(), dir, &stat, &why) == ERRC_OK;
-    json_t *answer = json_pack("{s:s,s:o,s:o,s:s,s:s,s:s,s:I,s:[]}", "name", supervisor->self->name, "voter",
-                               address_json(machine_address(supervisor->self->s3, MACHINE_PORT_VOTER)), "storage",
-                               address_json(machine_address(supervisor->self->s3, MACHINE_PORT_STORAGE)), "authority",
-                               member_text(json_object_get(supervisor->record, "authority"), "sealed"), "dir", has_dir ? dir : "",
-                               "dir_error", why.text, "user", (json_int_t)geteuid(), "peers");
-    (void)json_object_set_new(answer, "metadata", json_string(machine_voter_has_metadata(supervisor) ? supervisor->voter_data : ""));
-    json_number_set(answer, "epoch", machine_epoch(supervisor));
-    (void)json_object_set_new(answer, "dir_id", json_sprintf("%llx:%llx", (unsigned long long)stat.device, (unsigned long long)stat.inode));
+    dir_access_look(supervisor);
+    const struct dir_facts *dir = own_voter_dir_choose(facts, &state->record, &why);
+    if (dir != NULL && dir->kind == DATA_DIR_ABSENT) {
+        why = dir->problem;
+        dir = NULL;
+    }
+    json_t *answer =
+        json_pack("{s:s,s:o,s:o,s:s,s:s,s:s,s:I,s:[]}", "name", supervisor->self->name, "voter",
+                  address_json(machine_address(supervisor->self->s3, MACHINE_PORT_VOTER)), "storage",
+                  address_json(machine_address(supervisor->self->s3, MACHINE_PORT_STORAGE)), "authority", state->record.authority, "dir",
+                  dir != NULL ? dir->path : "", "dir_error", why.text, "user", (json_int_t)geteuid(), "peers");
+    (void)json_object_set_new(
+        answer, "metadata",
+        own_voter_has_metadata(facts, state) ? json_sprintf("%s/" VOTER_FOLDER_NAME, facts->dirs[state->voter.dir].path) : json_string(""));
+    json_number_set(answer, "epoch", state->record.epoch);
+    (void)json_object_set_new(answer, "dir_id",
+                              dir != NULL ? json_sprintf("%" PRIx64 ":%" PRIx64, dir->device, dir->inode) : json_string("0:0"));
     peer_survey_list(supervisor, &peers);
     for (unsigned i = 0; i < peers.count; i++) {
         (void)json_array_append_new(json_object_get(answer, "peers"), address_json(peers.replies[i].address));
@@ -187,14 +166,17 @@ static json_t *disks_serve(struct supervisor *supervisor, const json_t *request,
 
 static json_t *fence(struct supervisor *supervisor, const json_t *request, struct error *e)
 {
-    if (member_number(request, "epoch") < member_number(supervisor->record, "epoch")) {
+    const long long epoch = member_number(request, "epoch");
+    if (epoch < (long long)supervisor->state.record.epoch) {
         (void)error_set(e, ERRC_CONFLICT, "it knows of a later restore");
         return NULL;
     }
     if (!member_is(request, "dir", "") && machine_voter_install(supervisor, member_text(request, "dir"), e) != ERRC_OK) {
         return NULL;
     }
-    machine_epoch_learn(supervisor, member_number(request, "epoch"));
+    struct round_plan plan = { .action_count = 0 };
+    round_epoch_learn(&(struct round){ &supervisor->facts, &supervisor->state, &plan, NULL }, (uint64_t)epoch);
+    (void)plan_actions_run(supervisor, &plan);
     return machine_record_save(supervisor, e) == ERRC_OK ? json_object() : NULL;
 }
 

@@ -2,207 +2,106 @@
 
 #include "common/base/hex.h"
 #include "common/io/log.h"
+#include "server/supervisor/decisions/disk_plan.h"
+#include "server/supervisor/decisions/own_voter.h"
+#include "server/supervisor/decisions/round_plan.h"
+#include "server/supervisor/dir_access.h"
 #include "server/supervisor/leader_calls.h"
-#include "server/supervisor/leader_duties.h"
 #include "server/supervisor/machine_banner.h"
 #include "server/supervisor/machine_dirs.h"
 #include "server/supervisor/machine_keys.h"
 #include "server/supervisor/machine_restore.h"
-#include "server/supervisor/machine_voter.h"
 #include "server/supervisor/peers/peer_socket.h"
 #include "server/supervisor/peers/peer_survey.h"
+#include "server/supervisor/plan_actions.h"
 #include "server/supervisor/role_setup.h"
-#include "server/supervisor/scheme_choice.h"
+#include "server/supervisor/share_dealer.h"
 #include "server/supervisor/waiting_page.h"
-#include "tools/cli/cluster/cluster_verb.h"
 
-#include <signal.h>
 #include <string.h>
 
-#define IDLE_MS        2000
-#define BUSY_FOR_MS    20000 /* a role that takes longer to start is not watched closely */
-#define COMPARE_MS     300000
+#define IDLE_MS           2000
+#define COMPARE_MS        300000
 #define LEADER_COMPARE_MS 30000 /* what the leader finds is in the status */
-#define DRAINED_FOR_MS 6000 /* gateways write to a node until they have heard of its drain */
 
-struct rounds {
-    struct supervisor *supervisor;
-    struct role_identity storage, gateway;
-    struct leader_duties duties;
-    uint64_t busy_until_ns;
-    uint64_t drained_at_ns; /* when a machine that is being removed may stop; 0: it is not empty */
-    bool was_listed, has_served;
-};
+/* ---- observing ---- */
 
-static const json_t *own_storage(const struct rounds *rounds)
+static void roles_observe(struct supervisor *supervisor)
 {
-    return machine_process_with_id(rounds->supervisor->view, rounds->storage.id);
+    struct machine_facts *facts = &supervisor->facts;
+    roles_reap(&supervisor->roles);
+    for (enum child_role role = 0; role < CHILD_COUNT; role++) {
+        const struct role_process *process = &supervisor->roles.of[role];
+        facts->roles[role] = (struct role_facts){ .is_running = process->pid != 0,
+                                                  .is_ready = role_is_ready(process),
+                                                  .is_due = role_is_due(process),
+                                                  .may_blame_data = process->may_blame_data,
+                                                  .failures = process->failures };
+    }
+    atomic_store(&supervisor->has_ready_voter, supervisor->state.voter.stage != VOTER_NONE && facts->roles[CHILD_VOTER].is_ready);
 }
 
-/* Two machines with one name, or two names with one identity, would corrupt each other's entries. */
-static bool name_is_free(struct rounds *rounds)
+static void storage_observe(struct supervisor *supervisor)
 {
-    struct supervisor *supervisor = rounds->supervisor;
-    const char *name = supervisor->self->name;
-    const json_t *own = own_storage(rounds);
-    if (supervisor->roles.of[CHILD_STORAGE].pid != 0) {
-        return true;
+    struct machine_facts *facts = &supervisor->facts;
+    const struct role_facts *storage = &facts->roles[CHILD_STORAGE];
+    facts->storage_is_outdated = supervision_serves_restore(supervisor->roles.of[CHILD_STORAGE].shared);
+    facts->storage_is_stuck = false;
+    for (unsigned i = 0; i < facts->disk_count && storage->is_running; i++) {
+        const bool is_left_out = supervisor->slots[i].is_left_out, hangs = dir_hangs(&facts->dirs[i]);
+        facts->storage_is_outdated |= is_left_out && !hangs;
+        facts->storage_is_stuck |= !is_left_out && hangs && !storage->is_ready;
     }
-    if (member_flag(own, "running") && !member_is(own, "name", name)) {
-        waiting_say(supervisor, "these disks belong to %s, which is running: give this machine empty disks", member_text(own, "name"));
+}
+
+static bool comparison_is_due(struct supervisor *supervisor)
+{
+    if (supervisor->view == NULL || !(supervisor->state.has_served || supervisor->facts.roles[CHILD_STORAGE].failures > 0)) {
         return false;
     }
-    const bool may_swap = own != NULL && member_is(own, "intent", ""); /* members may have exchanged their addresses */
-    FOR_EACH_IN (process, machine_named(supervisor->view, name), "processes") {
-        if (process != own && member_is(process, "role", "storage-node") &&
-            ((member_is(process, "intent", "") && !may_swap) || member_flag(process, "running"))) {
-            waiting_say(supervisor,
-                        "the cluster knows %s with other disks than these. Mount those, or if they are lost, run 'cairn machine replace "
-                        "%s' with --admin set to another machine",
-                        name, name);
-            return false;
-        }
-    }
-    return true;
+    const struct view_process *voter = view_process_with_id(supervisor->view, supervisor->state.voter.id);
+    return voter != NULL && voter->leads ? supervisor_is_due(supervisor, "compare machines as the leader", LEADER_COMPARE_MS)
+                                         : supervisor_is_due(supervisor, "compare machines", COMPARE_MS);
 }
 
-/* Disks that are a whole cluster by themselves would serve other data than the listed machines do. */
-static bool list_fits(struct rounds *rounds)
+/* Returns whether the members were asked in order to compare their settings. */
+static bool facts_gather(struct supervisor *supervisor, struct peer_survey *members, struct peer_survey *others)
 {
-    struct supervisor *supervisor = rounds->supervisor;
-    if (supervisor->roles.of[CHILD_STORAGE].pid != 0 || rounds->has_served || !member_flag(supervisor->record, "alone")) {
-        return true;
+    struct machine_facts *facts = &supervisor->facts;
+    roles_observe(supervisor);
+    dir_access_look(supervisor);
+    storage_observe(supervisor);
+    machine_keys_follow(supervisor);
+    leader_view_refresh(supervisor, members);
+    const bool compares = comparison_is_due(supervisor);
+    if (compares) {
+        peer_survey_run(supervisor, members, &supervisor->member_key, "hello");
     }
-    PEER_SURVEY(survey);
-    peer_survey_run(supervisor, &survey, &supervisor->root_key, "hello");
-    for (const struct peer_reply *reply = survey.replies; reply < survey.replies + survey.count; reply++) {
-        if (member_is(reply->answer, "stage", STAGE_MEMBER) &&
-            !member_is(reply->answer, "cluster", member_text(supervisor->record, "cluster"))) {
-            waiting_say(supervisor, "waiting for %s (" FOREIGN_PEER_TEXT ")", reply->name);
-            return false;
-        }
+    facts->members = members->count > 0 ? members : NULL;
+    facts->others = NULL;
+    if (round_needs_others(facts, &supervisor->state)) {
+        peer_survey_run(supervisor, others, &supervisor->root_key, "hello");
+        facts->others = others;
     }
-    return true;
+    facts->now_ns = peer_deadline_ns(0);
+    return compares;
 }
 
-static void record_follow(struct supervisor *supervisor)
-{
-    json_t *peers = json_array();
-    FOR_EACH_IN (machine, supervisor->view, "machines") {
-        struct server_address address;
-        char text[SERVER_ADDRESS_TEXT_BYTES];
-        if (machine_stays(machine) && !member_is(machine, "name", supervisor->self->name) && peer_address_of(machine, &address) &&
-            json_array_size(peers) < MACHINES_MAX) {
-            server_address_text(&address, text);
-            (void)json_array_append_new(peers, json_string(text));
-        }
-    }
-    const bool has_peers = json_array_size(peers) > 0;
-    /* Only a removal leaves a machine alone. While a cluster forms, the others are just not listed yet. */
-    if ((has_peers || json_array_size(json_object_get(supervisor->record, "peers")) > 0) &&
-        machine_record_set(supervisor, "alone", json_boolean(!has_peers))) {
-        supervisor->keys.settle_due_ns = 0;
-    }
-    (void)machine_record_set(supervisor, "peers", peers);
-    (void)machine_record_set(supervisor, "name", json_string(supervisor->self->name));
-}
-
-/* A new cluster serves only once it is complete, so that its first write is as safe as any other. */
-static bool is_forming(struct supervisor *supervisor)
-{
-    if (!member_flag(supervisor->record, "forming")) {
-        return false;
-    }
-    const struct machine_list *list = supervisor->options->machines;
-    unsigned voters = 0, gateways = 0;
-    FOR_EACH_IN (machine, supervisor->view, "machines") {
-        voters += member_flag(machine_process(machine, "metadata"), "votes");
-        gateways += machine_process(machine, "gateway") != NULL;
-    }
-    for (unsigned i = 0; i < list->count && gateways == 0; i++) {
-        if (json_array_size(json_object_get(machine_named(supervisor->view, list->machines[i].name), "disks")) == 0) {
-            waiting_say(supervisor, "waiting for %s to join the new cluster. If this lasts, see its log", list->machines[i].name);
-            return true;
-        }
-    }
-    if (gateways == 0 && (voters < machine_voter_target(list->count) || member_flag(supervisor->view, "planning"))) {
-        waiting_say(supervisor,
-                    "waiting for the new cluster's voters and placement groups. If this lasts, check that all machines are running");
-        return true;
-    }
-    (void)machine_record_set(supervisor, "forming", NULL);
-    supervisor_announce(supervisor, json_pack("{s:b}", "forming", false));
-    return false;
-}
-
-static bool has_left(struct rounds *rounds)
-{
-    const json_t *storage = own_storage(rounds);
-    if (!member_is(storage, "intent", "remove") || !machine_storage_is_empty(rounds->supervisor->view, storage) ||
-        member_flag(machine_process_with_id(rounds->supervisor->view, rounds->supervisor->voter_id), "votes")) {
-        rounds->drained_at_ns = 0;
-        return false;
-    }
-    if (rounds->drained_at_ns == 0) {
-        rounds->drained_at_ns = peer_deadline_ns(DRAINED_FOR_MS);
-    }
-    return peer_deadline_ns(0) >= rounds->drained_at_ns;
-}
-
-static enum errc gateway_follow(struct rounds *rounds, struct error *e)
-{
-    struct supervisor *supervisor = rounds->supervisor;
-    const struct role_process *process = &supervisor->roles.of[CHILD_GATEWAY];
-    while (machine_id_is_removed(supervisor->view, rounds->gateway.id)) {
-        role_signal(&supervisor->roles, CHILD_GATEWAY, SIGTERM);
-        rounds->gateway.generation++;
-        if (role_identity_derive(supervisor, CHILD_GATEWAY, &rounds->gateway, e) != ERRC_OK) {
-            return e->code;
-        }
-    }
-    if (is_forming(supervisor)) {
-        return ERRC_OK;
-    }
-    if (process->pid != 0) {
-        waiting_end(supervisor);
-    }
-    /* A small cluster cannot read without this machine's disks. Disks that take long to open do not hold up S3. */
-    const bool awaits_disks = !rounds->has_served && peer_deadline_ns(0) < rounds->busy_until_ns &&
-                              !(role_is_ready(&supervisor->roles.of[CHILD_STORAGE]) && member_flag(own_storage(rounds), "running") &&
-                                json_array_size(json_object_get(machine_named(supervisor->view, supervisor->self->name), "disks")) > 0);
-    if (role_is_due(process) && !awaits_disks) {
-        waiting_end(supervisor);
-        role_launch(supervisor, CHILD_GATEWAY, &rounds->gateway);
-    }
-    const json_t *own = machine_process_with_id(supervisor->view, rounds->gateway.id);
-    FOR_EACH_IN (other, machine_named(supervisor->view, supervisor->self->name), "processes") {
-        if (own != NULL && cluster_is_predecessor(other, own)) {
-            (void)leader_state_set(supervisor, other, "removed");
-        }
-    }
-    if (role_is_ready(process) && !rounds->has_served) {
-        rounds->has_served = true;
-        machine_banner_print(supervisor);
-    }
-    return ERRC_OK;
-}
+/* ---- reporting ---- */
 
 /* A machine that has missed a rotation still accepts the old root keys. */
-static void peers_compare(struct supervisor *supervisor)
+static void peers_compare(struct supervisor *supervisor, struct peer_survey *members)
 {
-    PEER_SURVEY(survey);
+    const struct peer_hello *own = &supervisor->hello;
     char difference[SUPERVISION_TEXT_BYTES] = "";
-    json_auto_t *own = supervisor_published(supervisor, "hello");
-    peer_survey_run(supervisor, &survey, &supervisor->member_key, "hello");
-    machine_epoch_follow_peers(supervisor, &survey);
-    for (struct peer_reply *reply = survey.replies; reply < survey.replies + survey.count; reply++) {
-        if ((uint64_t)member_number(reply->answer, "epoch") > machine_epoch(supervisor)) {
+    FOR_EACH_OF (reply, members->replies, members->count) {
+        if (reply->is_usable && reply->hello.epoch > own->epoch) {
             peer_reply_reject(reply, "it has restored the metadata although these voters are running: see docs/operate/restore.md");
         }
-        if (reply->answer != NULL && !member_is(reply->answer, "root_keys", member_text(own, "root_keys"))) {
+        if (reply->is_usable && strcmp(reply->hello.root_keys, own->root_keys) != 0) {
             peer_reply_reject(reply, "it has different root keys: restart every machine with the same ones");
         }
-        if (reply->answer != NULL && member_flag(reply->answer, "key_file") != member_flag(own, "key_file")) {
+        if (reply->is_usable && reply->hello.has_key_file != own->has_key_file) {
             peer_reply_reject(reply, "only one of the two has --master-key-file, which protects nothing until every machine has it");
         }
         peer_reply_check_clock(reply);
@@ -217,92 +116,109 @@ static void peers_compare(struct supervisor *supervisor)
     }
 }
 
-static bool comparison_is_due(struct supervisor *supervisor)
+static void problems_report(struct supervisor *supervisor, const struct round_plan *plan)
 {
-    return member_flag(machine_process_with_id(supervisor->view, supervisor->voter_id), "leads")
-               ? supervisor_is_due(supervisor, "compare machines as the leader", LEADER_COMPARE_MS)
-               : supervisor_is_due(supervisor, "compare machines", COMPARE_MS);
+    const struct machine_facts *facts = &supervisor->facts;
+    if (supervisor->view == NULL && supervisor->view_problem.code != ERRC_OK) {
+        waiting_say(supervisor, "%s. Run the same release on every machine", supervisor->view_problem.text);
+    } else if (plan->waiting[0] != '\0') {
+        waiting_say(supervisor, "%s", plan->waiting);
+    } else if (supervisor->roles.of[CHILD_GATEWAY].pid != 0) {
+        waiting_end(supervisor);
+    }
+    if (plan->scheme_problem.code != ERRC_OK && supervisor_is_news(supervisor, plan->scheme_problem.text)) {
+        LOG_WARN(log_event("cluster_not_changed"), log_text("change", "erasure scheme"), log_error_of(&plan->scheme_problem));
+    }
+    FOR_EACH_OF (dir, facts->dirs, facts->dir_count) {
+        if (!dir->is_stale && own_voter_is_unknown_in(&supervisor->state.record, dir) &&
+            supervisor_is_news(supervisor, "unreadable voter")) {
+            LOG_ERROR(log_event("voter_unreadable"), log_text("path", dir->path));
+        }
+    }
+    FOR_EACH_OF (dir, facts->dirs, plan->is_in_service ? facts->disk_count : 0) {
+        char problem[MACHINE_TEXT_BYTES];
+        if (disk_problem_explain(facts, &supervisor->state.record, dir, problem) && supervisor_is_news(supervisor, dir->path)) {
+            LOG_ERROR(log_event("dir_not_used"), log_text("path", dir->path), log_text("error", problem));
+        }
+    }
 }
 
-static enum errc roles_follow(struct rounds *rounds, struct error *e)
+/* ---- the loop ---- */
+
+static unsigned pause_ms(const struct supervisor *supervisor, bool is_busy)
 {
-    struct supervisor *supervisor = rounds->supervisor;
-    struct role_processes *roles = &supervisor->roles;
-    record_follow(supervisor);
-    machine_restore_follow(supervisor);
-    machine_voter_follow(supervisor);
-    if (has_left(rounds)) {
-        role_signal(roles, roles->of[CHILD_GATEWAY].pid != 0 ? CHILD_GATEWAY : CHILD_STORAGE, SIGTERM);
-        return ERRC_OK;
+    if (supervisor->view == NULL) {
+        return SUPERVISOR_WAIT_MS;
     }
-    machine_dirs_adopt(supervisor);
-    if (role_is_due(&roles->of[CHILD_STORAGE])) {
-        machine_dirs_release(supervisor);
-        role_launch(supervisor, CHILD_STORAGE, &rounds->storage);
-    }
-    if (rounds->has_served) {
-        scheme_choice_follow(supervisor);
-    }
-    if ((rounds->has_served || roles->of[CHILD_STORAGE].failures > 0) && comparison_is_due(supervisor)) {
-        peers_compare(supervisor);
-    }
-    return gateway_follow(rounds, e);
+    return is_busy ? SUPERVISOR_BUSY_MS : IDLE_MS;
 }
 
-static enum errc removal_report(const struct rounds *rounds, struct error *e)
+static enum round_outcome round_run(struct supervisor *supervisor)
 {
-    if (!rounds->was_listed) {
-        return error_set(e, ERRC_INVALID, "this machine was removed from the cluster, or replaced. To add it again, empty its directories");
+    struct round_state *state = &supervisor->state;
+    PEER_SURVEY(members);
+    PEER_SURVEY(others);
+    struct round_plan plan;
+    const bool compares = facts_gather(supervisor, &members, &others);
+    const bool had_served = state->has_served, was_alone = state->record.is_alone;
+    const unsigned voter_dir = state->voter.dir;
+    round_plan_make(&supervisor->facts, state, &plan);
+    if (plan.outcome != ROUND_CONTINUES) {
+        return plan.outcome;
     }
-    LOG_WARN(log_event("machine_removed"), log_text("note", "this machine has left the cluster: disable its service, and erase its disks"));
-    return ERRC_OK;
+    if (plan.has_lost_voter) {
+        LOG_ERROR(log_event("voter_data_lost"), log_text("path", supervisor->facts.dirs[voter_dir].path));
+    }
+    if (state->record.is_alone != was_alone) {
+        supervisor->keys.settle_due_ns = 0;
+    }
+    const bool is_changing = plan_actions_run(supervisor, &plan);
+    problems_report(supervisor, &plan);
+    if (state->has_served && !had_served) {
+        machine_banner_print(supervisor);
+    }
+    if (compares) {
+        peers_compare(supervisor, &members);
+    }
+    if (plan.is_in_service) {
+        machine_restore_follow(supervisor);
+    }
+    if (plan.leads) {
+        share_dealer_follow(supervisor);
+    }
+    machine_record_flush(supervisor);
+    supervisor_pause(supervisor, pause_ms(supervisor, is_changing || plan.is_starting));
+    return ROUND_CONTINUES;
 }
 
 static void membership_announce(struct supervisor *supervisor)
 {
+    const struct machine_record *record = &supervisor->state.record;
     uint8_t mac[SHA256_BYTES];
-    char fingerprint[ID_HEX_BYTES];
     hmac_sha256(slice_of(supervisor->member_key.bytes, SHA256_BYTES), slice_of(supervisor->root_key.bytes, SHA256_BYTES), mac);
-    hex_encode(mac, ID_BYTES, fingerprint);
-    supervisor_announce(supervisor, json_pack("{s:I,s:s,s:s,s:b,s:s}", "epoch", (json_int_t)machine_epoch(supervisor), "stage",
-                                              STAGE_MEMBER, "cluster", member_text(supervisor->record, "cluster"), "forming",
-                                              member_flag(supervisor->record, "forming"), "root_keys", fingerprint));
+    hex_encode(mac, ID_BYTES, supervisor->root_keys_fingerprint);
+    supervisor->hello.stage = STAGE_MEMBER;
+    supervisor->hello.cluster = record->cluster;
+    supervisor->hello.epoch = record->epoch;
+    supervisor->hello.is_forming = record->is_forming;
+    supervisor_announce(supervisor);
     atomic_store(&supervisor->is_member, true);
-}
-
-static unsigned pause_ms(const struct rounds *rounds, bool is_changing)
-{
-    if (rounds->supervisor->view == NULL) {
-        return SUPERVISOR_WAIT_MS;
-    }
-    return is_changing || (!rounds->has_served && peer_deadline_ns(0) < rounds->busy_until_ns) ? SUPERVISOR_BUSY_MS : IDLE_MS;
 }
 
 enum errc machine_rounds_run(struct supervisor *supervisor, struct error *e)
 {
-    struct rounds rounds = { .supervisor = supervisor, .busy_until_ns = peer_deadline_ns(BUSY_FOR_MS) };
-    if (role_identity_derive(supervisor, CHILD_STORAGE, &rounds.storage, e) != ERRC_OK ||
-        role_identity_derive(supervisor, CHILD_GATEWAY, &rounds.gateway, e) != ERRC_OK) {
+    if (role_ids_derive(supervisor, e) != ERRC_OK) {
         return e->code;
     }
     machine_record_flush(supervisor);
     membership_announce(supervisor);
-    for (;;) {
-        roles_reap(&supervisor->roles);
-        machine_dirs_scan(supervisor);
-        machine_voter_scan(supervisor);
-        machine_keys_follow(supervisor);
-        machine_record_flush(supervisor);
-        leader_view_refresh(supervisor);
-        if (machine_id_is_removed(supervisor->view, rounds.storage.id)) {
-            return removal_report(&rounds, e);
-        }
-        rounds.was_listed = rounds.was_listed || own_storage(&rounds) != NULL;
-        if (supervisor->view == NULL) {
-            rounds.busy_until_ns = peer_deadline_ns(BUSY_FOR_MS);
-        } else if (name_is_free(&rounds) && list_fits(&rounds) && roles_follow(&rounds, e) != ERRC_OK) {
-            return e->code;
-        }
-        supervisor_pause(supervisor, pause_ms(&rounds, leader_duties_run(supervisor, &rounds.duties)));
+    enum round_outcome outcome = ROUND_CONTINUES;
+    while (outcome == ROUND_CONTINUES) {
+        outcome = round_run(supervisor);
     }
+    if (outcome == ROUND_WAS_REMOVED) {
+        return error_set(e, ERRC_INVALID, "this machine was removed from the cluster, or replaced. To add it again, empty its directories");
+    }
+    LOG_WARN(log_event("machine_removed"), log_text("note", "this machine has left the cluster: disable its service, and erase its disks"));
+    return ERRC_OK;
 }

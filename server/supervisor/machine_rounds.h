@@ -1,4 +1,4 @@
-/* machine_rounds - a member's main loop: it fetches the view, and brings its disks, keys and roles in line with it. */
+/* machine_rounds - a member's main loop: it gathers the facts, has the round planned, and reports (README.md). */
 #ifndef SERVER_SUPERVISOR_MACHINE_ROUNDS_H
 #define SERVER_SUPERVISOR_MACHINE_ROUNDS_H
 

@@ -8,12 +8,10 @@
 #define SERVER_SUPERVISOR_ROLE_PROCESS_H
 
 #include "server/config/supervision.h"
+#include "server/supervisor/decisions/machine_facts.h"
 
 #include <pthread.h>
 #include <sys/types.h>
-
-/* In the order in which they stop: requests finish while the other two still work. */
-enum child_role { CHILD_GATEWAY, CHILD_STORAGE, CHILD_VOTER, CHILD_COUNT };
 
 struct role_process {
     pid_t pid; /* 0: not running */

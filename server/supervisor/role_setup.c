@@ -3,26 +3,42 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
+#include "server/datadir/recovery_file.h"
+#include "server/supervisor/dir_access.h"
 #include "server/supervisor/leader_calls.h"
-#include "server/supervisor/machine_restore.h"
 #include "server/supervisor/machine_self.h"
 #include "server/supervisor/peers/peer_survey.h"
 
 #include <string.h>
 
-enum errc role_identity_derive(const struct supervisor *supervisor, enum child_role role, struct role_identity *identity, struct error *e)
+static void seed_derive(const struct supervisor *supervisor, enum child_role role, uint8_t ret_seed[SHA256_BYTES])
 {
-    char *purpose = mem_format("%s %u of machine %s", role_name(role), identity->generation, member_text(supervisor->record, "machine"));
-    credentials_derive(&supervisor->credentials, purpose, identity->seed, sizeof(identity->seed));
+    char machine[ID_HEX_BYTES];
+    id_hex(supervisor->state.record.machine.bytes, machine);
+    char *purpose = mem_format("%s %u of machine %s", role_name(role), role == CHILD_GATEWAY ? supervisor->gateway_generation : 0, machine);
+    credentials_derive(&supervisor->credentials, purpose, ret_seed, SHA256_BYTES);
     mem_free(purpose);
-    char *key = NULL;
-    struct node_id node = { { 0 } };
-    enum errc rc = certificate_key_derive(identity->seed, &key, e);
+}
+
+static enum errc key_derive(const struct supervisor *supervisor, enum child_role role, char **ret_key, struct node_id *ret_id,
+                            struct error *e)
+{
+    uint8_t seed[SHA256_BYTES];
+    seed_derive(supervisor, role, seed);
+    const enum errc rc = certificate_key_derive(seed, ret_key, e);
+    mem_wipe(seed, sizeof(seed));
+    return rc == ERRC_OK ? cluster_node_id_of(*ret_key, ret_id, e) : rc;
+}
+
+enum errc role_ids_derive(struct supervisor *supervisor, struct error *e)
+{
+    char *storage_key = NULL, *gateway_key = NULL;
+    enum errc rc = key_derive(supervisor, CHILD_STORAGE, &storage_key, &supervisor->facts.storage_id, e);
     if (rc == ERRC_OK) {
-        rc = cluster_node_id_of(key, &node, e);
+        rc = key_derive(supervisor, CHILD_GATEWAY, &gateway_key, &supervisor->facts.gateway_id, e);
     }
-    id_hex(node.bytes, identity->id);
-    certificate_key_free(key);
+    certificate_key_free(storage_key);
+    certificate_key_free(gateway_key);
     return rc;
 }
 
@@ -38,12 +54,13 @@ static void join_add(struct supervision *shared, struct server_address address)
     }
 }
 
-static void voters_add(const struct supervisor *supervisor, const char *flag, struct supervision *shared)
+static void voters_add(const struct cluster_view *view, bool only_leader, struct supervision *shared)
 {
-    FOR_EACH_IN (machine, supervisor->view, "machines") {
-        const json_t *voter = machine_process(machine, "metadata");
+    FOR_EACH_OF (machine, view->machines, view->machine_count) {
+        const struct view_process *voter = view_machine_process(machine, ROLE_METADATA);
         struct server_address address;
-        if (member_flag(voter, flag) && server_address_parse_named(member_text(voter, "address"), &address, NULL) == ERRC_OK) {
+        if (voter != NULL && (only_leader ? voter->leads : voter->is_running) &&
+            server_address_parse_named(voter->address, &address, NULL) == ERRC_OK) {
             join_add(shared, address);
         }
     }
@@ -53,8 +70,10 @@ static void voters_add(const struct supervisor *supervisor, const char *flag, st
 static void joins_fill(const struct supervisor *supervisor, struct supervision *shared)
 {
     PEER_SURVEY(peers);
-    voters_add(supervisor, "leads", shared);
-    voters_add(supervisor, "running", shared);
+    if (supervisor->view != NULL) {
+        voters_add(supervisor->view, true, shared);
+        voters_add(supervisor->view, false, shared);
+    }
     join_add(shared, machine_address(supervisor->self->s3, MACHINE_PORT_VOTER));
     peer_survey_list(supervisor, &peers);
     for (unsigned i = 0; i < peers.count; i++) {
@@ -63,13 +82,13 @@ static void joins_fill(const struct supervisor *supervisor, struct supervision *
     }
 }
 
-static void shared_fill(const struct supervisor *supervisor, enum child_role role, struct supervision *shared)
+static void shared_fill(struct supervisor *supervisor, enum child_role role, struct supervision *shared)
 {
     static const enum server_command commands[CHILD_COUNT] = { SERVER_GATEWAY, SERVER_STORAGE_NODE, SERVER_METADATA };
     shared->command = commands[role];
-    shared->epoch = machine_epoch(supervisor);
+    shared->epoch = supervisor->state.record.epoch;
     (void)snprintf(shared->name, sizeof(shared->name), "%s", supervisor->self->name);
-    (void)snprintf(shared->zone, sizeof(shared->zone), "%s", member_text(supervisor->record, "zone"));
+    (void)snprintf(shared->zone, sizeof(shared->zone), "%s", supervisor->state.record.zone);
     shared->s3_listen = supervisor->options->s3_listen;
     shared->admin_listen = supervisor->options->admin_listen;
     shared->voter_admin = machine_self_voter_admin(supervisor);
@@ -82,20 +101,29 @@ static void shared_fill(const struct supervisor *supervisor, enum child_role rol
         shared->advertise = machine_address(supervisor->self->s3, port);
     }
     if (role == CHILD_VOTER) {
-        (void)snprintf(shared->data, sizeof(shared->data), "%s", supervisor->voter_data);
+        (void)snprintf(shared->data, sizeof(shared->data), "%s/" VOTER_FOLDER_NAME,
+                       supervisor->facts.dirs[supervisor->state.voter.dir].path);
+    } else {
+        seed_derive(supervisor, role, shared->key_seed);
     }
-    for (unsigned i = 0; i < supervisor->dir_count; i++) {
-        (void)snprintf(shared->dirs[shared->dir_count++], PATH_MAX, "%s", supervisor->dirs[i].found.path);
+    for (unsigned i = 0; i < supervisor->facts.disk_count; i++) {
+        const struct dir_facts *dir = &supervisor->facts.dirs[i];
+        if (role == CHILD_STORAGE) {
+            supervisor->slots[i].is_left_out = dir_hangs(dir); /* it would block the start of all other disks */
+        }
+        if (role != CHILD_STORAGE || !dir_hangs(dir)) {
+            (void)snprintf(shared->dirs[shared->dir_count++], PATH_MAX, "%s", dir->path);
+        }
     }
     joins_fill(supervisor, shared);
 }
 
-void role_launch(struct supervisor *supervisor, enum child_role role, const struct role_identity *identity)
+void role_launch(struct supervisor *supervisor, enum child_role role)
 {
     struct error e = ERROR_INIT;
     struct supervision *shared = NULL;
     int fd = -1;
-    const bool needs_token = role != CHILD_VOTER || supervisor->voter_id[0] == '\0';
+    const bool needs_token = role != CHILD_VOTER || supervisor->state.voter.stage != VOTER_MEMBER;
     json_auto_t *token = needs_token ? leader_call(supervisor, json_pack("{s:s,s:s}", "op", "token", "role", role_name(role)), &e) : NULL;
     if (e.code != ERRC_OK || supervision_create(&shared, &fd, &e) != ERRC_OK) {
         if (supervisor_is_news(supervisor, e.text)) {
@@ -105,27 +133,21 @@ void role_launch(struct supervisor *supervisor, enum child_role role, const stru
     }
     shared_fill(supervisor, role, shared);
     (void)snprintf(shared->token, sizeof(shared->token), "%s", member_text(token, "token"));
-    if (identity != NULL) {
-        memcpy(shared->key_seed, identity->seed, sizeof(shared->key_seed));
-    }
     role_start(&supervisor->roles, role, shared, fd);
 }
 
 enum errc role_launch_for_restore(struct supervisor *supervisor, const struct recovery_file *secrets, struct error *e)
 {
     const struct authority_secret secret = { secrets->ca_key_pem, &secrets->credentials };
-    struct certificate_identity issued = authority_restore_identity(supervisor->cluster, (struct node_id){ { 0 } }, ROLE_STORAGE_NODE,
+    struct certificate_identity issued = authority_restore_identity(supervisor->facts.cluster, (struct node_id){ { 0 } }, ROLE_STORAGE_NODE,
                                                                     (int64_t)(env_wall_ms(env_real()) / 1000));
-    struct role_identity identity = { .generation = 0 };
     struct supervision *shared = NULL;
     char *key = NULL, *certificate = NULL;
     int fd = -1;
-    if (role_identity_derive(supervisor, CHILD_STORAGE, &identity, e) == ERRC_OK &&
-        certificate_key_derive(identity.seed, &key, e) == ERRC_OK && cluster_node_id_of(key, &issued.node, e) == ERRC_OK &&
+    if (key_derive(supervisor, CHILD_STORAGE, &key, &issued.node, e) == ERRC_OK &&
         authority_issue(secrets->ca_pem, secret, key, &issued, &certificate, e) == ERRC_OK &&
         supervision_create(&shared, &fd, e) == ERRC_OK) {
         shared_fill(supervisor, CHILD_STORAGE, shared);
-        memcpy(shared->key_seed, identity.seed, sizeof(shared->key_seed));
         (void)snprintf(shared->certificate_pem, sizeof(shared->certificate_pem), "%s", certificate);
         (void)snprintf(shared->ca_pem, sizeof(shared->ca_pem), "%s", secrets->ca_pem);
         role_start(&supervisor->roles, CHILD_STORAGE, shared, fd);
@@ -154,8 +176,8 @@ enum errc role_run_init(struct supervisor *supervisor, struct scheme scheme, str
         roles_reap(&supervisor->roles);
     }
     process->due_ns = 0;
-    struct process_identity identity; /* a signal also ends it with status 0 */
-    if (!process->has_succeeded || process_identity_read(env_real(), supervisor->voter_data, &identity, NULL) != ERRC_OK) {
+    dir_access_settle(supervisor); /* a signal also ends it with status 0 */
+    if (!process->has_succeeded || supervisor->facts.dirs[supervisor->state.voter.dir].voter.state != COPY_WHOLE) {
         return error_set(e, ERRC_IO, "the cluster was not created: correct the cause above, and run the same command again");
     }
     return ERRC_OK;

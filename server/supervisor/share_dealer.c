@@ -15,15 +15,15 @@
 
 struct dealing {
     struct supervisor *supervisor;
-    const json_t *machines[KEY_HOLDERS_MAX];
+    const struct view_machine *machines[KEY_HOLDERS_MAX];
     bool is_whole, machines_agree;
     bool has_failed; /* another dealer may be at work, so nothing more is written */
 };
 
-bool share_parse(const struct supervisor *supervisor, const json_t *holder, struct sealed_credentials *ret)
+bool share_parse(const struct supervisor *supervisor, const char *text, struct sealed_credentials *ret)
 {
-    if (sealed_credentials_parse(member_text(holder, "shares"), "a share", ret, NULL) == ERRC_OK && ret->seal_count > 0 &&
-        cluster_id_equal(ret->cluster, supervisor->cluster)) {
+    if (sealed_credentials_parse(text, "a share", ret, NULL) == ERRC_OK && ret->seal_count > 0 &&
+        cluster_id_equal(ret->cluster, supervisor->facts.cluster)) {
         return true;
     }
     mem_wipe(ret, sizeof(*ret));
@@ -41,30 +41,31 @@ json_t *share_get(struct supervisor *supervisor, const json_t *request, struct e
     (void)request;
     (void)e;
     return json_pack("{s:o*,s:b,s:s}", "method", machine_keys_method(supervisor), "declines", supervisor->keys.has_file_key, "shares",
-                     member_text(supervisor->record, "shares"));
+                     supervisor->state.record.shares);
 }
 
 /* Only over the share that the dealer has seen, so that two who both believe that they lead cannot drop each other's. */
 json_t *share_put(struct supervisor *supervisor, const json_t *request, struct error *e)
 {
     struct sealed_credentials file;
-    (void)share_parse(supervisor, supervisor->record, &file);
+    (void)share_parse(supervisor, supervisor->state.record.shares, &file);
     json_auto_t *before = share_text(&file);
-    if (!json_equal(before, json_object_get(request, "before")) || !share_parse(supervisor, request, &file)) {
+    if (!json_equal(before, json_object_get(request, "before")) || !share_parse(supervisor, member_text(request, "shares"), &file)) {
         (void)error_set(e, ERRC_CONFLICT, "another machine has distributed key shares in the meantime");
         return NULL;
     }
-    (void)machine_record_set(supervisor, "shares", share_text(&file));
+    char *shares = supervisor->state.record.shares;
+    shares[sealed_credentials_print(&file, shares)] = '\0';
     machine_record_flush(supervisor);
-    for (unsigned i = 0; i < supervisor->dir_count; i++) {
-        if (supervisor->dirs[i].has_record) {
+    FOR_EACH_OF (slot, supervisor->slots, supervisor->facts.disk_count) {
+        if (slot->has_record) {
             supervisor->keys.wants_rotation = true;
             supervisor->keys.settle_due_ns = 0;
             supervisor_wake(supervisor);
             return json_object();
         }
     }
-    (void)machine_record_set(supervisor, "shares", json_incref(before));
+    (void)snprintf(shares, sizeof(supervisor->state.record.shares), "%s", json_string_value(before));
     (void)error_set(e, ERRC_IO, "no directory of %s can be written", supervisor->self->name);
     return NULL;
 }
@@ -80,19 +81,19 @@ static enum errc holder_write(struct key_holders *holders, unsigned index, const
         json_pack("{s:s,s:o,s:o}", "op", "put-share", "before", share_text(&holders->of[index].file), "shares", share_text(file));
     json_auto_t *answer = peer_service_call(dealing->supervisor, dealing->machines[index], request, &why);
     dealing->has_failed = answer == NULL;
-    return answer != NULL ? ERRC_OK : error_set(e, why.code, "%s: %s", member_text(dealing->machines[index], "name"), why.text);
+    return answer != NULL ? ERRC_OK : error_set(e, why.code, "%s: %s", dealing->machines[index]->name, why.text);
 }
 
-static void holder_add(struct dealing *dealing, struct key_holders *holders, const json_t *machine)
+static void holder_add(struct dealing *dealing, struct key_holders *holders, const struct view_machine *machine)
 {
     struct error e = ERROR_INIT;
-    const bool may_answer = machine_role_runs(machine, "storage-node") && holders->count < KEY_HOLDERS_MAX;
+    const bool may_answer = view_machine_runs(machine, ROLE_STORAGE_NODE) && holders->count < KEY_HOLDERS_MAX;
     json_auto_t *answer = may_answer ? peer_service_call(dealing->supervisor, machine, json_pack("{s:s}", "op", "get-share"), &e) : NULL;
     dealing->is_whole = dealing->is_whole && answer != NULL;
     json_auto_t *own_method = machine_keys_method(dealing->supervisor);
     dealing->machines_agree = dealing->machines_agree && json_equal(own_method, json_object_get(answer, "method"));
     if (answer != NULL && !member_flag(answer, "declines")) {
-        (void)share_parse(dealing->supervisor, answer, &holders->of[holders->count].file);
+        (void)share_parse(dealing->supervisor, member_text(answer, "shares"), &holders->of[holders->count].file);
         dealing->machines[holders->count++] = machine;
     }
 }
@@ -101,11 +102,11 @@ static void holder_add(struct dealing *dealing, struct key_holders *holders, con
 static bool shares_deal(struct supervisor *supervisor, bool rotates)
 {
     struct dealing dealing = { .supervisor = supervisor, .is_whole = true, .machines_agree = true };
-    struct key_holders *holders = key_holders_create(env_real(), supervisor->cluster);
+    struct key_holders *holders = key_holders_create(env_real(), supervisor->facts.cluster);
     holders->write = holder_write;
     holders->data = &dealing;
-    FOR_EACH_IN (machine, supervisor->view, "machines") {
-        if (machine_stays(machine)) {
+    FOR_EACH_OF (machine, supervisor->view->machines, supervisor->view->machine_count) {
+        if (view_machine_stays(machine)) {
             holder_add(&dealing, holders, machine);
         }
     }
@@ -122,9 +123,11 @@ static bool shares_deal(struct supervisor *supervisor, bool rotates)
     return is_written && dealing.is_whole;
 }
 
-static uint32_t id_checksum(const json_t *json)
+static uint32_t id_checksum(const uint8_t id[ID_BYTES])
 {
-    return crc32c(member_text(json, "id"), strlen(member_text(json, "id")));
+    char text[ID_HEX_BYTES];
+    id_hex(id, text);
+    return crc32c(text, strlen(text));
 }
 
 void share_dealer_follow(struct supervisor *supervisor)
@@ -133,23 +136,25 @@ void share_dealer_follow(struct supervisor *supervisor)
     struct supervision *voter = supervisor->roles.of[CHILD_VOTER].shared;
     const unsigned asked = atomic_load(&voter->rotations_asked);
     uint32_t disks = 0, running = 0;
-    FOR_EACH_IN (machine, supervisor->view, "machines") {
-        FOR_EACH_IN (disk, machine, "disks") {
-            disks ^= id_checksum(disk);
+    FOR_EACH_OF (machine, supervisor->view->machines, supervisor->view->machine_count) {
+        FOR_EACH_OF (disk, machine->disks, machine->disk_count) {
+            disks ^= id_checksum(disk->id.bytes);
         }
-        running ^= machine_role_runs(machine, "storage-node") ? id_checksum(machine_process(machine, "storage-node")) : 0;
+        if (view_machine_runs(machine, ROLE_STORAGE_NODE)) {
+            running ^= id_checksum(view_machine_process(machine, ROLE_STORAGE_NODE)->id.bytes);
+        }
     }
     if ((disks ^ running ^ asked) == keys->dealt_to && peer_deadline_ns(0) < keys->deal_due_ns) {
         return;
     }
-    const bool rotates = asked != atomic_load(&voter->rotations_done) || member_number(supervisor->record, "dealt_for") != disks;
+    const bool rotates = asked != atomic_load(&voter->rotations_done) || supervisor->state.record.dealt_for != disks;
     const bool is_complete = shares_deal(supervisor, rotates);
     keys->dealt_to = disks ^ running ^ asked;
     keys->deal_due_ns = peer_deadline_ns(is_complete && keys->machines_agree ? CHECK_MS : RETRY_MS);
     if (!is_complete || !rotates) {
         return;
     }
-    (void)machine_record_set(supervisor, "dealt_for", json_integer(disks));
+    supervisor->state.record.dealt_for = disks;
     keys->wants_rotation = true;
     keys->settle_due_ns = 0;
     machine_keys_follow(supervisor);

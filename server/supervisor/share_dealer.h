@@ -11,8 +11,8 @@
 
 void share_dealer_follow(struct supervisor *supervisor);
 
-/* Reads the member "shares". False, with an empty *ret: there is no share of this cluster. */
-bool share_parse(const struct supervisor *supervisor, const json_t *holder, struct sealed_credentials *ret);
+/* False, with an empty *ret: there is no share of this cluster. */
+bool share_parse(const struct supervisor *supervisor, const char *text, struct sealed_credentials *ret);
 /* The dealer's two requests. */
 json_t *share_get(struct supervisor *supervisor, const json_t *request, struct error *e);
 json_t *share_put(struct supervisor *supervisor, const json_t *request, struct error *e);

@@ -22,10 +22,11 @@ void supervisor_init(struct supervisor *supervisor, struct server_options *optio
 {
     pthread_condattr_t monotonic;
     supervisor->options = options;
+    supervisor->facts.options = options;
     supervisor->roles.argc = argc;
     supervisor->roles.argv = argv;
     supervisor->timers = json_object();
-    supervisor->published = json_pack("{s:{}}", "hello");
+    supervisor->published = json_object();
     (void)pthread_mutex_init(&supervisor->lock, NULL);
     (void)pthread_mutex_init(&supervisor->roles.lock, NULL);
     (void)pthread_condattr_init(&monotonic);
@@ -41,11 +42,9 @@ void supervisor_publish(struct supervisor *supervisor, const char *name, json_t 
     (void)pthread_mutex_unlock(&supervisor->lock);
 }
 
-void supervisor_announce(struct supervisor *supervisor, json_t *facts)
+void supervisor_announce(struct supervisor *supervisor)
 {
-    (void)pthread_mutex_lock(&supervisor->lock);
-    (void)json_object_update_new(json_object_get(supervisor->published, "hello"), facts);
-    (void)pthread_mutex_unlock(&supervisor->lock);
+    supervisor_publish(supervisor, "hello", peer_hello_json(&supervisor->hello));
 }
 
 json_t *supervisor_published(struct supervisor *supervisor, const char *name)

@@ -1,36 +1,34 @@
 /*
  * supervisor - the state of `cairn server --cluster`, and how its threads meet (README.md).
  *
- * The main thread makes all decisions and does all work on the disks. Threads that serve other machines read what it has published, or
- * hand it their request.
+ * The main thread makes all decisions. Threads that serve other machines read what it has published, or hand it their request. Those that
+ * work on the disks have only a copy of their job (dir_access.h).
  */
 #ifndef SERVER_SUPERVISOR_SUPERVISOR_H
 #define SERVER_SUPERVISOR_SUPERVISOR_H
 
 #include "common/secrets/key_holders.h"
 #include "server/cluster/machine_json.h"
-#include "server/config/machine_list.h"
-#include "server/datadir/data_dir.h"
+#include "server/supervisor/decisions/round_state.h"
 #include "server/supervisor/peers/peer_channel.h"
 #include "server/supervisor/role_process.h"
-
-/* What other machines are told that this one is. */
-#define STAGE_EMPTY    "empty"
-#define STAGE_SINGLE   "single" /* it has the data of a single server */
-#define STAGE_FOUNDING "founding"
-#define STAGE_LOCKED   "locked" /* it has a cluster's data, but not its secret */
-#define STAGE_MEMBER   "member"
 
 #define SUPERVISOR_BUSY_MS 250 /* between rounds while something is starting */
 #define SUPERVISOR_WAIT_MS 500 /* while other machines are missing */
 
 #define SUPERVISOR_BUSY_TEXT "it is busy"
 
-struct machine_dir {
-    struct data_dir found; /* KNOWN only for a disk of this cluster */
-    bool has_record;       /* the current one */
-    unsigned empty_scans;  /* in a row */
-    int claim_fd;          /* locked until the storage node takes over; else -1 */
+/* Beside each directory's facts. */
+struct dir_slot {
+    bool has_record; /* the current one */
+    bool is_left_out; /* the storage node was started without it, because it hung */
+    int claim_fd;    /* locked until the storage node takes over; else -1 */
+
+    /* Of dir_access.c. */
+    struct disk_call *call; /* NULL: none is running */
+    uint64_t hung_at_ns;
+    unsigned late_checks;
+    unsigned long mount_id;
 };
 
 /* The state of machine_keys.c and share_dealer.c. Whoever sees the disks or the machines change clears settle_due_ns. */
@@ -65,17 +63,17 @@ struct supervisor {
 
     /* The main thread's. */
     struct role_processes roles;
-    struct machine_dir dirs[SERVER_ALL_DIRS_MAX];
-    unsigned dir_count;
-    char *metadata_dir;            /* without links; NULL: not given */
-    struct cluster_id cluster;     /* zeros: the directories belong to none */
-    json_t *record;                /* machine_file.h; NULL: there is none yet */
-    json_t *view;                  /* machine_json.h; NULL: no leader answered in this round */
-    struct server_address contact; /* of the machine whose voter answered last; port 0: none */
+    struct machine_facts facts;
+    struct round_state state;
+    struct dir_slot slots[MACHINE_DIRS_MAX];
+    char record_text[TEXT_FILE_BYTES_MAX]; /* as it was last saved */
+    struct cluster_view *view;             /* owns that of the facts */
+    struct error view_problem;             /* why a leader's answer was refused in this round, if so */
+    struct server_address contact;         /* of the machine whose voter answered last; port 0: none */
+    struct peer_hello hello;
+    char wish[MACHINE_WISH_BYTES], root_keys_fingerprint[ID_HEX_BYTES]; /* the hello's */
+    unsigned gateway_generation;                                        /* a gateway that was removed returns as the next one */
     struct machine_keys keys;
-    char *voter_data;            /* NULL: this machine has no voter */
-    char voter_id[ID_HEX_BYTES]; /* empty until it has joined */
-    uint64_t voter_epoch;        /* valid with voter_id */
     json_t *timers;
     struct waiting_page *waiting_page;
     uint64_t quiet_until_ns; /* the current wait is not logged before */
@@ -91,8 +89,8 @@ void supervisor_init(struct supervisor *supervisor, struct server_options *optio
 
 /* Takes the value. Names: "hello", "view" (the last one), "shares" and "waiting". */
 void supervisor_publish(struct supervisor *supervisor, const char *name, json_t *value);
-/* Takes the facts, and adds them to "hello". */
-void supervisor_announce(struct supervisor *supervisor, json_t *facts);
+/* Publishes supervisor->hello. */
+void supervisor_announce(struct supervisor *supervisor);
 /* Gives a copy, or NULL. Any thread, like the next two. */
 json_t *supervisor_published(struct supervisor *supervisor, const char *name);
 void supervisor_wake(struct supervisor *supervisor);

@@ -5,6 +5,7 @@
 #include "server/datadir/dir_owner.h"
 #include "server/start/server_command.h"
 #include "server/start/service_notify.h"
+#include "server/supervisor/decisions/entry_plan.h"
 #include "server/supervisor/machine_dirs.h"
 #include "server/supervisor/machine_entry.h"
 #include "server/supervisor/machine_keys.h"
@@ -61,15 +62,16 @@ static enum errc signals_start(struct supervisor *supervisor, struct error *e)
 static enum errc record_check(const struct supervisor *supervisor, struct error *e)
 {
     const struct server_options *options = supervisor->options;
-    if (machine_entry_is_needed(supervisor)) {
-        return cluster_id_is_zero(supervisor->cluster) ? minio_restrictions_check(e) : ERRC_OK;
+    const struct machine_record *record = &supervisor->state.record;
+    if (entry_is_needed(record)) {
+        return cluster_id_is_zero(supervisor->facts.cluster) ? minio_restrictions_check(e) : ERRC_OK;
     }
     if (options->inits_cluster) {
         return error_set(e, ERRC_INVALID, "the directories already belong to a cluster: start it without --init");
     }
-    if (options->zone[0] != '\0' && !member_is(supervisor->record, "zone", options->zone)) {
+    if (options->zone[0] != '\0' && strcmp(record->zone, options->zone) != 0) {
         return error_set(e, ERRC_INVALID, "this machine joined in the zone '%s'. To change that, remove the machine and add it again",
-                         member_text(supervisor->record, "zone"));
+                         record->zone);
     }
     return ERRC_OK;
 }
@@ -108,7 +110,7 @@ static enum errc machine_run(struct supervisor *supervisor, struct error *e)
     if (machine_prepare(supervisor, e) != ERRC_OK) {
         return e->code;
     }
-    const enum errc rc = machine_entry_is_needed(supervisor) ? machine_entry_run(supervisor, e) : machine_keys_unlock(supervisor, e);
+    const enum errc rc = entry_is_needed(&supervisor->state.record) ? machine_entry_run(supervisor, e) : machine_keys_unlock(supervisor, e);
     if (rc != ERRC_OK) {
         return rc == ERRC_WOULD_BLOCK ? program_restart(supervisor, e) : rc;
     }
@@ -132,7 +134,13 @@ static int supervise(struct server_options *options, int argc, char **argv)
     }
     (void)fprintf(stderr, "cairn server: %s", e.text);
     if (rc == ERRC_DENIED) {
-        dir_owner_print(options->dirs, options->dir_count, stderr);
+        const char *dirs[MACHINE_DIRS_MAX];
+        memcpy(dirs, options->dirs, options->dir_count * sizeof(dirs[0]));
+        dirs[options->dir_count] = options->metadata_dir;
+        dir_owner_print(dirs, options->dir_count + (options->metadata_dir != NULL), stderr);
+        if (cluster_id_is_zero(supervisor.facts.cluster)) {
+            (void)fputs(". If a disk belongs there, mount it instead", stderr);
+        }
     }
     (void)fputc('\n', stderr);
     roles_stop_and_exit(&supervisor.roles, rc == ERRC_INVALID ? EXIT_USAGE : EXIT_FAILED);

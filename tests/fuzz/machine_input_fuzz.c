@@ -1,10 +1,14 @@
-/* Fuzz target: a list of machines, MinIO's URL, a table of mounts and a machine's record. An accepted list reads back as the same list. */
+/*
+ * Fuzz target: a list of machines, MinIO's URL, a table of mounts, a leader's view, a peer's hello and a machine's record.
+ * What is accepted can be written and read again.
+ */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/secrets/text_file.h"
 #include "server/config/machine_list.h"
 #include "server/datadir/machine_file.h"
-#include "server/supervisor/mount_place.h"
+#include "server/datadir/mount_place.h"
+#include "server/supervisor/decisions/peer_hello.h"
 
 #include <string.h>
 
@@ -37,12 +41,23 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     FILE *table = fmemopen(text, size, "r");
     ASSERT(table != NULL);
-    mem_free(mount_place_in(table, "/mnt/d1"));
+    (void)mount_place_in(table, "/mnt/d1");
     (void)fclose(table);
 
-    json_auto_t *record = NULL;
+    json_auto_t *json = json_loads(text, 0, NULL);
+    struct cluster_view *view = cluster_view_parse(json, &(struct error)ERROR_INIT);
+    json_decref(view != NULL ? view_layout(view) : NULL);
+    cluster_view_destroy(view);
+    struct peer_hello hello;
+    if (peer_hello_parse(json, &hello, NULL) == ERRC_OK) {
+        json_auto_t *again = peer_hello_json(&hello);
+        ASSERT(peer_hello_parse(again, &hello, NULL) == ERRC_OK);
+    }
+
+    static struct machine_record record;
     (void)text_file_seal(text, strlen(text));
-    const enum errc rc = machine_file_parse(text, "file", &record, NULL);
-    ASSERT((rc == ERRC_OK) == json_is_string(json_object_get(record, "name")));
+    if (machine_file_parse(text, "file", &record, NULL) == ERRC_OK) {
+        ASSERT(machine_file_print(&record, text, NULL) == ERRC_OK && machine_file_parse(text, "file", &record, NULL) == ERRC_OK);
+    }
     return 0;
 }

@@ -8,14 +8,13 @@ import subprocess
 from tests.harness import process
 from tests.harness.counter import equal
 from tests.harness.paths import ROOT
+from tests.harness.preload import preloaded
 from tests.harness.waiting import until
 from tests.machines.client import S3_PORT, Client
 from tests.machines.cluster import ADMIN_PORT
 from tests.machines.rig import ACCESS_KEY, SECRET_KEY
 from tests.machines.supervised import (SERVER, assert_unformatted, await_log, children_of, insert, log_of, publish_names, pull,
                                        running_machines, stopped_machines, wipe)
-
-RENAMES = "rename,renameat,renameat2"
 
 
 def refusal(machine, words, status=2):
@@ -50,20 +49,20 @@ def machines_start_in_every_order():
 
 def run_until_rename(cluster, machine, step, follows_children):
     """Kills the supervisor, or else any of its processes, at that rename. False: the machine came to serve first."""
-    trace = machine.folder / "trace"
-    trace.write_text("")
-    words = ["strace", "-qq", *(["-f"] if follows_children else []), "-o", trace, "-e", f"trace={RENAMES}",
-             "-e", f"inject={RENAMES}:signal=KILL:when={step}", machine.program, *cluster.words(machine)]
+    count = machine.folder / "renames"
+    count.write_text("")
+    variables = {**machine.environment, **preloaded(machine.folder, ROOT / "tests/machines/kill_at_rename.c"),
+                 "RENAME_COUNT_FILE": str(count), "KILL_AT_RENAME": str(step), **({"KILL_ROLES_TOO": "1"} if follows_children else {})}
     with (machine.logs / f"{machine}-{SERVER}.log").open("ab") as log:
-        child = subprocess.Popen([*machine.network.prefix, *words], env=machine.environment, stdout=log, stderr=log, start_new_session=True)
-    until("it is killed or serves", lambda: "killed by SIGKILL" in trace.read_text() or cluster.probe(machine) == 200)
-    was_killed = "killed by SIGKILL" in trace.read_text()
+        child = subprocess.Popen([*machine.network.prefix, machine.program, *cluster.words(machine)], env=variables, stdout=log, stderr=log,
+                                 start_new_session=True)
+    until("it is killed or serves", lambda: count.stat().st_size >= step or cluster.probe(machine) == 200)
+    was_killed = count.stat().st_size >= step
     process.kill_group(child)
     return was_killed
 
 
 def kill_at_each_rename(disks, victim_index, follows_children=False, prepare=None):
-    process.need("strace")
     for step in itertools.count(1):
         with stopped_machines(disks) as cluster:
             victim = cluster.machines[victim_index]
@@ -101,12 +100,12 @@ def a_joining_machine_is_killed_at_each_step():
 
 
 def an_unfinished_founding_is_discarded_only_without_data():
-    process.need("strace")
     with stopped_machines("1,1") as cluster:
         founder, other = cluster.machines
         cluster.start(other)
         disk = founder.disks[0]
         for step in itertools.count(1):
+            wipe(founder)  # or the next attempt would take fewer steps, and could pass the one that is looked for
             assert run_until_rename(cluster, founder, step, follows_children=False), "the founding was never interrupted"
             if (disk / "voter/metadata").exists():
                 break

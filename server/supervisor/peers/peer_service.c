@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "features/service/json_set.h"
+#include "server/supervisor/decisions/entry_plan.h"
 #include "server/supervisor/leader_calls.h"
 #include "server/supervisor/machine_keys.h"
 #include "server/supervisor/machine_restore.h"
@@ -28,11 +29,13 @@ static bool key_find(void *data, struct peer_key *key)
         *key = supervisor->member_key;
         return true;
     }
-    /* A disk's key is good only while the disk is in the cluster, and its storage node is stopped and expected back. */
-    json_auto_t *view = supervisor_published(supervisor, "view");
-    const json_t *node = machine_process_with_id(view, member_text(machine_disk_with_id(view, key->name), "node"));
+    json_auto_t *answer = supervisor_published(supervisor, "view");
+    struct cluster_view *view = cluster_view_parse(answer, &(struct error)ERROR_INIT);
+    struct disk_id disk;
+    const bool is_valid = view != NULL && id_from_hex(key->name, strlen(key->name), disk.bytes) && entry_disk_may_unlock(view, disk);
+    cluster_view_destroy(view);
     machine_keys_derive(supervisor, key);
-    return node != NULL && !member_is(node, "intent", "replace") && !member_flag(node, "running");
+    return is_valid;
 }
 
 static json_t *hello_answer(struct supervisor *supervisor)
@@ -56,26 +59,17 @@ static json_t *secret_answer(struct supervisor *supervisor, const char *key_name
     return answer;
 }
 
-static enum errc admission_check(struct supervisor *supervisor, const json_t *request, struct error *e)
+static enum errc admission_check(struct supervisor *supervisor, const json_t *request, bool *ret_is_replacement, struct error *e)
 {
     const char *name = member_text(request, "name");
-    json_auto_t *question = json_pack("{s:s}", "op", "view");
-    json_auto_t *view = leader_call_serve(supervisor, question, e);
-    if (view == NULL) {
-        return e->code;
+    struct cluster_view *view = leader_view_ask_own(supervisor, e);
+    const enum errc rc = view != NULL ? entry_admission_check(view, name, ret_is_replacement, e) : e->code;
+    cluster_view_destroy(view);
+    if (rc != ERRC_OK) {
+        return rc;
     }
-    const json_t *namesake = machine_process(machine_named(view, name), "storage-node");
-    if (member_flag(namesake, "running")) {
-        return error_set(e, ERRC_EXISTS, "a machine called %s is running, or was a few seconds ago: each machine needs its own name", name);
-    }
-    if (namesake != NULL && member_is(namesake, "intent", "")) {
-        return error_set(e, ERRC_EXISTS,
-                         "this machine's data is not in its directories. Mount its disks, or if they are lost, run 'cairn machine replace "
-                         "%s' with --admin set to another machine",
-                         name);
-    }
-    if (namesake == NULL && machine_staying_count(view) >= MACHINES_MAX) {
-        return error_set(e, ERRC_LIMIT, "the cluster has %d machines, which is the limit", MACHINES_MAX);
+    if (member_flag(request, "only_as_replacement") && !*ret_is_replacement) {
+        return error_set(e, ERRC_CONFLICT, "%s is not being replaced", name);
     }
     struct server_address address = { .port = 0 };
     struct error why = ERROR_INIT;
@@ -86,6 +80,17 @@ static enum errc admission_check(struct supervisor *supervisor, const json_t *re
     }
     LOG_INFO(log_event("machine_admitted"), log_text("machine", name));
     return ERRC_OK;
+}
+
+static json_t *join_answer(struct supervisor *supervisor, const json_t *request, struct error *e)
+{
+    bool is_replacement = false;
+    if (admission_check(supervisor, request, &is_replacement, e) != ERRC_OK) {
+        return NULL;
+    }
+    json_t *answer = secret_answer(supervisor, PEER_KEY_ROOT);
+    (void)json_object_set_new(answer, "is_replacement", json_boolean(is_replacement));
+    return answer;
 }
 
 /* NULL: the request does not need the main thread. */
@@ -113,7 +118,7 @@ static json_t *request_answer(void *data, const char *key_name, const json_t *re
         return secret_answer(supervisor, key_name);
     }
     if (member_is(request, "op", "join") && strcmp(key_name, PEER_KEY_ROOT) == 0) {
-        return admission_check(supervisor, request, e) == ERRC_OK ? secret_answer(supervisor, key_name) : NULL;
+        return join_answer(supervisor, request, e);
     }
     if (strcmp(key_name, PEER_KEY_MEMBER) != 0) {
         (void)error_set(e, ERRC_DENIED, "only a member of the cluster can ask that");
@@ -129,13 +134,13 @@ enum errc peer_service_start(struct supervisor *supervisor, struct error *e)
     return peer_listener_start(supervisor->tls, &address, (struct peer_handler){ key_find, request_answer, supervisor }, e);
 }
 
-json_t *peer_service_call(struct supervisor *supervisor, const json_t *machine, json_t *request, struct error *e)
+json_t *peer_service_call(struct supervisor *supervisor, const struct view_machine *machine, json_t *request, struct error *e)
 {
     json_auto_t *taken = request;
     supervisor_handler *handler = main_handler(taken);
     struct server_address address;
     ASSERT(handler != NULL);
-    if (member_is(machine, "name", supervisor->self->name)) {
+    if (strcmp(machine->name, supervisor->self->name) == 0) {
         return handler(supervisor, taken, e);
     }
     if (!peer_address_of(machine, &address)) {

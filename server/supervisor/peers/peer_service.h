@@ -6,6 +6,6 @@
 
 MUST_CHECK enum errc peer_service_start(struct supervisor *supervisor, struct error *e);
 /* Takes a request for the main thread of a machine in the view, which may be this one. Gives the answer, or NULL. Thread: main. */
-json_t *peer_service_call(struct supervisor *supervisor, const json_t *machine, json_t *request, struct error *e);
+json_t *peer_service_call(struct supervisor *supervisor, const struct view_machine *machine, json_t *request, struct error *e);
 
 #endif

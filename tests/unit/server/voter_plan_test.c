@@ -1,5 +1,6 @@
 /* Follows the plan on seeded models of a cluster until it has no further step. */
-#include "server/supervisor/voter_plan.h"
+#include "server/cluster/machine_json.h"
+#include "server/supervisor/decisions/voter_plan.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -22,33 +23,43 @@ struct model {
         bool leaves;
         char zone[2];
     } machines[MACHINES_TOP];
+    struct node_times refusals;
 };
+
+static struct node_id id_of(unsigned machine, enum cluster_role role)
+{
+    return (struct node_id){ { (uint8_t)machine, (uint8_t)role } };
+}
 
 static enum voter_step step_take(struct model *model)
 {
-    json_auto_t *view = json_pack("{s:[]}", "machines");
-    json_auto_t *overdue = json_object();
+    struct view_process processes[MACHINES_TOP][2];
+    struct view_machine machines[MACHINES_TOP];
+    struct node_times overdue = { .count = 0 };
     for (unsigned i = 0; i < model->count; i++) {
         const struct model_machine *machine = &model->machines[i];
-        const char name[] = { (char)('a' + i), '\0' };
-        json_t *processes = json_pack("[{s:s,s:b,s:s,s:s}]", "role", "storage-node", "running", machine->health == RUNS, "intent",
-                                      machine->leaves ? "remove" : "", "zone", machine->zone);
-        if (machine->seat != SEAT_NONE) {
-            (void)json_array_append_new(processes,
-                                        json_pack("{s:s,s:s,s:s,s:b,s:b,s:s}", "role", "metadata", "id", name, "name", name, "running",
-                                                  machine->health == RUNS, "votes", machine->seat == SEAT_VOTER, "zone", machine->zone));
-        }
+        processes[i][0] = (struct view_process){ .id = id_of(i, ROLE_STORAGE_NODE),
+                                                 .role = ROLE_STORAGE_NODE,
+                                                 .zone = machine->zone,
+                                                 .is_running = machine->health == RUNS,
+                                                 .intent = machine->leaves ? INTENT_REMOVE : INTENT_STAY };
+        processes[i][1] = (struct view_process){ .id = id_of(i, ROLE_METADATA),
+                                                 .role = ROLE_METADATA,
+                                                 .zone = machine->zone,
+                                                 .is_running = machine->health == RUNS,
+                                                 .votes = machine->seat == SEAT_VOTER };
+        machines[i] = (struct view_machine){ .processes = processes[i], .process_count = machine->seat != SEAT_NONE ? 2 : 1 };
         if (machine->health == IS_OVERDUE) {
-            (void)json_object_set_new(overdue, name, json_true());
+            node_times_set(&overdue, id_of(i, ROLE_METADATA), 1);
         }
-        (void)json_array_append_new(json_object_get(view, "machines"), json_pack("{s:s,s:o}", "name", name, "processes", processes));
     }
     static const enum seat after[] = {
         [VOTER_STEP_INVITE] = SEAT_STANDBY, [VOTER_STEP_PROMOTE] = SEAT_VOTER, [VOTER_STEP_REMOVE] = SEAT_NONE
     };
-    const struct voter_plan plan = voter_plan_make(view, overdue, NULL);
+    const struct cluster_view view = { .machines = machines, .machine_count = model->count };
+    const struct voter_plan plan = voter_plan_make(&view, &overdue, &model->refusals);
     if (plan.step != VOTER_STEP_NONE) {
-        struct model_machine *subject = &model->machines[member_text(plan.subject, "name")[0] - 'a'];
+        struct model_machine *subject = &model->machines[plan.subject->id.bytes[0]];
         assert_true(plan.step == VOTER_STEP_REMOVE ||
                     (subject->health == RUNS && !subject->leaves && subject->seat + 1 == after[plan.step]));
         subject->seat = after[plan.step];
@@ -107,7 +118,7 @@ static void the_plan_ends_with_the_best_voters_and_never_has_too_few(void **stat
 static void a_voter_is_replaced_only_once_it_is_overdue(void **state)
 {
     (void)state;
-    struct model model = { 4, { { .seat = SEAT_VOTER }, { .seat = SEAT_VOTER }, { .seat = SEAT_VOTER, .health = IS_AWAY } } };
+    struct model model = { 4, .machines = { { .seat = SEAT_VOTER }, { .seat = SEAT_VOTER }, { .seat = SEAT_VOTER, .health = IS_AWAY } } };
     assert_int_equal(step_take(&model), VOTER_STEP_NONE);
     model.machines[2].health = IS_OVERDUE;
     assert_int_equal(step_take(&model), VOTER_STEP_INVITE);
@@ -119,11 +130,21 @@ static void a_voter_is_replaced_only_once_it_is_overdue(void **state)
 static void voters_are_spread_over_zones(void **state)
 {
     (void)state;
-    struct model model = { 4, { { .seat = SEAT_VOTER, .zone = "x" }, { .zone = "x" }, { .zone = "y" }, { .zone = "z" } } };
+    struct model model = { 4, .machines = { { .seat = SEAT_VOTER, .zone = "x" }, { .zone = "x" }, { .zone = "y" }, { .zone = "z" } } };
     while (step_take(&model) != VOTER_STEP_NONE) {
         assert_int_equal(model.machines[1].seat, SEAT_NONE);
     }
     assert_int_equal(tally_of(&model).voters, 3);
+}
+
+static void the_machine_that_declined_longest_ago_is_asked_first(void **state)
+{
+    (void)state;
+    struct model model = { 4, .machines = { { .seat = SEAT_VOTER }, { .seat = SEAT_VOTER } } };
+    node_times_set(&model.refusals, id_of(2, ROLE_STORAGE_NODE), 20);
+    node_times_set(&model.refusals, id_of(3, ROLE_STORAGE_NODE), 10);
+    assert_int_equal(step_take(&model), VOTER_STEP_INVITE);
+    assert_int_equal(model.machines[3].seat, SEAT_STANDBY);
 }
 
 int main(void)
@@ -132,6 +153,7 @@ int main(void)
         cmocka_unit_test(the_plan_ends_with_the_best_voters_and_never_has_too_few),
         cmocka_unit_test(a_voter_is_replaced_only_once_it_is_overdue),
         cmocka_unit_test(voters_are_spread_over_zones),
+        cmocka_unit_test(the_machine_that_declined_longest_ago_is_asked_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

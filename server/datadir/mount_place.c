@@ -1,5 +1,6 @@
-#include "server/supervisor/mount_place.h"
+#include "server/datadir/mount_place.h"
 
+#include "common/base/crc32c.h"
 #include "common/base/mem.h"
 
 #include <limits.h>
@@ -7,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FIELDS_BEFORE_ROOT 3
+#define DEVICE_BYTES 24
 
 /* Decodes escapes such as \040 in place, and turns "/" into "", so that paths can be joined. */
 static void path_normalize(char *path)
@@ -24,41 +25,49 @@ static void path_normalize(char *path)
     *out = '\0';
 }
 
-char *mount_place_in(FILE *table, const char *path)
+static uint32_t text_checksum(const char *text)
 {
-    char *line = NULL, *place = NULL;
+    return crc32c(text, strlen(text));
+}
+
+static void place_set(struct mount_place *place, const char *root, const char *below)
+{
+    char *text = mem_format("%s%s", root, below);
+    place->is_known = true;
+    place->is_whole_disk = text[0] == '\0';
+    place->checksum = text_checksum(place->is_whole_disk ? "/" : text);
+    mem_free(text);
+}
+
+struct mount_place mount_place_in(FILE *table, const char *path)
+{
+    struct mount_place place = { .is_known = false };
+    char *line = NULL, own_device[DEVICE_BYTES] = "", system_device[DEVICE_BYTES] = "";
     size_t capacity = 0, longest = 0;
     while (getline(&line, &capacity, table) > 0) {
         char *rest = line;
-        for (unsigned i = 0; i < FIELDS_BEFORE_ROOT; i++) {
-            (void)strsep(&rest, " ");
-        }
-        char *root = strsep(&rest, " "), *point = strsep(&rest, " ");
+        const char *id = strsep(&rest, " ");
+        (void)strsep(&rest, " "); /* the parent's id */
+        char *device = strsep(&rest, " "), *root = strsep(&rest, " "), *point = strsep(&rest, " ");
         if (rest == NULL) {
             continue;
         }
         path_normalize(root);
         path_normalize(point);
         const size_t len = strlen(point);
+        if (len == 0) {
+            (void)snprintf(system_device, sizeof(system_device), "%s", device);
+        }
         const bool contains_path = strncmp(path, point, len) == 0 && (path[len] == '/' || path[len] == '\0');
         if (contains_path && len >= longest) { /* a later mount at the same point covers the earlier one */
             longest = len;
-            mem_free(place);
-            place = root[0] == '\0' && path[len] == '\0' ? mem_strdup("/") : mem_format("%s%s", root, path + len);
+            place.mount_id = strtoul(id, NULL, 10);
+            place_set(&place, root, path + len);
+            (void)snprintf(own_device, sizeof(own_device), "%s", device);
         }
     }
     free(line);
-    return place;
-}
-
-char *mount_place_of(const char *path)
-{
-    FILE *table = fopen("/proc/self/mountinfo", "re");
-    if (table == NULL) {
-        return NULL;
-    }
-    char *place = mount_place_in(table, path);
-    (void)fclose(table); /* only read */
+    place.is_on_system_disk = place.is_known && strcmp(own_device, system_device) == 0;
     return place;
 }
 
@@ -83,7 +92,14 @@ static size_t deepest_mount(const char *table_path, const char *path)
     return longest;
 }
 
-bool mount_is_missing(const char *path)
+struct mount_place mount_place_of(const char *path)
 {
-    return deepest_mount("/etc/fstab", path) > deepest_mount("/proc/self/mounts", path);
+    struct mount_place place = { .is_known = false };
+    FILE *table = fopen("/proc/self/mountinfo", "re");
+    if (table != NULL) {
+        place = mount_place_in(table, path);
+        (void)fclose(table); /* only read */
+    }
+    place.awaits_fstab = deepest_mount("/etc/fstab", path) > deepest_mount("/proc/self/mounts", path);
+    return place;
 }
