@@ -1,0 +1,70 @@
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+"""Machines of the first release with `cairn server --cluster`, beside those of this build. CAIRN_OLD_BINARY saves building it.
+
+    tests/machines/run_supervised_upgrade.py [--list | CASE...]
+"""
+import os
+import shutil
+import sys
+
+from tests.harness import past_program
+from tests.harness.counter import Counter, choose, equal
+from tests.harness.waiting import until
+from tests.machines.healing_cases import disk_ids
+from tests.machines.rig import PROGRAM
+from tests.machines.supervised import log_of, stopped_machines
+
+RELEASE = "9f40cb2a"
+
+
+def released_program():
+    return os.environ.get("CAIRN_OLD_BINARY") or past_program.program_of(RELEASE)
+
+
+def restart_with(cluster, machine, program):
+    cluster.command("machine", "ok-to-stop", machine.name, "--wait", "2m")
+    machine.stop()
+    machine.program = program
+    machine.start()
+    cluster.await_complete()
+
+
+def a_loaded_cluster_is_upgraded_machine_by_machine():
+    released = released_program()
+    with stopped_machines("2,2,1") as cluster:
+        for machine in cluster.machines:
+            machine.program = released
+        cluster.start_all()
+        cluster.await_complete()
+        cluster.store_samples()
+        voters, disks = cluster.voter_ids(), disk_ids(cluster)
+        with cluster.under_load():
+            first, *others = cluster.machines
+            for program in (PROGRAM, released, PROGRAM):
+                restart_with(cluster, first, program)
+            for machine in others:
+                restart_with(cluster, machine, PROGRAM)
+        equal((cluster.voter_ids(), disk_ids(cluster)), (voters, disks), "the voters and disks")
+        assert not any("role_failed" in log_of(machine) or "machine_record_damaged" in log_of(machine) for machine in cluster.machines)
+
+
+def machines_of_both_releases_found_a_cluster_and_replace_a_voter():
+    released = released_program()
+    for released_index in (0, 1):  # the founder, and one that joins
+        with stopped_machines("1,1,1") as cluster:
+            cluster.machines[released_index].program = released
+            cluster.start_all()
+            cluster.await_complete()
+            victim, voter = cluster.machines[1], cluster.voter_ids()["m2"]
+            shutil.rmtree(victim.disks[0] / "voter")
+            until("m2 has a new voter", lambda cluster=cluster, voter=voter: cluster.voter_ids().get("m2") not in (None, voter))
+            cluster.await_complete()
+
+
+if __name__ == "__main__":
+    counter = Counter("supervised_upgrade")
+    cases = {case.__name__: case
+             for case in (a_loaded_cluster_is_upgraded_machine_by_machine, machines_of_both_releases_found_a_cluster_and_replace_a_voter)}
+    for name in choose(list(cases), sys.argv[1:]):
+        counter.case(name, cases[name])
+    counter.finish()
