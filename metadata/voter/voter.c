@@ -279,11 +279,13 @@ static void members_publish(struct voter *voter, struct voter_status *status)
         shown->match_index = shown->self ? voter->log.durable_index : raft_core_match(voter->raft.core, member->id);
         memcpy(shown->node, member->node, sizeof(shown->node));
         const struct voter_peer *peer = voter_peer_find(voter, member->id);
-        shown->is_full = peer != NULL && peer->room != VOTER_ROOM_ENOUGH;
+        shown->condition = voter_member_condition(voter, member->id);
+        shown->is_full =
+            shown->self ? shown->condition == VOTER_FULL : shown->condition != VOTER_OFFLINE && peer->room != VOTER_ROOM_ENOUGH;
         shown->is_current = shown->self || (voter->lead.leading && voter_peer_is_current(voter, member->id, shown->match_index));
         if (member->votes && !shown->self) {
             status->replicas_wanted++;
-            status->replicas_behind += voter->lead.leading && !shown->is_current;
+            status->replicas_behind += voter->lead.leading && !voter_condition_keeps_up(shown->condition);
         }
     }
 }

@@ -126,12 +126,30 @@ struct voter_mirror_status {
     const char *state; /* "current", "joining", "failed" */
     bool active;       /* the state store lies here */
 };
+
+/* The leader's verdict on a member: the first of these that applies. Other voters see all but themselves as offline. */
+enum voter_condition {
+    VOTER_OFFLINE, /* it does not answer */
+    VOTER_STALLED, /* it answers, but has lacked an entry for four election time-outs without storing any */
+    VOTER_BEHIND,  /* it is catching up */
+    VOTER_FULL,    /* it keeps up, but ordinary commands are refused if a majority needs it */
+    VOTER_WORKING, /* only such a voter may be relied on when another one stops */
+};
+const char *voter_condition_name(enum voter_condition condition);
+static inline bool voter_condition_keeps_up(enum voter_condition condition)
+{
+    return condition == VOTER_FULL || condition == VOTER_WORKING;
+}
+/* Makes the leader of a cluster append an entry soon, so that even an idle cluster shows who stores it. */
+void voter_probe(struct voter *voter);
+
 struct voter_member_status {
     uint64_t id;
     char node[VOTER_NODE_TEXT_BYTES];
     bool votes, leads, self;
-    bool is_full;         /* as far as the leader knows */
-    bool is_current;      /* this voter, and those that keep up with it while it leads */
+    enum voter_condition condition;
+    bool is_full;         /* by its latest answer; false while it is offline */
+    bool is_current;      /* this voter, and those that answer it and lack few entries while it leads. It may be stalled */
     uint64_t match_index; /* durable there as far as the leader knows; 0 elsewhere */
 };
 struct voter_status {

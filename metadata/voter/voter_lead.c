@@ -18,7 +18,6 @@
 #define HAND_OVER_MS    1500
 #define HANGS_ELECTIONS 4 /* a disk that takes as long as so many election time-outs hangs */
 #define CURRENT_NS      UINT64_C(3000000000)
-#define CURRENT_ENTRIES 1024u /* an entry carries many commands; a follower under load is some behind */
 #define ABANDONED_TEXT  "this voter is no longer the leader; the command may have been applied" /* it does not learn here what came of it  \
                                                                                                  */
 
@@ -40,11 +39,6 @@ bool voter_peer_answers(struct voter *voter, uint64_t id)
 {
     const struct voter_peer *peer = voter_peer_find(voter, id);
     return peer != NULL && peer->acked_ns > 0 && voter_lease_clock_ns(voter) - peer->acked_ns < CURRENT_NS;
-}
-
-bool voter_peer_is_current(struct voter *voter, uint64_t id, uint64_t match_index)
-{
-    return voter_peer_answers(voter, id) && match_index + CURRENT_ENTRIES >= voter->raft.commit_index;
 }
 
 /* By the newest members, committed or not, as raft counts its majorities. 0: none. */
@@ -230,10 +224,15 @@ bool voter_yield(struct voter *voter)
     return true;
 }
 
+uint64_t voter_hang_ns(const struct voter *voter)
+{
+    return HANGS_ELECTIONS * voter->election_ms * NS_PER_MS;
+}
+
 static bool disk_hangs(struct voter *voter)
 {
     const bool writes = voter->log.phase == PHASE_WRITING || voter->log.phase == PHASE_FENCING;
-    const uint64_t limit_ns = HANGS_ELECTIONS * voter->election_ms * NS_PER_MS;
+    const uint64_t limit_ns = voter_hang_ns(voter);
     const uint64_t now_ns = env_now_ns(voter->env);
     return (writes && now_ns - voter->log.phase_since_ns >= limit_ns) ||
            (voter->pipeline.first != NULL && now_ns - voter->pipeline.progress_ns >= limit_ns);

@@ -146,6 +146,7 @@ static void entry_make(struct voter *voter, bool commands)
     uint64_t index = voter->window.next;
     unsigned count = commands ? voter_queue_gather(voter, &data, &calls) : 0;
     voter->log.seal_now = false;
+    atomic_store_explicit(&voter->log.probe_wanted, false, memory_order_relaxed);
     enum errc rc = voter_submit(voter, commands ? RAFT_CORE_COMMAND : RAFT_CORE_BARRIER, &data, &e);
     enc_free(&data);
     if (rc != ERRC_OK) {
@@ -316,12 +317,19 @@ static bool pipeline_lags(const struct voter *voter)
     return voter->pipeline.first != NULL && voter->window.next - 1 - voter->applied.index >= UNAPPLIED_MAX && voter_term_is_open(voter);
 }
 
+/* Raft's timer makes the voter advance, so nothing needs to be posted. */
+void voter_probe(struct voter *voter)
+{
+    atomic_store(&voter->log.probe_wanted, true);
+}
+
 /* Entries of this voter's own. */
 static void entries_make(struct voter *voter)
 {
     bool may = voter->lead.leading && !voter->lead.yields && voter_log_is_written(voter) &&
                voter->window.next - 1 - voter->raft.commit_index < UNCOMMITTED_MAX && !pipeline_lags(voter);
-    if (may && (voter->queue.first != NULL || voter->log.roll_wanted || !voter_term_is_open(voter))) {
+    if (may &&
+        (voter->queue.first != NULL || voter->log.roll_wanted || atomic_load(&voter->log.probe_wanted) || !voter_term_is_open(voter))) {
         entry_make(voter, voter->queue.first != NULL);
     } else if (may) {
         seal_look(voter);

@@ -123,6 +123,9 @@ static enum errc promote(struct voter *voter, struct raft_core_members *members,
     if (match == 0 || !has_answered_since_request(voter, members->list[at].id)) {
         return error_set(e, ERRC_UNAVAILABLE, "the node does not answer the leader: check that it is running, then try again");
     }
+    if (voter_member_condition(voter, members->list[at].id) == VOTER_STALLED) {
+        return error_set(e, ERRC_UNAVAILABLE, "the node answers, but stores no changes: check its disk, then try again");
+    }
     if (match + BEHIND_MAX < voter->window.next) {
         return error_set(e, ERRC_UNAVAILABLE, "the node is %llu entries behind: try again when it has caught up",
                          (unsigned long long)(voter->window.next - 1 - match));
@@ -139,8 +142,7 @@ static enum errc rest_check(struct voter *voter, const struct raft_core_members 
     unsigned current = 0;
     for (unsigned i = 0; i < rest->count; i++) {
         const struct raft_core_member *member = &rest->list[i];
-        current += member->votes && (member->id == voter->dirs.state.raft_id ||
-                                     voter_peer_is_current(voter, member->id, raft_core_match(voter->raft.core, member->id)));
+        current += member->votes && voter_condition_keeps_up(voter_member_condition(voter, member->id));
     }
     return 2 * current > voters ? ERRC_OK
                                 : error_set(e, ERRC_UNAVAILABLE,

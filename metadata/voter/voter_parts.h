@@ -108,6 +108,7 @@ struct voter_log {
     uint64_t cut_wanted;           /* not 0: for the next write */
     bool roll_wanted;              /* the next entry begins a segment */
     bool seal_now;
+    atomic_bool probe_wanted; /* set by any thread */
     struct timer seal_timer;
 };
 
@@ -147,6 +148,20 @@ struct voter_peer {
     uint64_t bytes;                /* of messages under way to it */
     unsigned calls;
     enum voter_room room; /* as it said with its last answer */
+};
+
+enum voter_progress_state {
+    PROGRESS_UNPROVEN, /* it has stored nothing in time since it began to answer, or stalled */
+    PROGRESS_MADE,
+    PROGRESS_STALLED,
+};
+
+/* Whether another member stores what the leader sends. Written by voter_condition.c. */
+struct voter_progress {
+    uint64_t id; /* raft's */
+    uint64_t match_index;
+    uint64_t since_ns; /* when it last stored an entry, lacked none, or did not answer */
+    enum voter_progress_state state;
 };
 
 /* raft's core, what it decided, and the messages between voters. Written by voter_raft.c. */

@@ -276,6 +276,7 @@ void voter_core_take(struct voter *voter, const struct raft_core_update *update,
     }
     raft->commit_index = update->commit_index > raft->commit_index ? update->commit_index : raft->commit_index;
     voter_lead_follow(voter, update);
+    voter_progress_follow(voter);
     if (voter->peers != NULL) {
         timer_follow(voter, update->timeout_ms);
     }

@@ -62,7 +62,7 @@ enum voter_room voter_own_room(const struct voter *voter)
     return worst;
 }
 
-/* The most that a majority of the voters has. A voter that does not answer cannot be part of that majority. */
+/* The most that a majority of the voters has. A voter that is offline or stalled cannot be part of that majority. */
 static enum voter_room majority_room(struct voter *voter)
 {
     struct raft_core_members members;
@@ -76,7 +76,7 @@ static enum voter_room majority_room(struct voter *voter)
         voters++;
         if (members.list[i].id == voter->dirs.state.raft_id) {
             having[voter_own_room(voter)]++;
-        } else if (voter_peer_answers(voter, members.list[i].id)) {
+        } else if (voter_member_condition(voter, members.list[i].id) >= VOTER_BEHIND) {
             having[voter_peer_find(voter, members.list[i].id)->room]++;
         }
     }

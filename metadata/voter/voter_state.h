@@ -35,6 +35,7 @@ struct voter {
     struct task start_task;
 
     struct voter_promotion promotions[RAFT_MEMBERS_MAX]; /* in the order of raft.others */
+    struct voter_progress progress[RAFT_MEMBERS_MAX];    /* likewise */
     struct voter_queue queue;
     struct voter_space space;
     struct voter_raft raft;
@@ -192,8 +193,13 @@ bool voter_yields_to_disks(struct voter *voter); /* they hang: it yields */
 void voter_yield_for_good(struct voter *voter);  /* this voter ends */
 void voter_hand_over_look(struct voter *voter); /* is it done? */
 bool voter_peer_answers(struct voter *voter, uint64_t id); /* another member has lately taken what this leader sent */
-/* Does it, and has it nearly all that is committed? */
+uint64_t voter_hang_ns(const struct voter *voter);         /* a disk that takes this long hangs */
+
+/* voter_condition.c */
+void voter_progress_follow(struct voter *voter); /* after each of raft's decisions */
+/* Does the member answer, and has it nearly all that is committed? */
 bool voter_peer_is_current(struct voter *voter, uint64_t id, uint64_t match_index);
+enum voter_condition voter_member_condition(struct voter *voter, uint64_t id);
 
 /* voter_read.c */
 void voter_on_read(struct rpc_call *call);       /* META_READ at a voter without the lease, on any thread */

@@ -101,11 +101,11 @@ class Machine:
         return [f"{name} on {self} exited with {child.returncode}" for name, child in self.processes.items() if child.poll() is not None]
 
     def fill_disks(self):
-        """Leaves 3% free, which is within the reserve that takes no new shards."""
+        """Leaves 4.5% free. That is within the reserve that takes no new shards, but still enough for a voter."""
         for disk in self.disks:
             usage = shutil.disk_usage(disk)
             with open(disk / "ballast", "wb") as file:
-                os.posix_fallocate(file.fileno(), 0, usage.free - usage.total * 3 // 100)
+                os.posix_fallocate(file.fileno(), 0, usage.free - usage.total * 45 // 1000)
 
     def free_disks(self):
         for disk in self.disks:

@@ -873,7 +873,7 @@ def a_full_leader_hands_over(world):
     full = cluster.leader()
     take_space(full.data.parent, 2.9)
     until("another voter leads", lambda: cluster.leader() is not full)
-    until("the status names the full voter", lambda: "voter_full" in cluster.advice("notices"))
+    until("the status names the full voter", lambda: "voter_full" in cluster.advice("problems"))
     until("the new leader has heard all voters", lambda: cluster.ask("status")["metadata_replicas_behind"] == 0)
     ok(cluster.s3().request("PUT", "/afterwards"))
     take_space(next(voter for voter in cluster.voters if voter not in (full, cluster.leader())).data.parent, 2.9)

@@ -7,6 +7,7 @@
 #include "server/cluster/machine_scheme.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define HEARTBEAT_POLL_MS 200
 
@@ -69,43 +70,93 @@ static unsigned action_run(const struct admin_query *query, const char *name, ma
 
 /* ---- ok-to-stop ---- */
 
+/* What a request remembers while it is repeated. */
+struct machine_wait {
+    uint64_t asked_ns;
+    uint64_t log_index; /* the end of the leader's log at that time */
+};
+
+static const struct machine_wait *wait_of(const struct machine_request *request)
+{
+    struct admin_wait *repeated = request->query->wait;
+    if (repeated->state != NULL) {
+        return repeated->state;
+    }
+    struct server *server = request->query->server;
+    struct voter_status voter;
+    voter_status(server->voter, &voter);
+    struct machine_wait *wait = repeated->state = mem_alloc(sizeof(*wait));
+    *wait = (struct machine_wait){ .asked_ns = env_now_ns(server->env) };
+    for (unsigned i = 0; i < voter.member_count; i++) {
+        wait->log_index = MAX(wait->log_index, voter.members[i].match_index);
+    }
+    return wait;
+}
+
 /* A process that has just stopped counts as running for some seconds. So each must send a new heartbeat, or run out of time. */
 static bool awaits_heartbeats(const struct machine_request *request)
 {
     struct server *server = request->query->server;
-    uint64_t *asked_ns = request->query->wait->state;
-    if (asked_ns == NULL) {
-        asked_ns = request->query->wait->state = mem_alloc(sizeof(*asked_ns));
-        *asked_ns = env_now_ns(server->env);
-    }
+    const uint64_t asked_ns = wait_of(request)->asked_ns;
     for (uint32_t i = 0; i < request->map->node_count; i++) {
         const uint64_t age_ns = cluster_heard_age(server, request->map->nodes[i].id);
-        if (age_ns < CLUSTER_SILENT_NS + HEARTBEAT_POLL_MS * UINT64_C(1000000) && age_ns > env_now_ns(server->env) - *asked_ns) {
+        if (age_ns < CLUSTER_SILENT_NS + HEARTBEAT_POLL_MS * UINT64_C(1000000) && age_ns > env_now_ns(server->env) - asked_ns) {
             return true;
         }
     }
     return false;
 }
 
-static void service_reasons_add(const struct machine_request *request, json_t *reasons)
+/* Likewise, a disk that hangs shows only when there is something to write. Each voter must store a new entry, or run out of time. */
+static bool awaits_voters(const struct machine_request *request)
 {
-    unsigned voters = 0, voters_left = 0, gateways_left = 0;
+    const uint64_t log_index = wait_of(request)->log_index;
+    struct voter_status voter;
+    voter_status(request->query->server->voter, &voter);
+    for (const struct voter_member_status *member = voter.members; member < voter.members + voter.member_count; member++) {
+        if (member->votes && member->condition == VOTER_WORKING && member->match_index <= log_index) {
+            voter_probe(request->query->server->voter);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void voter_reasons_add(const struct machine_request *request, json_t *reasons)
+{
+    unsigned voters = 0, voters_left = 0;
+    json_auto_t *troubles = json_array();
     FOR_EACH_IN (machine, request->view, "machines") {
         FOR_EACH_IN (process, machine, "processes") {
-            const bool is_left = machine != request->machine && member_flag(process, "running");
             voters += member_flag(process, "votes");
-            voters_left += is_left && member_flag(process, "votes");
-            gateways_left += is_left && member_is(process, "role", "gateway");
+            if (!member_flag(process, "votes") || machine == request->machine) {
+                continue;
+            }
+            if (member_is(process, "condition", "working")) {
+                voters_left++;
+            } else {
+                (void)json_array_append_new(
+                    troubles, json_sprintf("the voter %s is %s", member_text(machine, "name"), member_text(process, "condition")));
+            }
         }
+    }
+    if (2 * voters_left <= voters) {
+        (void)json_array_append_new(reasons,
+                                    json_sprintf("only %u of %u voters would be working, which is not a majority", voters_left, voters));
+        (void)json_array_extend(reasons, troubles);
+    }
+}
+
+static void gateway_reasons_add(const struct machine_request *request, json_t *reasons)
+{
+    unsigned gateways_left = 0;
+    FOR_EACH_IN (machine, request->view, "machines") {
+        gateways_left += machine != request->machine && machine_role_runs(machine, "gateway");
         const bool is_between =
             machine_stays(machine) && machine_role_runs(machine, "storage-node") && !machine_role_runs(machine, "gateway");
         if (is_between && machine != request->machine && member_flag(request->view, "supervised")) {
             (void)json_array_append_new(reasons, json_sprintf("%s is starting or stopping", member_text(machine, "name")));
         }
-    }
-    if (2 * voters_left <= voters) {
-        (void)json_array_append_new(reasons,
-                                    json_sprintf("only %u of %u voters would be running, which is not a majority", voters_left, voters));
     }
     if (gateways_left == 0 && machine_role_runs(request->machine, "gateway")) {
         (void)json_array_append_new(reasons, json_string("no other machine serves S3"));
@@ -132,12 +183,13 @@ static enum errc storage_reasons_add(const struct machine_request *request, json
 
 static unsigned stop_judge(const struct machine_request *request, json_t **ret_json, struct error *e)
 {
-    if (awaits_heartbeats(request)) {
+    if (awaits_voters(request) || awaits_heartbeats(request)) {
         admin_repeat(request->query->wait, HEARTBEAT_POLL_MS);
-        return server_fail(e, 503, "the leader is waiting for heartbeats: try again");
+        return server_fail(e, 503, "the leader is waiting to hear from the other machines: try again");
     }
     json_auto_t *reasons = json_array();
-    service_reasons_add(request, reasons);
+    voter_reasons_add(request, reasons);
+    gateway_reasons_add(request, reasons);
     if (request->storage != NULL && storage_reasons_add(request, reasons, e) != ERRC_OK) {
         return 503;
     }

@@ -44,8 +44,9 @@ static void voter_describe(const struct view_sources *sources, const struct meta
         }
     }
     const bool is_connected = member_number(process, "level") > 0;
-    (void)json_object_update_new(
-        process, json_pack("{s:b,s:b,s:b}", "running", found.is_current && is_connected, "votes", found.votes, "leads", found.leads));
+    const char *condition = voter_condition_name(is_connected ? found.condition : VOTER_OFFLINE);
+    (void)json_object_update_new(process, json_pack("{s:b,s:b,s:b,s:s,s:b}", "running", found.is_current && is_connected, "votes",
+                                                    found.votes, "leads", found.leads, "condition", condition, "full", found.is_full));
 }
 
 static enum errc process_add(const struct view_sources *sources, const struct meta_node *node, json_t *machine, struct error *e)
@@ -91,7 +92,8 @@ static const char *machine_state(const json_t *machine)
     if (member_is(storage, "state", "maintenance")) {
         return "maintenance";
     }
-    bool runs = false, is_whole = true;
+    const json_t *voter = machine_process(machine, "metadata");
+    bool runs = false, is_whole = voter == NULL || member_is(voter, "condition", "working");
     FOR_EACH_IN (process, machine, "processes") {
         runs = runs || member_flag(process, "running");
         is_whole = is_whole && machine_role_runs(machine, member_text(process, "role"));

@@ -114,10 +114,7 @@ static void redundancy_advise(const struct advice *advice)
                "%lld stripes cannot be read. Bring offline disks back, and replace none. A check lists the affected objects.", unreadable);
         return;
     }
-    if (behind > 0 && advice->is_cluster) {
-        advise(advice->problems, "metadata_behind", "cairn metadata list", "%lld metadata voters are offline or behind. Start them.",
-               behind);
-    } else if (behind > 0) {
+    if (behind > 0 && !advice->is_cluster) {
         advise(advice->problems, "metadata_behind", "cairn disk list",
                "%lld copies of the metadata are missing. They are made when a disk with free space is online.", behind);
     }
@@ -240,11 +237,6 @@ static void limits_advise(const struct advice *advice)
     if (number_of(status, "scrubs_overdue") > 0) {
         advise(advice->notices, "scrub_overdue", "cairn scrub status", "The scrub of %lld disks has not finished within --scrub-every.",
                number_of(status, "scrubs_overdue"));
-    }
-    if (number_of(status, "voters_full") > 0) {
-        advise(advice->notices, "voter_full", "cairn metadata list",
-               "The disks of %lld metadata voters are full (their logs say metadata_full). Add space there.",
-               number_of(status, "voters_full"));
     }
 }
 
@@ -378,6 +370,7 @@ void status_advice_add(json_t *status)
     service_advise(&advice);
     status_advice_links(&advice);
     status_advice_machines(&advice);
+    status_advice_voters(&advice);
     public_acls_advise(&advice);
     redundancy_advise(&advice);
     placement_advise(&advice);

@@ -40,6 +40,8 @@ __attribute__((format(printf, 4, 5))) static inline void advise(json_t *list, co
 /* status_advice_machines.c. The disks of a machine that is down need no advice of their own. */
 void status_advice_machines(const struct advice *advice);
 bool status_machine_is_down(const struct advice *advice, const char *name);
+/* status_advice_voters.c */
+void status_advice_voters(const struct advice *advice);
 /* status_advice_backup.c */
 void status_advice_site(const struct advice *advice);
 void status_advice_backup(const struct advice *advice);

@@ -18,6 +18,8 @@
 #include "server/config/supervision.h"
 #include "server/server.h"
 
+#include <string.h>
+
 /* NULL if the code can be written as it should. */
 static const char *code_trouble(struct server *server, const struct meta_cluster_reply *map, struct layout_class code)
 {
@@ -150,15 +152,29 @@ static void limits_add(struct server *server, const struct meta_cluster_reply *m
     (void)json_object_set_new(status, "process_limit", takes_processes ? json_null() : json_string(processes.text));
 }
 
-static unsigned full_voter_count(struct server *server)
+static json_t *voter_name_json(struct server *server, const struct meta_cluster_reply *map, const struct voter_member_status *member)
+{
+    struct node_id id = server->node_id;
+    const bool has_id = member->self || id_from_hex(member->node, strlen(member->node), id.bytes);
+    const struct meta_node *node = has_id ? meta_cluster_node(map, id) : NULL;
+    return json_safe_text(node != NULL ? node->name : slice_str(member->node));
+}
+
+static void voters_add(struct server *server, const struct meta_cluster_reply *map, json_t *status)
 {
     struct voter_status voter;
     unsigned full = 0;
+    json_t *troubled = json_array();
     voter_status(server->voter, &voter);
-    for (unsigned i = 0; i < voter.member_count; i++) {
-        full += voter.members[i].is_full ? 1 : 0;
+    for (const struct voter_member_status *member = voter.members; member < voter.members + voter.member_count; member++) {
+        full += member->is_full;
+        if (member->votes && member->condition != VOTER_WORKING) {
+            (void)json_array_append_new(troubled, json_pack("{s:o,s:s}", "name", voter_name_json(server, map, member), "condition",
+                                                            voter_condition_name(member->condition)));
+        }
     }
-    return full;
+    json_number_set(status, "voters_full", full);
+    (void)json_object_set_new(status, "voters_troubled", troubled);
 }
 
 struct stranger_search {
@@ -259,7 +275,7 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     (void)json_object_set_new(status, "processes_unknown", unknown_processes_json(server, map));
     json_number_set(status, "disks_refused", refused_disk_count(server, map, heard));
     limits_add(server, map, status);
-    json_number_set(status, "voters_full", full_voter_count(server));
+    voters_add(server, map, status);
     (void)json_object_set_new(status, "ca", cluster_authority_json(server));
     return ERRC_OK;
 }

@@ -97,7 +97,8 @@ types:
     expires_minutes: integer
 
   MachineState: enum(online, degraded, offline, maintenance, draining, replacing, removing) -- `degraded` means that a process or disk is
-    missing.
+    missing, or that its voter is not working.
+  VoterCondition: enum(working, offline, stalled, behind, full) -- See docs/operate/failure-tolerance.md.
   MachineList:
     supervised: boolean -- Whether the cluster runs `cairn server --cluster`.
     erasure: Scheme -- The default scheme.
@@ -121,6 +122,8 @@ types:
     (include): Node
     running: boolean
     votes?, leads?: boolean -- Only for a metadata node.
+    condition?: VoterCondition -- Only for a metadata node. One that is stalled or full may still be `running`.
+    full?: boolean -- Only for a metadata node. Whether its disk is full, whatever its condition. It is false while the node is offline.
     intent?: enum(replace, remove) -- Only for a departing storage node.
     shards?: integer -- Only for a departing storage node.
   MachineChange:

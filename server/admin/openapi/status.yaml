@@ -129,6 +129,10 @@ types:
       (about): Gateways whose clock is more than a minute ahead of the leader's, or behind it (negative).
       node: string
       seconds: integer
+    voters_troubled?[]:
+      (about): Only in a cluster. The voters that are not `working`.
+      name: string
+      condition: VoterCondition
     machines?[]:
       (about): Only with `cairn server --cluster`.
       name: string

@@ -7,7 +7,7 @@
 
 struct voters {
     unsigned count;
-    uint64_t current;                                                /* bits */
+    uint64_t current, working;                                       /* bits. A full voter is current, but not working */
     struct slice hosts[VOTER_MEMBERS_MAX], zones[VOTER_MEMBERS_MAX]; /* empty: unknown */
 };
 
@@ -30,7 +30,9 @@ static void voters_add(struct voters *voters, const struct meta_cluster_reply *m
         voters->hosts[voters->count] = machine_host(node);
         voters->zones[voters->count] = zone_of(map, node);
     }
-    voters->current |= (uint64_t)member->is_current << voters->count++;
+    voters->current |= (uint64_t)voter_condition_keeps_up(member->condition) << voters->count;
+    voters->working |= (uint64_t)(member->condition == VOTER_WORKING) << voters->count;
+    voters->count++;
 }
 
 static uint64_t members_named(const struct slice *names, uint64_t members, struct slice name)
@@ -77,7 +79,7 @@ struct metadata_tolerance metadata_tolerance_of_voters(const struct voter_status
     const int majority = (int)voters.count / 2 + 1, current = __builtin_popcountll(voters.current);
     struct metadata_tolerance tolerance = {
         .copies = members_tolerance(&voters, voters.current, current - majority + 1), /* the latest change may be on any majority */
-        .quorum = members_tolerance(&voters, voters.current, majority),
+        .quorum = members_tolerance(&voters, voters.working, majority),
         .whole_quorum = members_tolerance(&voters, (UINT64_C(1) << voters.count) - 1, majority),
         .key_shares = TOLERANCE_UNLIMITED,
     };

@@ -1172,6 +1172,83 @@ static void a_leader_whose_disk_hangs_gives_the_lead_away(void **state)
     mem_free(w);
 }
 
+static const struct voter_member_status *seen_by_leader(const struct member *m)
+{
+    const struct voter_status *status = status_of(leader_of(m->world));
+    for (unsigned i = 0; i < status->member_count; i++) {
+        if (status->members[i].id == m->voter->dirs.state.raft_id) {
+            return &status->members[i];
+        }
+    }
+    ASSERT(false);
+    return NULL;
+}
+
+static void a_follower_whose_disk_hangs_does_not_count(void **state)
+{
+    (void)state;
+    static const struct executor_vt vt = { .post = gate_post };
+    struct world w;
+    world_open(&w, 51, 0);
+    all_equal(&w);
+    struct member *leader = leader_of(&w), *hung = follower_of(&w);
+    struct member *healthy = &w.members[MEMBERS - leader->number - hung->number];
+    struct voter_mirror *mirror = &hung->voter->dirs.mirrors[0];
+    struct gate gate = { { &vt, env_sim_env(w.sim) }, mirror->executor, NULL };
+    mirror->executor = &gate.executor;
+    env_sim_run_ms(w.sim, 60000);
+    assert_int_equal(seen_by_leader(hung)->condition, VOTER_WORKING); /* it lacks nothing */
+
+    voter_probe(leader->voter);
+    env_sim_run_ms(w.sim, 3000);
+    assert_int_equal(seen_by_leader(hung)->condition, VOTER_WORKING);
+    env_sim_run_ms(w.sim, 2000);
+    assert_int_equal(seen_by_leader(hung)->condition, VOTER_STALLED);
+    assert_true(seen_by_leader(hung)->is_current);
+    assert_int_equal(seen_by_leader(healthy)->condition, VOTER_WORKING);
+    assert_int_equal(status_of(leader)->replicas_behind, 1);
+    assert_non_null(strstr(w.events, "metadata_follower_stalled"));
+    assert_int_equal(member_change(leader, MEMBER_REMOVE, healthy), ERRC_UNAVAILABLE);
+    put_many(&w, 10, 20);
+
+    cut_off(&w, hung, true);
+    env_sim_run_ms(w.sim, 4000);
+    assert_int_equal(seen_by_leader(hung)->condition, VOTER_OFFLINE);
+    cut_off(&w, hung, false);
+    env_sim_run_ms(w.sim, 1000);
+    assert_int_equal(seen_by_leader(hung)->condition, VOTER_BEHIND); /* an answer alone does not restore it */
+
+    mirror->executor = gate.real;
+    executor_post(gate.real, gate.held);
+    all_equal(&w);
+    assert_int_equal(seen_by_leader(hung)->condition, VOTER_WORKING);
+    world_done(&w);
+}
+
+static void space_report(struct member *m, uint64_t free_bytes)
+{
+    const struct voter_dir_space space = { dir_of(m).disk, .free_bytes = free_bytes, .reserve_bytes = 100 << 20 };
+    voter_space_report(m->voter, &space, 1);
+    env_sim_run_ms(m->world->sim, 1000);
+}
+
+static void a_full_follower_keeps_up_but_does_not_work(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w, 52, 0);
+    struct member *full = follower_of(&w);
+    space_report(full, 55 << 20);
+    put_many(&w, 10, 20);
+    assert_int_equal(seen_by_leader(full)->condition, VOTER_FULL);
+    assert_true(seen_by_leader(full)->is_full);
+    assert_int_equal(status_of(leader_of(&w))->replicas_behind, 0);
+    space_report(full, 500 << 20);
+    assert_int_equal(seen_by_leader(full)->condition, VOTER_WORKING);
+    assert_false(seen_by_leader(full)->is_full);
+    world_done(&w);
+}
+
 static void lead_give(struct world *w)
 {
     atomic_bool handed = false;
@@ -1813,6 +1890,8 @@ int main(void)
         cmocka_unit_test(a_leader_that_is_removed_hands_over),
         cmocka_unit_test(a_voter_whose_state_differs_leaves),
         cmocka_unit_test(a_leader_whose_disk_hangs_gives_the_lead_away),
+        cmocka_unit_test(a_follower_whose_disk_hangs_does_not_count),
+        cmocka_unit_test(a_full_follower_keeps_up_but_does_not_work),
         cmocka_unit_test(a_lone_voter_shares_no_entry_that_it_lost),
         cmocka_unit_test(a_leader_that_cannot_read_gives_the_lead_away),
         cmocka_unit_test(a_hand_over_is_done_when_another_leads),

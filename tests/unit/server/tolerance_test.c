@@ -116,7 +116,7 @@ struct quorum {
     struct voter_status leader;
     struct meta_node nodes[VOTER_MEMBERS_MAX];
     struct spread_place places[VOTER_MEMBERS_MAX];
-    uint64_t current;
+    uint64_t current, working;
     int majority;
     bool knows_zones;
 };
@@ -143,9 +143,12 @@ static void quorum_draw(unsigned seed, struct quorum *ret)
         ret->nodes[i] = (struct meta_node){ .id = { { (uint8_t)(i + 1) } }, .role = ROLE_METADATA };
         ret->nodes[i].address = slice_str(addresses[place.domain[SPREAD_NODE] + 5 * (i % 2)]);
         ret->nodes[i].zone = slice_str(ret->knows_zones || draw(&seed, 3) > 0 ? zones[place.domain[SPREAD_ZONE]] : "");
-        *member = (struct voter_member_status){ .votes = i < count, .is_current = i == 0 || draw(&seed, 6) > 0 };
+        const enum voter_condition least = i == 0 ? VOTER_FULL : VOTER_OFFLINE; /* the first is the leader */
+        const enum voter_condition condition = draw(&seed, 4) > 0 ? VOTER_WORKING : least + draw(&seed, VOTER_WORKING - least);
+        *member = (struct voter_member_status){ .votes = i < count, .is_current = condition != VOTER_OFFLINE, .condition = condition };
         id_hex(ret->nodes[i].id.bytes, member->node);
-        ret->current |= (uint64_t)(member->votes && member->is_current) << i;
+        ret->current |= (uint64_t)(member->votes && condition >= VOTER_FULL) << i;
+        ret->working |= (uint64_t)(member->votes && condition == VOTER_WORKING) << i;
     }
 }
 
@@ -159,7 +162,7 @@ static void voters_tolerate_what_is_claimed_wherever_unlabelled_ones_are(void **
         const struct key_shares shares = { (uint16_t)quorum.majority, (uint16_t)(map.node_count - 1) };
         const struct metadata_tolerance claimed = metadata_tolerance_of_voters(&quorum.leader, &map, shares);
         const struct loss_tolerance of_majority = tried(quorum.places, quorum.current, has_majority, &quorum);
-        figures_check(seed, claimed.quorum, of_majority, quorum.knows_zones);
+        figures_check(seed, claimed.quorum, tried(quorum.places, quorum.working, has_majority, &quorum), quorum.knows_zones);
         figures_check(seed, claimed.key_shares, of_majority, quorum.knows_zones);
         figures_check(seed, claimed.copies, tried(quorum.places, quorum.current, has_every_change, &quorum), quorum.knows_zones);
     }

@@ -1,0 +1,40 @@
+/* Advice about the voters of a cluster that do not count. */
+#include "common/base/codec.h"
+#include "server/admin/cluster/status_advice_parts.h"
+#include "server/cluster/machine_json.h"
+
+static void absent_advise(const struct advice *advice)
+{
+    struct enc names = ENC_INIT;
+    unsigned count = 0;
+    FOR_EACH_IN (voter, advice->status, "voters_troubled") {
+        if (member_is(voter, "condition", "offline") || member_is(voter, "condition", "behind")) {
+            enc_format(&names, "%s%s", count++ > 0 ? ", " : "", text_of(voter, "name"));
+        }
+    }
+    if (count > 0) {
+        advise(advice->problems, "metadata_behind", "cairn metadata list",
+               "%u metadata voters are offline or behind: %.*s. Start them. If one is running and stays behind, check its disk.", count,
+               (int)names.len, (const char *)names.data);
+    }
+    enc_free(&names);
+}
+
+void status_advice_voters(const struct advice *advice)
+{
+    FOR_EACH_IN (voter, advice->status, "voters_troubled") {
+        if (member_is(voter, "condition", "stalled")) {
+            advise(advice->problems, "voter_stalled", "cairn metadata list",
+                   "The voter %s answers, but stores no changes, so it does not count. Unless it is copying the metadata after a long "
+                   "absence, its disk hangs: see the kernel log there.",
+                   text_of(voter, "name"));
+        }
+    }
+    FOR_EACH_IN (voter, advice->status, "voters_troubled") {
+        if (member_is(voter, "condition", "full")) {
+            advise(advice->problems, "voter_full", "cairn metadata list",
+                   "The disk of the voter %s is full, so it does not count. Free or add space there.", text_of(voter, "name"));
+        }
+    }
+    absent_advise(advice);
+}

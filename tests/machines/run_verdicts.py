@@ -1,0 +1,16 @@
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+"""Cases on machines of `cairn server --cluster` that answer, but do not work. CAIRN_BINARY names another program.
+
+    tests/machines/run_verdicts.py [--list | CASE...]
+"""
+import sys
+
+from tests.harness.counter import Counter, choose
+from tests.machines import verdict_cases
+
+if __name__ == "__main__":
+    counter = Counter("verdicts")
+    cases = {case.__name__: case for case in verdict_cases.CASES}
+    for name in choose(list(cases), sys.argv[1:]):
+        counter.case(name, cases[name])
+    counter.finish()

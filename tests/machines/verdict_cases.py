@@ -1,0 +1,86 @@
+"""What the status, `ok-to-stop` and `/readyz` say about machines that answer but do not work, and the advice that they give."""
+import contextlib
+import os
+import shutil
+
+from tests.harness.counter import equal
+from tests.harness.preload import slow_disk
+from tests.machines.client import ONE_CALL
+from tests.machines.machine import mount_memory
+from tests.machines.rig import FOLDER
+from tests.machines.supervised import await_log, stopped_machines
+from tests.machines.survival import store
+
+SLOW_SWITCH = FOLDER / "slow"
+HOUR_MS = 3_600_000
+
+
+# ---- voters ----
+
+def metadata_dir(machine):
+    return machine.folder / "ssd"
+
+
+@contextlib.contextmanager
+def voters_on_their_own_disks():
+    """Yields the cluster, a follower, and the other follower."""
+    with stopped_machines("2,2,2") as cluster:
+        cluster.rig.environment.update(slow_disk(FOLDER, SLOW_SWITCH, syncs=True))
+        for machine in cluster.machines:
+            mount_memory(metadata_dir(machine), "mode=700,size=1024m")
+            cluster.start(machine, "--metadata-dir", metadata_dir(machine))
+        cluster.await_complete()
+        cluster.make_bucket()
+        yield cluster, *cluster.in_position("follower")
+
+
+def assert_voter_does_not_count(cluster, victim, other, condition):
+    verdict = cluster.try_command("machine", "ok-to-stop", other.name)
+    assert verdict.returncode == 1 and f"the voter {victim} is {condition}" in verdict.stdout, verdict
+    status = cluster.status()
+    assert not status.is_ok and f"voter {victim} " in status.problems[f"voter_{condition}"]["text"], status
+    equal(status.tolerance()[1], 0, "machines that may fail without a loss of service")
+    row = cluster.listing()[victim.name]
+    voter = next(process for process in row["processes"] if process["role"] == "metadata")
+    equal((row["state"], voter["running"], voter["condition"], voter["full"]), ("degraded", True, condition, condition == "full"),
+          "the machine's state, and its voter")
+    cluster.command("machine", "ok-to-stop", victim.name)
+    store([cluster.leader()], [ONE_CALL])
+
+
+def a_voter_whose_disk_hangs_does_not_count():
+    with voters_on_their_own_disks() as (cluster, victim, other):
+        cluster.command("machine", "ok-to-stop", other.name)
+        SLOW_SWITCH.write_text(f"{HOUR_MS} {metadata_dir(victim)}")
+        cluster.await_status("the voter is named", lambda status: store([other], [ONE_CALL]) and "voter_stalled" in status.problems)
+        assert_voter_does_not_count(cluster, victim, other, "stalled")
+        await_log(cluster.leader(), "metadata_follower_stalled")
+        SLOW_SWITCH.unlink()
+        victim.kill()
+        offline = cluster.await_status("the voter is offline", lambda status: "metadata_behind" in status.problems)
+        assert victim.name in offline.problems["metadata_behind"]["text"], offline
+        victim.start()
+        cluster.await_complete()
+        cluster.command("machine", "ok-to-stop", other.name)
+
+
+def ok_to_stop_tests_the_voters_of_an_idle_cluster():
+    with voters_on_their_own_disks() as (cluster, victim, other):
+        SLOW_SWITCH.write_text(f"{HOUR_MS} {metadata_dir(victim)}")
+        cluster.command("machine", "ok-to-stop", victim.name)  # It waits for heartbeats, and meanwhile the switch is read.
+        assert_voter_does_not_count(cluster, victim, other, "stalled")
+
+
+def a_full_voter_does_not_count():
+    with voters_on_their_own_disks() as (cluster, victim, other):
+        ballast, usage = metadata_dir(victim) / "ballast", shutil.disk_usage(metadata_dir(victim))
+        with ballast.open("wb") as file:
+            os.posix_fallocate(file.fileno(), 0, usage.free - usage.total * 29 // 1000)
+        cluster.await_status("the voter is full", lambda status: status["voters_full"] == 1)
+        assert_voter_does_not_count(cluster, victim, other, "full")
+        equal(cluster.status().tolerance()[0], 1, "machines that may fail without a loss of data")
+        ballast.unlink()
+        equal(cluster.await_healthy().tolerance(), (1, 1), "machines that may fail")
+
+
+CASES = [a_voter_whose_disk_hangs_does_not_count, ok_to_stop_tests_the_voters_of_an_idle_cluster, a_full_voter_does_not_count]
