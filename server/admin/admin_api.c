@@ -319,7 +319,7 @@ static void readyz(struct server *server, struct admin_call *call)
     }
     const long long ahead_s = cluster_clock_ahead_ms(server) / 1000;
     const char *obstacle = gateway_readiness_obstacle(server);
-    const bool is_ready = server_ready(server) && obstacle == NULL && !cluster_clock_is_useless(server);
+    const bool is_ready = gateway_readiness_holds(server);
     /* A voter stays ready, since it is the one to ask what is wrong. The CLI reads the second line. */
     struct node_id leader;
     if (is_ready && server->cluster != NULL && server->voter != NULL && !quorum_view_leader(server, &leader)) {

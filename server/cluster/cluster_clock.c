@@ -3,6 +3,7 @@
  */
 #include "server/cluster/cluster_clock.h"
 
+#include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
@@ -16,8 +17,7 @@
 #define ASK_MS 15000
 #define ASK_OLDER_MS 600000 /* a voter that does not know the question logs each */
 #define ASK_TIMEOUT_NS UINT64_C(5000000000) /* half of it may be between the two clocks */
-#define SAY_NS UINT64_C(600000000000)
-#define UNKNOWN INT64_MIN
+#define SAY_NS         UINT64_C(600000000000)
 
 struct question {
     struct cluster_clock *clock;
@@ -31,24 +31,43 @@ struct cluster_clock {
     struct question questions[CLUSTER_VOTERS_MAX];
     unsigned waiting;
     bool older;                    /* a voter of this round does not know the question */
-    int64_t nearest_ms;            /* of this round; UNKNOWN: no voter has answered */
+    int64_t leads_ms[CLUSTER_VOTERS_MAX]; /* of this clock over each voter that has answered in this round */
+    unsigned answer_count;
     _Atomic int64_t ahead_ms;
     uint64_t said_ns;              /* 0: never */
 };
 
 /* ---- at a gateway ---- */
 
+static int lead_compare(const void *a, const void *b)
+{
+    const int64_t *left = a, *right = b;
+    return (*left > *right) - (*left < *right);
+}
+
+int64_t cluster_clock_majority_lead(int64_t *leads_ms, unsigned count)
+{
+    ASSERT(count > 0);
+    qsort(leads_ms, count, sizeof(*leads_ms), lead_compare);
+    const int64_t lower_median = leads_ms[(count - 1) / 2], upper_median = leads_ms[count / 2];
+    if (lower_median > 0) {
+        return lower_median;
+    }
+    return upper_median < 0 ? upper_median : 0;
+}
+
 static void round_end(struct cluster_clock *clock)
 {
     uint64_t now_ns = env_now_ns(clock->server->env);
-    bool off = clock->nearest_ms != UNKNOWN && llabs(clock->nearest_ms) > CLOCK_OFF_MS;
-    if (clock->nearest_ms != UNKNOWN) {
-        atomic_store(&clock->ahead_ms, off ? clock->nearest_ms : 0);
+    const int64_t lead_ms = clock->answer_count > 0 ? cluster_clock_majority_lead(clock->leads_ms, clock->answer_count) : 0;
+    bool off = llabs(lead_ms) > CLOCK_OFF_MS;
+    if (clock->answer_count > 0) {
+        atomic_store(&clock->ahead_ms, off ? lead_ms : 0);
     }
     if (off && (clock->said_ns == 0 || now_ns - clock->said_ns >= SAY_NS)) {
         clock->said_ns = now_ns;
-        LOG_ERROR(log_event("clock_is_off"), log_u64("seconds", (uint64_t)llabs(clock->nearest_ms) / 1000),
-                  log_text("direction", clock->nearest_ms > 0 ? "ahead of every voter" : "behind every voter"),
+        LOG_ERROR(log_event("clock_is_off"), log_u64("seconds", (uint64_t)llabs(lead_ms) / 1000),
+                  log_text("direction", lead_ms > 0 ? "ahead of most voters" : "behind most voters"),
                   log_text("note", "at a difference of 900 s or more, every client is refused: correct the clock"));
     }
     cluster_duty_sleep(&clock->duty, clock->older ? ASK_OLDER_MS : ASK_MS);
@@ -61,9 +80,7 @@ static void on_answer(struct rpc_call *call)
     struct dec dec = dec_of(enc_slice(&call->reply));
     uint64_t theirs_ms = dec_u64(&dec);
     if (call->status == ERRC_OK && dec_done(&dec)) {
-        int64_t ahead_ms = (int64_t)(env_wall_ms(clock->server->env) - theirs_ms);
-        bool nearer = clock->nearest_ms == UNKNOWN || llabs(ahead_ms) < llabs(clock->nearest_ms);
-        clock->nearest_ms = nearer ? ahead_ms : clock->nearest_ms;
+        clock->leads_ms[clock->answer_count++] = (int64_t)(env_wall_ms(clock->server->env) - theirs_ms);
     }
     clock->older = clock->older || call->status == ERRC_UNSUPPORTED;
     rpc_call_release(call);
@@ -78,7 +95,7 @@ static void ask(struct cluster_duty *duty)
     struct server *server = clock->server;
     struct metadata_voter voters[CLUSTER_VOTERS_MAX];
     unsigned count = voter_links_list(server, voters);
-    clock->nearest_ms = UNKNOWN;
+    clock->answer_count = 0;
     clock->older = false;
     clock->waiting = count;
     for (unsigned i = 0; i < count; i++) {

@@ -2,6 +2,8 @@
 
 #include "gateway/request/object/edge_answers.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/cluster_clock.h"
+#include "server/cluster/cluster_greeting.h"
 #include "server/cluster/links/link_watch.h"
 
 /* An election after a leader hangs takes up to 4 s, and heartbeats add a second on each side. The promise is 10 s. */
@@ -40,4 +42,15 @@ const char *gateway_readiness_obstacle(struct server *server)
         return "storage: this gateway reaches too few storage nodes";
     }
     return NULL;
+}
+
+bool gateway_readiness_refuses_clients(struct server *server)
+{
+    return cluster_clock_is_useless(server);
+}
+
+bool gateway_readiness_holds(struct server *server)
+{
+    return server_ready(server) && !cluster_greeting_says_removed(server) && !gateway_readiness_refuses_clients(server) &&
+           gateway_readiness_obstacle(server) == NULL;
 }

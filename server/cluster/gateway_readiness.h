@@ -15,5 +15,9 @@ void gateway_readiness_leader_heard(struct server *server);
 bool gateway_readiness_lacks_leader(struct server *server);
 /* Why the gateway cannot serve, as a line for /readyz. NULL if it can, and in other processes. */
 const char *gateway_readiness_obstacle(struct server *server);
+/* Whether the gateway turns away every client, however well the cluster works. */
+bool gateway_readiness_refuses_clients(struct server *server);
+/* The verdict of every readiness check and metric, in a process of any role. */
+bool gateway_readiness_holds(struct server *server);
 
 #endif

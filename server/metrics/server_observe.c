@@ -5,14 +5,13 @@
 #include "common/base/build_id.h"
 #include "common/base/mem.h"
 #include "common/http/http_tls.h"
-#include "gateway/data/cluster_map_disks.h"
-#include "gateway/request/access/sign_in_guard.h"
 #include "features/identity/store/users_directory.h"
 #include "features/kms/kms.h"
 #include "features/replication/site/site_watch.h"
+#include "features/service/default_scheme.h"
+#include "gateway/data/cluster_map_disks.h"
+#include "gateway/request/access/sign_in_guard.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_clock.h"
-#include "server/cluster/cluster_greeting.h"
 #include "server/cluster/gateway_readiness.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_jobs.h"
@@ -28,7 +27,6 @@
 #include "server/metrics/safety_watch.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
-#include "features/service/default_scheme.h"
 
 #include <stddef.h>
 #include <stdio.h>
@@ -362,11 +360,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
     background_view(atomic_load(&server->background), view);
     family(text, "cairn_build_info", "gauge", "Version and commit of the program.");
     enc_format(text, "cairn_build_info{version=\"%s\",commit=\"%s\"} 1\n", CAIRN_VERSION, build_id_commit(build_id()));
-    single(text, "cairn_ready", "gauge", "1 while requests are served.",
-           server_ready(server) && gateway_readiness_obstacle(server) == NULL && !cluster_clock_is_useless(server) &&
-                   !cluster_greeting_says_removed(server)
-               ? 1
-               : 0);
+    single(text, "cairn_ready", "gauge", "1 while requests are served.", gateway_readiness_holds(server) ? 1 : 0);
     process_write(server, text);
     if (server->s3.gateway != NULL) {
         gateway_metrics_write(server->s3.gateway, text);

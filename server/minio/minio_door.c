@@ -107,7 +107,7 @@ static void live(struct door_call *call)
 
 static void ready(struct door_call *call)
 {
-    health_reply(call, server_ready(call->door->server) && gateway_readiness_obstacle(call->door->server) == NULL);
+    health_reply(call, gateway_readiness_holds(call->door->server));
 }
 
 /* Would a new object find its disks now? */
@@ -126,7 +126,8 @@ static void cluster(struct door_call *call)
     struct server *server = call->door->server;
     const struct slice target = call->http->target;
     const bool is_cut_off = server->cluster != NULL && link_watch_blocks_writes(server->cluster->link_watch, call->standard_medium);
-    bool healthy = call->metadata_answers && !is_cut_off && writes_find_disks(server, call->standard_medium);
+    bool healthy = call->metadata_answers && !is_cut_off && !gateway_readiness_refuses_clients(server) &&
+                   writes_find_disks(server, call->standard_medium);
     bool leaves = memmem(target.data, target.len, "maintenance=true", strlen("maintenance=true")) != NULL;
     if (healthy && leaves && server->cluster == NULL) { /* all of it is this one process */
         reply(call, 412, "text/plain", SLICE_EMPTY);
@@ -168,7 +169,7 @@ static bool reads_judge(struct minio_door *door)
         atomic_store(&door->is_readable, reads_find_shards(server));
         atomic_store(&door->verdict_ends_ns, now_ns + READ_VERDICT_NS);
     }
-    return server_ready(server) && atomic_load(&door->is_readable);
+    return server_ready(server) && !gateway_readiness_refuses_clients(server) && atomic_load(&door->is_readable);
 }
 
 static void cluster_read(struct door_call *call)

@@ -175,8 +175,7 @@ void minio_metrics_totals_write(struct server *server, bool has_v3_labels, struc
 
 bool minio_metrics_of_cluster(struct server *server, struct enc *text)
 {
-    single(text, "minio_cluster_health_status", "1 while requests are served.",
-           server_ready(server) && gateway_readiness_obstacle(server) == NULL ? 1 : 0);
+    single(text, "minio_cluster_health_status", "1 while requests are served.", gateway_readiness_holds(server) ? 1 : 0);
     minio_metrics_totals_write(server, false, text);
     server_metrics_write(server, !server->options.minio.metrics_are_public, text);
     return true;

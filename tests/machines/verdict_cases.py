@@ -1,14 +1,16 @@
 """What the status, `ok-to-stop` and `/readyz` say about machines that answer but do not work, and the advice that they give."""
 import contextlib
+import http.client
 import os
 import shutil
 
 from tests.harness.counter import equal
-from tests.harness.preload import slow_disk
-from tests.machines.client import ONE_CALL
+from tests.harness.preload import shifted_clock, slow_disk
+from tests.harness.waiting import until
+from tests.machines.client import ONE_CALL, S3_PORT, Client
 from tests.machines.machine import mount_memory
 from tests.machines.rig import FOLDER
-from tests.machines.supervised import await_log, stopped_machines
+from tests.machines.supervised import await_log, running_machines, stopped_machines
 from tests.machines.survival import store
 
 SLOW_SWITCH = FOLDER / "slow"
@@ -83,4 +85,30 @@ def a_full_voter_does_not_count():
         equal(cluster.await_healthy().tolerance(), (1, 1), "machines that may fail")
 
 
-CASES = [a_voter_whose_disk_hangs_does_not_count, ok_to_stop_tests_the_voters_of_an_idle_cluster, a_full_voter_does_not_count]
+# ---- clocks ----
+
+def unsigned_status(machine, path):
+    with contextlib.closing(http.client.HTTPConnection(machine.network.client_address, S3_PORT)) as connection:
+        connection.request("GET", path)
+        return connection.getresponse().status
+
+
+def a_machine_with_a_wrong_clock_is_not_ready():
+    with running_machines("2,2,2") as cluster:
+        victim, switch = cluster.in_position("follower")[0], FOLDER / "shifted"
+        victim.stop()
+        victim.environment = {**victim.environment, **shifted_clock(FOLDER, 3600, while_exists=switch)}
+        victim.start()
+        cluster.await_complete()
+        switch.touch()
+        health = Client(victim, cluster.health_port)
+        until("it blames its clock", lambda: health.request("GET", "/readyz").body.startswith(b"not ready\nclock"))
+        for path in ("ready", "cluster", "cluster/read"):
+            equal(unsigned_status(victim, f"/minio/health/{path}"), 503, f"MinIO's health check {path}")
+        equal([cluster.probe(machine) for machine in cluster.others(victim)], [200, 200], "/readyz of the others")
+        switch.unlink()
+        until("it is ready again", lambda: cluster.probe(victim) == 200)
+
+
+CASES = [a_voter_whose_disk_hangs_does_not_count, ok_to_stop_tests_the_voters_of_an_idle_cluster, a_full_voter_does_not_count,
+         a_machine_with_a_wrong_clock_is_not_ready]

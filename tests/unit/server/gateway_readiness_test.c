@@ -1,5 +1,6 @@
-/* gateway_readiness_test - how long a gateway stays ready without a leader, on a mock clock. */
+/* gateway_readiness_test - how long a gateway stays ready without a leader, on a mock clock, and when its own clock is wrong. */
 #include "server/cluster/cluster.h"
+#include "server/cluster/cluster_clock.h"
 #include "server/cluster/gateway_readiness.h"
 
 #include <setjmp.h>
@@ -35,8 +36,30 @@ static void it_outlasts_an_election_but_not_a_cut(void **state)
     assert_null(gateway_readiness_obstacle(&server));
 }
 
+static void the_majority_of_the_voters_says_whose_clock_is_wrong(void **state)
+{
+    (void)state;
+    struct {
+        unsigned count;
+        int64_t leads[5], verdict;
+    } cases[] = {
+        { 1, { 60 }, 60 },           { 3, { 60, 0, 61 }, 60 }, /* its own voter agrees with it */
+        { 3, { -60, 0, -61 }, -60 },                           /* likewise */
+        { 3, { 0, -60, 0 }, 0 },                               /* another machine is wrong */
+        { 3, { 60, -60, 0 }, 0 },                              /* two others are, in opposite directions */
+        { 2, { 60, 0 }, 0 },                                   /* nobody can tell */
+        { 2, { 0, -60 }, 0 },        { 4, { 60, 60, 0, 60 }, 60 }, { 5, { 0, 60, 0, 60, 0 }, 0 },
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        assert_int_equal(cluster_clock_majority_lead(cases[i].leads, cases[i].count), cases[i].verdict);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { cmocka_unit_test(it_outlasts_an_election_but_not_a_cut) };
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(it_outlasts_an_election_but_not_a_cut),
+        cmocka_unit_test(the_majority_of_the_voters_says_whose_clock_is_wrong),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
