@@ -10,7 +10,7 @@ from tests.harness.waiting import until
 from tests.machines.client import ONE_CALL, S3_PORT, Client
 from tests.machines.machine import mount_memory
 from tests.machines.rig import FOLDER
-from tests.machines.supervised import await_log, running_machines, stopped_machines
+from tests.machines.supervised import await_log, running_machines, stopped_machines, wipe
 from tests.machines.survival import store
 
 SLOW_SWITCH = FOLDER / "slow"
@@ -110,5 +110,54 @@ def a_machine_with_a_wrong_clock_is_not_ready():
         until("it is ready again", lambda: cluster.probe(victim) == 200)
 
 
+# ---- advice ----
+
+def offline_advice(cluster, *machines):
+    """Returns the commands and texts of the advice about these machines, once the status has it for each."""
+    def advice_of(status):
+        return [advice for advice in status["problems"] if advice["id"] == "machine_offline"]
+    for machine in machines:
+        cluster.await_offline(machine)
+    status = cluster.await_status(f"{machines} are offline", lambda status: len(advice_of(status)) == len(machines))
+    return " ".join(f"{advice['text']} {advice['command']}" for advice in advice_of(status))
+
+
+def a_machine_is_not_replaced_while_data_is_unreadable():
+    with running_machines("2,2,2,2,2", "--erasure", "4+2") as cluster:
+        first, second = cluster.machines[3:]
+        first.kill()
+        advice = offline_advice(cluster, first)
+        for command in ("replace", "remove"):
+            assert f"cairn machine {command} {first}" in advice, advice
+            cluster.command("machine", command, first.name, "--dry-run")
+
+        second.kill()
+        cluster.await_status("data is unreadable", lambda status: "data_unreadable" in status.problems)
+        advice = offline_advice(cluster, first, second)
+        for options in ([], ["--dry-run"]):
+            refusal = cluster.try_command("machine", "replace", first.name, *options)
+            assert refusal.returncode == 1 and "only copies" in refusal.stderr and "--force" in refusal.stderr, refusal
+        assert "machine replace" not in advice and "machine remove" not in advice, advice
+        equal(cluster.listing()[first.name]["state"], "offline", "its state after the refusal")
+
+        cluster.command("machine", "replace", first.name, "--force")
+        equal(cluster.listing()[first.name]["state"], "replacing", "its state after --force")
+        second.start()
+        wipe(first)
+        first.start()
+        cluster.await_complete()
+        cluster.check_samples()
+
+
+def no_removal_is_offered_for_a_dead_machine_of_three():
+    with running_machines("2,2,2") as cluster:
+        dead = cluster.machines[2]
+        dead.kill()
+        advice = offline_advice(cluster, dead)
+        assert "can be replaced" in cluster.try_command("machine", "remove", dead.name).stderr
+        assert f"cairn machine replace {dead}" in advice and "machine remove" not in advice, advice
+
+
 CASES = [a_voter_whose_disk_hangs_does_not_count, ok_to_stop_tests_the_voters_of_an_idle_cluster, a_full_voter_does_not_count,
-         a_machine_with_a_wrong_clock_is_not_ready]
+         a_machine_with_a_wrong_clock_is_not_ready, a_machine_is_not_replaced_while_data_is_unreadable,
+         no_removal_is_offered_for_a_dead_machine_of_three]

@@ -2,9 +2,9 @@
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_routes.h"
 #include "server/admin/cluster/admin_node.h"
+#include "server/admin/cluster/machine_guards.h"
 #include "server/admin/cluster/machine_view.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/machine_scheme.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -17,7 +17,8 @@ struct machine_request {
     const char *name;
     json_t *view, *machine;
     const struct meta_node *storage; /* NULL: the machine has none */
-    bool is_dry_run;
+    bool is_dry_run, is_forced;
+    struct machine_subject subject;
 };
 
 typedef unsigned machine_action(const struct machine_request *request, json_t **ret_json, struct error *e);
@@ -56,15 +57,20 @@ static unsigned action_run(const struct admin_query *query, const char *name, ma
         return 503;
     }
     struct machine_request request = {
-        query, &call.op.cluster, name, view, machine_named(view, name), NULL, member_flag(query->body, "dry_run")
+        .query = query,
+        .map = &call.op.cluster,
+        .name = name,
+        .view = view,
+        .machine = machine_named(view, name),
+        .is_dry_run = member_flag(query->body, "dry_run"),
+        .is_forced = member_flag(query->body, "force"),
+        .subject = { query->server, &call.op.cluster, view, name },
     };
     if (request.machine == NULL) {
         (void)error_set(e, ERRC_NOT_FOUND, "no machine is called '%s': see 'cairn machine list'", name);
         return 404;
     }
-    struct node_id storage;
-    const char *id = member_text(machine_process(request.machine, "storage-node"), "id");
-    request.storage = id_from_hex(id, strlen(id), storage.bytes) ? meta_cluster_node(request.map, storage) : NULL;
+    request.storage = machine_subject_storage(&request.subject);
     return action(&request, ret_json, e);
 }
 
@@ -216,6 +222,11 @@ static unsigned separate_roles_refuse(struct error *e)
         "this command is for machines that run 'cairn server --cluster': with separate roles, use 'cairn node' and 'cairn metadata'");
 }
 
+static unsigned refusal_status(enum errc rc)
+{
+    return rc == ERRC_CONFLICT ? 409 : 503;
+}
+
 static unsigned storage_state_set(const struct machine_request *request, const char *state, json_t **ret_json, struct error *e)
 {
     const char *id = member_text(machine_process(request->machine, "storage-node"), "id");
@@ -257,6 +268,10 @@ static unsigned replacement_begin(const struct machine_request *request, json_t 
                            "the machine is running: stop it first. To keep full redundancy, add another machine "
                            "and use 'cairn machine remove'");
     }
+    const enum errc rc = request->is_forced ? ERRC_OK : machine_guard_replacement(&request->subject, e);
+    if (rc != ERRC_OK) {
+        return refusal_status(rc);
+    }
     unsigned status = disks_fail(request, e);
     if (status == 200) {
         status = storage_state_set(request, "in", ret_json, e); /* it ends maintenance, which would hold up the repair */
@@ -273,39 +288,20 @@ unsigned admin_machine_replace(const struct admin_query *query, json_t **ret_jso
     return action_run(query, member_text(query->body, "name"), replacement_begin, ret_json, e);
 }
 
-static unsigned tolerance_check(const struct machine_request *request, struct error *e)
-{
-    struct scheme scheme;
-    if (default_scheme_read(request->query->process, &scheme, e) != ERRC_OK) {
-        return 503;
-    }
-    json_auto_t *after = json_deep_copy(request->view);
-    (void)json_object_set_new(machine_process(machine_named(after, request->name), "storage-node"), "intent", json_string("remove"));
-    json_auto_t *layout = machine_layout(after);
-    const bool loses_data_tolerance = member_flag(request->view, "scheme_survives_machine") && !machine_scheme_survives(layout, scheme);
-    const bool loses_majority = machine_staying_count(request->view) == 3 && machine_staying_count(after) == 2;
-    const bool is_refused_anyway = machine_scheme_disk_count(layout) < (unsigned)scheme.k + scheme.m;
-    if (is_refused_anyway || member_flag(request->query->body, "force") || !(loses_data_tolerance || loses_majority)) {
-        return 200;
-    }
-    return server_fail(e, 409,
-                       "the remaining cluster would not survive the loss of a machine: add a machine first, use 'cairn machine replace', "
-                       "or accept the risk with --force");
-}
-
 static unsigned removal_begin(const struct machine_request *request, json_t **ret_json, struct error *e)
 {
     if (!is_supervised(request)) {
         return separate_roles_refuse(e);
     }
-    unsigned status = tolerance_check(request, e);
-    if (status != 200) {
-        return status;
+    const enum errc rc = machine_guard_removal(&request->subject, request->is_forced, e);
+    struct error refusal = ERROR_INIT;
+    if (rc == ERRC_CONFLICT && machine_guard_replacement(&request->subject, &refusal) == ERRC_OK) {
+        (void)error_wrap(e, "the machine can be replaced once it is stopped ('cairn machine replace'), but not removed");
     }
-    status = storage_state_set(request, "draining", ret_json, e);
-    if (status == 409) {
-        (void)error_wrap(e, "the machine can be replaced ('cairn machine replace'), but not removed");
+    if (rc != ERRC_OK) {
+        return refusal_status(rc);
     }
+    const unsigned status = storage_state_set(request, "draining", ret_json, e);
     if (status != 200) {
         return status;
     }

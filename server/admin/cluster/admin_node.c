@@ -41,6 +41,13 @@ enum errc admin_node_holdings(struct server *server, const struct meta_cluster_r
     return rc;
 }
 
+unsigned admin_node_may_drain(struct server *server, const struct meta_cluster_reply *map, struct node_id node, struct error *e)
+{
+    DISK_IDS(disks, map->disk_count);
+    struct disk_holdings held = { .map = map, .disks = disks, .disk_count = disks_of(map, node, disks) };
+    return disk_holdings_count(server, &held, e) == ERRC_OK ? places_suffice(server, &held, e) : 503;
+}
+
 static const char *const states[] = { [META_NODE_IN] = "in", [META_NODE_DRAINING] = "draining",
                                       [META_NODE_MAINTENANCE] = "maintenance", [META_NODE_REMOVED_FOR_EVER] = "removed" };
 

@@ -14,5 +14,7 @@ MUST_CHECK enum errc admin_node_holdings(struct server *server, const struct met
 /* 200 if the durability rule accepts writes without the node; otherwise 409 or 503. */
 unsigned admin_node_writes_continue(struct server *server, const struct meta_cluster_reply *map, const struct meta_node *node,
                                     struct error *e);
+/* 200; 409 if too few disks would be left for its shards or for new buckets; 503. */
+unsigned admin_node_may_drain(struct server *server, const struct meta_cluster_reply *map, struct node_id node, struct error *e);
 
 #endif

@@ -9,14 +9,26 @@ bool status_machine_is_down(const struct advice *advice, const char *name)
     return member_is(machine, "state", "offline") || member_is(machine, "state", "replacing") || member_is(machine, "state", "removing");
 }
 
-static void offline_advise(const struct advice *advice, const char *name)
+/* It offers only commands that machine_guards.h would accept. */
+static void offline_advise(const struct advice *advice, const json_t *machine)
 {
+    const char *name = text_of(machine, "name");
     const bool is_recovered = flag_of(advice->status, "needs_salvage") || flag_of(advice->status, "shards_kept");
+    const char *preparation = is_recovered ? " and its old folder 'voter' moved away" : "";
+    if (number_of(json_object_get(advice->status, "stripes_by_strength"), "unreadable") > 0) {
+        advise(advice->problems, "machine_offline", "cairn machine list",
+               "The machine %s is offline. Start it, with its disks mounted%s. They may have the only copies of the unreadable data. If "
+               "they are lost, see docs/operate/replace-machine.md.",
+               name, preparation);
+        return;
+    }
     char *command = mem_format("cairn machine replace %s", name);
+    char *removal = mem_format(", or do without it: 'cairn machine remove %s'", name);
     advise(advice->problems, "machine_offline", command,
            "The machine %s is offline. Start it, with its disks mounted%s. Only if its disks are lost, run the command below and start a "
-           "machine with that name and empty disks, or do without it: 'cairn machine remove %s'.",
-           name, is_recovered ? " and its old folder 'voter' moved away" : "", name);
+           "machine with that name and empty disks%s.",
+           name, preparation, flag_of(machine, "removable") ? removal : "");
+    mem_free(removal);
     mem_free(command);
 }
 
@@ -24,7 +36,7 @@ static void machine_advise(const struct advice *advice, const json_t *machine)
 {
     const char *name = text_of(machine, "name");
     if (member_is(machine, "state", "offline")) {
-        offline_advise(advice, name);
+        offline_advise(advice, machine);
     } else if (member_is(machine, "state", "replacing")) {
         advise(advice->problems, "machine_replacing", "cairn machine list",
                "The machine %s is waiting for its replacement. Start a machine with that name and empty disks.", name);

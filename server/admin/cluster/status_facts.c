@@ -3,6 +3,7 @@
 #include "features/service/json_set.h"
 #include "features/service/json_setting.h"
 #include "server/admin/buckets/admin_compat.h"
+#include "server/admin/cluster/machine_guards.h"
 #include "server/admin/cluster/machine_view.h"
 #include "server/admin/cluster/status_scheme.h"
 #include "server/admin/security/admin_recovery.h"
@@ -211,6 +212,16 @@ static unsigned overdue_scrub_count(const struct disk_reports *heard)
     return count;
 }
 
+/* NULL unless it is offline, because the guard reads the tallies of its groups. */
+static json_t *removable_json(const struct machine_subject *subject)
+{
+    if (!member_is(machine_named(subject->view, subject->name), "state", "offline")) {
+        return NULL;
+    }
+    struct error refusal = ERROR_INIT;
+    return json_boolean(machine_guard_removal(subject, false, &refusal) == ERRC_OK);
+}
+
 static json_t *machines_json(struct server *server, const struct meta_cluster_reply *map, struct error *e)
 {
     json_auto_t *view = machine_view_make(server, map, e);
@@ -220,11 +231,13 @@ static json_t *machines_json(struct server *server, const struct meta_cluster_re
     json_t *rows = json_array();
     FOR_EACH_IN (machine, view, "machines") {
         const json_t *storage = machine_process(machine, "storage-node");
+        const struct machine_subject subject = { server, map, view, member_text(machine, "name") };
         if (storage != NULL) {
-            (void)json_array_append_new(
-                rows, json_pack("{s:s,s:s,s:b,s:b,s:O*}", "name", member_text(machine, "name"), "state", member_text(machine, "state"),
-                                "votes", member_flag(machine_process(machine, "metadata"), "votes"), "serves_s3",
-                                machine_role_runs(machine, "gateway"), "shards", json_object_get(storage, "shards")));
+            (void)json_array_append_new(rows, json_pack("{s:s,s:s,s:b,s:b,s:O*,s:o*}", "name", member_text(machine, "name"), "state",
+                                                        member_text(machine, "state"), "votes",
+                                                        member_flag(machine_process(machine, "metadata"), "votes"), "serves_s3",
+                                                        machine_role_runs(machine, "gateway"), "shards", json_object_get(storage, "shards"),
+                                                        "removable", removable_json(&subject)));
         }
     }
     return rows;

@@ -52,8 +52,10 @@ routes:
     summary: Lets an empty machine replace a lost one. The work continues in the background.
     body:
       name: string
-      dry_run?: boolean
+      dry_run?, force?: boolean
     returns: MachineChange
+    errors:
+      409: The machine is running, or `force` is not set and its disks may have the only copies of unreadable data.
   POST machines/remove:
     summary: Begins to remove a machine. The work continues in the background.
     body:

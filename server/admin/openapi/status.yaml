@@ -139,6 +139,7 @@ types:
       state: MachineState
       votes, serves_s3: boolean
       shards?: integer -- For a machine that is being replaced or removed.
+      removable?: boolean -- For an offline machine. Whether `machines/remove` would accept it without `force`.
     machines_differ?: string -- Only with `cairn server --cluster`. A sentence about a machine whose keys or clock differ from the
       leader's, or empty.
     processes_unknown?[]:

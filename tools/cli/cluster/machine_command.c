@@ -108,6 +108,12 @@ int machine_ok_to_stop_command(const struct command_call *call)
     return status;
 }
 
+static json_t *change_body(const struct command_call *call)
+{
+    return json_pack("{s:s,s:b,s:b}", "name", call->arguments[0], "dry_run", command_has(call, "--dry-run"), "force",
+                     command_has(call, "--force"));
+}
+
 static void format_replacement(const json_t *json)
 {
     const char *name = format_text(json, "name");
@@ -122,8 +128,7 @@ static void format_replacement(const json_t *json)
 
 int machine_replace_command(const struct command_call *call)
 {
-    json_t *body = json_pack("{s:s,s:b}", "name", call->arguments[0], "dry_run", command_has(call, "--dry-run"));
-    return admin_post_print(call, "/admin/v1/machines/replace", body, format_replacement);
+    return admin_post_print(call, "/admin/v1/machines/replace", change_body(call), format_replacement);
 }
 
 static void format_removal(const json_t *json)
@@ -140,7 +145,5 @@ static void format_removal(const json_t *json)
 
 int machine_remove_command(const struct command_call *call)
 {
-    json_t *body = json_pack("{s:s,s:b,s:b}", "name", call->arguments[0], "dry_run", command_has(call, "--dry-run"), "force",
-                             command_has(call, "--force"));
-    return admin_post_print(call, "/admin/v1/machines/remove", body, format_removal);
+    return admin_post_print(call, "/admin/v1/machines/remove", change_body(call), format_removal);
 }

@@ -1,0 +1,65 @@
+#include "server/admin/cluster/machine_guards.h"
+
+#include "server/admin/cluster/admin_node.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/machine_json.h"
+#include "server/cluster/machine_scheme.h"
+
+#include <string.h>
+
+const struct meta_node *machine_subject_storage(const struct machine_subject *subject)
+{
+    struct node_id storage;
+    const char *id = member_text(machine_process(machine_named(subject->view, subject->name), "storage-node"), "id");
+    return id_from_hex(id, strlen(id), storage.bytes) ? meta_cluster_node(subject->map, storage) : NULL;
+}
+
+enum errc machine_guard_replacement(const struct machine_subject *subject, struct error *e)
+{
+    const struct meta_cluster_reply *map = subject->map;
+    const struct node_id storage = machine_subject_storage(subject)->id;
+    for (const struct meta_disk *disk = map->disks; disk < map->disks + map->disk_count; disk++) {
+        if (!node_id_equal(disk->node, storage) || disk->state == META_DISK_REMOVED) {
+            continue;
+        }
+        struct error cause = ERROR_INIT;
+        const enum errc rc = cluster_watch_replaceable(subject->server, map, disk->id, true, &cause);
+        if (rc == ERRC_CONFLICT) {
+            return error_set(e, rc,
+                             "some data cannot be read, and the disks of %s may have its only copies: bring offline machines and disks "
+                             "back first. Only if its disks are lost for good, add --force",
+                             subject->name);
+        }
+        if (rc != ERRC_OK) {
+            return error_set(e, rc, "%s", cause.text);
+        }
+    }
+    return ERRC_OK;
+}
+
+static enum errc tolerance_check(const struct machine_subject *subject, struct error *e)
+{
+    struct scheme scheme;
+    if (default_scheme_read(&subject->server->context, &scheme, e) != ERRC_OK) {
+        return e->code;
+    }
+    json_auto_t *after = json_deep_copy(subject->view);
+    (void)json_object_set_new(machine_process(machine_named(after, subject->name), "storage-node"), "intent", json_string("remove"));
+    json_auto_t *layout = machine_layout(after);
+    const bool loses_data_tolerance = member_flag(subject->view, "scheme_survives_machine") && !machine_scheme_survives(layout, scheme);
+    const bool loses_majority = machine_staying_count(subject->view) == 3 && machine_staying_count(after) == 2;
+    if (!loses_data_tolerance && !loses_majority) {
+        return ERRC_OK;
+    }
+    return error_set(e, ERRC_CONFLICT,
+                     "the remaining cluster would not survive the loss of a machine: add a machine first, or accept the risk with --force");
+}
+
+enum errc machine_guard_removal(const struct machine_subject *subject, bool is_forced, struct error *e)
+{
+    const unsigned status = admin_node_may_drain(subject->server, subject->map, machine_subject_storage(subject)->id, e);
+    if (status != 200) {
+        return status == 409 ? ERRC_CONFLICT : ERRC_UNAVAILABLE;
+    }
+    return is_forced ? ERRC_OK : tolerance_check(subject, e);
+}
