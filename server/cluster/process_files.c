@@ -74,6 +74,15 @@ enum errc process_file_read(const struct server *server, const char *name, char 
     return rc;
 }
 
+bool process_files_are_supervised(const struct server *server)
+{
+    char *text = NULL;
+    const bool is_read = certificate_file_read(server->env, server->options.data, "node.key", &text, NULL) == ERRC_OK;
+    const bool is_encrypted = is_read && strncmp(text, ENCRYPTED_PREFIX, strlen(ENCRYPTED_PREFIX)) == 0;
+    certificate_key_free(text);
+    return is_encrypted;
+}
+
 enum errc process_file_write(const struct server *server, const char *name, const char *text, struct error *e)
 {
     if (server->options.data == NULL) {

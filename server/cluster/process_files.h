@@ -14,5 +14,7 @@ struct server;
 /* As certificate_file_read() and certificate_file_write(). */
 MUST_CHECK enum errc process_file_read(const struct server *server, const char *name, char **ret_text, struct error *e);
 MUST_CHECK enum errc process_file_write(const struct server *server, const char *name, const char *text, struct error *e);
+/* Whether --data belongs to the voter of a machine, which only its supervisor can run. */
+bool process_files_are_supervised(const struct server *server);
 
 #endif

@@ -158,6 +158,14 @@ def no_removal_is_offered_for_a_dead_machine_of_three():
         assert f"cairn machine replace {dead}" in advice and "machine remove" not in advice, advice
 
 
+def a_recovery_prints_no_command_for_separate_roles():
+    with running_machines("2,2,2") as cluster:
+        survivor = cluster.leader()
+        cluster.kill_all()
+        output = survivor.run("metadata", "recover", "--data", next(survivor.folder.glob("*/voter")), "--i-accept-data-loss")
+        assert "Start the machines as usual" in output and "--listen" not in output and "token create" not in output, output
+
+
 CASES = [a_voter_whose_disk_hangs_does_not_count, ok_to_stop_tests_the_voters_of_an_idle_cluster, a_full_voter_does_not_count,
          a_machine_with_a_wrong_clock_is_not_ready, a_machine_is_not_replaced_while_data_is_unreadable,
-         no_removal_is_offered_for_a_dead_machine_of_three]
+         no_removal_is_offered_for_a_dead_machine_of_three, a_recovery_prints_no_command_for_separate_roles]

@@ -12,6 +12,7 @@
 #include "features/service/wait.h"
 #include "metadata/voter/voter.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/process_files.h"
 #include "server/cluster/restore_state.h"
 
 #include <stdio.h>
@@ -110,12 +111,16 @@ enum errc cluster_step_recover(struct server *server, struct error *e)
 void cluster_recover_print(const struct server *server)
 {
     const struct process_identity *identity = &server->cluster->identity;
-    (void)printf("Voter '%s' is now the only voter. Delete the data of the voters that were lost; they must never run again.\n"
-                 "Start it:  cairn metadata --data %s --listen %s\n"
-                 "Repair is paused until a salvage has run, which starts once every disk is online or marked as failed.\n"
+    (void)printf("Voter '%s' is now the only voter. Delete the data of the voters that were lost; they must never run again.\n",
+                 identity->name);
+    if (process_files_are_supervised(server)) {
+        (void)printf("Start the machines as usual. They add voters by themselves.\n");
+    } else {
+        (void)printf("Start it:  cairn metadata --data %s --listen %s\n"
+                     "Then let other voters join: 'cairn token create --role metadata', 'cairn metadata promote'.\n",
+                     server->options.data, identity->address);
+    }
+    (void)printf("Repair is paused until a salvage has run, which starts once every disk is online or marked as failed.\n"
                  "If this voter was behind, docs/operate/lost-majority.md says how to bring back newer objects.\n"
-                 "Scheduled backups are paused until you run 'cairn metadata schedule' with their options again.\n"
-                 "Then let other voters join: 'cairn token create --role metadata', 'cairn metadata promote'.\n"
-                 "With 'cairn server --cluster', just start the machines as usual instead: they add voters by themselves.\n",
-                 identity->name, server->options.data, identity->address);
+                 "Scheduled backups are paused until you run 'cairn metadata schedule' with their options again.\n");
 }
