@@ -449,6 +449,11 @@ static void authenticated(struct request *r)
 
 bool dispatch_overloaded(struct request *r)
 {
+    if (request_config(r)->is_unadmitted != NULL && atomic_load(request_config(r)->is_unadmitted)) {
+        request_fail_with(r, S3_ERROR_SERVICE_UNAVAILABLE,
+                          "The cluster has not admitted this gateway. It is starting, or is a copy of another.");
+        return true;
+    }
     struct overload *overload = &r->gateway->overload[r->http->loop_index];
     struct slice method = r->s3.method;
     bool reads = slice_equal_str(method, "GET") || slice_equal_str(method, "HEAD") || slice_equal_str(method, "OPTIONS");

@@ -63,6 +63,7 @@ struct gateway_config {
     struct s3_config site;                /* base domains of the website endpoint */
     struct auth_identities identities;    /* find() is called on every loop: must be safe from any thread */
     bool (*identities_are_current)(void *identities_data); /* no: accounts.refresh() first. NULL: they do not change */
+    const atomic_bool *is_unadmitted;                      /* while it is set, every request gets 503. NULL: never */
     struct account_source accounts;       /* who canonical ids and addresses are; functions NULL: nobody is known */
     struct transform_caller *transform_caller; /* NULL: there are no transforms */
     struct migration_caller *migration_caller; /* may be NULL only if no bucket is ever migrated */

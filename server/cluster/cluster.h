@@ -31,6 +31,7 @@
 #include <jansson.h>
 #include <stdatomic.h>
 
+struct clone_watch;
 struct cluster_clock;
 struct cluster_hand;
 struct cluster_heartbeat;
@@ -63,9 +64,12 @@ struct cluster {
     struct cluster_renewal *renewal;
     struct cluster_greeter *greeter;
     struct leader_link *leader_link; /* voters only */
+    struct clone_watch *clone_watch; /* likewise */
     struct link_watch *link_watch; /* starts with the greeter */
     atomic_bool is_removed; /* a voter has answered a greeting so */
     _Atomic uint64_t leader_heard_ns; /* see gateway_readiness.c */
+    atomic_bool is_unadmitted, is_copy; /* likewise */
+    _Atomic uint64_t started_ms;        /* as its heartbeats say; 0 before the first */
     struct cluster_authority authority;
     struct waiting_port *waiting_port; /* voters only, while they start */
     _Atomic int64_t certificate_end_s; /* of the certificate in use, seconds since 1970; 0: none yet */

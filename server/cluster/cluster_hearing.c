@@ -207,36 +207,81 @@ enum errc cluster_disk_changes_answer(struct server *server, struct rpc_call *ca
     return ERRC_OK;
 }
 
-/* Under the guard. May another process be running with this id, one that was started from a copy of its --data? Where one listens no
- * other does: who speaks from there has only been started anew. Anybody else waits until the former is silent. Of a node that this
- * voter has not heard yet the map says where it is. */
-static bool id_in_use(struct server *server, const struct cluster_heard *heard, const struct node_heartbeat *message)
+/* The host of "ADDR:PORT" or "local:PID". */
+static void origin_read(const struct rpc_peer *peer, char ret_origin[CLUSTER_ORIGIN_BYTES])
+{
+    const char *colon = strrchr(peer->address, ':');
+    text_take(ret_origin, CLUSTER_ORIGIN_BYTES, slice_of(peer->address, colon != NULL ? (size_t)(colon - peer->address) : 0));
+}
+
+/* Under the guard. A known copy of a machine must not take over while the original restarts. */
+static bool is_barred(struct server *server, const struct cluster_heard *heard, const char *origin)
+{
+    return server->options.supervision != NULL && cluster_heard_is_contested(heard, env_now_ns(server->env)) &&
+           strcmp(origin, heard->rival.origin) == 0 && strcmp(origin, heard->origin) != 0;
+}
+
+/*
+ * Under the guard. May another process be running with this id, of which one is a copy? On one host, only one can listen at an address, and
+ * a supervisor runs only one gateway: such a process has just been restarted. The address alone proves nothing, because it may be a name.
+ * Anybody else waits until the former is silent. Of a node that this voter has not heard yet the map says where it is.
+ */
+static bool id_in_use(struct server *server, const struct cluster_heard *heard, const struct node_heartbeat *message, const char *origin)
 {
     uint64_t now_ns = env_now_ns(server->env);
-    const char *known = heard->at_ns != 0 ? heard->address : cluster_peer_address(server->cluster, heard->node);
-    if (known == NULL || (*known != '\0' && slice_equal_str(message->address, known))) {
-        return false;
+    if (is_barred(server, heard, origin)) {
+        return true;
     }
-    return heard->at_ns != 0 ? heard->started_ms != message->started_ms && now_ns - heard->at_ns < CLUSTER_SILENT_NS
-                             : !node_silent(server->cluster, heard->node, now_ns);
+    if (heard->at_ns == 0) {
+        const char *known = cluster_peer_address(server->cluster, heard->node);
+        return known != NULL && !slice_equal_str(message->address, known) && !node_silent(server->cluster, heard->node, now_ns);
+    }
+    const bool is_exclusive = message->address.len > 0 || server->options.supervision != NULL;
+    const bool is_restart = is_exclusive && slice_equal_str(message->address, heard->address) && strcmp(origin, heard->origin) == 0;
+    return !is_restart && heard->started_ms != message->started_ms && now_ns - heard->at_ns < CLUSTER_SILENT_NS;
 }
 
 /* Under the guard. Both run if the one has spoken since the other last did; then it is said, once a minute. */
-static enum errc id_refuse(struct server *server, const struct rpc_peer *peer, struct cluster_heard *heard, struct error *e)
+static enum errc id_refuse(struct server *server, const struct rpc_peer *peer, struct cluster_heard *heard, uint64_t started_ms,
+                           struct error *e)
 {
     uint64_t now_ns = env_now_ns(server->env);
-    bool both = heard->other_ns != 0 && heard->at_ns > heard->other_ns && now_ns - heard->other_ns < CLUSTER_SILENT_NS;
-    heard->other_ns = now_ns;
-    if (!both) {
+    struct cluster_rival rival = { .started_ms = started_ms, .at_ns = now_ns };
+    origin_read(peer, rival.origin);
+    const struct cluster_rival *former = &heard->rival;
+    const bool has_spoken_before = former->at_ns != 0 && former->started_ms == started_ms && now_ns - former->at_ns < CLUSTER_SILENT_NS;
+    rival.is_confirmed =
+        is_barred(server, heard, rival.origin) || (has_spoken_before && (former->is_confirmed || heard->at_ns > former->at_ns));
+    heard->rival = rival;
+    if (!rival.is_confirmed) {
         return error_set(e, ERRC_UNAVAILABLE, "a process with this node id was active a moment ago");
     }
-    (void)error_set(e, ERRC_CONFLICT, "another process runs with this node id%s%s: a copy of its --data cannot join the cluster",
+    (void)error_set(e, ERRC_CONFLICT,
+                    "another process runs with this node id%s%s: a copy of its --data or its disks cannot join the cluster",
                     heard->address[0] != '\0' ? ", at " : "", heard->address);
     if (heard->other_logged_ns == 0 || now_ns - heard->other_logged_ns >= REFUSAL_LOG_NS) {
         heard->other_logged_ns = now_ns;
         LOG_ERROR(log_event("node_id_in_use"), log_text("peer", peer->address), log_error_of(e));
     }
     return ERRC_CONFLICT;
+}
+
+void cluster_hearing_bar(struct server *server, struct node_id node, const char *origin)
+{
+    (void)pthread_mutex_lock(&server->cluster->guard);
+    const uint64_t now_ns = env_now_ns(server->env);
+    struct cluster_heard *heard = heard_find(server->cluster, node);
+    if (heard != NULL && heard->at_ns != 0 && strcmp(heard->origin, origin) == 0) {
+        const struct cluster_rival original =
+            cluster_heard_is_contested(heard, now_ns) ? heard->rival : (struct cluster_rival){ .at_ns = 0 };
+        heard->rival = (struct cluster_rival){ .started_ms = heard->started_ms, .at_ns = heard->at_ns, .is_confirmed = true };
+        memcpy(heard->rival.origin, heard->origin, sizeof(heard->origin));
+        heard->started_ms = original.started_ms;
+        heard->at_ns = original.at_ns;
+        memcpy(heard->origin, original.origin, sizeof(heard->origin));
+        enc_reset(&heard->disks);
+    }
+    (void)pthread_mutex_unlock(&server->cluster->guard);
 }
 
 /* Under the guard. Said once a minute: such a process tries again each second. */
@@ -256,16 +301,20 @@ enum errc cluster_heartbeat_take(struct server *server, const struct rpc_peer *p
 {
     struct cluster *cluster = server->cluster;
     enum errc rc = ERRC_OK;
+    char origin[CLUSTER_ORIGIN_BYTES] = "";
+    origin_read(peer, origin);
     (void)pthread_mutex_lock(&cluster->guard);
     lead_note(server);
     struct cluster_heard *heard = heard_get(cluster, peer->node, peer->role);
     if (heard == NULL) {
         rc = full_refuse(cluster, peer, e);
-    } else if (id_in_use(server, heard, message)) {
-        rc = id_refuse(server, peer, heard, e);
+    } else if (id_in_use(server, heard, message, origin)) {
+        rc = id_refuse(server, peer, heard, message->started_ms, e);
     } else {
-        bool other = heard->at_ns != 0 && heard->started_ms != message->started_ms;
-        heard->other_ns = other ? 0 : heard->other_ns; /* that one is heard from now on */
+        if (heard->rival.started_ms == message->started_ms) { /* that one is heard from now on */
+            heard->rival = (struct cluster_rival){ .at_ns = 0 };
+        }
+        memcpy(heard->origin, origin, sizeof(origin));
         if (heard->started_ms != message->started_ms || env_now_ns(server->env) - heard->at_ns >= CLUSTER_SILENT_NS) {
             cluster_node_is_back(cluster, peer->node);
         }

@@ -20,6 +20,16 @@ struct rpc_call;
 struct rpc_peer;
 struct server;
 
+#define CLUSTER_ORIGIN_BYTES 64 /* of the host from which heartbeats come, as text */
+
+/* The latest process that was refused because another one has its id. */
+struct cluster_rival {
+    uint64_t started_ms;
+    uint64_t at_ns; /* when it last spoke; 0: there is none */
+    char origin[CLUSTER_ORIGIN_BYTES];
+    bool is_confirmed; /* both were running at once, so it is not just a restart */
+};
+
 /* What a process said of itself last. */
 struct cluster_heard {
     struct node_id node;
@@ -29,12 +39,18 @@ struct cluster_heard {
     uint16_t level;                /* common/base/level.h */
     uint64_t started_ms;           /* of the process that speaks: another one with this id is told from it */
     uint64_t at_ns;                /* when it last spoke; 0: not yet */
-    uint64_t other_ns;             /* when another one with this id last did; 0: never */
+    char origin[CLUSTER_ORIGIN_BYTES];
+    struct cluster_rival rival;
     uint64_t other_logged_ns;
     bool is_moving;                /* the map had another address at its last heartbeat, so its disks cannot be reached yet */
     int64_t ahead_ms;              /* a gateway's clock, of ours: cluster_clock.h */
     struct enc disks;              /* an encoded node_disk_status_reply, or empty */
 };
+
+static inline bool cluster_heard_is_contested(const struct cluster_heard *heard, uint64_t now_ns)
+{
+    return heard->rival.is_confirmed && heard->rival.at_ns + CLUSTER_SILENT_NS > now_ns;
+}
 
 /* Written by cluster_hearing.c. */
 struct cluster_hearing {
@@ -55,6 +71,8 @@ void cluster_hearing_free(struct cluster *cluster);
  * another one may have this id, or has it. */
 MUST_CHECK enum errc cluster_heartbeat_take(struct server *server, const struct rpc_peer *peer, const struct node_heartbeat *message,
                                             bool *ret_kick, struct error *e);
+/* What runs there with this id is a copy. If it was taken for the original, it is refused from now on, and its rival is heard. */
+void cluster_hearing_bar(struct server *server, struct node_id node, const char *origin);
 /* The offline disks, or the offer to fetch them, so that a gateway of this level need not find out by calls that fail. */
 void cluster_away_fill(struct server *server, unsigned level, struct node_heartbeat_reply *reply);
 /* Answers RPC_DISK_CHANGES. */

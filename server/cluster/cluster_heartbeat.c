@@ -52,7 +52,6 @@ struct cluster_heartbeat {
     struct enc disks, head;
     struct enc disks_with_media;
     struct rpc_call call;          /* to the node */
-    uint64_t started_ms;
     uint64_t refused_logged_ns;    /* 0: never */
     struct tale tales[TALES_MAX];
     struct survey_pull pull;       /* counts in `told` while it runs */
@@ -149,7 +148,10 @@ static void on_told(struct rpc_call *call)
         if (reply->leads && damage != NULL && !beat->stopping && damage_report_tell(damage, tale->channel, told_less, beat)) {
             beat->told++;
         }
-    } else if (call->status == ERRC_CONFLICT || call->status == ERRC_LIMIT) {
+    } else if (call->status == ERRC_CONFLICT) {
+        refusal_log(beat, call);
+        gateway_readiness_id_refused(beat->server);
+    } else if (call->status == ERRC_LIMIT) {
         refusal_log(beat, call);
         gateway_readiness_leader_heard(beat->server); /* such a gateway still serves, and a refusal does not say who leads */
     }
@@ -188,7 +190,7 @@ static void tell(struct cluster_heartbeat *beat)
     unsigned count = voter_links_list(server, voters);
     struct node_heartbeat message = {
         .address = slice_str(server->cluster->identity.address),
-        .started_ms = beat->started_ms,
+        .started_ms = atomic_load(&server->cluster->started_ms),
         .version = slice_str(build_id()),
     };
     for (unsigned i = 0; i < count; i++) {
@@ -264,11 +266,11 @@ void cluster_heartbeat_start(struct server *server)
 {
     struct cluster_heartbeat *beat = mem_zalloc(sizeof(*beat));
     beat->server = server;
-    beat->started_ms = env_wall_ms(server->env);
+    atomic_store(&server->cluster->started_ms, env_wall_ms(server->env));
     beat->changes = (struct disk_changes_pull){ .map = server->map, .executor = server->completions, .done = told_less, .data = beat };
     cluster_duty_init(&beat->duty, server->completions, beat_work);
     server->cluster->heartbeat = beat;
-    gateway_readiness_leader_heard(server); /* a gateway has just opened its session there */
+    gateway_readiness_begin(server);
     cluster_duty_begin(&beat->duty);
 }
 

@@ -9,12 +9,14 @@
 #include "features/identity/store/users_lookup.h"
 #include "server/admin/admin_forward.h"
 #include "server/admin/cluster/admin_storage.h"
+#include "server/cluster/clone_watch.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
 #include "server/cluster/cluster_hand.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/damage_report.h"
+#include "server/cluster/gateway_readiness.h"
 #include "server/cluster/keys/process_keys.h"
 #include "server/cluster/leader_link.h"
 #include "server/cluster/links/link_watch.h"
@@ -41,6 +43,7 @@
 #define CLASS_M_DEFAULT 2
 
 #define UPLOADS_GRACE_NS UINT64_C(30000000000)
+#define ADMISSION_POLL_US 20000
 #define UPLOADS_POLL_US  20000
 
 #define PORT_DISKS_BY_DEFAULT  32
@@ -223,6 +226,7 @@ static enum errc step_early_heartbeat(struct server *server, struct error *e)
     if (server->options.supervision == NULL) {
         return step_heartbeat(server, e);
     }
+    gateway_readiness_require_admission(server);
     cluster_hand_start(server);
     return ERRC_OK;
 }
@@ -230,8 +234,12 @@ static enum errc step_early_heartbeat(struct server *server, struct error *e)
 static enum errc step_late_heartbeat(struct server *server, struct error *e)
 {
     (void)e;
-    if (server->options.supervision != NULL) {
-        cluster_heartbeat_start(server);
+    if (server->options.supervision == NULL) {
+        return ERRC_OK;
+    }
+    cluster_heartbeat_start(server);
+    while (atomic_load(gateway_readiness_unadmitted(server))) { /* a copy of a running machine waits here */
+        (void)usleep(ADMISSION_POLL_US);
     }
     return ERRC_OK;
 }
@@ -369,6 +377,7 @@ const server_step *cluster_steps(const struct server_options *options)
         server_step_session,
         step_serve,
         leader_link_start,
+        clone_watch_start,
         server_step_logs,
         server_step_admin,
         NULL,
@@ -483,6 +492,7 @@ void cluster_stop_port(struct server *server)
     if (server->voter != NULL) {
         leader_link_stop(cluster->leader_link);
         cluster_hand_over(server);
+        clone_watch_stop(cluster->clone_watch);
     }
     cluster_heartbeat_stop(server);
     if (server->node != NULL) {
@@ -542,6 +552,7 @@ void cluster_free(struct server *server)
     damage_report_destroy(cluster->damage);
     cluster_clock_free(cluster->clock);
     leader_link_free(cluster->leader_link);
+    clone_watch_free(cluster->clone_watch);
     tls_context_destroy(cluster->tls);
     certificate_key_free(cluster->key_pem);
     certificate_key_free(cluster->ca_key_pem);

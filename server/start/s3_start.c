@@ -14,6 +14,7 @@
 #include "gateway/request/access/gate.h"
 #include "gateway/request/access/limits_watch.h"
 #include "gateway/request/request_offload.h"
+#include "server/cluster/gateway_readiness.h"
 #include "server/cluster/roles/server_journal.h"
 #include "server/cluster/roles/server_logs.h"
 #include "server/console/console_port.h"
@@ -150,6 +151,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
         .transform_caller = server->s3.functions,
         .identities = users_directory_identities(server->context.identities),
         .identities_are_current = users_directory_is_current,
+        .is_unadmitted = gateway_readiness_unadmitted(server),
         .edge_cache = server->s3.edge_cache,
         .edge_answers = server->s3.edge_answers,
         .accounts = users_directory_accounts(server->context.identities),

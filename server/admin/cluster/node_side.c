@@ -119,3 +119,11 @@ unsigned node_verb_logs(const struct admin_query *query, json_t **ret_json, stru
     *ret_json = disk_logs_own(query->server);
     return 200;
 }
+
+unsigned node_verb_process(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    (void)e;
+    *ret_json = json_object();
+    json_number_set(*ret_json, "started_ms", atomic_load(&query->server->cluster->started_ms));
+    return 200;
+}

@@ -52,6 +52,12 @@ static void machine_advise(const struct advice *advice, const json_t *machine)
 
 void status_advice_machines(const struct advice *advice)
 {
+    FOR_EACH_IN (clone, advice->status, "clones") {
+        advise(
+            advice->problems, "clone_running", "cairn node list",
+            "A copy of %s is running at %s, and is refused. Stop it. To add that machine, give it a name of its own and empty directories.",
+            text_of(clone, "name"), text_of(clone, "address"));
+    }
     unsigned machines = 0, voters = 0;
     FOR_EACH_IN (machine, advice->status, "machines") {
         machine_advise(advice, machine);

@@ -8,6 +8,7 @@
 #include "server/admin/cluster/status_scheme.h"
 #include "server/admin/security/admin_recovery.h"
 #include "server/cluster/class_codes.h"
+#include "server/cluster/clone_watch.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
 #include "server/cluster/https_expiry.h"
@@ -289,6 +290,7 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     json_number_set(status, "disks_refused", refused_disk_count(server, map, heard));
     limits_add(server, map, status);
     voters_add(server, map, status);
+    (void)json_object_set_new(status, "clones", clone_watch_clones_json(server, map));
     (void)json_object_set_new(status, "ca", cluster_authority_json(server));
     return ERRC_OK;
 }

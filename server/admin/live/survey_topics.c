@@ -2,6 +2,7 @@
 
 #include "server/admin/space/disk_survey.h"
 #include "server/admin/speedtest/speedtest_agent.h"
+#include "server/cluster/clone_watch.h"
 #include "server/cluster/file_identity.h"
 #include "server/fsck/fsck.h"
 #include "server/server.h"
@@ -31,10 +32,22 @@ static json_t *identity_respond(struct server *server, const struct survey_quest
 
 static const struct survey_topic identity_topic = { .name = FILE_IDENTITY_SURVEY_TOPIC, .asks_voters = true, .answer = identity_respond };
 
+static json_t *claims_respond(struct server *server, const struct survey_question *question, struct error *e)
+{
+    (void)question;
+    if (server->cluster == NULL || server->voter == NULL) {
+        (void)error_set(e, ERRC_UNSUPPORTED, "it is not a voter");
+        return NULL;
+    }
+    return json_pack("{s:o}", "claims", clone_watch_claims_json(server));
+}
+
+static const struct survey_topic clone_topic = { .name = CLONE_SURVEY_TOPIC, .asks_voters = true, .answer = claims_respond };
+
 static const struct survey_topic *topic_find(const char *name)
 {
-    static const struct survey_topic *const topics[] = { &traffic_topic,  &trace_topic,       &audit_topic,     &fsck_topic,
-                                                         &identity_topic, &voter_space_topic, &speedtest_topic, NULL };
+    static const struct survey_topic *const topics[] = { &traffic_topic,     &trace_topic,     &audit_topic, &fsck_topic, &identity_topic,
+                                                         &voter_space_topic, &speedtest_topic, &clone_topic, NULL };
     for (size_t i = 0; name != NULL && topics[i] != NULL; i++) {
         if (strcmp(name, topics[i]->name) == 0) {
             return topics[i];

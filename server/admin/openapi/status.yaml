@@ -129,6 +129,10 @@ types:
       (about): Gateways whose clock is more than a minute ahead of the leader's, or behind it (negative).
       node: string
       seconds: integer
+    clones?[]:
+      (about): Only in a cluster. Running copies of a machine or process, which are refused.
+      name: string
+      address: string -- The host from which it connects, or `local` for that of a voter.
     voters_troubled?[]:
       (about): Only in a cluster. The voters that are not `working`.
       name: string

@@ -13,12 +13,14 @@
 #include "server/cluster/disks/cluster_layout.h"
 #include "server/cluster/disks/cluster_stand_in.h"
 #include "server/cluster/disks/cluster_watch.h"
+#include "server/config/supervision.h"
 #include "tests/lib/turn_env.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -36,6 +38,7 @@ static struct {
     struct executor jobs;          /* counts looks at the map */
     unsigned looks;
     struct node_heartbeat_reply reply;
+    char origin[RPC_ADDRESS_BYTES]; /* of the next heartbeats */
     bool done;
 } world;
 
@@ -184,7 +187,8 @@ static void who_cannot_join(void **state)
 static enum errc beat_of(uint64_t started_ms, uint8_t role, struct node_id node, const char *address, const struct disk_id *disks,
                          unsigned count)
 {
-    const struct rpc_peer peer = { .role = role, .node = node, .level = LEVEL_FIRST };
+    struct rpc_peer peer = { .role = role, .node = node, .level = LEVEL_FIRST };
+    memcpy(peer.address, world.origin, sizeof(peer.address));
     struct node_disk_status_reply *word = mem_zalloc(sizeof(*word));
     struct enc text = ENC_INIT;
     struct enc head = ENC_INIT;
@@ -656,6 +660,48 @@ static void a_second_gateway_with_a_live_id(void **state)
     assert_int_equal(beat_of(3, ROLE_GATEWAY, gateway, "", NULL, 0), ERRC_UNAVAILABLE); /* started anew once more: no conflict */
 }
 
+static void a_clone_of_a_machine_is_told_from_a_restart(void **state)
+{
+    (void)state;
+    static struct supervision supervision;
+    static const struct {
+        unsigned after_s;
+        const char *origin;
+        uint64_t started_ms; /* 0: the leader finds that the copy runs at this origin */
+        enum errc answer;
+    } steps[] = {
+        { 0, "original", 1, ERRC_OK },
+        { 0, "original", 2, ERRC_OK }, /* a restart is heard at once */
+        { 0, "clone", 3, ERRC_UNAVAILABLE },
+        { 1, "original", 2, ERRC_OK },
+        { 0, "clone", 3, ERRC_CONFLICT },
+        { 0, "clone", 0, ERRC_OK }, /* which changes nothing */
+        { 3, "clone", 3, ERRC_CONFLICT },
+        { 3, "clone", 4, ERRC_CONFLICT }, /* although the original is silent, and the clone was restarted */
+        { 0, "original", 5, ERRC_OK },
+        { 0, "clone", 4, ERRC_CONFLICT },
+        { 9, "clone", 6, ERRC_OK }, /* after a power failure, it may be heard first */
+        { 0, "original", 7, ERRC_UNAVAILABLE },
+        { 1, "clone", 6, ERRC_OK },
+        { 0, "original", 7, ERRC_CONFLICT },
+        { 0, "clone", 0, ERRC_OK },
+        { 0, "clone", 6, ERRC_CONFLICT },
+        { 0, "original", 7, ERRC_OK },
+    };
+    world.server.options.supervision = &supervision;
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        world.env.now_ns += steps[i].after_s * UINT64_C(1000000000);
+        (void)snprintf(world.origin, sizeof(world.origin), "%s:%u", steps[i].origin, (unsigned)i);
+        if (steps[i].started_ms == 0) {
+            cluster_hearing_bar(&world.server, node_a, steps[i].origin);
+            cluster_hearing_bar(&world.server, gateway, steps[i].origin);
+            continue;
+        }
+        assert_int_equal(beat_of(steps[i].started_ms, ROLE_STORAGE_NODE, node_a, "a:1", of_a, 2), steps[i].answer);
+        assert_int_equal(beat_of(steps[i].started_ms, ROLE_GATEWAY, gateway, "", NULL, 0), steps[i].answer);
+    }
+}
+
 /* ---- the plan of groups ---- */
 
 /* The map lists every disk and node that there ever was: more than a plan can hold. */
@@ -703,15 +749,26 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(a_join_that_makes_no_sense), TEST(who_cannot_join), TEST(a_voter_that_has_just_started_calls_nobody_away),
-        TEST(a_voter_that_does_not_lead_says_so), TEST(a_voter_that_begins_to_lead_gives_time),
+        TEST(a_join_that_makes_no_sense),
+        TEST(who_cannot_join),
+        TEST(a_voter_that_has_just_started_calls_nobody_away),
+        TEST(a_voter_that_does_not_lead_says_so),
+        TEST(a_voter_that_begins_to_lead_gives_time),
         TEST(the_clock_goes_on_while_a_lead_begins),
-        TEST(a_silent_node_and_a_lost_disk_are_away), TEST(a_disk_is_its_nodes_of_the_map), TEST(what_makes_a_look_at_the_map),
-        TEST(who_is_long_silent_gives_its_place_up), TEST(no_gateway_keeps_a_storage_node_out),
-        TEST(a_second_process_with_a_live_id), TEST(a_second_gateway_with_a_live_id),
-        TEST(who_holds_the_level), TEST(a_drained_disk_is_not_given_up),
-        TEST(nothing_is_changed_by_the_map_of_an_earlier_lead), TEST(a_new_leader_counts_on_no_silent_node),
-        TEST(what_is_lost_for_good_needs_no_disk), TEST(disks_of_the_past_are_not_planned),
+        TEST(a_silent_node_and_a_lost_disk_are_away),
+        TEST(a_disk_is_its_nodes_of_the_map),
+        TEST(what_makes_a_look_at_the_map),
+        TEST(who_is_long_silent_gives_its_place_up),
+        TEST(no_gateway_keeps_a_storage_node_out),
+        TEST(a_second_process_with_a_live_id),
+        TEST(a_second_gateway_with_a_live_id),
+        TEST(a_clone_of_a_machine_is_told_from_a_restart),
+        TEST(who_holds_the_level),
+        TEST(a_drained_disk_is_not_given_up),
+        TEST(nothing_is_changed_by_the_map_of_an_earlier_lead),
+        TEST(a_new_leader_counts_on_no_silent_node),
+        TEST(what_is_lost_for_good_needs_no_disk),
+        TEST(disks_of_the_past_are_not_planned),
         TEST(an_old_disk_takes_no_place_of_a_whole_one),
         TEST(what_is_in_maintenance_or_being_swept_is_not_counted_on),
     };

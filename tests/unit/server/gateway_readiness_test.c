@@ -36,6 +36,31 @@ static void it_outlasts_an_election_but_not_a_cut(void **state)
     assert_null(gateway_readiness_obstacle(&server));
 }
 
+static void only_the_leader_admits_a_gateway(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    static struct server server = { .cluster = &cluster, .options.command = SERVER_GATEWAY, .context.ready = true };
+    static const struct env_vt vt = { .now_ns = clock_read };
+    static struct env env = { .vt = &vt };
+    server.env = &env;
+    gateway_readiness_require_admission(&server);
+    gateway_readiness_begin(&server);
+    assert_false(gateway_readiness_holds(&server));
+    for (unsigned second = 0; second < 10; second++) { /* a follower has heard a copy first */
+        gateway_readiness_leader_heard(&server);
+        now_s++;
+        gateway_readiness_id_refused(&server);
+        assert_true(gateway_readiness_holds(&server));
+    }
+    now_s += 3;
+    gateway_readiness_id_refused(&server);
+    assert_true(atomic_load(gateway_readiness_unadmitted(&server)));
+    assert_non_null(gateway_readiness_obstacle(&server));
+    gateway_readiness_leader_heard(&server);
+    assert_true(gateway_readiness_holds(&server));
+}
+
 static void the_majority_of_the_voters_says_whose_clock_is_wrong(void **state)
 {
     (void)state;
@@ -59,6 +84,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_outlasts_an_election_but_not_a_cut),
+        cmocka_unit_test(only_the_leader_admits_a_gateway),
         cmocka_unit_test(the_majority_of_the_voters_says_whose_clock_is_wrong),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
