@@ -5,8 +5,8 @@ from pathlib import Path
 from tests.harness.counter import equal
 from tests.harness.waiting import until
 from tests.machines.client import ONE_CALL, Client
-from tests.machines.supervised import SERVER, await_log, running_machines
-from tests.machines.survival import store
+from tests.machines.supervised import SERVER, add_disk, await_log, insert, pull, running_machines
+from tests.machines.survival import store, without
 
 
 def copy_disk(source, target):
@@ -92,4 +92,51 @@ def a_clone_of_the_leader_is_named():
         equal(cluster.leader(), original, "the leader")
 
 
-CASES = [a_clone_does_not_serve, a_clone_that_starts_first_gives_way, a_clone_of_the_leader_is_named]
+# ---- disks ----
+
+def disk_owners(cluster):
+    return {disk["id"]: name for name, row in cluster.listing().items() for disk in row["disks"]}
+
+
+def disk_without_voter(machine):
+    return next(disk for disk in reversed(machine.disks) if not (disk / "voter").exists())
+
+
+def two_disks_change_machines():
+    with running_machines("2,2,2") as cluster:
+        before = disk_owners(cluster)
+        first, second = (disk_without_voter(machine) for machine in cluster.machines[:2])
+        cluster.kill_all()
+        shelves = pull(first), pull(second)
+        insert(first, shelves[1])
+        insert(second, shelves[0])
+        cluster.start_all()
+        cluster.await_complete()
+        after = disk_owners(cluster)
+        moves = sorted((before[disk], after[disk]) for disk in before if before[disk] != after[disk])
+        equal(moves, [("m1", "m2"), ("m2", "m1")], "the moves")
+        cluster.command("status", "--wait", "120s", "--spread")
+        with without(cluster, cluster.machines[0]) as survivors:
+            cluster.check_samples(survivors)
+
+
+def a_copy_of_a_disk_is_named():
+    with running_machines("2,2,2") as cluster:
+        before = disk_owners(cluster)
+        owner, other = cluster.machines[:2]
+        source = disk_without_voter(owner)
+        other.stop()
+        add_disk(other)
+        owner.freeze()
+        copy_disk(source, other.disks[-1])
+        owner.thaw()
+        cluster.await_status("only the stopped machine is offline", lambda status: status.offline_machines == {other.name})
+        cluster.start(other)
+        status = cluster.await_status("the copy is named", lambda status: "disk_duplicated" in status.problems)
+        text = status.problems["disk_duplicated"]["text"]
+        assert f"{other}:{other.disks[-1]} is refused" in text and f"{owner}:{source}" in text, text
+        equal(disk_owners(cluster), before, "the machines of the disks")
+
+
+CASES = [a_clone_does_not_serve, a_clone_that_starts_first_gives_way, a_clone_of_the_leader_is_named, two_disks_change_machines,
+         a_copy_of_a_disk_is_named]

@@ -218,6 +218,17 @@ static void service_advise(const struct advice *advice)
     }
 }
 
+static void duplicates_advise(const struct advice *advice)
+{
+    const json_t *disks = json_object_get(advice->status, "disks_duplicated");
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        const json_t *disk = json_array_get(disks, i);
+        advise(advice->problems, "disk_duplicated", "cairn disk list",
+               "The disk %s:%s is refused, because %s:%s is in service with the same id. One is a copy of the other: unmount the copy.",
+               text_of(disk, "node"), text_of(disk, "path"), text_of(disk, "owner"), text_of(disk, "owner_path"));
+    }
+}
+
 static void limits_advise(const struct advice *advice)
 {
     const json_t *status = advice->status;
@@ -371,6 +382,7 @@ void status_advice_add(json_t *status)
     status_advice_links(&advice);
     status_advice_machines(&advice);
     status_advice_voters(&advice);
+    duplicates_advise(&advice);
     public_acls_advise(&advice);
     redundancy_advise(&advice);
     placement_advise(&advice);

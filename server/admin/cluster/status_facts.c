@@ -11,6 +11,7 @@
 #include "server/cluster/clone_watch.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
+#include "server/cluster/disks/disk_claims.h"
 #include "server/cluster/https_expiry.h"
 #include "server/cluster/links/failing_links.h"
 #include "server/cluster/medium_room.h"
@@ -288,6 +289,7 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     json_number_set(status, "processes_joined", map->node_count);
     (void)json_object_set_new(status, "processes_unknown", unknown_processes_json(server, map));
     json_number_set(status, "disks_refused", refused_disk_count(server, map, heard));
+    (void)json_object_set_new(status, "disks_duplicated", disk_claims_refused_json(server, map));
     limits_add(server, map, status);
     voters_add(server, map, status);
     (void)json_object_set_new(status, "clones", clone_watch_clones_json(server, map));

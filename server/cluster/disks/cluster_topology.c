@@ -1,7 +1,7 @@
 /*
  * The map that the voter makes from what nodes say, and the clients that every process makes from the map.
  *
- * A disk that a known node has and the map does not is put into it; one that the map has at a silent node moves. Groups are
+ * A disk that a known node has and the map does not is put into it; one that its node no longer serves moves. Groups are
  * planned (cluster_layout.h) when nothing has changed for SETTLE_NS, so that nodes that start together land in the same groups.
  */
 #include "common/base/list.h"
@@ -13,6 +13,7 @@
 #include "server/cluster/disks/cluster_layout.h"
 #include "server/cluster/disks/cluster_stand_in.h"
 #include "server/cluster/disks/cluster_watch.h"
+#include "server/cluster/disks/disk_claims.h"
 #include "server/cluster/disks/disk_media.h"
 #include "server/cluster/restore_state.h"
 #include "server/cluster/roles/server_background.h"
@@ -65,11 +66,11 @@ static void refusal_log(struct server *server, const struct meta_node *node, con
     if (cluster->topology.refused_logged_ns == 0 || now_ns - cluster->topology.refused_logged_ns >= REFUSAL_LOG_NS) {
         cluster->topology.refused_logged_ns = now_ns;
         LOG_ERROR(log_event("disk_refused"), log_slice("node", node->name), log_slice("path", entry->path),
-                  log_text("reason", "the disk belongs to another node, which is still online"));
+                  log_text("reason", "the disk belongs to another node, which still serves it"));
     }
 }
 
-/* A disk in service that the map does not have, or has at a node that is silent: that node joined anew with an empty
+/* A disk in service that the map does not have, or has at a node that does not serve it: that node joined anew with an empty
  * --data, or its disks were carried elsewhere; or at none that there is: they were a `cairn server`'s (cluster_from.c). Places
  * in groups stay the disk's. */
 static bool disk_wanted(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *known,
@@ -84,7 +85,7 @@ static bool disk_wanted(struct server *server, const struct meta_cluster_reply *
     if (known->state == META_DISK_REMOVED || node_id_equal(known->node, node->id)) {
         return known->state == META_DISK_REMOVED; /* it was replaced, perhaps too soon: cluster_stand_in.h */
     }
-    if (meta_cluster_node(map, known->node) != NULL && !cluster_node_silent(server, known->node)) {
+    if (disk_claims_owner_keeps(server, map, known)) {
         refusal_log(server, node, entry);
         return false;
     }

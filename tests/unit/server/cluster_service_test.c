@@ -13,6 +13,7 @@
 #include "server/cluster/disks/cluster_layout.h"
 #include "server/cluster/disks/cluster_stand_in.h"
 #include "server/cluster/disks/cluster_watch.h"
+#include "server/cluster/disks/disk_claims.h"
 #include "server/config/supervision.h"
 #include "tests/lib/turn_env.h"
 
@@ -342,6 +343,23 @@ static void who_holds_the_level(void **state)
     assert_int_equal(cluster_level_spoken(&world.server, &map), 0);
     nodes[1].state = META_NODE_REMOVED_FOR_EVER;
     assert_int_equal(cluster_level_spoken(&world.server, &map), LEVEL_FIRST);
+}
+
+static void a_node_keeps_a_disk_until_it_runs_without_it(void **state)
+{
+    (void)state;
+    struct meta_node node = { .id = node_a, .role = ROLE_STORAGE_NODE };
+    const struct meta_cluster_reply map = { .node_count = 1, .nodes = &node };
+    const struct meta_disk disk = { .id = disk_a2, .node = node_a };
+    assert_true(disk_claims_owner_keeps(&world.server, &map, &disk)); /* this leader has not heard it yet */
+    beat(ROLE_STORAGE_NODE, node_a, "a:1", NULL, 0);
+    assert_true(disk_claims_owner_keeps(&world.server, &map, &disk)); /* a missing report is not an empty one */
+    beat(ROLE_STORAGE_NODE, node_a, "a:1", of_a, 1);
+    assert_false(disk_claims_owner_keeps(&world.server, &map, &disk));
+    beat(ROLE_STORAGE_NODE, node_a, "a:1", of_a, 2);
+    assert_true(disk_claims_owner_keeps(&world.server, &map, &disk));
+    world.env.now_ns += CLUSTER_SILENT_NS;
+    assert_false(disk_claims_owner_keeps(&world.server, &map, &disk));
 }
 
 static void a_disk_is_its_nodes_of_the_map(void **state)
@@ -762,6 +780,7 @@ int main(void)
         TEST(no_gateway_keeps_a_storage_node_out),
         TEST(a_second_process_with_a_live_id),
         TEST(a_second_gateway_with_a_live_id),
+        TEST(a_node_keeps_a_disk_until_it_runs_without_it),
         TEST(a_clone_of_a_machine_is_told_from_a_restart),
         TEST(who_holds_the_level),
         TEST(a_drained_disk_is_not_given_up),

@@ -150,6 +150,7 @@ static void only_problems_change_the_state(void **state)
         { "{\"voters_troubled\":[{\"condition\":\"stalled\"}]}", true },
         { "{\"voters_troubled\":[{\"condition\":\"full\"}]}", true },
         { "{\"clones\":[{\"name\":\"m\"}]}", true },
+        { "{\"disks_duplicated\":[{\"node\":\"m\"}]}", true },
         { "{\"disks_in_doubt\":1}", true },
         { "{\"crowded_stripes\":1}", true },
         { "{\"machine_shortage\":{\"full\":2}}", true },
