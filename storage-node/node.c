@@ -386,6 +386,14 @@ static void op_start(struct node_op *op)
 
 /* ---- status ---- */
 
+static struct slice status_reason(struct node_disk *disk, enum disk_state state)
+{
+    if (state == DISK_FENCED) {
+        return slice_str(disk->reason);
+    }
+    return atomic_load(&disk->watch.pace.is_slow) ? slice_str(PACE_SLOW_TEXT) : SLICE_EMPTY;
+}
+
 static void status_entry(struct node_disk *disk, bool tells_overdue, struct node_disk_status_entry *entry)
 {
     enum disk_state state = disk_state(disk);
@@ -396,7 +404,7 @@ static void status_entry(struct node_disk *disk, bool tells_overdue, struct node
         .disk = disk->id,
         .state = (uint8_t)state,
         .path = slice_str(disk->path),
-        .reason = state == DISK_FENCED ? slice_str(disk->reason) : SLICE_EMPTY,
+        .reason = status_reason(disk, state),
         .total_bytes = atomic_load(&disk->total_bytes),
         .free_bytes = atomic_load(&disk->free_bytes),
         .used_bytes = atomic_load(&disk->segments->live_bytes),
@@ -588,6 +596,19 @@ static void node_end(struct node *node)
     done(data);
 }
 
+static void paces_judge(struct node *node)
+{
+    struct disk_pace *paces[NODE_DISKS_MAX];
+    unsigned count = 0;
+    for (unsigned i = 0; i < NODE_DISKS_MAX; i++) {
+        struct node_disk *disk = atomic_load(&node->disks[i]);
+        if (disk != NULL && disk_readable(disk)) {
+            paces[count++] = &disk->watch.pace;
+        }
+    }
+    pace_window_end(paces, count);
+}
+
 static void node_tick(struct task *task)
 {
     struct node *node = container_of(task, struct node, tick.task);
@@ -595,6 +616,9 @@ static void node_tick(struct task *task)
     bool disks = false;
     uint64_t now_ns = env_now_ns(node->config.env);
     node->awake_ns = now_ns - node->tick_ns < LATE_TICK_MS * 1000000ull ? node->awake_ns : now_ns;
+    if (now_ns / PACE_WINDOW_NS != node->tick_ns / PACE_WINDOW_NS) {
+        paces_judge(node);
+    }
     node->tick_ns = now_ns;
     for (unsigned i = 0; i < NODE_DISKS_MAX; i++) {
         struct node_disk *disk = atomic_load(&node->disks[i]);

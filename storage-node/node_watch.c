@@ -24,6 +24,14 @@ void watch_end(struct watch *watch, unsigned call)
     }
 }
 
+static void watch_end_paced(struct watch *watch, unsigned call, enum pace_kind kind)
+{
+    if (call < WATCH_CALLS) {
+        const uint64_t started_ns = atomic_exchange(&watch->started_ns[call], 0), now_ns = env_now_ns(watch->inner);
+        pace_note(&watch->pace, kind, now_ns > started_ns ? now_ns - started_ns : 0);
+    }
+}
+
 bool watch_hangs(struct watch *watch, uint64_t limit_ns)
 {
     uint64_t now = env_now_ns(watch->inner);
@@ -96,7 +104,7 @@ static enum errc watch_pread(struct env *env, struct env_file *file, void *targe
     struct watch *watch = watch_of(env);
     unsigned call = watch_begin(watch);
     enum errc rc = watch->inner->vt->pread(watch->inner, file, target, len, offset, ret_len, e);
-    watch_end(watch, call);
+    watch_end_paced(watch, call, PACE_READ);
     return rc;
 }
 
@@ -115,7 +123,7 @@ static enum errc watch_fdatasync(struct env *env, struct env_file *file, struct 
     struct watch *watch = watch_of(env);
     unsigned call = watch_begin(watch);
     enum errc rc = watch->inner->vt->fdatasync(watch->inner, file, e);
-    watch_end(watch, call);
+    watch_end_paced(watch, call, PACE_SYNC);
     return rc;
 }
 

@@ -9,6 +9,7 @@
 #define STORAGE_NODE_NODE_WATCH_H
 
 #include "common/base/env.h"
+#include "storage-node/node_pace.h"
 
 #include <stdatomic.h>
 
@@ -18,6 +19,7 @@ struct watch {
     struct env env;                               /* of the disk */
     struct env *inner;                            /* the node's */
     atomic_uint_fast64_t started_ns[WATCH_CALLS]; /* 0: free */
+    struct disk_pace pace;
 };
 
 void watch_init(struct watch *watch, struct env *inner);

@@ -5,9 +5,12 @@
 #include "common/base/medium.h"
 #include "common/base/mem.h"
 #include "common/cluster/placement.h"
+#include "gateway/data/cluster_map_disks.h"
 #include "gateway/data/cluster_map_parts.h"
 
 #include <string.h>
+
+#define SLOW_DISK_NS UINT64_C(12000000000) /* more than two of a gateway's routine questions to the node */
 
 struct cluster_map *cluster_map_create(const struct cluster_map_config *config)
 {
@@ -135,6 +138,18 @@ void cluster_map_disk_failed(struct cluster_map *map, struct disk_id id, enum er
     const struct map_view_disk *disk = map_view_disk(view, id);
     if (disk != NULL) {
         disk_health_failed(disk->health, status, env_now_ns(map->config.env));
+    }
+    map_view_unref(view);
+}
+
+void cluster_map_disk_slow(struct cluster_map *map, struct disk_id id)
+{
+    const uint64_t until_ns = env_now_ns(map->config.env) + SLOW_DISK_NS;
+    struct map_view *view = cluster_map_view(map);
+    const struct map_view_disk *disk = map_view_disk(view, id);
+    if (disk != NULL) {
+        atomic_store(&disk->health->avoided_until_ns, until_ns);
+        atomic_store(&map->avoids_disks_until_ns, until_ns);
     }
     map_view_unref(view);
 }

@@ -1,4 +1,4 @@
-/* cluster_map_disks - a list of all disks of a cluster map, however many there are. Thread: any. */
+/* cluster_map_disks - a list of all disks of a cluster map, however many there are, and which of them are slow. Thread: any. */
 #ifndef GATEWAY_DATA_CLUSTER_MAP_DISKS_H
 #define GATEWAY_DATA_CLUSTER_MAP_DISKS_H
 
@@ -6,5 +6,7 @@
 
 /* The list is complete and of one revision. Free it with mem_free(). */
 struct cluster_map_disk *cluster_map_disks_copy(struct cluster_map *map, unsigned *ret_count);
+/* Its node has just called the disk slow. For a while, writes treat it like one behind a slow link. */
+void cluster_map_disk_slow(struct cluster_map *map, struct disk_id id);
 
 #endif

@@ -1,7 +1,9 @@
 /* How nodes are reached, and questions to them: are they there at all, and how full are their disks? */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/messages/slow_disk.h"
 #include "common/rpc/rpc_schema.h"
+#include "gateway/data/cluster_map_disks.h"
 #include "gateway/data/cluster_map_parts.h"
 
 #define QUESTION_MS 1000 /* for a node's answer to whether it is there */
@@ -103,6 +105,9 @@ static void space_note(struct cluster_map *map, struct node_id node, struct slic
         const struct map_view_disk *disk = map_view_disk(view, entry->disk);
         if (disk != NULL && node_id_equal(disk->node, node)) {
             disk_health_space(disk->health, entry->state == DISK_FULL, entry->total_bytes, disk_available_bytes(entry), now_ns);
+            if (disk_entry_is_slow(entry)) {
+                cluster_map_disk_slow(map, entry->disk);
+            }
         }
     }
     map_view_unref(view);

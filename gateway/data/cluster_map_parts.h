@@ -45,6 +45,7 @@ struct cluster_map {
     atomic_bool counts_only_disks, nodes_read_runs;
     atomic_int watched_links;
     _Atomic uint64_t watch_due_ns;
+    _Atomic uint64_t avoids_disks_until_ns; /* the latest disk_health.avoided_until_ns */
 
     struct sharded_lock view_lock;
     struct map_view *view; /* the newest; has a reference of ours */

@@ -71,14 +71,15 @@ static const struct node_id *node_that_failed_twice(const struct offer_terms *te
     return NULL;
 }
 
-/* Relaxes the terms step by step. Slow nodes are avoided if that costs nothing, and failing ones unless the write would be refused. */
+/* Relaxes the terms step by step. Slow nodes and disks are avoided if that costs nothing, and failing nodes unless the write would be
+ * refused. */
 static enum errc terms_choose(struct cluster_map *map, struct map_view *view, struct offer_terms *terms, const struct group_wish *wish,
                               struct group_choice *ret)
 {
     const struct map_view_class *class = map_view_class(view, (unsigned)wish->width - wish->m, wish->m, wish->medium);
     terms->goal = cluster_map_class_goal(map, view, class);
     terms->avoid_node = node_that_failed_twice(terms);
-    if (atomic_load(&map->watched_links) > 0) {
+    if (atomic_load(&map->watched_links) > 0 || terms->now_ns < atomic_load(&map->avoids_disks_until_ns)) {
         terms->avoid_links = LINK_SLOW;
         if (cluster_map_choose(map, view, terms, wish, ret) == ERRC_OK && ret->offer.shortfall == 0 &&
             ret->offer.width >= (unsigned)wish->k + wish->m) {

@@ -24,6 +24,7 @@ struct disk_health {
     _Atomic uint64_t failed_until_ns; /* of reads and writes */
     _Atomic uint64_t full_until_ns;
     _Atomic uint64_t silent_until_ns; /* its node does not answer us */
+    _Atomic uint64_t avoided_until_ns; /* by writes, because its node calls it slow */
     _Atomic uint64_t slow_try_ns;     /* when a read may find out whether it still is slow */
 };
 

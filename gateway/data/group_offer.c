@@ -11,6 +11,9 @@ static bool is_avoided(const struct offer_terms *terms, const struct map_view_di
     if (terms->avoid_links != LINK_GOOD && cluster_map_link_condition(disk->link) >= terms->avoid_links) {
         return true;
     }
+    if (terms->avoid_links == LINK_SLOW && terms->now_ns < atomic_load(&disk->health->avoided_until_ns)) {
+        return true;
+    }
     for (unsigned i = 0; i < terms->avoid_count; i++) {
         if (disk_id_equal(terms->avoid[i], disk->id)) {
             return true;

@@ -16,7 +16,7 @@ struct offer_terms {
     const struct disk_id *avoid;
     unsigned avoid_count;
     const struct node_id *avoid_node; /* may be NULL */
-    enum link_condition avoid_links;  /* nodes behind such a link, or a worse one; LINK_GOOD: none */
+    enum link_condition avoid_links;  /* nodes behind such a link, or a worse one; LINK_GOOD: none. LINK_SLOW includes slow disks */
     struct durability_goal goal;
     uint8_t m; /* of the extent */
 };

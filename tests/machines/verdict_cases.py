@@ -7,7 +7,7 @@ import shutil
 from tests.harness.counter import equal
 from tests.harness.preload import shifted_clock, slow_disk
 from tests.harness.waiting import until
-from tests.machines.client import ONE_CALL, S3_PORT, Client
+from tests.machines.client import BUCKET, ONE_CALL, S3_PORT, Client
 from tests.machines.machine import mount_memory
 from tests.machines.rig import FOLDER
 from tests.machines.supervised import await_log, running_machines, stopped_machines, wipe
@@ -83,6 +83,37 @@ def a_full_voter_does_not_count():
         equal(cluster.status().tolerance()[0], 1, "machines that may fail without a loss of data")
         ballast.unlink()
         equal(cluster.await_healthy().tolerance(), (1, 1), "machines that may fail")
+
+
+# ---- disks ----
+
+def disks_of(cluster, write):
+    extents = cluster.query("explain", BUCKET, write.key)["extents"]
+    return [shard["disk"] for extent in extents for shard in extent["shards"]]
+
+
+def a_slow_disk_is_named_and_avoided():
+    with stopped_machines("3,3,3", "--erasure", "4+2") as cluster:
+        cluster.rig.environment.update(slow_disk(FOLDER, SLOW_SWITCH, syncs=True))
+        cluster.start_all()
+        cluster.await_complete()
+        cluster.make_bucket()
+        writer, victim = cluster.machines[:2]
+        slow = next(disk for disk in cluster.listing()[victim.name]["disks"] if not os.path.exists(f"{disk['path']}/voter"))
+
+        def count_uses():
+            placements = [disks_of(cluster, write) for write in store([writer] * 12, [ONE_CALL])]
+            equal({len(disks) for disks in placements}, {6}, "the shards of each object")
+            return sum(slow["id"] in disks for disks in placements)
+        SLOW_SWITCH.write_text(f"500 {slow['path']}")
+        status = cluster.await_status("the disk is named", lambda status: store([writer] * 4, [ONE_CALL]) and "disk_slow" in status.notices)
+        assert f"{victim}:{slow['path']} " in status.notices["disk_slow"]["text"], status
+        equal(len(status["disks_slow"]), 1, "slow disks")
+        cluster.command("repair", "pause")  # or shards would be moved there afterwards
+        until("writes avoid it", lambda: count_uses() == 0)
+        SLOW_SWITCH.write_text(f"0 {slow['path']}")
+        cluster.await_status("the notice is gone", lambda status: "disk_slow" not in status.notices)
+        until("writes use it again", lambda: count_uses() > 0)
 
 
 # ---- clocks ----
@@ -168,4 +199,5 @@ def a_recovery_prints_no_command_for_separate_roles():
 
 CASES = [a_voter_whose_disk_hangs_does_not_count, ok_to_stop_tests_the_voters_of_an_idle_cluster, a_full_voter_does_not_count,
          a_machine_with_a_wrong_clock_is_not_ready, a_machine_is_not_replaced_while_data_is_unreadable,
-         no_removal_is_offered_for_a_dead_machine_of_three, a_recovery_prints_no_command_for_separate_roles]
+         no_removal_is_offered_for_a_dead_machine_of_three, a_recovery_prints_no_command_for_separate_roles,
+         a_slow_disk_is_named_and_avoided]

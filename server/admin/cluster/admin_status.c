@@ -1,5 +1,6 @@
 /* The numbers of `cairn status` and `cairn disk list`. */
 #include "common/base/mem.h"
+#include "common/messages/slow_disk.h"
 #include "common/rpc/rpc_schema.h"
 #include "features/remote/http/service_health.h"
 #include "features/service/json_set.h"
@@ -71,7 +72,7 @@ static bool needs_attention(struct server *server, const struct meta_cluster_rep
                             const struct node_disk_status_entry *entry)
 {
     const struct meta_node *node = meta_cluster_node(map, disk->node);
-    return entry == NULL || entry->state != DISK_ONLINE || disk->state != META_DISK_IN ||
+    return entry == NULL || entry->state != DISK_ONLINE || disk_entry_is_slow(entry) || disk->state != META_DISK_IN ||
            (node != NULL && node->state == META_NODE_DRAINING) ||
            disk_available_bytes(entry) < entry->total_bytes / 100 * LOW_FREE_PERCENT ||
            disk_logs_doubts(server->proof.disk_logs, &disk->id) > 0;

@@ -229,6 +229,18 @@ static void duplicates_advise(const struct advice *advice)
     }
 }
 
+static void slow_disks_advise(const struct advice *advice)
+{
+    const json_t *disks = json_object_get(advice->status, "disks_slow");
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        const json_t *disk = json_array_get(disks, i);
+        advise(advice->notices, "disk_slow", "cairn disk list --problems",
+               "The disk %s%s%s is much slower than the others. Writes avoid it where they can. Check the kernel log and its other load. "
+               "If it is failing, replace it.",
+               text_of(disk, "node"), advice->is_cluster ? ":" : "", text_of(disk, "path"));
+    }
+}
+
 static void limits_advise(const struct advice *advice)
 {
     const json_t *status = advice->status;
@@ -387,6 +399,7 @@ void status_advice_add(json_t *status)
     redundancy_advise(&advice);
     placement_advise(&advice);
     status_advice_tolerance(&advice);
+    slow_disks_advise(&advice);
     limits_advise(&advice);
     status_advice_backup(&advice);
     status_advice_site(&advice);

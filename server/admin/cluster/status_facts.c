@@ -1,5 +1,6 @@
 #include "server/admin/cluster/status_facts.h"
 
+#include "common/messages/slow_disk.h"
 #include "features/service/json_set.h"
 #include "features/service/json_setting.h"
 #include "server/admin/buckets/admin_compat.h"
@@ -214,6 +215,25 @@ static unsigned overdue_scrub_count(const struct disk_reports *heard)
     return count;
 }
 
+/* A node can compare only its own disks. If most disks are slow, the store is overloaded and none stands out. */
+static json_t *slow_disks_json(const struct meta_cluster_reply *map, const struct disk_reports *heard)
+{
+    json_t *rows = json_array();
+    for (uint32_t i = 0; i < heard->table.count; i++) {
+        const struct node_disk_status_entry *entry = id_table_at(&heard->table, i);
+        const struct meta_disk *disk = disk_entry_is_slow(entry) ? meta_cluster_disk(map, entry->disk) : NULL;
+        if (disk != NULL) {
+            const struct meta_node *node = meta_cluster_node(map, disk->node);
+            (void)json_array_append_new(rows, json_pack("{s:o,s:o}", "node", node != NULL ? json_safe_text(node->name) : json_null(),
+                                                        "path", json_safe_text(disk->path)));
+        }
+    }
+    if (2 * json_array_size(rows) > heard->table.count) {
+        (void)json_array_clear(rows);
+    }
+    return rows;
+}
+
 /* NULL unless it is offline, because the guard reads the tallies of its groups. */
 static json_t *removable_json(const struct machine_subject *subject)
 {
@@ -263,6 +283,7 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     (void)json_object_set_new(status, "disks_away", admin_disks_away_json(server, map));
     codes_add(server, map, status);
     (void)failing_links_find(server, map, status);
+    (void)json_object_set_new(status, "disks_slow", slow_disks_json(map, heard));
     json_number_set(status, "scrubs_overdue", overdue_scrub_count(heard));
     (void)json_object_set_new(status, "recovery_file_exported", json_boolean(admin_recovery_is_exported(server)));
     (void)json_object_set_new(status, "restriction_ignored", ignored_restriction_json());

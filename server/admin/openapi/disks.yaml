@@ -112,7 +112,8 @@ types:
     (include): DiskPlace
     placement: enum(in, draining, out) -- `out` means that it is marked as failed.
     state: enum(online, full, fenced, absent, unknown) -- A disk is absent once its node has been silent for 3.5 s.
-    reason: string -- Why the disk is fenced, or what to do if an empty directory has taken its place. Otherwise it is empty.
+    reason: string -- Why the disk is fenced, that it is slow, or what to do if an empty directory has taken its place. Otherwise it
+      is empty.
     needs_attention: boolean -- True if the disk is offline, draining, at least 85% full, or may be missing shards.
     medium: Medium | null -- Null if it is unknown.
     medium_source: enum(detected, option, command) | null

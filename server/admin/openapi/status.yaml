@@ -103,6 +103,10 @@ types:
     space_advice: SpaceAdvice | null -- While a disk is full, the first `advice` of `space`, up to 30 seconds old.
 
     disks_away: AwayDisk[]
+    disks_slow[]:
+      (about): Disks that are much slower than the others. See docs/operate/replace-disk.md.
+      node: string | null
+      path: string
     disks_duplicated?[]:
       (about): Only in a cluster. Disks that are refused, because another node, the owner, serves a disk with the same id.
       node, path, owner, owner_path: string

@@ -6,8 +6,10 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/base/poll_delay.h"
+#include "common/messages/slow_disk.h"
 #include "common/rpc/rpc_schema.h"
 #include "features/service/default_scheme.h"
+#include "gateway/data/cluster_map_disks.h"
 #include "gateway/data/cluster_map_durability.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
@@ -169,6 +171,9 @@ static void disks_take(struct server_poll *poll, const struct disk_reports *repo
         const struct node_disk_status_entry *entry = id_table_at(&reports->table, i);
         cluster_map_disk_state(server->map, entry->disk, (uint8_t)node_disk_state(server->node, entry->disk), entry->total_bytes,
                                disk_available_bytes(entry));
+        if (disk_entry_is_slow(entry)) {
+            cluster_map_disk_slow(server->map, entry->disk);
+        }
     }
     disks_publish(poll, reports);
 }

@@ -156,6 +156,7 @@ static void only_problems_change_the_state(void **state)
         { "{\"machine_shortage\":{\"full\":2}}", true },
         { "{\"failing_gateways\":[{\"name\":\"g\"}]}", true },
         { "{\"failing_links\":[{\"state\":\"slow\"},{\"state\":\"unstable\"}]}", false },
+        { "{\"disks_slow\":[{\"path\":\"/d\"}]}", false },
         { "{\"narrow_stripes\":1}", false },
         { "{\"durability_rule\":\"disk\"}", false },
         { "{\"exempt_schemes\":[{\"reason\":\"layout\"}]}", false },
