@@ -29,6 +29,7 @@ enum errc environment_load(struct error *e)
     }
     struct option_file file;
     if (option_file_open(path, OPTION_SYNTAX_SHELL, &file, e) != ERRC_OK) {
+        e->code = access(path, R_OK) == 0 ? ERRC_INVALID : ERRC_UNAVAILABLE;
         return error_wrap(e, FILE_VARIABLE);
     }
     enum errc rc = ERRC_OK;
@@ -80,7 +81,11 @@ static enum errc value_read(const char *name, file_take take, char **ret_text, s
         rc = error_set(e, ERRC_INVALID, "'%s' does not exist", path);
     }
     mem_free(path);
-    return rc == ERRC_OK ? rc : error_wrap(e, "%s_FILE", name);
+    if (rc == ERRC_OK) {
+        return rc;
+    }
+    e->code = ERRC_UNAVAILABLE; /* the program that provides the secret may not have run yet */
+    return error_wrap(e, "%s_FILE", name);
 }
 
 enum errc environment_secret(const char *name, char **ret_text, struct error *e)

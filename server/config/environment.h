@@ -14,13 +14,13 @@
 /*
  * Takes the lines NAME=VALUE of the file that MINIO_CONFIG_ENV_FILE names, where NAME begins with MINIO_ or CAIRN_: they count more than
  * what the process was given. `export ` before them, quotes around values, empty lines and comments (#) are as in a shell. INVALID: the
- * file cannot be read, or has a line of another form.
+ * file has a line of another form. UNAVAILABLE: it cannot be read.
  */
 MUST_CHECK enum errc environment_load(struct error *e);
 
 /*
  * The variable's value, or else the one line of the file that NAME_FILE names: a path, or a name in /run/secrets. Gives *ret_text, to be
- * freed with mem_wipe and mem_free; NULL: neither is there, or it is empty. INVALID: the file is missing or holds no such line.
+ * freed with mem_wipe and mem_free; NULL: neither is there, or it is empty. UNAVAILABLE: the file is missing or holds no such line.
  */
 MUST_CHECK enum errc environment_secret(const char *name, char **ret_text, struct error *e);
 /* The same of a file with any number of lines: all of it. */

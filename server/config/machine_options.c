@@ -45,8 +45,8 @@ static enum errc urls_take(struct server_options *options, struct error *e)
             return ERRC_INVALID;
         }
     }
-    if (list->has_https && options->tls_cert == NULL) {
-        return error_set(e, ERRC_INVALID, "https URLs need a certificate: give --certs-dir, or --tls-cert and --tls-key");
+    if (list->has_https && options->tls_cert == NULL) { /* it may yet appear in ~/.minio/certs */
+        return error_set(e, ERRC_UNAVAILABLE, "https URLs need a certificate: give --certs-dir, or --tls-cert and --tls-key");
     }
     /* It is not known yet which machine this is, so --medium is checked against the directories of all. */
     options->dir_count = 0;
@@ -79,7 +79,7 @@ enum errc machine_options_apply(struct server_options *options, struct error *e)
     options->machines = mem_zalloc(sizeof(*options->machines));
     options->machines->default_port = options->s3_listen.port;
     if (options->minio.names_cluster && urls_take(options, e) != ERRC_OK) {
-        return ERRC_INVALID;
+        return e->code;
     }
     if (options->cluster != NULL && machine_list_add_names(options->machines, options->cluster, e) != ERRC_OK) {
         return error_wrap(e, "--cluster");

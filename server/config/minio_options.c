@@ -119,7 +119,11 @@ static char *address_numeric(const char *text)
 static enum errc address_take(struct server_options *options, const char *name, const char *value, struct error *e)
 {
     char *numeric = address_numeric(value);
-    enum errc rc = value_take(options, "s3-listen", name, numeric, e);
+    struct server_address named;
+    const bool is_unresolved =
+        server_address_parse(numeric, &named, NULL) != ERRC_OK && server_address_parse_named(numeric, &named, NULL) == ERRC_OK;
+    const enum errc rc = is_unresolved ? error_set(e, ERRC_UNAVAILABLE, "%s: the name '%s' does not resolve", name, named.host)
+                                       : value_take(options, "s3-listen", name, numeric, e);
     mem_free(numeric);
     return rc;
 }
@@ -573,7 +577,9 @@ static enum errc certificates_take(struct server_options *options, struct error 
     char *folder = certificates_folder(&options->minio);
     char *cert = mem_format("%s/public.crt", folder);
     char *key = mem_format("%s/private.key", folder);
-    bool there = access(cert, F_OK) == 0 && access(key, F_OK) == 0;
+    const bool is_awaited = options->minio.certs_dir != NULL && options->minio.names_cluster &&
+                            strncmp(options->dirs[0], "https://", strlen("https://")) == 0; /* the machine waits for the files */
+    bool there = is_awaited || (access(cert, F_OK) == 0 && access(key, F_OK) == 0);
     enum errc rc = server_options_keep(options, cert, e);
     enum errc kept = server_options_keep(options, key, rc == ERRC_OK ? e : NULL);
     rc = rc == ERRC_OK ? kept : rc;

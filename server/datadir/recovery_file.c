@@ -155,7 +155,7 @@ enum errc recovery_file_read(struct env *env, const char *path, struct credentia
     if (rc == ERRC_FORMAT || rc == ERRC_CORRUPT) {
         return error_set(e, ERRC_INVALID, "'%s' is not a file from 'cairn credentials --export', or it is damaged", path);
     }
-    return rc == ERRC_OK ? rc : error_set(e, ERRC_INVALID, "%s", why.text);
+    return rc == ERRC_OK ? rc : error_set(e, why.sys_errno != 0 ? ERRC_IO : ERRC_INVALID, "%s", why.text);
 }
 
 enum errc recovery_file_load(struct env *env, const char *path, struct recovery_file *ret, struct error *e)

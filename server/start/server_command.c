@@ -165,6 +165,12 @@ static enum errc options_read(enum server_command command, int argc, char **argv
     return rc;
 }
 
+/* systemd does not try again after EXIT_USAGE, so that is not for a file or a name that may come later. */
+static int refusal_status(const struct error *e)
+{
+    return e->code == ERRC_UNAVAILABLE ? EXIT_FAILED : EXIT_USAGE;
+}
+
 static int command_run(enum server_command command, int argc, char **argv, server_supervise *supervise)
 {
     struct server_options options = { .command = command };
@@ -173,11 +179,11 @@ static int command_run(enum server_command command, int argc, char **argv, serve
     int status = 0;
     if (getenv(SUPERVISION_VARIABLE) == NULL && environment_load(&e) != ERRC_OK) {
         (void)fprintf(stderr, "cairn %s: %s\n", name, e.text);
-        return EXIT_USAGE;
+        return refusal_status(&e);
     }
     if (options_read(command, argc, argv, &options, &e) != ERRC_OK) {
         (void)fprintf(stderr, "cairn %s: %s\nTry 'cairn %s --help'.\n", name, e.text, name);
-        status = EXIT_USAGE;
+        status = refusal_status(&e);
     } else if (options.help) {
         server_options_help(command);
     } else {

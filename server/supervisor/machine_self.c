@@ -21,7 +21,7 @@ struct self_search {
     int best_score;
     char numeric[SERVER_HOST_BYTES]; /* of the best */
     struct enc unresolved;
-    bool has_names;
+    bool has_own_port; /* some candidate has the S3 port of the options */
 };
 
 static bool is_numeric(const struct server_address *address)
@@ -41,7 +41,7 @@ static void candidate_weigh(const struct server_options *options, const struct l
         return;
     }
     const enum host_standing standing = peer_host_standing(machine->s3.host, numeric);
-    search->has_names = search->has_names || !is_numeric(&machine->s3);
+    search->has_own_port = search->has_own_port || machine->s3.port == options->s3_listen.port;
     if (standing == HOST_UNRESOLVED) {
         enc_format(&search->unresolved, "%s%s", search->unresolved.len > 0 ? ", " : "", machine->s3.host);
     }
@@ -91,52 +91,51 @@ static void addresses_choose(struct supervisor *supervisor, const char *numeric)
     public_addresses_default(options, machine_host_is_loopback(listed->host) ? *listed : any);
 }
 
+/* Addresses and names may change by themselves, so only what follows from the command line is INVALID. */
 static enum errc search_conclude(struct supervisor *supervisor, const struct self_search *search, struct error *e)
 {
     const struct server_options *options = supervisor->options;
     if (search->rival != NULL) {
-        return error_set(e, ERRC_INVALID,
+        const bool depends_on_names = options->name[0] == '\0' && !(is_numeric(&search->best->s3) && is_numeric(&search->rival->s3));
+        return error_set(e, depends_on_names ? ERRC_UNAVAILABLE : ERRC_INVALID,
                          "'%s' and '%s' are both this machine: list each machine once, or say with --name which one this is",
                          search->best->name, search->rival->name);
     }
     if (search->best == NULL && options->name[0] != '\0') {
         return error_set(e, ERRC_INVALID, "--name %s is not in the list of machines: add it", options->name);
     }
-    if (search->best == NULL && (!search->has_names || options->inits_cluster)) {
-        return error_set(e, ERRC_INVALID, NOT_LISTED ". " LISTING_REMEDY);
-    }
     if (search->best == NULL) {
-        waiting_say(supervisor, NOT_LISTED ": no name resolves to one of its addresses yet. " LISTING_REMEDY "%s%.*s",
-                    search->unresolved.len > 0 ? ". Unresolved: " : "", (int)search->unresolved.len,
-                    search->unresolved.len > 0 ? (const char *)search->unresolved.data : "");
-        return ERRC_WOULD_BLOCK;
+        return error_set(e, ERRC_UNAVAILABLE, NOT_LISTED ": no entry matches one of its addresses yet. " LISTING_REMEDY "%s%.*s",
+                         search->unresolved.len > 0 ? ". Unresolved: " : "", (int)search->unresolved.len,
+                         search->unresolved.len > 0 ? (const char *)search->unresolved.data : "");
     }
     if (machine_option_is_given(options, "s3-listen") && options->s3_listen.port != search->best->s3.port) {
-        return error_set(e, ERRC_INVALID, NOT_LISTED " with its S3 port %u: add %s:%u, or use port %u", options->s3_listen.port,
-                         search->best->s3.host, options->s3_listen.port, search->best->s3.port);
+        return error_set(e, search->has_own_port ? ERRC_UNAVAILABLE : ERRC_INVALID,
+                         NOT_LISTED " with its S3 port %u: add %s:%u, or use port %u", options->s3_listen.port, search->best->s3.host,
+                         options->s3_listen.port, search->best->s3.port);
     }
-    waiting_end(supervisor);
     supervisor->self = search->best;
     addresses_choose(supervisor, search->numeric);
     return ERRC_OK;
 }
 
-enum errc machine_self_find(struct supervisor *supervisor, struct error *e)
+static enum errc self_search_run(struct supervisor *supervisor, struct error *e)
 {
     const struct machine_list *list = supervisor->options->machines;
-    const struct server_address any = { .host = "0.0.0.0", .port = list->default_port, .includes_ipv6 = true };
-    public_addresses_default(supervisor->options, any);
-    for (;; supervisor_pause(supervisor, SUPERVISOR_WAIT_MS)) {
-        struct self_search search = { .unresolved = ENC_INIT };
-        for (unsigned i = 0; i < list->count; i++) {
-            candidate_weigh(supervisor->options, &list->machines[i], &search);
-        }
-        const enum errc rc = search_conclude(supervisor, &search, e);
-        enc_free(&search.unresolved);
-        if (rc != ERRC_WOULD_BLOCK) {
-            return rc;
-        }
+    struct self_search search = { .unresolved = ENC_INIT };
+    for (unsigned i = 0; i < list->count; i++) {
+        candidate_weigh(supervisor->options, &list->machines[i], &search);
     }
+    const enum errc rc = search_conclude(supervisor, &search, e);
+    enc_free(&search.unresolved);
+    return rc;
+}
+
+enum errc machine_self_find(struct supervisor *supervisor, struct error *e)
+{
+    const struct server_address any = { .host = "0.0.0.0", .port = supervisor->options->machines->default_port, .includes_ipv6 = true };
+    public_addresses_default(supervisor->options, any);
+    return waiting_for(supervisor, self_search_run, e);
 }
 
 struct server_address machine_self_voter_admin(const struct supervisor *supervisor)
@@ -148,7 +147,9 @@ struct server_address machine_self_voter_admin(const struct supervisor *supervis
     return address;
 }
 
-static enum errc ports_probe(const struct supervisor *supervisor, struct error *e)
+typedef enum errc address_check(const struct server_address *address, struct error *e);
+
+static enum errc ports_check(const struct supervisor *supervisor, address_check *check, struct error *e)
 {
     const struct server_options *options = supervisor->options;
     const struct server_address addresses[] = { options->s3_listen,
@@ -162,26 +163,50 @@ static enum errc ports_probe(const struct supervisor *supervisor, struct error *
                                                 machine_self_voter_admin(supervisor) };
     enum errc rc = ERRC_OK;
     for (size_t i = 0; i < sizeof(addresses) / sizeof(addresses[0]) && rc == ERRC_OK; i++) {
-        rc = addresses[i].port != 0 ? server_address_probe(&addresses[i], e) : ERRC_OK;
+        rc = addresses[i].port != 0 ? check(&addresses[i], e) : ERRC_OK;
     }
     return rc;
 }
 
-enum errc machine_self_probe(const struct supervisor *supervisor, struct error *e)
+/* Port 0 is never in use, so this fails only for the address itself. */
+static enum errc host_probe(const struct server_address *address, struct error *e)
+{
+    struct server_address any_port = *address;
+    any_port.port = 0;
+    if (server_address_probe(&any_port, NULL) == ERRC_OK) {
+        return ERRC_OK;
+    }
+    return error_set(e, ERRC_UNAVAILABLE,
+                     "cannot listen on the address %s yet: bring up its interface, or correct the option that names it", address->host);
+}
+
+static enum errc hosts_probe(struct supervisor *supervisor, struct error *e)
+{
+    return ports_check(supervisor, host_probe, e);
+}
+
+/* A file that is incomplete, or a key that does not fit, may be in the middle of being issued. */
+static enum errc certificate_probe(struct supervisor *supervisor, struct error *e)
 {
     const struct server_options *options = supervisor->options;
-    if (options->tls_cert != NULL) {
-        struct http_tls *tls = NULL;
-        if (http_tls_open(options->tls_cert, options->tls_key, options->tls_policy, &tls, e) != ERRC_OK) {
-            return e->code;
-        }
-        http_tls_close(tls);
+    struct http_tls *tls = NULL;
+    if (options->tls_cert != NULL && http_tls_open(options->tls_cert, options->tls_key, options->tls_policy, &tls, e) != ERRC_OK) {
+        return ERRC_UNAVAILABLE;
+    }
+    http_tls_close(tls);
+    return ERRC_OK;
+}
+
+enum errc machine_self_probe(struct supervisor *supervisor, struct error *e)
+{
+    if (waiting_for(supervisor, certificate_probe, e) != ERRC_OK || waiting_for(supervisor, hosts_probe, e) != ERRC_OK) {
+        return e->code;
     }
     const uint64_t deadline_ns = peer_deadline_ns(PROBE_MS);
-    while (ports_probe(supervisor, NULL) != ERRC_OK && peer_deadline_ns(0) < deadline_ns) {
+    while (ports_check(supervisor, server_address_probe, NULL) != ERRC_OK && peer_deadline_ns(0) < deadline_ns) {
         (void)usleep(PROBE_PAUSE_US);
     }
     admin_port_settle(supervisor->options);
-    const enum errc rc = ports_probe(supervisor, e);
-    return rc == ERRC_OK ? server_logs_probe(options, e) : rc;
+    const enum errc rc = ports_check(supervisor, server_address_probe, e);
+    return rc == ERRC_OK ? server_logs_probe(supervisor->options, e) : rc;
 }

@@ -4,9 +4,10 @@
 
 #include "server/supervisor/supervisor.h"
 
-/* Waits while a name may still come to resolve to this machine. INVALID: the command line is wrong. */
+/* Waits until a listed name or address is this machine's. INVALID: the command line is wrong. */
 MUST_CHECK enum errc machine_self_find(struct supervisor *supervisor, struct error *e);
-MUST_CHECK enum errc machine_self_probe(const struct supervisor *supervisor, struct error *e);
+/* Waits for the certificate and for the addresses to listen on. Fails if a port is in use. */
+MUST_CHECK enum errc machine_self_probe(struct supervisor *supervisor, struct error *e);
 struct server_address machine_self_voter_admin(const struct supervisor *supervisor);
 
 #endif

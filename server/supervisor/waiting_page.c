@@ -132,3 +132,19 @@ void waiting_end(struct supervisor *supervisor)
     }
     text_show(supervisor, "");
 }
+
+enum errc waiting_for(struct supervisor *supervisor, waiting_step *step, struct error *e)
+{
+    enum errc rc = step(supervisor, e);
+    if (rc == ERRC_UNAVAILABLE && !supervisor->options->inits_cluster) {
+        service_notify("READY=1"); /* `systemctl start` must return, also from a wait that comes before the usual notification */
+        do {
+            waiting_say(supervisor, "%s", e->text);
+            error_clear(e);
+            supervisor_pause(supervisor, SUPERVISOR_WAIT_MS);
+        } while ((rc = step(supervisor, e)) == ERRC_UNAVAILABLE);
+        waiting_end(supervisor);
+    }
+    e->code = rc;
+    return rc;
+}

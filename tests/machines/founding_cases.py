@@ -212,9 +212,12 @@ def disagreements_are_named_and_nothing_is_formatted():
             odd.network.add_rule(f"tcp dport {port} drop")
             check(f"port {port} does not answer", "open TCP ports 19000 to 19002")
             odd.network.clear_rules()
-        for listed, text in ((["m1", "m3", "M3"], "given twice"), (["m1", "m3", odd.network.address], "both this machine"),
-                             ([first.network.address, second.network.address], "not in the list")):
+        for listed, text in ((["m1", "m3", "M3"], "given twice"), ([odd.network.address, odd.network.client_address], "both this machine")):
             assert text in refusal(odd, cluster.words(odd, listed=listed))
+        assert "not in the list" in refusal(odd, cluster.words(odd, "--name", "m3", listed=[first, second]))
+        cluster.start(odd, listed=["m1", "m3", odd.network.address])  # DNS may be out of date
+        await_log(odd, "machine_waits", "both this machine")
+        odd.stop()
         assert_unformatted(*cluster.machines)
         odd.run(*cluster.words(odd, "--init", listed=[odd]))
         assert "add --cluster" in refusal(odd, [SERVER, *odd.disks], status=1)

@@ -163,6 +163,12 @@ static enum errc recovery_read(const struct key_holders *holders, const char *pa
     return rc;
 }
 
+/* A file that cannot be read, or a service that fails, may work later. */
+static enum errc refusal_code(const struct error *why)
+{
+    return why->code == ERRC_OK || why->code == ERRC_INVALID ? ERRC_INVALID : ERRC_IO;
+}
+
 /* `why`: what is wrong with the key file that was given; its code is OK where nothing is known to be. stops: that alone is the reason. */
 static enum errc refusal(const struct key_files *files, const struct key_holders *holders, const struct error *why, bool stops,
                          struct error *e)
@@ -179,13 +185,13 @@ static enum errc refusal(const struct key_files *files, const struct key_holders
     }
     if (seal != NULL) {
         hex_encode(seal->key_id, MASTER_KEY_ID_BYTES, id);
-        return error_set(e, ERRC_INVALID, "%s; use key %s, last seen in '%s', or a --recovery-file", fault, id, seal->place);
+        return error_set(e, refusal_code(why), "%s; use key %s, last seen in '%s', or a --recovery-file", fault, id, seal->place);
     }
     if (key_holders_seal(holders, MASTER_KEY_SERVICE, &count) != NULL) {
-        return error_set(e, ERRC_INVALID, "%s; use the service that wrapped the master key, or a --recovery-file", fault);
+        return error_set(e, refusal_code(why), "%s; use the service that wrapped the master key, or a --recovery-file", fault);
     }
     if (stops) {
-        return error_set(e, ERRC_INVALID, "%s", fault);
+        return error_set(e, refusal_code(why), "%s", fault);
     }
     seal = key_holders_seal(holders, MASTER_KEY_SHARES, &count);
     if (seal != NULL) {
@@ -215,7 +221,7 @@ enum errc key_files_open(const struct key_files *files, struct key_holders *hold
     struct error why_old = ERROR_INIT;
     if (files->master_key != NULL && key_give(holders, files->master_key, &why) != ERRC_OK) {
         return files->recovery != NULL
-                   ? error_set(e, ERRC_INVALID, "%s; with --recovery-file, omit --master-key-file or specify a new key", why.text)
+                   ? error_set(e, refusal_code(&why), "%s; with --recovery-file, omit --master-key-file or specify a new key", why.text)
                    : refusal(files, holders, &why, true, e);
     }
     bool has_key = holders->given_count > 0;
@@ -232,5 +238,5 @@ enum errc key_files_open(const struct key_files *files, struct key_holders *hold
     }
     own_open(holders, ret);
     bool lacks_key = files->master_key != NULL && !has_key;
-    return lacks_key && key_file_fresh(holders->env, files->master_key, ret_key, e) != ERRC_OK ? ERRC_INVALID : ERRC_OK;
+    return lacks_key && key_file_fresh(holders->env, files->master_key, ret_key, e) != ERRC_OK ? refusal_code(e) : ERRC_OK;
 }

@@ -17,8 +17,8 @@ struct key_files {
 
 /*
  * The newest credentials of the holders, which are given the keys that were found. *ret_key: what files->master_key stands for.
- * Errors  UNAVAILABLE too few shares are here, and no key file was asked for; others: a key file is missing or wrong, its service is away,
- *         nothing is readable
+ * Errors  UNAVAILABLE too few shares are here, and no key file was asked for; IO a file cannot be read, or its service fails;
+ *         others: a key file is wrong or not given, nothing is readable
  */
 MUST_CHECK enum errc key_files_open(const struct key_files *files, struct key_holders *holders, struct credentials *ret,
                                     struct master_key *ret_key, struct error *e);

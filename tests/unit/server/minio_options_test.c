@@ -246,12 +246,13 @@ static void no_machine_and_no_disk_is_left_out(void **state)
     static const char *const wrong[][3] = { { "http://a{1...64}/disk", "http://b/disk", "more than 64 machines" },
                                             { "http://a/b{1...64}", "http://a/disk", "more than 64 directories" },
                                             { "http://a/disk", "/disk", "all must be" },
-                                            { "http://a/disk", "--cluster=a,b", "either" },
-                                            { "https://a/disk", "https://b/disk", "certificate" } };
+                                            { "http://a/disk", "--cluster=a,b", "either" } };
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
         assert_int_equal(start("--", wrong[i][0], wrong[i][1], NULL), ERRC_INVALID);
         refused(wrong[i][2]);
     }
+    assert_int_equal(start("--", "https://a/disk", "https://b/disk", NULL), ERRC_UNAVAILABLE);
+    refused("certificate");
 }
 
 static void a_file_of_variables_counts_more(void **state)
@@ -289,7 +290,7 @@ static void secrets_may_lie_in_files(void **state)
     assert_string_equal(keys.access_key, "admin");
     environment_keys_free(&keys);
     assert_int_equal(setenv("MINIO_ROOT_USER_FILE", "/no/such/file", 1), 0);
-    assert_int_equal(environment_keys_read(&keys, &error), ERRC_INVALID);
+    assert_int_equal(environment_keys_read(&keys, &error), ERRC_UNAVAILABLE);
     assert_non_null(strstr(error.text, "MINIO_ROOT_USER_FILE"));
 }
 

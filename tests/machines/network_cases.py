@@ -1,0 +1,120 @@
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+"""Machines of `cairn server --cluster` on networks that are ordinary but awkward, and with things that come late at a start.
+
+    tests/machines/network_cases.py [--list | CASE...]
+"""
+import subprocess
+import sys
+
+from tests.harness.counter import Counter, choose
+from tests.harness.waiting import until
+from tests.machines.client import Client
+from tests.machines.cluster import ADMIN_PORT
+from tests.machines.founding_cases import refusal
+from tests.machines.supervised import SERVER, assert_unformatted, await_log, log_of, stopped_machines
+
+SECOND_NETWORK, PUBLIC_NETWORK, IPV6_NETWORK = "10.72.2", "10.72.9", "fd72::"
+NEW_SECRET = "the-new-secret-0123456789"
+
+
+def run_on(machine, *words, text=None):
+    subprocess.run([*machine.network.prefix, *words], input=text, text=True, check=True)
+
+
+def number_of(machine):
+    return machine.network.address.rpartition(".")[2]
+
+
+def give_hosts_file(machine, lines):
+    """Only this machine's processes see it."""
+    path = machine.folder / "hosts"
+    path.write_text("".join(f"{line}\n" for line in ("127.0.0.1 localhost", *lines)))
+    machine.network.prefix = [*machine.network.prefix, "unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', path]
+
+
+def await_wait(machine, *texts):
+    """The machine keeps running, and logs that it waits for this."""
+    def is_logged():
+        assert not machine.crashes(), f"{machine.crashes()}: {log_of(machine)[-500:]}"
+        return any(all(text in line for text in ("machine_waits", *texts)) for line in log_of(machine).splitlines())
+    until(lambda: f"{machine} waits for {texts}: {log_of(machine)[-1500:]}", is_logged)
+
+
+def assert_forms_and_serves(cluster):
+    cluster.start_all()
+    cluster.await_complete()
+    cluster.store_samples()
+    cluster.check_samples()
+
+
+# ---- what comes late ----
+
+def a_late_address_is_waited_for():
+    with stopped_machines("1,1,1") as cluster:
+        addresses, late = [machine.network.address for machine in cluster.machines], cluster.machines[2]
+        for machine in cluster.machines:
+            cluster.start(machine, listed=addresses)
+        cluster.await_healthy()
+        late.stop()
+        run_on(late, "ip", "addr", "del", f"{late.network.address}/24", "dev", "eth0")
+        late.start()
+        await_wait(late, "not in the list", "--name")
+        assert b"not in the list" in Client(late, ADMIN_PORT).request("GET", "/readyz").body
+        run_on(late, "ip", "addr", "add", f"{late.network.address}/24", "dev", "eth0")
+        cluster.await_healthy()
+
+
+def a_late_address_to_listen_on_is_waited_for():
+    with stopped_machines("1,1") as cluster:
+        first, late = cluster.machines
+        address = f"{SECOND_NETWORK}.2"
+        cluster.start(first)
+        cluster.start(late, "--s3-listen", f"{address}:9000", "--admin-listen", f":{ADMIN_PORT}")
+        await_wait(late, f"the address {address}")
+        assert_unformatted(first, late)
+        run_on(late, "ip", "addr", "add", f"{address}/24", "dev", "eth0")
+        cluster.await_complete()
+
+
+def a_late_certificate_is_waited_for():
+    with stopped_machines("1,1") as cluster:
+        first, second = cluster.machines
+        folder = first.folder / "certs"
+        certificate, key = folder / "public.crt", folder / "private.key"
+        cluster.start(first, "--tls-cert", certificate, "--tls-key", key)
+        second.arguments[SERVER] = [SERVER, "--certs-dir", folder, *(f"https://{other}{other.disks[0]}" for other in cluster.machines)]
+        second.start()
+        for machine in cluster.machines:
+            await_wait(machine, "cannot read the certificate")
+        assert "cannot read the certificate" in refusal(first, cluster.words(first, "--init", "--tls-cert", certificate, "--tls-key", key,
+                                                                             listed=[first]), status=1)
+        folder.mkdir()
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=late", "-keyout", folder / "new.key",
+                        "-out", certificate], check=True, capture_output=True)
+        await_wait(first, "cannot read the key")
+        (folder / "new.key").rename(key)
+        for machine in cluster.machines:
+            await_log(machine, "serves S3 on https://")
+
+
+def systemd_may_retry_what_cannot_be_waited_for():
+    """These are needed to read the options, before anything could show a wait."""
+    with stopped_machines("1,1") as cluster:
+        machine = cluster.machines[0]
+        usual = machine.environment
+        assert "does not resolve" in refusal(machine, cluster.words(machine, "--address", "late:9000"), status=1)
+        assert "need a certificate" in refusal(machine, [SERVER, f"https://m1{machine.disks[0]}", "https://m2/disk"], status=1)
+        for variable in ("MINIO_CONFIG_ENV_FILE", "CAIRN_DEFAULT_USERS_FILE"):
+            machine.environment = {**usual, variable: str(machine.folder / "late")}
+            assert variable in refusal(machine, cluster.words(machine), status=1)
+
+
+CASES = [a_late_address_is_waited_for, a_late_address_to_listen_on_is_waited_for, a_late_certificate_is_waited_for,
+         systemd_may_retry_what_cannot_be_waited_for]
+
+if __name__ == "__main__":
+    counter = Counter("machine_networks")
+    cases = {case.__name__: case for case in CASES}
+    for name in choose(list(cases), sys.argv[1:]):
+        counter.case(name, cases[name])
+    counter.finish()
