@@ -52,7 +52,7 @@ enum errc machine_keys_file_read(struct supervisor *supervisor, struct error *e)
         }
     }
     supervisor->keys.has_file_key = true;
-    return key_file_fresh(env_real(), path, &supervisor->keys.file_key, e);
+    return key_file_fresh(env_real(), path, &supervisor->keys.file_key, e) == ERRC_OK ? ERRC_OK : ERRC_UNAVAILABLE;
 }
 
 void machine_keys_derive(const struct supervisor *supervisor, struct peer_key *key)
@@ -233,6 +233,11 @@ enum errc machine_keys_unlock(struct supervisor *supervisor, struct error *e)
     for (;; supervisor_pause(supervisor, SUPERVISOR_WAIT_MS)) {
         dir_access_settle(supervisor);
         const enum errc rc = machine_keys_open(supervisor, e);
+        if (rc == ERRC_IO) { /* a key file or its service may be late */
+            waiting_say(supervisor, "%s", e->text);
+            error_clear(e);
+            continue;
+        }
         if (rc != ERRC_UNAVAILABLE) {
             return rc;
         }

@@ -13,6 +13,7 @@
 #include "server/supervisor/machine_self.h"
 #include "server/supervisor/machine_voter.h"
 #include "server/supervisor/peers/peer_service.h"
+#include "server/supervisor/waiting_page.h"
 #include "tools/cli/admin_run.h"
 
 #include <errno.h>
@@ -79,13 +80,13 @@ static enum errc record_check(const struct supervisor *supervisor, struct error 
 /* Everything that can be refused without another machine. */
 static enum errc machine_prepare(struct supervisor *supervisor, struct error *e)
 {
-    if (signals_start(supervisor, e) != ERRC_OK || machine_keys_prepare(supervisor, e) != ERRC_OK) {
+    if (signals_start(supervisor, e) != ERRC_OK || waiting_for(supervisor, machine_keys_prepare, e) != ERRC_OK) {
         return e->code;
     }
     service_notify("READY=1"); /* `systemctl start` must return, so that the operator can go on to the next machine */
     if (machine_self_find(supervisor, e) != ERRC_OK || machine_self_probe(supervisor, e) != ERRC_OK ||
         machine_dirs_open(supervisor, e) != ERRC_OK || machine_voter_open(supervisor, e) != ERRC_OK ||
-        record_check(supervisor, e) != ERRC_OK || machine_keys_file_read(supervisor, e) != ERRC_OK ||
+        record_check(supervisor, e) != ERRC_OK || waiting_for(supervisor, machine_keys_file_read, e) != ERRC_OK ||
         peer_tls_create(&supervisor->tls, e) != ERRC_OK) {
         return e->code;
     }

@@ -160,8 +160,10 @@ def a_wiped_first_machine_founds_nothing():
         first, cluster_id = cluster.machines[0], cluster.status()["cluster_id"]
         cluster.kill_all()
         wipe(first)
-        assert "--init" in refusal(first, cluster.words(first, listed=[first]))
-        first.start()
+        cluster.start(first, listed=[first])
+        await_log(first, "no other machine is listed", "--init")
+        first.stop()
+        cluster.start(first)
         await_log(first, "waiting for m2, m3")
         cluster.machines[1].start()
         await_log(first, "m2 (it has the disks of a cluster that has no leader yet)")

@@ -11,7 +11,8 @@ from tests.harness.waiting import until
 from tests.machines.client import Client
 from tests.machines.cluster import ADMIN_PORT
 from tests.machines.founding_cases import refusal
-from tests.machines.supervised import SERVER, assert_unformatted, await_log, log_of, stopped_machines
+from tests.machines.rig import SECRET_KEY
+from tests.machines.supervised import SERVER, assert_unformatted, await_log, insert, log_of, pull, stopped_machines
 
 SECOND_NETWORK, PUBLIC_NETWORK, IPV6_NETWORK = "10.72.2", "10.72.9", "fd72::"
 NEW_SECRET = "the-new-secret-0123456789"
@@ -109,8 +110,41 @@ def systemd_may_retry_what_cannot_be_waited_for():
             assert variable in refusal(machine, cluster.words(machine), status=1)
 
 
+def late_key_files_are_waited_for():
+    with stopped_machines("1,1") as cluster:
+        first, late = cluster.machines
+        key, late_key, old_key, secret = (late.folder / name for name in ("master.key", "late.key", "old.key", "secret"))
+        first.run("master-key", "create", key)
+        cluster.start(first, "--master-key-file", key)
+        late.environment = {**late.environment, "CAIRN_ROOT_SECRET_KEY": "", "CAIRN_ROOT_SECRET_KEY_FILE": str(secret)}
+        cluster.start(late, "--master-key-file", late_key)
+        await_wait(late, "CAIRN_ROOT_SECRET_KEY_FILE", "does not exist")
+        secret.write_text(SECRET_KEY)
+        await_wait(late, str(late_key))
+        late_key.write_bytes(key.read_bytes())
+        cluster.await_complete()
+        late.stop()
+        cluster.start(late, "--old-master-key-file", old_key)
+        await_wait(late, str(old_key))
+        key.rename(old_key)
+        cluster.await_connected()
+
+
+def a_machine_alone_waits_for_its_disks():
+    with stopped_machines("1,1") as cluster:
+        machine = cluster.machines[0]
+        del cluster.machines[1:]
+        machine.run(*cluster.words(machine, "--init"))
+        shelf = pull(machine.disks[0])
+        cluster.start(machine)
+        await_wait(machine, "which is not mounted")
+        assert_unformatted(machine)
+        insert(machine.disks[0], shelf)
+        cluster.await_complete()
+
+
 CASES = [a_late_address_is_waited_for, a_late_address_to_listen_on_is_waited_for, a_late_certificate_is_waited_for,
-         systemd_may_retry_what_cannot_be_waited_for]
+         systemd_may_retry_what_cannot_be_waited_for, late_key_files_are_waited_for, a_machine_alone_waits_for_its_disks]
 
 if __name__ == "__main__":
     counter = Counter("machine_networks")

@@ -297,19 +297,6 @@ static enum errc founding_plan(struct entry *entry, struct error *e)
 
 /* ---- either ---- */
 
-static enum errc lone_check(const struct entry *entry, struct error *e)
-{
-    if (entry->own->stage == STAGE_LOCKED) {
-        return error_set(e, ERRC_INVALID, "the directories belong to another cluster: add its machines to the list, or empty them");
-    }
-    if (!entry->facts->options->inits_cluster) {
-        return error_set(e, ERRC_INVALID,
-                         "the directories hold no cluster, and no other machine is listed. Mount the disks, or add the cluster's other "
-                         "machines to the list. To create a cluster of this machine alone, run this command once with --init");
-    }
-    return ERRC_OK;
-}
-
 enum errc entry_plan_make(const struct machine_facts *facts, const struct machine_record *record, const struct peer_hello *own,
                           struct entry_plan *ret, struct error *e)
 {
@@ -320,8 +307,14 @@ enum errc entry_plan_make(const struct machine_facts *facts, const struct machin
         return ERRC_OK;
     }
     ret->only_as_replacement = standing == DIRS_LOOK_UNMOUNTED;
-    if (facts->options->machines->count == 1 && standing == DIRS_ARE_READY && lone_check(&entry, e) != ERRC_OK) {
-        return ERRC_INVALID;
+    const bool is_alone = facts->options->machines->count == 1 && standing == DIRS_ARE_READY;
+    if (is_alone && own->stage == STAGE_LOCKED) {
+        return error_set(e, ERRC_INVALID, "the directories belong to another cluster: add its machines to the list, or empty them");
+    }
+    if (is_alone && !facts->options->inits_cluster) {
+        entry_wait(&entry, "the directories hold no cluster, and no other machine is listed. Mount the disks, or add the cluster's other "
+                           "machines to the list. To create a cluster of this machine alone, stop it, and run this command once with --init");
+        return ERRC_OK;
     }
     if (!entry_would_found(own, facts->others)) {
         join_plan(&entry);
