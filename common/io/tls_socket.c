@@ -76,7 +76,11 @@ static void address_text(const struct sockaddr *address, char text[TLS_ADDRESS_B
     if (address->sa_family == AF_INET6) {
         const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)(const void *)address;
         (void)uv_ip6_name(in6, host, sizeof(host));
-        (void)snprintf(text, TLS_ADDRESS_BYTES, "[%s]:%u", host, ntohs(in6->sin6_port));
+        if (IN6_IS_ADDR_V4MAPPED(&in6->sin6_addr)) { /* an IPv4 peer of a port that listens on both families */
+            (void)snprintf(text, TLS_ADDRESS_BYTES, "%s:%u", strrchr(host, ':') + 1, ntohs(in6->sin6_port));
+        } else {
+            (void)snprintf(text, TLS_ADDRESS_BYTES, "[%s]:%u", host, ntohs(in6->sin6_port));
+        }
     } else {
         const struct sockaddr_in *in = (const struct sockaddr_in *)(const void *)address;
         (void)uv_ip4_name(in, host, sizeof(host));

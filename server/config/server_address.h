@@ -12,7 +12,7 @@
 struct server_address {
     char host[SERVER_HOST_BYTES]; /* numeric IPv4 or IPv6 address, without brackets; of server_address_parse_named() also a name */
     uint16_t port;
-    bool includes_ipv6; /* no host was given: `host` is 0.0.0.0, and an HTTP port also listens on IPv6 */
+    bool includes_ipv6; /* no host was given: `host` is 0.0.0.0, and the port also listens on IPv6 */
 };
 
 /* "127.0.0.1:9000", "[::1]:9000", ":9000" (all interfaces). */
@@ -27,7 +27,7 @@ void server_address_text(const struct server_address *address, char ret_text[SER
 /* Does it stand for all addresses of a machine? Good to listen on, not to be reached at. */
 bool server_address_is_any(const struct server_address *address);
 
-/* What an HTTP port binds: "::" for an address that includes IPv6, if this system has it, and otherwise its host. */
+/* What a port binds: "::" for an address that includes IPv6, if this system has it, and otherwise its host. */
 const char *server_address_listen_host(const struct server_address *address);
 
 /* Can the address be listened on? Nothing stays open. */

@@ -110,7 +110,9 @@ static void port_open_there(void *data)
     struct server *server = open->server;
     struct cluster *cluster = server->cluster;
     char address[SERVER_ADDRESS_TEXT_BYTES];
-    server_address_text(&server->options.listen, address);
+    struct server_address bound = { .port = server->options.listen.port };
+    (void)snprintf(bound.host, sizeof(bound.host), "%s", server_address_listen_host(&server->options.listen));
+    server_address_text(&bound, address);
     const struct rpc_server_config config = { .env = server->env,
                                               .loop = cluster->in_loop,
                                               .more_loops = cluster->port_loops,

@@ -6,7 +6,9 @@
 import subprocess
 import sys
 
+from tests.harness import preload
 from tests.harness.counter import Counter, choose
+from tests.harness.paths import ROOT
 from tests.harness.waiting import until
 from tests.machines.client import Client
 from tests.machines.cluster import ADMIN_PORT
@@ -143,8 +145,31 @@ def a_machine_alone_waits_for_its_disks():
         cluster.await_complete()
 
 
+# ---- address families ----
+
+def ipv6_alone_works_with_debians_hosts_file():
+    with stopped_machines("1,1,1") as cluster:
+        for machine in cluster.machines:
+            run_on(machine, "ip", "addr", "del", f"{machine.network.address}/24", "dev", "eth0")
+            run_on(machine, "ip", "addr", "add", f"{IPV6_NETWORK}{number_of(machine)}/64", "dev", "eth0", "nodad")
+            give_hosts_file(machine, [f"127.0.1.1 {machine}",
+                                      *(f"{IPV6_NETWORK}{number_of(other)} {other}" for other in cluster.others(machine))])
+        assert_forms_and_serves(cluster)
+
+
+def machines_without_ipv6_work():
+    """The first has no IPv6 in its kernel, the second has switched it off, and the third keeps the families apart by default."""
+    with stopped_machines("1,1,1") as cluster:
+        first, second, third = cluster.machines
+        first.environment = {**first.environment, **preload.preloaded(first.folder, ROOT / "tests/machines/no_ipv6.c")}
+        run_on(second, "tee", "/proc/sys/net/ipv6/conf/all/disable_ipv6", text="1")
+        run_on(third, "tee", "/proc/sys/net/ipv6/bindv6only", text="1")
+        assert_forms_and_serves(cluster)
+
+
 CASES = [a_late_address_is_waited_for, a_late_address_to_listen_on_is_waited_for, a_late_certificate_is_waited_for,
-         systemd_may_retry_what_cannot_be_waited_for, late_key_files_are_waited_for, a_machine_alone_waits_for_its_disks]
+         systemd_may_retry_what_cannot_be_waited_for, late_key_files_are_waited_for, a_machine_alone_waits_for_its_disks,
+         ipv6_alone_works_with_debians_hosts_file, machines_without_ipv6_work]
 
 if __name__ == "__main__":
     counter = Counter("machine_networks")

@@ -61,13 +61,14 @@ enum errc peer_socket_connect(const struct server_address *address, uint64_t dea
 
 enum errc peer_socket_listen(const struct server_address *address, int *ret_fd, struct error *e)
 {
-    struct addrinfo *found = addresses_find(address->host, address->port);
+    struct addrinfo *found = addresses_find(server_address_listen_host(address), address->port);
     if (found == NULL) {
         return error_set(e, ERRC_IO, "cannot listen on %s", address->host);
     }
-    const int on = 1;
+    const int on = 1, off = 0;
     const int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     const bool listens = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
+                         (found->ai_family != AF_INET6 || setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off)) == 0) &&
                          bind(fd, found->ai_addr, found->ai_addrlen) == 0 && listen(fd, SOMAXCONN) == 0;
     const enum errc rc = listens ? ERRC_OK : error_set_sys(e, errno, "cannot listen on %s port %u", address->host, address->port);
     freeaddrinfo(found);
