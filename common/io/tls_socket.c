@@ -3,10 +3,12 @@
  */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/io/address_race.h"
 #include "common/io/local_socket.h"
 #include "common/io/tls_stream.h"
 #include "common/io/tls_stream_parts.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -15,6 +17,7 @@
 #include <unistd.h>
 
 #define BACKLOG 511
+#define NS_PER_MS  UINT64_C(1000000)
 #define HOST_BYTES 256 /* a DNS name and a terminator */
 
 /* A loop that takes connections. */
@@ -266,33 +269,108 @@ unsigned tls_listener_port(const struct tls_listener *self)
 
 /* ---- connecting ---- */
 
-static void on_connect(uv_connect_t *request, int status)
+/* Drives a race from the loop. It is apart from its stream, because libuv needs the handle for a while after it is closed. */
+struct dial {
+    struct tls_stream *stream;
+    struct address_race *race;
+    uv_poll_t watch; /* of the race's descriptor */
+    bool is_watching;
+    struct timer turn;
+};
+
+static void on_watch_closed(uv_handle_t *handle)
 {
-    struct tls_stream *self = request->data;
-    if (self->state != STREAM_CONNECTING) {
-        return; /* closing */
+    mem_free(handle->data);
+}
+
+static void dial_end(struct dial *dial)
+{
+    dial->stream->dial = NULL;
+    timer_stop(loop_executor(dial->stream->loop), &dial->turn);
+    if (dial->is_watching) {
+        uv_close((uv_handle_t *)&dial->watch, on_watch_closed);
     }
-    if (status != 0) {
-        stream_fail(self, ERRC_UNAVAILABLE, status, "cannot connect");
+    address_race_destroy(dial->race);
+    if (!dial->is_watching) {
+        mem_free(dial);
+    }
+}
+
+void stream_connect_cancel(struct tls_stream *self)
+{
+    if (self->lookup != NULL) {
+        name_lookup_cancel(self->lookup);
+    }
+    if (self->dial != NULL) {
+        dial_end(self->dial);
+    }
+}
+
+static void winner_take(struct tls_stream *self, const struct race_winner *winner)
+{
+    address_text((const struct sockaddr *)&winner->address, self->address);
+    self->is_local = winner->is_local;
+    if (!handle_open(&self->tcp, winner->fd)) {
+        stream_fail(self, ERRC_UNAVAILABLE, 0, "cannot use the connection");
         return;
     }
     stream_connected(self);
     tls_stream_resume(self); /* begins the handshake */
 }
 
-static void connect_to(struct tls_stream *self, const struct sockaddr *address)
+static void dial_step(struct dial *dial);
+
+static void on_dial_event(uv_poll_t *watch, int status, int events)
 {
-    address_text(address, self->address);
-    self->is_local = self->route == TLS_ROUTE_NEAREST && handle_open(&self->tcp, local_socket_connect(address));
-    self->connect_request.data = self;
-    if (self->is_local) {
-        on_connect(&self->connect_request, 0);
+    (void)status, (void)events; /* the race asks its sockets */
+    dial_step(watch->data);
+}
+
+static void on_dial_turn(struct task *task)
+{
+    dial_step(container_of(container_of(task, struct timer, task), struct dial, turn));
+}
+
+/* Returns 0 or an error of libuv. */
+static int dial_wait(struct dial *dial)
+{
+    struct loop *loop = dial->stream->loop;
+    const uint64_t due_ns = address_race_due_ns(dial->race), now_ns = env_now_ns(env_real());
+    if (due_ns != UINT64_MAX) {
+        timer_start(loop_executor(loop), &dial->turn, due_ns > now_ns ? (due_ns - now_ns) / NS_PER_MS + 1 : 0);
+    }
+    if (dial->is_watching) {
+        return 0;
+    }
+    const int failed = uv_poll_init(loop_uv(loop), &dial->watch, address_race_fd(dial->race));
+    dial->is_watching = failed == 0;
+    dial->watch.data = dial;
+    return failed != 0 ? failed : uv_poll_start(&dial->watch, UV_READABLE, on_dial_event);
+}
+
+static void dial_step(struct dial *dial)
+{
+    struct tls_stream *stream = dial->stream;
+    struct race_winner winner;
+    const int problem = address_race_step(dial->race, &winner);
+    if (problem == 0) {
+        dial_end(dial);
+        winner_take(stream, &winner);
         return;
     }
-    int failed = uv_tcp_connect(&self->connect_request, &self->tcp, address, on_connect);
+    const int failed = problem == EINPROGRESS ? dial_wait(dial) : uv_translate_sys_error(problem);
     if (failed != 0) {
-        stream_fail(self, ERRC_UNAVAILABLE, failed, "cannot connect");
+        stream_fail(stream, ERRC_UNAVAILABLE, failed, "cannot connect");
     }
+}
+
+static void connect_to(struct tls_stream *self, const struct addrinfo *found)
+{
+    self->dial = mem_alloc(sizeof(*self->dial));
+    *self->dial = (struct dial){ .stream = self,
+                                 .race = address_race_create(found, self->route == TLS_ROUTE_NEAREST),
+                                 .turn.task.run = on_dial_turn };
+    dial_step(self->dial);
 }
 
 static void on_lookup(void *data, int status, const struct addrinfo *found)
@@ -303,11 +381,7 @@ static void on_lookup(void *data, int status, const struct addrinfo *found)
         stream_fail(self, ERRC_UNAVAILABLE, status == EAI_NONAME || status == EAI_NODATA ? UV_EAI_NONAME : UV_EAI_AGAIN,
                     "cannot look the address up");
     } else {
-        const struct addrinfo *wanted = found; /* the first of IPv4, otherwise the first */
-        while (wanted != NULL && wanted->ai_family != AF_INET) {
-            wanted = wanted->ai_next;
-        }
-        connect_to(self, wanted != NULL ? wanted->ai_addr : found->ai_addr);
+        connect_to(self, found);
     }
 }
 
@@ -324,7 +398,8 @@ static void connect_begin(struct tls_stream *self, const char *address)
     int number = (int)strtoul(port, NULL, 10);
     if (uv_ip4_addr(host, number, (struct sockaddr_in *)&numeric) == 0 ||
         uv_ip6_addr(host, number, (struct sockaddr_in6 *)&numeric) == 0) {
-        connect_to(self, (struct sockaddr *)&numeric);
+        const socklen_t len = numeric.ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+        connect_to(self, &(struct addrinfo){ .ai_family = numeric.ss_family, .ai_addr = (struct sockaddr *)&numeric, .ai_addrlen = len });
         return;
     }
     self->lookup = name_lookup_start(loop_executor(self->loop), host, port, on_lookup, self);

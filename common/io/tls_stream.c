@@ -243,9 +243,7 @@ void stream_fail(struct tls_stream *self, enum errc code, int uv_code, const cha
     }
     self->state = STREAM_CLOSING;
     timer_stop(loop_executor(self->loop), &self->linger);
-    if (self->lookup != NULL) {
-        name_lookup_cancel(self->lookup);
-    }
+    stream_connect_cancel(self);
     uv_close((uv_handle_t *)&self->tcp, on_closed);
 }
 

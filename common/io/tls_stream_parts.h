@@ -56,11 +56,13 @@ struct tls_stream {
     /* connecting */
     enum tls_route route;
     struct name_lookup *lookup; /* NULL: none is running */
-    uv_connect_t connect_request;
+    struct dial *dial;          /* likewise */
     bool tcp_closed;
 };
 
 struct tls_stream *stream_create(struct loop *loop, struct tls_context *context, bool server);
+/* Ends the lookup and the attempts to connect, if any are running. */
+void stream_connect_cancel(struct tls_stream *self);
 /* The socket is connected: options, then the handshake. */
 void stream_connected(struct tls_stream *self);
 /* Lets a server's streams agree on plain bytes. */

@@ -7,12 +7,14 @@ import subprocess
 import sys
 
 from tests.harness import preload
-from tests.harness.counter import Counter, choose
+from tests.harness.counter import Counter, choose, equal
 from tests.harness.paths import ROOT
 from tests.harness.waiting import until
-from tests.machines.client import Client
+from tests.machines.client import SHAPES, Client
 from tests.machines.cluster import ADMIN_PORT
 from tests.machines.founding_cases import refusal
+from tests.machines.load import new_key
+from tests.machines.network import CLUSTER_NETWORK
 from tests.machines.rig import SECRET_KEY
 from tests.machines.supervised import SERVER, assert_unformatted, await_log, insert, log_of, pull, stopped_machines
 
@@ -167,9 +169,46 @@ def machines_without_ipv6_work():
         assert_forms_and_serves(cluster)
 
 
+# ---- names with several addresses ----
+
+def add_second_network(cluster):
+    lines = [f"{network}.{number_of(machine)} {machine}" for machine in cluster.machines for network in (CLUSTER_NETWORK, SECOND_NETWORK)]
+    for machine in cluster.machines:
+        run_on(machine, "ip", "addr", "add", f"{SECOND_NETWORK}.{number_of(machine)}/24", "dev", "eth0")
+        give_hosts_file(machine, lines)
+
+
+def silence_only(cluster, network):
+    for machine in cluster.machines:
+        machine.network.clear_rules()
+        machine.network.add_rule(f"ip daddr {network}.0/24 drop")
+
+
+def a_cluster_forms_although_the_first_addresses_are_silent():
+    with stopped_machines("1,1,1") as cluster:
+        add_second_network(cluster)
+        silence_only(cluster, CLUSTER_NETWORK)
+        assert_forms_and_serves(cluster)
+
+
+def either_of_two_networks_may_be_lost():
+    with stopped_machines("1,1,1") as cluster:
+        add_second_network(cluster)
+        assert_forms_and_serves(cluster)
+        for network in (CLUSTER_NETWORK, SECOND_NETWORK):
+            silence_only(cluster, network)
+            for client in map(Client, cluster.machines):
+                until(f"{client.machine} writes without {network}.0",
+                      lambda client=client: all(client.write(new_key(shape), shape).ok for shape in SHAPES))
+            cluster.await_complete()
+            cluster.check_samples()
+        equal(cluster.hidden_crashes(), [], "roles that were restarted")
+
+
 CASES = [a_late_address_is_waited_for, a_late_address_to_listen_on_is_waited_for, a_late_certificate_is_waited_for,
          systemd_may_retry_what_cannot_be_waited_for, late_key_files_are_waited_for, a_machine_alone_waits_for_its_disks,
-         ipv6_alone_works_with_debians_hosts_file, machines_without_ipv6_work]
+         ipv6_alone_works_with_debians_hosts_file, machines_without_ipv6_work, a_cluster_forms_although_the_first_addresses_are_silent,
+         either_of_two_networks_may_be_lost]
 
 if __name__ == "__main__":
     counter = Counter("machine_networks")

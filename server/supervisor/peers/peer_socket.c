@@ -1,5 +1,6 @@
 #include "server/supervisor/peers/peer_socket.h"
 
+#include "common/io/address_race.h"
 #include "common/io/timed_socket.h"
 #include "server/config/machine_list.h"
 
@@ -25,33 +26,13 @@ static struct addrinfo *addresses_find(const char *host, uint16_t port)
                                                                                                                                  : NULL;
 }
 
-/* Returns 0 or an errno value. */
-static int connection_try(const struct addrinfo *target, uint64_t deadline_ns, int *ret_fd)
-{
-    const int fd = socket(target->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0) {
-        return errno;
-    }
-    const int problem = timed_socket_connect(fd, target->ai_addr, target->ai_addrlen, deadline_ns);
-    if (problem != 0) {
-        (void)close(fd);
-        return problem;
-    }
-    *ret_fd = fd;
-    return 0;
-}
-
 enum errc peer_socket_connect(const struct server_address *address, uint64_t deadline_ns, int *ret_fd, struct error *e)
 {
     struct addrinfo *found = addresses_find(address->host, address->port);
     if (found == NULL) {
         return error_set(e, ERRC_UNAVAILABLE, "its name does not resolve");
     }
-    int problem = ETIMEDOUT;
-    for (const struct addrinfo *target = found; target != NULL && problem != 0; target = target->ai_next) {
-        const uint64_t halfway_ns = peer_deadline_ns(0) / 2 + deadline_ns / 2;
-        problem = connection_try(target, target->ai_next != NULL ? halfway_ns : deadline_ns, ret_fd);
-    }
+    const int problem = address_race_run(found, deadline_ns, ret_fd);
     freeaddrinfo(found);
     if (problem == 0) {
         return ERRC_OK;
