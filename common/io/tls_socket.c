@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/io/address_race.h"
 #include "common/io/local_socket.h"
+#include "common/io/own_ports.h"
 #include "common/io/tls_stream.h"
 #include "common/io/tls_stream_parts.h"
 
@@ -413,6 +414,6 @@ struct tls_stream *tls_stream_connect(struct loop *loop, struct tls_context *con
     self->events = events;
     self->data = data;
     (void)snprintf(self->address, sizeof(self->address), "%s", address);
-    connect_begin(self, address);
+    connect_begin(self, own_ports_translate(address));
     return self;
 }

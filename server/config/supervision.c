@@ -1,6 +1,10 @@
 #include "server/config/supervision.h"
 
+#include "common/io/own_ports.h"
+#include "server/config/machine_list.h"
+
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -74,8 +78,23 @@ static void dirs_apply(const struct supervision *supervision, struct server_opti
     }
 }
 
+static void own_port_add(const struct supervision *supervision, enum machine_port port)
+{
+    const struct server_address advertised = machine_address(supervision->machine_listed, port);
+    struct server_address local = machine_address(supervision->machine_listen, port);
+    if (server_address_is_any(&local)) {
+        (void)snprintf(local.host, sizeof(local.host), "127.0.0.1"); /* "::" includes it */
+    }
+    char advertised_text[SERVER_ADDRESS_TEXT_BYTES], local_text[SERVER_ADDRESS_TEXT_BYTES];
+    server_address_text(&advertised, advertised_text);
+    server_address_text(&local, local_text);
+    own_ports_add(advertised_text, local_text);
+}
+
 void supervision_apply(struct supervision *supervision, struct server_options *options)
 {
+    own_port_add(supervision, MACHINE_PORT_VOTER);
+    own_port_add(supervision, MACHINE_PORT_STORAGE);
     options->supervision = supervision;
     options->command = supervision->command;
     options->name = supervision->name;

@@ -34,6 +34,7 @@ struct supervision {
     char data[PATH_MAX];            /* a voter's; the other roles keep no files */
     uint8_t key_seed[SHA256_BYTES]; /* from which those derive their private key */
     struct server_address listen, advertise, s3_listen, admin_listen, voter_admin;
+    struct server_address machine_listed, machine_listen; /* its S3 port as others reach it, and on the interface of its internal ports */
     struct server_address join[SERVER_JOIN_MAX];
     unsigned join_count;
     uint8_t erasure_k, erasure_m; /* of a new cluster */
@@ -62,7 +63,7 @@ void supervision_destroy(struct supervision *supervision); /* NULL is fine */
 
 /* In any process: *ret_supervision is NULL unless a supervisor has started it. */
 MUST_CHECK enum errc supervision_inherit(struct supervision **ret_supervision, struct error *e);
-/* Turns the options of `cairn server` into those of the role. */
+/* Turns the options of `cairn server` into those of the role, and has the process reach its machine's roles locally. Call it once. */
 void supervision_apply(struct supervision *supervision, struct server_options *options);
 
 void supervision_text_write(struct supervision_text *shared, const char *text);
