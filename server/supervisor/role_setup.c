@@ -91,6 +91,8 @@ static void shared_fill(struct supervisor *supervisor, enum child_role role, str
     (void)snprintf(shared->zone, sizeof(shared->zone), "%s", supervisor->state.record.zone);
     shared->s3_listen = supervisor->options->s3_listen;
     shared->admin_listen = supervisor->options->admin_listen;
+    shared->machine_listed = supervisor->self->s3;
+    shared->machine_listen = supervisor->listen;
     shared->voter_admin = machine_self_voter_admin(supervisor);
     if (role != CHILD_STORAGE) {
         shared->credentials = supervisor->credentials;

@@ -205,10 +205,30 @@ def either_of_two_networks_may_be_lost():
         equal(cluster.hidden_crashes(), [], "roles that were restarted")
 
 
+# ---- NAT ----
+
+def machines_behind_nat_need_no_hairpinning():
+    """Each name has a public address, which is translated for the packets of other machines. Its own machine has no route to it."""
+    with stopped_machines("1,1,1") as cluster:
+        public = {machine: f"{PUBLIC_NETWORK}.{number_of(machine)}" for machine in cluster.machines}
+        for machine in cluster.machines:
+            for other in cluster.others(machine):
+                run_on(machine, "ip", "route", "add", public[other], "via", other.network.address)
+            run_on(machine, "nft", "-f", "-", text=f"""add table ip nat
+                add chain ip nat incoming {{ type nat hook prerouting priority -100; }}
+                add rule ip nat incoming ip daddr {public[machine]} dnat to {machine.network.address}
+                """)
+            give_hosts_file(machine, [f"{address} {name}" for name, address in public.items()])
+            cluster.start(machine, "--name", machine.name)
+        cluster.await_complete()
+        cluster.store_samples()
+        cluster.check_samples()
+
+
 CASES = [a_late_address_is_waited_for, a_late_address_to_listen_on_is_waited_for, a_late_certificate_is_waited_for,
          systemd_may_retry_what_cannot_be_waited_for, late_key_files_are_waited_for, a_machine_alone_waits_for_its_disks,
          ipv6_alone_works_with_debians_hosts_file, machines_without_ipv6_work, a_cluster_forms_although_the_first_addresses_are_silent,
-         either_of_two_networks_may_be_lost]
+         either_of_two_networks_may_be_lost, machines_behind_nat_need_no_hairpinning]
 
 if __name__ == "__main__":
     counter = Counter("machine_networks")
