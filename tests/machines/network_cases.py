@@ -3,6 +3,7 @@
 
     tests/machines/network_cases.py [--list | CASE...]
 """
+import json
 import subprocess
 import sys
 
@@ -16,7 +17,7 @@ from tests.machines.founding_cases import refusal
 from tests.machines.load import new_key
 from tests.machines.network import CLUSTER_NETWORK
 from tests.machines.rig import SECRET_KEY
-from tests.machines.supervised import SERVER, assert_unformatted, await_log, insert, log_of, pull, stopped_machines
+from tests.machines.supervised import SERVER, assert_unformatted, await_log, insert, log_of, pull, running_machines, stopped_machines
 
 SECOND_NETWORK, PUBLIC_NETWORK, IPV6_NETWORK = "10.72.2", "10.72.9", "fd72::"
 NEW_SECRET = "the-new-secret-0123456789"
@@ -225,10 +226,33 @@ def machines_behind_nat_need_no_hairpinning():
         cluster.check_samples()
 
 
+# ---- root keys ----
+
+def restart_with_secret(machine, secret):
+    machine.stop()
+    machine.environment = {**machine.environment, "CAIRN_ROOT_SECRET_KEY": secret}
+    machine.start()
+
+
+def the_restart_loop_rotates_the_root_keys():
+    """The commands list all machines, and keep the old keys. The Helm chart waits with `status --wait` instead."""
+    with running_machines("1,1,1") as cluster:
+        for machine in cluster.machines:
+            cluster.command("machine", "ok-to-stop", machine.name, "--wait", "2m")
+            cluster.command("status", "--wait", "2m", "--spread")
+            restart_with_secret(machine, NEW_SECRET)
+            until(f"{machine} serves", lambda machine=machine: cluster.probe(machine) == 200)
+        stale = cluster.try_command("machine", "ok-to-stop", "m1", "--wait", "1h")
+        assert stale.returncode == 1 and "access denied" in stale.stderr, stale
+        admin = Client(cluster.machines[0], ADMIN_PORT)
+        admin.secret = NEW_SECRET
+        until("the state is ok", lambda: json.loads(admin.request("GET", "/admin/v1/status").body).get("state") == "ok")
+
+
 CASES = [a_late_address_is_waited_for, a_late_address_to_listen_on_is_waited_for, a_late_certificate_is_waited_for,
          systemd_may_retry_what_cannot_be_waited_for, late_key_files_are_waited_for, a_machine_alone_waits_for_its_disks,
          ipv6_alone_works_with_debians_hosts_file, machines_without_ipv6_work, a_cluster_forms_although_the_first_addresses_are_silent,
-         either_of_two_networks_may_be_lost, machines_behind_nat_need_no_hairpinning]
+         either_of_two_networks_may_be_lost, machines_behind_nat_need_no_hairpinning, the_restart_loop_rotates_the_root_keys]
 
 if __name__ == "__main__":
     counter = Counter("machine_networks")

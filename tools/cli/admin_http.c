@@ -147,11 +147,12 @@ bool admin_is_silent(const struct connection *options, unsigned index)
     return prospect_of(options, options->admins[index]) == PROSPECT_SILENT;
 }
 
-/* A change goes to another address only if it certainly was not made. A read also does if this voter has lost its leader meanwhile. */
+/* A change goes to another address only if it certainly was not made. A read also does if this voter has lost its leader meanwhile.
+ * While the root keys are being rotated, some machines refuse keys that others accept. */
 static bool may_ask_another(const struct connection *options, const char *admin, const char *method, const struct error *e)
 {
     if (e->code != ERRC_IO) {
-        return e->code == ERRC_UNAVAILABLE || e->code == ERRC_WOULD_BLOCK;
+        return e->code == ERRC_UNAVAILABLE || e->code == ERRC_WOULD_BLOCK || e->code == ERRC_DENIED;
     }
     if (slice_starts(slice_str(e->text), slice_str(NO_LEADER_TEXT))) {
         return true;
@@ -186,14 +187,14 @@ enum errc admin_request(const struct connection *options, const char *method, co
         if (rc == ERRC_OK) {
             return rc;
         }
-        if (rc == ERRC_UNSUPPORTED && met_leaderless && (round == PROSPECT_GOOD || has_answer)) {
+        if (rc == ERRC_UNSUPPORTED && (reported.code == ERRC_DENIED || (met_leaderless && (round == PROSPECT_GOOD || has_answer)))) {
             continue; /* a gateway, listed after the voters, must not hide what they say */
         }
         last.code = rc;
         if (!may_ask_another(options, admin, method, &last)) {
             return error_set(e, rc, "%s", last.text);
         }
-        if (!has_answer || rc == ERRC_IO) {
+        if (!has_answer || rc == ERRC_IO || (rc == ERRC_DENIED && reported.code != ERRC_IO)) {
             reported = last;
             has_answer = rc != ERRC_UNAVAILABLE;
         }

@@ -10,7 +10,8 @@
 #include <jansson.h>
 
 /*
- * Asks the addresses in turn while one cannot be reached or has no leader. A change whose outcome is unknown is never repeated.
+ * Asks the addresses in turn while one cannot be reached, has no leader or denies access. A change whose outcome is unknown is never
+ * repeated.
  *
  * target  path and query, already percent-encoded: "/admin/v1/status"
  * body    JSON text or NULL
