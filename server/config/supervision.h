@@ -46,6 +46,7 @@ struct supervision {
     atomic_uint rotations_asked, rotations_done; /* of the master key */
     struct supervision_text waiting;             /* why the cluster has no leader, or empty */
     struct supervision_text difference;          /* a setting in which another machine differs, or empty */
+    struct supervision_text other_root_keys;     /* the names of the machines whose root keys differ from this one's, or empty */
     struct supervision_text master_key;          /* the answer to `cairn master-key status` */
 
     unsigned dir_count;

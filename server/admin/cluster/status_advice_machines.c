@@ -50,6 +50,19 @@ static void machine_advise(const struct advice *advice, const json_t *machine)
     }
 }
 
+/* A rolling restart both causes and ends these, so neither `ok-to-stop` nor `status --wait` may wait for them. */
+static void differences_advise(const struct advice *advice)
+{
+    if (!member_is(advice->status, "machines_with_other_root_keys", "")) {
+        advise(advice->problems, "root_keys_differ", "cairn machine list",
+               "The leader's machine has different root keys from %s, and each machine refuses the keys that it does not have. Finish the "
+               "rotation, or restart the machines that have the wrong keys with the right ones.",
+               text_of(advice->status, "machines_with_other_root_keys"));
+    } else if (!member_is(advice->status, "machines_differ", "")) {
+        advise(advice->notices, "machine_differs", "cairn machine list", "%s", text_of(advice->status, "machines_differ"));
+    }
+}
+
 void status_advice_machines(const struct advice *advice)
 {
     FOR_EACH_IN (clone, advice->status, "clones") {
@@ -64,9 +77,7 @@ void status_advice_machines(const struct advice *advice)
         machines += !member_is(machine, "state", "removing");
         voters += flag_of(machine, "votes");
     }
-    if (!member_is(advice->status, "machines_differ", "")) { /* not a problem, because a rolling restart must get past it */
-        advise(advice->notices, "machine_differs", "cairn machine list", "%s", text_of(advice->status, "machines_differ"));
-    }
+    differences_advise(advice);
     if (voters < machine_voter_target(machines)) {
         advise(advice->problems, "voters_missing", "cairn machine list",
                "The metadata has %u of %u voters. They are added automatically; if this lasts, look for cluster_not_changed in the "

@@ -304,6 +304,8 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
         char difference[SUPERVISION_TEXT_BYTES];
         supervision_text_read(&server->options.supervision->difference, difference);
         (void)json_object_set_new(status, "machines_differ", json_safe_text(slice_str(difference)));
+        supervision_text_read(&server->options.supervision->other_root_keys, difference);
+        (void)json_object_set_new(status, "machines_with_other_root_keys", json_safe_text(slice_str(difference)));
     }
     json_number_set(status, "gateways_running", cluster_running_count(server, ROLE_GATEWAY));
     json_number_set(status, "nodes_running", cluster_running_count(server, ROLE_STORAGE_NODE));

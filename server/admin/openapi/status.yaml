@@ -153,6 +153,8 @@ types:
       removable?: boolean -- For an offline machine. Whether `machines/remove` would accept it without `force`.
     machines_differ?: string -- Only with `cairn server --cluster`. A sentence about a machine whose keys or clock differ from the
       leader's, or empty.
+    machines_with_other_root_keys?: string -- Only with `cairn server --cluster`. The names of the machines whose root keys differ from the
+      leader's, with commas between them, or empty.
     processes_unknown?[]:
       (about): Only in a cluster. Running processes that joined after the restored backup was taken.
       id: Id

@@ -26,14 +26,14 @@ static unsigned disks_out(const json_t *json)
     return out;
 }
 
-/* Scripts wait for the disks before they start the gateways, so that problem is not waited for. */
+/* Two problems end only with a script's next step: starting the gateways, or restarting the next machine with the new root keys. */
 static const char *awaited_problem(const json_t *json)
 {
     size_t index;
     json_t *problem;
     json_array_foreach(json_object_get(json, "problems"), index, problem)
     {
-        if (strcmp(format_text(problem, "id"), "no_gateway") != 0) {
+        if (strcmp(format_text(problem, "id"), "no_gateway") != 0 && strcmp(format_text(problem, "id"), "root_keys_differ") != 0) {
             return format_text(problem, "text");
         }
     }
