@@ -93,13 +93,15 @@ static bool facts_gather(struct supervisor *supervisor, struct peer_survey *memb
 static void peers_compare(struct supervisor *supervisor, struct peer_survey *members)
 {
     const struct peer_hello *own = &supervisor->hello;
-    char difference[SUPERVISION_TEXT_BYTES] = "";
+    char difference[SUPERVISION_TEXT_BYTES] = "", other_keys[SUPERVISION_TEXT_BYTES] = "";
     FOR_EACH_OF (reply, members->replies, members->count) {
         if (reply->is_usable && reply->hello.epoch > own->epoch) {
             peer_reply_reject(reply, "it has restored the metadata although these voters are running: see docs/operate/restore.md");
         }
         if (reply->is_usable && strcmp(reply->hello.root_keys, own->root_keys) != 0) {
             peer_reply_reject(reply, "it has different root keys: restart every machine with the same ones");
+            const size_t len = strlen(other_keys);
+            (void)snprintf(other_keys + len, sizeof(other_keys) - len, "%s%.*s", len > 0 ? ", " : "", CLUSTER_NAME_BYTES_MAX, reply->name);
         }
         if (reply->is_usable && reply->hello.has_key_file != own->has_key_file) {
             peer_reply_reject(reply, "only one of the two has --master-key-file, which protects nothing until every machine has it");
@@ -113,6 +115,7 @@ static void peers_compare(struct supervisor *supervisor, struct peer_survey *mem
     }
     if (supervisor->roles.of[CHILD_VOTER].pid != 0) {
         supervision_text_write(&supervisor->roles.of[CHILD_VOTER].shared->difference, difference);
+        supervision_text_write(&supervisor->roles.of[CHILD_VOTER].shared->other_root_keys, other_keys);
     }
 }
 

@@ -108,6 +108,11 @@ def a_key_service_replaces_the_shares_machine_by_machine():
         cluster.check_samples()
 
 
+def has_no_problem_but_the_keys(admin):
+    status = json.loads(admin.request("GET", "/admin/v1/status").body)
+    return status.get("state") == "ok" or [problem["id"] for problem in status.get("problems", [])] == ["root_keys_differ"]
+
+
 def the_root_keys_rotate_machine_by_machine():
     with running_machines("1,2,1,1") as cluster:
         for machine in cluster.machines:
@@ -118,7 +123,7 @@ def the_root_keys_rotate_machine_by_machine():
             s3, admin = Client(machine), Client(machine, ADMIN_PORT)
             equal([s3.request("GET", "/").status, admin.request("GET", "/admin/v1/status").status], [403, 403], "the old keys")
             s3.secret = admin.secret = machine.environment["CAIRN_ROOT_SECRET_KEY"]
-            until("all is well", lambda admin=admin: json.loads(admin.request("GET", "/admin/v1/status").body).get("state") == "ok")
+            until("all else is well", lambda admin=admin: has_no_problem_but_the_keys(admin))
             assert_ok([s3.read(write.key, write.shape) for write in cluster.writes[:6]])
         await_log(cluster.machines[0], "machine_differs", "different root keys")
         cluster.kill_all()

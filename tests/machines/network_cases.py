@@ -249,10 +249,24 @@ def the_restart_loop_rotates_the_root_keys():
         until("the state is ok", lambda: json.loads(admin.request("GET", "/admin/v1/status").body).get("state") == "ok")
 
 
+def a_machine_with_other_root_keys_is_a_problem():
+    with running_machines("1,1,1") as cluster:
+        odd = cluster.in_position("follower")[0]
+        restart_with_secret(odd, "a-mistyped-secret-0123456789")
+        status = cluster.await_status("the keys are the only problem", lambda status: list(status.problems) == ["root_keys_differ"])
+        equal(status["state"], "degraded", "the state")
+        assert odd.name in status.problems["root_keys_differ"]["text"] and "machine_differs" not in status.notices, status.advice
+        cluster.command("machine", "ok-to-stop", odd.name, "--wait", "2m")
+        assert "different root keys" in cluster.command("status", "--wait", "2m", "--spread")
+        restart_with_secret(odd, SECRET_KEY)
+        cluster.await_complete()
+
+
 CASES = [a_late_address_is_waited_for, a_late_address_to_listen_on_is_waited_for, a_late_certificate_is_waited_for,
          systemd_may_retry_what_cannot_be_waited_for, late_key_files_are_waited_for, a_machine_alone_waits_for_its_disks,
          ipv6_alone_works_with_debians_hosts_file, machines_without_ipv6_work, a_cluster_forms_although_the_first_addresses_are_silent,
-         either_of_two_networks_may_be_lost, machines_behind_nat_need_no_hairpinning, the_restart_loop_rotates_the_root_keys]
+         either_of_two_networks_may_be_lost, machines_behind_nat_need_no_hairpinning, the_restart_loop_rotates_the_root_keys,
+         a_machine_with_other_root_keys_is_a_problem]
 
 if __name__ == "__main__":
     counter = Counter("machine_networks")
