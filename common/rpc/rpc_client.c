@@ -148,12 +148,17 @@ static void on_progress_tick(struct task *task)
 
 /* ---- lanes ---- */
 
+/* Raft's messages overlap without end, so they would never leave a silent link. A shard's writes end with their first time-out. */
+static bool link_may_be_followed(const struct link *link)
+{
+    return link->state == LINK_READY && !(link->silent && link->lane == &link->client->lanes[RPC_LANE_SMALL]);
+}
+
 static struct link *link_with(struct list *links, const struct lane *lane, uint64_t order)
 {
     list_for_each(node, links) {
         struct link *link = container_of(node, struct link, node);
-        for (struct list *at = link->calls.next; link->lane == lane && link->state == LINK_READY && at != &link->calls;
-             at = at->next) {
+        for (struct list *at = link->calls.next; link->lane == lane && link_may_be_followed(link) && at != &link->calls; at = at->next) {
             if (container_of(at, struct client_call, node)->call->order == order) {
                 return link;
             }

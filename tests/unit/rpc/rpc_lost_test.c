@@ -206,6 +206,24 @@ static void silent_connection(void **state)
     assert_int_equal(atomic_load(&proxy.accepted), 2);
 }
 
+/* Like Raft's messages, each call begins while an earlier one of its order is unanswered. */
+static void ordered_small_calls_leave_a_silent_connection(void **state)
+{
+    (void)state;
+    struct wire_call earlier = { .call.order = 1 }, expiring = { .call.order = 1 }, later = { .call.order = 1 };
+    wire_call_start(&earlier, &world, client, RPC_NODE_SHARD_STAT, "hold", NEVER_MS);
+    await_calls(1);
+    wire_call_start(&expiring, &world, client, RPC_NODE_SHARD_STAT, "hold", 200);
+    assert_int_equal(wire_call_wait(&expiring), ERRC_TIMEOUT);
+    wire_call_start(&later, &world, client, RPC_NODE_SHARD_STAT, "e", NEVER_MS);
+    assert_int_equal(wire_call_wait(&later), ERRC_OK);
+    assert_int_equal(atomic_load(&proxy.accepted), 2);
+    wire_world_release(&world);
+    assert_int_equal(wire_call_wait(&earlier), ERRC_OK);
+    rpc_call_release(&earlier.call);
+    rpc_call_release(&later.call);
+}
+
 /* What no caller waits for any more does not reach the peer when the network is back: it may have been repeated elsewhere since,
  * and others have gone on from there. */
 static void nothing_arrives_late(void **state)
@@ -335,6 +353,7 @@ int main(void)
         TEST(server_killed),
         TEST(deadlines),
         TEST(silent_connection),
+        TEST(ordered_small_calls_leave_a_silent_connection),
         cmocka_unit_test_setup_teardown(no_handshake, open_impatient_world, close_world),
         TEST(broken_connection),
         TEST(nothing_arrives_late),
