@@ -263,6 +263,14 @@ unsigned view_staying_count(const struct cluster_view *view)
     return count;
 }
 
+unsigned machine_voter_target(unsigned machine_count)
+{
+    if (machine_count >= 5) {
+        return 5;
+    }
+    return machine_count < 3 ? machine_count : 3;
+}
+
 bool view_id_is_removed(const struct cluster_view *view, struct node_id id)
 {
     FOR_EACH_OF (removed, view->removed, view->removed_count) {

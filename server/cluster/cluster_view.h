@@ -70,6 +70,8 @@ bool view_machine_runs(const struct view_machine *machine, enum cluster_role rol
 /* It has a storage node, and is not being removed. */
 bool view_machine_stays(const struct view_machine *machine);
 unsigned view_staying_count(const struct cluster_view *view);
+/* Three, or five from five machines on. Both of two machines vote, so that neither holds the only copy of a write. */
+unsigned machine_voter_target(unsigned machine_count);
 bool view_id_is_removed(const struct cluster_view *view, struct node_id id);
 /* Whether a storage node is known to hold nothing. Restored metadata does not know that until the salvage has looked. */
 bool view_storage_is_empty(const struct cluster_view *view, const struct view_process *storage);

@@ -33,28 +33,6 @@ json_t *machine_named(const json_t *view, const char *name)
     return NULL;
 }
 
-static json_t *part_with_id(const json_t *view, const char *parts, const char *id)
-{
-    FOR_EACH_IN (machine, view, "machines") {
-        FOR_EACH_IN (part, machine, parts) {
-            if (member_is(part, "id", id)) {
-                return part;
-            }
-        }
-    }
-    return NULL;
-}
-
-json_t *machine_process_with_id(const json_t *view, const char *id)
-{
-    return part_with_id(view, "processes", id);
-}
-
-json_t *machine_disk_with_id(const json_t *view, const char *id)
-{
-    return part_with_id(view, "disks", id);
-}
-
 static int process_rank(const json_t *process)
 {
     return 2 * member_flag(process, "running") + member_is(process, "intent", "");
@@ -89,29 +67,6 @@ unsigned machine_staying_count(const json_t *view)
         count += machine_stays(machine);
     }
     return count;
-}
-
-unsigned machine_voter_target(unsigned machine_count)
-{
-    if (machine_count >= 5) {
-        return 5;
-    }
-    return machine_count < 3 ? machine_count : 3;
-}
-
-bool machine_storage_is_empty(const json_t *view, const json_t *storage)
-{
-    return member_number(storage, "shards") == 0 && !member_flag(view, "needs_salvage");
-}
-
-bool machine_id_is_removed(const json_t *view, const char *id)
-{
-    FOR_EACH_IN (removed, view, "removed") {
-        if (json_is_string(removed) && strcmp(json_string_value(removed), id) == 0) {
-            return true;
-        }
-    }
-    return false;
 }
 
 json_t *machine_layout(const json_t *view)

@@ -1,4 +1,4 @@
-/* machine_json - reads the answer of GET /admin/v1/machines, which the admin commands and the supervisors decide by. Pure; all borrow. */
+/* machine_json - reads the answer of GET /admin/v1/machines, on the leader that has made it. Pure; all borrow. */
 #ifndef SERVER_CLUSTER_MACHINE_JSON_H
 #define SERVER_CLUSTER_MACHINE_JSON_H
 
@@ -19,8 +19,6 @@ long long member_number(const json_t *json, const char *name);
 
 /* Each returns NULL if there is none. */
 json_t *machine_named(const json_t *view, const char *name);
-json_t *machine_process_with_id(const json_t *view, const char *id);
-json_t *machine_disk_with_id(const json_t *view, const char *id);
 /* Of several in one role, the one that is running, or else one that is not being retired. */
 json_t *machine_process(const json_t *machine, const char *role);
 
@@ -28,11 +26,6 @@ bool machine_role_runs(const json_t *machine, const char *role);
 /* It has a storage node, and is not being removed. */
 bool machine_stays(const json_t *machine);
 unsigned machine_staying_count(const json_t *view);
-/* Three, or five from five machines on. Both of two machines vote, so that neither holds the only copy of a write. */
-unsigned machine_voter_target(unsigned machine_count);
-/* Of a departing storage node. Restored metadata does not know what a node holds until the salvage has looked. */
-bool machine_storage_is_empty(const json_t *view, const json_t *storage);
-bool machine_id_is_removed(const json_t *view, const char *id);
 /* The disks of the machines that stay, for machine_scheme.h. Gives. */
 json_t *machine_layout(const json_t *view);
 

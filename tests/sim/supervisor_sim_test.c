@@ -1,5 +1,4 @@
 /* Machines of `cairn server --cluster` found a cluster, suffer random faults, and must end complete (lib/supervised_world.h). */
-#include "server/cluster/machine_json.h"
 #include "tests/sim/lib/seed_loop.h"
 #include "tests/sim/lib/supervised_world.h"
 

@@ -1,6 +1,7 @@
 /* Advice about the machines of `cairn server --cluster`. */
 #include "common/base/mem.h"
 #include "server/admin/cluster/status_advice_parts.h"
+#include "server/cluster/cluster_view.h"
 #include "server/cluster/machine_json.h"
 
 bool status_machine_is_down(const struct advice *advice, const char *name)

@@ -1,7 +1,6 @@
 #include "server/supervisor/decisions/round_plan.h"
 
 #include "common/base/assert.h"
-#include "server/cluster/machine_json.h"
 #include "server/supervisor/decisions/disk_plan.h"
 #include "server/supervisor/decisions/leader_duties.h"
 #include "server/supervisor/decisions/own_voter.h"

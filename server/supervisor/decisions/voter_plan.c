@@ -1,7 +1,5 @@
 #include "server/supervisor/decisions/voter_plan.h"
 
-#include "server/cluster/machine_json.h"
-
 #include <string.h>
 
 /* The reasons to remove one voter rather than another, the strongest first. */

@@ -1,5 +1,4 @@
 /* Follows the plan on seeded models of a cluster until it has no further step. */
-#include "server/cluster/machine_json.h"
 #include "server/supervisor/decisions/voter_plan.h"
 
 #include <setjmp.h>
