@@ -11,6 +11,7 @@
 #include <string.h>
 
 #define REFUSAL_LOG_NS UINT64_C(60000000000)
+#define BAR_NS           UINT64_C(60000000000)
 #define JUDGE_NS         UINT64_C(1000000000)
 #define KICK_NS_PER_DISK UINT64_C(20000) /* a look at the map reads every disk, so large clusters pause between looks */
 
@@ -214,10 +215,15 @@ static void origin_read(const struct rpc_peer *peer, char ret_origin[CLUSTER_ORI
     text_take(ret_origin, CLUSTER_ORIGIN_BYTES, slice_of(peer->address, colon != NULL ? (size_t)(colon - peer->address) : 0));
 }
 
-/* Under the guard. A known copy of a machine must not take over while the original restarts. */
+/*
+ * Under the guard. A known copy of a machine must not take over while the original restarts. A voter may have heard the copy first, though,
+ * and then bars the original. So the bar ends some time after the other process has gone.
+ */
 static bool is_barred(struct server *server, const struct cluster_heard *heard, const char *origin)
 {
-    return server->options.supervision != NULL && cluster_heard_is_contested(heard, env_now_ns(server->env)) &&
+    const uint64_t now_ns = env_now_ns(server->env);
+    const bool other_has_gone = heard->at_ns != 0 && now_ns - heard->at_ns >= BAR_NS;
+    return server->options.supervision != NULL && cluster_heard_is_contested(heard, now_ns) && !other_has_gone &&
            strcmp(origin, heard->rival.origin) == 0 && strcmp(origin, heard->origin) != 0;
 }
 
