@@ -26,7 +26,7 @@ static void on_owner_heard(void *data, const struct cluster_heard *heard)
     struct node_disk_status_reply *report = mem_alloc(sizeof(*report));
     search->runs_without = report_read(heard, report);
     for (uint32_t i = 0; search->runs_without && i < report->count; i++) {
-        search->runs_without = !disk_id_equal(report->entries[i].disk, search->disk) || !is_served(&report->entries[i]);
+        search->runs_without = !disk_id_equal(report->entries[i].disk, search->disk) || report->entries[i].state == DISK_ABSENT;
     }
     mem_free(report);
 }
