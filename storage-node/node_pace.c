@@ -24,7 +24,7 @@ static void meter_read(struct pace_meter *meter)
     }
 }
 
-/* Against at least half of the other disks that were measured. Without any, the limit alone decides. */
+/* Against at least half of the other disks that were measured. Without any, a slow disk cannot be told from a busy one. */
 static bool is_outlier(const struct pace_meter *meter, enum pace_kind kind, struct disk_pace *const *paces, unsigned count)
 {
     if (meter->mean_ns <= SLOW_NS) {
@@ -38,7 +38,7 @@ static bool is_outlier(const struct pace_meter *meter, enum pace_kind kind, stru
             quicker += peer->mean_ns <= meter->mean_ns / SLOW_FACTOR;
         }
     }
-    return 2 * quicker >= peers;
+    return peers > 0 && 2 * quicker >= peers;
 }
 
 void pace_window_end(struct disk_pace *const *paces, unsigned count)

@@ -39,8 +39,8 @@ static void only_a_lasting_outlier_is_slow(void **state)
         { 3, { 900, 600, 700 }, 0 },      /* all are overloaded */
         { 4, { 900, 600, 700, 1 }, 0 },   /* likewise, but for an SSD */
         { 4, { 10, 900, 800, 10 }, 0x6 }, /* two at once */
-        { 1, { 900 }, 1 },
-        { 2, { 0, 900 }, 2 },
+        { 1, { 900 }, 0 },
+        { 2, { 0, 900 }, 0 },
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         for (enum pace_kind kind = PACE_READ; kind < PACE_KINDS; kind++) {
