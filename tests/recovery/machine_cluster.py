@@ -117,7 +117,7 @@ class MachineCluster(Cluster):
     def has_rejoined(self, machine):
         status, text = machine.page("/readyz")
         if "cairn machine replace" in text:  # the backup knows only its predecessor
-            self.run("machine", "replace", machine.name, status=None)
+            self.run("machine", "replace", machine.name, "--force", status=None)
         return status == 200
 
     def remove_again(self):
