@@ -13,7 +13,7 @@
 /* Each disk has one call that takes so long, or none for 0. Returns the slow disks as bits. */
 static unsigned window_pass(struct disk_pace *disks, unsigned count, enum pace_kind kind, const unsigned *took_ms)
 {
-    struct disk_pace *paces[DISKS_MAX];
+    struct disk_pace *paces[DISKS_MAX] = { NULL };
     for (unsigned i = 0; i < count; i++) {
         paces[i] = &disks[i];
         if (took_ms[i] > 0) {
