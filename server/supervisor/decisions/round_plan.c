@@ -297,9 +297,9 @@ void round_plan_make(const struct machine_facts *facts, struct round_state *stat
     if (round.view != NULL) {
         state->was_listed |= own_storage(&round) != NULL;
         ret->is_in_service = facts->roles[CHILD_STORAGE].is_running || (name_is_free(&round) && list_fits(&round));
-    }
-    if (ret->is_in_service) {
-        service_tend(&round);
+        if (ret->is_in_service) {
+            service_tend(&round);
+        }
     }
     leader_duties_add(&round);
     ret->is_starting = !state->has_served && facts->now_ns < state->busy_until_ns;
