@@ -18,7 +18,7 @@ void dir_access_settle(struct supervisor *supervisor);
 
 /*
  * Runs on another thread, with a copy of the data. `path` leads to the disk that `dir` describes, even if it is unmounted meanwhile;
- * dir->path is for messages.
+ * dir->path is for messages. That does not hold for a directory that the work creates, or without /proc.
  */
 typedef enum errc dir_work(const struct dir_facts *dir, const char *path, void *data, struct error *e);
 /*

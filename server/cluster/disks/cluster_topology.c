@@ -1,7 +1,7 @@
 /*
  * The map that the voter makes from what nodes say, and the clients that every process makes from the map.
  *
- * A disk that a known node has and the map does not is put into it; one that its node no longer serves moves. Groups are
+ * A disk that a known node has and the map does not is put into it; one that its node no longer has moves. Groups are
  * planned (cluster_layout.h) when nothing has changed for SETTLE_NS, so that nodes that start together land in the same groups.
  */
 #include "common/base/list.h"
@@ -70,7 +70,7 @@ static void refusal_log(struct server *server, const struct meta_node *node, con
     }
 }
 
-/* A disk in service that the map does not have, or has at a node that does not serve it: that node joined anew with an empty
+/* A disk in service that the map does not have, or has at a node that no longer has it: that node joined anew with an empty
  * --data, or its disks were carried elsewhere; or at none that there is: they were a `cairn server`'s (cluster_from.c). Places
  * in groups stay the disk's. */
 static bool disk_wanted(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *known,
