@@ -1,6 +1,6 @@
 # Cairn. Its modules are the folders of tools/dev/check/layers.txt.
 cmake_minimum_required(VERSION 3.25)
-project(cairn VERSION 0.10.0 LANGUAGES C)
+project(cairn VERSION 0.11.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)

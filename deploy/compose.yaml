@@ -2,7 +2,7 @@
 # and name a new volume: MinIO's own data is refused.
 services:
   minio:
-    image: cairn:0.10.0
+    image: cairn:0.11.0
     pull_policy: never # built here if it is missing
     build:
       context: ..

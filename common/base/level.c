@@ -1,6 +1,6 @@
 #include "common/base/level.h"
 
-#define LEVEL_OURS 12u
+#define LEVEL_OURS 13u
 
 unsigned level_ours(void)
 {

@@ -19,6 +19,8 @@
 #define LEVEL_MINIO_EXACT 12u /* MinIO's behavior as bucket settings */
 #define LEVEL_RUNS        12u /* a read of a shard says how much more of it is wanted */
 #define LEVEL_COMPRESSION 12u /* compressed extents, and the settings that ask for them */
+#define LEVEL_HISTORY     13u /* the metadata records its leaders, so that a rollback of the voters can be proved */
+#define LEVEL_MIRRORS     13u /* a cluster's voter has several directories */
 
 unsigned level_ours(void);
 

@@ -2,7 +2,7 @@
 name: cairn-cluster
 
 x-node: &node
-  image: cairn:0.10.0
+  image: cairn:0.11.0
   pull_policy: never # node1 builds it if it is missing
   command: server --compat minio-exact --cluster node{1...4} /data
   environment:

@@ -26,7 +26,7 @@ from tools.dev.dist import packages
 from tools.dev.dist.libraries import Component
 from tools.dev.dist.program import Program
 
-LAST_RELEASE = "5b02ddc"
+LAST_RELEASE = "9f40cb2a"
 CONFFILE_RELEASE = "34b47c5"  # its package has cairn.ini as a conffile
 RUNNERS = {"amd64": [], "arm64": ["qemu-aarch64", "-L", "/usr/aarch64-linux-gnu"]}
 SYSTEM_DISKS = [f"/var/lib/cairn/d{number}" for number in range(1, 7)]
@@ -132,7 +132,7 @@ def deb_on_debian_13(dist):
 
 def released_deb(commit, script, *arguments):
     released = Path(past_program.program_of(commit)).parents[2]
-    return released / run(released / "tools" / script, *arguments).strip()
+    return released / run(released / "tools" / script, *arguments, cwd=released).strip()
 
 
 def last_released_deb():

@@ -26,6 +26,7 @@ from tests.harness.waiting import until
 from tests.recovery.drill import VOTER_FILES
 from tests.recovery.model import LARGE_SIZES, SSE, Model
 from tests.recovery.stores import DAY_S, MIB, Cluster, new_address, ok, run_cases, take_space
+from tests.upgrade.versions import level_ours
 
 RELEASED = "34b47c5"  # the same program as 97b3db3, and built for other suites already
 
@@ -116,7 +117,7 @@ def the_files_of_a_replaced_voter_restore_an_upgraded_cluster(world):
     for member in cluster.members():
         member.kill().program = cluster.program
         member.start().ready()
-    until("the level is raised", lambda: "level=12" in first.log())
+    until("the level is raised", lambda: f"level={level_ours()}" in first.log())
     for _ in range(2):
         cluster.add_voter()
     first.kill()
@@ -760,7 +761,7 @@ def a_removed_gateway_gets_no_secrets(world):
 def answer_to_hello(node, caller):
     """Opens a connection as `caller` does (docs/formats/rpc.md). Returns the text of a refusal, or an empty one."""
     identity = dict(line.split("=", 1) for line in (caller.data / "identity").read_text().splitlines() if "=" in line)
-    hello = struct.pack("<HH16s16sBH", 1, 2, bytes.fromhex(identity["cluster"]), bytes.fromhex(identity["node"]), 0, 12)
+    hello = struct.pack("<HH16s16sBH", 1, 2, bytes.fromhex(identity["cluster"]), bytes.fromhex(identity["node"]), 0, level_ours())
     header = struct.pack("<4sHBxQHHIIHHII4x", b"CRC1", 2, 1, 0, 0, 0, len(hello), 0, 0, 0, 0, crc32c(hello))
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
@@ -836,7 +837,7 @@ def gateways_join_at_every_step_of_an_upgrade(world):
             upgraded.kill().program = cluster.program
             upgraded.start().ready()
         if upgraded is old_gateway:
-            until("the level is raised", lambda: "level=12" in leader.log())
+            until("the level is raised", lambda: f"level={level_ours()}" in leader.log())
         token = cluster.ask("token", "create", "--role", "gateway")["token"]
         cluster.machine("gateway").start("--join", standby.listen, "--token", token).ready()
     equal(sum(node["role"] == "gateway" for node in cluster.ask("node", "list")["nodes"]), 4, "the gateways in the map")
