@@ -436,6 +436,11 @@ static FIELDS(session_reserve, UINT(meta_session_reserve, session));
 static FIELDS(session_close, UINT(meta_session_close, session));
 static FIELDS(session_settle, SAME(session_close));
 static FIELDS(history_resume, UINT(meta_history_resume, wall_ms));
+static FIELDS(history_put,
+    U8(meta_history_put, step, META_HISTORY_LEAD, META_HISTORY_SALVAGED),
+    UINT(meta_history_put, wall_ms),
+    PART(meta_history_put, mark, history_mark),
+    RAW(meta_history_put, node.bytes));
 static FIELDS(index_fill, UINT(meta_index_fill, limit));
 
 static FIELDS(seq, { .kind = FIELD_UINT64 });

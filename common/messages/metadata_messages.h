@@ -19,6 +19,7 @@
 #include "common/base/medium.h"
 #include "common/messages/metadata_accounts.h"
 #include "common/messages/metadata_envelope.h"
+#include "common/messages/metadata_history.h"
 #include "common/messages/metadata_identities.h"
 #include "common/messages/metadata_jobs.h"
 #include "common/messages/metadata_journal.h"
@@ -234,6 +235,21 @@ static inline uint64_t meta_row_place(const struct meta_row *row)
 {
     return row->replication.alias != 0 ? row->replication.origin : row->seq;
 }
+/* Whether its time may be that of another store. */
+static inline bool meta_row_has_foreign_time(const struct meta_row *row)
+{
+    return row->is_imported || row->replication.alias != 0;
+}
+/* What a command needs to commit the version again in its place. */
+static inline struct meta_import meta_row_import(const struct meta_row *row)
+{
+    if (!row->is_imported) {
+        return (struct meta_import){ .given = false };
+    }
+    return (struct meta_import){ .given = true,
+                                 .id = { meta_row_public_seq(row), row->nonce, row->null_version, row->foreign_id },
+                                 .place = meta_row_place(row) };
+}
 /* As S3 says it; NULL: no rule has to do with it. The mirror is the operator's business. */
 static inline const char *meta_row_replication_status(const struct meta_row *row)
 {
@@ -396,7 +412,8 @@ struct meta_body {
     X(SITE_PUT,          60,    12,    meta_site_put,          site_put)          \
     X(EXTENT_UPGRADE,    61,    12,    meta_extent_upgrade,    extent_upgrade)    \
     X(CERTIFICATE_PUT,   62,    12,    meta_certificate_put,   certificate_put)   \
-    X(INDEX_FILL,        63,    11,    meta_index_fill,        index_fill)
+    X(INDEX_FILL,        63,    11,    meta_index_fill,        index_fill)        \
+    X(HISTORY_PUT,       64,    13,    meta_history_put,       history_put)
 /* clang-format on */
 
 enum meta_command_type {
@@ -663,6 +680,20 @@ struct meta_extent_upgrade {
 };
 struct meta_history_resume {
     uint64_t wall_ms;
+};
+/* The outcome is STALE if the history has accounted for it already. */
+enum meta_history_step {
+    META_HISTORY_LEAD = 1,      /* mark.nonce is that of a new lead */
+    META_HISTORY_DISK_DIFFERS,  /* the storage node has this mark */
+    META_HISTORY_VOTER_DIFFERS, /* the voter has another history */
+    META_HISTORY_VOTER_UNREAD,  /* the salvage has missed it, so its return proves a fork again */
+    META_HISTORY_SALVAGED,      /* by a salvage that began in mark.era */
+};
+struct meta_history_put {
+    uint8_t step; /* enum meta_history_step */
+    uint64_t wall_ms;
+    struct history_mark mark;
+    struct node_id node;
 };
 struct meta_extent_missing {       /* shards found lost; enters the repair queue; epoch + 1 if that is news */
     struct extent_id id;

@@ -40,11 +40,13 @@
     X(META_SESSION_RENEW,   0x0103, ROLES_META,     SAME, SMALL) /* leader memory: lease and oldest index needed */     \
     X(META_LEADER,          0x0104, ROLES_KNOWN,    SAFE, SMALL) /* who leads: node, address, term */                   \
     X(META_READ,            0x0105, ROLES_GATEWAY,  SAFE, SMALL) /* as QUERY, to any voter or stand-by */               \
+    X(META_HISTORY_CHECK,   0x0106, ROLES_NODE,     SAME, SMALL) /* head: a storage node's marks; reply: the leader's verdict */ \
     X(RAFT_MESSAGE,         0x0110, ROLES_VOTER,    SAME, SMALL) /* between voters; raft bears repeats */               \
     X(RAFT_SNAPSHOT_READ,   0x0111, ROLES_VOTER,    SAFE, BULK)  /* a piece of a checkpoint's file */                   \
     X(RAFT_MEMBER,          0x0112, ROLES_VOTER,    SAME, SMALL) /* the leader changes who is a voter */                \
     X(RAFT_CHAIN,           0x0113, ROLES_VOTER,    SAFE, SMALL) /* head: u64 index; reply: the state's hash after that entry */ \
     X(RAFT_READ_INDEX,      0x0114, ROLES_VOTER,    SAFE, SMALL) /* reply: u64 index, u64 term of what the leader has applied */ \
+    X(RAFT_KEPT_QUERY,      0x0115, ROLES_VOTER,    SAME, SMALL) /* as QUERY, to a voter that has another history */    \
     X(NODE_SHARD_PUT,       0x0201, ROLES_DATA,     ONCE, BULK)  /* a whole small shard, durable when answered */       \
     X(NODE_SHARD_OPEN,      0x0202, ROLES_DATA,     ONCE, SMALL) /* reserve the range of a large shard */               \
     X(NODE_SHARD_WRITE,     0x0203, ROLES_DATA,     ONCE, BULK)  /* cells of an open shard, in order; not durable yet */\

@@ -182,7 +182,7 @@ static enum errc records_read(struct service_context *process, uint64_t revision
     return pages.status;
 }
 
-enum errc key_copies_restore_begin(struct service_context *process, struct error *e)
+enum errc key_copies_restore_begin(struct service_context *process, enum key_restore_cause cause, struct error *e)
 {
     json_t *earlier = json_setting_get(process, SETTING_RESTORED_KEYS, e);
     if (earlier == NULL) {
@@ -198,6 +198,9 @@ enum errc key_copies_restore_begin(struct service_context *process, struct error
         return e->code;
     }
     json_t *state = json_pack("{s:b,s:b,s:I,s:{}}", "pending", true, "keeps_deletions", true, "revision", (json_int_t)revision, "keys");
+    if (cause == KEY_RESTORE_OF_FORK) {
+        (void)json_object_set_new(state, "is_fork", json_true());
+    }
     return json_setting_put(process, SETTING_RESTORED_KEYS, state, e);
 }
 
@@ -266,6 +269,19 @@ static void wave_update(struct key_copies *copies, struct pass *pass, uint64_t r
     }
 }
 
+/* Either history may have rotated a key, and a disk has the copy of only one. */
+static enum errc rotations_merge(struct kms *kms, struct pass *pass, struct error *e)
+{
+    enum errc rc = ERRC_OK;
+    for (unsigned i = 0; i < pass->holders->count && rc == ERRC_OK; i++) {
+        struct key_copy_set stored = { .count = 0 };
+        pass->have_all_answered &= copies_read(pass->process, &pass->holders->of[i], &stored);
+        rc = key_restore_merge(kms, &pass->records, &stored, e);
+        key_copy_set_free(&stored);
+    }
+    return rc;
+}
+
 static enum errc pass_run(struct key_copies *copies, struct pass *pass, json_t *restore, bool is_partial, struct error *e)
 {
     enum errc rc = records_read(pass->process, pass->revision, &pass->records, e);
@@ -277,6 +293,9 @@ static enum errc pass_run(struct key_copies *copies, struct pass *pass, json_t *
         return ERRC_OK;
     }
     newest_read(pass, 0, pass->holders->count);
+    if (key_restore_is_of_fork(restore) && rotations_merge(copies->kms, pass, e) != ERRC_OK) {
+        return e->code;
+    }
     bool is_last = (is_partial && pass->holders->count > 0) || (pass->have_all_answered && pass->holders->offline_count == 0);
     return key_restore_run(copies->kms, restore, &pass->records, &pass->newest, is_last ? &pass->revision : NULL, e);
 }

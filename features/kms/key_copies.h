@@ -23,8 +23,12 @@ void key_copies_destroy(struct key_copies *copies); /* the store's threads have 
 void key_copies_write(struct service_context *process, const struct key_copy *copy);
 /* On the leader, every second, on process->completions: begins a pass if one may be needed. */
 void key_copies_tick(struct key_copies *copies);
-/* For `cairn metadata recover`, before the identities' revision jumps: the next passes read back the copies that are newer. */
-MUST_CHECK enum errc key_copies_restore_begin(struct service_context *process, struct error *e);
+enum key_restore_cause {
+    KEY_RESTORE_OF_RECOVERY,
+    KEY_RESTORE_OF_FORK, /* both histories have used the same revisions, so missing keys and versions are added, and nothing is replaced */
+};
+/* Before the identities' revision jumps: the next passes read back the copies that are newer. */
+MUST_CHECK enum errc key_copies_restore_begin(struct service_context *process, enum key_restore_cause cause, struct error *e);
 /* A pass, now. is_partial: a restore stops waiting for the disks that do not answer. */
 MUST_CHECK enum errc key_copies_pass(struct key_copies *copies, bool is_partial, struct error *e);
 

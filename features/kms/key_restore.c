@@ -1,8 +1,10 @@
 #include "features/kms/key_restore.h"
 
+#include "common/base/for_each.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "features/kms/external/service_http.h"
+#include "features/kms/kms_key.h"
 #include "features/kms/kms_parts.h"
 #include "features/service/json_set.h"
 #include "features/service/json_setting.h"
@@ -20,6 +22,11 @@ struct restored_record {
 bool key_restore_is_pending(const json_t *state)
 {
     return json_is_true(json_object_get(state, "pending"));
+}
+
+bool key_restore_is_of_fork(const json_t *state)
+{
+    return json_is_true(json_object_get(state, "is_fork"));
 }
 
 bool key_restore_permits_changes(struct service_context *process, struct kms_fault *fault)
@@ -70,9 +77,10 @@ static bool record_decide(struct kms_change *change)
 }
 
 /* copy: NULL if no disk has one. */
-static enum errc record_restore(struct kms *kms, json_t *state, const char *name, const struct key_copy *copy, struct error *e)
+static enum errc record_restore(struct kms *kms, json_t *state, const char *name, const struct key_copy *copy, bool is_known,
+                                struct error *e)
 {
-    bool is_newer = copy != NULL && copy->revision > kms_number(state, "revision");
+    bool is_newer = copy != NULL && (key_restore_is_of_fork(state) ? !is_known : copy->revision > kms_number(state, "revision"));
     struct kms_record *opened = is_newer && copy->record.len > 0 ? kms_store_open(kms->store, copy->name, copy->record) : NULL;
     struct restored_record restored = { .copy = opened, .was_destroyed = is_newer && copy->record.len == 0 };
     restored.keeps_deletion = json_is_true(json_object_get(state, "keeps_deletions"));
@@ -94,6 +102,35 @@ static enum errc record_restore(struct kms *kms, json_t *state, const char *name
     return ERRC_OK;
 }
 
+static enum errc materials_merge(struct kms *kms, const struct key_copy *copy, struct error *e)
+{
+    struct kms_record *opened = kms_store_open(kms->store, copy->name, copy->record);
+    if (opened == NULL) {
+        return ERRC_OK;
+    }
+    struct enc materials = ENC_INIT;
+    struct kms_fault fault;
+    const char *name = (const char *)copy->name.data;
+    kms_record_secret(opened, &materials);
+    const bool is_done =
+        kms_key_merge(kms, (struct kms_change){ .name = name, .fault = &fault, .is_restore = true }, enc_slice(&materials));
+    secret_enc_free(&materials);
+    kms_record_unref(opened);
+    return is_done || fault.trouble == KMS_UNSUPPORTED ? ERRC_OK : error_set(e, ERRC_UNAVAILABLE, "restoring %s: %s", name, fault.message);
+}
+
+enum errc key_restore_merge(struct kms *kms, const struct key_copy_set *records, const struct key_copy_set *copies, struct error *e)
+{
+    FOR_EACH_OF (copy, copies->copies, copies->count) {
+        const struct key_copy *current = key_copy_set_find(records, copy->name);
+        const bool differs = current != NULL && copy->record.len > 0 && !slice_equal(current->record, copy->record);
+        if (differs && slice_starts(copy->name, slice_str(KMS_KEY_RECORDS)) && materials_merge(kms, copy, e) != ERRC_OK) {
+            return e->code;
+        }
+    }
+    return ERRC_OK;
+}
+
 enum errc key_restore_run(struct kms *kms, json_t *state, const struct key_copy_set *records, const struct key_copy_set *copies,
                           const uint64_t *final_revision, struct error *e)
 {
@@ -101,12 +138,13 @@ enum errc key_restore_run(struct kms *kms, json_t *state, const struct key_copy_
     enum errc rc = ERRC_OK;
     for (size_t i = 0; rc == ERRC_OK && i < copies->count; i++) {
         if (slice_starts(copies->copies[i].name, slice_str(KMS_RECORDS))) {
-            rc = record_restore(kms, state, (const char *)copies->copies[i].name.data, &copies->copies[i], e);
+            const struct key_copy *copy = &copies->copies[i];
+            rc = record_restore(kms, state, (const char *)copy->name.data, copy, key_copy_set_find(records, copy->name) != NULL, e);
         }
     }
     for (size_t i = 0; rc == ERRC_OK && i < records->count && final_revision != NULL; i++) {
         if (key_copy_set_find(copies, records->copies[i].name) == NULL) {
-            rc = record_restore(kms, state, (const char *)records->copies[i].name.data, NULL, e);
+            rc = record_restore(kms, state, (const char *)records->copies[i].name.data, NULL, true, e);
         }
     }
     if (rc == ERRC_OK && final_revision != NULL) {

@@ -81,10 +81,11 @@ static bool merge_decide(struct kms_change *change)
     return true;
 }
 
-bool kms_key_merge(struct kms *kms, const char *name, struct slice materials, struct kms_fault *fault)
+bool kms_key_merge(struct kms *kms, struct kms_change change, struct slice materials)
 {
-    struct key_merge merge = { materials, (json_int_t)env_wall_ms(kms->process->env) };
-    return kms_change_make(kms->store, &(struct kms_change){ .name = name, .decide = merge_decide, .data = &merge, .fault = fault });
+    change.decide = merge_decide;
+    change.data = &(struct key_merge){ materials, (json_int_t)env_wall_ms(kms->process->env) };
+    return kms_change_make(kms->store, &change);
 }
 
 struct default_key {

@@ -17,8 +17,8 @@ json_t *kms_key_material_id(const json_t *key, size_t version);
 /* Into the change of a record that is not there: enabled, with the policy that leaves all to its account. */
 void kms_key_begin(struct kms *kms, struct kms_change *change, const char *account, const char *region);
 bool kms_key_rotate(struct kms *kms, struct kms_change *change, bool is_automatic);
-/* Adds, as further versions, the material that another site has for the key with this record name. Waits. */
-bool kms_key_merge(struct kms *kms, const char *name, struct slice materials, struct kms_fault *fault);
+/* Adds, as further versions, the material that another site or a lost history has for the key that `change` names. Waits. */
+bool kms_key_merge(struct kms *kms, struct kms_change change, struct slice materials);
 bool kms_key_default_make(struct kms *kms, const char *account, struct kms_fault *fault); /* unless it is there. Waits */
 
 #endif

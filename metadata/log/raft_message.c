@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-enum { FLAG_PRE_VOTE = 1, FLAG_GRANTED = 2, FLAG_DISRUPT = 4, FLAG_ALL = 7 };
+enum { FLAG_PRE_VOTE = 1, FLAG_GRANTED = 2, FLAG_DISRUPT = 4, FLAG_MARK = 8, FLAG_ALL = 15 };
 
 void core_message_encode(const struct core_message *message, struct enc *enc)
 {
@@ -15,7 +15,7 @@ void core_message_encode(const struct core_message *message, struct enc *enc)
     enc_u8(enc, message->kind);
     enc_u8(enc, message->version);
     enc_u8(enc, (uint8_t)((message->pre_vote ? FLAG_PRE_VOTE : 0) | (message->granted ? FLAG_GRANTED : 0) |
-                          (message->disrupt ? FLAG_DISRUPT : 0)));
+                          (message->disrupt ? FLAG_DISRUPT : 0) | (message->mark.nonce != 0 ? FLAG_MARK : 0)));
     enc_u64(enc, message->from);
     enc_u64(enc, message->to);
     enc_u64(enc, message->term);
@@ -25,6 +25,9 @@ void core_message_encode(const struct core_message *message, struct enc *enc)
     enc_u64(enc, message->kind == CORE_APPEND ? message->needed : message->rejected);
     enc_u16(enc, message->features);
     enc_u16(enc, message->capacity);
+    if (message->mark.nonce != 0) {
+        history_mark_encode(enc, &message->mark);
+    }
     enc_uint(enc, message->entry_count);
     for (unsigned i = 0; i < message->entry_count; i++) {
         enc_u64(enc, message->entries[i].term);
@@ -52,6 +55,10 @@ static bool head_decode(struct dec *dec, struct core_message *message)
     message->rejected = message->kind == CORE_APPEND ? 0 : shared;
     message->features = dec_u16(dec);
     message->capacity = dec_u16(dec);
+    if ((flags & FLAG_MARK) != 0 &&
+        (history_mark_decode(dec_raw(dec, HISTORY_MARK_BYTES), &message->mark) != ERRC_OK || message->mark.nonce == 0)) {
+        return false;
+    }
     return !dec->failed && flags <= FLAG_ALL && message->kind >= CORE_APPEND && message->kind <= CORE_TIMEOUT_NOW && message->from != 0 &&
            message->to != 0;
 }

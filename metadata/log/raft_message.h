@@ -9,6 +9,7 @@
 
 #include "common/base/codec.h"
 #include "common/base/error.h"
+#include "common/messages/metadata_history.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -64,6 +65,7 @@ struct core_message {
     bool disrupt;        /* VOTE: although a leader is known */
     uint8_t version;     /* libraft's, of this kind */
     uint16_t features, capacity;        /* results */
+    struct history_mark mark;           /* of the sender's state, from level 13 */
     unsigned entry_count;               /* APPEND */
     const struct raft_core_entry *entries; /* entry_count of them; NULL: not supplied */
 };

@@ -148,6 +148,9 @@ enum errc machine_open(struct kv *kv, struct machine **ret_machine, struct error
         rc = machine_site_load(m, e);
     }
     if (rc == ERRC_OK) {
+        rc = machine_history_load(m, e);
+    }
+    if (rc == ERRC_OK) {
         rc = machine_quotas_load(m, e);
     }
     if (rc == ERRC_OK) {

@@ -70,6 +70,9 @@ MUST_CHECK enum errc machine_skip_to(struct machine *machine, uint64_t index, ui
  */
 MUST_CHECK enum errc machine_rebuilt(struct machine *machine, uint64_t index, uint64_t wall_ms, struct error *e);
 
+/* The history up to the entry *ret_index, which is committed but may not be written yet. Borrowed until the next command. */
+const struct history *machine_history(const struct machine *machine, uint64_t *ret_index);
+
 /* Sessions that are open, ascending; borrowed until the next command. The applying thread. */
 unsigned machine_open_sessions(const struct machine *machine, const uint64_t **ret_sessions);
 

@@ -132,6 +132,7 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_SESSION_CLOSE:
     case META_CMD_SESSION_SETTLE:
     case META_CMD_HISTORY_RESUME:
+    case META_CMD_HISTORY_PUT:
     case META_CMD_INDEX_FILL:
     case META_CMD_GC_DONE:
     case META_CMD_GC_EXPAND:

@@ -136,6 +136,7 @@ struct machine {
     uint8_t site_role;           /* of META_SETTING_SITE */
     bool was_ever_paired;        /* that setting exists */
     uint64_t rule_clock_ms;      /* META_SETTING_RULE_CLOCK; 0: there is none */
+    struct history history;      /* META_SETTING_HISTORY */
     bool has_quotas;             /* there is a row of QUOTA, or was since the open: else none is looked for */
     bool buckets_changed;        /* by the command: the cache is emptied around its write */
     bool journals_changed;       /* likewise: the stamp moves after it */
@@ -264,6 +265,11 @@ void apply_documents_delete(struct apply *a, uint64_t bucket);                  
 MUST_CHECK enum errc apply_document_put(struct apply *a, const struct meta_document_put *cmd);
 /* Loads the bucket. The outcome is PRECONDITION if a revision is given and the stored document of that kind and name has another. */
 MUST_CHECK enum errc apply_document_expect(struct apply *a, uint64_t bucket, const struct meta_document *document, struct slice revision);
+
+/* ---- apply_history.c ---- */
+MUST_CHECK enum errc machine_history_load(struct machine *m, struct error *e);
+MUST_CHECK enum errc apply_history_put(struct apply *a, const struct meta_history_put *cmd);
+void apply_history_rebuilt(struct apply *a); /* begins an era */
 
 /* ---- apply_job.c ---- */
 MUST_CHECK enum errc apply_job_put(struct apply *a, const struct meta_job_put *cmd);
@@ -526,6 +532,7 @@ MUST_CHECK enum errc apply_session_close(struct apply *a, const struct meta_sess
 MUST_CHECK enum errc apply_session_settle(struct apply *a, const struct meta_session_close *cmd);
 MUST_CHECK enum errc apply_session_forgotten(struct apply *a, uint64_t session); /* STALE unless it is */
 MUST_CHECK enum errc apply_history_resume(struct apply *a, const struct meta_history_resume *cmd);
+MUST_CHECK enum errc apply_sessions_forget_all(struct apply *a); /* the closed ones too */
 MUST_CHECK enum errc apply_retired_rebuilt(struct apply *a); /* forgets the retired sets of live extents */
 /* Where a counter of the backup continues: above every value that the lost metadata can have used. */
 uint64_t apply_rebuilt_counter(const struct apply *a, uint64_t value);

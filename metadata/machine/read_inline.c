@@ -64,13 +64,7 @@ static enum errc object_take(struct inline_read *in)
     if (rc != ERRC_OK) {
         return record_error(r->e, rc, "a version's body");
     }
-    if (put->row.is_imported) {
-        command.import = (struct meta_import){
-            .given = true,
-            .id = { meta_row_public_seq(&put->row), put->row.nonce, put->row.null_version, put->row.foreign_id },
-            .place = meta_row_place(&put->row),
-        };
-    }
+    command.import = meta_row_import(&put->row);
     put->bucket_id = in->reply.bucket_id;
     put->key = in->reply.key;
     put->body = (struct meta_body){ .headers = body.headers, .user_metadata = body.user_metadata, .checksum = body.checksum,

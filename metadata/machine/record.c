@@ -44,6 +44,9 @@ void record_counters_append(struct enc *enc, const struct machine_counters *in)
     for (unsigned i = 0; i <= CODE_M_MAX; i++) {
         enc_uint(enc, in->status.extents_missing[i]);
     }
+    if (in->written_ms != 0) {
+        enc_uint(enc, in->written_ms);
+    }
 }
 
 static void counters_decode(struct dec *dec, struct machine_counters *ret)
@@ -55,6 +58,7 @@ static void counters_decode(struct dec *dec, struct machine_counters *ret)
     for (unsigned i = 0; i <= CODE_M_MAX; i++) {
         ret->status.extents_missing[i] = dec_uint(dec);
     }
+    ret->written_ms = dec_left(dec) > 0 ? dec_uint(dec) : 0;
 }
 
 void record_state_encode(struct enc *enc, unsigned level, const struct position_record *position,

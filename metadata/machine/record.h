@@ -25,6 +25,7 @@ struct machine_counters {
     struct meta_status status; /* its index is not kept */
     uint64_t next_bucket, next_session, next_gc, next_completed;
     uint64_t revision;         /* of the cluster map */
+    uint64_t written_ms;       /* the latest time of any version; 0 until the history has a lead */
 };
 
 struct position_record {

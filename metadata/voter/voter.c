@@ -174,6 +174,16 @@ static void on_chain(struct task *task)
     voter_on_chain(container_of(task, struct rpc_call, task));
 }
 
+static void on_history_check(struct task *task)
+{
+    voter_on_history_check(container_of(task, struct rpc_call, task));
+}
+
+static void on_kept_query(struct task *task)
+{
+    voter_on_kept_query(container_of(task, struct rpc_call, task));
+}
+
 static void to_executor(struct voter *voter, struct rpc_call *call, void (*run)(struct task *task))
 {
     call->task.run = run;
@@ -235,6 +245,12 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
     case RPC_RAFT_CHAIN:
         to_executor(voter, call, on_chain);
         return;
+    case RPC_META_HISTORY_CHECK:
+        to_executor(voter, call, on_history_check);
+        return;
+    case RPC_RAFT_KEPT_QUERY:
+        to_executor(voter, call, on_kept_query);
+        return;
     case RPC_RAFT_SNAPSHOT_READ:
         voter_on_snapshot_read(voter, call);
         return;
@@ -282,6 +298,9 @@ static void members_publish(struct voter *voter, struct voter_status *status)
         shown->condition = voter_member_condition(voter, member->id);
         shown->is_full =
             shown->self ? shown->condition == VOTER_FULL : shown->condition != VOTER_OFFLINE && peer->room != VOTER_ROOM_ENOUGH;
+        if (shown->condition != VOTER_OFFLINE) {
+            shown->spread = shown->self ? voter_own_spread(voter) : peer->spread;
+        }
         shown->is_current = shown->self || (voter->lead.leading && voter_peer_is_current(voter, member->id, shown->match_index));
         if (member->votes && !shown->self) {
             status->replicas_wanted++;
@@ -306,9 +325,10 @@ void voter_status_publish(struct voter *voter)
     status->is_read_only = voter->life.dead;
     status->room = voter_room(voter);
     status->serving = atomic_load(&voter->lead.lease_until_ns) > voter_lease_clock_ns(voter);
-    status->replicas_wanted = voter_mirrors_wanted(voter);
+    status->replicas_wanted = voter->peers != NULL ? 1 : voter_mirrors_wanted(voter);
     status->replicas_behind = live < status->replicas_wanted ? status->replicas_wanted - live : 0;
     members_publish(voter, status);
+    voter_history_publish(voter, status);
     status->term = voter->lead.term;
     status->commit_index = voter->raft.commit_index;
     status->applied_index = voter->applied.index;
@@ -319,9 +339,13 @@ void voter_status_publish(struct voter *voter)
     status->checkpoint_index = voter->checkpoints.newest.index;
     status->retained_bytes = voter->retention.bytes;
     status->retention_bytes = voter_space_retention_bytes(voter);
-    status->mirror_count = 0;
+    status->mirror_count = status->dir_count = 0;
     for (unsigned i = 0; i < voter->dirs.count; i++) {
         const struct voter_mirror *mirror = &voter->dirs.mirrors[i];
+        if (!mirror->replaced) {
+            status->dirs[status->dir_count++] =
+                (struct voter_dir_status){ mirror->mirror.disk, mirror->state == MIRROR_FAILED, mirror->state == MIRROR_LIVE && live == 1 };
+        }
         if (mirror->state != MIRROR_OUT && !mirror->replaced) {
             struct voter_mirror_status *shown = &status->mirrors[status->mirror_count++];
             (void)snprintf(shown->path, sizeof(shown->path), "%s", mirror->path);

@@ -13,6 +13,7 @@
 #include "common/base/env.h"
 #include "common/base/id.h"
 #include "common/base/kv.h"
+#include "common/messages/metadata_history.h"
 #include "common/rpc/rpc.h"
 
 #define VOTER_DIRS_MAX 64
@@ -83,6 +84,9 @@ void voter_seed_start(const struct voter_seed_config *config);
  *         CORRUPT every current mirror is damaged; FORMAT written by a newer program; IO. */
 MUST_CHECK enum errc voter_open(const struct voter_config *config, struct voter **ret_voter, struct error *e);
 
+/* Whether voter_open() would find enough directories to prove a mirror current, or fail for another reason. Reads only their states. */
+bool voter_has_enough_dirs(const struct voter_config *config);
+
 /* What a voter has that is to go on alone. */
 struct voter_recovery {
     uint64_t term, last_index; /* of its log: the one with the greatest, by term and then index, has the most */
@@ -102,7 +106,10 @@ void voter_mirror_failed(struct voter *voter, struct disk_id disk, const char *r
  * the background and becomes a mirror if one is wanted. Its outcome is an event and in the status. */
 void voter_mirror_replace(struct voter *voter, struct disk_id lost, struct disk_id added, const char *path);
 
-/* There are to be at least so many mirrors from now on. */
+/* A cluster's voter stops using the directory, also after a restart in place. Nothing happens to the last mirror, or during a change. */
+void voter_dir_leave(struct voter *voter, struct disk_id disk, const char *reason);
+
+/* There are to be at least so many mirrors from now on. For a cluster's voter, the number may also fall. */
 void voter_mirrors_want(struct voter *voter, unsigned count);
 
 enum voter_room {
@@ -114,6 +121,7 @@ enum voter_room {
 struct voter_dir_space {
     struct disk_id disk;
     uint64_t free_bytes, reserve_bytes;
+    bool is_unsuitable; /* only in a cluster: it is to record the generation, but hold no mirror */
 };
 
 /* The free space of the DIRs as just measured. A DIR that is not named counts as having room. */
@@ -127,9 +135,21 @@ struct voter_mirror_status {
     bool active;       /* the state store lies here */
 };
 
+struct voter_dir_status {
+    struct disk_id disk;
+    bool has_failed, is_only_mirror;
+};
+
+/* How a voter's log is spread over its disks. Zeros: the voter has not said, and is taken to have one. */
+struct voter_spread {
+    uint8_t mirrors, mirrors_wanted;
+    uint8_t fatal_disks; /* the fewest whose failure stops it while it runs */
+};
+
 /* The leader's verdict on a member: the first of these that applies. Other voters see all but themselves as offline. */
 enum voter_condition {
     VOTER_OFFLINE, /* it does not answer */
+    VOTER_FORKED,  /* it has another history, and takes no part. This counts even before OFFLINE */
     VOTER_STALLED, /* it answers, but has lacked an entry for four election time-outs without storing any */
     VOTER_BEHIND,  /* it is catching up */
     VOTER_FULL,    /* it keeps up, but ordinary commands are refused if a majority needs it */
@@ -150,12 +170,20 @@ struct voter_member_status {
     enum voter_condition condition;
     bool is_full;         /* by its latest answer; false while it is offline */
     bool is_current;      /* this voter, and those that answer it and lack few entries while it leads. It may be stalled */
+    struct voter_spread spread; /* by its latest answer */
     uint64_t match_index; /* durable there as far as the leader knows; 0 elsewhere */
+};
+/* A storage node's mark that the leader's history does not contain. */
+struct voter_fork_proof {
+    struct node_id node;
+    struct history_mark mark;
 };
 struct voter_status {
     bool leading, serving;     /* serving: leads, and answers queries */
     bool is_read_only;         /* too few DIRs can be written */
     enum voter_room room;      /* by which it accepts commands */
+    bool is_forked;            /* as in struct history */
+    struct voter_fork_proof fork_proof; /* until the fork is recorded; otherwise its nonce is 0 */
     unsigned member_count;
     struct voter_member_status members[VOTER_MEMBERS_MAX];
     uint64_t term, commit_index, applied_index, generation;
@@ -164,7 +192,9 @@ struct voter_status {
     uint64_t checkpoint_index;
     uint64_t retained_bytes, retention_bytes; /* old log and checkpoints that others still need, and their current limit */
     uint64_t follower_reads, read_indexes; /* queries that it has answered for the leader; questions to it for them */
-    unsigned replicas_wanted, replicas_behind; /* mirrors of this voter and, where it leads, the other voters */
+    unsigned replicas_wanted, replicas_behind; /* the mirrors of a single server, or the voters of a cluster */
+    unsigned dir_count;
+    struct voter_dir_status dirs[VOTER_DIRS_MAX]; /* all that it has not left */
     unsigned mirror_count;
     struct voter_mirror_status mirrors[VOTER_DIRS_MAX];
 };

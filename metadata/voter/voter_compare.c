@@ -107,7 +107,7 @@ static void judge(struct voter *voter)
     bool differ = false;
     for (unsigned i = 0; i < compare->count && own->index == compare->index; i++) {
         bool other = memcmp(compare->chains[i], own->chain, MACHINE_CHAIN_BYTES) != 0;
-        if (other && 2 * agreeing(compare, compare->chains[i]) > compare->voters) {
+        if (other && 2 * agreeing(compare, compare->chains[i]) > compare->voters && !voter_history_is_contested(voter)) {
             leave(voter);
             return;
         }

@@ -45,13 +45,16 @@ void voter_progress_follow(struct voter *voter)
 
 bool voter_peer_is_current(struct voter *voter, uint64_t id, uint64_t match_index)
 {
-    return voter_peer_answers(voter, id) && match_index + CURRENT_ENTRIES >= voter->raft.commit_index;
+    return voter_peer_answers(voter, id) && !voter_peer_differs(voter, id) && match_index + CURRENT_ENTRIES >= voter->raft.commit_index;
 }
 
 enum voter_condition voter_member_condition(struct voter *voter, uint64_t id)
 {
     if (id == voter->dirs.state.raft_id) { /* a leader whose own disk hangs hands over: voter_yields_to_disks() */
         return voter_own_room(voter) == VOTER_ROOM_ENOUGH ? VOTER_WORKING : VOTER_FULL;
+    }
+    if (voter->lead.leading && voter_peer_differs(voter, id)) {
+        return VOTER_FORKED;
     }
     if (!voter->lead.leading || !voter_peer_answers(voter, id)) {
         return VOTER_OFFLINE;
@@ -70,8 +73,8 @@ enum voter_condition voter_member_condition(struct voter *voter, uint64_t id)
 const char *voter_condition_name(enum voter_condition condition)
 {
     static const char *const names[] = {
-        [VOTER_OFFLINE] = "offline", [VOTER_STALLED] = "stalled", [VOTER_BEHIND] = "behind",
-        [VOTER_FULL] = "full",       [VOTER_WORKING] = "working",
+        [VOTER_OFFLINE] = "offline", [VOTER_FORKED] = "forked", [VOTER_STALLED] = "stalled",
+        [VOTER_BEHIND] = "behind",   [VOTER_FULL] = "full",     [VOTER_WORKING] = "working",
     };
     return names[condition];
 }

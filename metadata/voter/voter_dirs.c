@@ -23,9 +23,18 @@ unsigned voter_live_count(const struct voter *voter)
 /* As recorded, or all known DIRs where there are fewer: one that joins later is then wanted at once. */
 unsigned voter_mirrors_wanted(const struct voter *voter)
 {
+    if (voter->peers != NULL) { /* its owner knows which disks are suitable */
+        return voter->dirs.wanted_least > 1 ? voter->dirs.wanted_least : 1;
+    }
     const struct mirror_state *state = &voter->dirs.state;
     const unsigned wanted = state->wanted > voter->dirs.wanted_least ? state->wanted : voter->dirs.wanted_least;
     return wanted < state->dir_count ? wanted : state->dir_count;
+}
+
+struct voter_spread voter_own_spread(const struct voter *voter)
+{
+    const unsigned live = voter_live_count(voter), over_half = voter->dirs.holder_count / 2 + 1;
+    return (struct voter_spread){ (uint8_t)live, (uint8_t)voter_mirrors_wanted(voter), (uint8_t)(live < over_half ? live : over_half) };
 }
 
 int voter_live_first(const struct voter *voter)
@@ -205,6 +214,18 @@ void voter_generation_raft(struct voter *voter, uint64_t term, uint64_t vote, co
     state->install_index = install_index;
 }
 
+/* Nobody tells a cluster's voter that a disk has been replaced. Like a replacement, this needs half of the last generation. */
+static void uncounted_forget(struct mirror_state *state)
+{
+    uint32_t count = 0;
+    for (uint32_t d = 0; d < state->dir_count; d++) {
+        if (state->dirs[d].is_counted) {
+            state->dirs[count++] = state->dirs[d];
+        }
+    }
+    state->dir_count = count;
+}
+
 void voter_generation_next(struct voter *voter)
 {
     struct mirror_state *state = &voter->dirs.state;
@@ -223,6 +244,9 @@ void voter_generation_next(struct voter *voter)
                 dir->is_counted = true;
             }
         }
+    }
+    if (voter->peers != NULL) {
+        uncounted_forget(state);
     }
 }
 
@@ -321,7 +345,7 @@ void voter_replace_apply(struct voter *voter)
 struct mirror_notice {
     struct task task;
     struct voter *voter;
-    bool replace;
+    bool replace, leaves;
     struct disk_id disk;
     struct mirror_dir added;
     char reason[ERROR_TEXT_BYTES];
@@ -336,6 +360,22 @@ static void on_failed(struct voter *voter, const struct mirror_notice *notice)
     }
 }
 
+/* A voter that has stopped may need the directory to start again, and a generation needs half of the one before. Its owner asks again. */
+static void on_leave(struct voter *voter, const struct mirror_notice *notice)
+{
+    if (voter->life.dead || voter->dirs.fence_wanted || voter->log.phase == PHASE_FENCING) {
+        return;
+    }
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        struct voter_mirror *mirror = &voter->dirs.mirrors[i];
+        const bool is_only_mirror = mirror->state == MIRROR_LIVE && voter_live_count(voter) == 1;
+        if (disk_id_equal(mirror->mirror.disk, notice->disk) && !is_only_mirror) {
+            voter_mirror_drop(voter, i, notice->reason);
+            mirror->replaced = mirror->state == MIRROR_FAILED; /* a join has to end first */
+        }
+    }
+}
+
 static void on_notice(struct task *task)
 {
     struct mirror_notice *notice = container_of(task, struct mirror_notice, task);
@@ -345,6 +385,8 @@ static void on_notice(struct task *task)
         voter_event(voter, "metadata_mirror_not_added", notice->added.path, "too many replacements are pending");
     } else if (notice->replace) {
         dirs->replacements[dirs->replacement_count++] = (struct voter_replacement){ notice->disk, notice->added };
+    } else if (notice->leaves) {
+        on_leave(voter, notice);
     } else {
         on_failed(voter, notice);
     }
@@ -352,14 +394,25 @@ static void on_notice(struct task *task)
     voter_advance(voter);
 }
 
-void voter_mirror_failed(struct voter *voter, struct disk_id disk, const char *reason)
+static void loss_post(struct voter *voter, struct disk_id disk, const char *reason, bool leaves)
 {
     struct mirror_notice *notice = mem_zalloc(sizeof(*notice));
     notice->task.run = on_notice;
     notice->voter = voter;
     notice->disk = disk;
+    notice->leaves = leaves;
     (void)snprintf(notice->reason, sizeof(notice->reason), "%s", reason);
     executor_post(voter->executor, &notice->task);
+}
+
+void voter_mirror_failed(struct voter *voter, struct disk_id disk, const char *reason)
+{
+    loss_post(voter, disk, reason, false);
+}
+
+void voter_dir_leave(struct voter *voter, struct disk_id disk, const char *reason)
+{
+    loss_post(voter, disk, reason, true);
 }
 
 void voter_mirror_replace(struct voter *voter, struct disk_id lost, struct disk_id added, const char *path)

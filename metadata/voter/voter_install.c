@@ -150,11 +150,25 @@ static enum errc install_record(struct voter *voter, struct error *e)
     return rc;
 }
 
+static bool fetch_is_in_a_mirror(const struct voter *voter)
+{
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        if (voter->dirs.mirrors[i].mirror.dir == voter->fetch.folder) {
+            return voter->dirs.mirrors[i].state == MIRROR_LIVE;
+        }
+    }
+    return false;
+}
+
 void voter_install(struct voter *voter)
 {
     struct error e = ERROR_INIT;
-    if (!voter->life.dead && voter->fetch.install_wanted <= voter->log.durable_index) {
+    if (!voter_fetch_is_needed(voter)) {
         voter_fetch_settled(voter); /* it waited, and the entries came from another leader, who counts on them here */
+        return;
+    }
+    if (!voter->life.dead && voter->stores.now != NULL && !fetch_is_in_a_mirror(voter)) {
+        voter_fetch_settled(voter); /* no start would find it */
         return;
     }
     if (!voter_store_drop(voter)) {

@@ -64,6 +64,7 @@ static void join_from(struct voter *voter, int base)
     }
     voter->join.paused = -1;
     voter->join.base = base;
+    voter->join.last_index = voter->peers != NULL ? voter->log.durable_index : UINT64_MAX;
     voter->join.tried[base] = true;
     voter->join.task.run = join_run;
     executor_post(voter->copier, &voter->join.task);
@@ -184,7 +185,7 @@ static enum errc round_copy(struct voter *voter, struct error *e)
     if (rc != ERRC_OK) {
         return rc;
     }
-    rc = checkpoint_newest(voter->env, source, UINT64_MAX, &info, &why);
+    rc = checkpoint_newest(voter->env, source, voter->join.last_index, &info, &why);
     if (rc == ERRC_OK) {
         return checkpoint_stage_copy(voter->env, source, target->dir, info.index, &voter->join.round, e);
     }
@@ -238,25 +239,35 @@ static bool join_resume(struct voter *voter)
     return true;
 }
 
+static int cluster_candidate_find(const struct voter *voter)
+{
+    const bool is_missing = voter_space_good_mirrors(voter) < voter_mirrors_wanted(voter);
+    return is_missing && !voter->fetch.under_way && voter->fetch.install_wanted == 0 ? candidate_find(voter, false) : -1;
+}
+
 /* A mirror is missing, or one is full and another DIR has room. */
+static int server_candidate_find(const struct voter *voter)
+{
+    const bool is_missing = voter_live_count(voter) < voter_mirrors_wanted(voter);
+    const bool store_is_settled = voter->stores.now != NULL && voter->dirs.mirrors[voter->stores.now->mirror].state == MIRROR_LIVE;
+    if (!is_missing && (voter_own_room(voter) == VOTER_ROOM_ENOUGH || !store_is_settled || voter->log.phase == PHASE_FENCING)) {
+        return -1;
+    }
+    const int candidate = candidate_find(voter, false);
+    return candidate < 0 && is_missing ? candidate_find(voter, true) : candidate;
+}
+
 void voter_join_begin(struct voter *voter)
 {
     if (voter->join.paused >= 0 && voter->dirs.mirrors[voter->join.paused].state != MIRROR_OUT) {
         voter->join.paused = -1; /* it failed, and another disk may take its place */
     }
     if (voter->join.mirror >= 0 || voter->checkpoints.under_way || voter->join.rests || voter->dirs.replacement_count > 0 ||
-        voter_live_first(voter) < 0 || voter_live_count(voter) > voter_mirrors_wanted(voter) || join_resume(voter)) {
+        voter_live_first(voter) < 0 || (voter->peers == NULL && voter_live_count(voter) > voter_mirrors_wanted(voter)) ||
+        join_resume(voter)) {
         return;
     }
-    const bool is_missing = voter_live_count(voter) < voter_mirrors_wanted(voter);
-    const bool store_is_settled = voter->stores.now != NULL && voter->dirs.mirrors[voter->stores.now->mirror].state == MIRROR_LIVE;
-    if (!is_missing && (voter_own_room(voter) == VOTER_ROOM_ENOUGH || !store_is_settled || voter->log.phase == PHASE_FENCING)) {
-        return;
-    }
-    int candidate = candidate_find(voter, false);
-    if (candidate < 0 && is_missing) {
-        candidate = candidate_find(voter, true);
-    }
+    const int candidate = voter->peers != NULL ? cluster_candidate_find(voter) : server_candidate_find(voter);
     if (candidate >= 0) {
         voter_mirror_become(voter, (unsigned)candidate, MIRROR_JOINING);
         voter->join.mirror = candidate;

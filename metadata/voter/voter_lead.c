@@ -128,6 +128,7 @@ void voter_lead_follow(struct voter *voter, const struct raft_core_update *updat
         voter->lead.ready_index = voter->window.next - (voter_term_is_open(voter) ? 1 : 0);
         voter_peers_forget(voter);
         voter_leases_begin(&voter->leases);
+        voter_history_lead_taken(voter);
         lead_event(voter, "metadata_lead_taken");
     }
 }

@@ -145,6 +145,7 @@ static void entry_make(struct voter *voter, bool commands)
     struct rpc_call *calls = NULL;
     uint64_t index = voter->window.next;
     unsigned count = commands ? voter_queue_gather(voter, &data, &calls) : 0;
+    voter_entry_note_commit(voter, &data);
     voter->log.seal_now = false;
     atomic_store_explicit(&voter->log.probe_wanted, false, memory_order_relaxed);
     enum errc rc = voter_submit(voter, commands ? RAFT_CORE_COMMAND : RAFT_CORE_BARRIER, &data, &e);
@@ -328,6 +329,9 @@ static void entries_make(struct voter *voter)
 {
     bool may = voter->lead.leading && !voter->lead.yields && voter_log_is_written(voter) &&
                voter->window.next - 1 - voter->raft.commit_index < UNCOMMITTED_MAX && !pipeline_lags(voter);
+    if (may) {
+        voter_history_lead_record(voter);
+    }
     if (may &&
         (voter->queue.first != NULL || voter->log.roll_wanted || atomic_load(&voter->log.probe_wanted) || !voter_term_is_open(voter))) {
         entry_make(voter, voter->queue.first != NULL);

@@ -145,9 +145,12 @@ struct voter_peer {
     uint64_t id;                   /* raft's */
     uint64_t acked_ns;             /* when the latest message was sent that it took from this leader, in this term */
     uint64_t refuses_ns;           /* since when it refuses what stands behind an entry that it had confirmed; 0: it does not */
+    uint64_t differs_ns;           /* when either side last refused a message for its history; 0: never */
+    struct node_id refused_node;   /* its certificate's, because this voter's log may not know it */
     uint64_t bytes;                /* of messages under way to it */
     unsigned calls;
-    enum voter_room room; /* as it said with its last answer */
+    enum voter_room room; /* as it said with its last answer, like the next */
+    struct voter_spread spread;
 };
 
 enum voter_progress_state {
@@ -301,6 +304,7 @@ struct voter_join {
     struct task task;              /* its step at the copier */
     enum errc rc;
     struct error error;
+    uint64_t last_index;           /* of the log when the round began. A checkpoint beyond it is another voter's */
     struct checkpoint_round round; /* a large checkpoint is copied in rounds */
     int paused;                    /* the DIR whose copy goes on after a checkpoint, or -1 */
     bool rests;                    /* joins and moves of the live state wait for rest_timer: their source failed */
@@ -315,7 +319,7 @@ struct voter_fetch {
     struct task task;
     enum errc rc;
     struct error error;
-    uint64_t index;
+    uint64_t index, term;
     struct raft_core_members members;
     uint64_t not_before_ns;
     uint64_t install_wanted;       /* index of the published checkpoint; 0: none */
@@ -340,6 +344,12 @@ struct voter_compare {
     unsigned voters, waiting;      /* of the members then; answers under way */
     uint8_t chains[RAFT_MEMBERS_MAX][MACHINE_CHAIN_BYTES]; /* of `count` voters, this one included if it votes */
     unsigned count;
+};
+
+/* Of the current lead. Written by voter_history.c. */
+struct voter_history {
+    uint64_t lead_nonce; /* 0: it is not proposed yet */
+    struct voter_fork_proof proof;
 };
 
 /* Written by voter_install.c. */

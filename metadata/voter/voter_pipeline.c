@@ -115,7 +115,7 @@ static size_t entry_split(const struct voter *voter, uint64_t index, struct run_
             ret_commands[sub] = (struct run_command){ index, sub, bytes };
         }
     }
-    return !has_commands || dec_done(&dec) ? count : 0;
+    return !has_commands || voter_entry_has_ended(&dec) ? count : 0;
 }
 
 /* Returns the number of commands in a run from this entry on. */

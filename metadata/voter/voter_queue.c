@@ -1,7 +1,9 @@
 /* Commands that wait for an entry of the log: taken in, gathered, refused. */
 #include "common/base/level.h"
+#include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/base/memory_limit.h"
+#include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter_state.h"
 
 #define ENTRY_COMMANDS_MAX 4096
@@ -58,6 +60,38 @@ void voter_on_propose(struct rpc_call *call)
     if (voter->log.phase == PHASE_IDLE) {
         voter_advance(voter);
     }
+}
+
+struct own_proposal {
+    struct rpc_call call;
+    struct enc head;
+};
+
+static void own_proposal_free(struct rpc_call *call)
+{
+    struct own_proposal *proposal = container_of(call, struct own_proposal, call);
+    rpc_call_release(call);
+    enc_free(&proposal->head);
+    mem_free(proposal);
+}
+
+struct rpc_call *voter_own_proposal(struct voter *voter, const struct meta_command *command)
+{
+    struct own_proposal *proposal = mem_zalloc(sizeof(*proposal));
+    meta_command_encode(&proposal->head, command);
+    proposal->call = (struct rpc_call){
+        .method = RPC_META_PROPOSE, .head = enc_slice(&proposal->head), .reply_to = voter->executor, .done = own_proposal_free
+    };
+    return &proposal->call;
+}
+
+void voter_queue_put_first(struct voter *voter, struct rpc_call *call)
+{
+    struct voter_queue *queue = &voter->queue;
+    call->next = queue->first;
+    queue->last = queue->first != NULL ? queue->last : call;
+    queue->first = call;
+    queue->bytes += call->head.len;
 }
 
 static struct rpc_call *pop(struct voter_queue *queue)

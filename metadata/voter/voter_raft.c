@@ -64,6 +64,18 @@ void voter_peers_forget(struct voter *voter)
     }
 }
 
+static void difference_note(struct voter *voter, struct voter_peer *peer)
+{
+    if (peer == NULL) {
+        return;
+    }
+    if (!voter_peer_differs(voter, peer->id)) {
+        voter_event(voter, "metadata_history_differs", "",
+                    "this voter and another have committed different changes, because voters were rolled back: keep the data of both");
+    }
+    peer->differs_ns = env_now_ns(voter->env);
+}
+
 /* ---- out ---- */
 
 static void on_sent(struct rpc_call *call)
@@ -75,6 +87,12 @@ static void on_sent(struct rpc_call *call)
     uint64_t term = dec_u64(&dec);
     const unsigned answer = dec_u8(&dec); /* 0: not taken; else 1 + enum voter_room */
     bool taken = answer != 0;
+    struct voter_spread spread = { .mirrors = 0 };
+    if (dec_left(&dec) > 0) {
+        spread.mirrors = dec_u8(&dec);
+        spread.mirrors_wanted = dec_u8(&dec);
+        spread.fatal_disks = dec_u8(&dec);
+    }
     if (peer != NULL) {
         peer->bytes -= send->head.len;
         peer->calls--;
@@ -83,7 +101,11 @@ static void on_sent(struct rpc_call *call)
         voter->lead.leading && peer != NULL && peer->acked_ns < send->sent_ns) {
         peer->acked_ns = send->sent_ns;
         peer->room = answer <= VOTER_ROOM_EXHAUSTED ? (enum voter_room)(answer - 1) : VOTER_ROOM_EXHAUSTED;
+        peer->spread = spread;
         voter_lease_update(voter);
+    }
+    if (call->status == ERRC_CONFLICT && !voter->closing.begun) {
+        difference_note(voter, peer);
     }
     voter->raft.sends--;
     rpc_call_release(call);
@@ -191,7 +213,9 @@ static void hold(struct voter *voter, const struct core_message *message)
     send->to = message->to;
     send->term = message->term;
     send->kind = message->kind;
-    core_message_encode(message, &send->head);
+    struct core_message marked = *message;
+    marked.mark = voter_history_mark(voter);
+    core_message_encode(&marked, &send->head);
     if (voter->raft.held_first != NULL) {
         voter->raft.held_last->next = send;
     } else {
@@ -498,6 +522,13 @@ void voter_commit_hear(struct voter *voter, uint64_t index)
     }
 }
 
+void voter_commit_assume(struct voter *voter)
+{
+    if (voter->log.durable_index > voter->raft.commit_index) {
+        voter->raft.commit_index = voter->log.durable_index;
+    }
+}
+
 static uint64_t unwritten_bytes(const struct voter *voter)
 {
     uint64_t bytes = 0;
@@ -516,6 +547,14 @@ static enum errc message_check(struct voter *voter, struct rpc_call *call, const
     if (message->to != voter->dirs.state.raft_id || !sender_is(voter, call, message->from)) {
         return error_set(&call->error, ERRC_DENIED, "a message of voter %llu to voter %llu",
                          (unsigned long long)message->from, (unsigned long long)message->to);
+    }
+    if (voter_history_refuses(voter, message)) {
+        struct voter_peer *peer = peer_get(voter, message->from);
+        difference_note(voter, peer);
+        if (peer != NULL && call->peer != NULL) {
+            peer->refused_node = call->peer->node;
+        }
+        return error_set(&call->error, ERRC_CONFLICT, "this voter has another history");
     }
     if (vote_is_early(voter, message)) {
         return error_set(&call->error, ERRC_UNAVAILABLE, "this voter started a moment ago");
@@ -557,6 +596,10 @@ void voter_on_message(struct rpc_call *call)
         enc_u8(&call->reply, (uint8_t)(is_taken ? 1 + voter_own_room(voter) : 0));
         if (is_taken) {
             voter_retention_hear(voter, message.needed);
+        }
+        if (is_taken && message.mark.nonce != 0) { /* so the leader has level 13 */
+            const struct voter_spread spread = voter_own_spread(voter);
+            enc_raw(&call->reply, (const uint8_t[]){ spread.mirrors, spread.mirrors_wanted, spread.fatal_disks }, 3);
         }
     }
     mem_free(entries);

@@ -308,12 +308,19 @@ void voter_read_commit(struct voter *voter)
     }
 }
 
+/* A voter with another history may have applied an entry of that index too. */
+static bool shares_history(struct voter *voter, const struct read_batch *batch)
+{
+    const uint64_t own_term = raft_core_term(voter->raft.core, batch->index);
+    return (own_term == 0 || own_term == batch->term) && !voter_peer_differs(voter, voter->lead.leader_id);
+}
+
 void voter_read_answer(struct voter *voter)
 {
     struct read_batch *batch;
     index_waits_answer(voter);
     while ((batch = voter->reads.waiting) != NULL && (batch->calls == NULL || !can_answer(voter) || batch->index <= voter->applied.index)) {
         voter->reads.waiting = batch->next;
-        batch_end(batch, can_answer(voter) ? read_answer : voter_refuse);
+        batch_end(batch, can_answer(voter) && shares_history(voter, batch) ? read_answer : voter_refuse);
     }
 }

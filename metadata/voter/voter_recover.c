@@ -39,6 +39,8 @@ enum errc voter_recover(const struct voter_config *config, bool commit, struct v
     struct voter *voter = start_voter_create(config);
     struct start *start = start_create(voter, config->cluster);
     start->mirrors_wanted = config->mirrors_wanted;
+    start->start_without_count = config->start_without_count;
+    start->start_without = config->start_without;
     start->node = config->node;
     enum errc rc = start_states_read(start, e);
     rc = rc == ERRC_OK ? start_majority_check(start, e) : rc;

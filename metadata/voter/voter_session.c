@@ -2,9 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/cluster_size.h"
-#include "common/base/list.h"
 #include "common/base/mem.h"
-#include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter_state.h"
 
 #include <stdio.h>
@@ -122,31 +120,11 @@ static bool sessions_follow(struct voter *voter)
 
 /* ---- closing ---- */
 
-struct close_call {
-    struct rpc_call call;
-    struct enc head;
-};
-
-/* Whatever came of it: a session that is still open is found again. */
-static void close_done(struct rpc_call *call)
-{
-    struct close_call *close = container_of(call, struct close_call, call);
-    rpc_call_release(call);
-    enc_free(&close->head);
-    mem_free(close);
-}
-
-/* In this voter's own queue: should it not lead any more, nothing comes of it. */
+/* In this voter's own queue: should it not lead any more, nothing comes of it. A session that is still open is found again. */
 static void close_propose(struct voter *voter, uint64_t session)
 {
-    struct close_call *close = mem_zalloc(sizeof(*close));
     const struct meta_command command = { .type = META_CMD_SESSION_CLOSE, .session_close = { session } };
-    meta_command_encode(&close->head, &command);
-    close->call.method = RPC_META_PROPOSE;
-    close->call.head = enc_slice(&close->head);
-    close->call.reply_to = voter->executor;
-    close->call.done = close_done;
-    rpc_call_start(&voter->channel, &close->call);
+    rpc_call_start(&voter->channel, voter_own_proposal(voter, &command));
 }
 
 /* Renewals drive it: where nobody renews, nobody waits for what a dead session holds back. */

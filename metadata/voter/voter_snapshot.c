@@ -126,6 +126,16 @@ void voter_on_snapshot_read(struct voter *voter, struct rpc_call *call)
 
 /* ---- for this one ---- */
 
+/* A former leader may have uncommitted entries beyond the checkpoint, and the leader no log with which to replace them. */
+bool voter_fetch_is_needed(const struct voter *voter)
+{
+    const struct voter_fetch *fetch = &voter->fetch;
+    if (voter->life.dead || fetch->index > voter->log.durable_index) {
+        return true;
+    }
+    return fetch->index > voter->raft.commit_index && raft_core_term(voter->raft.core, fetch->index) != fetch->term;
+}
+
 /* On the voter's executor: the rest is a start in place, when nothing is under way. */
 static void on_fetched(struct task *task)
 {
@@ -134,7 +144,7 @@ static void on_fetched(struct task *task)
     voter->fetch.not_before_ns = env_now_ns(voter->env) + FETCH_PAUSE_NS;
     if (voter->fetch.rc != ERRC_OK) {
         voter_event(voter, "metadata_checkpoint_not_fetched", "", voter->fetch.error.text);
-    } else if (voter->fetch.index > voter->log.durable_index || voter->life.dead) {
+    } else if (voter_fetch_is_needed(voter)) {
         voter->fetch.install_wanted = voter->fetch.index;
     }
     voter_advance(voter);
@@ -148,6 +158,7 @@ static void fetch_done(void *data, enum errc rc, const struct snapshot_descripti
     voter->fetch.error = *e;
     if (rc == ERRC_OK) {
         voter->fetch.index = description->index;
+        voter->fetch.term = description->entry.term;
         voter->fetch.members = description->members;
     }
     voter->fetch.task.run = on_fetched;

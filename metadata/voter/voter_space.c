@@ -133,11 +133,27 @@ uint64_t voter_space_retention_bytes(const struct voter *voter)
 
 /* ---- where mirrors belong ---- */
 
+static bool is_good_mirror(const struct voter *voter, unsigned index)
+{
+    const struct voter_dir_space *space = space_of(voter, index);
+    return voter->dirs.mirrors[index].state == MIRROR_LIVE && mirror_room(voter, index) == VOTER_ROOM_ENOUGH &&
+           (space == NULL || !space->is_unsuitable);
+}
+
+unsigned voter_space_good_mirrors(const struct voter *voter)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        count += is_good_mirror(voter, i);
+    }
+    return count;
+}
+
 bool voter_space_fits_mirror(const struct voter *voter, unsigned index, bool may_use_reserve)
 {
     const struct voter_dir_space *space = space_of(voter, index);
-    if (space == NULL) {
-        return may_use_reserve;
+    if (space == NULL || space->is_unsuitable) {
+        return space == NULL && may_use_reserve;
     }
     const uint64_t needed_bytes = voter->space.state_bytes + voter->checkpoints.log_bytes + promised_bytes(voter);
     /* With a margin, so that a mirror does not move on and on between disks that fill at the same rate. */
@@ -145,15 +161,25 @@ bool voter_space_fits_mirror(const struct voter *voter, unsigned index, bool may
     return space->free_bytes >= needed_bytes + margin_bytes + (may_use_reserve ? 0 : floor_bytes(space));
 }
 
+/* The other voters have the log too, so a cluster's voter rather works with one mirror than refuses commands with two. */
+static bool can_spare_mirror(const struct voter *voter)
+{
+    if (voter->peers != NULL) {
+        return voter_live_count(voter) > 1 && voter_space_good_mirrors(voter) > 0;
+    }
+    return voter_live_count(voter) > voter_mirrors_wanted(voter);
+}
+
 void voter_space_relieve(struct voter *voter)
 {
-    if (voter_live_count(voter) <= voter_mirrors_wanted(voter) || voter->dirs.fence_wanted || voter->life.dead || voter->closing.begun ||
-        !voter_idle(voter)) {
+    if (voter->dirs.fence_wanted || voter->life.dead || voter->closing.begun || !voter_idle(voter) || !can_spare_mirror(voter)) {
         return;
     }
     for (unsigned i = 0; i < voter->dirs.count; i++) {
-        if (mirror_room(voter, i) != VOTER_ROOM_ENOUGH) {
-            voter_event(voter, "metadata_mirror_moved", voter->dirs.mirrors[i].path, "the disk is full");
+        if (voter->dirs.mirrors[i].state == MIRROR_LIVE && !is_good_mirror(voter, i)) {
+            const bool is_full = mirror_room(voter, i) != VOTER_ROOM_ENOUGH;
+            voter_event(voter, "metadata_mirror_moved", voter->dirs.mirrors[i].path,
+                        is_full ? "the disk is full" : "another disk is more suitable");
             voter_mirror_retire(voter, i);
             return;
         }

@@ -341,7 +341,8 @@ static struct log_contents log_whole(const struct start *start)
 static enum errc store_open(struct start *start, struct error *e)
 {
     struct log_contents log = log_whole(start);
-    enum errc rc = voter_store_open(start->voter, &log, start->voter->raft.commit_index, e);
+    const uint64_t noted_index = voter_log_noted_commit(&log), commit_index = start->voter->raft.commit_index;
+    enum errc rc = voter_store_open(start->voter, &log, noted_index > commit_index ? noted_index : commit_index, e);
     mem_free(log.entries);
     return rc;
 }
@@ -428,6 +429,23 @@ static void on_started(struct task *task)
         voter_raft_begin(voter);
     }
     voter_advance(voter);
+}
+
+bool voter_has_enough_dirs(const struct voter_config *config)
+{
+    struct voter *voter = start_voter_create(config);
+    struct start *start = start_create(voter, config->cluster);
+    start->start_without_count = config->start_without_count;
+    start->start_without = config->start_without;
+    bool is_enough = start_states_read(start, NULL) != ERRC_OK;
+    if (!is_enough && start_majority_check(start, NULL) == ERRC_OK) {
+        for (unsigned i = 0; i < voter->dirs.count; i++) {
+            is_enough = is_enough || start_is_current(start, i);
+        }
+    }
+    start_free(start);
+    voter_free(voter);
+    return is_enough;
 }
 
 enum errc voter_open(const struct voter_config *config, struct voter **ret_voter, struct error *e)

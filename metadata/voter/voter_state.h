@@ -55,6 +55,7 @@ struct voter {
     struct voter_fetch fetch;
     struct voter_leases leases;    /* begin anew when this voter begins to lead */
     struct voter_compare compare;
+    struct voter_history history;
     struct voter_life life;
     struct voter_closing closing;
     struct voter_shown shown;
@@ -82,6 +83,7 @@ void voter_mirror_drop(struct voter *voter, unsigned index, const char *reason);
 void voter_mirror_become(struct voter *voter, unsigned index, enum voter_mirror_state state);
 unsigned voter_live_count(const struct voter *voter);
 unsigned voter_mirrors_wanted(const struct voter *voter);
+struct voter_spread voter_own_spread(const struct voter *voter);
 int voter_live_first(const struct voter *voter);
 bool voter_mirror_counted(const struct voter_mirror *mirror); /* gets the state of the next generation */
 void voter_mirrors_ready(struct voter *voter); /* each that may be written has an executor */
@@ -106,6 +108,7 @@ void voter_mirror_retire(struct voter *voter, unsigned index); /* idle: the DIR 
 enum voter_room voter_own_room(const struct voter *voter);                                          /* of its fullest mirror */
 enum voter_room voter_room(const struct voter *voter);                                              /* and of a majority of the voters */
 MUST_CHECK enum errc voter_space_admit(struct voter *voter, struct slice command, struct error *e); /* NO_SPACE */
+unsigned voter_space_good_mirrors(const struct voter *voter); /* of a cluster's voter: those that are suitable, and have room */
 bool voter_space_fits_mirror(const struct voter *voter, unsigned index, bool may_use_reserve);
 void voter_space_relieve(struct voter *voter); /* a full mirror leaves once another one has taken its place */
 uint64_t voter_space_retention_bytes(const struct voter *voter); /* that may be kept for readers now */
@@ -133,6 +136,9 @@ void voter_catchup_close(struct voter *voter);
 void voter_on_propose(struct rpc_call *call); /* META_PROPOSE, on the voter's executor */
 /* Commands from the queue, as one entry's data; its calls in *ret_calls. */
 unsigned voter_queue_gather(struct voter *voter, struct enc *data, struct rpc_call **ret_calls);
+/* A META_PROPOSE of the voter's own, which frees itself. Nobody learns its outcome. */
+struct rpc_call *voter_own_proposal(struct voter *voter, const struct meta_command *command);
+void voter_queue_put_first(struct voter *voter, struct rpc_call *call); /* it leads; no limit applies */
 void voter_queue_refuse(struct voter *voter); /* this voter does not lead */
 void voter_queue_fail(struct voter *voter, const char *text);
 
@@ -171,6 +177,7 @@ void voter_change_settle(struct voter *voter);
 void voter_messages_flush(struct voter *voter); /* those that wait, once they may be sent */
 void voter_on_message(struct rpc_call *call);   /* RAFT_MESSAGE, on the voter's executor */
 void voter_commit_hear(struct voter *voter, uint64_t index); /* the leader has applied this entry of its term, which is here */
+void voter_commit_assume(struct voter *voter); /* its whole log counts as committed: only for a voter that has been left behind */
 const struct voter_peer *voter_peer_find(struct voter *voter, uint64_t id); /* NULL: nothing was sent to it yet */
 void voter_peers_forget(struct voter *voter);   /* what they took from this leader: it begins to lead */
 /* The member's name; NULL: it is none. It points into `members`. */
@@ -218,10 +225,31 @@ void voter_on_chain(struct rpc_call *call);     /* RAFT_CHAIN, on the voter's ex
 /* CONFLICT: this voter has left because its state was wrong. */
 MUST_CHECK enum errc voter_compare_check(struct voter *voter, struct error *e);
 
+/* voter_history.c */
+#define VOTER_COMMIT_NOTE_BYTES 8
+struct history_mark voter_history_mark(const struct voter *voter);
+void voter_history_lead_taken(struct voter *voter);
+void voter_history_lead_record(struct voter *voter); /* it leads: queues that command, once */
+void voter_history_publish(const struct voter *voter, struct voter_status *status);
+bool voter_history_refuses(const struct voter *voter, const struct core_message *message);
+bool voter_peer_differs(struct voter *voter, uint64_t id);
+bool voter_history_is_contested(struct voter *voter); /* some peer differs, so its state may be evidence and not damage */
+void voter_on_history_check(struct rpc_call *call);   /* META_HISTORY_CHECK, on the voter's executor */
+void voter_on_kept_query(struct rpc_call *call);      /* RAFT_KEPT_QUERY, likewise */
+/* Ends a new entry with the commit index, by which a start knows more of its log to be committed than its state has. */
+void voter_entry_note_commit(const struct voter *voter, struct enc *data);
+uint64_t voter_log_noted_commit(const struct log_contents *log);
+/* After the last command of an entry. */
+static inline bool voter_entry_has_ended(const struct dec *dec)
+{
+    return !dec->failed && (dec_left(dec) == 0 || dec_left(dec) == VOTER_COMMIT_NOTE_BYTES);
+}
+
 /* voter_snapshot.c */
 void voter_on_snapshot_read(struct voter *voter, struct rpc_call *call);
 void voter_fetch_begin(struct voter *voter, const char *node); /* that leads; NULL: not known */
 void voter_fetch_cancel(struct voter *voter);                  /* for good */
+bool voter_fetch_is_needed(const struct voter *voter); /* its log does not have the last entry of the checkpoint that it has fetched */
 void voter_fetch_settled(struct voter *voter); /* what it brought is installed, or not wanted any more */
 
 /* voter_member.c */

@@ -132,8 +132,7 @@ enum errc voter_entry_apply(struct voter_store *store, uint64_t index, uint8_t t
             enc_reset(results);
         }
     }
-    return dec_done(&dec) ? ERRC_OK
-                          : error_set(e, ERRC_CORRUPT, "log entry %llu is malformed", (unsigned long long)index);
+    return voter_entry_has_ended(&dec) ? ERRC_OK : error_set(e, ERRC_CORRUPT, "log entry %llu is malformed", (unsigned long long)index);
 }
 
 static enum errc store_replay(struct voter_store *store, const struct log_contents *log, uint64_t until,

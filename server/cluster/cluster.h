@@ -37,7 +37,9 @@ struct cluster_hand;
 struct cluster_heartbeat;
 struct damage_report;
 struct cluster_renewal;
+struct history_witness;
 struct member_request;
+struct voter_folders;
 struct voter_recovery;
 
 struct cluster {
@@ -58,11 +60,13 @@ struct cluster {
     struct cluster_heartbeat *heartbeat;
     struct cluster_clock *clock;   /* gateways only */
     struct damage_report *damage;  /* storage nodes only */
+    struct history_witness *witness; /* likewise */
     struct node_fence fence;       /* likewise: between the port and the node */
     struct node_permits permits;   /* likewise: behind the fence */
     struct cluster_hand *hand;     /* storage nodes and gateways */
     struct cluster_renewal *renewal;
     struct cluster_greeter *greeter;
+    struct voter_folders *folders;   /* NULL: --data is the only one */
     struct leader_link *leader_link; /* voters only */
     struct clone_watch *clone_watch; /* likewise */
     struct link_watch *link_watch; /* starts with the greeter */
@@ -111,7 +115,7 @@ void cluster_service_free(struct cluster *cluster);
 
 /* cluster_voter.c, on voters */
 MUST_CHECK enum errc cluster_voter_open(struct server *server, bool bootstrap, struct error *e);
-struct voter_dir cluster_voter_dir(const struct server *server);
+struct voter_dir cluster_voter_dir(const struct server *server); /* the folder that a voter begins with */
 /* cluster_recover.c. Offline: locks and reads a voter's --data; INVALID: it is another role's. */
 MUST_CHECK enum errc cluster_voter_data_take(struct server *server, struct error *e);
 /* Its `identity` names no other voter from now on, and has a new epoch. */

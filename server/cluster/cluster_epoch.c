@@ -6,6 +6,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_greeting.h"
+#include "server/cluster/process_files.h"
 
 void cluster_epoch_follow(struct server *server, uint64_t epoch)
 {
@@ -59,7 +60,7 @@ static enum errc fence(struct server *server, struct slice head, struct error *e
     (void)pthread_mutex_lock(&server->cluster->guard);
     const struct process_identity identity = server->cluster->identity;
     (void)pthread_mutex_unlock(&server->cluster->guard);
-    return process_identity_write(server->env, server->options.data, &identity, e);
+    return process_identity_save(server, &identity, e);
 }
 
 /* On admin_jobs, like all other writes of the identity. */

@@ -26,6 +26,7 @@
 #include "server/cluster/disks/disk_changes_pull.h"
 #include "server/cluster/disks/disk_media.h"
 #include "server/cluster/gateway_readiness.h"
+#include "server/cluster/history_witness.h"
 #include "server/cluster/survey_pull.h"
 #include "server/cluster/voter_links.h"
 
@@ -132,6 +133,7 @@ static void on_told(struct rpc_call *call)
     struct tale *tale = call->data;
     struct cluster_heartbeat *beat = tale->beat;
     struct damage_report *damage = beat->server->cluster->damage;
+    struct history_witness *witness = beat->server->cluster->witness;
     struct node_heartbeat_reply *reply = mem_zalloc(sizeof(*reply));
     if (call->status == ERRC_OK && node_heartbeat_reply_decode(enc_slice(&call->reply), reply) == ERRC_OK) {
         answer_take(tale, reply);
@@ -146,6 +148,10 @@ static void on_told(struct rpc_call *call)
             beat->told++;
         }
         if (reply->leads && damage != NULL && !beat->stopping && damage_report_tell(damage, tale->channel, told_less, beat)) {
+            beat->told++;
+        }
+        if (reply->leads && witness != NULL && !beat->stopping &&
+            history_witness_ask(witness, tale->voter, tale->channel, told_less, beat)) {
             beat->told++;
         }
     } else if (call->status == ERRC_CONFLICT) {

@@ -161,7 +161,7 @@ static enum errc key_replace(struct server *server, struct error *e)
     if (rc != ERRC_OK) {
         return rc;
     }
-    return process_identity_write(server->env, server->options.data, &server->cluster->identity, e);
+    return process_identity_save(server, &server->cluster->identity, e);
 }
 
 /* Steps 3 and 4. */
@@ -188,7 +188,7 @@ static enum errc join_write(struct server *server, const struct cluster_join_rep
     rc = rc == ERRC_OK ? text_write(server, "ca.pem", reply->ca, e) : rc;
     rc = rc == ERRC_OK ? text_write(server, "ca.key", reply->ca_key, e) : rc;
     rc = rc == ERRC_OK ? text_write(server, "credentials", reply->credentials, e) : rc;
-    return rc == ERRC_OK ? process_identity_write(server->env, server->options.data, identity, e) : rc;
+    return rc == ERRC_OK ? process_identity_save(server, identity, e) : rc;
 }
 
 static void client_end(struct rpc_client *client)
@@ -399,9 +399,7 @@ static enum errc address_settle(struct server *server, struct error *e)
     for (unsigned i = 0; rc == ERRC_OK && i < before.book.count; i++) {
         rc = node_id_equal(before.book.voters[i].node, identity->node) ? alone_check(server, before.book.voters[i].address, e) : ERRC_OK;
     }
-    return rc != ERRC_OK || strcmp(before.address, identity->address) == 0
-               ? rc
-               : process_identity_write(server->env, server->options.data, identity, e);
+    return rc != ERRC_OK || strcmp(before.address, identity->address) == 0 ? rc : process_identity_save(server, identity, e);
 }
 
 static enum errc stored_identity_start(struct server *server, struct error *e)

@@ -43,8 +43,12 @@ static void *items_create(const json_t *array, size_t item_bytes)
 
 static enum errc voter_parse(json_t *json, struct view_process *process, struct error *e)
 {
-    int votes = 0, leads = 0;
-    const enum errc rc = members_read(json, e, "{s:b,s:b}", "votes", &votes, "leads", &leads);
+    int votes = 0, leads = 0, is_salvaged = 0;
+    const char *condition = "";
+    const enum errc rc =
+        members_read(json, e, "{s:b,s:b,s?b,s?s}", "votes", &votes, "leads", &leads, "salvaged", &is_salvaged, "condition", &condition);
+    process->is_stalled = strcmp(condition, "stalled") == 0;
+    process->is_salvaged = is_salvaged;
     process->votes = votes;
     process->leads = leads;
     return rc;
@@ -92,15 +96,16 @@ static enum errc process_parse(json_t *json, struct view_process *process, struc
 static enum errc disk_parse(json_t *json, struct view_disk *disk, struct error *e)
 {
     const char *id = "", *node = "";
-    int is_online = 0, has_failed = 0;
+    int is_online = 0, has_failed = 0, is_slow = 0;
     json_int_t total_bytes = 0;
-    if (members_read(json, e, "{s:s,s:s,s:s,s:b,s:b,s:I}", "id", &id, "node", &node, "path", &disk->path, "online", &is_online, "failed",
-                     &has_failed, "total_bytes", &total_bytes) != ERRC_OK ||
+    if (members_read(json, e, "{s:s,s:s,s:s,s:b,s:b,s?b,s:I}", "id", &id, "node", &node, "path", &disk->path, "online", &is_online,
+                     "failed", &has_failed, "slow", &is_slow, "total_bytes", &total_bytes) != ERRC_OK ||
         id_read(id, disk->id.bytes, e) != ERRC_OK || id_read(node, disk->node.bytes, e) != ERRC_OK) {
         return ERRC_FORMAT;
     }
     disk->is_online = is_online;
     disk->has_failed = has_failed;
+    disk->is_slow = is_slow;
     disk->total_bytes = (uint64_t)total_bytes;
     return ERRC_OK;
 }
@@ -130,10 +135,11 @@ static enum errc summary_parse(json_t *json, struct cluster_view *view, struct e
 {
     const char *erasure = "";
     json_int_t epoch = 0, authority_step = 0, usable_bytes = 0;
-    int is_supervised = 0, is_planning = 0, needs_salvage = 0, survives = 0;
-    if (members_read(json, e, "{s:I,s:I,s:I,s:s,s:b,s:b,s:b,s:b,s:[],s:[]}", "epoch", &epoch, "authority_step", &authority_step,
+    int is_supervised = 0, is_planning = 0, needs_salvage = 0, survives = 0, is_forked = 0, level = 0;
+    if (members_read(json, e, "{s:I,s:I,s:I,s:s,s:b,s:b,s:b,s:b,s?b,s?i,s:[],s:[]}", "epoch", &epoch, "authority_step", &authority_step,
                      "usable_bytes", &usable_bytes, "erasure", &erasure, "supervised", &is_supervised, "planning", &is_planning,
-                     "needs_salvage", &needs_salvage, "scheme_survives_machine", &survives, "machines", "removed") != ERRC_OK ||
+                     "needs_salvage", &needs_salvage, "scheme_survives_machine", &survives, "forked", &is_forked, "level", &level,
+                     "machines", "removed") != ERRC_OK ||
         storage_class_code_parse(erasure, &view->scheme.k, &view->scheme.m, e) != ERRC_OK) {
         return ERRC_FORMAT;
     }
@@ -143,6 +149,8 @@ static enum errc summary_parse(json_t *json, struct cluster_view *view, struct e
     view->is_supervised = is_supervised;
     view->is_planning = is_planning;
     view->needs_salvage = needs_salvage;
+    view->is_forked = is_forked;
+    view->level = level > 0 ? (unsigned)level : 0;
     view->scheme_survives_machine = survives;
     return ERRC_OK;
 }

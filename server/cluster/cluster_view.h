@@ -24,6 +24,8 @@ struct view_process {
     const char *name, *zone, *address; /* the name is its machine's */
     bool is_running, is_in_maintenance;
     bool votes, leads;          /* only a metadata node */
+    bool is_stalled;            /* likewise: it answers, but stores nothing */
+    bool is_salvaged;           /* likewise: it has another history, which the salvage has read */
     enum machine_intent intent; /* only a storage node */
     uint64_t shard_count;       /* known only if the intent is not STAY */
 };
@@ -34,6 +36,7 @@ struct view_disk {
     const char *path;
     bool is_online;
     bool has_failed; /* its running storage node has taken it out of service */
+    bool is_slow;
     uint64_t total_bytes;
 };
 
@@ -49,6 +52,8 @@ struct cluster_view {
     uint64_t epoch, authority_step, usable_bytes;
     struct scheme scheme; /* of new buckets */
     bool is_supervised, is_planning, needs_salvage, scheme_survives_machine;
+    bool is_forked; /* a leader of 0.10.0 leaves it out, like is_salvaged, is_stalled and is_slow */
+    unsigned level; /* likewise: then 0 */
     struct view_machine *machines;
     struct node_id *removed;
     size_t machine_count, removed_count;

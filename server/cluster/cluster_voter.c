@@ -12,6 +12,7 @@
 #include "metadata/voter/voter_member.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/metadata_sizing.h"
+#include "server/cluster/voter_folders.h"
 #include "server/cluster/voter_links.h"
 
 #include <string.h>
@@ -39,18 +40,16 @@ static struct rpc_channel *peer_channel(void *data, const char *node)
     return cluster_voter_channel(data, node);
 }
 
-/* Borrows dir and node. */
-static struct voter_config config_of(struct server *server, bool bootstrap, const struct voter_dir *dir, const char *node)
+/* Borrows dirs, which it fills, and node. */
+static struct voter_config config_of(struct server *server, bool bootstrap, struct voter_dir dirs[VOTER_DIRS_MAX], const char *node)
 {
     static const struct voter_peers peers = { peer_channel };
-    return (struct voter_config){
+    struct voter_config config = {
         .env = server->env,
         .kv_factory = kv_factory_rocksdb(),
         .executor = server->meta_executor,
         .query_pool = server->query_pool,
         .cluster = server->dirs.cluster,
-        .dir_count = 1,
-        .dirs = dir,
         .mirrors_wanted = 1,
         .bootstrap = bootstrap,
         .on_event = server_on_voter_event,
@@ -60,23 +59,25 @@ static struct voter_config config_of(struct server *server, bool bootstrap, cons
         .kv = metadata_sizing(&server->options, host_resources()),
         .retention_bytes = server->options.metadata_retention_bytes,
     };
+    voter_folders_configure(server, dirs, &config);
+    return config;
 }
 
 enum errc cluster_voter_recover(struct server *server, bool commit, struct voter_recovery *ret, struct error *e)
 {
-    const struct voter_dir dir = cluster_voter_dir(server);
+    struct voter_dir dirs[VOTER_DIRS_MAX];
     char node[ID_HEX_BYTES];
     id_hex(server->node_id.bytes, node);
-    const struct voter_config config = config_of(server, false, &dir, node);
+    const struct voter_config config = config_of(server, false, dirs, node);
     return voter_recover(&config, commit, ret, e);
 }
 
 enum errc cluster_voter_open(struct server *server, bool bootstrap, struct error *e)
 {
-    const struct voter_dir dir = cluster_voter_dir(server);
+    struct voter_dir dirs[VOTER_DIRS_MAX];
     char node[ID_HEX_BYTES];
     id_hex(server->node_id.bytes, node);
-    const struct voter_config config = config_of(server, bootstrap, &dir, node);
+    const struct voter_config config = config_of(server, bootstrap, dirs, node);
     enum errc rc = voter_open(&config, &server->voter, e);
     server->context.has_voter = rc == ERRC_OK;
     if (rc == ERRC_OK) {

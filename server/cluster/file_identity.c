@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/survey_desk.h"
+#include "server/cluster/voter_folders.h"
 
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -42,11 +43,27 @@ static void identity_read(json_t *identities, const uint8_t id[ID_BYTES], const 
     }
 }
 
+/* The same one at every start: the voter's first for as long as it exists, and then the one with the lowest id. */
+static struct voter_dir folder_choose(const struct server *server)
+{
+    struct voter_dir folders[VOTER_DIRS_MAX];
+    const unsigned count = voter_folders_list(server, folders);
+    struct voter_dir chosen = folders[0];
+    for (unsigned i = 0; i < count; i++) {
+        if (memcmp(folders[i].disk.bytes, server->node_id.bytes, ID_BYTES) == 0) {
+            return folders[i];
+        }
+        chosen = memcmp(folders[i].disk.bytes, chosen.disk.bytes, ID_BYTES) < 0 ? folders[i] : chosen;
+    }
+    return chosen;
+}
+
 json_t *file_identities_read(const struct server *server)
 {
     json_t *identities = json_object();
     if (server->cluster != NULL) { /* the folder, because a voter replaces each of its files now and then */
-        identity_read(identities, server->cluster->identity.node.bytes, server->options.data);
+        const struct voter_dir folder = folder_choose(server);
+        identity_read(identities, folder.disk.bytes, folder.path);
         return identities;
     }
     for (const struct data_dir *dir = server->dirs.dirs; dir < server->dirs.dirs + server->dirs.count; dir++) {

@@ -2,6 +2,7 @@
 
 #include "common/base/list.h"
 #include "common/rpc/rpc_schema.h"
+#include "server/cluster/history_witness.h"
 
 static bool changes_shards(unsigned method)
 {
@@ -25,7 +26,10 @@ static bool change_start(struct node_fence *fence, struct rpc_call *call)
 static void on_call(struct rpc_channel *channel, struct rpc_call *call)
 {
     struct node_fence *fence = container_of(channel, struct node_fence, channel);
-    if (call->peer == NULL || call->peer->role != ROLE_METADATA || !changes_shards(call->method)) {
+    if (call->method == RPC_NODE_SHARD_FREE && fence->witness != NULL &&
+        history_witness_allow_free(fence->witness, &call->error) != ERRC_OK) {
+        rpc_call_finish(call, call->error.code);
+    } else if (call->peer == NULL || call->peer->role != ROLE_METADATA || !changes_shards(call->method)) {
         rpc_call_start(fence->node, call);
     } else if (!change_start(fence, call)) {
         rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE,
@@ -35,9 +39,9 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
 
 static const struct rpc_channel_vt fence_vt = { on_call };
 
-void node_fence_init(struct node_fence *fence, struct rpc_channel *node)
+void node_fence_init(struct node_fence *fence, struct rpc_channel *node, struct history_witness *witness)
 {
-    *fence = (struct node_fence){ .channel.vt = &fence_vt, .node = node };
+    *fence = (struct node_fence){ .channel.vt = &fence_vt, .node = node, .witness = witness };
     (void)pthread_mutex_init(&fence->guard, NULL);
 }
 

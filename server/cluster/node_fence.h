@@ -15,15 +15,18 @@
 
 #include <pthread.h>
 
+struct history_witness;
+
 struct node_fence {
     struct rpc_channel channel;    /* in front of `node` */
     struct rpc_channel *node;
+    struct history_witness *witness; /* may forbid anybody to free shards; may be NULL */
     pthread_mutex_t guard;
     struct node_id leader;         /* zero: not known */
     uint64_t asked_ns;             /* when it was asked what it answered */
 };
 
-void node_fence_init(struct node_fence *fence, struct rpc_channel *node);
+void node_fence_init(struct node_fence *fence, struct rpc_channel *node, struct history_witness *witness);
 /* The voter's answer to what it was asked at asked_ns. One that led before that says nothing of who leads now. */
 void node_fence_heard(struct node_fence *fence, struct node_id voter, bool leads, uint64_t asked_ns);
 

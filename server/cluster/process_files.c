@@ -4,8 +4,11 @@
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "common/io/certificate.h"
+#include "common/io/tls_context.h"
 #include "common/secrets/sealed_credentials.h"
+#include "server/cluster/voter_folders.h"
 #include "server/config/supervision.h"
+#include "server/datadir/process_identity.h"
 #include "server/server.h"
 
 #include <string.h>
@@ -16,6 +19,32 @@
 static bool needs_encryption(const struct server *server, const char *name)
 {
     return server->options.supervision != NULL && strstr(name, ".key") != NULL;
+}
+
+struct text_file_contents {
+    const char *name, *text;
+};
+
+static enum errc secret_write(const struct server *server, const char *folder, const void *data, struct error *e)
+{
+    const struct text_file_contents *file = data;
+    return secret_file_replace(server->env, folder, file->name, slice_str(file->text), e);
+}
+
+static enum errc certificate_write(const struct server *server, const char *folder, const void *data, struct error *e)
+{
+    const struct text_file_contents *file = data;
+    return certificate_file_write(server->env, folder, file->name, file->text, e);
+}
+
+static enum errc identity_write(const struct server *server, const char *folder, const void *data, struct error *e)
+{
+    return process_identity_write(server->env, folder, data, e);
+}
+
+enum errc process_identity_save(const struct server *server, const struct process_identity *identity, struct error *e)
+{
+    return server->options.data != NULL ? voter_folders_write(server, identity_write, identity, e) : ERRC_OK;
 }
 
 static enum errc key_write(const struct server *server, const char *name, const char *pem, struct error *e)
@@ -29,7 +58,7 @@ static enum errc key_write(const struct server *server, const char *name, const 
     char *hex = mem_alloc(2 * box.len + 1);
     hex_encode(box.data, box.len, hex);
     char *text = mem_format(ENCRYPTED_PREFIX "%s\n", hex);
-    const enum errc rc = secret_file_replace(server->env, server->options.data, name, slice_str(text), e);
+    const enum errc rc = voter_folders_write(server, secret_write, &(struct text_file_contents){ name, text }, e);
     mem_free(text);
     mem_free(hex);
     enc_free(&box);
@@ -60,7 +89,9 @@ enum errc process_file_read(const struct server *server, const char *name, char 
         return error_set(e, ERRC_NOT_FOUND, "this process keeps no files");
     }
     char *text = NULL;
-    enum errc rc = certificate_file_read(server->env, server->options.data, name, &text, NULL);
+    struct voter_dir folders[VOTER_DIRS_MAX];
+    (void)voter_folders_list(server, folders);
+    enum errc rc = certificate_file_read(server->env, folders[0].path, name, &text, NULL);
     if (rc != ERRC_OK) {
         return error_set(e, rc, "%s", errc_text(rc));
     }
@@ -72,6 +103,37 @@ enum errc process_file_read(const struct server *server, const char *name, char 
     }
     certificate_key_free(text);
     return rc;
+}
+
+static char *intact_text_read(const struct server *server, const char *folder, const char *name)
+{
+    char *text = NULL, *pem = NULL;
+    if (certificate_file_read(server->env, folder, name, &text, NULL) != ERRC_OK ||
+        strncmp(text, ENCRYPTED_PREFIX, strlen(ENCRYPTED_PREFIX)) != 0) {
+        return text;
+    }
+    const enum errc rc = key_decrypt(server, name, text + strlen(ENCRYPTED_PREFIX), &pem, NULL);
+    certificate_key_free(text);
+    return rc == ERRC_OK ? pem : NULL;
+}
+
+bool process_files_are_intact(const struct server *server, const char *folder)
+{
+    enum { CA, CERTIFICATE, KEY, CA_KEY, COUNT };
+    static const char *const names[COUNT] = { "ca.pem", "node.pem", "node.key", "ca.key" };
+    char *texts[COUNT];
+    struct tls_context *tls = NULL;
+    bool is_intact = true;
+    for (unsigned i = 0; i < COUNT; i++) {
+        texts[i] = intact_text_read(server, folder, names[i]);
+        is_intact = is_intact && texts[i] != NULL;
+    }
+    is_intact = is_intact && tls_context_create(&(struct tls_material){ texts[CA], texts[CERTIFICATE], texts[KEY] }, &tls, NULL) == ERRC_OK;
+    tls_context_destroy(tls);
+    for (unsigned i = 0; i < COUNT; i++) {
+        certificate_key_free(texts[i]);
+    }
+    return is_intact;
 }
 
 bool process_files_are_supervised(const struct server *server)
@@ -89,5 +151,5 @@ enum errc process_file_write(const struct server *server, const char *name, cons
         return ERRC_OK;
     }
     return needs_encryption(server, name) ? key_write(server, name, text, e)
-                                          : certificate_file_write(server->env, server->options.data, name, text, e);
+                                          : voter_folders_write(server, certificate_write, &(struct text_file_contents){ name, text }, e);
 }

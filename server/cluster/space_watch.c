@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "features/service/cluster_duty.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/voter_folders.h"
 #include "server/server.h"
 
 #include <stdio.h>
@@ -48,15 +49,26 @@ static bool server_dir_measure(struct server *server, unsigned index, struct vot
     return (state == DISK_ONLINE || state == DISK_FULL) && dir_measure(server, path, ret);
 }
 
+static unsigned folders_measure(struct server *server, struct voter_dir_space ret[VOTER_DIRS_MAX])
+{
+    struct voter_dir folders[VOTER_DIRS_MAX];
+    const unsigned folder_count = voter_folders_list(server, folders);
+    unsigned count = 0;
+    for (unsigned i = 0; i < folder_count; i++) {
+        ret[count] = (struct voter_dir_space){ folders[i].disk, .is_unsuitable = !voter_folders_may_mirror(server, folders[i].disk) };
+        count += dir_measure(server, folders[i].path, &ret[count]) ? 1 : 0;
+    }
+    return count;
+}
+
 static void on_due(struct cluster_duty *duty)
 {
     struct server *server = container_of(duty, struct space_watch, duty)->server;
-    struct voter_dir_space dirs[VOTER_DIRS_MAX];
+    struct voter_dir_space dirs[VOTER_DIRS_MAX] = { { .free_bytes = 0 } };
     unsigned count = 0;
+    const bool is_changing = server->cluster != NULL && voter_folders_tend(server);
     if (server->cluster != NULL) {
-        const struct voter_dir own = cluster_voter_dir(server);
-        dirs[0].disk = own.disk;
-        count = dir_measure(server, own.path, &dirs[0]) ? 1 : 0;
+        count = folders_measure(server, dirs);
     }
     for (unsigned i = 0; server->cluster == NULL && i < VOTER_DIRS_MAX; i++) {
         count += server_dir_measure(server, i, &dirs[count]) ? 1 : 0;
@@ -70,7 +82,7 @@ static void on_due(struct cluster_duty *duty)
     if (server->cluster == NULL) {
         node_set_metadata_bytes(server->node, metadata_bytes);
     }
-    cluster_duty_repeat(duty, is_nearly_full ? NEARLY_FULL_MS : USUAL_MS);
+    cluster_duty_repeat(duty, is_nearly_full || is_changing ? NEARLY_FULL_MS : USUAL_MS);
 }
 
 struct space_watch *space_watch_start(struct server *server)

@@ -7,6 +7,7 @@
 #include "common/rpc/rpc_frame.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_epoch.h"
+#include "server/cluster/process_files.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -168,7 +169,7 @@ static void identity_save(struct task *task)
     *copy = cluster->identity;
     cluster->links.posted = false;
     (void)pthread_mutex_unlock(&cluster->guard);
-    if (server->options.data != NULL && process_identity_write(server->env, server->options.data, copy, &e) != ERRC_OK) {
+    if (process_identity_save(server, copy, &e) != ERRC_OK) {
         LOG_WARN(log_event("voters_not_noted"), log_error_of(&e)); /* until they change again, or the next start */
     }
     mem_free(copy);

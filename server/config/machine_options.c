@@ -73,9 +73,6 @@ enum errc machine_options_apply(struct server_options *options, struct error *e)
     if (options->tls_self_signed) {
         return error_set(e, ERRC_INVALID, "--tls-self-signed is only for a single server: give --tls-cert and --tls-key");
     }
-    if (options->start_without_count > 0) {
-        return error_set(e, ERRC_INVALID, "omit --start-without: a machine of a cluster starts with the disks that it has");
-    }
     options->machines = mem_zalloc(sizeof(*options->machines));
     options->machines->default_port = options->s3_listen.port;
     if (options->minio.names_cluster && urls_take(options, e) != ERRC_OK) {

@@ -23,8 +23,10 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
       .more = "PORT is the machine's S3 port. The machines reach each other on three ports from 10000 above it, usually 19000 to 19002. "
               "The lists must match only when the cluster is created.",
       .example = "node1,node2,node3" },
-    { "metadata-dir", "DIR", OPTION_PATH, .commands = SERVER_ALL, TO(metadata_dir), .otherwise = "one of the data directories",
-      .help = "with --cluster, keep this machine's copy of the metadata here, ideally on an SSD", .example = "/srv/cairn/ssd" },
+    { "metadata-dir", "DIR", OPTION_PATH, .commands = SERVER_ALL, LIST(metadata_dirs, metadata_dir_count, SERVER_METADATA_DIRS_MAX),
+      .otherwise = "two of the data directories",
+      .help = "with --cluster, keep this machine's copy of the metadata here, ideally on an SSD; repeat it to mirror that copy",
+      .example = "/srv/cairn/ssd" },
     { "name", "NAME", OPTION_LABEL, .commands = SERVER_ALL, .not_from_common = SERVER_ALL, TO(name), .otherwise = "found by its address",
       .help = "with --cluster, which of the listed machines this is; needed behind NAT", .example = "node1" },
     { "zone", "NAME", OPTION_LABEL, .commands = SERVER_ALL, .not_from_common = SERVER_ALL, TO(zone),

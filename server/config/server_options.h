@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #define SERVER_DIRS_MAX     NODE_DIRS_MAX /* disks of one process */
+#define SERVER_METADATA_DIRS_MAX 4
 #define SERVER_ALL_DIRS_MAX 64            /* of `cairn server`, where each also holds a copy of the metadata log and a key share */
 #define SERVER_DOMAINS_MAX 16
 
@@ -34,6 +35,8 @@ enum server_command {
 #define SERVER_JOIN_MAX 16
 
 #define OPTION_ROWS_MAX  96
+#define VOTER_FOLDER_NAME "voter" /* in each directory of `cairn server --cluster` */
+
 #define SERVER_TEXTS_MAX (2 * SERVER_DIRS_MAX + 2 * SERVER_DOMAINS_MAX)
 
 /* What only somebody who comes from MinIO says (minio_options.c). */
@@ -60,7 +63,9 @@ struct supervision;
 struct server_options {
     enum server_command command;
     /* of `cairn server` as a machine of a cluster */
-    const char *cluster, *metadata_dir; /* NULL: not given */
+    const char *cluster; /* NULL: not given */
+    const char *metadata_dirs[SERVER_METADATA_DIRS_MAX];
+    unsigned metadata_dir_count;
     bool inits_cluster, allows_system_disk;
     struct machine_list *machines;   /* owned; NULL: it is a single server */
     struct supervision *supervision; /* set in the machine's role processes */

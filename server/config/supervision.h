@@ -26,6 +26,17 @@ struct supervision_text {
     atomic_char bytes[SUPERVISION_TEXT_BYTES];
 };
 
+#define SUPERVISION_FOLDERS_MAX (SERVER_ALL_DIRS_MAX + SERVER_METADATA_DIRS_MAX)
+#define SUPERVISION_PATH_BYTES  1024
+
+/* A place for a folder of the voter, and what the supervisor last found and decided about it. */
+struct supervision_folder {
+    char path[SUPERVISION_PATH_BYTES];
+    atomic_bool is_present; /* it is this voter's, and can be read */
+    atomic_bool is_wanted;  /* it is this voter's or empty, and should be used */
+    atomic_bool may_mirror;
+};
+
 struct supervision {
     enum server_command command;
     char name[CLUSTER_NAME_BYTES_MAX + 1], zone[CLUSTER_NAME_BYTES_MAX + 1];
@@ -48,6 +59,12 @@ struct supervision {
     struct supervision_text difference;          /* a setting in which another machine differs, or empty */
     struct supervision_text other_root_keys;     /* the names of the machines whose root keys differ from this one's, or empty */
     struct supervision_text master_key;          /* the answer to `cairn master-key status` */
+
+    unsigned folder_count; /* only a voter has these, and the next three */
+    struct supervision_folder folders[SUPERVISION_FOLDERS_MAX];
+    atomic_uint mirrors_wanted;
+    struct supervision_text voter_needs; /* the disks without which the voter cannot start, or empty */
+    atomic_bool voter_is_stranded;       /* it has lacked them, or has been unable to write, for long enough */
 
     unsigned dir_count;
     char dirs[SERVER_ALL_DIRS_MAX][PATH_MAX];

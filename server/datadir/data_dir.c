@@ -2,7 +2,9 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/io/log.h"
 #include "server/datadir/folder_make.h"
+#include "server/datadir/history_file.h"
 #include "server/datadir/lock_file.h"
 #include "server/datadir/medium_detect.h"
 #include "server/datadir/unfinished_format.h"
@@ -205,6 +207,9 @@ static enum errc dirs_lock(struct data_dirs *dirs, struct error *e)
         if (rc != ERRC_OK) {
             dirs->known_count -= dir->kind == DATA_DIR_KNOWN ? 1 : 0;
             dir_unreadable(dir, &why);
+        }
+        if (dir->kind == DATA_DIR_KNOWN && history_file_read(dirs->env, dir->path, &dir->unchecked_mark, &why) != ERRC_OK) {
+            LOG_WARN(log_event("history_mark_unreadable"), log_text("path", dir->path), log_error_of(&why));
         }
     }
     return ERRC_OK;

@@ -103,7 +103,7 @@ static json_t *filesystem_name(int dir, dev_t device, const struct statfs *files
 static json_t *figures_read(int dir)
 {
     /* The folder "voter" is left out, because a voter measures its own directory. */
-    static const char *const databases[] = { "index", "metadata", "metadata-moved", "voter.removed", "key-copies" };
+    static const char *const databases[] = { "index", "metadata", "metadata-moved", "voter.removed", "voter.forked", "key-copies" };
     struct stat root;
     struct statfs filesystem;
     if (fstat(dir, &root) != 0 || fstatfs(dir, &filesystem) != 0) {

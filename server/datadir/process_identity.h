@@ -21,6 +21,7 @@
 #include "common/messages/cluster_messages.h"
 #include "server/datadir/voter_book.h"
 
+#define ISSUER_KEY_NAME     "issuer.key"
 #define IDENTITY_TEXT_BYTES (CLUSTER_NAME_BYTES_MAX + 1)
 
 struct process_identity {

@@ -17,14 +17,17 @@
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/damage_report.h"
 #include "server/cluster/gateway_readiness.h"
+#include "server/cluster/history_witness.h"
 #include "server/cluster/keys/process_keys.h"
 #include "server/cluster/leader_link.h"
 #include "server/cluster/links/link_watch.h"
+#include "server/cluster/process_files.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_disks.h"
 #include "server/cluster/roles/server_logs.h"
 #include "server/cluster/roles/server_node.h"
 #include "server/cluster/survey_desk.h"
+#include "server/cluster/voter_folders.h"
 #include "server/cluster/voter_links.h"
 #include "server/compat_mode.h"
 #include "server/config/minio_restrictions.h"
@@ -136,7 +139,7 @@ static void port_open_there(void *data)
         removed_gateways_load(server);
         cluster_node_service_init(server);
         node_permits_init(&cluster->permits, server->env, node_channel(server->node));
-        node_fence_init(&cluster->fence, &cluster->permits.channel);
+        node_fence_init(&cluster->fence, &cluster->permits.channel, cluster->witness);
         rpc_server_route_parallel(cluster->port, RPC_SERVICE_NODE, RPC_SERVICE_LAST(RPC_SERVICE_NODE), &cluster->fence.channel);
         rpc_server_route(cluster->port, RPC_ADMIN_REQUEST, RPC_ADMIN_REQUEST, &cluster->service);
         rpc_server_route(cluster->port, RPC_SURVEY_ASK, RPC_SURVEY_ASK, survey_desk_channel(server->surveys));
@@ -313,7 +316,7 @@ static enum errc step_init_voter(struct server *server, struct error *e)
         rc = compat_mode_initialize(server, e);
     }
     rc = rc == ERRC_OK ? step_voter_register(server, e) : rc;
-    return rc == ERRC_OK ? process_identity_write(server->env, server->options.data, &server->cluster->identity, e) : rc;
+    return rc == ERRC_OK ? process_identity_save(server, &server->cluster->identity, e) : rc;
 }
 
 /* ---- storage node ---- */
@@ -323,6 +326,7 @@ static enum errc step_disks(struct server *server, struct error *e)
     const struct server_options *options = &server->options;
     const struct cluster_id cluster = server->cluster->identity.cluster;
     server->cluster->damage = damage_report_create(server->env, server->completions);
+    server->cluster->witness = history_witness_create(server);
     enum errc rc = data_dirs_open(server->env, options->dirs, options->dir_count, &server->dirs, e);
     if (rc != ERRC_OK) {
         return rc;
@@ -365,6 +369,7 @@ const server_step *cluster_steps(const struct server_options *options)
         step_probe,
         server_step_executors,
         step_out_loop,
+        voter_folders_await,
         cluster_identity_start,
         cluster_renew_start,
         cluster_greeting_start,
@@ -497,6 +502,7 @@ void cluster_stop_port(struct server *server)
         clone_watch_stop(cluster->clone_watch);
     }
     cluster_heartbeat_stop(server);
+    history_witness_stop(cluster->witness);
     if (server->node != NULL) {
         uploads_await(server);
     }
@@ -551,7 +557,9 @@ void cluster_free(struct server *server)
         loop_end(cluster->node_loops[i]);
     }
     rpc_server_destroy(cluster->port);
+    voter_folders_free(cluster->folders);
     damage_report_destroy(cluster->damage);
+    history_witness_destroy(cluster->witness);
     cluster_clock_free(cluster->clock);
     leader_link_free(cluster->leader_link);
     clone_watch_free(cluster->clone_watch);

@@ -102,8 +102,10 @@ static void facts_replace(struct supervisor *supervisor, unsigned index, const s
         supervisor->keys.settle_due_ns = 0;
     }
     const char *path = dir->path; /* it may have been resolved since the call began */
+    const bool is_for_metadata = dir->is_for_metadata;
     *dir = *found;
     dir->path = path;
+    dir->is_for_metadata = is_for_metadata;
 }
 
 static void job_end(struct supervisor *supervisor, unsigned index)

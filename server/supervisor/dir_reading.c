@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <libgen.h>
+#include <string.h>
 #include <unistd.h>
 
 static enum errc entry_find(const char *dir, const char *name)
@@ -35,6 +36,20 @@ static struct voter_copy voter_unread(enum errc rc, enum voter_copy_state missin
                                 .is_denied = rc == ERRC_DENIED };
 }
 
+static void log_notice(void *data, const char *name)
+{
+    *(bool *)data |= strncmp(name, "state", strlen("state")) != 0;
+}
+
+static bool has_only_state(const char *dir)
+{
+    bool has_more = false;
+    char *path = mem_format("%s/" VOTER_FOLDER_NAME "/metadata", dir);
+    const bool is_listed = env_real()->vt->list(env_real(), path, log_notice, &has_more, NULL) == ERRC_OK;
+    mem_free(path);
+    return is_listed && !has_more;
+}
+
 static struct voter_copy voter_read(const char *dir, struct cluster_id cluster)
 {
     enum errc rc = entry_find(dir, VOTER_FOLDER_NAME);
@@ -55,11 +70,13 @@ static struct voter_copy voter_read(const char *dir, struct cluster_id cluster)
     if (rc != ERRC_OK && rc != ERRC_NOT_FOUND) {
         return voter_unread(rc, COPY_DAMAGED);
     }
+    const bool has_only_generation = rc == ERRC_OK && has_only_state(dir);
     return (struct voter_copy){ .state = cluster_id_equal(identity.cluster, cluster) ? COPY_WHOLE : COPY_FOREIGN,
                                 .cluster = identity.cluster,
                                 .id = identity.node,
                                 .epoch = identity.epoch,
-                                .has_metadata = rc == ERRC_OK };
+                                .has_metadata = rc == ERRC_OK && !has_only_generation,
+                                .has_only_generation = has_only_generation };
 }
 
 static bool is_same_disk(const struct dir_facts *dir, struct cluster_id cluster)
@@ -145,4 +162,5 @@ void dir_reading_update(struct dir_facts *dir, struct cluster_id cluster, bool i
     dir->has_moved_metadata = is_known && entry_may_exist(dir->path, "metadata-moved");
     dir->has_shards = is_known && entry_may_exist(dir->path, "segments");
     dir->has_restored_voter = entry_find(dir->path, RESTORED_VOTER_NAME) == ERRC_OK;
+    dir->has_removed_voter = entry_find(dir->path, REMOVED_VOTER_NAME) == ERRC_OK;
 }

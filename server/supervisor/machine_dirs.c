@@ -185,18 +185,42 @@ static enum errc disks_check(struct supervisor *supervisor, struct error *e)
     return rc;
 }
 
-static enum errc metadata_dir_place(struct machine_facts *facts, struct error *e)
+/* The one at `index` is kept only if it is not among the directories before it. */
+static enum errc metadata_dir_place(struct machine_facts *facts, unsigned index, struct error *e)
 {
-    const struct dir_facts *given = facts->metadata_dir = &facts->dirs[facts->disk_count];
-    FOR_EACH_OF (dir, facts->dirs, facts->disk_count) {
+    const char *path = facts->dirs[index].path;
+    FOR_EACH_OF (dir, facts->dirs, facts->dir_count) {
         const size_t len = strlen(dir->path);
-        if (strcmp(given->path, dir->path) == 0) {
-            facts->metadata_dir = dir;
-            facts->dir_count = facts->disk_count;
-        } else if (strncmp(given->path, dir->path, len) == 0 && given->path[len] == '/') {
+        if (strcmp(path, dir->path) == 0) {
+            facts->metadata_dir_count += !dir->is_for_metadata;
+            dir->is_for_metadata = true;
+            return ERRC_OK;
+        }
+        if (strncmp(path, dir->path, len) == 0 && path[len] == '/' && dir < facts->dirs + facts->disk_count) {
             return error_set(e, ERRC_INVALID,
                              "--metadata-dir is inside the data directory '%s': give that directory itself, or one outside it", dir->path);
         }
+    }
+    facts->dirs[facts->dir_count] = facts->dirs[index];
+    facts->dirs[facts->dir_count++].is_for_metadata = true;
+    facts->metadata_dir_count++;
+    return ERRC_OK;
+}
+
+/* *ret_orphan is one whose parent does not exist, if any. */
+static enum errc metadata_dirs_place(struct supervisor *supervisor, const char **ret_orphan, struct error *e)
+{
+    struct machine_facts *facts = &supervisor->facts;
+    const unsigned end = facts->dir_count;
+    facts->dir_count = facts->disk_count;
+    for (unsigned i = facts->disk_count; i < end; i++) {
+        *ret_orphan = path_resolve(&facts->dirs[i]) ? *ret_orphan : facts->dirs[i].path;
+        const struct dir_slot slot = supervisor->slots[i]; /* a call to its disk may still be under way */
+        const unsigned place = facts->dir_count;
+        if (metadata_dir_place(facts, i, e) != ERRC_OK) {
+            return e->code;
+        }
+        supervisor->slots[place] = slot;
     }
     return ERRC_OK;
 }
@@ -211,22 +235,22 @@ enum errc machine_dirs_open(struct supervisor *supervisor, struct error *e)
         memcpy(options->dirs, supervisor->self->dirs, sizeof(supervisor->self->dirs));
     }
     facts->disk_count = options->dir_count;
-    facts->dir_count = options->dir_count + (options->metadata_dir != NULL);
+    facts->dir_count = options->dir_count + options->metadata_dir_count;
     for (unsigned i = 0; i < facts->dir_count; i++) {
-        facts->dirs[i].path = i < facts->disk_count ? options->dirs[i] : options->metadata_dir;
+        facts->dirs[i].path = i < facts->disk_count ? options->dirs[i] : options->metadata_dirs[i - facts->disk_count];
         supervisor->slots[i].claim_fd = -1;
     }
     dir_access_settle(supervisor);
-    const bool has_metadata_parent = options->metadata_dir == NULL || path_resolve(&facts->dirs[facts->disk_count]);
-    if (disks_check(supervisor, e) != ERRC_OK || (options->metadata_dir != NULL && metadata_dir_place(facts, e) != ERRC_OK)) {
+    const char *orphan = NULL;
+    if (disks_check(supervisor, e) != ERRC_OK || metadata_dirs_place(supervisor, &orphan, e) != ERRC_OK) {
         return e->code;
     }
     dir_access_settle(supervisor);
     struct machine_record *copies = mem_zalloc(facts->disk_count * sizeof(*copies));
     const enum errc rc = record_load(supervisor, copies, e);
     mem_free(copies);
-    if (rc == ERRC_OK && !has_metadata_parent && !machine_record_exists(&supervisor->state.record)) { /* a member serves without a voter */
-        return error_set(e, ERRC_NOT_FOUND, "--metadata-dir '%s': its parent directory does not exist", options->metadata_dir);
+    if (rc == ERRC_OK && orphan != NULL && !machine_record_exists(&supervisor->state.record)) { /* a member serves without a voter */
+        return error_set(e, ERRC_NOT_FOUND, "--metadata-dir '%s': its parent directory does not exist", orphan);
     }
     return rc;
 }

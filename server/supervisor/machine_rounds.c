@@ -11,6 +11,7 @@
 #include "server/supervisor/machine_dirs.h"
 #include "server/supervisor/machine_keys.h"
 #include "server/supervisor/machine_restore.h"
+#include "server/supervisor/machine_voter.h"
 #include "server/supervisor/peers/peer_socket.h"
 #include "server/supervisor/peers/peer_survey.h"
 #include "server/supervisor/plan_actions.h"
@@ -71,6 +72,7 @@ static bool facts_gather(struct supervisor *supervisor, struct peer_survey *memb
     roles_observe(supervisor);
     dir_access_look(supervisor);
     storage_observe(supervisor);
+    machine_voter_observe(supervisor);
     machine_keys_follow(supervisor);
     leader_view_refresh(supervisor, members);
     const bool compares = comparison_is_due(supervisor);
@@ -175,6 +177,7 @@ static enum round_outcome round_run(struct supervisor *supervisor)
     if (state->record.is_alone != was_alone) {
         supervisor->keys.settle_due_ns = 0;
     }
+    machine_voter_advise(supervisor, &plan);
     const bool is_changing = plan_actions_run(supervisor, &plan);
     problems_report(supervisor, &plan);
     if (state->has_served && !had_served) {

@@ -109,8 +109,14 @@ static bool action_run(struct supervisor *supervisor, const struct action *actio
         return gateway_id_renew(supervisor);
     case ACTION_FORMAT_DIR:
         return dir_format(supervisor, &supervisor->facts.dirs[action->dir]);
+    case ACTION_MAKE_VOTER_FOLDER:
+        return machine_voter_make_folder(supervisor, &supervisor->facts.dirs[action->dir]);
     case ACTION_SET_VOTER_ASIDE: /* a failed disk may not allow it, and the next round tries again */
         return machine_voter_set_aside(supervisor, &supervisor->facts.dirs[action->dir], NULL) == ERRC_OK;
+    case ACTION_ARCHIVE_VOTER:
+        return machine_voter_archive(supervisor, &supervisor->facts.dirs[action->dir], VOTER_FOLDER_NAME);
+    case ACTION_ARCHIVE_REMOVED_VOTER:
+        return machine_voter_archive(supervisor, &supervisor->facts.dirs[action->dir], REMOVED_VOTER_NAME);
     case ACTION_REPLACE_DISK:
         return disk_replace(supervisor, action->disk);
     case ACTION_SET_SCHEME:
@@ -137,6 +143,7 @@ static void record_announce(struct supervisor *supervisor)
     supervisor->hello.epoch = record->epoch;
     supervisor->hello.is_forming = record->is_forming;
     supervisor->hello.lacks_voter = own_voter_is_missing(&supervisor->state);
+    supervisor->hello.voter_needs = supervisor->facts.voter_needs[0] != '\0' ? supervisor->facts.voter_needs : NULL;
     supervisor_announce(supervisor);
 }
 

@@ -7,6 +7,7 @@
 #include "server/supervisor/dir_access.h"
 #include "server/supervisor/leader_calls.h"
 #include "server/supervisor/machine_self.h"
+#include "server/supervisor/machine_voter.h"
 #include "server/supervisor/peers/peer_survey.h"
 
 #include <string.h>
@@ -103,8 +104,7 @@ static void shared_fill(struct supervisor *supervisor, enum child_role role, str
         shared->advertise = machine_address(supervisor->self->s3, port);
     }
     if (role == CHILD_VOTER) {
-        (void)snprintf(shared->data, sizeof(shared->data), "%s/" VOTER_FOLDER_NAME,
-                       supervisor->facts.dirs[supervisor->state.voter.dir].path);
+        machine_voter_share(supervisor, shared);
     } else {
         seed_derive(supervisor, role, shared->key_seed);
     }

@@ -22,6 +22,8 @@
 struct dir_slot {
     bool has_record; /* the current one */
     bool is_left_out; /* the storage node was started without it, because it hung */
+    struct folder_advice advice; /* of the last plan */
+    bool is_offered_to_voter;    /* since the voter's start */
     int claim_fd;    /* locked until the storage node takes over; else -1 */
 
     /* Of dir_access.c. */
@@ -66,6 +68,7 @@ struct supervisor {
     struct machine_facts facts;
     struct round_state state;
     struct dir_slot slots[MACHINE_DIRS_MAX];
+    unsigned mirrors_wanted;               /* of the last plan */
     char record_text[TEXT_FILE_BYTES_MAX]; /* as it was last saved */
     struct cluster_view *view;             /* owns that of the facts */
     struct error view_problem;             /* why a leader's answer was refused in this round, if so */

@@ -137,8 +137,8 @@ static int supervise(struct server_options *options, int argc, char **argv)
     if (rc == ERRC_DENIED) {
         const char *dirs[MACHINE_DIRS_MAX];
         memcpy(dirs, options->dirs, options->dir_count * sizeof(dirs[0]));
-        dirs[options->dir_count] = options->metadata_dir;
-        dir_owner_print(dirs, options->dir_count + (options->metadata_dir != NULL), stderr);
+        memcpy(dirs + options->dir_count, options->metadata_dirs, options->metadata_dir_count * sizeof(dirs[0]));
+        dir_owner_print(dirs, options->dir_count + options->metadata_dir_count, stderr);
         if (cluster_id_is_zero(supervisor.facts.cluster)) {
             (void)fputs(". If a disk belongs there, mount it instead", stderr);
         }

@@ -736,6 +736,17 @@ static void history_resume_draw(struct meta_history_resume *to)
     to->wall_ms = number();
 }
 
+static void history_put_draw(struct meta_history_put *to)
+{
+    to->step = small(META_HISTORY_LEAD, META_HISTORY_SALVAGED);
+    to->wall_ms = number();
+    to->mark.era = number();
+    to->mark.nonce = number();
+    to->mark.first_index = number();
+    to->mark.index = number();
+    raw(&to->node, sizeof(to->node));
+}
+
 static void index_fill_draw(struct meta_index_fill *to)
 {
     to->limit = (uint32_t)number();

@@ -98,14 +98,11 @@ def disk_owners(cluster):
     return {disk["id"]: name for name, row in cluster.listing().items() for disk in row["disks"]}
 
 
-def disk_without_voter(machine):
-    return next(disk for disk in reversed(machine.disks) if not (disk / "voter").exists())
-
-
 def two_disks_change_machines():
-    with running_machines("2,2,2") as cluster:
-        before = disk_owners(cluster)
-        first, second = (disk_without_voter(machine) for machine in cluster.machines[:2])
+    with running_machines("3,3,3", "--erasure", "4+2") as cluster:
+        cluster.await_mirrors()
+        before, voters = disk_owners(cluster), cluster.voter_ids()
+        first, second = (machine.disks[0] for machine in cluster.machines[:2])  # Each brings a mirror of its voter.
         cluster.kill_all()
         shelves = pull(first), pull(second)
         insert(first, shelves[1])
@@ -115,6 +112,8 @@ def two_disks_change_machines():
         after = disk_owners(cluster)
         moves = sorted((before[disk], after[disk]) for disk in before if before[disk] != after[disk])
         equal(moves, [("m1", "m2"), ("m2", "m1")], "the moves")
+        equal(cluster.voter_ids(), voters, "the voters")
+        cluster.await_mirrors()
         cluster.command("status", "--wait", "120s", "--spread")
         with without(cluster, cluster.machines[0]) as survivors:
             cluster.check_samples(survivors)
@@ -124,7 +123,8 @@ def a_copy_of_a_disk_is_named():
     with running_machines("2,2,2") as cluster:
         before = disk_owners(cluster)
         owner, other = cluster.machines[:2]
-        source = disk_without_voter(owner)
+        cluster.await_mirrors()
+        source, voters = owner.disks[1], cluster.voter_ids()
         other.stop()
         add_disk(other)
         owner.freeze()
@@ -136,6 +136,7 @@ def a_copy_of_a_disk_is_named():
         text = status.problems["disk_duplicated"]["text"]
         assert f"{other}:{other.disks[-1]} is refused" in text and f"{owner}:{source}" in text, text
         equal(disk_owners(cluster), before, "the machines of the disks")
+        equal(cluster.voter_ids(), voters, "the voters")
 
 
 CASES = [a_clone_does_not_serve, a_clone_that_starts_first_gives_way, a_clone_of_the_leader_is_named, two_disks_change_machines,

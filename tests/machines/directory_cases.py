@@ -147,7 +147,7 @@ def a_disk_that_hangs_stops_no_healing():
         cluster.start_all()
         cluster.await_complete()
         cluster.store_samples()
-        assert not (disk / "voter").exists() and cluster.leader() is machine
+        cluster.await_mirrors()
         ids, voter = disk_ids(cluster), cluster.voter_ids()[other.name]
         driver.send_signal(signal.SIGSTOP)
         await_log(machine, "dir_not_used", "does not answer")
@@ -155,7 +155,9 @@ def a_disk_that_hangs_stops_no_healing():
         gateway = children_of(machine)["gateway"]
         os.kill(gateway, signal.SIGKILL)
         until("the gateway is restarted", lambda: children_of(machine).get("gateway") not in (None, gateway))
-        shutil.rmtree(next(other.folder.glob("*/voter")))
+        until("its voter goes on without that disk", lambda: cluster.voter_mirrors().get(machine.name) == 1)
+        for folder in other.folder.glob("*/voter"):
+            shutil.rmtree(folder)
         until("the leader has replaced a lost voter", lambda: cluster.voter_ids().get(other.name) not in (None, voter))
 
         subprocess.run(["umount", "--lazy", "--no-canonicalize", disk], check=True)

@@ -276,14 +276,16 @@ def roles_are_restarted_and_die_with_their_supervisor():
 
 def the_metadata_can_have_its_own_disk():
     with running_machines("2,2,2") as cluster, cluster.under_load():
+        cluster.await_mirrors()
         machine, voters = cluster.machines[2], cluster.voter_ids()
         fast = machine.folder / "fast"
         fast.mkdir()
         insert(fast)
         machine.stop()
-        process.run(["sh", "-c", refusal(machine, cluster.words(machine, "--metadata-dir", fast)).split('"')[1]], machine.environment)
         cluster.start(machine, "--metadata-dir", fast)
         cluster.await_complete()
+        for disk in machine.disks:
+            await_log(machine, "metadata_mirror_lost", str(disk), "no longer used")
         equal(cluster.voter_ids(), voters, "the voters after the move")
         pull(fast)
         await_log(cluster.machines[0], "--metadata-dir is not mounted")

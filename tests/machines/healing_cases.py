@@ -31,12 +31,14 @@ def await_new_disk(cluster, disk, ids):
 
 def each_disk_is_lost_in_turn():
     with running_machines("2,2,2") as cluster, cluster.under_load(), Load(cluster.machines, [ONE_CALL], 1) as load:
+        cluster.await_mirrors()
         ids, voters = disk_ids(cluster), cluster.voter_ids()
         for disk in [disk for machine in cluster.machines for disk in machine.disks]:
             pull(disk)
             insert(disk)
             await_new_disk(cluster, disk, ids)
-        assert not set(voters.values()) & set(cluster.voter_ids().values()), "a voter outlived its data"
+            cluster.await_mirrors()
+        equal(cluster.voter_ids(), voters, "the voters")
         load.finish()
         assert_ok(load.results)
         cluster.kill_all()
@@ -63,22 +65,25 @@ def a_voter_leaves_a_disk_that_returns_errors():
         cluster.start_all()
         cluster.await_complete()
         cluster.store_samples()
-        assert (disk / "voter").exists()
+        cluster.await_mirrors()
         with cluster.under_load():
             ids, voter = disk_ids(cluster), cluster.voter_ids()["m1"]
             descriptor = os.open(disk, os.O_RDONLY)
             fcntl.ioctl(descriptor, EXT4_SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
             os.close(descriptor)
-            until("m1 has a new voter", lambda: cluster.voter_ids().get("m1") not in (None, voter))
+            until("m1 has one mirror", lambda: cluster.voter_mirrors().get("m1") == 1)
             subprocess.run(["umount", "--lazy", disk], check=True)  # uncovers an empty disk
             await_new_disk(cluster, disk, ids)
+            cluster.await_mirrors()
+            equal(cluster.voter_ids()["m1"], voter, "the voter")
 
 
 def a_voter_with_damaged_data_joins_anew():
     with running_machines("2,2,2") as cluster, cluster.under_load():
         machine, voter = cluster.machines[1], cluster.voter_ids()["m2"]
         machine.kill()
-        shutil.rmtree(next(machine.folder.glob("*/voter/metadata")))
+        for metadata in machine.folder.glob("*/voter/metadata"):
+            shutil.rmtree(metadata)
         machine.start()
         until("m2 has a new voter", lambda: cluster.voter_ids().get("m2") not in (None, voter))
 
@@ -245,16 +250,16 @@ def a_rolling_restart_fails_no_request():
 
 def a_lost_majority_is_recovered():
     with running_machines("2,2,2") as cluster:
+        cluster.await_mirrors()
         survivor = cluster.leader()
         cluster.kill_all()
-        for machine in cluster.others(survivor):
-            pull(machine.disks[0])
-            insert(machine.disks[0])
+        for folder in [folder for machine in cluster.others(survivor) for folder in machine.folder.glob("*/voter")]:
+            shutil.rmtree(folder)
         cluster.start_all()
         await_log(survivor, "the disk with its metadata is missing")
         await_log(cluster.others(survivor)[0], "lost-majority.md")
         cluster.kill_all()
-        survivor.run("metadata", "recover", "--data", survivor.disks[0] / "voter", "--i-accept-data-loss")
+        survivor.run("metadata", "recover", "--data", survivor.disks[1] / "voter", "--i-accept-data-loss")
         cluster.start_all()
         cluster.await_complete()
         cluster.check_samples()
@@ -326,7 +331,8 @@ def copied_machines_delete_nothing_at_a_tier():
             line = f'cairn_tier_{name}{{class="COLD"}} 1'.encode()
             until(name, lambda: line in Client(cluster.leader(), ADMIN_PORT).request("GET", "/metrics/voter").body, pause_seconds=0.5)
         await_gauge("owned")
-        ids, disk = disk_ids(cluster), next(cluster.leader().folder.glob("*/voter")).parent
+        cluster.await_mirrors()
+        ids, disk = disk_ids(cluster), cluster.leader().disks[0]
         pull(disk)
         insert(disk)
         await_new_disk(cluster, disk, ids)

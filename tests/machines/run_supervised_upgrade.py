@@ -43,16 +43,19 @@ def a_loaded_cluster_is_upgraded_machine_by_machine():
             for program in (PROGRAM, released, PROGRAM):
                 restart_with(cluster, first, program)
             for machine in others:
+                assert all(len(list(each.folder.glob("*/voter"))) == 1 for each in cluster.machines), "a voter has spread too early"
                 restart_with(cluster, machine, PROGRAM)
+            until("the voters with two disks have mirrors", lambda: cluster.voter_mirrors() == {"m1": 2, "m2": 2, "m3": 1})
         equal((cluster.voter_ids(), disk_ids(cluster)), (voters, disks), "the voters and disks")
         assert not any("role_failed" in log_of(machine) or "machine_record_damaged" in log_of(machine) for machine in cluster.machines)
 
 
 def machines_of_both_releases_found_a_cluster_and_replace_a_voter():
     released = released_program()
-    for released_index in (0, 1):  # the founder, and one that joins
+    for released_count in (1, 2):  # A founder of this build would choose a format level that they cannot join.
         with stopped_machines("1,1,1") as cluster:
-            cluster.machines[released_index].program = released
+            for machine in cluster.machines[:released_count]:
+                machine.program = released
             cluster.start_all()
             cluster.await_complete()
             victim, voter = cluster.machines[1], cluster.voter_ids()["m2"]

@@ -69,6 +69,11 @@ def assert_unformatted(*machines):
     equal([path for machine in machines for disk in machine.disks for path in disk.iterdir()], [], "files on the disks")
 
 
+def mirror_disks(machine):
+    """Those with a log of its voter."""
+    return [disk for disk in machine.disks if any(disk.glob("voter/metadata/log-*"))]
+
+
 def log_of(machine):
     return (machine.logs / f"{machine}-{SERVER}.log").read_text()
 
@@ -145,6 +150,15 @@ class SupervisedCluster(Cluster):
 
     def voter_ids(self):
         return {name: process["id"] for name, row in self.listing().items() for process in row["processes"] if process.get("votes")}
+
+    def voter_mirrors(self):
+        return {name: process.get("mirrors") for name, row in self.listing().items() for process in row["processes"]
+                if process.get("votes")}
+
+    def await_mirrors(self, count=2):
+        until(lambda: f"each voter has {count} mirrors: {self.voter_mirrors()}", lambda: set(self.voter_mirrors().values()) == {count},
+              pause_seconds=0.5)
+        return self.await_healthy()
 
     def await_complete(self):
         """Exactly these machines and disks are in service, with the right number of voters and no process left over."""

@@ -10,7 +10,7 @@ from tests.harness.waiting import until
 from tests.machines.client import BUCKET, ONE_CALL, S3_PORT, Client
 from tests.machines.machine import mount_memory
 from tests.machines.rig import FOLDER
-from tests.machines.supervised import await_log, running_machines, stopped_machines, wipe
+from tests.machines.supervised import await_log, mirror_disks, running_machines, stopped_machines, wipe
 from tests.machines.survival import store
 
 SLOW_SWITCH = FOLDER / "slow"
@@ -98,8 +98,9 @@ def a_slow_disk_is_named_and_avoided():
         cluster.start_all()
         cluster.await_complete()
         cluster.make_bucket()
+        cluster.await_mirrors()
         writer, victim = cluster.machines[:2]
-        slow = next(disk for disk in cluster.listing()[victim.name]["disks"] if not os.path.exists(f"{disk['path']}/voter"))
+        slow = next(disk for disk in cluster.listing()[victim.name]["disks"] if disk["path"] == str(mirror_disks(victim)[-1]))
 
         def count_uses():
             placements = [disks_of(cluster, write) for write in store([writer] * 12, [ONE_CALL])]
@@ -111,6 +112,7 @@ def a_slow_disk_is_named_and_avoided():
         equal(len(status["disks_slow"]), 1, "slow disks")
         cluster.command("repair", "pause")  # or shards would be moved there afterwards
         until("writes avoid it", lambda: count_uses() == 0)
+        await_log(victim, "metadata_mirror_", slow["path"], "no longer used")
         SLOW_SWITCH.write_text(f"0 {slow['path']}")
         cluster.await_status("the notice is gone", lambda status: "disk_slow" not in status.notices)
         until("writes use it again", lambda: count_uses() > 0)

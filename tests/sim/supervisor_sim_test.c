@@ -14,7 +14,7 @@
 #define QUIET_TICKS  40
 #define SEED_COUNT   200
 
-static const char *machine_lack(const struct sim_machine *machine, const struct view_machine *listed)
+static const char *machine_lack(const struct supervised_world *world, const struct sim_machine *machine, const struct view_machine *listed)
 {
     if (!machine->is_present) {
         return listed != NULL ? "a machine that has left is still listed" : NULL;
@@ -32,6 +32,10 @@ static const char *machine_lack(const struct sim_machine *machine, const struct 
     }
     if ((voter != NULL) != machine->supervisor.roles[CHILD_VOTER].runs) {
         return "a former voter is still running";
+    }
+    const unsigned mirrors_wanted = world_has_mirrors(world) && machine->disk_count > 1 ? 2 : 1;
+    if (voter != NULL && sim_voter_mirror_count(&machine->supervisor.roles[CHILD_VOTER]) != mirrors_wanted) {
+        return "a voter lacks a mirror";
     }
     unsigned online_count = 0;
     FOR_EACH_OF (disk, listed->disks, listed->disk_count) {
@@ -57,7 +61,7 @@ static const char *cluster_lack(struct supervised_world *world)
     unsigned machines = 0, voters = 0;
     FOR_EACH_OF (machine, world->machines, SIM_MACHINES_MAX) {
         const struct view_machine *listed = view_machine_named(&answer.view, sim_names[machine->index]);
-        const char *lack = machine_lack(machine, listed);
+        const char *lack = machine_lack(world, machine, listed);
         if (lack != NULL) {
             return lack;
         }
@@ -96,7 +100,8 @@ static void seed_run(const struct seed_loop *loop, struct sim_tally *tally)
 static bool has_seen_everything(const struct sim_tally *tally)
 {
     return tally->conversions > 0 && tally->foundings > tally->conversions && tally->disk_replacements > 0 && tally->voters_set_aside > 0 &&
-           tally->departures > 0 && tally->replacements > 0 && tally->waits_for_mounts > 0 && tally->rollbacks > 0 && tally->restores > 0;
+           tally->departures > 0 && tally->replacements > 0 && tally->waits_for_mounts > 0 && tally->rollbacks > 0 && tally->restores > 0 &&
+           tally->generations > 0;
 }
 
 static void machines_destroy_nothing_and_end_complete(void **state)

@@ -163,7 +163,7 @@ unsigned site_key_merge(struct service_context *process, const struct site_messa
         return server_fail(e, 400, "it cannot read a KMS key");
     }
     char *name = mem_strndup((const char *)message->name.data, message->name.len);
-    const bool is_merged = kms_key_merge(process->kms, name, materials, &fault);
+    const bool is_merged = kms_key_merge(process->kms, (struct kms_change){ .name = name, .fault = &fault }, materials);
     mem_free(name);
     return is_merged ? 200 : server_fail(e, 503, fault.message);
 }

@@ -120,6 +120,8 @@ enum errc apply_session_open(struct apply *a, const struct meta_session_open *cm
 {
     struct session_record session = { .node = cmd->node, .open = true, .opened_ms = cmd->opened_ms };
     uint64_t id = a->m->counters.next_session++;
+    /* A lost history may have given out this number too, and its extents must keep their ids. */
+    session.next_counter = history_mark_at(&a->m->history, a->index).nonce >> 2;
     session_put(a, id, &session);
     open_session_add(a->m, id);
     a->m->counters.status.sessions_open++;
@@ -179,10 +181,9 @@ enum errc apply_session_settle(struct apply *a, const struct meta_session_close 
 #define REBUILT_COUNTS_PER_MS 16                  /* more than any of these counters sustains */
 #define REBUILT_PLAUSIBLE_MS  (UINT64_C(1) << 40) /* a clock before 2004 has not been set */
 
-enum errc apply_history_resume(struct apply *a, const struct meta_history_resume *cmd)
+static void open_sessions_forget(struct apply *a)
 {
     struct machine *m = a->m;
-    a->leader_ms = cmd->wall_ms;
     for (unsigned i = 0; i < m->open_count; i++) {
         struct key key;
         key_table_u64(&key, TABLE_SESSION, m->open_sessions[i]);
@@ -192,6 +193,30 @@ enum errc apply_history_resume(struct apply *a, const struct meta_history_resume
     memset(m->sessions, 0, sizeof(m->sessions));
     m->counters.status.sessions_open = 0;
     m->counters.next_session = apply_rebuilt_counter(a, m->counters.next_session);
+}
+
+static enum errc session_row_delete(struct apply *a, struct slice row_key, struct slice value, void *data)
+{
+    struct key key;
+    (void)value;
+    (void)data;
+    key_table_raw(&key, TABLE_SESSION, row_key.data + 1, row_key.len - 1);
+    apply_delete(a, &key);
+    return ERRC_OK;
+}
+
+enum errc apply_sessions_forget_all(struct apply *a)
+{
+    open_sessions_forget(a);
+    return apply_table_walk(a, TABLE_SESSION, session_row_delete, NULL);
+}
+
+enum errc apply_history_resume(struct apply *a, const struct meta_history_resume *cmd)
+{
+    struct machine *m = a->m;
+    a->leader_ms = cmd->wall_ms;
+    open_sessions_forget(a);
+    apply_history_rebuilt(a);
     m->counters.revision = apply_rebuilt_counter(a, m->counters.revision);
     enum errc rc = apply_buckets_rebuilt(a);
     if (rc == ERRC_OK) {
@@ -503,7 +528,7 @@ static bool setting_is_deletable(const struct machine *m, struct slice name)
 enum errc apply_setting_put(struct apply *a, const struct meta_setting_put *cmd)
 {
     struct key key;
-    if (cmd->name.len == 0) {
+    if (cmd->name.len == 0 || slice_equal_str(cmd->name, META_SETTING_HISTORY)) {
         apply_outcome(a, META_INVALID);
         return ERRC_OK;
     }

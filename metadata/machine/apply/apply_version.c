@@ -239,6 +239,9 @@ static enum errc push(struct apply *a, struct stack *stack, struct meta_row *row
         a->bucket->counts.next_seq = VERSION_SEQ_MIN;
     }
     row->seq = a->bucket->counts.next_seq++;
+    if (a->m->history.lead_count > 0 && !meta_row_has_foreign_time(row) && row->mtime_ms > a->m->counters.written_ms) {
+        a->m->counters.written_ms = row->mtime_ms;
+    }
     if (row->null_version) { /* it replaces that of a migration's source, too */
         apply_trace_removal(a, stack->key, &(struct meta_version_ref){ .null_version = true });
     }

@@ -5,6 +5,7 @@
 #include "server/admin/cluster/quorum_view.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
+#include "server/cluster/fork_watch.h"
 
 #include <string.h>
 
@@ -137,6 +138,9 @@ static unsigned change(const struct admin_query *query, enum member_change what,
     if (work == NULL) {
         work = query->wait->state = mem_zalloc(sizeof(*work));
         rc = node_find(server, name, what, &work->node, work->name, e);
+        if (rc == ERRC_OK && what == MEMBER_REMOVE) {
+            rc = fork_watch_allow_removal(server, work->node, e);
+        }
         const uint64_t id = member_id(server, work->node);
         work->request = (struct member_request){ .change = (uint8_t)what, .id = id != 0 ? id : cluster_raft_id(work->node) };
         id_hex(work->node.bytes, work->request.node);

@@ -1,11 +1,13 @@
 #include "server/admin/cluster/machine_view.h"
 
+#include "common/messages/slow_disk.h"
 #include "common/rpc/rpc_epoch.h"
 #include "features/service/json_set.h"
 #include "features/service/json_setting.h"
 #include "server/admin/cluster/admin_node.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
+#include "server/cluster/fork_watch.h"
 #include "server/cluster/machine_scheme.h"
 
 #include <string.h>
@@ -15,6 +17,7 @@ struct view_sources {
     const struct meta_cluster_reply *map;
     const json_t *intents;
     struct voter_status voter;
+    struct history history;
     struct disk_reports reports;
 };
 
@@ -47,6 +50,10 @@ static void voter_describe(const struct view_sources *sources, const struct meta
     const char *condition = voter_condition_name(is_connected ? found.condition : VOTER_OFFLINE);
     (void)json_object_update_new(process, json_pack("{s:b,s:b,s:b,s:s,s:b}", "running", found.is_current && is_connected, "votes",
                                                     found.votes, "leads", found.leads, "condition", condition, "full", found.is_full));
+    json_number_set(process, "mirrors", found.spread.mirrors);
+    if (history_has_keeper(&sources->history, node->id)) {
+        (void)json_object_set_new(process, "salvaged", json_boolean(!sources->history.is_forked));
+    }
 }
 
 static enum errc process_add(const struct view_sources *sources, const struct meta_node *node, json_t *machine, struct error *e)
@@ -75,6 +82,7 @@ static void disk_add(const struct view_sources *sources, const struct meta_disk 
     const bool is_online = entry != NULL && (entry->state == DISK_ONLINE || entry->state == DISK_FULL);
     json_t *json = json_pack("{s:o,s:b,s:b}", "path", json_safe_text(disk->path), "online", is_online, "failed",
                              entry != NULL && entry->state == DISK_FENCED);
+    (void)json_object_set_new(json, "slow", json_boolean(entry != NULL && disk_entry_is_slow(entry)));
     json_id_set(json, "id", disk->id.bytes);
     json_id_set(json, "node", disk->node.bytes);
     json_number_set(json, "total_bytes", disk->bytes);
@@ -180,6 +188,9 @@ json_t *machine_view_make(struct server *server, const struct meta_cluster_reply
         json_pack("{s:b,s:o,s:b,s:[],s:[]}", "supervised", server->options.supervision != NULL, "erasure",
                   json_sprintf("%u+%u", scheme.k, scheme.m), "planning", cluster_topology_plans(server), "machines", "removed");
     struct view_sources sources = { .server = server, .map = map, .intents = intents };
+    if (fork_history_read(&server->context, &sources.history, e) != ERRC_OK) {
+        return NULL;
+    }
     voter_status(server->voter, &sources.voter);
     cluster_disk_reports(server, &sources.reports);
     const enum errc rc = machines_add(&sources, view, e);
@@ -188,10 +199,12 @@ json_t *machine_view_make(struct server *server, const struct meta_cluster_reply
         return NULL;
     }
     json_auto_t *layout = machine_layout(view);
+    json_number_set(view, "level", sources.voter.level);
     json_number_set(view, "epoch", rpc_epoch());
     json_number_set(view, "authority_step", atomic_load(&server->cluster->authority.step));
     json_number_set(view, "usable_bytes", machine_scheme_capacity(layout, scheme));
     (void)json_object_set_new(view, "scheme_survives_machine", json_boolean(machine_scheme_survives(layout, scheme)));
     (void)json_object_set_new(view, "needs_salvage", json_boolean(member_flag(restore, "needs_salvage")));
+    (void)json_object_set_new(view, "forked", json_boolean(sources.history.is_forked));
     return json_incref(view);
 }

@@ -308,7 +308,7 @@ static void recovery_advise(const struct advice *advice)
     if (flag_of(status, "salvage_is_automatic")) {
         advise(advice->notices, "needs_salvage", salvage_command(status),
                "Repair is paused until a salvage has run. It starts automatically once every disk is online or marked as failed.");
-    } else if (flag_of(status, "needs_salvage")) {
+    } else if (flag_of(status, "needs_salvage") && !json_is_object(json_object_get(status, "fork"))) {
         advise(advice->notices, "needs_salvage", "cairn metadata salvage",
                "The metadata was restored. Until a salvage, repair is paused, and data written or moved after the backup is missing.");
     }
@@ -387,6 +387,7 @@ static json_t *shortened(json_t *list)
 void status_advice_add(json_t *status)
 {
     const struct advice advice = { status, json_array(), json_array(), json_is_object(json_object_get(status, "links")) };
+    status_advice_fork(&advice);
     status_scheme_advise(status, advice.problems);
     status_advice_space(&advice);
     status_advice_parity(&advice);

@@ -41,6 +41,7 @@ __attribute__((format(printf, 4, 5))) static inline void advise(json_t *list, co
 void status_advice_machines(const struct advice *advice);
 bool status_machine_is_down(const struct advice *advice, const char *name);
 /* status_advice_voters.c */
+void status_advice_fork(const struct advice *advice);
 void status_advice_voters(const struct advice *advice);
 /* status_advice_backup.c */
 void status_advice_site(const struct advice *advice);

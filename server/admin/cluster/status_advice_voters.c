@@ -20,6 +20,26 @@ static void absent_advise(const struct advice *advice)
     enc_free(&names);
 }
 
+void status_advice_fork(const struct advice *advice)
+{
+    const json_t *fork = json_object_get(advice->status, "fork");
+    if (json_is_object(fork)) {
+        advise(advice->problems, "history_forked", "cairn metadata salvage",
+               "Voters were rolled back, for example to a snapshot: %s has acknowledged changes that the cluster has lost. Nothing is "
+               "freed or repaired until they are salvaged. Start all machines, and erase nothing (docs/operate/rollback.md).",
+               text_of(fork, "witness"));
+        return;
+    }
+    FOR_EACH_IN (voter, advice->status, "voters_troubled") {
+        if (member_is(voter, "condition", "forked")) {
+            advise(advice->problems, "voter_forked", "cairn metadata list",
+                   "The voter %s has changes that the others have lost, so it does not count. Keep its data, and see "
+                   "docs/operate/rollback.md.",
+                   text_of(voter, "name"));
+        }
+    }
+}
+
 void status_advice_voters(const struct advice *advice)
 {
     FOR_EACH_IN (voter, advice->status, "voters_troubled") {
@@ -37,4 +57,9 @@ void status_advice_voters(const struct advice *advice)
         }
     }
     absent_advise(advice);
+    FOR_EACH_IN (name, advice->status, "voters_unmirrored") {
+        advise(advice->problems, "voter_unmirrored", "cairn machine list",
+               "The voter %s has its metadata on only one disk. If this lasts, its second disk is full or missing: see the log there.",
+               json_string_value(name));
+    }
 }

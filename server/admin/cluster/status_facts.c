@@ -13,6 +13,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
 #include "server/cluster/disks/disk_claims.h"
+#include "server/cluster/fork_watch.h"
 #include "server/cluster/https_expiry.h"
 #include "server/cluster/links/failing_links.h"
 #include "server/cluster/medium_room.h"
@@ -164,14 +165,27 @@ static json_t *voter_name_json(struct server *server, const struct meta_cluster_
     return json_safe_text(node != NULL ? node->name : slice_str(member->node));
 }
 
+/* Null: the history is not forked. */
+static json_t *fork_json(const struct meta_cluster_reply *map, const struct history *history)
+{
+    if (!history->is_forked) {
+        return json_null();
+    }
+    const struct meta_node *witness = meta_cluster_node(map, history->witness);
+    return json_pack("{s:o}", "witness", json_safe_text(witness != NULL ? witness->name : slice_str("a storage node")));
+}
+
 static void voters_add(struct server *server, const struct meta_cluster_reply *map, json_t *status)
 {
     struct voter_status voter;
     unsigned full = 0;
-    json_t *troubled = json_array();
+    json_t *troubled = json_array(), *unmirrored = json_array();
     voter_status(server->voter, &voter);
     for (const struct voter_member_status *member = voter.members; member < voter.members + voter.member_count; member++) {
         full += member->is_full;
+        if (member->votes && member->spread.mirrors < member->spread.mirrors_wanted) {
+            (void)json_array_append_new(unmirrored, voter_name_json(server, map, member));
+        }
         if (member->votes && member->condition != VOTER_WORKING) {
             (void)json_array_append_new(troubled, json_pack("{s:o,s:s}", "name", voter_name_json(server, map, member), "condition",
                                                             voter_condition_name(member->condition)));
@@ -179,6 +193,7 @@ static void voters_add(struct server *server, const struct meta_cluster_reply *m
     }
     json_number_set(status, "voters_full", full);
     (void)json_object_set_new(status, "voters_troubled", troubled);
+    (void)json_object_set_new(status, "voters_unmirrored", unmirrored);
 }
 
 struct stranger_search {
@@ -295,6 +310,11 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     if (server->cluster == NULL) {
         return ERRC_OK;
     }
+    struct history history;
+    if (fork_history_read(&server->context, &history, e) != ERRC_OK) {
+        return e->code;
+    }
+    (void)json_object_set_new(status, "fork", fork_json(map, &history));
     if (server->options.supervision != NULL) {
         json_t *machines = machines_json(server, map, e);
         if (machines == NULL) {

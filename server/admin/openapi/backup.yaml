@@ -127,6 +127,8 @@ types:
     objects_unreadable: integer -- Objects whose shards are damaged, or whose KMS key does not decrypt them.
     objects_held: integer -- Objects that Object Lock or a process of an older release blocks for now. Nothing is discarded while there
       are any.
+    voters_read, voters_away: integer -- After a rollback, the voters with the lost history that were read, and that were left out.
+    objects_lost: integer -- Versions and delete markers that those voters have, and that cannot be recovered. `findings` names them.
     sessions_discarded: integer -- Sessions whose remaining shards were released.
     extents_relocated: integer -- Extents whose shards had moved since the backup.
     extents_incomplete: integer -- Extents in the backup with some shards left, but too few.

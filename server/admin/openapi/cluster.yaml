@@ -100,14 +100,19 @@ types:
 
   MachineState: enum(online, degraded, offline, maintenance, draining, replacing, removing) -- `degraded` means that a process or disk is
     missing, or that its voter is not working.
-  VoterCondition: enum(working, offline, stalled, behind, full) -- See docs/operate/failure-tolerance.md.
+  VoterCondition: enum(working, offline, forked, stalled, behind, full) -- See docs/operate/failure-tolerance.md.
+  Fork:
+    (about): A majority of the voters was rolled back, and acknowledged changes are missing. See docs/operate/rollback.md.
+    witness: string -- The machine or process that has proved it.
   MachineList:
     supervised: boolean -- Whether the cluster runs `cairn server --cluster`.
     erasure: Scheme -- The default scheme.
     usable_bytes: integer -- With that scheme.
     scheme_survives_machine, needs_salvage: boolean
+    forked: boolean -- Whether a rollback of the voters awaits its salvage.
     planning: boolean -- Whether placement groups are about to change.
     epoch, authority_step: integer -- Counters with which machines notice a recovery, and a rotation of the certificate authority.
+    level: integer -- The cluster's format level.
     removed: Id[] -- Removed processes.
     machines: Machine[]
   Machine:
@@ -118,7 +123,7 @@ types:
     disks[]:
       id, node: Id
       path: string
-      online, failed: boolean
+      online, failed, slow: boolean
       total_bytes, free_bytes, dead_bytes: integer
   MachineProcess:
     (include): Node
@@ -126,6 +131,8 @@ types:
     votes?, leads?: boolean -- Only for a metadata node.
     condition?: VoterCondition -- Only for a metadata node. One that is stalled or full may still be `running`.
     full?: boolean -- Only for a metadata node. Whether its disk is full, whatever its condition. It is false while the node is offline.
+    mirrors?: integer -- Only for a metadata node. The number of disks that hold its log, or 0 if it has not said.
+    salvaged?: boolean -- Only for a metadata node with another history. If it is true, the node can be replaced.
     intent?: enum(replace, remove) -- Only for a departing storage node.
     shards?: integer -- Only for a departing storage node.
   MachineChange:

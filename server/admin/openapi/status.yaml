@@ -140,6 +140,8 @@ types:
       (about): Only in a cluster. Running copies of a machine or process, which are refused.
       name: string
       address: string -- The host from which it connects, or `local` for that of a voter.
+    fork?: Fork | null -- Only in a cluster. It is set from the proof of a rollback until a salvage has run.
+    voters_unmirrored?: string[] -- Only in a cluster. The voters that should have their log on two disks, and have it on one.
     voters_troubled?[]:
       (about): Only in a cluster. The voters that are not `working`.
       name: string

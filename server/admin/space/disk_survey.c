@@ -8,6 +8,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/disks/disk_reports.h"
 #include "server/cluster/survey_desk.h"
+#include "server/cluster/voter_folders.h"
 #include "server/datadir/dir_usage.h"
 #include "server/server.h"
 
@@ -73,8 +74,12 @@ static json_t *voter_respond(struct server *server, const struct survey_question
     if (server->cluster == NULL || server->voter == NULL) {
         return json_object();
     }
-    const struct voter_dir own = cluster_voter_dir(server);
-    return answer_make(json_pack("[{s:o}]", "path", json_string_nocheck(own.path)), e);
+    struct voter_dir folders[VOTER_DIRS_MAX];
+    json_t *dirs = json_array();
+    for (unsigned i = voter_folders_list(server, folders); i > 0; i--) {
+        (void)json_array_append_new(dirs, json_pack("{s:o}", "path", json_string_nocheck(folders[i - 1].path)));
+    }
+    return answer_make(dirs, e);
 }
 
 const struct survey_topic voter_space_topic = { .name = VOTER_TOPIC, .asks_voters = true, .answer = voter_respond };
@@ -162,12 +167,14 @@ static void voter_add(struct server *server, uint64_t ticket, struct disk_survey
     }
     struct enc text = survey_desk_close(server->surveys, ticket);
     json_auto_t *answer = json_loadb((const char *)text.data, text.len, 0, NULL);
-    const json_t *dir = json_array_get(json_object_get(answer, "dirs"), 0);
-    uint8_t id[ID_BYTES];
-    filesystem_id(dir, id);
-    struct surveyed_filesystem *filesystem = id_table_find(&survey->filesystems, id);
-    if (filesystem != NULL) {
-        filesystem->database_bytes += survey_number(dir, "database_bytes");
+    const json_t *dirs = json_object_get(answer, "dirs");
+    for (size_t i = 0; i < json_array_size(dirs); i++) {
+        uint8_t id[ID_BYTES];
+        filesystem_id(json_array_get(dirs, i), id);
+        struct surveyed_filesystem *filesystem = id_table_find(&survey->filesystems, id);
+        if (filesystem != NULL) {
+            filesystem->database_bytes += survey_number(json_array_get(dirs, i), "database_bytes");
+        }
     }
     enc_free(&text);
 }

@@ -15,6 +15,7 @@
 #include "server/cluster/disks/cluster_watch.h"
 #include "server/cluster/disks/disk_claims.h"
 #include "server/cluster/disks/disk_media.h"
+#include "server/cluster/fork_watch.h"
 #include "server/cluster/restore_state.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_disks.h"
@@ -382,6 +383,7 @@ static void topology_check(struct server *server)
             cluster_map_refresh(server->map, NULL, NULL);
         }
         if (atomic_load(&server->context.ready)) { /* before that, the salvage may not exist */
+            fork_watch_look(server);
             server->proof.on_map(server->proof.salvage, &call.op.cluster);
         }
         (void)atomic_fetch_add(&cluster->topology.checks, 1);

@@ -605,3 +605,23 @@ bool server_dir_holds(struct server *server, const char *path, struct disk_id *r
     *ret_disk = superblock.disk;
     return true;
 }
+
+char *server_disk_writable_path(struct server *server, struct disk_id disk)
+{
+    char *path = NULL;
+    const enum disk_state state = node_disk_state(server->node, disk);
+    (void)pthread_mutex_lock(&server->dirs_lock);
+    for (unsigned i = 0; i < server->dirs.count && path == NULL && (state == DISK_ONLINE || state == DISK_FULL); i++) {
+        if (disk_id_equal(server->dirs.dirs[i].disk, disk)) {
+            path = mem_strdup(server->dirs.dirs[i].path);
+        }
+    }
+    (void)pthread_mutex_unlock(&server->dirs_lock);
+    /* The node needs a moment to notice that a disk was unmounted or swapped. A file in the new directory would keep it from being used. */
+    struct disk_id found;
+    if (path != NULL && (!server_dir_holds(server, path, &found) || !disk_id_equal(found, disk))) {
+        mem_free(path);
+        return NULL;
+    }
+    return path;
+}

@@ -29,6 +29,8 @@ MUST_CHECK enum errc server_dir_add(struct server *server, const char *path, con
 /* Would it be taken? The same errors; its size. Nothing of it changes. */
 MUST_CHECK enum errc server_dir_judge(struct server *server, const char *path, const struct disk_id *known, unsigned known_count,
                                       uint64_t *ret_bytes, struct error *e);
+/* Where a small file may be written to the disk. Any thread that may block. Gives; NULL: the disk is not in service. */
+char *server_disk_writable_path(struct server *server, struct disk_id disk);
 /* False if the directory has no readable superblock. */
 bool server_dir_holds(struct server *server, const char *path, struct disk_id *ret_disk);
 

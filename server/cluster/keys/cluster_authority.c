@@ -13,7 +13,6 @@
 #include <jansson.h>
 #include <string.h>
 
-#define ISSUER_KEY_NAME "issuer.key"
 #define MAP_ARENA_BYTES (4u << 20)
 #define REPORTS_MAX     ((size_t)4 * CLUSTER_PROCESSES_MAX)
 

@@ -3,31 +3,11 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/disks/dir_change.h"
+#include "server/cluster/history_witness.h"
 #include "server/datadir/key_copy_files.h"
 #include "server/server.h"
-#include "storage-node/superblock.h"
-
-/* Gives; NULL: the disk is not in service, and whatever is at its path must not be written. */
-static char *path_of(struct server *server, struct disk_id disk)
-{
-    char *path = NULL;
-    enum disk_state state = node_disk_state(server->node, disk);
-    (void)pthread_mutex_lock(&server->dirs_lock);
-    for (unsigned i = 0; i < server->dirs.count && path == NULL && (state == DISK_ONLINE || state == DISK_FULL); i++) {
-        if (disk_id_equal(server->dirs.dirs[i].disk, disk)) {
-            path = mem_strdup(server->dirs.dirs[i].path);
-        }
-    }
-    (void)pthread_mutex_unlock(&server->dirs_lock);
-    return path;
-}
-
-/* The node needs a moment to notice that a disk was unmounted or swapped. A file in the new directory would keep it from being used. */
-static bool is_at(struct server *server, const char *dir, struct disk_id disk)
-{
-    struct superblock superblock;
-    return superblock_read(server->env, dir, NULL, &superblock, NULL) == ERRC_OK && disk_id_equal(superblock.disk, disk);
-}
 
 static enum errc answer(struct server *server, struct rpc_call *call)
 {
@@ -38,9 +18,11 @@ static enum errc answer(struct server *server, struct rpc_call *call)
         return error_set(&call->error, ERRC_CORRUPT, "the request is malformed");
     }
     const struct disk_id disk = is_put ? put.disk : list.disk;
-    char *dir = path_of(server, disk);
-    if (dir == NULL || !is_at(server, dir, disk)) {
-        mem_free(dir);
+    if (is_put && server->cluster != NULL && history_witness_allow_change(server->cluster->witness, &call->error) != ERRC_OK) {
+        return call->error.code; /* the leader erases the copies of keys that it does not know */
+    }
+    char *dir = server_disk_writable_path(server, disk);
+    if (dir == NULL) {
         return error_set(&call->error, ERRC_UNAVAILABLE, "the disk is not in service");
     }
     enum errc rc = is_put ? key_copy_files_put(server->env, dir, &put.copy, &call->error)

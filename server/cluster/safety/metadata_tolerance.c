@@ -9,6 +9,7 @@ struct voters {
     unsigned count;
     uint64_t current, working;                                       /* bits. A full voter is current, but not working */
     struct slice hosts[VOTER_MEMBERS_MAX], zones[VOTER_MEMBERS_MAX]; /* empty: unknown */
+    int mirrors[VOTER_MEMBERS_MAX], fatal_disks[VOTER_MEMBERS_MAX];  /* how many disks must fail to lose its log, and to stop it */
 };
 
 static struct slice zone_of(const struct meta_cluster_reply *map, const struct meta_node *voter)
@@ -32,6 +33,8 @@ static void voters_add(struct voters *voters, const struct meta_cluster_reply *m
     }
     voters->current |= (uint64_t)voter_condition_keeps_up(member->condition) << voters->count;
     voters->working |= (uint64_t)(member->condition == VOTER_WORKING) << voters->count;
+    voters->mirrors[voters->count] = MAX(member->spread.mirrors, 1);
+    voters->fatal_disks[voters->count] = MAX(member->spread.fatal_disks, 1);
     voters->count++;
 }
 
@@ -67,6 +70,19 @@ static struct loss_tolerance members_tolerance(const struct voters *voters, uint
     return durability_tolerance(places, members, (unsigned)MAX(needed, 1));
 }
 
+/* One voter more than `tolerance` allows has to fall, and those that need the fewest disks fall first. */
+static void disks_weigh(struct loss_tolerance *tolerance, uint64_t members, const int *disks)
+{
+    for (int falling = tolerance->disks + 1; falling > 0 && members != 0; falling--) {
+        unsigned weakest = (unsigned)__builtin_ctzll(members);
+        for (unsigned i = weakest; i < VOTER_MEMBERS_MAX; i++) {
+            weakest = (members >> i & 1) != 0 && disks[i] < disks[weakest] ? i : weakest;
+        }
+        tolerance->disks += disks[weakest] - 1;
+        members &= ~(UINT64_C(1) << weakest);
+    }
+}
+
 struct metadata_tolerance metadata_tolerance_of_voters(const struct voter_status *leader, const struct meta_cluster_reply *map,
                                                        struct key_shares shares)
 {
@@ -83,6 +99,9 @@ struct metadata_tolerance metadata_tolerance_of_voters(const struct voter_status
         .whole_quorum = members_tolerance(&voters, (UINT64_C(1) << voters.count) - 1, majority),
         .key_shares = TOLERANCE_UNLIMITED,
     };
+    disks_weigh(&tolerance.copies, voters.current, voters.mirrors);
+    disks_weigh(&tolerance.quorum, voters.working, voters.fatal_disks);
+    disks_weigh(&tolerance.whole_quorum, (UINT64_C(1) << voters.count) - 1, voters.fatal_disks);
     if (shares.threshold > 0) {
         const int without_share = MAX(current - shares.holders, 0);
         tolerance.key_shares = members_tolerance(&voters, voters.current, shares.threshold + without_share);

@@ -1,8 +1,8 @@
 /*
  * metadata_tolerance - the losses that the voters or mirrors tolerate, and the shares of the master key. Pure.
  *
- * A voter counts as one disk. Voters that advertise the same host are one machine. A voter without a zone has that of a storage node on
- * its host; failing that, it is assumed to be where it does the most harm.
+ * A voter counts as the disks that it takes to stop it. Voters that advertise the same host are one machine. A voter without a zone has
+ * that of a storage node on its host; failing that, it is assumed to be where it does the most harm.
  */
 #ifndef SERVER_CLUSTER_SAFETY_METADATA_TOLERANCE_H
 #define SERVER_CLUSTER_SAFETY_METADATA_TOLERANCE_H

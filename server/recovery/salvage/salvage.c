@@ -117,7 +117,7 @@ static enum errc run_finish(struct salvage_walk *walk, struct error *e)
 {
     if (salvage_bundles_settle(walk) != ERRC_OK || newcomers_check(walk, e) != ERRC_OK || automatic_check(walk->salvage, e) != ERRC_OK ||
         (walk->salvage->discard && (salvage_discard(walk) != ERRC_OK || salvage_bundles_discard(walk) != ERRC_OK)) ||
-        state_advance(walk->salvage, e) != ERRC_OK) {
+        salvage_fork_end(walk) != ERRC_OK || state_advance(walk->salvage, e) != ERRC_OK) {
         return e->code;
     }
     const enum errc rc = newcomers_check(walk, e); /* one may have asked for a salvage just before that was cleared */
@@ -133,7 +133,8 @@ static enum errc run(struct salvage *salvage, struct error *e)
     struct salvage_walk *walk = mem_zalloc(sizeof(*walk));
     *walk = (struct salvage_walk){ .salvage = salvage, .server = salvage->server, .e = e };
     arena_init(&walk->texts, TEXT_ARENA_BYTES);
-    enum errc rc = salvage_shards(walk);
+    enum errc rc = salvage_fork_begin(walk);
+    rc = rc == ERRC_OK ? salvage_shards(walk) : rc;
     rc = rc == ERRC_OK ? disks_check(walk, e) : rc;
     if (rc == ERRC_OK) {
         rc = salvage_relocate(walk);
@@ -142,6 +143,7 @@ static enum errc run(struct salvage *salvage, struct error *e)
         rc = salvage_bundles_find(walk);
     }
     rc = rc == ERRC_OK ? salvage_objects(walk) : rc;
+    rc = rc == ERRC_OK ? salvage_fork_read(walk) : rc;
     /* Copies would outlive a delete of their object, which the next salvage would undo. Bundles may have replaced incomplete extents. */
     if (rc == ERRC_OK && (walk->has_copies || (walk->bundles->piece_count > 0 && atomic_load(&salvage->counts.incomplete) > 0))) {
         atomic_store(&salvage->counts.incomplete, 0);
@@ -185,6 +187,9 @@ static void counts_clear(struct salvage_counts *counts)
     atomic_store(&counts->relocated, 0);
     atomic_store(&counts->incomplete, 0);
     atomic_store(&counts->discarded, 0);
+    atomic_store(&counts->lost, 0);
+    atomic_store(&counts->voters_away, 0);
+    atomic_store(&counts->voters_read, 0);
     atomic_store(&counts->tiers_away, 0);
     atomic_store(&counts->bundles, 0);
     atomic_store(&counts->bundles_damaged, 0);
@@ -310,6 +315,9 @@ json_t *salvage_answer(struct salvage *salvage)
     count_add(json, "extents_incomplete", &counts->incomplete);
     count_add(json, "objects_held", &counts->held);
     count_add(json, "sessions_discarded", &counts->discarded);
+    count_add(json, "objects_lost", &counts->lost);
+    count_add(json, "voters_away", &counts->voters_away);
+    count_add(json, "voters_read", &counts->voters_read);
     count_add(json, "tiers_away", &counts->tiers_away);
     count_add(json, "bundles", &counts->bundles);
     count_add(json, "bundles_damaged", &counts->bundles_damaged);

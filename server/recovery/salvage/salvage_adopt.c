@@ -20,6 +20,7 @@
 
 #define ASIDE_KEY_KEPT_BYTES  (KEY_BYTES_MAX - 128) /* leaves room for the bucket's name, the time and the nonce */
 #define ASIDE_BUCKET_ATTEMPTS 1000
+#define ASIDE_BUCKET_FORMAT   "cairn-salvage-%u"
 
 struct adoption {
     struct salvage_walk *walk;
@@ -99,7 +100,7 @@ static enum errc aside_bucket_settle(struct salvage_walk *walk, uint8_t *ret_out
     *ret_outcome = META_BUCKET_EXISTS;
     for (unsigned i = 1; rc == ERRC_OK && walk->aside_bucket == 0 && *ret_outcome == META_BUCKET_EXISTS && i <= ASIDE_BUCKET_ATTEMPTS;
          i++) {
-        (void)snprintf(walk->aside_name, sizeof(walk->aside_name), "cairn-salvage-%u", i);
+        (void)snprintf(walk->aside_name, sizeof(walk->aside_name), ASIDE_BUCKET_FORMAT, i);
         rc = aside_bucket_try(walk, ret_outcome);
     }
     *ret_outcome = walk->aside_bucket != 0 ? META_OK : *ret_outcome;
@@ -107,16 +108,34 @@ static enum errc aside_bucket_settle(struct salvage_walk *walk, uint8_t *ret_out
 }
 
 /* The same version always gets the same key. Gives. */
-static char *aside_key(const struct adoption *adoption, const struct meta_row *row)
+static char *aside_key(const struct salvage_bucket *bucket, struct slice key, const struct meta_row *row)
 {
-    struct slice key = adoption->command->object_put.key;
     char time[S3_TIME_ISO_BYTES];
     size_t len = key.len < ASIDE_KEY_KEPT_BYTES ? key.len : ASIDE_KEY_KEPT_BYTES;
     while (len > 0 && len < key.len && (key.data[len] & 0xc0) == 0x80) { /* not within a UTF-8 sequence */
         len--;
     }
     s3_time_iso(row->mtime_ms, time);
-    return mem_format("%s/%.*s.%s.%016llx", adoption->bucket.name, (int)len, (const char *)key.data, time, (unsigned long long)row->nonce);
+    return mem_format("%s/%.*s.%s.%016llx", bucket->name, (int)len, (const char *)key.data, time, (unsigned long long)row->nonce);
+}
+
+enum errc salvage_is_set_aside(struct salvage_walk *walk, uint64_t bucket_id, struct slice key, const struct meta_row *row,
+                               bool *ret_is_aside)
+{
+    struct salvage_bucket bucket;
+    enum errc rc = salvage_bucket_find(walk, bucket_id, &bucket);
+    char *name = aside_key(&bucket, key, row);
+    char aside_name[BUCKET_NAME_BYTES_MAX + 1];
+    META_CALL(call);
+    *ret_is_aside = false;
+    for (unsigned i = 1; rc == ERRC_OK && !*ret_is_aside && call.op.object.outcome != META_NO_BUCKET && i <= ASIDE_BUCKET_ATTEMPTS; i++) {
+        (void)snprintf(aside_name, sizeof(aside_name), ASIDE_BUCKET_FORMAT, i);
+        const struct meta_query query = { .type = META_QRY_OBJECT, .bucket = slice_str(aside_name), .key = slice_str(name) };
+        rc = meta_call_query(&walk->server->context, &call, &query, walk->e);
+        *ret_is_aside = rc == ERRC_OK && call.op.object.outcome == META_OK && call.op.object.row.nonce == row->nonce;
+    }
+    mem_free(name);
+    return rc;
 }
 
 static void aside_report(const struct adoption *adoption, const char *key, const char *reason)
@@ -137,7 +156,7 @@ static enum errc found_set_aside(struct adoption *adoption, uint8_t *ret_outcome
     }
     struct meta_command command = { .type = META_CMD_OBJECT_ADOPT, .object_put = adoption->command->object_put };
     struct meta_object_put *put = &command.object_put;
-    char *key = aside_key(adoption, &put->row);
+    char *key = aside_key(&adoption->bucket, put->key, &put->row);
     put->bucket_id = walk->aside_bucket;
     put->key = slice_str(key);
     put->conditions = (struct meta_conditions){ .has_size = false };
@@ -164,7 +183,7 @@ static enum errc version_copy_aside(struct adoption *adoption, const struct meta
         *ret_outcome = META_STALE;
         return ERRC_OK;
     }
-    char *key = aside_key(adoption, &old->row);
+    char *key = aside_key(&adoption->bucket, put->key, &old->row);
     const struct meta_command command = {
         .type = META_CMD_VERSION_COPY,
         .version_copy = { .source_bucket = put->bucket_id,

@@ -35,6 +35,8 @@ struct salvage_counts {
     _Atomic uint64_t relocated;    /* extents of the backup whose shards were found on other disks */
     _Atomic uint64_t incomplete;   /* extents of the backup of which some shards were found, but too few */
     _Atomic uint64_t discarded;    /* sessions */
+    _Atomic uint64_t lost;         /* versions that a voter with another history has, and that cannot be recovered */
+    _Atomic uint64_t voters_read, voters_away; /* of such voters */
     _Atomic uint64_t tiers_away;
     _Atomic uint64_t bundles, bundles_damaged; /* that are newer than the metadata, with and without a readable index */
 };
@@ -99,6 +101,7 @@ struct salvage_walk {
     struct server *server;
     struct error *e;
     struct meta_cluster_reply map; /* holds a reference to its copy */
+    struct history history;        /* as the run began */
     struct id_table disk_groups;   /* metadata/machine/disk_groups.h, as of `indexed_revision` */
     uint64_t indexed_revision;
     uint32_t planned_schemes[CODE_M_MAX + 1]; /* bit k of entry m: salvage_groups_make() has tried k+m */
@@ -152,6 +155,14 @@ struct salvage_bucket {
 MUST_CHECK enum errc salvage_bucket_find(struct salvage_walk *walk, uint64_t id, struct salvage_bucket *ret);
 /* Commits the object of an OBJECT_PUT again, and counts it. lost_seq: of its version id. */
 MUST_CHECK enum errc salvage_adopt(struct salvage_walk *walk, struct meta_command *command, uint64_t lost_seq);
+MUST_CHECK enum errc salvage_is_set_aside(struct salvage_walk *walk, uint64_t bucket, struct slice key, const struct meta_row *row,
+                                          bool *ret_is_aside);
+
+/* salvage_fork.c. They do nothing more than a query unless the history is forked. */
+MUST_CHECK enum errc salvage_fork_begin(struct salvage_walk *walk); /* before the sessions are listed */
+MUST_CHECK enum errc salvage_fork_read(struct salvage_walk *walk);
+MUST_CHECK enum errc salvage_fork_end(struct salvage_walk *walk); /* shards may be freed again */
+
 /* salvage_shards.c: fills shards and extents. */
 MUST_CHECK enum errc salvage_shards(struct salvage_walk *walk);
 /* Reads walk->map again; pointers into it become invalid. */

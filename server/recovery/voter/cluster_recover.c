@@ -14,6 +14,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/process_files.h"
 #include "server/cluster/restore_state.h"
+#include "server/cluster/voter_folders.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -38,7 +39,7 @@ enum errc cluster_voter_alone(struct server *server, struct error *e)
     identity->book.count = 1;
     identity->book.voters[0].node = identity->node;
     memcpy(identity->book.voters[0].address, identity->address, sizeof(identity->address));
-    return process_identity_write(server->env, server->options.data, identity, e);
+    return process_identity_save(server, identity, e);
 }
 
 static enum errc node_remove(struct server *server, const struct meta_node *node, struct error *e)
@@ -71,7 +72,8 @@ static enum errc others_remove(struct server *server, struct error *e)
 static enum errc history_resume(struct server *server, struct error *e)
 {
     enum restore_state state = RESTORE_FINISHED;
-    if (key_copies_restore_begin(&server->context, e) != ERRC_OK || restore_state_get(server, &state, e) != ERRC_OK ||
+    if (key_copies_restore_begin(&server->context, KEY_RESTORE_OF_RECOVERY, e) != ERRC_OK ||
+        restore_state_get(server, &state, e) != ERRC_OK ||
         restore_state_put(server, state == RESTORE_AWAITS_OPERATOR ? state : RESTORE_AWAITS_DISKS, e) != ERRC_OK) {
         return e->code;
     }
@@ -90,6 +92,7 @@ enum errc cluster_step_recover(struct server *server, struct error *e)
     bool commit = server->options.accepts_data_loss;
     struct voter_recovery found;
     enum errc rc = cluster_voter_data_take(server, e);
+    rc = rc == ERRC_OK ? voter_folders_recover(server, e) : rc;
     rc = rc == ERRC_OK ? cluster_voter_recover(server, commit, &found, e) : rc;
     if (rc == ERRC_OK) {
         (void)printf("The log of '%s' goes to term %llu, index %llu.\n", server->options.data, (unsigned long long)found.term,

@@ -7,8 +7,8 @@
 #include "server/datadir/machine_file.h"
 #include "server/supervisor/decisions/peer_hello.h"
 
-#define VOTER_FOLDER_NAME  "voter"
-#define MACHINE_DIRS_MAX   (SERVER_ALL_DIRS_MAX + 1) /* with --metadata-dir */
+#define REMOVED_VOTER_NAME VOTER_FOLDER_NAME ".removed"
+#define MACHINE_DIRS_MAX   (SERVER_ALL_DIRS_MAX + SERVER_METADATA_DIRS_MAX)
 #define MACHINE_TEXT_BYTES 1024
 
 /* In the order in which they stop: requests finish while the other two still work. */
@@ -37,11 +37,14 @@ struct voter_copy {
     struct node_id id;
     uint64_t epoch;
     bool is_denied;    /* UNKNOWN, for lack of permission */
-    bool has_metadata; /* a rebuild that was interrupted has an identity without it */
+    bool has_metadata; /* its log is here. A rebuild that was interrupted has only an identity */
+    bool has_only_generation; /* the voter's log is in other folders */
 };
 
 struct dir_facts {
     const char *path;
+    bool is_for_metadata;     /* --metadata-dir names it */
+    bool is_offered_to_voter; /* the running voter has been told that it may use it */
     enum data_dir_kind kind; /* KNOWN only for a disk of this cluster. A separate --metadata-dir that exists counts as EMPTY */
     bool is_stale;           /* its disk is slow to answer, so these are the facts of an earlier round */
     struct error problem;    /* why it is UNREADABLE */
@@ -50,7 +53,7 @@ struct dir_facts {
     uint64_t total_bytes, free_bytes, device, inode;
     struct mount_place mount;
     struct voter_copy voter;
-    bool has_server_metadata, has_moved_metadata, has_shards, has_restored_voter;
+    bool has_server_metadata, has_moved_metadata, has_shards, has_restored_voter, has_removed_voter;
 
     /* EMPTY and ABSENT. */
     unsigned empty_looks; /* in a row */
@@ -71,12 +74,14 @@ struct machine_facts {
 
     struct dir_facts dirs[MACHINE_DIRS_MAX];
     unsigned disk_count;                  /* the data directories, which come first */
-    unsigned dir_count;                   /* those, and a separate --metadata-dir */
-    const struct dir_facts *metadata_dir; /* one of dirs; NULL: not given */
+    unsigned dir_count;                   /* those, and each separate --metadata-dir */
+    unsigned metadata_dir_count;
 
     struct role_facts roles[CHILD_COUNT];
     bool storage_is_outdated; /* it serves a restore, or was started without a disk that answers again */
     bool storage_is_stuck;    /* it is starting, and one of its disks hangs */
+    bool voter_is_stranded;   /* it has lacked the disks that it needs for some time */
+    char voter_needs[MACHINE_TEXT_BYTES]; /* why it cannot start; empty if it can, or is not running */
     struct node_id storage_id, gateway_id;
 
     /* Fetched after the directories were read, so a voter that the view lacks is not merely new. NULL: no leader answered. */

@@ -63,6 +63,7 @@ static bool is_broken(const struct round *round)
 {
     const struct role_facts *role = &round->facts->roles[CHILD_VOTER];
     return disk_has_failed(round->view, &round->facts->dirs[round->state->voter.dir]) ||
+           (round->facts->voter_is_stranded && !role->is_ready) ||
            (!role->is_running && role->failures >= FAILURES_MAX && role->may_blame_data);
 }
 
@@ -86,16 +87,62 @@ static void voter_drop(struct round *round)
     round->state->voter = (struct own_voter){ .stage = VOTER_NONE };
 }
 
+/* Among the folders of one voter. */
+static unsigned folder_rank(const struct round *round, const struct dir_facts *dir)
+{
+    return (disk_has_failed(round->view, dir) ? 0U : 2U) + (dir->voter.has_metadata ? 1U : 0U);
+}
+
+static bool is_listed_here(const struct round *round, const struct view_process *listed)
+{
+    return listed != NULL && strcmp(listed->name, round->facts->self->name) == 0;
+}
+
+/* A disk from another machine brings a folder of that machine's voter. If all disks were moved, it starts here under the new name. */
+static bool belongs_elsewhere(const struct round *round, struct node_id id)
+{
+    const struct view_process *listed = round->view != NULL ? view_process_with_id(round->view, id) : NULL;
+    return listed != NULL && !is_listed_here(round, listed) && (listed->is_running || node_id_equal(id, round->state->stranded_voter));
+}
+
+/* Among voters. Without a view, each gets its turn to start. */
+static unsigned voter_rank(const struct round *round, struct node_id id)
+{
+    if (round->view != NULL) {
+        return is_listed_here(round, view_process_with_id(round->view, id));
+    }
+    return !node_id_equal(id, round->state->stranded_voter);
+}
+
 /* A disk that returns may bring a former voter with it, so the one in the record is preferred. */
 static bool is_better(const struct round *round, const struct dir_facts *dir, const struct dir_facts *other)
 {
     if (dir->voter.epoch != other->voter.epoch) {
         return dir->voter.epoch > other->voter.epoch;
     }
-    if (dir == round->facts->metadata_dir || other == round->facts->metadata_dir) {
-        return dir == round->facts->metadata_dir;
+    if (node_id_equal(dir->voter.id, other->voter.id) && folder_rank(round, dir) != folder_rank(round, other)) {
+        return folder_rank(round, dir) > folder_rank(round, other);
+    }
+    if (voter_rank(round, dir->voter.id) != voter_rank(round, other->voter.id)) {
+        return voter_rank(round, dir->voter.id) > voter_rank(round, other->voter.id);
+    }
+    if (dir->is_for_metadata != other->is_for_metadata) {
+        return dir->is_for_metadata;
     }
     return own_voter_is_recorded_in(&round->state->record, dir);
+}
+
+/* NULL: no directory is known to have a folder of that voter. */
+static const struct dir_facts *best_folder(const struct round *round, struct node_id id)
+{
+    const struct dir_facts *best = NULL;
+    FOR_EACH_OF (dir, round->facts->dirs, round->facts->dir_count) {
+        if (!dir->is_stale && dir->voter.state == COPY_WHOLE && node_id_equal(dir->voter.id, id) &&
+            (best == NULL || is_better(round, dir, best))) {
+            best = dir;
+        }
+    }
+    return best;
 }
 
 /* `best` is the one to beat, or NULL. */
@@ -106,12 +153,38 @@ static const struct dir_facts *best_copy(const struct round *round, const struct
             best = dir;
         }
     }
-    return best;
+    return best != NULL ? best_folder(round, best->voter.id) : NULL;
+}
+
+static bool has_late_folder(const struct round *round, struct node_id id)
+{
+    FOR_EACH_OF (dir, round->facts->dirs, round->facts->dir_count) {
+        if (dir->is_stale && dir->voter.state == COPY_WHOLE && node_id_equal(dir->voter.id, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The right disk may have been late, and there may be no leader without it. */
+static bool is_wrong_choice(const struct round *round, const struct dir_facts *dir)
+{
+    if (round->view != NULL && round->facts->voter_needs[0] == '\0') {
+        return false;
+    }
+    return belongs_elsewhere(round, dir->voter.id) || !node_id_equal(best_copy(round, dir)->voter.id, dir->voter.id);
 }
 
 static void data_follow(struct round *round)
 {
     struct own_voter *voter = &round->state->voter;
+    if (voter->stage == VOTER_MEMBER && round->facts->voter_is_stranded && !round->facts->roles[CHILD_VOTER].is_ready) {
+        round->state->stranded_voter = voter->id;
+    }
+    const struct dir_facts *known = voter->stage == VOTER_MEMBER ? best_folder(round, voter->id) : NULL;
+    if (known != NULL) {
+        voter->dir = (unsigned)(known - round->facts->dirs);
+    }
     const struct dir_facts *dir = &round->facts->dirs[voter->dir];
     if (is_unknown(round, dir) || (voter->stage == VOTER_JOINING && dir->voter.state == COPY_UNFINISHED)) {
         return;
@@ -121,10 +194,12 @@ static void data_follow(struct round *round)
         voter->id = dir->voter.id;
     }
     if (dir->voter.state != COPY_WHOLE || !node_id_equal(dir->voter.id, voter->id)) {
-        round->plan->has_lost_voter = true;
+        if (!has_late_folder(round, voter->id)) {
+            round->plan->has_lost_voter = true;
+            voter_drop(round);
+        }
+    } else if (is_wrong_choice(round, dir)) {
         voter_drop(round);
-    } else if (round->view == NULL && best_copy(round, dir) != dir) {
-        voter_drop(round); /* the right disk was late, and there may be no leader without it */
     }
 }
 
@@ -136,7 +211,7 @@ void own_voter_locate(struct round *round)
         data_follow(round);
     }
     const struct dir_facts *found = voter->stage == VOTER_NONE && !facts->roles[CHILD_VOTER].is_running ? best_copy(round, NULL) : NULL;
-    if (found != NULL) {
+    if (found != NULL && !belongs_elsewhere(round, found->voter.id)) {
         *voter = (struct own_voter){ VOTER_MEMBER, (unsigned)(found - facts->dirs), found->voter.id };
     }
     if (voter->stage == VOTER_MEMBER && own_voter_has_metadata(facts, round->state)) {
@@ -146,17 +221,58 @@ void own_voter_locate(struct round *round)
 
 /* ---- its process ---- */
 
+/* A voter that was replaced while it was offline is set aside before anybody knows of the fork. The next such voter would overwrite it. */
+static void removed_voters_archive(struct round *round)
+{
+    FOR_EACH_OF (dir, round->facts->dirs, round->facts->dir_count) {
+        if (dir->has_removed_voter && !dir->is_stale) {
+            round_add(round, (struct action){ ACTION_ARCHIVE_REMOVED_VOTER, .dir = (unsigned)(dir - round->facts->dirs) });
+        }
+    }
+}
+
+static bool is_salvaged(const struct round *round, const struct voter_copy *copy)
+{
+    const struct view_process *listed = round->view != NULL ? view_process_with_id(round->view, copy->id) : NULL;
+    return listed != NULL && listed->is_salvaged;
+}
+
+/* That voter has started without this folder. The view may still show this machine's former name for the one that runs here. */
+static bool is_misplaced(const struct round *round, const struct voter_copy *copy)
+{
+    const struct own_voter *voter = &round->state->voter;
+    const bool may_run_here = voter->stage == VOTER_NONE ? round->facts->roles[CHILD_VOTER].is_running : node_id_equal(voter->id, copy->id);
+    return !may_run_here && belongs_elsewhere(round, copy->id) && view_process_with_id(round->view, copy->id)->is_running;
+}
+
+/* A former voter must not come back when a disk is missing at a start, and its folders are in the way of the next one. */
+static void former_copies_retire(struct round *round)
+{
+    struct own_voter *voter = &round->state->voter;
+    FOR_EACH_OF (dir, round->facts->dirs, round->facts->dir_count) {
+        const unsigned index = (unsigned)(dir - round->facts->dirs);
+        if (dir->voter.state != COPY_WHOLE || is_unknown(round, dir) || (voter->stage == VOTER_JOINING && index == voter->dir) ||
+            (!is_salvaged(round, &dir->voter) && !is_obsolete(round, &dir->voter) && !is_misplaced(round, &dir->voter))) {
+            continue;
+        }
+        if (voter->stage == VOTER_MEMBER && node_id_equal(voter->id, dir->voter.id)) {
+            voter_drop(round);
+        }
+        const bool is_evidence = is_salvaged(round, &dir->voter) && !dir->voter.has_only_generation;
+        round_add(round, (struct action){ is_evidence ? ACTION_ARCHIVE_VOTER : ACTION_SET_VOTER_ASIDE, .dir = index });
+    }
+}
+
 void own_voter_run(struct round *round)
 {
+    if (round->view != NULL && round->view->is_forked) {
+        removed_voters_archive(round);
+    }
+    former_copies_retire(round);
     const struct own_voter voter = round->state->voter;
     const struct dir_facts *dir = &round->facts->dirs[voter.dir];
-    if (voter.stage != VOTER_MEMBER || is_unknown(round, dir)) {
-        return;
-    }
-    if (is_obsolete(round, &dir->voter)) {
-        voter_drop(round);
-        round_add(round, (struct action){ ACTION_SET_VOTER_ASIDE, .dir = voter.dir });
-    } else if (round->facts->roles[CHILD_VOTER].is_due) {
+    if (voter.stage == VOTER_MEMBER && dir->voter.state == COPY_WHOLE && !is_unknown(round, dir) &&
+        round->facts->roles[CHILD_VOTER].is_due) {
         round_add(round, (struct action){ ACTION_START_ROLE, .role = CHILD_VOTER });
     }
 }
@@ -181,11 +297,14 @@ static void member_tend(struct round *round, const struct view_process *listed)
     struct round_state *state = round->state;
     const struct dir_facts *dir = &facts->dirs[state->voter.dir];
     record_note(&state->record, dir);
-    if (dir == facts->metadata_dir && dir->mount.is_known && !is_unknown(round, dir)) {
-        machine_record_place_set(&state->record, dir->path, dir->mount.checksum);
+    FOR_EACH_OF (given, facts->dirs, facts->dir_count) {
+        if (given->is_for_metadata && given->voter.state == COPY_WHOLE && given->mount.is_known && !is_unknown(round, given)) {
+            machine_record_place_set(&state->record, given->path, given->mount.checksum);
+        }
     }
     const bool is_repeated = node_id_equal(state->given_up_voter, listed->id);
-    if (!listed->is_running && is_broken(round) && (is_repeated || facts->now_ns >= state->give_up_due_ns)) {
+    if (!listed->is_running && is_listed_here(round, listed) && is_broken(round) &&
+        (is_repeated || facts->now_ns >= state->give_up_due_ns)) {
         state->given_up_voter = listed->id;
         state->give_up_due_ns = facts->now_ns + GIVE_UP_NS;
         round_add(round, (struct action){ ACTION_REMOVE_PROCESS, .process = listed });
@@ -210,7 +329,7 @@ static void predecessors_retire(struct round *round, const struct view_machine *
     server_address_text(&own_address, address);
     FOR_EACH_OF (process, machine->processes, machine->process_count) {
         if (process->role == ROLE_METADATA && process != own && !process->is_running && strcmp(process->address, address) == 0 &&
-            (own != NULL || !data_may_exist(round, process->id))) {
+            (is_listed_here(round, own) || !data_may_exist(round, process->id))) {
             round_add(round, (struct action){ ACTION_REMOVE_PROCESS, .process = process });
         }
     }
@@ -245,9 +364,9 @@ static bool is_roomier(const struct dir_facts *dir, const struct dir_facts *othe
     return dir->free_bytes > other->free_bytes + other->free_bytes / 8;
 }
 
-static enum errc metadata_dir_check(const struct machine_facts *facts, const struct machine_record *record, struct error *e)
+enum errc own_voter_dir_check(const struct machine_facts *facts, const struct machine_record *record, const struct dir_facts *dir,
+                              struct error *e)
 {
-    const struct dir_facts *dir = facts->metadata_dir;
     const bool is_disk = dir < facts->dirs + facts->disk_count;
     if (own_voter_is_unknown_in(record, dir) || dir->kind == DATA_DIR_UNREADABLE || (is_disk && dir->kind != DATA_DIR_KNOWN)) {
         return error_set(e, ERRC_UNAVAILABLE, "the disk of '%s' is not in service", dir->path);
@@ -266,11 +385,26 @@ static enum errc metadata_dir_check(const struct machine_facts *facts, const str
     return ERRC_OK;
 }
 
+static const struct dir_facts *metadata_dir_choose(const struct machine_facts *facts, const struct machine_record *record, struct error *e)
+{
+    struct error why = ERROR_INIT;
+    FOR_EACH_OF (dir, facts->dirs, facts->dir_count) {
+        if (dir->is_for_metadata) {
+            error_clear(&why);
+            if (own_voter_dir_check(facts, record, dir, &why) == ERRC_OK) {
+                return dir;
+            }
+        }
+    }
+    (void)error_set(e, why.code, "%s", why.text);
+    return NULL;
+}
+
 /* The fastest medium, then clearly more free space. */
 const struct dir_facts *own_voter_dir_choose(const struct machine_facts *facts, const struct machine_record *record, struct error *e)
 {
-    if (facts->metadata_dir != NULL) {
-        return metadata_dir_check(facts, record, e) == ERRC_OK ? facts->metadata_dir : NULL;
+    if (facts->metadata_dir_count > 0) {
+        return metadata_dir_choose(facts, record, e);
     }
     const struct dir_facts *best = NULL;
     FOR_EACH_OF (dir, facts->dirs, facts->disk_count) {

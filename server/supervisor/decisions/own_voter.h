@@ -11,7 +11,7 @@
 
 /* First in each round: finds the voter's data or notices its loss, and learns of a restore from it. */
 void own_voter_locate(struct round *round);
-/* Starts a voter that has joined, or sets its data aside if the cluster has gone on without it. */
+/* Starts a voter that has joined, and sets aside the folders of any that the cluster has gone on without. */
 void own_voter_run(struct round *round);
 /* In service: lets a new voter join, and has the leader remove one that is broken or lost. */
 void own_voter_tend(struct round *round);
@@ -21,6 +21,9 @@ MUST_CHECK enum errc own_voter_invite(const struct machine_facts *facts, const s
                                       struct error *e);
 /* The directory for a new voter. NULL: *e says why there is none. */
 const struct dir_facts *own_voter_dir_choose(const struct machine_facts *facts, const struct machine_record *record, struct error *e);
+/* Whether a voter may be given a folder there, as far as this machine can tell. */
+MUST_CHECK enum errc own_voter_dir_check(const struct machine_facts *facts, const struct machine_record *record,
+                                         const struct dir_facts *dir, struct error *e);
 /* Call this once that directory has the folder, empty or restored. */
 void own_voter_note_placed(const struct machine_facts *facts, struct round_state *state, const struct dir_facts *dir);
 

@@ -25,9 +25,10 @@ json_t *peer_hello_json(const struct peer_hello *hello)
         json_pack("{s:s,s:s,s:s,s:s,s:s,s:o,s:b,s:b}", "name", hello->name, "stage", stage_names[hello->stage], "cluster", cluster, "list",
                   hello->list, "wish", hello->wish, "disks", disks, "key_file", hello->has_key_file, "agrees", hello->agrees);
     if (hello->stage == STAGE_MEMBER) {
-        (void)json_object_update_new(json, json_pack("{s:I,s:s,s:b,s:b,s:b}", "epoch", (json_int_t)hello->epoch, "root_keys",
-                                                     hello->root_keys, "forming", hello->is_forming, "reaches_leader",
-                                                     hello->reaches_leader, "lacks_voter", hello->lacks_voter));
+        (void)json_object_update_new(json,
+                                     json_pack("{s:I,s:s,s:b,s:b,s:b,s:s*}", "epoch", (json_int_t)hello->epoch, "root_keys",
+                                               hello->root_keys, "forming", hello->is_forming, "reaches_leader", hello->reaches_leader,
+                                               "lacks_voter", hello->lacks_voter, "voter_needs", hello->voter_needs));
     }
     return json;
 }
@@ -58,8 +59,9 @@ static bool membership_parse(json_t *json, struct peer_hello *hello)
 {
     json_int_t epoch = 0;
     int is_forming = 0, reaches_leader = 0, lacks_voter = 0;
-    const bool is_complete = json_unpack(json, "{s:I,s:s,s:b,s?b,s?b}", "epoch", &epoch, "root_keys", &hello->root_keys, "forming",
-                                         &is_forming, "reaches_leader", &reaches_leader, "lacks_voter", &lacks_voter) == 0;
+    const bool is_complete =
+        json_unpack(json, "{s:I,s:s,s:b,s?b,s?b,s?s}", "epoch", &epoch, "root_keys", &hello->root_keys, "forming", &is_forming,
+                    "reaches_leader", &reaches_leader, "lacks_voter", &lacks_voter, "voter_needs", &hello->voter_needs) == 0;
     hello->epoch = (uint64_t)epoch;
     hello->is_forming = is_forming;
     hello->reaches_leader = reaches_leader;

@@ -33,6 +33,7 @@ struct peer_hello {
     /* Only a member's. */
     uint64_t epoch;
     const char *root_keys; /* a keyed fingerprint */
+    const char *voter_needs; /* the disks without which its voter cannot start, as a sentence; NULL: none */
     bool is_forming, reaches_leader, lacks_voter;
 };
 

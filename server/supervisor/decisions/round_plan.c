@@ -5,6 +5,7 @@
 #include "server/supervisor/decisions/leader_duties.h"
 #include "server/supervisor/decisions/own_voter.h"
 #include "server/supervisor/decisions/scheme_choice.h"
+#include "server/supervisor/decisions/voter_spread.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -52,6 +53,8 @@ static void absence_judge(const struct machine_record *record, struct peer_reply
         peer_reply_reject(reply, FOREIGN_PEER_TEXT);
     } else if (reply->hello.epoch > record->epoch) {
         peer_reply_reject(reply, "it has restored the metadata. If that was intended, move this machine's folder 'voter' away");
+    } else if (reply->hello.voter_needs != NULL) {
+        peer_reply_reject(reply, "%s", reply->hello.voter_needs);
     } else if (reply->hello.lacks_voter) {
         peer_reply_reject(reply, "the disk with its metadata is missing: mount it");
     } else {
@@ -66,7 +69,9 @@ static void absence_explain(struct round *round, struct peer_survey *others)
             absence_judge(&round->state->record, reply);
         }
     }
-    if (own_voter_is_missing(round->state) && own_voter_is_known_to_lack_metadata(round)) {
+    if (round->facts->voter_needs[0] != '\0') {
+        round_wait(round, NO_LEADER "on %s, %s. See docs/operate/replace-disk.md", round->facts->self->name, round->facts->voter_needs);
+    } else if (own_voter_is_missing(round->state) && own_voter_is_known_to_lack_metadata(round)) {
         round_wait(round,
                    NO_LEADER "its own copy in '%s' is missing. Mount that disk, and start all machines. If most copies are lost, see "
                              "docs/operate/lost-majority.md, and if all are, restore.md",
@@ -288,6 +293,7 @@ void round_plan_make(const struct machine_facts *facts, struct round_state *stat
         return;
     }
     own_voter_run(&round);
+    voter_spread_plan(&round);
     if (round.view == NULL || state->busy_until_ns == 0) {
         state->busy_until_ns = facts->now_ns + BUSY_FOR_NS;
     }

@@ -15,7 +15,7 @@ enum voter_stage { VOTER_NONE, VOTER_JOINING, VOTER_MEMBER };
 
 struct own_voter {
     enum voter_stage stage;
-    unsigned dir;      /* the index of its directory, unless NONE */
+    unsigned dir;      /* the index of one of its directories, unless NONE: one with its log, if there is any */
     struct node_id id; /* MEMBER */
 };
 
@@ -28,12 +28,25 @@ struct node_times {
     } of[MACHINES_MAX];
 };
 
+/* What the last view said of a data disk. */
+enum disk_verdict { VERDICT_FIT, VERDICT_SLOW, VERDICT_UNFIT };
+
+/* As in struct supervision_folder. */
+struct folder_advice {
+    bool is_present, is_wanted, may_mirror;
+};
+
 struct round_state {
     struct machine_record record;
     struct own_voter voter;
     struct node_id given_up_voter; /* the last one that was broken */
+    struct node_id stranded_voter; /* the last one that could not start with the folders here */
     uint64_t give_up_due_ns, declines_until_ns;
     uint64_t replace_due_ns[SERVER_ALL_DIRS_MAX];
+    enum disk_verdict disk_verdicts[SERVER_ALL_DIRS_MAX];
+    bool had_voter_folder[MACHINE_DIRS_MAX]; /* since the voter's start */
+    uint64_t viewed_ns;                      /* when there last was a view */
+    bool may_spread;                         /* by the last view's format level */
     uint64_t busy_until_ns;
     uint64_t leave_at_ns; /* when a machine that is being removed may stop; 0: it is not empty */
     bool was_listed, has_served;
@@ -49,7 +62,10 @@ enum action_kind {
     ACTION_KILL_ROLE,
     ACTION_RENEW_GATEWAY_ID,
     ACTION_FORMAT_DIR,
+    ACTION_MAKE_VOTER_FOLDER,
     ACTION_SET_VOTER_ASIDE,
+    ACTION_ARCHIVE_VOTER, /* for good: it may have a lost history. So may the next */
+    ACTION_ARCHIVE_REMOVED_VOTER,
     /* The rest are requests to the leader or another machine. */
     ACTION_REPLACE_DISK,
     ACTION_SET_SCHEME,
@@ -77,6 +93,8 @@ struct round_plan {
     enum round_outcome outcome;
     unsigned action_count;
     struct action actions[ROUND_ACTIONS_MAX];
+    struct folder_advice folders[MACHINE_DIRS_MAX]; /* for the voter, by directory */
+    unsigned mirrors_wanted;                        /* 0: there is no advice */
     char waiting[MACHINE_TEXT_BYTES]; /* why the machine does not serve; may be empty */
     struct error scheme_problem;      /* why the scheme option cannot be applied, if so */
     bool is_in_service;               /* it has a view, and its place in the cluster */

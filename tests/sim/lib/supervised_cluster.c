@@ -2,6 +2,7 @@
 #include "tests/sim/lib/supervised_world.h"
 
 #include "common/base/assert.h"
+#include "common/base/level.h"
 
 #include <stddef.h>
 
@@ -21,7 +22,7 @@ struct sim_node *sim_node_find(struct sim_map *map, struct node_id id)
     return NULL;
 }
 
-static void map_copy(struct sim_map *target, const struct sim_map *source)
+void sim_map_copy(struct sim_map *target, const struct sim_map *source)
 {
     memmove(target, source, offsetof(struct sim_map, nodes) + source->node_count * sizeof(source->nodes[0]));
 }
@@ -40,6 +41,8 @@ void sim_role_end(struct supervised_world *world, struct sim_machine *machine, e
         return;
     }
     process->runs = process->is_ready = false;
+    process->lacks_disks_since_ns = 0;
+    memset(process->folders, 0, sizeof(process->folders));
     process->may_blame_data = has_failed;
     process->failures += has_failed;
     process->due_ns = world->now_ns + (SIM_TICK_NS << (process->failures < 5 ? process->failures : 5));
@@ -52,7 +55,7 @@ void sim_role_end(struct supervised_world *world, struct sim_machine *machine, e
 static struct sim_voter_folder *working_voter(const struct sim_machine *machine)
 {
     const struct sim_role *process = &machine->supervisor.roles[CHILD_VOTER];
-    return process->is_ready && !process->disk->fails && process->disk->hangs_since_ns == 0 ? &process->disk->voter : NULL;
+    return sim_voter_can_write(process) ? &process->disk->voter : NULL;
 }
 
 static struct sim_voter_folder *peer_voter(const struct sim_machine *machine, const struct sim_machine *other)
@@ -98,7 +101,8 @@ static void replicate(struct supervised_world *world, const struct sim_machine *
         const bool is_member = node->role == ROLE_METADATA && !node->is_removed;
         struct sim_voter_folder *voter = is_member ? peer_voter(leader, &world->machines[node->machine]) : NULL;
         if (voter != NULL && node_id_equal(voter->id, node->id) && voter->map.index < map->index) {
-            map_copy(&voter->map, map);
+            sim_map_copy(&voter->map, map);
+            sim_voter_mirrors_write(&world->machines[node->machine].supervisor.roles[CHILD_VOTER]);
         }
     }
 }
@@ -116,9 +120,10 @@ static bool commit(struct supervised_world *world, struct sim_machine *leader, s
     }
     next->index++;
     replicate(world, leader, next);
-    map_copy(map_of(leader), next);
+    sim_map_copy(map_of(leader), next);
+    sim_voter_mirrors_write(&leader->supervisor.roles[CHILD_VOTER]);
     if (next->epoch == world->committed.epoch) {
-        map_copy(&world->committed, next);
+        sim_map_copy(&world->committed, next);
     }
     return true;
 }
@@ -149,10 +154,12 @@ void sim_voter_found(struct supervised_world *world, const struct sim_machine *m
         node->votes = false;
     }
     folder->exists = folder->has_identity = folder->has_metadata = true;
+    folder->is_witness = false;
+    folder->generation = (struct sim_generation){ .number = 0 };
     folder->id = world_id_draw(world);
     node_add(map, folder->id, ROLE_METADATA, machine->index)->votes = true;
-    map_copy(&folder->map, map);
-    map_copy(&world->committed, map);
+    sim_map_copy(&folder->map, map);
+    sim_map_copy(&world->committed, map);
 }
 
 /* ---- the roles ---- */
@@ -179,7 +186,7 @@ static struct sim_machine *heartbeat(struct supervised_world *world, struct sim_
     const struct sim_node *node = sim_node_find(map_of(leader), process->id);
     if (node == NULL) {
         struct sim_map next;
-        map_copy(&next, map_of(leader));
+        sim_map_copy(&next, map_of(leader));
         node_add(&next, process->id, roles[role], machine->index)->shard_count = SHARD_COUNT;
         (void)commit(world, leader, &next);
         return NULL;
@@ -196,10 +203,14 @@ static void voter_tick(struct supervised_world *world, struct sim_machine *machi
 {
     struct sim_role *process = &machine->supervisor.roles[CHILD_VOTER];
     struct sim_voter_folder *folder = &process->disk->voter;
+    if (process->is_ready) {
+        sim_voter_folders_tend(world, machine);
+        return;
+    }
     if (process->disk->hangs_since_ns != 0) {
         return;
     }
-    if (process->disk->fails || !folder->exists || (folder->has_identity && !folder->has_metadata)) {
+    if (process->disk->fails || !folder->exists) {
         sim_role_end(world, machine, CHILD_VOTER, true);
         return;
     }
@@ -208,7 +219,7 @@ static void voter_tick(struct supervised_world *world, struct sim_machine *machi
     }
     process->id = folder->id;
     if (folder->has_identity) {
-        process->is_ready = true;
+        sim_voter_open(world, machine);
         return;
     }
     const struct sim_machine *leader = heartbeat(world, machine, CHILD_VOTER);
@@ -242,7 +253,7 @@ static void storage_tick(struct supervised_world *world, struct sim_machine *mac
         machine->dirs[i].mounted->has_shards = true;
         if (sim_node_find(map_of(leader), process->id)->disks[i] == 0) {
             struct sim_map next;
-            map_copy(&next, map_of(leader));
+            sim_map_copy(&next, map_of(leader));
             sim_node_find(&next, process->id)->disks[i] = served_disk(machine, i);
             (void)commit(world, leader, &next);
         }
@@ -254,7 +265,7 @@ static void shards_move(struct supervised_world *world, struct sim_machine *lead
     FOR_EACH_OF (node, map_of(leader)->nodes, map_of(leader)->node_count) {
         if (node->intent != INTENT_STAY && node->shard_count > 0 && world_draw(world, 3) == 0) {
             struct sim_map next;
-            map_copy(&next, map_of(leader));
+            sim_map_copy(&next, map_of(leader));
             sim_node_find(&next, node->id)->shard_count--;
             (void)commit(world, leader, &next);
             return;
@@ -334,6 +345,7 @@ void sim_view_make(struct supervised_world *world, struct sim_machine *leader, s
     const struct sim_map *map = map_of(leader);
     struct view_machine next = { .processes = ret->processes, .disks = ret->disks };
     ret->view = (struct cluster_view){ .epoch = map->epoch, .scheme = map->scheme, .machines = ret->machines, .removed = ret->removed };
+    ret->view.level = world_has_mirrors(world) ? LEVEL_MIRRORS : LEVEL_MIRRORS - 1;
     for (unsigned i = 0; i < SIM_MACHINES_MAX; i++) {
         next = (struct view_machine){ sim_names[i], true, next.processes + next.process_count, next.disks + next.disk_count, 0, 0 };
         FOR_EACH_OF (node, map->nodes, map->node_count) {
@@ -386,7 +398,7 @@ static bool node_change(struct supervised_world *world, const struct sim_machine
 bool sim_leader_serve(struct supervised_world *world, struct sim_machine *leader, const struct action *action)
 {
     struct sim_map next;
-    map_copy(&next, map_of(leader));
+    sim_map_copy(&next, map_of(leader));
     bool is_valid = true;
     if (action->kind == ACTION_SET_SCHEME) {
         next.scheme = action->scheme;
@@ -401,7 +413,7 @@ bool sim_leader_serve(struct supervised_world *world, struct sim_machine *leader
 bool sim_leader_intend(struct supervised_world *world, struct sim_machine *leader, struct node_id storage, enum machine_intent intent)
 {
     struct sim_map next;
-    map_copy(&next, map_of(leader));
+    sim_map_copy(&next, map_of(leader));
     sim_node_find(&next, storage)->intent = intent;
     return commit(world, leader, &next);
 }

@@ -38,13 +38,12 @@ static bool has_intent(const struct supervised_world *world, const struct sim_ma
 static const struct sim_voter_folder *voter_data(const struct supervised_world *world, const struct sim_node *node)
 {
     const struct sim_machine *machine = &world->machines[node->machine];
-    FOR_EACH_OF (dir, machine->dirs, machine->disk_count) {
-        const struct sim_disk *disk = dir->mounted != NULL ? dir->mounted : dir->shelved;
-        if (!disk->fails && disk->voter.has_metadata && node_id_equal(disk->voter.id, node->id)) {
-            return &disk->voter;
-        }
+    struct sim_disk *disks[SIM_DIRS_MAX] = { NULL };
+    for (unsigned i = 0; i < machine->disk_count; i++) {
+        disks[i] = machine->dirs[i].mounted != NULL ? machine->dirs[i].mounted : machine->dirs[i].shelved;
     }
-    return NULL;
+    const struct sim_disk *mirror = sim_voter_census(disks, node->id).mirror;
+    return mirror != NULL ? &mirror->voter : NULL;
 }
 
 /* Until then, the cluster has no data and no admin port. */

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #define HUNG_NS         (20 * NS_PER_SECOND)
+#define STRANDED_NS     (10 * NS_PER_SECOND)
 #define PLACE_OF_DISK   1
 #define PLACE_BELOW_ALL 2
 
@@ -27,8 +28,12 @@ static struct voter_copy voter_read(const struct sim_voter_folder *folder, struc
     if (!folder->has_identity) {
         return (struct voter_copy){ .state = folder->exists ? COPY_UNFINISHED : COPY_NONE };
     }
-    return (struct voter_copy){ cluster_id_equal(folder->map.cluster, cluster) ? COPY_WHOLE : COPY_FOREIGN, folder->map.cluster, folder->id,
-                                folder->map.epoch, .has_metadata = folder->has_metadata };
+    return (struct voter_copy){ cluster_id_equal(folder->map.cluster, cluster) ? COPY_WHOLE : COPY_FOREIGN,
+                                folder->map.cluster,
+                                folder->id,
+                                folder->map.epoch,
+                                .has_metadata = folder->has_metadata,
+                                .has_only_generation = folder->is_witness };
 }
 
 static void dir_look(struct supervised_world *world, struct sim_machine *machine, unsigned index)
@@ -159,6 +164,18 @@ static bool voter_set_aside(struct supervised_world *world, struct sim_machine *
     world->tally->voters_set_aside += folder->has_identity;
     memset(folder, 0, offsetof(struct sim_voter_folder, map.nodes));
     machine->supervisor.roles[CHILD_VOTER].failures = 0;
+    dir_look(world, machine, index);
+    return true;
+}
+
+static bool voter_folder_make(struct supervised_world *world, struct sim_machine *machine, unsigned index)
+{
+    world_require(world, machine, machine->supervisor.seen[index] != NULL, "makes a voter's folder on the system disk");
+    world_require(world, machine, world_has_mirrors(world), "spreads a voter before format level 13");
+    if (!dir_is_as_seen(machine, index)) {
+        return false;
+    }
+    machine->dirs[index].mounted->voter.exists = true;
     dir_look(world, machine, index);
     return true;
 }
@@ -430,6 +447,39 @@ static void enroll_step(struct supervised_world *world, struct sim_machine *mach
 
 /* ---- a member's round ---- */
 
+static void voter_observe(const struct supervised_world *world, struct sim_machine *machine)
+{
+    struct machine_facts *facts = &machine->supervisor.facts;
+    const struct sim_role *process = &machine->supervisor.roles[CHILD_VOTER];
+    const uint64_t since_ns = process->lacks_disks_since_ns;
+    (void)snprintf(facts->voter_needs, sizeof(facts->voter_needs), "%s", since_ns != 0 ? "a disk" : "");
+    facts->voter_is_stranded = since_ns != 0 && world->now_ns - since_ns >= STRANDED_NS;
+    for (unsigned i = 0; i < machine->disk_count; i++) {
+        facts->dirs[i].is_offered_to_voter = process->folders[i] != NULL;
+    }
+}
+
+/* Zeros: there is none, or more than one. */
+static struct node_id intact_voter_find(struct supervised_world *world, const struct sim_machine *machine)
+{
+    struct sim_disk *sound[SIM_DIRS_MAX] = { NULL };
+    struct node_id found = { { 0 } };
+    for (unsigned i = 0; i < machine->disk_count; i++) {
+        struct sim_disk *disk = machine->dirs[i].mounted;
+        sound[i] = disk != NULL && !disk->fails && disk->hangs_since_ns == 0 ? disk : NULL;
+    }
+    for (unsigned i = 0; i < machine->disk_count; i++) {
+        if (sound[i] == NULL || !is_listed_voter(world, &sound[i]->voter) || sim_voter_census(sound, sound[i]->voter.id).mirror == NULL) {
+            continue;
+        }
+        if (!node_id_is_zero(found) && !node_id_equal(found, sound[i]->voter.id)) {
+            return (struct node_id){ { 0 } };
+        }
+        found = sound[i]->voter.id;
+    }
+    return found;
+}
+
 static void look_step(struct supervised_world *world, struct sim_machine *machine)
 {
     struct sim_supervisor *supervisor = &machine->supervisor;
@@ -440,14 +490,8 @@ static void look_step(struct supervised_world *world, struct sim_machine *machin
                                  process->may_blame_data, process->failures };
     }
     dirs_look(world, machine);
-    unsigned listed_count = 0;
-    supervisor->intact_voter = (struct node_id){ { 0 } };
-    FOR_EACH_OF (dir, machine->dirs, machine->disk_count) {
-        const struct sim_disk *disk = dir->mounted;
-        if (disk != NULL && !disk->fails && disk->hangs_since_ns == 0 && disk->voter.has_metadata && is_listed_voter(world, &disk->voter)) {
-            supervisor->intact_voter = listed_count++ == 0 ? disk->voter.id : (struct node_id){ { 0 } };
-        }
-    }
+    voter_observe(world, machine);
+    supervisor->intact_voter = intact_voter_find(world, machine);
     supervisor->phase = PHASE_PLAN;
 }
 
@@ -460,7 +504,8 @@ static void removal_check(struct supervised_world *world, const struct sim_machi
     }
     if (node_id_equal(process->id, supervisor->intact_voter) && !supervisor->plan.leads) {
         const struct sim_disk *disk = supervisor->seen[supervisor->state.voter.dir];
-        const bool has_failed_since = (disk != NULL && disk->fails) || supervisor->facts.roles[CHILD_VOTER].may_blame_data;
+        const bool has_failed_since =
+            (disk != NULL && disk->fails) || supervisor->facts.roles[CHILD_VOTER].may_blame_data || supervisor->facts.voter_is_stranded;
         world_require(world, machine, has_failed_since, "gives up a voter whose data is intact");
     }
 }
@@ -542,7 +587,10 @@ static bool action_run(struct supervised_world *world, struct sim_machine *machi
         return true;
     case ACTION_FORMAT_DIR:
         return dir_format(world, machine, action->dir);
+    case ACTION_MAKE_VOTER_FOLDER:
+        return voter_folder_make(world, machine, action->dir);
     case ACTION_SET_VOTER_ASIDE:
+    case ACTION_ARCHIVE_VOTER:
         return voter_set_aside(world, machine, action->dir);
     case ACTION_INVITE_VOTER:
         return voter_invite(world, machine, machine_named(world, action->process->name));
@@ -555,9 +603,21 @@ static bool action_run(struct supervised_world *world, struct sim_machine *machi
 
 static void action_trace(const struct supervised_world *world, const struct sim_machine *machine, const struct action *action, bool is_done)
 {
-    static const char *const names[] = { "start",  "stop",      "kill",           "renew the gateway's id",
-                                         "format", "set aside", "replace a disk", "set the scheme",
-                                         "invite", "promote",   "remove",         "keep" };
+    static const char *const names[] = { "start",
+                                         "stop",
+                                         "kill",
+                                         "renew the gateway's id",
+                                         "format",
+                                         "make a folder",
+                                         "set aside",
+                                         "archive",
+                                         "archive the removed voter",
+                                         "replace a disk",
+                                         "set the scheme",
+                                         "invite",
+                                         "promote",
+                                         "remove",
+                                         "keep" };
     const char *outcome = is_done ? "done" : "failed";
     if (action->kind >= ACTION_INVITE_VOTER) {
         world_trace(world, machine, "%s %s %u of %s: %s", names[action->kind], cluster_role_name(action->process->role),

@@ -37,8 +37,16 @@ struct sim_map {
 
 /* ---- disks ---- */
 
+struct sim_generation {
+    uint64_t number;              /* 0: the voter has not run yet, and has only this folder */
+    uint16_t disks[SIM_DIRS_MAX]; /* the numbers of those that it counts, by directory; 0: none */
+    bool is_mirror[SIM_DIRS_MAX];
+};
+
 struct sim_voter_folder {
     bool exists, has_identity, has_metadata;
+    bool is_witness; /* it has never had a log */
+    struct sim_generation generation;
     struct node_id id; /* drawn at its first start */
     struct sim_map map;
 };
@@ -67,7 +75,12 @@ struct sim_role {
     uint64_t due_ns;
     uint64_t epoch;
     struct node_id id;
-    struct sim_disk *disk; /* a voter's, whose files stay open */
+
+    /* Only a voter's. Their files stay open. */
+    struct sim_disk *disk; /* a mirror */
+    struct sim_disk *folders[SIM_DIRS_MAX];
+    struct sim_generation generation;
+    uint64_t lacks_disks_since_ns; /* 0: it is not waiting for any */
 };
 
 enum sim_phase { PHASE_OFF, PHASE_ENTRY, PHASE_ENROLL, PHASE_LOOK, PHASE_PLAN, PHASE_ACT, PHASE_PAUSE };
@@ -114,7 +127,7 @@ struct sim_machine {
 /* How often the states that the checks are about were reached. */
 struct sim_tally {
     unsigned foundings, conversions, joins, disk_replacements, voters_set_aside, promotions, departures, replacements;
-    unsigned waits_for_mounts, rollbacks, restores, leader_changes;
+    unsigned waits_for_mounts, rollbacks, restores, leader_changes, generations;
 };
 
 struct supervised_world {
@@ -132,6 +145,11 @@ struct supervised_world {
     struct sim_machine *snapshot_owner;
     struct sim_disk *snapshot[SIM_DIRS_MAX];
 };
+
+static inline bool world_has_mirrors(const struct supervised_world *world)
+{
+    return world->seed % 4 != 0;
+}
 
 extern const char *const sim_names[SIM_MACHINES_MAX];
 extern const char *const sim_paths[SIM_DIRS_MAX];
@@ -156,6 +174,7 @@ void sim_cluster_tick(struct supervised_world *world);
 void sim_role_end(struct supervised_world *world, struct sim_machine *machine, enum child_role role, bool has_failed);
 /* The leader that this machine's voter reaches, or NULL. */
 struct sim_machine *sim_leader_of(struct supervised_world *world, const struct sim_machine *machine);
+void sim_map_copy(struct sim_map *target, const struct sim_map *source);
 struct sim_node *sim_node_find(struct sim_map *map, struct node_id id);
 void sim_view_make(struct supervised_world *world, struct sim_machine *leader, struct sim_view *ret);
 /* Each returns whether the leader has done it. */
@@ -164,6 +183,20 @@ bool sim_leader_intend(struct supervised_world *world, struct sim_machine *leade
 /* Makes the folder that of the only voter of `map`, which becomes the committed state. */
 void sim_voter_found(struct supervised_world *world, const struct sim_machine *machine, struct sim_voter_folder *folder,
                      struct sim_map *map);
+
+/* supervised_voter.c */
+struct sim_census {
+    bool is_provable;                 /* there are enough folders, and a current mirror among them */
+    struct sim_disk *mirror;          /* NULL: it is not provable, or all current ones are damaged */
+    struct sim_generation generation; /* the newest one, without what is missing */
+};
+struct sim_census sim_voter_census(struct sim_disk *const disks[SIM_DIRS_MAX], struct node_id id);
+/* The voter becomes ready, waits for disks, or fails. */
+void sim_voter_open(struct supervised_world *world, struct sim_machine *machine);
+void sim_voter_folders_tend(struct supervised_world *world, struct sim_machine *machine);
+void sim_voter_mirrors_write(const struct sim_role *process);
+bool sim_voter_can_write(const struct sim_role *process);
+unsigned sim_voter_mirror_count(const struct sim_role *process);
 
 /* supervised_machine.c: the supervisor's own input and output. */
 void sim_machine_start(struct supervised_world *world, struct sim_machine *machine);

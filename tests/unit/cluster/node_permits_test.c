@@ -40,7 +40,7 @@ static int begin(void **state)
     (void)state;
     turn_env_init(&env);
     node_permits_init(&permits, &env.env, &node);
-    node_fence_init(&fence, &permits.channel);
+    node_fence_init(&fence, &permits.channel, NULL);
     node_fence_heard(&fence, leader.node, true, 1);
     return 0;
 }

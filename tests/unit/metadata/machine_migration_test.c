@@ -25,7 +25,7 @@ struct version {
     bool is_marker, is_imported, has_local_tags;
 };
 
-struct history {
+struct key_history {
     struct version versions[SOURCE_VERSIONS + STEPS]; /* newest first */
     unsigned count;
 };
@@ -34,7 +34,7 @@ struct world {
     struct fixture f;
     uint64_t bucket, seed;
     enum meta_versioning versioning;
-    struct history source[KEY_COUNT], model[KEY_COUNT];
+    struct key_history source[KEY_COUNT], model[KEY_COUNT];
     bool has_arrived[KEY_COUNT];
 };
 
@@ -94,7 +94,7 @@ static struct version version_draw(struct world *w, bool is_null)
 
 static void source_fill(struct world *w, unsigned key)
 {
-    struct history *source = &w->source[key];
+    struct key_history *source = &w->source[key];
     const bool has_versions = w->versioning != META_VERSIONING_UNSET;
     const unsigned null_at = has_versions ? below(w, SOURCE_VERSIONS) : 0;
     source->count = below(w, has_versions ? SOURCE_VERSIONS + 1 : 2);
@@ -107,7 +107,7 @@ static void source_fill(struct world *w, unsigned key)
     w->model[key] = *source;
 }
 
-static struct version *history_find(struct history *history, const struct meta_version_id *id)
+static struct version *history_find(struct key_history *history, const struct meta_version_id *id)
 {
     for (struct version *at = history->versions; at < history->versions + history->count; at++) {
         if (at->id.null_version == id->null_version && (id->null_version || at->id.nonce == id->nonce)) {
@@ -117,7 +117,7 @@ static struct version *history_find(struct history *history, const struct meta_v
     return NULL;
 }
 
-static void history_remove(struct history *history, const struct meta_version_id *id)
+static void history_remove(struct key_history *history, const struct meta_version_id *id)
 {
     struct version *at = history_find(history, id);
     if (at != NULL) {
@@ -126,7 +126,7 @@ static void history_remove(struct history *history, const struct meta_version_id
     }
 }
 
-static struct slice current_etag(const struct history *history)
+static struct slice current_etag(const struct key_history *history)
 {
     return history->count > 0 && !history->versions[0].is_marker ? history->versions[0].etag : SLICE_EMPTY;
 }
@@ -221,7 +221,7 @@ static bool condition_add(struct world *w, unsigned key, struct meta_command *pu
 
 static void client_write(struct world *w, unsigned key)
 {
-    struct history *model = &w->model[key];
+    struct key_history *model = &w->model[key];
     struct version version = { .mtime_ms = below(w, 4), .etag = unique_text(w) };
     version.is_marker = below(w, 3) == 0;
     struct meta_command command = write_command(w, key, &version);
@@ -269,7 +269,7 @@ static void tags_refresh(struct world *w, unsigned key, const struct version *ve
 
 static void step_draw(struct world *w, unsigned key)
 {
-    struct history *source = &w->source[key], *model = &w->model[key];
+    struct key_history *source = &w->source[key], *model = &w->model[key];
     const unsigned choice = below(w, 10);
     if (choice < 3) {
         client_write(w, key);
@@ -341,7 +341,7 @@ static void source_version_check(struct world *w, unsigned key, const struct ver
     assert_true(kept == NULL || slice_equal(reply.attributes.tags, kept->tags));
 }
 
-static void bucket_check(struct world *w, const struct history model[KEY_COUNT])
+static void bucket_check(struct world *w, const struct key_history model[KEY_COUNT])
 {
     const struct meta_list_reply list = list_get(w, META_QRY_LIST_VERSIONS, SLICE_EMPTY);
     uint32_t at = 0;
@@ -436,7 +436,7 @@ static void a_standby_keeps_the_order_of_imports(void **state)
     (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct world w;
-        struct history *model = &w.model[0];
+        struct key_history *model = &w.model[0];
         world_open(&w, META_VERSIONING_ENABLED, META_MIGRATION_LIVE);
         w.bucket = fixture_bucket(&w.f, "destination", META_VERSIONING_ENABLED);
         mirrored_record_put(&w);

@@ -35,6 +35,7 @@
 #include <cmocka.h>
 
 #define MEMBERS 3
+#define DISKS_MAX          4
 #define ARENA_BYTES (1u << 20)
 #define LEAD_MS 8000
 #define RETAINED_INTERVALS 32 /* of log between two checkpoints */
@@ -50,10 +51,18 @@ struct link {
     unsigned descriptions; /* of checkpoints that were requested */
 };
 
+struct member_disk {
+    char path[16];
+    struct disk_id id;
+    bool is_away;
+};
+
 struct member {
     struct world *world;
     unsigned number;
     char path[16], node[ID_HEX_BYTES];
+    struct member_disk disks[DISKS_MAX]; /* the first is `path` */
+    unsigned disk_count;                 /* 0: it has only that one, which stays */
     struct executor *executor, *query_pool;
     struct voter *voter; /* NULL: stopped */
     struct link links[MEMBERS];
@@ -148,18 +157,31 @@ static struct voter_dir dir_of(const struct member *m)
     return dir;
 }
 
+static unsigned present_dirs(const struct member *m, struct voter_dir ret_dirs[DISKS_MAX])
+{
+    unsigned count = 0;
+    ret_dirs[0] = dir_of(m);
+    for (const struct member_disk *disk = m->disks; disk < m->disks + m->disk_count; disk++) {
+        if (!disk->is_away) {
+            ret_dirs[count++] = (struct voter_dir){ disk->id, disk->path };
+        }
+    }
+    return m->disk_count > 0 ? count : 1;
+}
+
 static enum errc member_try_open(struct member *m, bool bootstrap, struct error *e)
 {
     struct world *w = m->world;
-    const struct voter_dir dir = dir_of(m);
+    struct voter_dir dirs[DISKS_MAX];
+    const unsigned dir_count = present_dirs(m, dirs);
     const struct voter_config config = {
         .env = env_sim_env(w->sim),
         .kv_factory = &w->kv.factory,
         .executor = m->executor,
         .query_pool = m->query_pool,
         .cluster = cluster_of(),
-        .dir_count = 1,
-        .dirs = &dir,
+        .dir_count = dir_count,
+        .dirs = dirs,
         .mirrors_wanted = 2,
         .bootstrap = bootstrap,
         .checkpoint_log_bytes = w->checkpoint_log_bytes,
@@ -171,6 +193,9 @@ static enum errc member_try_open(struct member *m, bool bootstrap, struct error 
         .peers_data = m,
         .node = m->node,
     };
+    if (m->disk_count > 0 && (dir_count == 0 || !voter_has_enough_dirs(&config))) {
+        return ERRC_OK; /* it stays closed, as its process would wait */
+    }
     const enum errc rc = voter_open(&config, &m->voter, e);
     if (rc == ERRC_OK) {
         voter_pipeline_set_threshold(m->voter, 1 + (unsigned)(m - w->members) % 2);
@@ -495,9 +520,14 @@ static void world_done(struct world *w)
             member_close(&w->members[i]);
         }
     }
-    assert_true(w->one_differs || (strstr(w->events, "metadata_state") == NULL));
+    assert_true(w->one_differs || (strstr(w->events, "metadata_state") == NULL && strstr(w->events, "metadata_history") == NULL));
     world_end(w);
     mem_free(w->events);
+}
+
+static void level_raise(struct world *w)
+{
+    assert_int_equal(put(leader_of(w), META_SETTING_LEVEL, (const char[]){ (char)level_ours(), '\0' }), ERRC_OK);
 }
 
 /* The members that were open go on with what the disks kept. */
@@ -1384,6 +1414,8 @@ static void second_dir_add(struct member *m, char *ret_path, size_t size)
     (void)snprintf(ret_path, size, "%s-second", m->path);
     assert_int_equal(env->vt->mkdir(env, ret_path, NULL), ERRC_OK);
     voter_mirror_replace(m->voter, none, added, ret_path);
+    voter_mirrors_want(m->voter, 2);
+    (void)voter_space_report(m->voter, &(struct voter_dir_space){ added, .free_bytes = UINT64_C(1) << 40 }, 1);
     env_sim_run_ms(m->world->sim, 2000);
     assert_int_equal(status_of(m)->mirror_count, 2);
     assert_int_equal(status_of(m)->replicas_behind, 0);
@@ -1633,6 +1665,9 @@ static void random_run(uint64_t seed)
     unsigned written = 0;
     unsigned least = 0; /* what reads must show at least */
     world_open(w, seed, 1u << 20);
+    if (seed % 4 != 0) {
+        level_raise(w);
+    }
     for (unsigned turn = 0; turn < 120; turn++) {
         uint64_t what = env_sim_random(w->sim) % 100;
         struct member *m = &w->members[env_sim_random(w->sim) % MEMBERS];
@@ -1770,6 +1805,9 @@ static void lone_run(uint64_t seed)
     member_open(&w->members[0], true);
     put_many(w, 0, 5);
     stand_by_join(&w->members[1]);
+    if (seed % 4 != 0) {
+        level_raise(w);
+    }
     lone_write(&lone);
     for (unsigned turn = 0; turn < 40; turn++) {
         lone_turn(&lone);
@@ -1806,6 +1844,406 @@ static void nor_with_one_voter_and_a_stand_by(void **state)
 {
     (void)state;
     seeds_run(SIMULATION_QUORUM_LONE, lone_run);
+}
+
+/* ---- voters with several disks ---- */
+
+static void disks_create(struct member *m, unsigned count)
+{
+    struct env *env = env_sim_env(m->world->sim);
+    for (m->disk_count = 0; m->disk_count < count; m->disk_count++) {
+        struct member_disk *disk = &m->disks[m->disk_count];
+        disk->id = dir_of(m).disk;
+        memcpy(disk->path, m->path, sizeof(disk->path));
+        if (m->disk_count > 0) {
+            disk->id.bytes[0] = (uint8_t)m->disk_count;
+            (void)snprintf(disk->path, sizeof(disk->path), "/w%u%u", m->number % MEMBERS, m->disk_count % DISKS_MAX);
+            assert_int_equal(env->vt->mkdir(env, disk->path, NULL), ERRC_OK);
+        }
+    }
+    assert_int_equal(env->vt->fsync_dir(env, "/", NULL), ERRC_OK);
+}
+
+/* It returns with what it had when it left. */
+static void disk_move(struct world *w, struct member_disk *disk, bool is_away)
+{
+    char shelf[32];
+    struct env *env = env_sim_env(w->sim);
+    (void)snprintf(shelf, sizeof(shelf), "%s-away", disk->path);
+    if (disk->is_away != is_away) {
+        assert_int_equal(env->vt->rename(env, is_away ? disk->path : shelf, is_away ? shelf : disk->path, NULL), ERRC_OK);
+        assert_int_equal(env->vt->fsync_dir(env, "/", NULL), ERRC_OK);
+    }
+    disk->is_away = is_away;
+}
+
+/* What server/cluster/voter_folders.c does for a voter. */
+static void disks_tend(struct member *m)
+{
+    struct voter_dir_space spaces[DISKS_MAX];
+    const struct voter_status *status = status_of(m);
+    bool has_left_one = false;
+    for (unsigned i = 0; i < m->disk_count; i++) {
+        const struct member_disk *disk = &m->disks[i];
+        const struct voter_dir_status *known = NULL;
+        for (unsigned k = 0; k < status->dir_count; k++) {
+            known = disk_id_equal(status->dirs[k].disk, disk->id) ? &status->dirs[k] : known;
+        }
+        spaces[i] = (struct voter_dir_space){ disk->id, .free_bytes = UINT64_C(1) << 40 };
+        if (status->is_read_only) {
+            continue;
+        }
+        if (known == NULL && !disk->is_away) {
+            voter_mirror_replace(m->voter, disk->id, disk->id, disk->path);
+        } else if (known != NULL && (disk->is_away || known->has_failed) && !known->is_only_mirror && !has_left_one) {
+            voter_dir_leave(m->voter, disk->id, "it has failed");
+            has_left_one = true;
+        }
+    }
+    voter_mirrors_want(m->voter, 2);
+    (void)voter_space_report(m->voter, spaces, m->disk_count);
+}
+
+static void all_tend(struct world *w, unsigned ms)
+{
+    for (struct member *m = w->members; m < w->members + MEMBERS; m++) {
+        if (m->voter != NULL) {
+            disks_tend(m);
+        }
+    }
+    env_sim_run_ms(w->sim, ms);
+}
+
+static void member_restart(struct member *m)
+{
+    if (m->voter != NULL) {
+        member_close(m);
+    }
+    member_open(m, false);
+}
+
+static void disks_turn(struct world *w)
+{
+    const uint64_t what = env_sim_random(w->sim) % 100;
+    struct member *m = &w->members[env_sim_random(w->sim) % MEMBERS];
+    struct member_disk *disk = &m->disks[env_sim_random(w->sim) % m->disk_count];
+    if (what < 15) {
+        disk_move(w, disk, true);
+    } else if (what < 45) {
+        disk_move(w, disk, false);
+    } else if (what < 55) {
+        cut_off(w, m, what < 49);
+    } else if (what < 65) {
+        member_restart(m);
+    } else if (what < 70) {
+        power_cut(w);
+    } else {
+        all_tend(w, (unsigned)(env_sim_random(w->sim) % (what < 85 ? 20 : 3000)));
+    }
+}
+
+static void all_repair(struct world *w)
+{
+    for (struct member *m = w->members; m < w->members + MEMBERS; m++) {
+        cut_off(w, m, false);
+        for (unsigned i = 0; i < m->disk_count; i++) {
+            disk_move(w, &m->disks[i], false);
+        }
+        if (m->voter == NULL) {
+            member_open(m, false);
+        }
+        assert_non_null(m->voter);
+    }
+}
+
+/* A leader whose followers answer but cannot store waits for them. */
+static bool tended_put(struct member *m, const char *name)
+{
+    struct ask ask = { .done = false };
+    if (m->voter == NULL) {
+        return false;
+    }
+    put_encode(&ask, name, name);
+    ask_start(m, &ask, RPC_META_PROPOSE);
+    for (unsigned ms = 0; !ask.done; ms++) {
+        assert_true(ms < 60000);
+        if (ms == 10000) {
+            all_repair(m->world);
+        }
+        if (ms % 3000 == 2999) {
+            all_tend(m->world, 0);
+        }
+        env_sim_run_ms(m->world->sim, 1);
+    }
+    const bool is_acknowledged = ask.call.status == ERRC_OK;
+    ask_free(&ask);
+    return is_acknowledged;
+}
+
+/* Every acknowledged key stays. The logs are short, so that voters also install checkpoints. */
+static void disks_run(uint64_t seed)
+{
+    enum { KEYS = 300 };
+    bool is_acknowledged[KEYS] = { false };
+    char name[32];
+    struct world *w = mem_zalloc(sizeof(*w));
+    world_open(w, seed, seed % 2 == 0 ? 1u << 20 : 1u << 10);
+    w->retention_bytes = 1;
+    level_raise(w);
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        disks_create(&w->members[i], 2 + (unsigned)(env_sim_random(w->sim) % (DISKS_MAX - 1)));
+    }
+    all_tend(w, 2000);
+    for (unsigned key = 10; key < KEYS; key++) {
+        (void)snprintf(name, sizeof(name), "k%u", key);
+        for (unsigned i = 0; i < MEMBERS && !is_acknowledged[key]; i++) {
+            is_acknowledged[key] = tended_put(&w->members[i], name);
+        }
+        disks_turn(w);
+    }
+    all_repair(w);
+    for (struct member *m = w->members; m < w->members + MEMBERS; m++) {
+        member_restart(m); /* only a start finds a directory that it has not been told of */
+    }
+    for (unsigned i = 0; i < 15; i++) {
+        all_tend(w, 2000);
+    }
+    put_settled(w, "last");
+    for (unsigned key = 10; key < KEYS; key++) {
+        has_many(w, key, key + is_acknowledged[key]);
+    }
+    all_equal(w);
+    for (const struct member *m = w->members; m < w->members + MEMBERS; m++) {
+        if (seen_by_leader(m)->spread.mirrors != 2 || status_of(m)->dir_count != m->disk_count) {
+            fail_msg("voter %u lacks a mirror or a directory\n%s", m->number, w->events);
+        }
+    }
+    world_done(w);
+    mem_free(w);
+}
+
+static void nor_when_disks_come_and_go(void **state)
+{
+    (void)state;
+    seeds_run(SIMULATION_QUORUM_DISKS, disks_run);
+}
+
+/* ---- rollbacks ---- */
+
+struct folder_copy {
+    struct env *env;
+    const char *from, *to;
+};
+
+static void path_copy(struct env *env, const char *from, const char *to);
+
+static void name_copy(void *data, const char *name)
+{
+    const struct folder_copy *copy = data;
+    char *from = mem_format("%s/%s", copy->from, name), *to = mem_format("%s/%s", copy->to, name);
+    path_copy(copy->env, from, to);
+    mem_free(from);
+    mem_free(to);
+}
+
+static void path_copy(struct env *env, const char *from, const char *to)
+{
+    struct env_stat stat;
+    assert_int_equal(env->vt->stat_path(env, from, &stat, NULL), ERRC_OK);
+    if (stat.is_dir) {
+        assert_int_equal(env->vt->mkdir(env, to, NULL), ERRC_OK);
+        assert_int_equal(env->vt->list(env, from, name_copy, &(struct folder_copy){ env, from, to }, NULL), ERRC_OK);
+        assert_int_equal(env->vt->fsync_dir(env, to, NULL), ERRC_OK);
+        return;
+    }
+    struct env_file *file = NULL;
+    struct iovec bytes = { mem_alloc(stat.size + 1), 0 };
+    assert_int_equal(env->vt->open(env, from, ENV_OPEN_READ, &file, NULL), ERRC_OK);
+    assert_int_equal(env->vt->pread(env, file, bytes.iov_base, stat.size, 0, &bytes.iov_len, NULL), ERRC_OK);
+    env->vt->close(env, file);
+    assert_int_equal(env->vt->open(env, to, ENV_OPEN_CREATE, &file, NULL), ERRC_OK);
+    assert_int_equal(env->vt->pwritev(env, file, &bytes, 1, 0, NULL), ERRC_OK);
+    assert_int_equal(env->vt->fdatasync(env, file, NULL), ERRC_OK);
+    env->vt->close(env, file);
+    mem_free(bytes.iov_base);
+}
+
+/* It stays closed. */
+static void snapshot_take(struct member *m)
+{
+    char path[32];
+    struct env *env = env_sim_env(m->world->sim);
+    (void)snprintf(path, sizeof(path), "/s%u", m->number);
+    member_close(m);
+    path_copy(env, m->path, path);
+    assert_int_equal(env->vt->fsync_dir(env, "/", NULL), ERRC_OK);
+}
+
+static void snapshot_restore(struct member *m)
+{
+    (void)snprintf(m->path, sizeof(m->path), "/s%u", m->number);
+}
+
+/* Writes the keys, with elections between them. */
+static void history_write(struct world *w, unsigned first, unsigned end)
+{
+    char name[32];
+    for (unsigned i = first; i < end; i++) {
+        if (env_sim_random(w->sim) % 6 == 0) {
+            struct member *leader = leader_of(w);
+            member_close(leader);
+            member_open(leader, false);
+        }
+        (void)snprintf(name, sizeof(name), "k%u", i);
+        put_settled(w, name);
+    }
+}
+
+/* As a storage node does. */
+static struct history_check_reply mark_check(struct world *w, struct history_mark mark)
+{
+    struct history_check check = { .count = 1, .marks[0] = mark };
+    struct history_check_reply reply;
+    enum errc rc = ERRC_UNAVAILABLE;
+    for (unsigned attempt = 0; attempt < 50 && rc != ERRC_OK; attempt++) {
+        struct ask ask = { .done = false };
+        history_check_encode(&ask.head, &check);
+        env_sim_run_ms(w->sim, attempt * 10);
+        rc = ask_run(leader_of(w), &ask, RPC_META_HISTORY_CHECK);
+        rc = rc == ERRC_OK ? history_check_reply_decode(enc_slice(&ask.call.reply), &reply) : rc;
+        ask_free(&ask);
+    }
+    assert_int_equal(rc, ERRC_OK);
+    return reply;
+}
+
+static enum errc kept_key_ask(struct member *m, unsigned number)
+{
+    char name[32];
+    struct ask ask = { .done = false };
+    struct meta_setting_reply reply = { .outcome = META_OK };
+    (void)snprintf(name, sizeof(name), "k%u", number);
+    meta_query_encode(&ask.head, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(name) });
+    enum errc rc = ask_run(m, &ask, RPC_RAFT_KEPT_QUERY);
+    rc = rc == ERRC_OK ? meta_setting_reply_decode(enc_slice(&ask.call.reply), NULL, &reply) : rc;
+    ask_free(&ask);
+    return reply.outcome == META_OK ? rc : ERRC_NOT_FOUND;
+}
+
+/* The first question makes it apply the end of its log. */
+static enum errc kept_key_find(struct member *m, unsigned number)
+{
+    const enum errc rc = kept_key_ask(m, number);
+    env_sim_run_ms(m->world->sim, rc == ERRC_UNAVAILABLE ? 100 : 0);
+    return rc == ERRC_UNAVAILABLE ? kept_key_ask(m, number) : rc;
+}
+
+/* Keys from 100 on are lost, and those from 200 on are written afterwards. Either history may have the higher term or the longer log. */
+static void rollback_run(uint64_t seed)
+{
+    struct world *w = mem_zalloc(sizeof(*w));
+    world_open(w, seed, seed % 2 == 0 ? 0 : 4u << 10);
+    level_raise(w);
+    history_write(w, 10, 20);
+    const struct history_mark common = mark_check(w, (struct history_mark){ .nonce = 0 }).mark;
+    all_equal(w);
+    struct member *keeper = &w->members[seed % MEMBERS], *restored = &w->members[(seed + 1) % MEMBERS];
+    struct member *third = &w->members[(seed + 2) % MEMBERS];
+    const unsigned lost_end = 106 + (unsigned)(env_sim_random(w->sim) % 60), new_end = 201 + (unsigned)(env_sim_random(w->sim) % 60);
+    assert_int_equal(kept_key_find(keeper, 10), ERRC_CONFLICT);
+    member_close(third);
+    snapshot_take(restored);
+    member_open(restored, false);
+    history_write(w, 100, lost_end);
+    const struct history_mark lost = mark_check(w, common).mark;
+    assert_null(strstr(w->events, "metadata_history"));
+
+    power_cut(w);
+    member_close(keeper);
+    member_close(restored);
+    snapshot_restore(restored);
+    member_open(restored, false);
+    member_open(third, false);
+    history_write(w, 200, new_end);
+    assert_true(mark_check(w, common).is_accepted);
+    assert_false(mark_check(w, lost).is_accepted);
+
+    w->one_differs = true;
+    member_open(keeper, false);
+    env_sim_run_ms(w->sim, 5000);
+    history_write(w, 300, 310);
+    env_sim_run_ms(w->sim, 5000);
+    assert_ptr_not_equal(leader_of(w), keeper);
+    assert_int_equal(seen_by_leader(keeper)->condition, VOTER_FORKED);
+    assert_false(seen_by_leader(keeper)->is_current);
+    has_many(w, 200, new_end);
+    for (unsigned i = 100; i < lost_end; i++) {
+        assert_int_equal(kept_key_find(keeper, i), ERRC_OK);
+    }
+    assert_int_equal(kept_key_find(keeper, 200), ERRC_NOT_FOUND);
+    assert_int_equal(kept_key_find(keeper, 300), ERRC_NOT_FOUND);
+    world_done(w);
+    mem_free(w);
+}
+
+static void a_rolled_back_majority_destroys_no_evidence(void **state)
+{
+    (void)state;
+    seeds_run(SIMULATION_ROLLBACK, rollback_run);
+}
+
+static void one_rolled_back_voter_catches_up(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w, 61, 0);
+    level_raise(&w);
+    snapshot_take(&w.members[1]);
+    member_open(&w.members[1], false);
+    history_write(&w, 10, 40);
+    const struct history_mark mark = mark_check(&w, (struct history_mark){ .nonce = 0 }).mark;
+    member_close(&w.members[1]);
+    snapshot_restore(&w.members[1]);
+    member_open(&w.members[1], false);
+    env_sim_run_ms(w.sim, 15000); /* a leader that remembers its longer log hands over */
+    all_equal(&w);
+    has_many(&w, 0, 40);
+    assert_true(mark_check(&w, mark).is_accepted);
+    world_done(&w);
+}
+
+/* Below level 13 there are no marks, but entries that a running voter has applied are not replaced either. */
+static void applied_entries_are_kept_without_a_history(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w, 62, 0);
+    all_equal(&w);
+    struct member *keeper = leader_of(&w), *restored = follower_of(&w);
+    struct member *third = &w.members[MEMBERS - keeper->number - restored->number];
+    member_close(third);
+    snapshot_take(restored);
+    member_open(restored, false);
+    put_many(&w, 100, 110);
+    cut_off(&w, keeper, true);
+    member_close(restored);
+    snapshot_restore(restored);
+    member_open(third, false);
+    for (unsigned election = 0; election < 4; election++) { /* so that the new history has the higher term */
+        member_open(restored, false);
+        put_settled(&w, "new");
+        member_close(restored);
+        member_close(third);
+        member_open(third, false);
+    }
+    member_open(restored, false);
+    put_settled(&w, "new");
+    w.one_differs = true;
+    cut_off(&w, keeper, false);
+    env_sim_run_ms(w.sim, 3000);
+    assert_int_equal(seen_by_leader(keeper)->condition, VOTER_FORKED);
+    assert_int_equal(kept_key_find(keeper, 109), ERRC_OK);
+    world_done(&w);
 }
 
 /* One object more than there is: no command would ever say so. */
@@ -1905,6 +2343,10 @@ int main(void)
         cmocka_unit_test(a_follower_that_lost_its_last_record_gets_it_again),
         cmocka_unit_test(nothing_acknowledged_is_lost_or_goes_back),
         cmocka_unit_test(nor_with_one_voter_and_a_stand_by),
+        cmocka_unit_test(nor_when_disks_come_and_go),
+        cmocka_unit_test(a_rolled_back_majority_destroys_no_evidence),
+        cmocka_unit_test(one_rolled_back_voter_catches_up),
+        cmocka_unit_test(applied_entries_are_kept_without_a_history),
     };
     cmocka_set_test_filter(seed_loop_setup());
     return cmocka_run_group_tests(tests, NULL, NULL);

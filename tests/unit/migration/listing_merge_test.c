@@ -31,7 +31,7 @@ struct version {
     bool is_marker, is_copied;
 };
 
-struct history {
+struct key_history {
     struct version versions[VERSIONS_MAX + CHANGES_MAX]; /* the newest first */
     size_t count;
 };
@@ -43,7 +43,7 @@ struct trial {
     struct block_cipher *cipher;
     struct meta_bucket bucket;
     uint64_t seed, random;
-    struct history source[COUNT(names)], model[COUNT(names)];
+    struct key_history source[COUNT(names)], model[COUNT(names)];
     unsigned failure_in; /* reads of the source until one fails; 0: never */
 };
 
@@ -52,7 +52,7 @@ static size_t below(struct trial *trial, size_t limit)
     return (fixture_random(&trial->random) >> 16) % limit;
 }
 
-static size_t rows_of(const struct history *keys, const struct remote_listing *listing, struct remote_entry *rows)
+static size_t rows_of(const struct key_history *keys, const struct remote_listing *listing, struct remote_entry *rows)
 {
     size_t count = 0;
     for (size_t k = 0; k < COUNT(names); k++) {
@@ -164,7 +164,7 @@ static enum errc local_side(void *data, const struct meta_query *query, struct m
 
 /* ---- changes made here ---- */
 
-static void model_remove(struct history *history, const char *id)
+static void model_remove(struct key_history *history, const char *id)
 {
     size_t kept = 0;
     for (size_t v = 0; v < history->count; v++) {
@@ -189,7 +189,7 @@ static void version_delete(struct trial *trial, size_t k, const char *id)
 static void change_make(struct trial *trial)
 {
     const size_t k = below(trial, COUNT(names));
-    struct history *history = &trial->model[k];
+    struct key_history *history = &trial->model[k];
     struct version version = { .is_marker = below(trial, 3) > 0, .mtime_ms = 500 + below(trial, 1000) }; /* either clock may be ahead */
     if (history->count > 0 && below(trial, 3) == 0) {
         version = history->versions[below(trial, history->count)];
@@ -291,7 +291,7 @@ static void listing_check(struct trial *trial)
 
 /* ---- a trial ---- */
 
-static void history_make(struct trial *trial, struct history *history)
+static void history_make(struct trial *trial, struct key_history *history)
 {
     const bool has_versions = trial->bucket.versioning != META_VERSIONING_UNSET;
     const size_t null_at = has_versions ? below(trial, VERSIONS_MAX + 3) : 0;

@@ -87,6 +87,7 @@ static const struct {
     { "meta_tallies_reply", 0x57d52a54 },
     { "meta_space_reply", 0x90b6d87a },
     { "INDEX_FILL", 0x9176779d },
+    { "HISTORY_PUT", 0x898d6f81 },
     { "GROUPS_PUT", 0x53da754a },
     { "SITE_PUT", 0xc0ee0fa0 },
     { "CERTIFICATE_PUT", 0x1aa4375e },

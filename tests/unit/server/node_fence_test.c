@@ -49,7 +49,7 @@ static bool passes(uint16_t method, uint8_t role, struct node_id from)
 static void nobody_before_one_leads(void **state)
 {
     (void)state;
-    node_fence_init(&fence, &node);
+    node_fence_init(&fence, &node, NULL);
     assert_false(passes(RPC_NODE_SHARD_FREE, ROLE_METADATA, a));
     node_fence_heard(&fence, b, false, 5);
     assert_false(passes(RPC_NODE_SHARD_FREE, ROLE_METADATA, b));
@@ -62,7 +62,7 @@ static void only_the_leader(void **state)
     const uint16_t changes[] = { RPC_NODE_SHARD_PUT, RPC_NODE_SHARD_OPEN, RPC_NODE_SHARD_WRITE, RPC_NODE_SHARD_COMMIT,
                                  RPC_NODE_SHARD_ABORT, RPC_NODE_SHARD_FREE };
     (void)state;
-    node_fence_init(&fence, &node);
+    node_fence_init(&fence, &node, NULL);
     node_fence_heard(&fence, a, true, 5);
     for (unsigned i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
         assert_true(passes(changes[i], ROLE_METADATA, a));
@@ -76,7 +76,7 @@ static void only_the_leader(void **state)
 static void one_that_led(void **state)
 {
     (void)state;
-    node_fence_init(&fence, &node);
+    node_fence_init(&fence, &node, NULL);
     node_fence_heard(&fence, a, true, 5);
     node_fence_heard(&fence, b, true, 7);
     node_fence_heard(&fence, a, true, 6); /* on its way for long */
@@ -99,7 +99,7 @@ static void the_leader_stays_until_its_change_is_queued(void **state)
     static const struct rpc_channel_vt guarded_vt = { on_call_guarded };
     static struct rpc_channel guarded = { &guarded_vt };
     (void)state;
-    node_fence_init(&fence, &guarded);
+    node_fence_init(&fence, &guarded, NULL);
     node_fence_heard(&fence, a, true, 5);
     assert_true(passes(RPC_NODE_SHARD_FREE, ROLE_METADATA, a));
 }

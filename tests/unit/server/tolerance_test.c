@@ -168,6 +168,26 @@ static void voters_tolerate_what_is_claimed_wherever_unlabelled_ones_are(void **
     }
 }
 
+static void the_voters_that_need_the_fewest_disks_fall_first(void **state)
+{
+    static const struct {
+        uint8_t fatal_disks[3];
+        int tolerated;
+    } cases[] = { { { 0, 0, 0 }, 1 }, { { 2, 2, 2 }, 3 }, { { 2, 1, 2 }, 2 }, { { 1, 2, 1 }, 1 } };
+    static struct voter_status leader = { .member_count = 3 };
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        for (unsigned k = 0; k < leader.member_count; k++) {
+            const uint8_t disks = cases[i].fatal_disks[k];
+            leader.members[k] = (struct voter_member_status){ .votes = true, .condition = VOTER_WORKING, .spread = { disks, 2, disks } };
+        }
+        const struct metadata_tolerance claimed =
+            metadata_tolerance_of_voters(&leader, &(struct meta_cluster_reply){ .node_count = 0 }, (struct key_shares){ 0, 0 });
+        assert_int_equal(claimed.quorum.disks, cases[i].tolerated);
+        assert_int_equal(claimed.copies.disks, cases[i].tolerated);
+    }
+}
+
 static void only_storage_nodes_that_remain_share_a_host(void **state)
 {
     struct meta_node nodes[] = {
@@ -188,6 +208,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(writes_tolerate_exactly_what_is_claimed),
         cmocka_unit_test(voters_tolerate_what_is_claimed_wherever_unlabelled_ones_are),
+        cmocka_unit_test(the_voters_that_need_the_fewest_disks_fall_first),
         cmocka_unit_test(only_storage_nodes_that_remain_share_a_host),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -49,6 +49,21 @@ static void format_tiers(const json_t *json)
     }
 }
 
+static void format_losses(const json_t *json)
+{
+    if (format_number(json, "voters_read") == 0) {
+        (void)printf("Lost        Changes after the backup that leave no record in shards: most objects up to 8 KiB, copies, clones,\n"
+                     "            renames, deletes, changes of tags, ACLs and locks, buckets and settings. See docs/operate/restore.md.\n");
+    } else {
+        (void)printf("Lost        %lld versions, named above. Also, without a list: deletes, renames, changes of tags, ACLs and locks,\n"
+                     "            buckets, users and settings. Repeat your revocations. See docs/operate/rollback.md.\n",
+                     format_number(json, "objects_lost"));
+    }
+    if (format_number(json, "voters_away") > 0) {
+        (void)printf("WARNING     %lld voters with lost changes could not be read.\n", format_number(json, "voters_away"));
+    }
+}
+
 static void format_salvage(const json_t *json)
 {
     format_findings(json);
@@ -66,8 +81,7 @@ static void format_salvage(const json_t *json)
     if (format_number(json, "objects_set_aside") > 0) {
         (void)printf("            Those under another name are private to root, and have no object lock.\n");
     }
-    (void)printf("Lost        Changes after the backup that leave no record in shards: most objects up to 8 KiB, copies, clones,\n"
-                 "            renames, deletes, changes of tags, ACLs and locks, buckets and settings. See docs/operate/restore.md.\n");
+    format_losses(json);
     const long long incomplete = format_number(json, "lone_extents") + format_number(json, "extents_incomplete");
     if (incomplete > 0 && !json_is_true(json_object_get(json, "discard"))) {
         (void)printf(
