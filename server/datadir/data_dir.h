@@ -71,6 +71,10 @@ MUST_CHECK enum errc data_dir_prepare(struct env *env, struct data_dir *dir, str
 /* Writes the superblock: from here on the DIR is KNOWN. */
 MUST_CHECK enum errc data_dir_format(struct env *env, struct data_dir *dir, struct cluster_id cluster,
                                      struct error *e);
+static inline bool data_dir_is_unused(const struct data_dir *dir)
+{
+    return dir->kind == DATA_DIR_EMPTY || dir->kind == DATA_DIR_ABSENT;
+}
 /* Is it no mount of its own? Then it is the folder below one that is missing, or somebody wants it so. */
 bool data_dir_is_plain(struct env *env, const struct data_dir *dir);
 /* Removes the lock files that were created in empty directories, which may be bare mount points. */

@@ -30,5 +30,7 @@ enum format_verdict {
 };
 
 enum format_verdict format_proof_judge(const struct format_evidence *evidence);
+/* The cause and its remedy, as a sentence about the directory. */
+const char *format_verdict_text(enum format_verdict verdict);
 
 #endif

@@ -342,7 +342,7 @@ static enum errc step_disks(struct server *server, struct error *e)
     }
     for (unsigned i = 0; i < server->dirs.count && rc == ERRC_OK; i++) {
         struct data_dir *dir = &server->dirs.dirs[i];
-        if (dir->kind == DATA_DIR_EMPTY || dir->kind == DATA_DIR_ABSENT) {
+        if (data_dir_is_unused(dir) && server_dir_may_format(server, dir)) {
             env_random(server->env, dir->disk.bytes, ID_BYTES);
             rc = data_dir_prepare(server->env, dir, e);
             rc = rc == ERRC_OK ? data_dir_format(server->env, dir, cluster, e) : rc;
@@ -353,6 +353,8 @@ static enum errc step_disks(struct server *server, struct error *e)
             LOG_WARN(log_event("credentials_left"), log_text("path", dir->path));
         }
     }
+    data_dirs_unlock_empty(&server->dirs);
+    server_dirs_note(server);
     return rc;
 }
 

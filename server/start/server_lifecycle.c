@@ -42,6 +42,7 @@
 #include "server/cluster/survey_desk.h"
 #include "server/compat_mode.h"
 #include "server/config/minio_restrictions.h"
+#include "server/datadir/dir_proof.h"
 #include "server/datadir/first_start.h"
 #include "server/fsck/disk_logs.h"
 #include "server/fsck/stored_bytes.h"
@@ -145,6 +146,12 @@ static enum errc start_dirs(struct server *server, struct error *e)
         rc = cluster_from_refuse(server->env, &server->dirs, e);
         return rc == ERRC_OK ? first_start_finish(&server->dirs, e) : rc;
     }
+    for (unsigned i = 0; i < server->dirs.count; i++) {
+        const struct data_dir *dir = &server->dirs.dirs[i];
+        if (data_dir_is_unused(dir) && dir_proof_check(&server->dirs, dir, options->allows_system_disk, e) != ERRC_OK) {
+            return e->code;
+        }
+    }
     uint8_t k = options->erasure_k;
     uint8_t m = options->erasure_m;
     if (!options->has_erasure) {
@@ -205,7 +212,7 @@ static enum errc start_early_joins(struct server *server, struct error *e)
     enum errc rc = ERRC_OK;
     for (unsigned i = 0; i < server->dirs.count && rc == ERRC_OK; i++) {
         struct data_dir *dir = &server->dirs.dirs[i];
-        rc = dir->kind == DATA_DIR_EMPTY || dir->kind == DATA_DIR_ABSENT ? dir_format_new(server, dir, e) : ERRC_OK;
+        rc = data_dir_is_unused(dir) && server_dir_may_format(server, dir) ? dir_format_new(server, dir, e) : ERRC_OK;
     }
     return rc;
 }
@@ -327,11 +334,12 @@ static enum errc start_joins(struct server *server, struct error *e)
                       log_text("note", dir->kind == DATA_DIR_ABSENT
                                            ? "starting without it"
                                            : "a known disk is missing: 'cairn disk replace' adopts this directory"));
-        } else if (dir->kind != DATA_DIR_KNOWN) {
+        } else if (dir->kind != DATA_DIR_KNOWN && server_dir_may_format(server, dir)) {
             rc = dir_join(server, dir, e);
             joined[i] = rc == ERRC_OK;
         }
     }
+    server_dirs_note(server);
     server_disks_await(server);
     for (unsigned i = 0; i < server->dirs.count && rc == ERRC_OK; i++) {
         if (joined[i]) { /* a metadata mirror from now on, where one is wanted */

@@ -1,6 +1,7 @@
 """Keys and secrets of machines that run one command, and the admin port that each of them offers."""
 import http.server
 import json
+import os
 import socket
 import ssl
 import struct
@@ -24,12 +25,21 @@ from tests.machines.supervised import SUPERVISOR_PORT, assert_unformatted, await
 from tests.machines.survival import assert_ok, assert_readable, store
 
 
+def record_of(disk):
+    """A file that has been replaced is overwritten with zeros, possibly while it is read."""
+    def read_if_current():
+        with (disk / "machine").open("rb") as file:
+            content = file.read()
+            return os.fstat(file.fileno()).st_nlink > 0 and content
+    return json.loads(dict(open_credentials.lines_of(until(f"the record of {disk} is read", read_if_current)))["record"])
+
+
 def secret_from(*disks):
     """The cluster secret, if a reader written from the format's description finds it on these disks."""
     with tempfile.TemporaryDirectory() as scratch:
         folders = list(disks)
         for number, disk in enumerate(disks):
-            record = json.loads(dict(open_credentials.lines_of((disk / "machine").read_bytes()))["record"])
+            record = record_of(disk)
             if "shares" in record:
                 folders.append(Path(scratch, str(number)))
                 folders[-1].mkdir()

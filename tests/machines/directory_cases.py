@@ -10,10 +10,13 @@ from pathlib import Path
 from tests.harness import process
 from tests.harness.counter import NeedsPrivilege, NotApplicable, equal
 from tests.harness.waiting import until
+from tests.machines.client import S3_PORT, Client
 from tests.machines.founding_cases import refusal
 from tests.machines.healing_cases import await_new_disk, disk_ids
-from tests.machines.rig import FOLDER
-from tests.machines.supervised import (assert_unformatted, await_log, children_of, insert, log_of, pull, running_machines,
+from tests.machines.layout import Layout
+from tests.machines.rig import FOLDER, Rig
+from tests.machines.separate_roles import SeparateRoles
+from tests.machines.supervised import (SERVER, assert_unformatted, await_log, children_of, insert, log_of, pull, running_machines,
                                        stopped_machines)
 
 SERVICE_USER = 1234
@@ -38,6 +41,44 @@ def bare_mount_points_found_no_second_cluster():
             pull(disk)
         cluster.start_all("--allow-system-disk")
         assert cluster.await_complete()["cluster_id"] != cluster_id
+
+
+def a_single_server_starts_no_second_store():
+    with stopped_machines("2,1") as cluster:
+        machine = cluster.machines[0]
+        machine.arguments[SERVER] = words = [SERVER, "--s3-listen", f"0.0.0.0:{S3_PORT}", *machine.disks]
+        machine.start()
+        until("it has a bucket", lambda: Client(machine).make_bucket("first").status == 200)
+        machine.stop()
+        shelves = {disk: pull(disk) for disk in machine.disks}
+        assert "its disk is not mounted" in (said := refusal(machine, words, status=1)) and "--allow-system-disk" in said, said
+        assert_unformatted(machine)
+        for disk, shelf in shelves.items():
+            insert(disk, shelf)
+        machine.start()
+        until("it has the same bucket", lambda: Client(machine).request("HEAD", "/first").status == 200)
+        machine.stop()
+        for disk in machine.disks:
+            pull(disk)
+        machine.arguments[SERVER] = [*words, "--allow-system-disk"]
+        machine.start()
+        until("it is a new store", lambda: Client(machine).request("HEAD", "/first").status == 404)
+
+
+def a_storage_node_formats_no_mount_point():
+    with Rig(Layout("2,2,2")) as rig:
+        cluster = SeparateRoles(rig)
+        cluster.install()
+        cluster.await_healthy()
+        machine = cluster.machines[1]
+        disk = machine.disks[0]
+        machine.stop("storage-node")
+        shelf = pull(disk)
+        machine.start("storage-node")
+        cluster.await_status("only that disk is offline", lambda status: status.fields and len(status["disks_away"]) == 1)
+        equal(list(disk.iterdir()), [], "files below the mount point")
+        insert(disk, shelf)
+        cluster.await_healthy()
 
 
 def bare_mount_points_join_only_as_a_replacement():
@@ -183,6 +224,7 @@ def a_disk_that_hangs_at_a_start_holds_up_no_other():
         cluster.await_complete()
 
 
-CASES = [bare_mount_points_found_no_second_cluster, bare_mount_points_join_only_as_a_replacement,
+CASES = [a_single_server_starts_no_second_store, a_storage_node_formats_no_mount_point, bare_mount_points_found_no_second_cluster,
+         bare_mount_points_join_only_as_a_replacement,
          a_new_directory_on_the_system_disk_needs_an_option, a_start_as_root_is_cured_with_chown, a_disk_that_hangs_stops_no_healing,
          a_disk_that_hangs_at_a_start_holds_up_no_other]

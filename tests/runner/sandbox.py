@@ -83,7 +83,8 @@ def main() -> int:
         raise OSError(ctypes.get_errno(), "prctl(PR_SET_CHILD_SUBREAPER)")
     folder = tempfile.mkdtemp(prefix="cairn-")
     os.chmod(folder, 0o1777)  # like /tmp: some tests run the server as another user
-    command = subprocess.Popen(sys.argv[1:], stdin=subprocess.DEVNULL, env={**os.environ, "TMPDIR": folder}, start_new_session=True,
+    environment = {**os.environ, "TMPDIR": folder, "XDG_STATE_HOME": folder}  # servers leave hints about their mounts there
+    command = subprocess.Popen(sys.argv[1:], stdin=subprocess.DEVNULL, env=environment, start_new_session=True,
                                preexec_fn=enter_child)  # there is no other thread yet
     interrupted = threading.Event()
     threading.Thread(target=interrupt_at_end_of_input, args=(command.pid, interrupted), daemon=True).start()

@@ -12,6 +12,7 @@
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_disks.h"
 #include "server/cluster/roles/server_node.h"
+#include "server/datadir/dir_proof.h"
 #include "server/server.h"
 #include "storage-node/superblock.h"
 
@@ -143,6 +144,9 @@ static enum errc dir_format(struct server *server, struct data_dir *dir, struct 
     enum errc rc = data_dir_prepare(server->env, &copy, e);
     if (rc == ERRC_OK) {
         rc = data_dir_format(server->env, &copy, server->dirs.cluster, e);
+    }
+    if (server->options.supervision == NULL) {
+        dir_proof_note(server->env, &copy);
     }
 
     (void)pthread_mutex_lock(&server->dirs_lock);

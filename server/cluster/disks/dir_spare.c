@@ -7,6 +7,7 @@
 #include "server/cluster/disks/disk_media.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_disks.h"
+#include "server/datadir/dir_proof.h"
 #include "server/server.h"
 
 static bool has_groups(const struct meta_cluster_reply *map, uint8_t medium)
@@ -34,7 +35,7 @@ static const char *spare_path(const struct server *server, const struct meta_clu
         for (uint32_t d = 0; d < map->disk_count && is_spare; d++) {
             is_spare = !slice_equal_str(map->disks[d].path, dir->path);
         }
-        if (is_spare) {
+        if (is_spare && dir_proof_check(&server->dirs, dir, server->options.allows_system_disk, NULL) == ERRC_OK) {
             return dir->path;
         }
     }

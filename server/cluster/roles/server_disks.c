@@ -10,6 +10,7 @@
 #include "server/cluster/disks/disk_media.h"
 #include "server/cluster/disks/disk_sizing.h"
 #include "server/config/environment.h"
+#include "server/datadir/dir_proof.h"
 #include "server/server.h"
 
 #include <stdlib.h>
@@ -104,6 +105,22 @@ enum errc server_class_settle(struct server *server, bool *ret_changed, struct e
                  log_text("note", "applies to new buckets only; 'cairn bucket upgrade' converts the others"));
     }
     return shown || *ret_changed ? ERRC_OK : server_class_record(server, e);
+}
+
+bool server_dir_may_format(const struct server *server, const struct data_dir *dir)
+{
+    struct error e = ERROR_INIT;
+    if (dir_proof_check(&server->dirs, dir, server->options.allows_system_disk, &e) != ERRC_OK) {
+        LOG_ERROR(log_event("dir_not_used"), log_text("path", dir->path), log_error_of(&e));
+    }
+    return e.code == ERRC_OK;
+}
+
+void server_dirs_note(const struct server *server)
+{
+    for (unsigned i = 0; i < server->dirs.count; i++) {
+        dir_proof_note(server->env, &server->dirs.dirs[i]);
+    }
 }
 
 void server_dir_formatted(struct server *server, const struct data_dir *dir)

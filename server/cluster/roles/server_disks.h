@@ -30,6 +30,9 @@ MUST_CHECK enum errc server_groups_plan(struct server *server, struct error *e);
 uint64_t server_uploads_bytes_max(void);
 /* How this server opens a DIR as a disk. Borrows the DIR's path. */
 struct node_disk_config server_disk_config(const struct server *server, const struct data_dir *dir);
+/* Whether an unused directory may be formatted without a command (dir_proof.h). If not, it logs why. */
+bool server_dir_may_format(const struct server *server, const struct data_dir *dir);
+void server_dirs_note(const struct server *server); /* leaves hints about the mounts of those in use */
 /* A DIR was formatted: warns where no file system is mounted there. */
 void server_dir_formatted(struct server *server, const struct data_dir *dir);
 /* The same for all directories of a first start. */

@@ -82,37 +82,18 @@ bool disk_problem_explain(const struct machine_facts *facts, const struct machin
                           char ret_text[MACHINE_TEXT_BYTES])
 {
     const struct format_evidence evidence = disk_evidence(facts, record, dir);
-    const char *text = NULL;
-    switch (format_proof_judge(&evidence)) {
-    case FORMAT_ALLOWED:
-        break;
-    case FORMAT_NOT_EMPTY:
-        text = dir->kind == DATA_DIR_UNREADABLE ? dir->problem.text : NULL;
-        break;
-    case FORMAT_DIR_MISSING:
-        text = "it does not exist: mount its disk, or mount an empty one and create the directory";
-        break;
-    case FORMAT_AWAITS_FSTAB:
-        text = "/etc/fstab has a disk for it that is not mounted: mount it, or remove that line";
-        break;
-    case FORMAT_ON_SYSTEM_DISK:
-        text = "it is on the system disk, and this machine's other directories are not: mount a disk there, leave it out, or start "
-               "with --allow-system-disk";
-        break;
-    case FORMAT_NOT_WRITABLE:
-        text = "it is not writable. If a disk belongs there, mount it. Otherwise, give it to the user that runs Cairn, with chown";
-        break;
-    case FORMAT_NOT_MOUNTED:
-        (void)snprintf(ret_text, MACHINE_TEXT_BYTES,
-                       "its disk is not mounted: mount it, or an empty one. To use the directory as it is, run 'cairn disk replace --for "
-                       "%s:%s'",
-                       facts->self->name, dir->path);
-        return true;
+    const enum format_verdict verdict = format_proof_judge(&evidence);
+    if (verdict == FORMAT_ALLOWED || (verdict == FORMAT_NOT_EMPTY && dir->kind != DATA_DIR_UNREADABLE)) {
+        return false;
     }
-    if (text != NULL) {
+    const char *text = verdict == FORMAT_NOT_EMPTY ? dir->problem.text : format_verdict_text(verdict);
+    if (verdict == FORMAT_NOT_MOUNTED) {
+        (void)snprintf(ret_text, MACHINE_TEXT_BYTES, "%s. To use the directory as it is, run 'cairn disk replace --for %s:%s'", text,
+                       facts->self->name, dir->path);
+    } else {
         (void)snprintf(ret_text, MACHINE_TEXT_BYTES, "%s", text);
     }
-    return text != NULL;
+    return true;
 }
 
 /* The leader would wait for --repair-wait, because it cannot know that the new directory is a mounted disk. */

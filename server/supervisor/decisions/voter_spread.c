@@ -89,8 +89,8 @@ static void folders_advise(struct round *round, struct tally tally)
     unsigned wanted_count = facts->metadata_dir_count; /* these have their places, wherever they stand in the list */
     FOR_EACH_OF (dir, facts->dirs, facts->dir_count) {
         const bool is_needed = may_mirror(round, dir) || tally.suitable >= MIRRORS_MAX;
-        const bool is_wanted =
-            is_fit(round, dir) && is_needed && !is_avoidable(round, dir, &left) && (dir->is_for_metadata || wanted_count < SERVER_ALL_DIRS_MAX);
+        const bool is_wanted = is_fit(round, dir) && is_needed && !is_avoidable(round, dir, &left) &&
+                               (dir->is_for_metadata || wanted_count < SERVER_ALL_DIRS_MAX);
         wanted_count += is_wanted && !dir->is_for_metadata;
         if (is_wanted && dir->voter.state == COPY_NONE && round->view != NULL && facts->roles[CHILD_VOTER].is_ready) {
             round_add(round, (struct action){ ACTION_MAKE_VOTER_FOLDER, .dir = index_of(round, dir) });

@@ -1,0 +1,40 @@
+#include "server/datadir/dir_proof.h"
+
+#include "common/base/for_each.h"
+#include "server/datadir/format_proof.h"
+#include "server/datadir/mount_hint.h"
+
+static bool has_only_mounted_disks(const struct data_dirs *dirs)
+{
+    FOR_EACH_OF (dir, dirs->dirs, dirs->count) {
+        if (dir->kind == DATA_DIR_KNOWN && mount_place_of(dir->path).is_on_system_disk) {
+            return false;
+        }
+    }
+    return dirs->known_count > 0;
+}
+
+enum errc dir_proof_check(const struct data_dirs *dirs, const struct data_dir *dir, bool allows_system_disk, struct error *e)
+{
+    struct format_evidence evidence = { .kind = dir->kind,
+                                        .mount = mount_place_of(dir->path),
+                                        .is_writable = true, /* formatting says why not */
+                                        .may_create = true,
+                                        .needs_mount = !allows_system_disk && has_only_mounted_disks(dirs) };
+    evidence.was_used = !allows_system_disk && mount_hint_read(dirs->env, dir->path, &evidence.former_place);
+    const enum format_verdict verdict = format_proof_judge(&evidence);
+    if (verdict == FORMAT_ALLOWED) {
+        return ERRC_OK;
+    }
+    return error_set(e, ERRC_NOT_FOUND, "'%s' is not formatted, because %s%s", dir->path, format_verdict_text(verdict),
+                     verdict == FORMAT_NOT_MOUNTED ? ". To use the directory as it is, start once with --allow-system-disk" : "");
+}
+
+void dir_proof_note(struct env *env, const struct data_dir *dir)
+{
+    struct error ignored = ERROR_INIT;
+    if (dir->kind == DATA_DIR_KNOWN) {
+        const struct mount_place place = mount_place_of(dir->path);
+        (void)!mount_hint_update(env, dir->path, &place, &ignored);
+    }
+}
