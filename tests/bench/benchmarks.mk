@@ -54,6 +54,10 @@ bench-supervised: build ## how soon machines of `cairn server --cluster` serve, 
 	@tools/dev/install.sh machines
 	@tests/machines/bench_supervised.py $(ARGS)
 
+bench-mirrors: build ## small PUTs with the voters' logs on one device, and on two (root, 3 minutes; ARGS=--help)
+	@tools/dev/install.sh machines
+	@tests/machines/bench_mirrors.py $(ARGS)
+
 bench-compaction: build ## bytes written for each shard byte on a disk that is 60% and 85% full (root, 16 GB, 10 minutes; ARGS=--help)
 	@tools/dev/install.sh machines filesystems
 	@tests/machines/bench_full_disks.py writes $(ARGS)

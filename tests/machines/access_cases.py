@@ -19,9 +19,10 @@ from tests.machines.client import BUCKET, STREAMED, Client
 from tests.machines.cluster import ADMIN_PORT
 from tests.machines.founding_cases import refusal
 from tests.machines.healing_cases import await_new_disk, disk_ids
+from tests.machines.machine import insert, pull
 from tests.machines.network import CLIENT_NETWORK
 from tests.machines.rig import ACCESS_KEY, SECRET_KEY
-from tests.machines.supervised import SUPERVISOR_PORT, assert_unformatted, await_log, insert, pull, running_machines, stopped_machines
+from tests.machines.supervised import SUPERVISOR_PORT, assert_unformatted, await_log, running_machines, stopped_machines
 from tests.machines.survival import assert_ok, assert_readable, store
 
 

@@ -9,9 +9,8 @@ from tests.harness.counter import equal
 from tests.harness.s3http import md5_base64, quote
 from tests.harness.waiting import until
 from tests.machines.client import KIB, MIB, Client, Shape, contents
-from tests.machines.machine import mount_memory
+from tests.machines.machine import mount_memory, pull
 from tests.machines.overwrites import Overwrites
-from tests.machines.supervised import pull
 from tests.machines.tight_store import tight_store
 
 DISK_MIB, LIVE_SHARE, ROUND_COUNT = 1024, 0.85, 20

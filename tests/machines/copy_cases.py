@@ -5,7 +5,8 @@ from pathlib import Path
 from tests.harness.counter import equal
 from tests.harness.waiting import until
 from tests.machines.client import ONE_CALL, Client
-from tests.machines.supervised import SERVER, add_disk, await_log, insert, pull, running_machines
+from tests.machines.machine import insert, pull
+from tests.machines.supervised import SERVER, add_disk, await_log, running_machines
 from tests.machines.survival import store, without
 
 

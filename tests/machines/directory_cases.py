@@ -14,10 +14,10 @@ from tests.machines.client import S3_PORT, Client
 from tests.machines.founding_cases import refusal
 from tests.machines.healing_cases import await_new_disk, disk_ids
 from tests.machines.layout import Layout
+from tests.machines.machine import insert, pull
 from tests.machines.rig import FOLDER, Rig
 from tests.machines.separate_roles import SeparateRoles
-from tests.machines.supervised import (SERVER, assert_unformatted, await_log, children_of, insert, log_of, pull, running_machines,
-                                       stopped_machines)
+from tests.machines.supervised import SERVER, assert_unformatted, await_log, children_of, log_of, running_machines, stopped_machines
 
 SERVICE_USER = 1234
 

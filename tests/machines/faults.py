@@ -4,7 +4,10 @@ import dataclasses
 import functools
 import threading
 
+from tests.harness.preload import slow_disk
+from tests.harness.waiting import until
 from tests.machines import background
+from tests.machines.machine import insert, pull
 from tests.machines.network import BLOATED_QUEUE, SHORT_QUEUE
 
 FLAP_SECONDS = 3
@@ -135,6 +138,38 @@ def stopped(cluster, machine):
     return _between(machine.stop, machine.start, Effect((machine,), tuple(cluster.others(machine))))
 
 
+@contextlib.contextmanager
+def late_mounts(cluster, machine):
+    machine.kill()
+    shelves = {disk: pull(disk) for disk in machine.disks}
+    machine.start()
+    try:
+        until(f"{machine} says that it waits", lambda: cluster.probe(machine) == 503)
+        yield Effect((machine,), tuple(cluster.others(machine)))
+        assert not any(path for disk in machine.disks for path in disk.iterdir()), f"{machine} has written below its mount points"
+    finally:
+        for disk, shelf in shelves.items():
+            insert(disk, shelf)
+
+
+@contextlib.contextmanager
+def delayed_syncs(cluster, machine, delay_ms):
+    """Of its first disk. The machine is restarted before, to load the delay, and after, to end the calls that hang."""
+    switch, environment = machine.folder / "slow", machine.environment
+    machine.kill()
+    machine.environment = {**environment, **slow_disk(machine.folder, switch, syncs=True)}
+    machine.start()
+    try:
+        until(f"{machine} is ready", lambda: cluster.probe(machine) == 200)
+        switch.write_text(f"{delay_ms} {machine.disks[0]}")
+        yield Effect((machine,), must_be_named=False, is_steady=False)
+    finally:
+        machine.kill()
+        switch.unlink(missing_ok=True)
+        machine.environment = environment
+        machine.start()
+
+
 FAULTS = {
     "cable": cable,
     "receives-nothing": receives_nothing,
@@ -154,4 +189,8 @@ FAULTS = {
     "frozen": frozen,
     "kill": killed,
     "restart": stopped,
+    "slow-disk": functools.partial(delayed_syncs, delay_ms=500),
+    "hung-disk": functools.partial(delayed_syncs, delay_ms=3_600_000),
+    "late-mounts": late_mounts,
 }
+SUPERVISED_FAULTS = ("late-mounts",)

@@ -12,9 +12,10 @@ from tests.harness.preload import preloaded
 from tests.harness.waiting import until
 from tests.machines.client import S3_PORT, Client
 from tests.machines.cluster import ADMIN_PORT
+from tests.machines.machine import insert, pull
 from tests.machines.rig import ACCESS_KEY, SECRET_KEY
-from tests.machines.supervised import (SERVER, assert_unformatted, await_log, children_of, insert, log_of, publish_names, pull,
-                                       running_machines, stopped_machines, wipe)
+from tests.machines.supervised import (SERVER, assert_unformatted, await_log, children_of, log_of, publish_names, running_machines,
+                                       stopped_machines, wipe)
 
 
 def refusal(machine, words, status=2):

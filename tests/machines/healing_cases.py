@@ -12,9 +12,10 @@ from tests.machines.client import BUCKET, ONE_CALL, S3_PORT, SHAPES, STREAMED, C
 from tests.machines.cluster import ADMIN_PORT
 from tests.machines.founding_cases import fill_single_server, refusal
 from tests.machines.load import Load
+from tests.machines.machine import insert, pull
 from tests.machines.rig import ACCESS_KEY, SECRET_KEY
-from tests.machines.supervised import (SERVER, add_disk, await_log, children_of, insert, log_of, publish_names, pull, running_machines,
-                                       stopped_machines, wipe)
+from tests.machines.supervised import (SERVER, add_disk, await_log, children_of, log_of, publish_names, running_machines, stopped_machines,
+                                       wipe)
 from tests.machines.survival import assert_ok, assert_readable, without
 
 EXT4_SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2

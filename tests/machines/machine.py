@@ -1,5 +1,6 @@
 """A machine: a network namespace, disks in memory, and named processes. It knows nothing about Cairn's roles."""
 import contextlib
+import itertools
 import os
 import shutil
 import signal
@@ -9,10 +10,25 @@ from tests.harness import process
 from tests.harness.waiting import PATIENCE_SECONDS
 from tests.machines.network import Network
 
+_shelf_numbers = itertools.count()
+
 
 def mount_memory(path, options="mode=700"):
     path.mkdir(parents=True)
     subprocess.run(["mount", "-t", "tmpfs", "-o", options, "tmpfs", path], check=True)
+
+
+def pull(disk):
+    """Leaves the bare mount point, and returns where the disk is now."""
+    shelf = disk.parents[1] / f"shelf{next(_shelf_numbers)}"
+    shelf.mkdir()
+    subprocess.run(["mount", "--move", disk, shelf], check=True)
+    return shelf
+
+
+def insert(disk, shelf=None):
+    """Mounts the disk from that shelf, or an empty one."""
+    subprocess.run(["mount", *(["--move", shelf] if shelf else ["-t", "tmpfs", "-o", "mode=700,size=4096m", "tmpfs"]), disk], check=True)
 
 
 def _reap_group(group):

@@ -11,12 +11,13 @@ import secrets
 import time
 
 from tests.harness.counter import Counter
+from tests.harness.form import Form
 from tests.machines import rounds
 from tests.machines.chaos_round import ChaosRound
 from tests.machines.checked_workload import CheckedWorkload
 from tests.machines.cluster import POSITIONS
 from tests.machines.deployment import rig_form, running_cluster
-from tests.machines.faults import FAULTS
+from tests.machines.faults import FAULTS, SUPERVISED_FAULTS
 from tests.machines.layout import Layout
 from tests.machines.verdicts import Verdicts
 
@@ -27,7 +28,8 @@ def run(options, layout, counter):
     verdicts = Verdicts()
     with running_cluster(layout, keep_logs=options.keep) as cluster:
         positions = [position for position in POSITIONS if cluster.in_position(position)]
-        plans = rounds.draw_rounds(options.seed, positions, options.fault or list(FAULTS), SETTLING_SECONDS)
+        faults = [fault for fault in FAULTS if rig_form() == Form.CLUSTER or fault not in SUPERVISED_FAULTS]
+        plans = rounds.draw_rounds(options.seed, positions, options.fault or faults, SETTLING_SECONDS)
         deadline = time.monotonic() + options.seconds
         try:
             with CheckedWorkload(cluster, options.seed) as workload:

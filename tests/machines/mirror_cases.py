@@ -12,8 +12,8 @@ from tests.harness.counter import Counter, choose, equal
 from tests.harness.waiting import until
 from tests.machines.client import INLINE, ONE_CALL, Client
 from tests.machines.load import new_key
-from tests.machines.machine import mount_memory
-from tests.machines.supervised import await_log, insert, log_of, mirror_disks, pull, running_machines, stopped_machines
+from tests.machines.machine import insert, mount_memory, pull
+from tests.machines.supervised import await_log, log_of, mirror_disks, running_machines, stopped_machines
 from tests.machines.survival import store
 
 

@@ -15,9 +15,10 @@ from tests.machines.client import SHAPES, Client
 from tests.machines.cluster import ADMIN_PORT
 from tests.machines.founding_cases import refusal
 from tests.machines.load import new_key
+from tests.machines.machine import insert, pull
 from tests.machines.network import CLUSTER_NETWORK
 from tests.machines.rig import SECRET_KEY
-from tests.machines.supervised import SERVER, assert_unformatted, await_log, insert, log_of, pull, running_machines, stopped_machines
+from tests.machines.supervised import SERVER, assert_unformatted, await_log, log_of, running_machines, stopped_machines
 
 SECOND_NETWORK, PUBLIC_NETWORK, IPV6_NETWORK = "10.72.2", "10.72.9", "fd72::"
 NEW_SECRET = "the-new-secret-0123456789"

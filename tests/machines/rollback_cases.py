@@ -183,7 +183,7 @@ def disks_prove_a_rollback_of_all_voters():
         lost = store(cluster.machines, [COPIED, ONE_CALL, STREAMED])
         await_newer_mark(first)
         cluster.kill_all()
-        for machine, restore in zip(cluster.machines, restores, strict=True):
+        for restore in restores:
             restore()
         for machine in cluster.machines:
             machine.start()

@@ -2,7 +2,6 @@
 import collections
 import contextlib
 import functools
-import itertools
 import json
 import subprocess
 from pathlib import Path
@@ -14,14 +13,13 @@ from tests.machines.checked_workload import CheckedWorkload
 from tests.machines.client import SHAPES, Shape
 from tests.machines.cluster import ADMIN_PORT, Cluster
 from tests.machines.layout import Layout
-from tests.machines.machine import mount_memory
+from tests.machines.machine import insert, mount_memory, pull
 from tests.machines.rig import Rig
 from tests.machines.survival import assert_readable, store
 
 SERVER = "server"
 SUPERVISOR_PORT = 19000
 SAMPLES = (*SHAPES, Shape("encrypted", 100_000, is_encrypted=True))
-_shelf_numbers = itertools.count()
 
 
 @functools.cache
@@ -37,19 +35,6 @@ def publish_names(machines):
     lines = ["127.0.0.1 localhost", *(f"{machine.network.address} {machine}" for machine in machines)]
     with _hosts_file().open("r+") as file:  # in one write and without truncating, because running processes read it
         file.write("\n".join(lines).ljust(1000) + "\n")
-
-
-def pull(disk):
-    """Leaves the bare mount point, and returns where the disk is now."""
-    shelf = disk.parents[1] / f"shelf{next(_shelf_numbers)}"
-    shelf.mkdir()
-    subprocess.run(["mount", "--move", disk, shelf], check=True)
-    return shelf
-
-
-def insert(disk, shelf=None):
-    """Mounts the disk from that shelf, or an empty one."""
-    subprocess.run(["mount", *(["--move", shelf] if shelf else ["-t", "tmpfs", "-o", "mode=700,size=4096m", "tmpfs"]), disk], check=True)
 
 
 def wipe(machine):
