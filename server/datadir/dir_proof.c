@@ -26,7 +26,7 @@ enum errc dir_proof_check(const struct data_dirs *dirs, const struct data_dir *d
     if (verdict == FORMAT_ALLOWED) {
         return ERRC_OK;
     }
-    return error_set(e, ERRC_NOT_FOUND, "'%s' is not formatted, because %s%s", dir->path, format_verdict_text(verdict),
+    return error_set(e, ERRC_UNAVAILABLE, "'%s' is not formatted, because %s. Then restart%s", dir->path, format_verdict_text(verdict),
                      verdict == FORMAT_NOT_MOUNTED ? ". To use the directory as it is, start once with --allow-system-disk" : "");
 }
 

@@ -8,7 +8,7 @@
 
 #include "server/datadir/data_dir.h"
 
-/* `dir` is an empty or absent one of `dirs`. NOT_FOUND: it may be the mount point of a disk; *e has the remedy. */
+/* `dir` is an empty or absent one of `dirs`. UNAVAILABLE: it may be the mount point of a disk; *e has the remedy. */
 MUST_CHECK enum errc dir_proof_check(const struct data_dirs *dirs, const struct data_dir *dir, bool allows_system_disk, struct error *e);
 /* For a directory that is in use. Without a writable place for hints, it does nothing. */
 void dir_proof_note(struct env *env, const struct data_dir *dir);
