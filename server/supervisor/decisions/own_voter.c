@@ -175,12 +175,34 @@ static bool is_wrong_choice(const struct round *round, const struct dir_facts *d
     return belongs_elsewhere(round, dir->voter.id) || !node_id_equal(best_copy(round, dir)->voter.id, dir->voter.id);
 }
 
+static unsigned folders_count(const struct round *round, struct node_id id)
+{
+    unsigned count = 0;
+    FOR_EACH_OF (dir, round->facts->dirs, round->facts->dir_count) {
+        count += dir->voter.state == COPY_WHOLE && node_id_equal(dir->voter.id, id);
+    }
+    return count;
+}
+
+/* A voter that could not start gets another chance when one more of its folders appears. */
+static void stranding_note(struct round *round)
+{
+    struct round_state *state = round->state;
+    const bool is_member = state->voter.stage == VOTER_MEMBER, is_ready = round->facts->roles[CHILD_VOTER].is_ready;
+    if (is_member && round->facts->voter_is_stranded && !is_ready) {
+        state->stranded_voter = state->voter.id;
+        state->stranded_folder_count = folders_count(round, state->voter.id);
+        return;
+    }
+    const bool has_started = is_member && is_ready && node_id_equal(state->voter.id, state->stranded_voter);
+    if (has_started || folders_count(round, state->stranded_voter) > state->stranded_folder_count) {
+        state->stranded_voter = (struct node_id){ { 0 } };
+    }
+}
+
 static void data_follow(struct round *round)
 {
     struct own_voter *voter = &round->state->voter;
-    if (voter->stage == VOTER_MEMBER && round->facts->voter_is_stranded && !round->facts->roles[CHILD_VOTER].is_ready) {
-        round->state->stranded_voter = voter->id;
-    }
     const struct dir_facts *known = voter->stage == VOTER_MEMBER ? best_folder(round, voter->id) : NULL;
     if (known != NULL) {
         voter->dir = (unsigned)(known - round->facts->dirs);
@@ -207,8 +229,11 @@ void own_voter_locate(struct round *round)
 {
     const struct machine_facts *facts = round->facts;
     struct own_voter *voter = &round->state->voter;
+    stranding_note(round);
     if (voter->stage != VOTER_NONE) {
         data_follow(round);
+    } else if (facts->roles[CHILD_VOTER].is_running) {
+        voter_drop(round); /* a restore may have cut short the round that dropped it */
     }
     const struct dir_facts *found = voter->stage == VOTER_NONE && !facts->roles[CHILD_VOTER].is_running ? best_copy(round, NULL) : NULL;
     if (found != NULL && !belongs_elsewhere(round, found->voter.id)) {

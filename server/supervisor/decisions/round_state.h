@@ -41,6 +41,7 @@ struct round_state {
     struct own_voter voter;
     struct node_id given_up_voter; /* the last one that was broken */
     struct node_id stranded_voter; /* the last one that could not start with the folders here */
+    unsigned stranded_folder_count;
     uint64_t give_up_due_ns, declines_until_ns;
     uint64_t replace_due_ns[SERVER_ALL_DIRS_MAX];
     enum disk_verdict disk_verdicts[SERVER_ALL_DIRS_MAX];
