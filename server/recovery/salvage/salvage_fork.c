@@ -174,9 +174,9 @@ static enum errc keeper_walk(struct keeper *keeper)
 static enum errc voter_skip(struct salvage_walk *walk, const struct meta_node *node, const char *reason)
 {
     if (!walk->salvage->partial || walk->salvage->discard) {
-        return error_set(walk->e, ERRC_UNAVAILABLE,
-                         "the voter %.*s may have lost changes, but cannot be read (%s): start it, or use --partial", (int)node->name.len,
-                         (const char *)node->name.data, reason);
+        return error_set(walk->e, ERRC_UNAVAILABLE, "the voter %.*s may have lost changes, but cannot be read (%s): start it, or %s",
+                         (int)node->name.len, (const char *)node->name.data, reason,
+                         walk->salvage->discard ? "first run the salvage with --partial and without --discard" : "use --partial");
     }
     atomic_fetch_add(&walk->salvage->counts.voters_away, 1);
     const struct meta_command command = { .type = META_CMD_HISTORY_PUT, .history_put = { META_HISTORY_VOTER_UNREAD, .node = node->id } };
