@@ -142,8 +142,9 @@ struct voter_dir_status {
 
 /* How a voter's log is spread over its disks. Zeros: the voter has not said, and is taken to have one. */
 struct voter_spread {
-    uint8_t mirrors, mirrors_wanted;
-    uint8_t fatal_disks; /* the fewest whose failure stops it while it runs */
+    uint8_t mirrors;
+    uint8_t mirrors_missing; /* of those that it should have. One on an unsuitable disk does not count */
+    uint8_t fatal_disks;     /* the fewest whose failure stops it while it runs */
 };
 
 /* The leader's verdict on a member: the first of these that applies. Other voters see all but themselves as offline. */

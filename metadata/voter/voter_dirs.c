@@ -10,6 +10,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 unsigned voter_live_count(const struct voter *voter)
 {
@@ -34,7 +35,8 @@ unsigned voter_mirrors_wanted(const struct voter *voter)
 struct voter_spread voter_own_spread(const struct voter *voter)
 {
     const unsigned live = voter_live_count(voter), over_half = voter->dirs.holder_count / 2 + 1;
-    return (struct voter_spread){ (uint8_t)live, (uint8_t)voter_mirrors_wanted(voter), (uint8_t)(live < over_half ? live : over_half) };
+    const unsigned wanted = voter_mirrors_wanted(voter), suitable = voter_space_suitable_mirrors(voter);
+    return (struct voter_spread){ (uint8_t)live, (uint8_t)(wanted - MIN(suitable, wanted)), (uint8_t)MIN(live, over_half) };
 }
 
 int voter_live_first(const struct voter *voter)

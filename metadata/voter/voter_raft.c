@@ -90,7 +90,7 @@ static void on_sent(struct rpc_call *call)
     struct voter_spread spread = { .mirrors = 0 };
     if (dec_left(&dec) > 0) {
         spread.mirrors = dec_u8(&dec);
-        spread.mirrors_wanted = dec_u8(&dec);
+        spread.mirrors_missing = dec_u8(&dec);
         spread.fatal_disks = dec_u8(&dec);
     }
     if (peer != NULL) {
@@ -599,7 +599,7 @@ void voter_on_message(struct rpc_call *call)
         }
         if (is_taken && message.mark.nonce != 0) { /* so the leader has level 13 */
             const struct voter_spread spread = voter_own_spread(voter);
-            enc_raw(&call->reply, (const uint8_t[]){ spread.mirrors, spread.mirrors_wanted, spread.fatal_disks }, 3);
+            enc_raw(&call->reply, (const uint8_t[]){ spread.mirrors, spread.mirrors_missing, spread.fatal_disks }, 3);
         }
     }
     mem_free(entries);

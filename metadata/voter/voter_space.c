@@ -133,11 +133,24 @@ uint64_t voter_space_retention_bytes(const struct voter *voter)
 
 /* ---- where mirrors belong ---- */
 
-static bool is_good_mirror(const struct voter *voter, unsigned index)
+static bool is_suitable_mirror(const struct voter *voter, unsigned index)
 {
     const struct voter_dir_space *space = space_of(voter, index);
-    return voter->dirs.mirrors[index].state == MIRROR_LIVE && mirror_room(voter, index) == VOTER_ROOM_ENOUGH &&
-           (space == NULL || !space->is_unsuitable);
+    return voter->dirs.mirrors[index].state == MIRROR_LIVE && (space == NULL || !space->is_unsuitable);
+}
+
+static bool is_good_mirror(const struct voter *voter, unsigned index)
+{
+    return is_suitable_mirror(voter, index) && mirror_room(voter, index) == VOTER_ROOM_ENOUGH;
+}
+
+unsigned voter_space_suitable_mirrors(const struct voter *voter)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        count += is_suitable_mirror(voter, i);
+    }
+    return count;
 }
 
 unsigned voter_space_good_mirrors(const struct voter *voter)

@@ -108,6 +108,7 @@ void voter_mirror_retire(struct voter *voter, unsigned index); /* idle: the DIR 
 enum voter_room voter_own_room(const struct voter *voter);                                          /* of its fullest mirror */
 enum voter_room voter_room(const struct voter *voter);                                              /* and of a majority of the voters */
 MUST_CHECK enum errc voter_space_admit(struct voter *voter, struct slice command, struct error *e); /* NO_SPACE */
+unsigned voter_space_suitable_mirrors(const struct voter *voter);
 unsigned voter_space_good_mirrors(const struct voter *voter); /* of a cluster's voter: those that are suitable, and have room */
 bool voter_space_fits_mirror(const struct voter *voter, unsigned index, bool may_use_reserve);
 void voter_space_relieve(struct voter *voter); /* a full mirror leaves once another one has taken its place */

@@ -372,13 +372,14 @@ static bool can_be_data(const struct server *server, const struct voter_folder *
 /* Its files replace those of all others. */
 static const struct voter_folder *source_choose(const struct server *server, const struct census *census)
 {
+    const struct voter_folder *best = NULL;
     for (uint32_t i = 0; census->newest != NULL && i < census->newest_state.dir_count; i++) {
         const struct voter_folder *folder = folder_with_id(server->cluster->folders, census->newest_state.dirs[i].disk);
-        if (folder != NULL && can_be_data(server, folder)) {
-            return folder;
+        if (folder != NULL && (best == NULL || folder->generation > best->generation) && can_be_data(server, folder)) {
+            best = folder;
         }
     }
-    return census->newest;
+    return best != NULL ? best : census->newest;
 }
 
 /* A voter that has yet to join, or whose state cannot be read, has only --data. The later steps deal with both. */
@@ -514,6 +515,7 @@ static void folder_offer(struct server *server, struct voter_folder *folder)
     struct voter_folders *folders = server->cluster->folders;
     struct disk_id id = folder->id;
     struct error e = ERROR_INIT;
+    atomic_store(&folder->advice->is_released, false);
     (void)pthread_mutex_lock(&folders->write_lock);
     if (folder_fill(server, folder, &id, &e) == ERRC_OK) {
         missed_file_set(folders, folder, false);
@@ -538,6 +540,8 @@ static void folder_release(struct server *server, struct voter_folder *folder)
         server->cluster->lock = NULL;
     }
     folder->retry_ns = env_now_ns(server->env) + RETRY_NS;
+    atomic_store(&folder->advice->is_released, true);
+    LOG_INFO(log_event("voter_folder_released"), log_text("path", folder->path));
 }
 
 /* Returns whether it has asked the voter to leave the folder. */

@@ -35,6 +35,7 @@ struct supervision_folder {
     atomic_bool is_present; /* it is this voter's, and can be read */
     atomic_bool is_wanted;  /* it is this voter's or empty, and should be used */
     atomic_bool may_mirror;
+    atomic_bool is_released; /* the voter sets this when it has stopped using the folder */
 };
 
 struct supervision {

@@ -105,7 +105,9 @@ static enum errc search_conclude(struct supervisor *supervisor, const struct sel
         return error_set(e, ERRC_INVALID, "--name %s is not in the list of machines: add it", options->name);
     }
     if (search->best == NULL) {
-        return error_set(e, ERRC_UNAVAILABLE, NOT_LISTED ": no entry matches one of its addresses yet. " LISTING_REMEDY "%s%.*s",
+        return error_set(e, ERRC_UNAVAILABLE,
+                         NOT_LISTED ": no entry matches one of its addresses yet, so its network may still be down. " LISTING_REMEDY
+                                    "%s%.*s",
                          search->unresolved.len > 0 ? ". Unresolved: " : "", (int)search->unresolved.len,
                          search->unresolved.len > 0 ? (const char *)search->unresolved.data : "");
     }

@@ -55,6 +55,7 @@ void machine_voter_observe(struct supervisor *supervisor)
     }
     FOR_EACH_OF (dir, facts->dirs, facts->dir_count) {
         dir->is_offered_to_voter = voter->pid != 0 && supervisor->slots[dir - facts->dirs].is_offered_to_voter;
+        dir->is_released_by_voter = voter->pid != 0 && atomic_load(&voter->shared->folders[dir - facts->dirs].is_released);
     }
 }
 

@@ -286,7 +286,7 @@ def the_metadata_can_have_its_own_disk():
         cluster.start(machine, "--metadata-dir", fast)
         cluster.await_complete()
         for disk in machine.disks:
-            await_log(machine, "metadata_mirror_lost", str(disk), "no longer used")
+            await_log(machine, "voter_folder_released", str(disk))
         equal(cluster.voter_ids(), voters, "the voters after the move")
         pull(fast)
         await_log(cluster.machines[0], "--metadata-dir is not mounted")

@@ -6,6 +6,7 @@
 import os
 import re
 import shutil
+import subprocess
 import sys
 
 from tests.harness.counter import Counter, choose, equal
@@ -152,11 +153,28 @@ def the_log_is_mirrored_over_two_metadata_dirs():
         assert not any("role_failed" in log_of(machine) for machine in cluster.machines)
 
 
+def a_metadata_dir_that_cannot_be_used_is_a_problem():
+    with running_machines("2,2,2") as cluster:
+        cluster.await_mirrors()
+        machine = cluster.machines[1]
+        ssd = machine.folder / "ssd"
+        mount_memory(ssd, "ro,mode=700")
+        machine.stop()
+        cluster.start(machine, "--metadata-dir", ssd)
+        await_log(machine, "metadata_mirror_not_added", "Read-only")
+        cluster.await_status("the voter is named", lambda status: status.fields.get("voters_unmirrored") == [machine.name])
+        subprocess.run(["mount", "-o", "remount,rw", ssd], check=True)
+        for disk in machine.disks:
+            await_log(machine, "voter_folder_released", str(disk))
+        cluster.await_healthy()
+
+
 if __name__ == "__main__":
     counter = Counter("mirrors")
     cases = {case.__name__: case for case in (any_three_of_twelve_disks_may_fail, two_of_six_disks_may_fail_while_running,
                                               two_of_six_that_are_missed_at_a_start_need_one_command, a_stale_mirror_does_not_vote,
-                                              a_full_mirror_moves_to_another_disk, the_log_is_mirrored_over_two_metadata_dirs)}
+                                              a_full_mirror_moves_to_another_disk, the_log_is_mirrored_over_two_metadata_dirs,
+                                              a_metadata_dir_that_cannot_be_used_is_a_problem)}
     for name in choose(list(cases), sys.argv[1:]):
         counter.case(name, cases[name])
     counter.finish()

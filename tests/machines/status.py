@@ -40,7 +40,7 @@ class Status:
     def is_connected(self):
         """Every process is back, although repair may have work left."""
         return bool(self.fields) and not (self.offline_machines or self.failing_links or self["metadata_replicas_behind"]
-                                          or "gateway_failing" in self.advice)
+                                          or self.fields.get("voters_troubled") or "gateway_failing" in self.advice)
 
     def names(self, machine):
         return machine.name in self.offline_machines or any(machine.name in (link["from"], link["to"]) for link in self.failing_links)

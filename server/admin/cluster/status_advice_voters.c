@@ -59,7 +59,8 @@ void status_advice_voters(const struct advice *advice)
     absent_advise(advice);
     FOR_EACH_IN (name, advice->status, "voters_unmirrored") {
         advise(advice->problems, "voter_unmirrored", "cairn machine list",
-               "The voter %s has its metadata on only one disk. If this lasts, its second disk is full or missing: see the log there.",
+               "The voter %s lacks a mirror of its metadata. If this lasts, a disk or --metadata-dir is full, missing or not writable: see "
+               "the log there.",
                json_string_value(name));
     }
 }

@@ -183,7 +183,7 @@ static void voters_add(struct server *server, const struct meta_cluster_reply *m
     voter_status(server->voter, &voter);
     for (const struct voter_member_status *member = voter.members; member < voter.members + voter.member_count; member++) {
         full += member->is_full;
-        if (member->votes && member->spread.mirrors < member->spread.mirrors_wanted) {
+        if (member->votes && member->spread.mirrors_missing > 0) {
             (void)json_array_append_new(unmirrored, voter_name_json(server, map, member));
         }
         if (member->votes && member->condition != VOTER_WORKING) {

@@ -141,7 +141,7 @@ types:
       name: string
       address: string -- The host from which it connects, or `local` for that of a voter.
     fork?: Fork | null -- Only in a cluster. It is set from the proof of a rollback until a salvage has run.
-    voters_unmirrored?: string[] -- Only in a cluster. The voters that should have their log on two disks, and have it on one.
+    voters_unmirrored?: string[] -- Only in a cluster. The voters whose log is not on all the disks that should have it.
     voters_troubled?[]:
       (about): Only in a cluster. The voters that are not `working`.
       name: string

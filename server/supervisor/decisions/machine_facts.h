@@ -43,8 +43,9 @@ struct voter_copy {
 
 struct dir_facts {
     const char *path;
-    bool is_for_metadata;     /* --metadata-dir names it */
-    bool is_offered_to_voter; /* the running voter has been told that it may use it */
+    bool is_for_metadata;      /* --metadata-dir names it */
+    bool is_offered_to_voter;  /* the running voter has been told that it may use it */
+    bool is_released_by_voter; /* it has stopped doing so */
     enum data_dir_kind kind; /* KNOWN only for a disk of this cluster. A separate --metadata-dir that exists counts as EMPTY */
     bool is_stale;           /* its disk is slow to answer, so these are the facts of an earlier round */
     struct error problem;    /* why it is UNREADABLE */

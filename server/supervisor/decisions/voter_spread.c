@@ -129,7 +129,7 @@ void voter_spread_plan(struct round *round)
     }
     FOR_EACH_OF (dir, facts->dirs, facts->dir_count) {
         bool *had_folder = &round->state->had_voter_folder[index_of(round, dir)];
-        *had_folder = facts->roles[CHILD_VOTER].is_running && (*had_folder || has_own_copy(round, dir));
+        *had_folder = facts->roles[CHILD_VOTER].is_running && !dir->is_released_by_voter && (*had_folder || has_own_copy(round, dir));
     }
     if (round->state->voter.stage != VOTER_MEMBER) {
         return;

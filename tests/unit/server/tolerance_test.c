@@ -179,7 +179,7 @@ static void the_voters_that_need_the_fewest_disks_fall_first(void **state)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         for (unsigned k = 0; k < leader.member_count; k++) {
             const uint8_t disks = cases[i].fatal_disks[k];
-            leader.members[k] = (struct voter_member_status){ .votes = true, .condition = VOTER_WORKING, .spread = { disks, 2, disks } };
+            leader.members[k] = (struct voter_member_status){ .votes = true, .condition = VOTER_WORKING, .spread = { disks, 0, disks } };
         }
         const struct metadata_tolerance claimed =
             metadata_tolerance_of_voters(&leader, &(struct meta_cluster_reply){ .node_count = 0 }, (struct key_shares){ 0, 0 });
