@@ -52,6 +52,7 @@ struct log_entry {
     uint32_t chain;               /* CRC of its header: what the next record names */
     uint8_t type;                 /* enum raft_core_type */
     struct slice data;            /* borrows log_contents.bytes */
+    uint64_t batch_first;         /* the first index of its write, which the chain covers too */
 };
 
 /* What a mirror's log holds, after its torn tail was cut. */
