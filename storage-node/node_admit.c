@@ -128,12 +128,17 @@ static void hold_begin(struct node_disk *disk, void *data)
     care_reclaim(disk);
 }
 
+bool admit_refuses_as_full(const struct node_disk *disk, struct extent_id extent)
+{
+    return disk_state(disk) == DISK_FULL && !extent_id_is_backup_log(extent);
+}
+
 /* Deleted objects are freed only once the backup has their deletion, so it must not wait for that space. It may use some of the reserve. */
 static bool backup_may_pass(struct node_op *op)
 {
     struct node_disk *disk = op->disk;
     const struct shard_header *header = op->call->method == RPC_NODE_SHARD_PUT ? &op->m.put.header : &op->m.open.header;
-    return extent_id_is_backup(header->extent) &&
+    return extent_id_is_backup(header->extent) && !admit_refuses_as_full(disk, header->extent) &&
            disk_free_bytes(disk, true) >= disk_reserve_bytes(disk) / 100 * VOTER_RESERVE_PERCENT + op->shard_bytes;
 }
 
@@ -142,7 +147,11 @@ void admit_call(struct node_op *op)
     struct node_disk *disk = op->disk;
     op->shard_bytes = op_shard_bytes(op);
     if (op->shard_bytes > 0 && disk_state(disk) == DISK_FULL) {
-        node_op_finish(op, full_refusal(disk, &op->error));
+        if (backup_may_pass(op)) {
+            node_op_dispatch(op);
+        } else {
+            node_op_finish(op, full_refusal(disk, &op->error));
+        }
         return;
     }
     if (op->shard_bytes == 0 || (atomic_load(&disk->admission.held_count) == 0 && room_promise(op)) || backup_may_pass(op)) {

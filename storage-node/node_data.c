@@ -170,7 +170,7 @@ static enum errc data_open(struct node_disk *disk, struct node_op *op, struct er
     if (former != NULL) {
         open_drop(former);
     }
-    if (disk_state(disk) == DISK_FULL) {
+    if (admit_refuses_as_full(disk, header->extent)) {
         return error_set(e, ERRC_NO_SPACE, "disk %s is full", disk->path);
     }
     if (count >= OPENS_MAX) {

@@ -404,7 +404,7 @@ static enum errc prepare_shard(struct node_disk *disk, struct log_op *op, struct
 {
     struct shard_name name = op_name(op, 0);
     struct index_entry entry;
-    if (op->kind == LOG_PUT && disk_state(disk) == DISK_FULL) {
+    if (op->kind == LOG_PUT && admit_refuses_as_full(disk, name.extent)) {
         return error_set(e, ERRC_NO_SPACE, "disk %s is full", disk->path);
     }
     enum errc rc = index_get(disk, &name, false, &disk->log.value, &entry, e);

@@ -147,7 +147,8 @@ static void expansions_start(struct gc_worker *worker)
 
 static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page)
 {
-    const uint64_t horizon = session_horizon(worker->config.store->session);
+    const uint64_t horizon = session_deletion_horizon(worker->config.store->session);
+    const uint64_t move_horizon = session_horizon(worker->config.store->session);
     struct gc_round *job = mem_zalloc(sizeof(*job));
     job->worker = worker;
     free_round_begin(&job->round, worker->config.store, worker->config.executor);
@@ -161,6 +162,8 @@ static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page
         }
         if (item->kind == 2) {
             worker->expand_seqs[worker->expand_count++] = item->seq;
+        } else if (item->extent.was_moved_from && move_horizon <= item->index) {
+            worker->stay_count++; /* a restore would look for a live version there */
         } else {
             free_round_add(&job->round, &item->extent, UINT32_MAX, &job->items[job->count]);
             job->seqs[job->count++] = item->seq;

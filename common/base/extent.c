@@ -5,6 +5,7 @@
 
 #define CLASS_M_STOPGAP 0x80u
 #define CLASS_M_TWIN    0x40u
+#define CLASS_M_MOVED   0x20u
 #define CLASS_K_UPGRADE 0x40u
 #define CLASS_K_PACKED 0x80u /* bit of the encoded class_k: `packed` stands at the end (level 2) */
 #define OFFSET_HAS_KEY (UINT64_C(1) << 27) /* bit of the encoded offset of a reference: a wrapped key stands at its end (level 10) */
@@ -91,7 +92,8 @@ void extent_encode(struct enc *enc, const struct extent *extent)
     enc_uint(enc, extent->missing);
     enc_u8(enc,
            (uint8_t)(extent->class_k | (extent->packed > 0 ? CLASS_K_PACKED : 0) | (extent_awaits_upgrade(extent) ? CLASS_K_UPGRADE : 0)));
-    enc_u8(enc, (uint8_t)(extent->class_m | (extent->is_stopgap ? CLASS_M_STOPGAP : 0) | (extent->is_twin ? CLASS_M_TWIN : 0)));
+    enc_u8(enc, (uint8_t)(extent->class_m | (extent->is_stopgap ? CLASS_M_STOPGAP : 0) | (extent->is_twin ? CLASS_M_TWIN : 0) |
+                          (extent->was_moved_from ? CLASS_M_MOVED : 0)));
     enc_uint(enc, extent->references);
     if (extent->packed > 0) {
         enc_uint(enc, extent->packed);
@@ -149,7 +151,8 @@ void extent_decode(struct dec *dec, struct extent *ret_extent)
     uint8_t class_k = dec_u8(dec);
     extent.class_k = class_k & (uint8_t) ~(CLASS_K_PACKED | CLASS_K_UPGRADE);
     const uint8_t class_m = dec_u8(dec);
-    extent.class_m = class_m & (uint8_t) ~(CLASS_M_STOPGAP | CLASS_M_TWIN);
+    extent.class_m = class_m & (uint8_t) ~(CLASS_M_STOPGAP | CLASS_M_TWIN | CLASS_M_MOVED);
+    extent.was_moved_from = (class_m & CLASS_M_MOVED) != 0;
     extent.is_twin = (class_m & CLASS_M_TWIN) != 0;
     extent.is_stopgap = (class_m & CLASS_M_STOPGAP) != 0;
     extent.references = dec_uint32(dec);

@@ -103,6 +103,7 @@ struct extent {
     uint8_t class_k, class_m;               /* the code that its bucket's class asks for */
     bool is_stopgap;                        /* whole copies only because disks were offline: it is to be recoded. From level 11 on */
     bool is_twin;                           /* only in an object reply: it stands in for a tiered extent */
+    bool was_moved_from;                    /* a version has left it for another place. From level 13 on */
     uint32_t references;                    /* versions and parts that use it */
     uint32_t packed;                        /* small objects put together in it (upkeep/pack_layout.h); 0: not so */
     struct extent_upgrade upgrade;

@@ -21,6 +21,7 @@
 #define LEVEL_COMPRESSION 12u /* compressed extents, and the settings that ask for them */
 #define LEVEL_HISTORY     13u /* the metadata records its leaders, so that a rollback of the voters can be proved */
 #define LEVEL_MIRRORS     13u /* a cluster's voter has several directories */
+#define LEVEL_MOVED_FROM  13u /* an extent records that a version has left it, so that its shards wait for the backup */
 
 unsigned level_ours(void);
 

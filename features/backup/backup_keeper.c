@@ -35,7 +35,7 @@
 struct schedule {
     uint64_t lead_ns;     /* voter_lead_taken_ns(); 0: the voter does not lead */
     uint64_t progress_ns; /* when the log last advanced, or had nothing to store */
-    uint64_t freed_index; /* up to which changes may have freed shards, whether or not the backup has them */
+    uint64_t freed_index; /* up to which deletions may have freed shards, whether or not the backup has them */
     uint64_t append_ns, audit_ns, audit_earliest_ns, checkpoint_earliest_ns; /* when each is due next */
     uint64_t checkpoint_ns;                                                  /* when the last one ended */
     uint64_t outage_ns;                                                      /* since when disks are offline; 0: none is */
@@ -260,10 +260,10 @@ static enum errc checkpoint_advance(struct backup_keeper *keeper, struct error *
     struct schedule *schedule = &keeper->schedule;
     struct backup_run *run = &keeper->run;
     if (run->upload.state == UPLOAD_IDLE) {
-        return disk_store_check_room(run->disks, e) == ERRC_OK ? backup_run_checkpoint_begin(run, e) : e->code;
+        return disk_store_check_room(run->disks, PIECE_FILE, e) == ERRC_OK ? backup_run_checkpoint_begin(run, e) : e->code;
     }
     const enum errc rc = backup_run_checkpoint_step(run, e);
-    const bool is_full = rc == ERRC_NO_SPACE && disk_store_check_room(run->disks, NULL) == ERRC_NO_SPACE;
+    const bool is_full = rc == ERRC_NO_SPACE && disk_store_check_room(run->disks, PIECE_FILE, NULL) == ERRC_NO_SPACE;
     if (is_full) {
         checkpoint_upload_end(&run->upload); /* clients need its space */
     }
@@ -334,8 +334,9 @@ static uint64_t leader_work(struct backup_keeper *keeper)
     }
     /* On full disks, deleting is the only way forward, for the backup too. */
     const bool is_blocked = of_log.code != ERRC_OK || keeper->run.state != RUN_APPENDING;
+    const enum piece_kind needed = keeper->run.state == RUN_APPENDING ? PIECE_LOG : PIECE_FILE;
     if (is_blocked &&
-        (now_ns(keeper) - schedule->progress_ns >= STALL_NS || disk_store_check_room(keeper->run.disks, NULL) == ERRC_NO_SPACE)) {
+        (now_ns(keeper) - schedule->progress_ns >= STALL_NS || disk_store_check_room(keeper->run.disks, needed, NULL) == ERRC_NO_SPACE)) {
         schedule->freed_index = voter_tail_applied(keeper->config.voter);
     }
     if (keeper->run.state != RUN_UNOPENED) {
@@ -366,12 +367,18 @@ static void status_publish(struct backup_keeper *keeper)
     (void)pthread_mutex_unlock(&keeper->lock);
 }
 
+static bool has_no_backup(const struct backup_keeper *keeper)
+{
+    return keeper->run.state == RUN_EMPTY && keeper->run.disks->pieces.list.silent_disks == 0;
+}
+
 /* The status comes first, so that it never says "current" after a free that the backup lacks. */
 static void horizon_publish(struct backup_keeper *keeper)
 {
     const uint64_t stored_index = keeper->run.state == RUN_APPENDING ? keeper->run.end.index : 0;
+    const uint64_t deleted_index = MAX(stored_index, keeper->schedule.freed_index);
     status_publish(keeper);
-    session_horizon_limit(keeper->config.store->session, MAX(stored_index, keeper->schedule.freed_index) + 1);
+    session_horizon_limit(keeper->config.store->session, (has_no_backup(keeper) ? deleted_index : stored_index) + 1, deleted_index + 1);
 }
 
 static void term_begin(struct backup_keeper *keeper, uint64_t lead_ns)

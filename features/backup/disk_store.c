@@ -1,5 +1,6 @@
 #include "features/backup/disk_store.h"
 
+#include "common/base/assert.h"
 #include "common/base/backup_extent.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
@@ -11,6 +12,8 @@
 
 #define AVOID_NS     UINT64_C(30000000000)
 #define STALL_MS_MAX 32000u
+
+STATIC_ASSERT(PIECE_FILE == BACKUP_EXTENT_FILE_KIND, "storage nodes tell the log from a checkpoint");
 
 struct disk_failure {
     struct disk_id disk;
@@ -190,13 +193,16 @@ static enum errc store_get(struct piece_store *pieces, struct piece_name name, s
     return error_set(e, worst.code, "%s", worst.text);
 }
 
-static struct map_roster roster_for_writing(struct disk_store *store)
+/* A full disk still accepts the log, until it has refused a piece. */
+static struct map_roster roster_for_writing(struct disk_store *store, enum piece_kind kind)
 {
     const struct map_roster roster = store->config.roster(store->config.data);
     for (struct roster_disk *disk = roster.disks; disk < roster.disks + roster.count; disk++) {
         const struct disk_failure *failure = id_table_find(&store->failures, disk->id.bytes);
         if (failure != NULL && env_now_ns(store->pieces.env) < failure->until_ns) {
             disk->standing = MIN(disk->standing, ROSTER_DOUBTFUL);
+        } else if (disk->standing == ROSTER_FULL && kind != PIECE_FILE) {
+            disk->standing = ROSTER_DOUBTFUL;
         }
     }
     return roster;
@@ -210,7 +216,7 @@ static struct piece_place place_of(const struct map_roster *roster, struct piece
 
 unsigned disk_store_grade(struct disk_store *store, struct piece_name name)
 {
-    const struct map_roster roster = roster_for_writing(store);
+    const struct map_roster roster = roster_for_writing(store, name.kind);
     const struct piece_place place = place_of(&roster, name);
     const unsigned grade = piece_place_grade(&place);
     mem_free(roster.disks);
@@ -225,9 +231,9 @@ static enum errc placement_refusal(const struct map_roster *roster, struct error
     return error_set(e, ERRC_UNAVAILABLE, "too few disks are online");
 }
 
-enum errc disk_store_check_room(struct disk_store *store, struct error *e)
+enum errc disk_store_check_room(struct disk_store *store, enum piece_kind kind, struct error *e)
 {
-    const struct map_roster roster = roster_for_writing(store);
+    const struct map_roster roster = roster_for_writing(store, kind);
     const enum errc rc = piece_place_choose(&roster, 0).scheme.k > 0 ? ERRC_OK : placement_refusal(&roster, e);
     mem_free(roster.disks);
     return rc;
@@ -269,7 +275,7 @@ static enum errc copy_write(struct disk_store *store, const struct map_roster *r
 static enum errc store_put(struct piece_store *pieces, struct piece_name name, struct slice box, struct error *e)
 {
     struct disk_store *store = store_of(pieces);
-    const struct map_roster roster = roster_for_writing(store);
+    const struct map_roster roster = roster_for_writing(store, name.kind);
     const enum errc rc = copy_write(store, &roster, name, box, e);
     mem_free(roster.disks);
     store->written_bytes += rc == ERRC_OK ? box.len : 0;

@@ -35,8 +35,8 @@ struct disk_store {
 struct disk_store *disk_store_create(const struct disk_store_config *config);
 void disk_store_destroy(struct disk_store *store); /* NULL is fine */
 
-/* Whether a piece can be placed now. NO_SPACE or UNAVAILABLE. */
-MUST_CHECK enum errc disk_store_check_room(struct disk_store *store, struct error *e);
+/* Whether such a piece can be placed now. NO_SPACE or UNAVAILABLE. */
+MUST_CHECK enum errc disk_store_check_room(struct disk_store *store, enum piece_kind kind, struct error *e);
 /* The safest listed copy of a piece. Its place has no disks if there is none. */
 struct piece_extent disk_store_best_copy(const struct disk_store *store, struct piece_name name);
 /* The grade (piece_place.h) that a piece would get now. */

@@ -34,7 +34,7 @@ struct session {
         char gap[SHARDED_LOCK_LINE_BYTES];
     } reads[THREAD_SHARDS_MAX]; /* each under its shard of that lock */
     _Atomic uint64_t horizon;
-    _Atomic uint64_t horizon_limit; /* 0: none */
+    _Atomic uint64_t horizon_limit, deletion_limit; /* 0: none */
     bool reserved;                 /* the first ids */
     uint64_t renew_asked_ns, renew_number; /* of the renewal under way */
     _Atomic uint64_t renewed_ns;   /* when the last good one was asked for; 0: none yet */
@@ -533,18 +533,29 @@ uint64_t session_oldest_read(struct session *session)
     return oldest;
 }
 
-uint64_t session_horizon(struct session *session)
+static uint64_t horizon_within(struct session *session, uint64_t limit)
 {
     uint64_t own = session_oldest_read(session);
     uint64_t all = atomic_load(&session->horizon);
-    const uint64_t limit = atomic_load(&session->horizon_limit);
     if (limit != 0 && limit < all) {
         all = limit;
     }
     return own < all ? own : all;
 }
 
-void session_horizon_limit(struct session *session, uint64_t index)
+uint64_t session_horizon(struct session *session)
 {
+    return horizon_within(session, atomic_load(&session->horizon_limit));
+}
+
+uint64_t session_deletion_horizon(struct session *session)
+{
+    return horizon_within(session, atomic_load(&session->deletion_limit));
+}
+
+void session_horizon_limit(struct session *session, uint64_t index, uint64_t deletion_index)
+{
+    ASSERT(index <= deletion_index);
+    atomic_store(&session->deletion_limit, deletion_index);
     atomic_store(&session->horizon_limit, index);
 }

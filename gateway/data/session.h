@@ -84,7 +84,9 @@ void session_read_end(struct session *session, struct session_read *read);
 uint64_t session_oldest_read(struct session *session);
 /* Oldest index that any live session may still need, by the last renewal and this session's own reads. */
 uint64_t session_horizon(struct session *session);
-/* From now on the horizon is at most this index, which is the first that the metadata backup lacks. Any thread. */
-void session_horizon_limit(struct session *session, uint64_t index);
+/* Only for the data of deleted versions. It moves on while the metadata backup is stalled, so that deleting still makes room. */
+uint64_t session_deletion_horizon(struct session *session);
+/* From now on the two horizons are at most these indexes. The first is the first that the metadata backup lacks. Any thread. */
+void session_horizon_limit(struct session *session, uint64_t index, uint64_t deletion_index);
 
 #endif

@@ -491,8 +491,12 @@ struct extent_use {
 };
 MUST_CHECK enum errc extent_use(struct apply *a, const struct extent_use *use);
 MUST_CHECK enum errc extent_take(struct apply *a, struct dec *refs, uint32_t count); /* references + 1 each; sets STALE */
-MUST_CHECK enum errc extent_drop(struct apply *a, struct dec *refs, uint32_t count); /* references - 1 each */
-MUST_CHECK enum errc extent_release(struct apply *a, struct extent_id id);
+enum drop_cause {
+    DROP_DELETED,
+    DROP_MOVED, /* the version lives on, so an earlier backup needs these shards to restore it */
+};
+MUST_CHECK enum errc extent_drop(struct apply *a, struct dec *refs, uint32_t count, enum drop_cause cause); /* references - 1 each */
+MUST_CHECK enum errc extent_release(struct apply *a, struct extent_id id, enum drop_cause cause);
 MUST_CHECK enum errc extent_set_flush(struct apply *a);
 void extent_set_check(struct apply *a); /* slow: do the rows say what was flushed? */
 void extent_rank_key(struct key *key, const struct extent *extent);

@@ -1,5 +1,6 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The metadata backup on the storage nodes, as the status, the metrics and the disks show it."""
+import random
 import time
 
 from tests.harness.counter import equal, true
@@ -62,7 +63,7 @@ def it_leaves_drained_nodes(world):
     equal(await_backup(cluster)["tolerates"]["disks"], 1)
 
 
-def full_disks_stop_it_but_not_deletions(world):
+def small_cluster(world):
     cluster = Cluster(world, nodes=0)
     for _ in range(3):
         node = cluster.machine("storage-node", 1)
@@ -71,9 +72,57 @@ def full_disks_stop_it_but_not_deletions(world):
         cluster.nodes.append(node.start(*cluster.join_option(), "--token", token))
     cluster.await_disks()
     cluster.settle()
-    before = await_backup(cluster)
-    ballast = [take_space(node.disks[0], 3) for node in cluster.nodes]
+    return cluster
+
+
+def fill(cluster, free_percent):
+    ballast = [take_space(node.disks[0], free_percent) for node in cluster.nodes]
     until("the disks are full", lambda: all(disk["state"] == "full" for disk in cluster.ask("disk", "list")["disks"]))
+    return ballast
+
+
+def its_log_continues_on_full_disks(world):
+    cluster = small_cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    await_backup(cluster)
+    fill(cluster, 4.8)
+    for number in range(5):
+        ok(cluster.s3().put("probe", f"tiny{number}", b"in the metadata"))
+        await_backup(cluster)
+    cluster.lose_voters()
+    cluster.restore_from_disks()
+    until("the last write is back", lambda: cluster.s3().get("probe", "tiny4").body == b"in the metadata")
+
+
+def a_stalled_backup_keeps_what_was_repacked(world):
+    cluster = small_cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    bodies = {f"k{number}": random.randbytes(5000) for number in range(100)}
+    for key, body in bodies.items():
+        ok(cluster.s3().put("probe", key, body))
+    until("they are packed", lambda: read_metric(cluster.leader().admin, "cairn_objects_packed_total") >= len(bodies))
+    await_backup(cluster)
+    ballast = fill(cluster, 3)
+    for key in list(bodies)[10:]:
+        ok(cluster.s3().request("DELETE", f"/probe/{key}"))
+        del bodies[key]
+    until("the others are unpacked", lambda: read_metric(cluster.leader().admin, "cairn_objects_unpacked_total") > 0)
+    shard_count = sum(disk["shards"] for disk in cluster.ask("disk", "list")["disks"])
+    ok(cluster.s3().request("DELETE", "/probe/probe"))
+    until("a later deletion is freed", lambda: sum(disk["shards"] for disk in cluster.ask("disk", "list")["disks"]) < shard_count)
+    cluster.lose_voters()
+    for path in ballast:
+        path.unlink()
+    cluster.restore_from_disks()
+    cluster.await_disks()
+    cluster.await_writes()
+    equal([key for key, body in bodies.items() if cluster.s3().get("probe", key).body != body], [], "unreadable objects")
+
+
+def a_full_reserve_stops_it_but_not_deletions(world):
+    cluster = small_cluster(world)
+    before = await_backup(cluster)
+    ballast = fill(cluster, 3)
     ok(cluster.s3().request("DELETE", "/probe/probe"))
     until("its shards are freed", lambda: not any(disk["shards"] for disk in cluster.ask("disk", "list")["disks"]))
     backup = cluster.ask("status")["metadata_backup"]
@@ -87,4 +136,5 @@ def full_disks_stop_it_but_not_deletions(world):
 
 if __name__ == "__main__":
     run_cases("continuous_backup", [it_is_on_by_default_and_encrypted, it_rests_and_outlasts_an_election, it_leaves_drained_nodes,
-                                    full_disks_stop_it_but_not_deletions])
+                                    its_log_continues_on_full_disks, a_stalled_backup_keeps_what_was_repacked,
+                                    a_full_reserve_stops_it_but_not_deletions])

@@ -207,6 +207,7 @@ static void change_flush(struct apply *a, const struct extent_change *change)
     if (!change->exists) {
         struct gc_record item = { .kind = GC_EXTENT, .extent = change->before };
         item.extent.references = 0;
+        item.extent.was_moved_from = change->after.was_moved_from;
         apply_delete(a, &key);
         index_remove(a, &change->before);
         gc_add(a, &item);
@@ -389,6 +390,7 @@ static enum errc extent_insert(struct apply *a, const struct extent_use *use, co
     uint32_t displaced = shards_displaced(a->m, extent, use->map_revision);
     placed.missing |= displaced;
     placed.references = 0;
+    placed.was_moved_from = false;
     /* A flag, since the repair queue and the counters of older extents were made without this rule. */
     placed.is_stopgap = machine_level(a->m) >= LEVEL_RECOVERY && extent->code.matrix == MATRIX_COPIES && extent->class_k > 1;
     if (taken || (displaced != 0 && !enough_left(&placed))) {
@@ -498,7 +500,7 @@ enum errc extent_take(struct apply *a, struct dec *refs, uint32_t count)
     return rc;
 }
 
-enum errc extent_release(struct apply *a, struct extent_id id)
+enum errc extent_release(struct apply *a, struct extent_id id, enum drop_cause cause)
 {
     struct extent_change *change;
     const enum errc rc = referred_find(a, id, &change);
@@ -509,17 +511,18 @@ enum errc extent_release(struct apply *a, struct extent_id id)
         return record_error(a->e, ERRC_CORRUPT, "an extent: more references than it counts");
     }
     change->after.references--;
+    change->after.was_moved_from |= cause == DROP_MOVED && machine_level(a->m) >= LEVEL_MOVED_FROM;
     change->exists = change->after.references > 0;
     return ERRC_OK;
 }
 
-enum errc extent_drop(struct apply *a, struct dec *refs, uint32_t count)
+enum errc extent_drop(struct apply *a, struct dec *refs, uint32_t count, enum drop_cause cause)
 {
     enum errc rc = ERRC_OK;
     for (uint32_t i = 0; i < count && rc == ERRC_OK; i++) {
         struct extent_ref ref;
         extent_ref_decode(refs, &ref);
-        rc = refs->failed ? record_error(a->e, ERRC_CORRUPT, "references") : extent_release(a, ref.extent);
+        rc = refs->failed ? record_error(a->e, ERRC_CORRUPT, "references") : extent_release(a, ref.extent, cause);
     }
     return rc;
 }
@@ -553,6 +556,7 @@ enum errc apply_extent_repaired(struct apply *a, const struct meta_extent_repair
     change->after = cmd->after;
     change->after.references = change->before.references;
     change->after.packed = change->before.packed;
+    change->after.was_moved_from = change->before.was_moved_from;
     if (is_moved(&change->before, &change->after)) {
         gc_retire(a, &change->before);
     }

@@ -105,7 +105,7 @@ static enum errc manifest_drop(struct apply *a, const uint8_t part_id[16], struc
     apply_delete(a, &key);
     *refs_dropped += manifest.ref_count;
     struct dec refs = dec_of(manifest.refs);
-    return extent_drop(a, &refs, manifest.ref_count);
+    return extent_drop(a, &refs, manifest.ref_count, DROP_DELETED);
 }
 
 enum errc gc_drop_part(struct apply *a, const struct part_record *part)
@@ -210,7 +210,7 @@ static enum errc expand_refs(struct apply *a, struct step *step)
 {
     struct dec refs = dec_of(step->item.refs);
     uint32_t count = step->item.ref_count < EXPAND_REFS_MAX ? step->item.ref_count : EXPAND_REFS_MAX;
-    enum errc rc = extent_drop(a, &refs, count);
+    enum errc rc = extent_drop(a, &refs, count, DROP_DELETED);
     if (rc != ERRC_OK) {
         return rc;
     }

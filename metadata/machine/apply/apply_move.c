@@ -84,7 +84,7 @@ static enum errc refs_move(struct apply *a, const struct meta_version_move *cmd,
                                     .extent_count = 1, .extents = cmd->extents, .ref_count = 1, .refs = &new_ref, .size = ref.length };
     struct dec old = dec_of(slice_skip(refs, at));
     rc = extent_use(a, &use);
-    return rc == ERRC_OK && apply_ok(a) ? extent_drop(a, &old, 1) : rc;
+    return rc == ERRC_OK && apply_ok(a) ? extent_drop(a, &old, 1, DROP_MOVED) : rc;
 }
 
 /* The part that has the command's offset, and where it begins. STALE: the object ends before. */

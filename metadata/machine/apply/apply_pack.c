@@ -127,7 +127,7 @@ static enum errc object_unpack(struct apply *a, const struct meta_objects_pack *
         return ERRC_OK;
     }
     dec = dec_of(body.refs);
-    rc = extent_drop(a, &dec, 1);
+    rc = extent_drop(a, &dec, 1, DROP_MOVED);
     body.data_kind = META_DATA_INLINE;
     body.ref_count = 0;
     body.refs = SLICE_EMPTY;

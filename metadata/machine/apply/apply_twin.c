@@ -114,7 +114,7 @@ static enum errc hold_release(struct apply *a, struct slice key, struct slice va
     a->m->kv->vt->batch_delete(a->m->batch, key);
     twin.holds--;
     twin_put(a, release->reached, &twin);
-    return twin.holds == 0 ? extent_release(a, twin.local) : ERRC_OK;
+    return twin.holds == 0 ? extent_release(a, twin.local, DROP_DELETED) : ERRC_OK;
 }
 
 enum errc apply_twins_release(struct apply *a, struct gc_record *item, uint32_t *ret_count)
@@ -138,7 +138,7 @@ static enum errc row_drop(struct apply *a, struct slice key, struct slice value,
         return ERRC_OK;
     }
     const enum errc rc = tier_twin_decode(value, &twin, a->e);
-    return rc == ERRC_OK ? extent_release(a, twin.local) : rc;
+    return rc == ERRC_OK ? extent_release(a, twin.local, DROP_DELETED) : rc;
 }
 
 /* The lost history may have freed any twin's shards. Without twins, restored versions are read from their tier. */

@@ -139,7 +139,7 @@ static enum errc version_drop(struct apply *a, struct slice object_key, const st
         return ERRC_OK;
     }
     struct dec refs = dec_of(body.refs);
-    return extent_drop(a, &refs, body.ref_count);
+    return extent_drop(a, &refs, body.ref_count, DROP_DELETED);
 }
 
 static enum errc noncurrent_get(struct apply *a, const struct stack *stack, uint64_t seq, struct meta_row *ret_row)

@@ -24,7 +24,7 @@ void status_advice_backup(const struct advice *advice)
                "seconds, apart from the objects that a salvage finds.%s",
                cause, number_of(backup, "age_seconds"),
                flag_of(backup, "lacks_deletions")
-                   ? " Space is still being freed, so objects that were deleted, overwritten or repacked in that time could be unreadable."
+                   ? " Space is still being freed, so objects that were deleted or overwritten in that time could be unreadable."
                    : "");
     }
 }
