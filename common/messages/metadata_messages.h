@@ -791,6 +791,8 @@ struct meta_token_use {
  * features/jobs/lifecycle/rule_clock.h). Where there is one, no retention ends by a clock that is further ahead of it than
  * META_LOCK_MARGIN_MS: it is saved every ten minutes. */
 #define META_SETTING_RULE_CLOCK "rule-clock"
+/* A u64: when the metadata was last restored. It is emptied once the leftovers of the lost history have been discarded. */
+#define META_SETTING_LEFTOVERS "restore-leftovers"
 #define META_LOCK_MARGIN_MS UINT64_C(3600000)
 /* META_SETTING_SITE begins with a version and an enum meta_site_role, a byte each (docs/formats/sites.md). From level 8 on. */
 #define META_SETTING_SITE "site"

@@ -47,6 +47,7 @@
     X(RAFT_CHAIN,           0x0113, ROLES_VOTER,    SAFE, SMALL) /* head: u64 index; reply: the state's hash after that entry */ \
     X(RAFT_READ_INDEX,      0x0114, ROLES_VOTER,    SAFE, SMALL) /* reply: u64 index, u64 term of what the leader has applied */ \
     X(RAFT_KEPT_QUERY,      0x0115, ROLES_VOTER,    SAME, SMALL) /* as QUERY, to a voter that has another history */    \
+    X(RAFT_LOG_READ,        0x0116, ROLES_VOTER,    SAFE, BULK)  /* a restore reads a voter that has no leader */       \
     X(NODE_SHARD_PUT,       0x0201, ROLES_DATA,     ONCE, BULK)  /* a whole small shard, durable when answered */       \
     X(NODE_SHARD_OPEN,      0x0202, ROLES_DATA,     ONCE, SMALL) /* reserve the range of a large shard */               \
     X(NODE_SHARD_WRITE,     0x0203, ROLES_DATA,     ONCE, BULK)  /* cells of an open shard, in order; not durable yet */\
@@ -87,6 +88,7 @@
     X(GATEWAYS_LIST,        0x031f, ROLES_NODE,     SAFE, SMALL) /* reply: the ids of all gateways in the cluster map */ \
     X(RESTORE_SURVEY,       0x0320, ROLES_VOTER,    SAFE, SMALL) /* reply: a storage node's epoch, voters and CA certificates */ \
     X(RESTORE_FENCE,        0x0321, ROLES_VOTER,    SAME, SMALL) /* head: the new epoch and the restored voter */ \
+    X(RESTORE_PROGRESS,     0x0322, ROLES_VOTER,    SAFE, SMALL) /* reply: the last change that its disks have heard of */ \
     X(ADMIN_REQUEST,        0x0304, ROLES_VOTER,    ONCE, SMALL) /* a verb for the leader, or from it for a node */
 /* clang-format on */
 

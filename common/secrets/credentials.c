@@ -103,7 +103,7 @@ size_t credentials_print(const struct credentials *in, char text[TEXT_FILE_BYTES
     id_hex(in->cluster.bytes, cluster);
     hex_encode(in->cluster_secret, CLUSTER_SECRET_BYTES, secret);
     int len = snprintf(text, TEXT_FILE_BYTES_MAX,
-                       "# Root credentials of this Cairn data set: whoever reads this file owns the data.\n"
+                       CREDENTIALS_COMMENT
                        "format=%d\ngeneration=%llu\ncluster=%s\naccess_key=%s\nsecret_key=%s\ncluster_secret=%s\n",
                        FILE_FORMAT, (unsigned long long)in->generation, cluster, in->access_key, in->secret_key,
                        secret);

@@ -19,6 +19,8 @@
 #define SECRET_KEY_BYTES_MAX 128
 #define CLUSTER_SECRET_BYTES 32
 
+#define CREDENTIALS_COMMENT "# Root credentials of this Cairn data set: whoever reads this file owns the data.\n" /* under the checksum */
+
 struct credentials {
     struct cluster_id cluster;
     uint64_t generation; /* 1 at the first start */

@@ -38,6 +38,9 @@ struct schedule {
     uint64_t freed_index; /* up to which deletions may have freed shards, whether or not the backup has them */
     uint64_t append_ns, audit_ns, audit_earliest_ns, checkpoint_earliest_ns; /* when each is due next */
     uint64_t checkpoint_ns;                                                  /* when the last one ended */
+    bool keeps_others; /* as of the last audit */
+    uint64_t others_asked_ns; /* when that was last confirmed */
+    struct other_backup other;
     uint64_t outage_ns;                                                      /* since when disks are offline; 0: none is */
     uint64_t map_health;                                                     /* at the last listing */
     bool lacks_log;                                                          /* likewise */
@@ -149,12 +152,16 @@ static bool listing_settle(struct backup_keeper *keeper)
     keeper->schedule.lacks_log = !catalog_has_log(&run->catalog, list);
     catalog_mark(&run->catalog, list, is_needed);
     const bool is_safe = pieces_judge(keeper, is_needed);
-    const bool keeps_older = keeper->config.keeps_older(keeper->config.data);
-    backup_run_mark_others(run, keeps_older, is_needed);
+    keeper->schedule.other = (struct other_backup){ .end.index = 0 };
+    keeper->schedule.keeps_others = keeper->config.keeps_others(keeper->config.data);
+    if (keeper->schedule.keeps_others && run->state == RUN_APPENDING) {
+        keeper->schedule.other = other_history_mark(&run->disks->pieces, run->end.term, run->writer.run, is_needed);
+    }
+    backup_run_mark_others(run, is_needed);
     safer_pieces_mark(keeper, is_needed);
     const bool is_swept = may_write(keeper) && disk_store_sweep(run->disks, is_needed);
     mem_free(is_needed);
-    return is_safe && is_swept && !keeps_older && list->silent_disks == 0;
+    return is_safe && is_swept && list->silent_disks == 0;
 }
 
 static uint64_t map_health(const struct backup_keeper *keeper)
@@ -189,6 +196,17 @@ static enum errc audit(struct backup_keeper *keeper, struct error *e)
     return rc;
 }
 
+/* Other histories may be kept for weeks, so the disks are not listed again until that has ended. */
+static bool others_were_discarded(struct backup_keeper *keeper)
+{
+    struct schedule *schedule = &keeper->schedule;
+    if (!schedule->keeps_others || now_ns(keeper) - schedule->others_asked_ns < AUDIT_RETRY_NS) {
+        return false;
+    }
+    schedule->others_asked_ns = now_ns(keeper);
+    return !keeper->config.keeps_others(keeper->config.data);
+}
+
 static bool audit_is_due(struct backup_keeper *keeper)
 {
     const struct schedule *schedule = &keeper->schedule;
@@ -196,7 +214,7 @@ static bool audit_is_due(struct backup_keeper *keeper)
         return false;
     }
     return reports_settle(keeper) || keeper->run.state == RUN_UNOPENED || now_ns(keeper) >= schedule->audit_ns ||
-           map_health(keeper) != schedule->map_health;
+           map_health(keeper) != schedule->map_health || others_were_discarded(keeper);
 }
 
 /* Writes another copy of one weak piece, if that is an improvement. The next audit frees the old one, or tries again. */
@@ -359,6 +377,7 @@ static void status_publish(struct backup_keeper *keeper)
         status.checkpoint_bytes = catalog_checkpoint_bytes(&run->catalog);
         status.log_bytes = log_bytes(run);
     }
+    status.other = schedule->other;
     status.disk_bytes = (uint64_t)((double)(status.checkpoint_bytes + status.log_bytes + run->upload.sent_bytes) * schedule->expansion);
     (void)pthread_mutex_lock(&keeper->lock);
     keeper->shown = status;

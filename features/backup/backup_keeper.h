@@ -8,6 +8,7 @@
 
 #include "common/cluster/durability.h"
 #include "common/secrets/credentials.h"
+#include "features/backup/other_history.h"
 #include "gateway/data/data_store.h"
 
 #define BACKUP_LEVEL      12u
@@ -22,7 +23,7 @@ struct backup_keeper_config {
     struct executor *executor, *completions;
     const struct credentials *credentials;
     bool (*may)(void *data);         /* the voter leads, and the previous leader's calls have ended */
-    bool (*keeps_older)(void *data); /* a restore is unfinished and may have to be repeated. May block */
+    bool (*keeps_others)(void *data); /* the backups of other histories, until the operator discards them. May block */
     void *data;
     uint32_t checkpoint_pieces; /* of the log, after which a checkpoint is due; 0: the default */
 };
@@ -44,6 +45,7 @@ struct backup_status {
     struct loss_tolerance tolerance;                  /* of its weakest piece */
     uint64_t checkpoint_bytes, log_bytes, disk_bytes; /* the last is with parity, and an estimate */
     uint64_t written_bytes;                           /* by this process, before parity */
+    struct other_backup other;                        /* the highest that is kept of another history */
     struct error obstacle;
 };
 

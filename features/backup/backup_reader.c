@@ -112,6 +112,18 @@ enum errc backup_log_read(struct piece_store *store, const struct catalog *catal
     return rc == ERRC_OK ? log_piece_decode(enc_slice(memory), ret, e) : rc;
 }
 
+struct backup_point backup_catalog_end(struct piece_store *store, const struct catalog *catalog)
+{
+    struct enc memory = ENC_INIT;
+    struct log_piece last = { .after_index = 0 };
+    uint64_t count = catalog_log_pieces(catalog);
+    while (count > 0 && backup_log_read(store, catalog, count - 1, &memory, &last, &(struct error)ERROR_INIT) != ERRC_OK) {
+        count--;
+    }
+    enc_free(&memory);
+    return count > 0 && last.end.index >= catalog->checkpoint.index ? last.end : catalog->checkpoint;
+}
+
 /* The first pieces may begin before the checkpoint. */
 static enum errc piece_apply(const struct log_piece *piece, struct machine *machine, uint64_t until_index, struct log_replay *replay,
                              struct error *e)

@@ -26,6 +26,8 @@ MUST_CHECK enum errc backup_checkpoint_fetch(struct piece_store *store, const st
 /* Applies the log to the opened checkpoint, up to `until_index` or the first unusable piece. An error is the database's. */
 MUST_CHECK enum errc backup_log_replay(struct piece_store *store, const struct catalog *catalog, struct machine *machine,
                                        uint64_t until_index, struct log_replay *replay, struct error *e);
+/* Where the log ends, by its last readable piece. A replay gets less far if an earlier piece is damaged. */
+struct backup_point backup_catalog_end(struct piece_store *store, const struct catalog *catalog);
 /* Reads the n-th piece of the log, which borrows from `memory`. */
 MUST_CHECK enum errc backup_log_read(struct piece_store *store, const struct catalog *catalog, uint64_t n, struct enc *memory,
                                      struct log_piece *ret, struct error *e);

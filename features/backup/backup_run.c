@@ -241,13 +241,12 @@ static bool is_abandoned_file(const struct backup_run *run, struct piece_name na
     return name.kind == PIECE_FILE && (name.run == run->writer.run || (is_after_catalogs && list->silent_disks == 0));
 }
 
-void backup_run_mark_others(const struct backup_run *run, bool keeps_older, bool *is_needed)
+void backup_run_mark_others(const struct backup_run *run, bool *is_needed)
 {
     const struct piece_list *list = &run->writer.store->list;
     catalog_mark(&run->upload.catalog, list, is_needed);
     for (size_t i = 0; i < list->count; i++) {
         const struct piece_name name = list->entries[i].name;
-        is_needed[i] |= keeps_older && name.run != run->writer.run;
         is_needed[i] |= run->state != RUN_APPENDING && !is_abandoned_file(run, name);
     }
 }

@@ -53,6 +53,6 @@ uint64_t backup_run_needed_index(const struct backup_run *run);
 /* Notices pieces that are lost. */
 void backup_run_check(struct backup_run *run);
 /* Adds to `is_needed` what must stay besides the catalog's pieces. */
-void backup_run_mark_others(const struct backup_run *run, bool keeps_older, bool *is_needed);
+void backup_run_mark_others(const struct backup_run *run, bool *is_needed);
 
 #endif

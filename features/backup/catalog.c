@@ -1,5 +1,7 @@
 #include "features/backup/catalog.h"
 
+#include <stdio.h>
+
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 
@@ -8,6 +10,12 @@
 #define BACKUP_FORMAT  1
 #define FILE_BYTES_MIN 10 /* of its entry in a catalog */
 #define NEWER_TEXT     "the backup was made by a newer release"
+
+const char *catalog_id(struct piece_name name, char text[CATALOG_ID_BYTES])
+{
+    (void)snprintf(text, CATALOG_ID_BYTES, "%llx-%u", (unsigned long long)name.run, name.number);
+    return text;
+}
 
 void catalog_free(struct catalog *catalog)
 {

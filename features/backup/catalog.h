@@ -7,6 +7,7 @@
 
 #define CATALOG_LOG_SPANS_MAX  64
 #define LOG_PIECE_HEADER_BYTES 49
+#define CATALOG_ID_BYTES       32
 
 /* A place in the log. */
 struct backup_point {
@@ -35,6 +36,8 @@ struct log_piece {
     struct slice entries; /* metadata/voter/voter_tail.h */
 };
 
+/* The name by which operators know a backup on the data disks. Returns `text`. */
+const char *catalog_id(struct piece_name name, char text[CATALOG_ID_BYTES]);
 void catalog_free(struct catalog *catalog);
 void catalog_encode(struct enc *out, const struct catalog *catalog);
 /* CORRUPT, or FORMAT. After an error, there is nothing to free. */

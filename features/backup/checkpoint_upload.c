@@ -35,7 +35,7 @@ void checkpoint_upload_end(struct checkpoint_upload *upload)
 
 static struct local_checkpoint source_of(const struct checkpoint_upload *upload, const struct backup_writer *writer)
 {
-    return (struct local_checkpoint){ writer->voter, writer->completions, upload->catalog.checkpoint.index };
+    return (struct local_checkpoint){ voter_channel(writer->voter), writer->completions, upload->catalog.checkpoint.index };
 }
 
 static struct piece_span pieces_assign(struct backup_writer *writer, const struct catalog *previous, const struct manifest_file *file)

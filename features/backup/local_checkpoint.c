@@ -3,7 +3,6 @@
 #include "common/rpc/rpc_schema.h"
 #include "features/service/wait.h"
 #include "metadata/log/snapshot_message.h"
-#include "metadata/voter/voter.h"
 
 #include <sys/param.h>
 
@@ -13,7 +12,7 @@ static enum errc voter_ask(struct local_checkpoint checkpoint, const struct snap
     struct enc head = ENC_INIT;
     snapshot_request_encode(&head, request);
     struct rpc_call call = { .method = RPC_RAFT_SNAPSHOT_READ, .head = enc_slice(&head) };
-    const enum errc rc = wait_call(voter_channel(checkpoint.voter), checkpoint.completions, &call);
+    const enum errc rc = wait_call(checkpoint.voter, checkpoint.completions, &call);
     if (rc == ERRC_OK) {
         enc_raw(ret_reply, call.reply.data, call.reply.len);
     } else {

@@ -1,13 +1,13 @@
-/* local_checkpoint - reads a checkpoint of this process's voter. Each call blocks, and renews the checkpoint's lease. */
+/* local_checkpoint - reads a voter's checkpoint, whether or not it leads. Each call blocks, and renews the checkpoint's lease. */
 #ifndef FEATURES_BACKUP_LOCAL_CHECKPOINT_H
 #define FEATURES_BACKUP_LOCAL_CHECKPOINT_H
 
 #include "metadata/log/checkpoint_files.h"
 
-struct voter;
+struct rpc_channel;
 
 struct local_checkpoint {
-    struct voter *voter;
+    struct rpc_channel *voter;
     struct executor *completions;
     uint64_t index;
 };

@@ -32,6 +32,12 @@ static uint64_t term_of(struct voter *voter)
     return term;
 }
 
+/* A trial restore must neither add to the original's backups nor delete them. */
+bool remote_schedule_is_paused(const struct remote_schedule *schedule, struct voter *voter)
+{
+    return schedule->remote[0] != '\0' && !terms_share_history(schedule->term, term_of(voter));
+}
+
 struct remote_backup_status remote_keeper_status(struct remote_keeper *keeper)
 {
     struct remote_backup_status status = { .obstacle = ERROR_INIT };
@@ -91,11 +97,10 @@ static void schedule_follow(struct remote_keeper *keeper)
         keeper->retry_s = keeper->retry_ns = 0;
     }
     const bool is_on = status.schedule.remote[0] != '\0';
-    /* A trial restore must neither add to the original's backups nor delete them. */
-    if (is_on && !terms_share_history(status.schedule.term, term_of(keeper->voter))) {
+    if (remote_schedule_is_paused(&status.schedule, keeper->voter)) {
         error_clear(&status.obstacle);
         (void)error_set(&status.obstacle, ERRC_CONFLICT,
-                        "it is paused because the store was restored. Unless this is a trial, set the schedule again");
+                        "it is paused because the store was restored. Unless this is a trial, run 'cairn recovery finish'");
     } else if (is_on && is_due(keeper, &status.schedule)) {
         status_set(keeper, &status);
         backup_make(keeper, &status);

@@ -18,5 +18,6 @@ void remote_keeper_stop(struct remote_keeper *keeper);
 struct remote_backup_status remote_keeper_status(struct remote_keeper *keeper);
 /* Stamps and stores a schedule, whose first backup is due at once. Blocks. */
 MUST_CHECK enum errc remote_keeper_schedule(struct remote_keeper *keeper, struct remote_schedule schedule, struct error *e);
+bool remote_schedule_is_paused(const struct remote_schedule *schedule, struct voter *voter); /* by a restore */
 
 #endif

@@ -2,8 +2,11 @@
 #ifndef FEATURES_BACKUP_REMOTE_SCHEDULE_H
 #define FEATURES_BACKUP_REMOTE_SCHEDULE_H
 
+#include "features/backup/restore_record.h"
 #include "features/remote/s3_client.h"
 #include "features/service/service_context.h"
+
+#define SETTING_BACKUP_SCHEDULE "backup-schedule"
 
 struct remote_schedule {
     /* The operator's. */
@@ -18,14 +21,9 @@ struct remote_schedule {
     uint64_t moment_ms; /* of the last one that was completed */
 };
 
+struct remote_schedule remote_schedule_parse(const json_t *json); /* only the operator's part */
 MUST_CHECK enum errc remote_schedule_get(struct service_context *process, struct remote_schedule *ret, struct error *e);
 MUST_CHECK enum errc remote_schedule_put(struct service_context *process, const struct remote_schedule *schedule, struct error *e);
 MUST_CHECK enum errc remote_schedule_put_progress(struct service_context *process, const struct remote_schedule *schedule, struct error *e);
-
-/* No restore lies between them (voter_new_history_term()). */
-static inline bool terms_share_history(uint64_t a, uint64_t b)
-{
-    return (a > b ? a - b : b - a) < (UINT64_C(1) << 24);
-}
 
 #endif

@@ -89,7 +89,7 @@ enum errc s3_client_run(const struct s3_client *client, struct s3_call *call, st
         .timeout_ms = STALL_MS,
     };
     struct error why = ERROR_INIT;
-    struct s3_link *link = s3_link_create(&config);
+    struct s3_link *link = s3_link_create(client->link != NULL ? client->link : &config);
     enum errc rc = s3_call_run(link, call, &why);
     s3_link_destroy(link);
     if (rc == ERRC_CANCELED) {

@@ -16,12 +16,15 @@
 
 #define S3_TEXT_BYTES 512
 
+struct s3_link_config;
+
 struct s3_client {
     char endpoint[S3_TEXT_BYTES]; /* http://HOST[:PORT], without a path */
     char bucket[64];
     char prefix[S3_TEXT_BYTES];   /* empty, or with '/' at its end */
     const char *region, *access_key, *secret_key, *session_token, *ca_file;
     bool uses_virtual_hosts;
+    const struct s3_link_config *link; /* a stored remote's, which takes the place of the keys and the route; may be NULL */
 };
 
 /*

@@ -242,6 +242,15 @@ static bool session_grant(struct built_principal *built, struct identity_set *se
     return stands && is_vouched && (revoked == NULL || (revoked->damage == ERRC_OK && !session_is_revoked(session, revoked->text)));
 }
 
+/*
+ * A restore may have lost its sign-out. Each restore raises the revision by more than this (apply_rebuilt_counter()), and a store that
+ * makes as many changes during one session only asks for a new sign-in.
+ */
+static bool predates_restore(const struct identity_set *set, const struct session_token *session)
+{
+    return identity_set_revision(set) > session->revision + IDENTITY_RESTORE_JUMP_MIN;
+}
+
 /* A damaged list does not count, or nobody could sign in to replace it. */
 static bool has_signed_out(struct identity_set *set, const struct session_token *session)
 {
@@ -250,7 +259,7 @@ static bool has_signed_out(struct identity_set *set, const struct session_token 
         return false;
     }
     const struct identity *list = identity_set_find(set, IDENTITY_REVOCATIONS, session_sign_outs_name(session->account, name));
-    return list != NULL && session_has_signed_out(session, list->text);
+    return predates_restore(set, session) || (list != NULL && session_has_signed_out(session, list->text));
 }
 
 static struct built_principal *session_build(struct identity_set *set, struct identity_entry *entry, const struct session_token *session)

@@ -54,6 +54,7 @@ size_t identity_set_walk(struct identity_set *set, struct identity_term term, st
 
 /* ---- for who reads the metadata ---- */
 
+#define IDENTITY_RESTORE_JUMP_MIN 32768u /* by which a restore of the metadata raises the revision, at least */
 uint64_t identity_set_revision(const struct identity_set *set);
 bool identity_set_is_whole(const struct identity_set *set);    /* it has every record: what is not there is absent */
 bool identity_set_wants(const struct identity_set *set);

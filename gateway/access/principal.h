@@ -136,6 +136,9 @@ struct account_source {
     /* Calls `done` once, on any thread, when what was asked for so far has been read, and all that is known is as new as this call. */
     void (*refresh)(void *data, void (*done)(void *data, enum errc status), void *done_data);
     void *data;
+    bool (*admits_only_root)(void *data); /* after a restore, until access has been reviewed. May be NULL */
 };
+
+#define ROOT_ONLY_TEXT "The store was restored, and serves only root until an operator has reviewed access."
 
 #endif

@@ -142,6 +142,7 @@ enum key_table {
     TABLE_CLASS_BUCKET,
     TABLE_USER_BUCKET,
     TABLE_CERTIFICATE = 0x50,
+    TABLE_REMOVAL,
 };
 
 #define KEY_BYTES_ENCODED_MAX (1 + 8 + 2 * KEY_BYTES_MAX + 2 + 16 + 8)

@@ -145,6 +145,9 @@ enum errc machine_open(struct kv *kv, struct machine **ret_machine, struct error
         rc = machine_rule_clock_load(m, e);
     }
     if (rc == ERRC_OK) {
+        rc = machine_leftovers_load(m, e);
+    }
+    if (rc == ERRC_OK) {
         rc = machine_site_load(m, e);
     }
     if (rc == ERRC_OK) {

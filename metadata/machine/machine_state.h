@@ -135,6 +135,7 @@ struct machine {
     _Atomic unsigned level;      /* the cluster's: common/base/level.h */
     uint8_t site_role;           /* of META_SETTING_SITE */
     bool was_ever_paired;        /* that setting exists */
+    uint64_t restored_ms;        /* META_SETTING_LEFTOVERS; 0: there are none */
     uint64_t rule_clock_ms;      /* META_SETTING_RULE_CLOCK; 0: there is none */
     struct history history;      /* META_SETTING_HISTORY */
     bool has_quotas;             /* there is a row of QUOTA, or was since the open: else none is looked for */
@@ -357,6 +358,14 @@ MUST_CHECK enum errc apply_import_removal_check(struct apply *a, const struct st
 /* Reduces the command to the parts that were not changed here. */
 MUST_CHECK enum errc apply_import_refresh_check(struct apply *a, const struct meta_row *row, struct meta_version_set *cmd);
 
+/* ---- apply_leftovers.c ---- */
+MUST_CHECK enum errc machine_leftovers_load(struct machine *m, struct error *e);
+void apply_leftovers_set(struct apply *a, struct slice value);
+/* Also for the deletion of something that is absent. `nonce` is 0 if it is unknown. */
+void apply_removal_note(struct apply *a, struct slice object_key, uint64_t nonce, bool is_null_version);
+/* For a version that a salvage has found. Sets the outcome EXISTS if it was removed itself, and NO_KEY if its key was emptied. */
+MUST_CHECK enum errc apply_removal_check(struct apply *a, struct slice object_key, const struct meta_row *row);
+
 /* ---- apply_quota.c ---- */
 MUST_CHECK enum errc machine_quotas_load(struct machine *m, struct error *e);
 /* What the command has changed of its bucket's counters goes into the quotas; sets the outcome QUOTA by a->guard. */
@@ -469,6 +478,8 @@ void apply_lock_change(struct apply *a, const struct meta_version_set *cmd, stru
 void apply_lock_removal_check(struct apply *a, const struct meta_attributes *attributes);
 uint64_t rule_clock_of(struct slice value); /* of the setting META_SETTING_RULE_CLOCK; 0: no time */
 MUST_CHECK enum errc machine_rule_clock_load(struct machine *m, struct error *e);
+/* The value is empty if there is none, and borrows scratch memory. */
+MUST_CHECK enum errc machine_setting_load(struct machine *m, const char *name, struct slice *ret_value, struct error *e);
 uint64_t machine_lock_ms(const struct machine *m, uint64_t leader_ms); /* the time that decides which retention has ended */
 /* Gives a new version the bucket's default retention unless it brings its own. */
 void apply_lock_default(const struct apply *a, uint64_t mtime_ms, struct meta_attributes *attributes);

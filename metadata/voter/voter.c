@@ -184,6 +184,11 @@ static void on_kept_query(struct task *task)
     voter_on_kept_query(container_of(task, struct rpc_call, task));
 }
 
+static void on_log_read(struct task *task)
+{
+    voter_on_log_read(container_of(task, struct rpc_call, task));
+}
+
 static void to_executor(struct voter *voter, struct rpc_call *call, void (*run)(struct task *task))
 {
     call->task.run = run;
@@ -250,6 +255,9 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
         return;
     case RPC_RAFT_KEPT_QUERY:
         to_executor(voter, call, on_kept_query);
+        return;
+    case RPC_RAFT_LOG_READ:
+        to_executor(voter, call, on_log_read);
         return;
     case RPC_RAFT_SNAPSHOT_READ:
         voter_on_snapshot_read(voter, call);

@@ -236,6 +236,7 @@ bool voter_history_refuses(const struct voter *voter, const struct core_message 
 bool voter_peer_differs(struct voter *voter, uint64_t id);
 bool voter_history_is_contested(struct voter *voter); /* some peer differs, so its state may be evidence and not damage */
 void voter_on_history_check(struct rpc_call *call);   /* META_HISTORY_CHECK, on the voter's executor */
+void voter_on_log_read(struct rpc_call *call);        /* RAFT_LOG_READ, likewise (voter_tail.c) */
 void voter_on_kept_query(struct rpc_call *call);      /* RAFT_KEPT_QUERY, likewise */
 /* Ends a new entry with the commit index, by which a start knows more of its log to be committed than its state has. */
 void voter_entry_note_commit(const struct voter *voter, struct enc *data);

@@ -1,9 +1,11 @@
 #include "metadata/voter/voter_tail.h"
 
 #include "common/base/list.h"
+#include "metadata/log/snapshot_message.h"
 #include "metadata/voter/voter_state.h"
 
 #define ENTRY_HEADER_BYTES_MAX 6
+#define LOG_READ_BYTES_MAX     (4u << 20) /* as much as a piece of the backup, so any entry fits */
 
 static uint64_t term_at(const struct voter *voter, uint64_t index)
 {
@@ -23,17 +25,12 @@ static bool entry_get(struct voter_tail *tail, struct raft_core_entry *ret_entry
     return true;
 }
 
-static enum errc entries_copy(struct voter_tail *tail, struct enc *memory)
+static enum errc entries_copy_until(struct voter_tail *tail, uint64_t last_index, struct enc *memory)
 {
-    struct voter *voter = tail->voter;
-    if (!voter_leads(voter) || voter->life.dead || voter->raft.core == NULL) {
-        return ERRC_UNAVAILABLE;
-    }
-    if (tail->index > voter->applied.index || term_at(voter, tail->index) != tail->term) {
+    if (tail->index > last_index || term_at(tail->voter, tail->index) != tail->term) {
         return ERRC_NOT_FOUND;
     }
-    tail->applied_index = voter->applied.index;
-    for (tail->command_count = 0; tail->index < voter->applied.index; tail->index++) {
+    for (tail->command_count = 0; tail->index < last_index; tail->index++) {
         struct raft_core_entry entry;
         if (!entry_get(tail, &entry, memory)) {
             return ERRC_NOT_FOUND;
@@ -47,6 +44,16 @@ static enum errc entries_copy(struct voter_tail *tail, struct enc *memory)
         tail->command_count += entry.type == RAFT_CORE_COMMAND ? load_le32(entry.data.data) : 0;
     }
     return ERRC_OK;
+}
+
+static enum errc entries_copy(struct voter_tail *tail, struct enc *memory)
+{
+    struct voter *voter = tail->voter;
+    if (!voter_leads(voter) || voter->life.dead || voter->raft.core == NULL) {
+        return ERRC_UNAVAILABLE;
+    }
+    tail->applied_index = voter->applied.index;
+    return entries_copy_until(tail, voter->applied.index, memory);
 }
 
 static void on_read(struct task *task)
@@ -71,6 +78,58 @@ uint64_t voter_tail_applied(struct voter *voter)
     const uint64_t index = voter->reads.index;
     spin_lock_give(&voter->reads.lock);
     return index;
+}
+
+static enum errc log_reply_make(struct voter *voter, struct slice head, struct enc *ret_reply, struct error *e)
+{
+    struct dec dec = dec_of(head);
+    struct enc entries = ENC_INIT, memory = ENC_INIT;
+    struct voter_tail tail = { .entries = &entries, .bytes_max = LOG_READ_BYTES_MAX, .voter = voter };
+    tail.index = dec_u64(&dec);
+    tail.term = dec_u64(&dec);
+    if (!dec_done(&dec)) {
+        return error_set(e, ERRC_CORRUPT, "the request is malformed");
+    }
+    if (voter->life.dead || voter->closing.begun || voter->raft.core == NULL) {
+        return error_set(e, ERRC_IO, "this voter cannot use its metadata");
+    }
+    const uint64_t last_index = voter->log.durable_index;
+    if (tail.index == VOTER_TAIL_NONE) {
+        tail.index = last_index;
+        tail.term = term_at(voter, last_index);
+    }
+    const uint64_t after_index = tail.index;
+    if (entries_copy_until(&tail, last_index, &memory) != ERRC_OK || (tail.index == after_index && after_index < last_index)) {
+        (void)error_set(e, ERRC_NOT_FOUND, "its log cannot be read after entry %llu", (unsigned long long)tail.index);
+    } else {
+        enc_u64(ret_reply, tail.index);
+        enc_u64(ret_reply, tail.term);
+        enc_u8(ret_reply, voter_leads(voter));
+        enc_u8(ret_reply, voter_history_is_contested(voter));
+        members_encode(ret_reply, &voter->raft.members);
+        enc_raw(ret_reply, entries.data, entries.len);
+    }
+    log_reader_close(&tail.reader);
+    enc_free(&entries);
+    enc_free(&memory);
+    return e->code;
+}
+
+void voter_on_log_read(struct rpc_call *call)
+{
+    rpc_call_finish(call, log_reply_make(call->service_data, call->head, &call->reply, &call->error));
+}
+
+enum errc voter_log_reply_decode(struct slice bytes, struct voter_log_reply *ret)
+{
+    struct dec dec = dec_of(bytes);
+    ret->index = dec_u64(&dec);
+    ret->term = dec_u64(&dec);
+    ret->leads = dec_u8(&dec) != 0;
+    ret->is_forked = dec_u8(&dec) != 0;
+    members_decode(&dec, &ret->members);
+    ret->entries = dec_raw(&dec, dec_left(&dec));
+    return dec_done(&dec) ? ERRC_OK : ERRC_CORRUPT;
 }
 
 enum errc voter_tail_apply(struct machine *machine, struct slice entries, uint64_t after_index, uint64_t until_index, struct error *e)

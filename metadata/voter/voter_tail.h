@@ -8,6 +8,7 @@
 #define METADATA_VOTER_VOTER_TAIL_H
 
 #include "metadata/log/log_reader.h"
+#include "metadata/log/raft_message.h"
 
 #define VOTER_TAIL_NONE UINT64_MAX
 
@@ -35,6 +36,16 @@ void voter_tail_read(struct voter *voter, struct voter_tail *tail);
 uint64_t voter_tail_applied(struct voter *voter);
 /* Retains the log from this entry on, within the usual budget. After the first call, a follower retains what its leader does. */
 void voter_tail_keep(struct voter *voter, uint64_t index);
+
+/* The reply to RAFT_LOG_READ, whose head is the u64 index and u64 term of the caller's last entry. VOTER_TAIL_NONE asks for no entries. */
+struct voter_log_reply {
+    uint64_t index, term; /* of the last of these entries, or else of the whole log */
+    bool leads, is_forked;
+    struct raft_core_members members;
+    struct slice entries; /* borrows */
+};
+
+MUST_CHECK enum errc voter_log_reply_decode(struct slice bytes, struct voter_log_reply *ret); /* CORRUPT */
 
 /* Applies those of the entries after `after_index` that the machine lacks, up to `until_index`. Blocks. */
 MUST_CHECK enum errc voter_tail_apply(struct machine *machine, struct slice entries, uint64_t after_index, uint64_t until_index,

@@ -6,6 +6,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_greeting.h"
+#include "server/cluster/history_witness.h"
 #include "server/cluster/process_files.h"
 
 void cluster_epoch_follow(struct server *server, uint64_t epoch)
@@ -70,10 +71,25 @@ static void on_fence(struct task *task)
     rpc_call_finish(call, fence(call->service_data, call->head, &call->error));
 }
 
+/* On admin_jobs, because it reads the disks. */
+static void on_progress(struct task *task)
+{
+    struct rpc_call *call = container_of(task, struct rpc_call, task);
+    uint64_t index = 0, wall_ms = 0;
+    history_witness_progress(call->service_data, &index, &wall_ms);
+    enc_u64(&call->reply, index);
+    enc_u64(&call->reply, wall_ms);
+    rpc_call_finish(call, ERRC_OK);
+}
+
 void cluster_epoch_serve(struct server *server, struct rpc_call *call)
 {
     const bool is_survey = call->method == RPC_RESTORE_SURVEY;
     call->service_data = server;
-    call->task.run = is_survey ? on_survey : on_fence;
+    if (is_survey) {
+        call->task.run = on_survey;
+    } else {
+        call->task.run = call->method == RPC_RESTORE_FENCE ? on_fence : on_progress;
+    }
     executor_post(is_survey ? server->completions : server->admin_jobs, &call->task);
 }

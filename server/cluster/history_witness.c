@@ -171,6 +171,27 @@ bool history_witness_ask(struct history_witness *witness, struct node_id leader,
     return true;
 }
 
+void history_witness_progress(struct server *server, uint64_t *ret_index, uint64_t *ret_wall_ms)
+{
+    struct disk_id disks[SERVER_DIRS_MAX];
+    (void)pthread_mutex_lock(&server->dirs_lock);
+    const unsigned count = server->dirs.count;
+    for (unsigned i = 0; i < count; i++) {
+        disks[i] = server->dirs.dirs[i].disk;
+    }
+    (void)pthread_mutex_unlock(&server->dirs_lock);
+    *ret_index = *ret_wall_ms = 0;
+    FOR_EACH_OF (disk, disks, count) {
+        struct history_mark mark;
+        char *path = server_disk_writable_path(server, *disk);
+        if (path != NULL && history_file_read(server->env, path, &mark, NULL) == ERRC_OK && mark.index > *ret_index) {
+            *ret_index = mark.index;
+            *ret_wall_ms = history_file_written_ms(path);
+        }
+        mem_free(path);
+    }
+}
+
 /* ---- what the node may do ---- */
 
 enum errc history_witness_allow_change(struct history_witness *witness, struct error *e)

@@ -25,5 +25,7 @@ bool history_witness_ask(struct history_witness *witness, struct node_id leader,
 /* From any thread. Both return CONFLICT, which says nothing about the health of a disk. */
 MUST_CHECK enum errc history_witness_allow_change(struct history_witness *witness, struct error *e); /* of what the disks remember */
 MUST_CHECK enum errc history_witness_allow_free(struct history_witness *witness, struct error *e);
+/* The highest log index in the marks of this node's disks, and when it was written; zeros if there is none. Blocks. */
+void history_witness_progress(struct server *server, uint64_t *ret_index, uint64_t *ret_wall_ms);
 
 #endif

@@ -2,9 +2,7 @@
 #ifndef SERVER_CLUSTER_RESTORE_STATE_H
 #define SERVER_CLUSTER_RESTORE_STATE_H
 
-#include "common/base/error.h"
-
-#include <stdbool.h>
+#include "features/backup/restore_record.h"
 
 struct server;
 
@@ -15,8 +13,21 @@ enum restore_state {
     RESTORE_KEEPS_SHARDS, /* repair runs again; the operator has yet to decide about the shards that no record knows */
 };
 
-/* Both block. */
+/* All functions block. */
 MUST_CHECK enum errc restore_state_get(struct server *server, enum restore_state *ret, struct error *e);
 MUST_CHECK enum errc restore_state_put(struct server *server, enum restore_state state, struct error *e);
+
+/* Whether the disks may have shards and a backup of a lost history. Only a salvage with --discard ends that. */
+MUST_CHECK enum errc restore_leftovers_get(struct server *server, bool *ret_exist, struct error *e);
+MUST_CHECK enum errc restore_leftovers_end(struct server *server, struct error *e);
+
+MUST_CHECK enum errc restore_record_get(struct server *server, struct restore_record *ret, struct error *e);
+MUST_CHECK enum errc restore_origin_note(struct server *server, struct restore_origin origin, struct error *e);
+/* The operator has reviewed access, so others than root are served again. */
+MUST_CHECK enum errc restore_review_end(struct server *server, struct error *e);
+
+/* For the settings that count by not being empty. */
+MUST_CHECK enum errc restore_flag_get(struct server *server, const char *name, bool *ret_is_set, struct error *e);
+MUST_CHECK enum errc restore_flag_clear(struct server *server, const char *name, struct error *e);
 
 #endif

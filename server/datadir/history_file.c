@@ -5,6 +5,8 @@
 #include "common/base/env_replace.h"
 #include "common/base/mem.h"
 
+#include <sys/stat.h>
+
 #define FILE_NAME  "history"
 #define FILE_BYTES (HISTORY_MARK_BYTES + 4)
 
@@ -57,4 +59,13 @@ enum errc history_file_write(struct env *env, const char *dir, struct history_ma
     }
     enc_free(&bytes);
     return rc;
+}
+
+uint64_t history_file_written_ms(const char *dir)
+{
+    struct stat info;
+    char *path = mem_format("%s/" FILE_NAME, dir);
+    const bool is_known = stat(path, &info) == 0 && info.st_mtim.tv_sec > 0;
+    mem_free(path);
+    return is_known ? (uint64_t)info.st_mtim.tv_sec * 1000 + (uint64_t)info.st_mtim.tv_nsec / 1000000 : 0;
 }

@@ -100,9 +100,17 @@ enum errc recovery_file_authority_read(struct env *env, const char *data, struct
     return error_set(e, ERRC_INVALID, "'%s/ca.pem' cannot be read, or does not match ca.key", data);
 }
 
-static enum errc damaged(const char *name, struct error *e)
+static const char *damage_of(const char *text)
 {
-    return error_set(e, ERRC_INVALID, "'%s' is not a recovery file, or it is damaged", name);
+    size_t len = 0;
+    if (text_file_value(text, "cluster_secret", 0, &len) == NULL) {
+        return "it has no line 'cluster_secret='";
+    }
+    if (text_file_value(text, "crc32c", 0, &len) == NULL) {
+        return "its end is missing";
+    }
+    return text_file_check(text, "", 1, NULL) == ERRC_CORRUPT ? "its checksum does not match: a line was changed, wrapped or lost"
+                                                              : "it has a newer format, or an invalid value";
 }
 
 enum errc recovery_file_parse(const char *text, const char *name, struct recovery_file *ret, struct error *e)
@@ -112,30 +120,49 @@ enum errc recovery_file_parse(const char *text, const char *name, struct recover
     if (text_file_check(text, name, 1, &why) != ERRC_OK || credentials_parse(text, name, &ret->credentials, &why) != ERRC_OK ||
         !pem_parse(text, "ca", ret->ca_pem) || !pem_parse(text, "ca_key", ret->ca_key_pem) || !authority_is_whole(ret)) {
         mem_wipe(ret, sizeof(*ret));
-        return damaged(name, e);
+        return error_set(e, ERRC_INVALID, "'%s' is not a recovery file, or it is damaged (%s)", name, damage_of(text));
     }
     return ERRC_OK;
 }
 
-/* People keep this file in editors and password managers, which change white space at the ends of lines. `text` has room for len + 2. */
-static void line_ends_normalize(char *text, size_t len)
+/*
+ * People keep this file in editors, notes and password managers, which add a byte order mark, indent it, or drop or wrap its comment.
+ * So it is put together again from its NAME=VALUE lines, and the checksum then decides. `text` has room for TEXT_FILE_BYTES_MAX + 2.
+ */
+static void text_normalize(char *text)
 {
-    size_t kept = 0;
-    text[len] = '\n';
-    for (size_t at = 0; at <= len; at++) {
-        while (text[at] == '\n' && kept > 0 && isspace((unsigned char)text[kept - 1]) != 0) {
-            kept--;
+    char *copy = mem_strdup(text);
+    const size_t copy_len = strlen(copy);
+    size_t len = (size_t)snprintf(text, TEXT_FILE_BYTES_MAX, "%s", CREDENTIALS_COMMENT);
+    for (const char *line = copy; *line != '\0'; line += strspn(line, "\r\n")) {
+        const char *end = line + strcspn(line, "\r\n"), *first = line, *last = end;
+        while (first < last && !isgraph((unsigned char)*first)) { /* also the bytes of a mark, or of a no-break space */
+            first++;
         }
-        text[kept++] = text[at];
+        while (first < last && isspace((unsigned char)last[-1])) {
+            last--;
+        }
+        const size_t name_len = strspn(first, "abcdefghijklmnopqrstuvwxyz0123456789_"), line_len = (size_t)(last - first);
+        if (name_len > 0 && name_len < line_len && first[name_len] == '=' && len + line_len < TEXT_FILE_BYTES_MAX) {
+            memcpy(text + len, first, line_len);
+            text[len + line_len] = '\n';
+            len += line_len + 1;
+        }
+        line = end;
     }
-    text[kept] = '\0';
+    text[len] = '\0';
+    mem_wipe(copy, copy_len);
+    mem_free(copy);
 }
 
 static enum errc normalized_read(struct env *env, const char *path, char ret_text[TEXT_FILE_BYTES_MAX + 2], struct error *e)
 {
     enum errc rc = text_file_read_unchecked(env, path, ret_text, e);
-    if (rc == ERRC_OK) {
-        line_ends_normalize(ret_text, strlen(ret_text));
+    if (rc == ERRC_OK && (strncmp(ret_text, "\xff\xfe", 2) == 0 || strncmp(ret_text, "\xfe\xff", 2) == 0)) {
+        return error_set(e, ERRC_INVALID, "'%s' is in UTF-16: save it as UTF-8", path);
+    }
+    if (rc == ERRC_OK && text_file_check(ret_text, path, 1, NULL) == ERRC_CORRUPT) {
+        text_normalize(ret_text);
     }
     return rc;
 }

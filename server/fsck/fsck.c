@@ -32,7 +32,7 @@ static const struct {
     { "shard_absent", "repair will rebuild it: run fsck again in a few minutes to list any objects that cannot be rebuilt" },
     { "shard_stray", "a copy is in progress or left this behind, and reads do not use it: run fsck again in a few minutes" },
     { "shard_orphan", "left by an interrupted write: it is freed within minutes, or after the disk is back" },
-    { "shard_forgotten", "written after the backup that the metadata was rebuilt from: 'cairn metadata salvage' brings objects back" },
+    { "shard_forgotten", "written after the backup that the metadata was rebuilt from: 'cairn recovery finish' brings objects back" },
     { FSCK_OBJECT_UNREADABLE, "bring back any offline disks; otherwise " RECOVER_FIRST },
     { "placement_crowded",
       "losing one failure domain would make it unreadable: see 'cairn durability', and add a domain or wait for repair" },

@@ -434,7 +434,11 @@ enum errc fsck_shards(struct fsck *fsck, struct error *e)
     (void)pthread_mutex_unlock(&fsck->lock);
     enum restore_state restore = RESTORE_FINISHED;
     enum errc rc = restore_state_get(walk->server, &restore, e);
-    walk->keeps_forgotten = restore == RESTORE_AWAITS_DISKS || restore == RESTORE_KEEPS_SHARDS;
+    bool has_leftovers = false;
+    if (rc == ERRC_OK) {
+        rc = restore_leftovers_get(walk->server, &has_leftovers, e);
+    }
+    walk->keeps_forgotten = restore != RESTORE_AWAITS_OPERATOR && (has_leftovers || restore != RESTORE_FINISHED);
     if (rc == ERRC_OK) {
         rc = sessions_take(walk);
     }

@@ -3,6 +3,7 @@
 #include "server/cluster/keys/key_files.h"
 #include "server/cluster/keys/voter_shares.h"
 #include "server/datadir/recovery_file.h"
+#include "server/key_commands/credentials_export.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/terminal.h"
 
@@ -125,14 +126,8 @@ static void answer_print(const struct request *request, const struct credentials
     }
 }
 
-int credentials_command(const struct command_call *call)
+static int request_run(struct request request)
 {
-    const struct request request = { .files.master_key = command_value(call, "--master-key-file"),
-                                     .export = command_value(call, "--export"),
-                                     .json = call->json,
-                                     .gives_up = command_has(call, "--i-accept-data-loss"),
-                                     .dir_count = call->argument_count,
-                                     .dirs = call->arguments };
     struct credentials credentials;
     struct error e = ERROR_INIT;
     if (request.dir_count > KEY_HOLDERS_MAX) {
@@ -150,4 +145,23 @@ int credentials_command(const struct command_call *call)
     }
     mem_wipe(&credentials, sizeof(credentials));
     return rc == ERRC_OK ? 0 : EXIT_FAILED;
+}
+
+int credentials_command(const struct command_call *call)
+{
+    return request_run((struct request){ .files.master_key = command_value(call, "--master-key-file"),
+                                         .export = command_value(call, "--export"),
+                                         .json = call->json,
+                                         .gives_up = command_has(call, "--i-accept-data-loss"),
+                                         .dir_count = call->argument_count,
+                                         .dirs = call->arguments });
+}
+
+int recovery_export_from_dirs(const struct command_call *call)
+{
+    return request_run((struct request){ .files.master_key = command_value(call, "--master-key-file"),
+                                         .export = call->arguments[0],
+                                         .json = call->json,
+                                         .dir_count = call->argument_count - 1,
+                                         .dirs = call->arguments + 1 });
 }

@@ -2,6 +2,8 @@
 #include "common/base/mem.h"
 #include "common/secrets/master_key.h"
 #include "server/datadir/recovery_file.h"
+#include "server/key_commands/credentials_export.h"
+#include "server/recovery/backup_check.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/cluster/cluster_verb.h"
@@ -47,7 +49,7 @@ static enum errc file_check(const struct command_call *call, const char *path, j
                : error_wrap(e, "checking '%s'", path);
 }
 
-int recovery_command(const struct command_call *call)
+static int file_command(const struct command_call *call)
 {
     struct error e = ERROR_INIT;
     /* An export is checked too: `cairn status` stops asking only for a file that was read back from the disk. */
@@ -59,4 +61,29 @@ int recovery_command(const struct command_call *call)
     }
     (void)json_object_set_new(answer, "file", json_string(path));
     return admin_answer_print(call, answer, format_checked);
+}
+
+int recovery_export_command(const struct command_call *call)
+{
+    if (call->argument_count > 1) {
+        return recovery_export_from_dirs(call);
+    }
+    if (command_has(call, "--master-key-file")) {
+        return admin_syntax_fail(call, "--master-key-file needs directories");
+    }
+    const int status = admin_keys_check(call);
+    return status != 0 ? status : file_command(call);
+}
+
+int recovery_check_command(const struct command_call *call)
+{
+    if (!command_has(call, "--backups")) {
+        const bool has_others = command_has(call, "--scratch") || command_has(call, "--from") || command_has(call, "--endpoint");
+        return has_others ? admin_syntax_fail(call, "--scratch, --from and --endpoint need --backups") : file_command(call);
+    }
+    if (call->json) {
+        return admin_syntax_fail(call, "--backups has no JSON output: use its exit status");
+    }
+    const int status = file_command(call);
+    return status != 0 ? status : backup_check_run(call, call->arguments[0]);
 }

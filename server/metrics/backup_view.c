@@ -3,7 +3,10 @@
 #include "features/backup/backup_keeper.h"
 #include "features/backup/remote_keeper.h"
 #include "features/service/json_set.h"
+#include "features/service/json_setting.h"
 #include "gateway/s3/metric_text.h"
+#include "gateway/s3/s3_time.h"
+#include "server/cluster/restore_state.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/server.h"
 
@@ -35,6 +38,39 @@ json_t *backup_view_json(struct server *server)
     return json;
 }
 
+static json_t *newer_backup_json(struct server *server, const struct restore_record *record)
+{
+    const struct other_backup other = status_of(server).other;
+    char id[CATALOG_ID_BYTES], moment[S3_TIME_ISO_BYTES];
+    if (other.end.index == 0 || record->origin_count == 0 || restore_record_covers(record, other.end)) {
+        return json_null();
+    }
+    s3_time_iso(other.end.wall_ms, moment);
+    return json_pack("{s:s,s:s}", "name", catalog_id(other.name, id), "moment", moment);
+}
+
+json_t *backup_view_restore_json(struct server *server, struct error *e)
+{
+    struct restore_record record;
+    enum restore_state state = RESTORE_FINISHED;
+    bool has_leftovers = false, is_on_hold = false, admits_only_root = false;
+    if (restore_record_get(server, &record, e) != ERRC_OK || restore_state_get(server, &state, e) != ERRC_OK ||
+        restore_leftovers_get(server, &has_leftovers, e) != ERRC_OK || restore_flag_get(server, SETTING_RESTORE_HOLD, &is_on_hold, e) != ERRC_OK ||
+        restore_flag_get(server, SETTING_ROOT_ONLY, &admits_only_root, e) != ERRC_OK) {
+        return NULL;
+    }
+    json_t *json = json_pack("{s:b,s:b,s:b,s:b,s:b,s:b,s:b,s:o,s:n}", "was_restored", record.origin_count > 0 || has_leftovers || state != RESTORE_FINISHED,
+                             "needs_salvage", state == RESTORE_AWAITS_OPERATOR || state == RESTORE_AWAITS_DISKS, "shards_kept",
+                             state == RESTORE_KEEPS_SHARDS, "on_hold", is_on_hold, "has_leftovers", has_leftovers, "needs_review",
+                             record.needs_review, "root_only", admits_only_root, "newer_backup",
+                             has_leftovers ? newer_backup_json(server, &record) : json_null(), "gap_seconds");
+    json_number_set(json, "moment_ms", record.moment_ms);
+    if (record.gap_ms != RESTORE_GAP_UNKNOWN) {
+        json_number_set(json, "gap_seconds", (record.gap_ms + 999) / 1000);
+    }
+    return json;
+}
+
 static struct remote_backup_status remote_status_of(struct server *server)
 {
     return remote_keeper_status(background_remote_backup(atomic_load(&server->background)));
@@ -59,6 +95,7 @@ json_t *backup_view_remote_json(struct server *server)
     const bool has_failed = status.schedule.set_ms == schedule.set_ms && status.obstacle.code != ERRC_OK;
     json_t *json = json_pack("{s:s,s:o,s:o}", "remote", schedule.remote, "to", json_sprintf("s3://%s/%s", schedule.bucket, schedule.prefix),
                              "error", has_failed ? json_safe_text(slice_str(status.obstacle.text)) : json_null());
+    (void)json_object_set_new(json, "paused", json_boolean(remote_schedule_is_paused(&schedule, server->voter)));
     json_number_set(json, "every_seconds", schedule.every_s);
     json_number_set(json, "keep_seconds", schedule.keep_s);
     json_number_set(json, "moment_ms", schedule.moment_ms);

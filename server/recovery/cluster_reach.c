@@ -1,5 +1,6 @@
 #include "server/recovery/cluster_reach.h"
 
+#include "common/base/for_each.h"
 #include "common/base/mem.h"
 #include "common/messages/recovery_messages.h"
 #include "common/rpc/rpc_epoch.h"
@@ -206,23 +207,82 @@ struct reached_process *cluster_reach_find(const struct cluster_reach *reach, st
     return process;
 }
 
+bool cluster_reach_retry(struct cluster_reach *reach, struct reached_process *process)
+{
+    if (process->client == NULL) {
+        process_connect(reach, process);
+    }
+    return process->client != NULL;
+}
+
+enum errc cluster_reach_log_read(struct cluster_reach *reach, struct reached_process *voter, uint64_t index, uint64_t term,
+                                 struct enc *memory, struct voter_log_reply *ret, struct error *e)
+{
+    uint8_t head[2 * sizeof(uint64_t)];
+    store_le64(head, index);
+    store_le64(head + sizeof(uint64_t), term);
+    if (cluster_reach_call(reach, voter, RPC_RAFT_LOG_READ, slice_of(head, sizeof(head)), memory, e) != ERRC_OK) {
+        return e->code;
+    }
+    return voter_log_reply_decode(enc_slice(memory), ret) == ERRC_OK ? ERRC_OK : error_set(e, ERRC_CORRUPT, "its answer is malformed");
+}
+
+static bool member_answers(const struct cluster_reach *reach, const struct raft_core_member *member)
+{
+    for (const struct reached_process *voter = reach->processes; voter != NULL; voter = voter->next) {
+        char id[ID_HEX_BYTES];
+        id_hex(voter->id.bytes, id);
+        if (voter->role == ROLE_METADATA && voter->has_log && strcmp(id, member->node) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool majority_answers(const struct cluster_reach *reach, const struct raft_core_members *members)
+{
+    unsigned voter_count = 0, answer_count = 0;
+    FOR_EACH_OF (member, members->list, members->count) {
+        voter_count += member->votes;
+        answer_count += member->votes && member_answers(reach, member);
+    }
+    return 2 * answer_count > voter_count;
+}
+
+static enum errc voter_check_alone(struct cluster_reach *reach, struct reached_process *voter, struct error *e)
+{
+    struct enc memory = ENC_INIT;
+    struct error why = ERROR_INIT;
+    struct voter_log_reply reply;
+    const enum errc rc = cluster_reach_log_read(reach, voter, VOTER_TAIL_NONE, 0, &memory, &reply, &why);
+    enc_free(&memory);
+    voter->has_log = rc == ERRC_OK;
+    if (rc == ERRC_UNSUPPORTED) {
+        return error_set(e, ERRC_CONFLICT, "a voter of this cluster is running at %s, with an older release: upgrade it", voter->address);
+    }
+    if (rc == ERRC_OK && (reply.leads || majority_answers(reach, &reply.members))) {
+        return error_set(e, ERRC_CONFLICT,
+                         "a voter of this cluster is running at %s, and has a majority. Nothing needs to be restored: see 'cairn status'",
+                         voter->address);
+    }
+    return ERRC_OK;
+}
+
+/* A majority is noticed when the last of its voters is asked. */
 static enum errc voters_check(struct cluster_reach *reach, struct error *e)
 {
     for (struct reached_process *voter = reach->processes; voter != NULL; voter = voter->next) {
-        if (voter->role == ROLE_METADATA && voter->client == NULL) {
-            process_connect(reach, voter);
-        }
-        if (voter->role == ROLE_METADATA && voter->client != NULL) {
-            return error_set(e, ERRC_CONFLICT,
-                             "a voter of this cluster is running at %s. A restore is only for the loss of all voters: see "
-                             "docs/operate/lost-majority.md",
-                             voter->address);
+        voter->has_log = false;
+    }
+    for (struct reached_process *voter = reach->processes; voter != NULL; voter = voter->next) {
+        if (voter->role == ROLE_METADATA && cluster_reach_retry(reach, voter) && voter_check_alone(reach, voter, e) != ERRC_OK) {
+            return e->code;
         }
     }
     return ERRC_OK;
 }
 
-enum errc cluster_reach_check_no_voter(struct cluster_reach *reach, struct error *e)
+enum errc cluster_reach_check_no_majority(struct cluster_reach *reach, struct error *e)
 {
     if (voters_check(reach, e) != ERRC_OK) {
         return e->code;

@@ -8,6 +8,7 @@
 #include "common/base/id_table.h"
 #include "common/rpc/rpc_client.h"
 #include "gateway/data/cluster_map_roster.h"
+#include "metadata/voter/voter_tail.h"
 #include "server/datadir/recovery_file.h"
 
 #define REACH_STEPS_MAX 96 /* of rotations of the certificate authority since the recovery file, three for each */
@@ -20,6 +21,7 @@ struct reached_process {
     struct error error;
     struct node_id id;
     bool hears_leader, is_fenced; /* of a storage node */
+    bool has_log;                 /* of a voter: it has just shown its log */
 };
 
 struct cluster_reach {
@@ -43,8 +45,13 @@ struct reached_process *cluster_reach_find(const struct cluster_reach *reach, st
 /* Replaces the contents of `ret_reply`. */
 MUST_CHECK enum errc cluster_reach_call(struct cluster_reach *reach, struct reached_process *process, uint16_t method, struct slice head,
                                         struct enc *ret_reply, struct error *e);
-/* Tries everybody again. CONFLICT: a voter answers, or a storage node hears a leader. */
-MUST_CHECK enum errc cluster_reach_check_no_voter(struct cluster_reach *reach, struct error *e);
+/* Tries a process again that has not answered. Returns whether it is connected. */
+bool cluster_reach_retry(struct cluster_reach *reach, struct reached_process *process);
+/* RAFT_LOG_READ. The reply borrows `memory`. */
+MUST_CHECK enum errc cluster_reach_log_read(struct cluster_reach *reach, struct reached_process *voter, uint64_t index, uint64_t term,
+                                            struct enc *memory, struct voter_log_reply *ret, struct error *e);
+/* Tries everybody again. CONFLICT: a majority of the voters answers, or a storage node hears a leader. */
+MUST_CHECK enum errc cluster_reach_check_no_majority(struct cluster_reach *reach, struct error *e);
 struct map_roster cluster_reach_roster(void *reach);
 
 #endif

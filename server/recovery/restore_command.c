@@ -1,12 +1,12 @@
 /* `cairn recovery restore`. README.md lists its steps, and what a crash at each leaves. */
+#include "common/base/for_each.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter_rebuild.h"
 #include "server/cluster/machine_json.h"
 #include "server/datadir/unfinished_format.h"
-#include "server/recovery/restore_session.h"
+#include "server/recovery/restore_sources.h"
 #include "server/recovery/server_restore.h"
-#include "server/recovery/voter/remote_restore.h"
 #include "server/recovery/voter/restored_voter.h"
 #include "tools/cli/admin_run.h"
 
@@ -14,6 +14,7 @@
 
 struct restore {
     struct restore_session *session;
+    struct restore_sources *sources;
     const json_t *machine; /* that gets the voter; NULL for separate roles */
     char *words[VOTER_OPTIONS + 1];
     int word_count;
@@ -93,79 +94,80 @@ static unsigned missing_disks_print(const struct restore_session *session)
 static enum errc completeness_check(const struct restore_session *session, struct error *e)
 {
     const struct log_replay *replay = &session->replay;
-    char moment[MOMENT_TEXT_BYTES];
     const bool may_have_more =
         missing_disks_print(session) > 0 || session->disks->pieces.list.silent_disks > 0 || replay->obstacle.code == ERRC_UNAVAILABLE;
     if (may_have_more && !command_has(session->call, "--partial")) {
         return error_set(e, ERRC_UNAVAILABLE,
-                         "the backup reaches %s, but disks that do not answer may hold more. Bring them back, or add --partial if they "
-                         "are lost",
-                         restore_moment_text(replay->reached.wall_ms, moment));
+                         "nothing was changed: disks that do not answer may hold more. Bring them back, or add --partial if they are lost");
     }
     return ERRC_OK;
 }
 
-static void moment_print(struct restore_session *session)
+/* It would stop as soon as it learns of its removal, and take the only voter with it. */
+static enum errc machine_check_member(const struct restore *restore, struct error *e)
+{
+    const char *name = member_text(restore->machine, "name");
+    bool was_removed = false, is_listed = false;
+    FOR_EACH_OF (node, restore->session->map.nodes, restore->session->map.node_count) {
+        if (node->role == ROLE_STORAGE_NODE && slice_equal_str(node->name, name)) {
+            is_listed |= is_member(node, ROLE_STORAGE_NODE);
+            was_removed |= !is_member(node, ROLE_STORAGE_NODE);
+        }
+    }
+    if (restore->machine != NULL && was_removed && !is_listed) {
+        return error_set(e, ERRC_CONFLICT, "%s was removed from the cluster: run this on another machine", name);
+    }
+    return ERRC_OK;
+}
+
+static void moment_print(struct restore_session *session, const struct restore_source *source, struct restore_origin origin)
 {
     const struct log_replay *replay = &session->replay;
     char moment[MOMENT_TEXT_BYTES];
-    if (session->skipped_catalogs > 0) {
-        (void)printf("A later backup is unfinished or damaged.\n");
-    }
     if (replay->pieces_left == 1) {
         (void)printf("The last piece of the log is unfinished or damaged: %s.\n", replay->obstacle.text);
     } else if (replay->pieces_left > 1) {
         (void)printf("The log is damaged, and its last %llu pieces cannot be used: %s.\n", (unsigned long long)replay->pieces_left,
                      replay->obstacle.text);
     }
-    (void)printf("The backup has every change up to %s (log entry %llu, %llu objects).\n",
-                 restore_moment_text(replay->reached.wall_ms, moment), (unsigned long long)replay->reached.index,
-                 (unsigned long long)restore_session_objects(session));
+    (void)printf("The %s has every change up to %s (log entry %llu, %llu objects).\n", source->kind == SOURCE_VOTER ? "voter" : "backup",
+                 origin.point.wall_ms != 0 ? restore_moment_text(origin.point.wall_ms, moment) : "an unknown moment",
+                 (unsigned long long)origin.point.index, (unsigned long long)restore_session_objects(session));
 }
 
-static enum errc remote_fetch(const struct restore_session *session, const char *folder, uint64_t *ret_term, struct error *e)
-{
-    const struct remote_restore source = restore_session_remote(session);
-    return remote_restore_fetch(&source, folder, ret_term, e);
-}
-
-static enum errc backup_find(struct restore *restore, struct error *e)
-{
-    return is_from_remote(restore) ? remote_fetch(restore->session, NULL, &(uint64_t){ 0 }, e) : restore_session_find(restore->session, e);
-}
-
-static enum errc database_load(struct restore *restore, const char *folder, uint64_t *ret_term, struct error *e)
+static enum errc database_load(struct restore *restore, const char *folder, struct restore_origin *ret_origin, struct error *e)
 {
     struct restore_session *session = restore->session;
-    if (is_from_remote(restore)) {
-        return remote_fetch(session, folder, ret_term, e) == ERRC_OK ? restore_session_adopt(session, folder, e) : e->code;
-    }
-    if (restore_session_load(session, folder, e) != ERRC_OK || completeness_check(session, e) != ERRC_OK) {
+    struct restore_sources *sources = restore->sources;
+    if (restore_sources_load(sources, folder, e) == ERRC_CONFLICT) {
         return e->code;
     }
-    moment_print(session);
-    if (command_has(session->call, "--partial")) {
-        (void)printf("Repeat any revocation that you made later. If missing disks return before the salvage, you can restore again,\n"
-                     "with --backup and the latest of the names above.\n");
+    restore_sources_print(sources);
+    if (e->code != ERRC_OK || cluster_reach_check_no_majority(&session->cluster, e) != ERRC_OK ||
+        (!is_from_remote(restore) && completeness_check(session, e) != ERRC_OK) || restore_sources_judge(sources, e) != ERRC_OK ||
+        machine_check_member(restore, e) != ERRC_OK) {
+        return e->code;
     }
-    *ret_term = session->replay.reached.term;
+    *ret_origin = source_origin(&sources->facts, sources->loaded);
+    moment_print(session, sources->loaded, *ret_origin);
     return session->kv->vt->flush(session->kv, e);
 }
 
 static enum errc voter_create(struct restore *restore, struct error *e)
 {
     struct restore_session *session = restore->session;
-    struct restored_voter voter = { .options = &restore->options, .secrets = &session->secrets };
+    struct restored_voter voter = { .options = &restore->options,
+                                    .secrets = &session->secrets,
+                                    .terms.admits_only_root = command_has(session->call, "--root-only") };
     char *folder = voter_rebuild_folder(restore->options.data);
-    const enum errc rc = database_load(restore, folder, &voter.term, e);
+    const enum errc rc = database_load(restore, folder, &voter.terms.origin, e);
     mem_free(folder);
     restore_session_unload(session);
-    if (rc != ERRC_OK || cluster_reach_check_no_voter(&session->cluster, e) != ERRC_OK) {
-        return e->code;
+    if (rc != ERRC_OK) {
+        return rc;
     }
+    voter.terms.highest_term = restore_sources_highest_term(restore->sources);
     voter.epoch = session->cluster.epoch;
-    voter.lists_permissions = is_from_remote(restore) || session->replay.pieces_left > 1 || session->skipped_catalogs > 0 ||
-                              command_has(session->call, "--backup");
     return restored_voter_create(&voter, &restore->voter, e);
 }
 
@@ -262,35 +264,24 @@ static void outcome_print(const struct restore *restore)
                      "If that address is new, restart the processes that were not fenced with it in --join.\n",
                      restore->options.data, restore->voter.address);
     }
-    (void)printf("The metadata is restored. Once 'cairn status' answers, run 'cairn metadata salvage%s'.\n"
-                 "Lifecycle rules and inventories are paused, and batch jobs have ended: see docs/operate/restore.md.\n",
-                 command_has(restore->session->call, "--partial") ? " --partial" : "");
-}
-
-/* A voter that does not answer may only be starting, or lack space. */
-static enum errc stopped_voters_check(const struct restore_session *session, struct error *e)
-{
-    for (size_t i = 0; i < json_array_size(session->machines.machines); i++) {
-        const json_t *machine = json_array_get(session->machines.machines, i);
-        if (!member_is(machine, "metadata", "")) {
-            return error_set(e, ERRC_CONFLICT,
-                             "%s still has a voter in '%s', which may be newer than the backup. If it cannot start, move that folder away",
-                             member_text(machine, "name"), member_text(machine, "metadata"));
+    FOR_EACH_OF (source, restore->sources->list, restore->machine == NULL ? restore->sources->facts.count : 0) {
+        if (source->kind == SOURCE_VOTER && source->state != SOURCE_SILENT) {
+            (void)printf("Stop %s. It is no longer a member.\n", source->place);
         }
     }
-    return ERRC_OK;
+    (void)printf("The metadata is restored. Once 'cairn status' answers, run 'cairn recovery finish%s', unless this is a trial.\n",
+                 command_has(restore->session->call, "--partial") ? " --partial" : "");
 }
 
 static enum errc restore_steps(struct restore *restore, struct error *e)
 {
     struct restore_session *session = restore->session;
-    if (options_read(restore, e) != ERRC_OK || cluster_reach_check_no_voter(&session->cluster, e) != ERRC_OK ||
-        stopped_voters_check(session, e) != ERRC_OK) {
+    if (options_read(restore, e) != ERRC_OK || cluster_reach_check_no_majority(&session->cluster, e) != ERRC_OK) {
         return e->code;
     }
     machine_reach_serve_disks(&session->machines, &session->secrets);
-    if (restore_session_reach_nodes(session, e) != ERRC_OK || cluster_reach_check_no_voter(&session->cluster, e) != ERRC_OK ||
-        backup_find(restore, e) != ERRC_OK || voter_write(restore, e) != ERRC_OK ||
+    if (restore_session_reach_nodes(session, e) != ERRC_OK || cluster_reach_check_no_majority(&session->cluster, e) != ERRC_OK ||
+        voter_write(restore, e) != ERRC_OK ||
         machine_reach_fence(&session->machines, restore->voter.epoch, e) != ERRC_OK) {
         return e->code;
     }
@@ -303,8 +294,9 @@ static enum errc restore_steps(struct restore *restore, struct error *e)
 
 static enum errc restore_run(struct restore_session *session, struct error *e)
 {
-    struct restore restore = { .session = session, .machine = json_array_get(session->machines.machines, 0) };
+    struct restore restore = { .session = session, .sources = restore_sources_create(session), .machine = json_array_get(session->machines.machines, 0) };
     const enum errc rc = restore_steps(&restore, e);
+    restore_sources_destroy(restore.sources);
     server_options_close(&restore.options);
     for (int i = 0; i < restore.word_count; i++) {
         mem_free(restore.words[i]);
@@ -314,5 +306,10 @@ static enum errc restore_run(struct restore_session *session, struct error *e)
 
 int recovery_restore_command(const struct command_call *call)
 {
-    return restore_session_run(call, call->argument_count > 0 ? server_restore_run : restore_run);
+    struct restore_target target = { .recovery_file = command_value(call, "--recovery-file") };
+    struct error e = ERROR_INIT;
+    if (call->argument_count > 0) {
+        return restore_session_run(call, target, server_restore_run);
+    }
+    return restore_target_of_cluster(call, &target, &e) == ERRC_OK ? restore_session_run(call, target, restore_run) : admin_usage_fail(e.text);
 }

@@ -1,6 +1,5 @@
 #include "server/recovery/restore_session.h"
 
-#include "common/base/amount_text.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "metadata/machine/machine.h"
@@ -46,7 +45,7 @@ static enum errc pattern_add(struct cluster_reach *cluster, const char *pattern,
 enum errc restore_session_reach_nodes(struct restore_session *session, struct error *e)
 {
     machine_reach_add_roles(&session->machines, ROLE_STORAGE_NODE, &session->cluster);
-    for (const char *at = command_value(session->call, "--nodes"); at != NULL && *at != '\0'; at += strspn(at, ",")) {
+    for (const char *at = session->target.nodes; at != NULL && *at != '\0'; at += strspn(at, ",")) {
         char *pattern = mem_strndup(at, strcspn(at, ","));
         const enum errc rc = pattern_add(&session->cluster, pattern, e);
         at += strlen(pattern);
@@ -65,10 +64,10 @@ enum errc restore_session_reach_nodes(struct restore_session *session, struct er
 
 /* ---- the database ---- */
 
-static enum errc database_ask(struct restore_session *session, uint8_t type, struct enc *ret_answer, struct error *e)
+static enum errc database_ask(struct restore_session *session, struct meta_query query, struct enc *ret_answer, struct error *e)
 {
     struct enc question = ENC_INIT;
-    meta_query_encode(&question, &(struct meta_query){ .type = type });
+    meta_query_encode(&question, &query);
     enc_reset(ret_answer);
     const enum errc rc = machine_query(session->machine, enc_slice(&question), false, ret_answer, e);
     enc_free(&question);
@@ -80,16 +79,45 @@ uint64_t restore_session_objects(struct restore_session *session)
     struct enc answer = ENC_INIT;
     struct error ignored = ERROR_INIT;
     struct meta_status status;
-    const bool is_known = database_ask(session, META_QRY_STATUS, &answer, &ignored) == ERRC_OK &&
+    const bool is_known = database_ask(session, (struct meta_query){ .type = META_QRY_STATUS }, &answer, &ignored) == ERRC_OK &&
                           meta_status_decode(enc_slice(&answer), &session->map_arena, &status) == ERRC_OK;
     enc_free(&answer);
     return is_known ? status.objects : 0;
 }
 
-static enum errc processes_reach(struct restore_session *session, struct error *e)
+enum errc restore_session_setting(struct restore_session *session, const char *name, struct enc *ret_value, struct error *e)
+{
+    struct enc answer = ENC_INIT;
+    struct meta_setting_reply reply;
+    if (database_ask(session, (struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(name) }, &answer, e) == ERRC_OK) {
+        if (meta_setting_reply_decode(enc_slice(&answer), &session->map_arena, &reply) != ERRC_OK) {
+            (void)error_set(e, ERRC_CORRUPT, "its setting '%s' is malformed", name);
+        } else if (reply.outcome == META_OK) {
+            enc_raw(ret_value, reply.value.data, reply.value.len);
+        }
+    }
+    enc_free(&answer);
+    return e->code;
+}
+
+json_t *restore_session_setting_json(struct restore_session *session, const char *name, struct error *e)
+{
+    struct enc value = ENC_INIT;
+    json_t *json = NULL;
+    if (restore_session_setting(session, name, &value, e) == ERRC_OK) {
+        json = value.len > 0 ? json_loadb((const char *)value.data, value.len, 0, NULL) : json_object();
+    }
+    if (json == NULL && e->code == ERRC_OK) {
+        (void)error_set(e, ERRC_CORRUPT, "its setting '%s' is malformed", name);
+    }
+    enc_free(&value);
+    return json;
+}
+
+enum errc restore_session_reach_members(struct restore_session *session, struct error *e)
 {
     arena_done(&session->map_arena);
-    if (database_ask(session, META_QRY_CLUSTER, &session->map_bytes, e) != ERRC_OK) {
+    if (database_ask(session, (struct meta_query){ .type = META_QRY_CLUSTER }, &session->map_bytes, e) != ERRC_OK) {
         return e->code;
     }
     if (meta_cluster_reply_decode(enc_slice(&session->map_bytes), &session->map_arena, &session->map) != ERRC_OK) {
@@ -104,17 +132,12 @@ static enum errc processes_reach(struct restore_session *session, struct error *
     return ERRC_OK;
 }
 
-static enum errc database_open(struct restore_session *session, const char *folder, struct error *e)
+enum errc restore_session_open_database(struct restore_session *session, const char *folder, struct error *e)
 {
     struct kv_factory *factory = kv_factory_rocksdb();
     struct kv_options options = { .cache_bytes = 64u << 20, .memtable_bytes = 32u << 20, .blob_min_bytes = 1024 };
     machine_kv_ranges(&options);
     return factory->open(factory, folder, &options, &session->kv, e) == ERRC_OK ? machine_open(session->kv, &session->machine, e) : e->code;
-}
-
-enum errc restore_session_adopt(struct restore_session *session, const char *folder, struct error *e)
-{
-    return database_open(session, folder, e) == ERRC_OK ? processes_reach(session, e) : e->code;
 }
 
 void restore_session_unload(struct restore_session *session)
@@ -125,6 +148,15 @@ void restore_session_unload(struct restore_session *session)
     }
     session->machine = NULL;
     session->kv = NULL;
+    session->loaded_catalog = (struct piece_name){ .kind = 0 };
+    session->replay = (struct log_replay){ .piece_count = 0 };
+}
+
+enum errc restore_session_clear(struct restore_session *session, const char *folder, struct error *e)
+{
+    struct env *env = env_real();
+    restore_session_unload(session);
+    return checkpoint_folder_remove(env, folder, e) == ERRC_OK ? env->vt->mkdir(env, folder, e) : e->code;
 }
 
 /* ---- the backup ---- */
@@ -133,101 +165,69 @@ struct remote_restore restore_session_remote(const struct restore_session *sessi
 {
     return (struct remote_restore){ command_value(session->call, "--from"), command_value(session->call, "--endpoint"),
                                     command_value(session->call, "--backup"), session->secrets.credentials.cluster,
-                                    &session->secrets.credentials };
-}
-
-static void catalog_id(struct piece_name name, char ret_id[ID_HEX_BYTES])
-{
-    (void)snprintf(ret_id, ID_HEX_BYTES, "%llx-%u", (unsigned long long)name.run, name.number);
+                                    &session->secrets.credentials, NULL };
 }
 
 static enum errc named_find(struct restore_session *session, const char *wanted, struct error *e)
 {
     struct piece_store *store = &session->disks->pieces;
     for (size_t i = 0; i < store->list.count && store->list.entries[i].name.kind == PIECE_CATALOG; i++) {
-        char id[ID_HEX_BYTES];
-        catalog_id(store->list.entries[i].name, id);
-        if (strcmp(id, wanted) == 0) {
+        char id[CATALOG_ID_BYTES];
+        if (strcmp(catalog_id(store->list.entries[i].name, id), wanted) == 0) {
             return backup_catalog_read(store, store->list.entries[i].name, &session->catalog, e);
         }
     }
     return error_set(e, ERRC_NOT_FOUND, "there is no backup '%s'", wanted);
 }
 
-enum errc restore_session_find(struct restore_session *session, struct error *e)
+enum errc restore_session_find(struct restore_session *session, const char *name, struct error *e)
 {
     struct piece_store *store = &session->disks->pieces;
-    const char *wanted = command_value(session->call, "--backup");
     catalog_free(&session->catalog);
     if (store->vt->list(store, e) != ERRC_OK) {
         return e->code;
     }
-    const enum errc rc =
-        wanted != NULL ? named_find(session, wanted, e) : backup_catalog_find(store, &session->catalog, &session->skipped_catalogs, e);
+    const enum errc rc = name != NULL ? named_find(session, name, e) : backup_catalog_find(store, &session->catalog, &(unsigned){ 0 }, e);
     return rc == ERRC_OK ? rc : error_wrap(e, "on the %u disks that were reached", session->cluster.disks.count);
-}
-
-static void catalogs_print(const struct restore_session *session)
-{
-    const struct piece_list *list = &session->disks->pieces.list;
-    char id[ID_HEX_BYTES], moment[MOMENT_TEXT_BYTES], amount[AMOUNT_TEXT_BYTES];
-    catalog_id(session->catalog.name, id);
-    (void)printf("Backup %s on %u disks: a checkpoint of %s from %s, and %llu pieces of log\n", id, session->cluster.disks.count,
-                 amount_text_size(catalog_checkpoint_bytes(&session->catalog), amount),
-                 restore_moment_text(session->catalog.checkpoint.wall_ms, moment),
-                 (unsigned long long)catalog_log_pieces(&session->catalog));
-    for (size_t i = 0; i < list->count && list->entries[i].name.kind == PIECE_CATALOG; i++) {
-        const int order = piece_name_compare(list->entries[i].name, session->catalog.name);
-        catalog_id(list->entries[i].name, id);
-        if (order > 0 || (order < 0 && list->entries[i].is_readable)) {
-            (void)printf("  not used: the %s backup %s\n", order > 0 ? "later" : "earlier", id);
-        }
-    }
 }
 
 static enum errc checkpoint_load(struct restore_session *session, const char *folder, struct error *e)
 {
-    struct env *env = env_real();
-    restore_session_unload(session);
-    session->replay = (struct log_replay){ .piece_count = 0 };
-    catalogs_print(session);
-    if (checkpoint_folder_remove(env, folder, e) != ERRC_OK || env->vt->mkdir(env, folder, e) != ERRC_OK ||
-        backup_checkpoint_fetch(&session->disks->pieces, &session->catalog, folder, e) != ERRC_OK) {
+    if (restore_session_clear(session, folder, e) != ERRC_OK ||
+        backup_checkpoint_fetch(&session->disks->pieces, &session->catalog, folder, e) != ERRC_OK ||
+        restore_session_open_database(session, folder, e) != ERRC_OK) {
         return e->code;
     }
-    return database_open(session, folder, e);
+    session->loaded_catalog = session->catalog.name;
+    return ERRC_OK;
 }
 
 enum errc restore_session_load(struct restore_session *session, const char *folder, struct error *e)
 {
-    for (struct piece_name loaded = { .kind = 0 };;) {
-        const uint32_t disk_count = session->cluster.disks.count;
-        if ((piece_name_compare(loaded, session->catalog.name) != 0 && checkpoint_load(session, folder, e) != ERRC_OK) ||
-            backup_log_replay(&session->disks->pieces, &session->catalog, session->machine, UINT64_MAX, &session->replay, e) != ERRC_OK ||
-            processes_reach(session, e) != ERRC_OK) {
-            return e->code;
-        }
-        loaded = session->catalog.name;
-        if (session->cluster.disks.count == disk_count || restore_session_find(session, e) != ERRC_OK) {
-            return e->code;
-        }
+    if (piece_name_compare(session->loaded_catalog, session->catalog.name) != 0 && checkpoint_load(session, folder, e) != ERRC_OK) {
+        return e->code;
     }
+    return backup_log_replay(&session->disks->pieces, &session->catalog, session->machine, UINT64_MAX, &session->replay, e);
 }
 
 /* ---- the session ---- */
 
-static enum errc session_open(struct restore_session *session, struct error *e)
+enum errc restore_target_of_cluster(const struct command_call *call, struct restore_target *ret, struct error *e)
 {
-    const char *file = command_value(session->call, "--recovery-file"), *machine = command_value(session->call, "--machine");
-    if (session->call->argument_count > 0) { /* a single server's directories */
-        return file != NULL ? recovery_file_load(env_real(), file, &session->secrets, e)
-                            : error_set(e, ERRC_INVALID, "give --recovery-file");
-    }
-    if ((machine != NULL) == command_has(session->call, "--nodes")) {
+    *ret = (struct restore_target){ command_value(call, "--recovery-file"), command_value(call, "--machine"), command_value(call, "--nodes") };
+    if ((ret->machine != NULL) == (ret->nodes != NULL)) {
         return error_set(e, ERRC_INVALID, "give either --machine, for 'cairn server --cluster', or --nodes, for separate roles");
     }
-    if (machine == NULL && file == NULL) {
-        return error_set(e, ERRC_INVALID, "--nodes needs --recovery-file");
+    return ret->machine == NULL && ret->recovery_file == NULL ? error_set(e, ERRC_INVALID, "--nodes needs --recovery-file") : ERRC_OK;
+}
+
+static enum errc session_open(struct restore_session *session, struct error *e)
+{
+    const char *file = session->target.recovery_file, *machine = session->target.machine;
+    if (machine == NULL && session->target.nodes == NULL) {
+        return file != NULL ? recovery_file_load(env_real(), file, &session->secrets, e)
+                            : error_set(e, ERRC_INVALID,
+                                        "give --recovery-file. If you have none, 'cairn recovery export FILE DIR...' makes one from the disks");
     }
     if ((file != NULL ? recovery_file_load(env_real(), file, &session->secrets, e) : environment_load(e)) != ERRC_OK ||
         (machine != NULL && machine_reach_open(&session->machines, machine, &session->secrets, e) != ERRC_OK)) {
@@ -257,9 +257,9 @@ static void process_prepare(void)
     log_set_level(LOG_LEVEL_ERROR);
 }
 
-int restore_session_run(const struct command_call *call, enum errc (*work)(struct restore_session *session, struct error *e))
+int restore_session_run(const struct command_call *call, struct restore_target target, enum errc (*work)(struct restore_session *session, struct error *e))
 {
-    struct restore_session session = { .call = call };
+    struct restore_session session = { .call = call, .target = target };
     struct error e = ERROR_INIT;
     process_prepare();
     arena_init(&session.map_arena, MAP_ARENA_BYTES);

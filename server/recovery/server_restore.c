@@ -120,7 +120,7 @@ static void on_voter_removed(void *data, struct slice name)
     (void)printf("Warning: this backup is from a cluster with the voter %.*s.\n", (int)name.len, (const char *)name.data);
 }
 
-static enum errc metadata_create(const struct remote_restore *source, struct data_dirs *dirs, const struct data_dir *dir, struct error *e)
+static enum errc metadata_create(const struct remote_restore *source, struct restore_terms terms, struct data_dirs *dirs, const struct data_dir *dir, struct error *e)
 {
     struct backup_survey survey = { .credentials = source->credentials };
     struct voter_rebuild_config config = { .env = env_real(),
@@ -134,9 +134,9 @@ static enum errc metadata_create(const struct remote_restore *source, struct dat
     memcpy(config.node.bytes, source->cluster.bytes, ID_BYTES);
     char *folder = voter_rebuild_folder(dir->path);
     if (voter_rebuild_begin(config.env, config.cluster, &config.dir, e) != ERRC_OK ||
-        remote_restore_fetch(source, folder, &config.term, e) != ERRC_OK ||
+        remote_restore_fetch(source, folder, e) != ERRC_OK ||
         (dirs->known_count == 0 && dirs_format(dirs, &config, e) != ERRC_OK) ||
-        voter_rebuild_inspect(&config, backup_survey_run, e) != ERRC_OK || restored_state_create(config, &survey, e) != ERRC_OK) {
+        voter_rebuild_inspect(&config, backup_survey_run, e) != ERRC_OK || restored_state_create(config, &survey, terms, e) != ERRC_OK) {
         voter_rebuild_abandon(config.env, dir->path);
         *strrchr(folder, '/') = '\0';
         (void)rmdir(folder); /* an empty directory stays empty */
@@ -148,11 +148,15 @@ static enum errc metadata_create(const struct remote_restore *source, struct dat
 
 static enum errc dirs_restore(const struct restore_session *session, struct data_dirs *dirs, struct error *e)
 {
-    const struct remote_restore source = restore_session_remote(session);
+    struct remote_restore source = restore_session_remote(session);
+    struct remote_backup backup;
     if (dirs_check(dirs, source.cluster, command_has(session->call, "--partial"), e) != ERRC_OK ||
-        remote_restore_fetch(&source, NULL, &(uint64_t){ 0 }, e) != ERRC_OK) {
+        remote_restore_find(&source, &backup, e) != ERRC_OK) {
         return e->code;
     }
+    remote_backup_print(&backup);
+    source.backup = backup.name;
+    const struct restore_terms terms = { remote_backup_origin(&backup), .admits_only_root = command_has(session->call, "--root-only") };
     for (unsigned i = 0; dirs->known_count == 0 && i < dirs->count; i++) {
         if (data_dir_prepare(dirs->env, &dirs->dirs[i], e) != ERRC_OK) {
             return e->code;
@@ -162,9 +166,9 @@ static enum errc dirs_restore(const struct restore_session *session, struct data
     while (dirs->known_count > 0 && dir->kind != DATA_DIR_KNOWN) {
         dir++;
     }
-    if (metadata_create(&source, dirs, dir, e) == ERRC_OK) {
-        (void)printf("The metadata is restored. Start the server once with --recovery-file, and run 'cairn metadata salvage'.\n"
-                     "Lifecycle rules, inventories and scheduled backups are paused: see docs/operate/restore-remote.md.\n");
+    if (metadata_create(&source, terms, dirs, dir, e) == ERRC_OK) {
+        (void)printf("The metadata is restored. Start the server once with --recovery-file, and run 'cairn recovery finish', unless this is\n"
+                     "a trial.\n");
     }
     return e->code;
 }

@@ -144,7 +144,7 @@ static void port_open_there(void *data)
         rpc_server_route(cluster->port, RPC_ADMIN_REQUEST, RPC_ADMIN_REQUEST, &cluster->service);
         rpc_server_route(cluster->port, RPC_SURVEY_ASK, RPC_SURVEY_ASK, survey_desk_channel(server->surveys));
         rpc_server_route(cluster->port, RPC_KEY_COPY_PUT, RPC_KEY_COPY_LIST, &cluster->service);
-        rpc_server_route(cluster->port, RPC_RESTORE_SURVEY, RPC_RESTORE_FENCE, &cluster->service);
+        rpc_server_route(cluster->port, RPC_RESTORE_SURVEY, RPC_RESTORE_PROGRESS, &cluster->service);
     }
 }
 

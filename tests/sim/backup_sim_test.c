@@ -358,7 +358,7 @@ static void a_leader_without_a_complete_backup_keeps_the_last_one(void **state)
     for (unsigned run_state = 0; run_state < 3; run_state++) {
         bool is_needed[3] = { false };
         leader.state = (uint8_t[]){ RUN_EMPTY, RUN_BROKEN, RUN_APPENDING }[run_state];
-        backup_run_mark_others(&leader, false, is_needed);
+        backup_run_mark_others(&leader, is_needed);
         assert_int_equal(is_needed[0] + is_needed[1] + is_needed[2], leader.state == RUN_APPENDING ? 0 : 3);
     }
 }

@@ -13,6 +13,7 @@
 #include "features/identity/store/recent_logins.h"
 #include "features/identity/store/root_keys.h"
 #include "features/identity/store/users_read.h"
+#include "features/service/json_setting.h"
 #include "gateway/access/identity_login.h"
 
 #include <pthread.h>
@@ -21,6 +22,7 @@
 #define PAUSE_MS 100           /* between two reads that somebody waits for, and that ask for nothing new */
 #define READ_NS UINT64_C(5000000000)
 #define WAITING_MAX 4096u
+#define SETTING_ARENA_BYTES (64u << 10)
 
 struct waiting {
     struct list node;
@@ -37,6 +39,12 @@ struct users_directory {
     struct list served;            /* those who wait for the read under way */
     void (*stopped)(void *data);
     void *stopped_data;
+
+    struct meta_op root_only_op;
+    struct arena root_only_arena;
+    bool knows_root_only;
+    uint64_t root_only_revision; /* of the identities, when that was read */
+    atomic_bool admits_only_root;
 
     struct recent_logins *recent; /* empty while a read may change the set */
 
@@ -76,9 +84,9 @@ static void list_answer(struct list *list, enum errc status)
     }
 }
 
-static void on_read(struct users_read *read)
+static void read_end(struct users_directory *directory)
 {
-    struct users_directory *directory = read->data;
+    const struct users_read *read = &directory->read;
     (void)pthread_mutex_lock(&directory->lock);
     directory->set_may_change = false;
     (void)pthread_mutex_unlock(&directory->lock);
@@ -92,6 +100,46 @@ static void on_read(struct users_read *read)
     leased_cache_read_end(&directory->cache);
     list_answer(&directory->served, read->status);
     directory_sleep(directory);
+}
+
+static uint64_t revision_of(struct users_directory *directory)
+{
+    (void)pthread_mutex_lock(&directory->lock);
+    const uint64_t revision = identity_set_revision(directory->set);
+    (void)pthread_mutex_unlock(&directory->lock);
+    return revision;
+}
+
+static void on_root_only(struct meta_op *op)
+{
+    struct users_directory *directory = op->data;
+    if (op->status == ERRC_OK) {
+        atomic_store(&directory->admits_only_root, op->setting.outcome == META_OK && op->setting.value.len > 0);
+        directory->knows_root_only = true;
+        directory->root_only_revision = revision_of(directory);
+    } else {
+        directory->read.status = error_set(&directory->read.error, op->status, "%s", errc_text(op->status));
+    }
+    meta_op_release(op);
+    arena_done(&directory->root_only_arena);
+    read_end(directory);
+}
+
+/* Only a restore turns that setting on, so it is not read at other times. Nobody is served from the new identities before it is known. */
+static void on_read(struct users_read *read)
+{
+    struct users_directory *directory = read->data;
+    const bool may_differ = !directory->knows_root_only || atomic_load(&directory->admits_only_root) ||
+                            revision_of(directory) - directory->root_only_revision > IDENTITY_RESTORE_JUMP_MIN;
+    if (read->status != ERRC_OK || !may_differ) {
+        read_end(directory);
+        return;
+    }
+    arena_init(&directory->root_only_arena, SETTING_ARENA_BYTES);
+    meta_op_init(&directory->root_only_op, directory->config.executor, &directory->root_only_arena, on_root_only, directory);
+    directory->root_only_op.deadline_ns = read->deadline_ns;
+    meta_query(directory->config.meta, &directory->root_only_op,
+               &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(SETTING_ROOT_ONLY) });
 }
 
 static void read_begin(struct users_directory *directory)
@@ -283,8 +331,12 @@ static bool login(struct users_directory *directory, struct slice access_key, co
     const enum login_outcome outcome = token != NULL ? identity_login_session(set, access_key, *token, as_of_ms, &found)
                                                      : identity_login_key(set, access_key, wall_ms, &found);
     const bool is_turned_off = outcome == LOGIN_OK && directory->config.refuses_root && stems_from_root(directory, found.principal);
+    const bool must_wait = outcome == LOGIN_OK && atomic_load(&directory->admits_only_root) && found.principal->kind != PRINCIPAL_ROOT;
     if (is_turned_off) {
         root_refuse(ret_identity);
+    } else if (must_wait) { /* not 403, which would tell a client that its key is gone */
+        ret_identity->refusal = S3_ERROR_SERVICE_UNAVAILABLE;
+        ret_identity->why = ROOT_ONLY_TEXT;
     } else if (outcome == LOGIN_OK) {
         identity_fill(found.secret_key, found.principal, ret_identity);
         if (wall_ms >= *found.note_ms) {
@@ -301,7 +353,7 @@ static bool login(struct users_directory *directory, struct slice access_key, co
             outcome == LOGIN_VOID ? "This session has been revoked, or the identity that it was issued for no longer exists." : NULL;
     }
     (void)pthread_mutex_unlock(&directory->lock);
-    return outcome == LOGIN_OK && !is_turned_off;
+    return outcome == LOGIN_OK && !is_turned_off && !must_wait;
 }
 
 static bool login_again(struct users_directory *directory, struct slice access_key, struct auth_identity *ret_identity)
@@ -359,9 +411,14 @@ static bool account_find(void *data, enum account_question question, struct slic
     return is_known;
 }
 
+static bool admits_only_root(void *data)
+{
+    return atomic_load(&((struct users_directory *)data)->admits_only_root);
+}
+
 struct account_source users_directory_accounts(struct users_directory *directory)
 {
-    return (struct account_source){ account_find, users_directory_refresh, directory };
+    return (struct account_source){ account_find, users_directory_refresh, directory, admits_only_root };
 }
 
 struct users_directory_stats users_directory_stats(struct users_directory *directory)

@@ -431,6 +431,11 @@ static bool link_predates_bucket(const struct request *r, const struct meta_buck
 static void owner_check(struct request *r)
 {
     struct access_check *check = r->checking;
+    const struct account_source *accounts = &request_config(r)->accounts;
+    if (r->auth.principal->kind != PRINCIPAL_ROOT && accounts->admits_only_root != NULL && accounts->admits_only_root(accounts->data)) {
+        request_fail_with(r, S3_ERROR_SERVICE_UNAVAILABLE, ROOT_ONLY_TEXT); /* anonymous; others cannot sign in */
+        return;
+    }
     if (link_predates_bucket(r, &check->bucket)) {
         check->why = "the link is older than the bucket";
         check_end(check, false);

@@ -542,6 +542,9 @@ enum errc apply_setting_put(struct apply *a, const struct meta_setting_put *cmd)
     if (slice_equal_str(cmd->name, META_SETTING_RULE_CLOCK)) {
         a->m->rule_clock_ms = rule_clock_of(cmd->value);
     }
+    if (slice_equal_str(cmd->name, META_SETTING_LEFTOVERS)) {
+        apply_leftovers_set(a, cmd->value);
+    }
     if (slice_equal_str(cmd->name, META_SETTING_SITE)) {
         machine_site_set(a->m, cmd->value);
     }

@@ -17,19 +17,25 @@ uint64_t rule_clock_of(struct slice value)
     return value.len >= sizeof(uint64_t) ? load_le64(value.data) : 0; /* a lead follows it */
 }
 
-enum errc machine_rule_clock_load(struct machine *m, struct error *e)
+enum errc machine_setting_load(struct machine *m, const char *name, struct slice *ret_value, struct error *e)
 {
     struct key key;
-    struct slice value;
     struct enc *record = machine_scratch(m);
-    key_table_raw(&key, TABLE_SETTING, META_SETTING_RULE_CLOCK, sizeof(META_SETTING_RULE_CLOCK) - 1);
-    enum errc rc = m->kv->vt->get(m->kv, key_slice(&key), false, record, e);
+    key_table_raw(&key, TABLE_SETTING, name, strlen(name));
+    *ret_value = SLICE_EMPTY;
+    const enum errc rc = m->kv->vt->get(m->kv, key_slice(&key), false, record, e);
     if (rc != ERRC_OK) {
         return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
     }
-    rc = record_bytes_decode(enc_slice(record), &value);
-    m->rule_clock_ms = rc == ERRC_OK ? rule_clock_of(value) : 0;
-    return rc == ERRC_OK ? ERRC_OK : record_error(e, rc, "the clock of rules");
+    return record_bytes_decode(enc_slice(record), ret_value) == ERRC_OK ? ERRC_OK : record_error(e, ERRC_CORRUPT, name);
+}
+
+enum errc machine_rule_clock_load(struct machine *m, struct error *e)
+{
+    struct slice value = SLICE_EMPTY;
+    const enum errc rc = machine_setting_load(m, META_SETTING_RULE_CLOCK, &value, e);
+    m->rule_clock_ms = rule_clock_of(value);
+    return rc;
 }
 
 uint64_t machine_lock_ms(const struct machine *m, uint64_t leader_ms)

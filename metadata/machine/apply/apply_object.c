@@ -166,6 +166,9 @@ static enum errc object_put(struct apply *a, const struct meta_object_put *cmd, 
     if (rc == ERRC_OK && apply_ok(a)) {
         rc = stack_load(a, cmd->key, &stack);
     }
+    if (rc == ERRC_OK && apply_ok(a) && origin != ORIGIN_CLIENT) {
+        rc = apply_removal_check(a, cmd->key, &cmd->row);
+    }
     if (rc == ERRC_OK && apply_ok(a) && origin != ORIGIN_CLIENT && a->import == NULL) {
         rc = adopt_check(a, cmd, &stack, origin);
     }
@@ -243,6 +246,7 @@ static enum errc delete_version(struct apply *a, struct stack *stack, const stru
     rc = stack_remove_version(a, stack, ref, &found, &row);
     if (rc == ERRC_OK && !found && (ref->null_version || ref->seq != 0)) {
         apply_trace_removal(a, stack->key, ref);
+        apply_removal_note(a, stack->key, ref->null_version ? 0 : ref->nonce, ref->null_version);
     }
     a->result.versioned = a->bucket->bucket.versioning != META_VERSIONING_UNSET;
     if (rc == ERRC_OK && found && apply_ok(a)) {
@@ -307,6 +311,7 @@ enum errc apply_object_delete(struct apply *a, const struct meta_object_delete *
     }
     if (!stack.exists) {
         apply_trace_removal(a, cmd->key, &(struct meta_version_ref){ .null_version = true });
+        apply_removal_note(a, cmd->key, 0, true);
         const bool notifies = (a->bucket->bucket.documents & META_DOC_BIT(META_DOC_NOTIFICATION)) != 0;
         if (notifies && a->origin.given && machine_level(a->m) >= LEVEL_MINIO) { /* AWS reports a client's delete all the same */
             apply_journal_version(a, META_CHANGE_ABSENT, cmd->key, &(struct meta_row){ .seq = 0 });

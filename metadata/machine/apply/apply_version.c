@@ -106,6 +106,7 @@ static enum errc version_drop(struct apply *a, struct slice object_key, const st
     struct key key;
     const struct meta_version_ref version = migration_ref_of(row);
     apply_trace_removal(a, object_key, &version);
+    apply_removal_note(a, object_key, row->nonce, row->null_version);
     count_version(a, row, false);
     apply_lag_count(a, row, false);
     if (meta_row_has_alias(row)) {

@@ -1,6 +1,7 @@
 /* A configuration without a row sleeps: it was stored before level 5 of the metadata, or has come back from a backup. */
 #include "server/admin/buckets/admin_inventory.h"
 
+#include "common/base/revision.h"
 #include "features/identity/store/users_change.h"
 #include "gateway/s3/documents/s3_inventory.h"
 #include "gateway/s3/s3_name.h"
@@ -77,6 +78,53 @@ unsigned admin_inventories(const struct admin_query *query, json_t **ret_json, s
                           more ? identity_text_json(page->buckets[at - 1].name) : json_null());
     listing_end(&l);
     return rc == ERRC_OK ? 200 : 503;
+}
+
+/* Putting a configuration again gives it a row. One that its owner has changed meanwhile has got its row that way. */
+static enum errc inventory_wake(struct server *server, uint64_t bucket_id, const struct meta_document *document, struct error *e)
+{
+    const struct revision revision = revision_of(document->value);
+    const struct meta_command command = { .type = META_CMD_DOCUMENT_PUT,
+                                          .document_put = { bucket_id, *document, .if_revision = slice_str(revision.text) } };
+    return meta_call_outcome(&server->context, &command, &(uint8_t){ META_OK }, e);
+}
+
+static enum errc bucket_asleep(struct listing *l, const struct meta_bucket *bucket, enum inventories_action action)
+{
+    const struct meta_query rows = job_schedule_query(bucket->id, 0);
+    META_PAGES(pages, .type = META_QRY_DOCUMENTS, .bucket_id = bucket->id, .from = META_DOC_BIT(META_DOC_INVENTORY));
+    const struct meta_documents_reply *page = &pages.call.op.documents;
+    pages.status = meta_call_query(&l->server->context, &l->rows, &rows, l->e);
+    while (meta_pages_next(&l->server->context, &pages, l->e)) {
+        for (uint32_t i = 0; i < page->count && pages.status == ERRC_OK; i++) {
+            json_auto_t *json = inventory_json(bucket, &page->documents[i], &l->rows.op.jobs);
+            if (strcmp(json_string_value(json_object_get(json, "state")), "asleep") != 0) {
+                continue;
+            }
+            if (action == INVENTORIES_WAKE) {
+                pages.status = inventory_wake(l->server, bucket->id, &page->documents[i], l->e);
+            } else {
+                (void)json_array_append_new(l->inventories, json_pack("{s:O,s:O}", "bucket", json_object_get(json, "bucket"), "id", json_object_get(json, "id")));
+            }
+        }
+    }
+    return pages.status;
+}
+
+enum errc admin_inventories_asleep(struct server *server, enum inventories_action action, json_t *ret_list, struct error *e)
+{
+    struct listing l = { .server = server, .inventories = ret_list, .e = e };
+    META_PAGES(pages, .type = META_QRY_BUCKETS, .limit = PAGE_BUCKETS);
+    const struct meta_buckets_reply *page = &pages.call.op.buckets;
+    while (meta_pages_next(&server->context, &pages, e)) {
+        for (uint32_t i = 0; i < page->count && pages.status == ERRC_OK; i++) {
+            if ((page->buckets[i].documents & META_DOC_BIT(META_DOC_INVENTORY)) != 0) {
+                pages.status = bucket_asleep(&l, &page->buckets[i], action);
+            }
+        }
+    }
+    listing_end(&l);
+    return pages.status;
 }
 
 /* Whether the key is FOLDER/TIME/NAME in the inventory's destination. */

@@ -52,7 +52,7 @@ static unsigned describe(struct server *server, uint64_t wanted, json_t **ret_js
 {
     struct manifest manifest;
     char cluster[ID_HEX_BYTES];
-    const enum errc rc = local_checkpoint_describe((struct local_checkpoint){ server->voter, server->completions, wanted }, &manifest, e);
+    const enum errc rc = local_checkpoint_describe((struct local_checkpoint){ voter_channel(server->voter), server->completions, wanted }, &manifest, e);
     if (rc == ERRC_WOULD_BLOCK) {
         error_clear(e);
         return not_ready(wanted, ret_json);
@@ -114,7 +114,7 @@ static unsigned pieces_read(const struct admin_query *query, size_t count, struc
     if (admin_param(query, "index") == NULL || admin_param(query, "name") == NULL || admin_param(query, "offset") == NULL) {
         return server_fail(e, 400, "specify the checkpoint's index, the file and the offset");
     }
-    const struct local_checkpoint checkpoint = { query->server->voter, query->server->completions,
+    const struct local_checkpoint checkpoint = { voter_channel(query->server->voter), query->server->completions,
                                                  strtoull(admin_param(query, "index"), NULL, 10) };
     const enum errc rc = local_checkpoint_read(checkpoint, admin_param(query, "name"), strtoull(admin_param(query, "offset"), NULL, 10),
                                                count * SNAPSHOT_PIECE_BYTES, ret_bytes, e);

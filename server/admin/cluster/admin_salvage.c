@@ -4,6 +4,7 @@
 #include "features/replication/bucket/site_state.h"
 #include "features/service/json_setting.h"
 #include "server/admin/admin_api.h"
+#include "server/cluster/restore_state.h"
 #include "server/recovery/salvage/salvage.h"
 #include "server/server.h"
 
@@ -15,6 +16,9 @@ static json_t *answer_json(struct server *server)
     json_t *keys = json_object_get(restored, "keys");
     (void)json_object_set_new(json, "kms_keys", keys != NULL ? json_incref(keys) : json_object());
     json_decref(restored);
+    struct restore_record record;
+    const bool lost_nothing = restore_record_get(server, &record, &(struct error)ERROR_INIT) == ERRC_OK && record.gap_ms == 0;
+    (void)json_object_set_new(json, "restore_was_current", json_boolean(lost_nothing));
     return json;
 }
 

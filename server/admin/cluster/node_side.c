@@ -26,7 +26,7 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
     struct cluster *cluster = container_of(channel, struct cluster, service);
     if (call->method == RPC_ADMIN_REQUEST) {
         admin_forwarded(cluster->server, call);
-    } else if (call->method == RPC_RESTORE_SURVEY || call->method == RPC_RESTORE_FENCE) {
+    } else if (call->method >= RPC_RESTORE_SURVEY && call->method <= RPC_RESTORE_PROGRESS) {
         cluster_epoch_serve(cluster->server, call);
     } else {
         key_copy_service_call(cluster->server, call);

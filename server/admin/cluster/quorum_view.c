@@ -111,7 +111,7 @@ char *quorum_view_waiting_text(struct server *server)
     }
     char *text = names.len > 0
                      ? mem_format("the metadata has no leader that this voter reaches: waiting for %.*s. It may only be cut off: ask "
-                                  "them with --admin, or start them. Only if their data is lost, see docs/operate/lost-majority.md",
+                                  "them with --admin, or start them. Only if their data is lost, run 'cairn recovery restore'",
                                   (int)names.len, (const char *)names.data)
                      : mem_strdup("the metadata has no leader, or the leader is still starting: the voters' logs have the cause. "
                                   "Next: cairn metadata list");

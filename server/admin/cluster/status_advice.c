@@ -90,9 +90,9 @@ static void offline_advise(const struct advice *advice, json_t *list, const json
     }
 }
 
-static const char *salvage_command(const json_t *status)
+const char *status_salvage_command(const json_t *status)
 {
-    return flag_of(status, "salvage_is_automatic") ? "cairn metadata salvage --existing-only" : "cairn metadata salvage";
+    return flag_of(status, "salvage_is_automatic") ? "cairn metadata salvage --existing-only" : "cairn recovery finish";
 }
 
 static void redundancy_advise(const struct advice *advice)
@@ -103,7 +103,7 @@ static void redundancy_advise(const struct advice *advice)
     const long long behind = number_of(status, "metadata_replicas_behind");
     const long long degraded = number_of(status, "degraded_stripes") - behind;
     if (flag_of(status, "needs_salvage") && (unreadable > 0 || degraded > 0)) {
-        advise(advice->problems, "salvage_first", salvage_command(status),
+        advise(advice->problems, "salvage_first", status_salvage_command(status),
                "%lld stripes lack shards, which may have moved. Bring offline disks back first, "
                "or add --partial if they are gone for good.",
                degraded);
@@ -300,18 +300,7 @@ static void recovery_advise(const struct advice *advice)
     for (size_t i = 0; i < json_array_size(unknown); i++) {
         unknown_process_advise(advice, json_array_get(unknown, i));
     }
-    if (flag_of(status, "shards_kept")) {
-        advise(advice->notices, "shards_kept", "cairn metadata salvage --existing-only",
-               "Shards that no object refers to are kept since the recovery. The next command counts them. Add --discard to free them "
-               "if no object is missing; otherwise see docs/operate/lost-majority.md.");
-    }
-    if (flag_of(status, "salvage_is_automatic")) {
-        advise(advice->notices, "needs_salvage", salvage_command(status),
-               "Repair is paused until a salvage has run. It starts automatically once every disk is online or marked as failed.");
-    } else if (flag_of(status, "needs_salvage") && !json_is_object(json_object_get(status, "fork"))) {
-        advise(advice->notices, "needs_salvage", "cairn metadata salvage",
-               "The metadata was restored. Until a salvage, repair is paused, and data written or moved after the backup is missing.");
-    }
+    status_advice_restore(advice);
     if (flag_of(status, "kms_keys_pending")) {
         advise(advice->notices, "kms_keys_pending", "cairn node list",
                "KMS keys that are newer than the restored backup have not been read back yet. Start all storage nodes.");

@@ -46,6 +46,9 @@ void status_advice_voters(const struct advice *advice);
 /* status_advice_backup.c */
 void status_advice_site(const struct advice *advice);
 void status_advice_backup(const struct advice *advice);
+/* status_advice_restore.c */
+void status_advice_restore(const struct advice *advice);
+const char *status_salvage_command(const json_t *status); /* status_advice.c */
 /* status_advice_space.c */
 void status_advice_space(const struct advice *advice);
 void status_advice_parity(const struct advice *advice);

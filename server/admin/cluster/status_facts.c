@@ -21,6 +21,7 @@
 #include "server/cluster/upkeep_setting.h"
 #include "server/config/minio_restrictions.h"
 #include "server/config/supervision.h"
+#include "server/metrics/backup_view.h"
 #include "server/server.h"
 
 #include <string.h>
@@ -307,6 +308,11 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     (void)json_object_set_new(status, "salvage_is_automatic", setting_flag_json(server, SETTING_RESTORE, "automatic"));
     (void)json_object_set_new(status, "shards_kept", setting_flag_json(server, SETTING_RESTORE, "shards_kept"));
     (void)json_object_set_new(status, "kms_keys_pending", setting_flag_json(server, SETTING_RESTORED_KEYS, "pending"));
+    json_t *restore = backup_view_restore_json(server, e);
+    if (restore == NULL) {
+        return e->code;
+    }
+    (void)json_object_set_new(status, "restore", restore);
     if (server->cluster == NULL) {
         return ERRC_OK;
     }

@@ -79,8 +79,40 @@ routes:
     body:
       partial?, discard?, existing_only?: boolean
     returns: Salvage
+  GET recovery:
+    summary: Shows what remains to be done after a restore.
+    returns: RestoreProgress
+  POST recovery/finish:
+    summary: Resumes what a restore has paused, or confirms the review of access.
+    body:
+      resume?: boolean -- Never set it in a trial, or while the original store exists.
+      access_reviewed?: boolean -- It also ends the time in which only root is served.
+    returns: RestoreProgress
+    errors:
+      409: A salvage has not run yet.
 
 types:
+  Restore:
+    (about): See docs/operate/restore.md.
+    was_restored, needs_salvage, shards_kept: boolean
+    on_hold: boolean -- The store may be a trial, so it deletes nothing by itself and writes nothing elsewhere.
+    has_leftovers: boolean -- The disks may hold shards and backups of the lost history.
+    needs_review, root_only: boolean -- Revoked access may be back, and whether only root is served until that has been reviewed.
+    moment_ms: integer -- Up to which the restored metadata had every change, or 0 if that is unknown.
+    gap_seconds: integer | null -- How much time may be missing after that, or null if that is unknown.
+    newer_backup: OtherBackup | null -- A backup on the data disks with changes that the restored metadata lacks.
+  OtherBackup:
+    name: string -- For `--backup`.
+    moment: string
+  RestoreProgress:
+    (include): Restore
+    paused:
+      lifecycle: string[] -- The buckets whose rules do not act.
+      inventories[]:
+        bucket, id: string
+      backups: string | null -- The destination of the scheduled backups.
+      remote_classes: boolean -- Deletions there are held.
+      mirror: string | null -- The remote of the standby site.
   Checkpoint:
     ready: boolean
     wanted: integer -- The `index` of the query or, without one, the voter's applied index.
@@ -98,6 +130,7 @@ types:
     schedule: BackupSchedule | null
   BackupSchedule:
     remote, to: string
+    paused: boolean -- By a restore.
     every_seconds, keep_seconds, age_seconds: integer
     moment_ms: integer -- The time of the latest backup, or 0 before the first.
     error: string | null
@@ -112,6 +145,7 @@ types:
     (include): Run
     error: string | null -- Why the run could not finish.
     discard, existing_only: boolean -- The options of the run.
+    restore_was_current: boolean -- The last restore lost no change that the data disks had heard of.
     automatic: boolean -- Whether the leader started it after `cairn metadata recover`.
     disks_away: integer -- Disks that were unreachable, or extents whose shards did not respond.
     tiers_away: integer -- Remote storage classes that could not be searched.

@@ -174,7 +174,8 @@ types:
     public_acl_buckets?: string[] -- Up to five buckets that have had a public ACL in a MinIO mode. It is absent if they cannot be read.
 
     needs_salvage, salvage_is_automatic, shards_kept, kms_keys_pending: boolean -- The progress of a recovery. See
-      docs/operate/lost-majority.md.
+      docs/operate/restore.md.
+    restore: Restore
     metadata_backup: ContinuousBackup | null
     remote_backup: BackupSchedule | null
     site: PairedSite | null

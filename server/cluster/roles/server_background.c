@@ -249,11 +249,14 @@ static void workers_start(struct task *task)
     waiter_wake(&start->waiter, ERRC_OK);
 }
 
-static bool restore_is_unfinished(void *data)
+/* A release before 0.11.0 has restored without noting leftovers. */
+static bool keeps_other_histories(void *data)
 {
     struct error e = ERROR_INIT;
     enum restore_state state = RESTORE_FINISHED;
-    return restore_state_get(data, &state, &e) != ERRC_OK || state == RESTORE_AWAITS_OPERATOR || state == RESTORE_AWAITS_DISKS;
+    bool has_leftovers = false;
+    return restore_leftovers_get(data, &has_leftovers, &e) != ERRC_OK || has_leftovers || restore_state_get(data, &state, &e) != ERRC_OK ||
+           state != RESTORE_FINISHED;
 }
 
 /* It starts before the workers, because it limits what they free. */
@@ -271,7 +274,7 @@ static void backup_start(struct server_background *background)
                                                                              .completions = server->completions,
                                                                              .credentials = &server->credentials,
                                                                              .may = leads,
-                                                                             .keeps_older = restore_is_unfinished,
+                                                                             .keeps_others = keeps_other_histories,
                                                                              .data = server });
 }
 

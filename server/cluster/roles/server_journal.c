@@ -73,7 +73,7 @@ static enum errc rules_author_find(void *data, struct slice access_key, struct p
             mem_wipe(identity.secret, sizeof(identity.secret));
         }
         if (*ret_principal == NULL && identity.refusal != S3_ERROR_SLOW_DOWN) {
-            return ERRC_NOT_FOUND;
+            return identity.refusal == S3_ERROR_SERVICE_UNAVAILABLE ? ERRC_UNAVAILABLE : ERRC_NOT_FOUND;
         }
         if (*ret_principal == NULL) {
             waiter_init(&waiter);

@@ -120,6 +120,9 @@ static enum errc run_finish(struct salvage_walk *walk, struct error *e)
         salvage_fork_end(walk) != ERRC_OK || state_advance(walk->salvage, e) != ERRC_OK) {
         return e->code;
     }
+    if (walk->salvage->discard && restore_leftovers_end(walk->server, e) != ERRC_OK) {
+        return e->code;
+    }
     const enum errc rc = newcomers_check(walk, e); /* one may have asked for a salvage just before that was cleared */
     struct error later = ERROR_INIT;
     if (rc != ERRC_OK && restore_state_put(walk->server, RESTORE_AWAITS_OPERATOR, &later) != ERRC_OK) {

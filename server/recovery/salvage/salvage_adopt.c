@@ -146,10 +146,19 @@ static void aside_report(const struct adoption *adoption, const char *key, const
     mem_free(url);
 }
 
-/* The object that was found cannot have its key. */
+static const char *aside_reason(const struct adoption *adoption, uint8_t refusal)
+{
+    if (!adoption->bucket.exists) {
+        return "its bucket is not in the backup";
+    }
+    return refusal == META_NO_KEY ? "its key was deleted or overwritten after the restore" : "a newer object has this key";
+}
+
+/* The object that was found cannot have its key, for the reason in *ret_outcome. */
 static enum errc found_set_aside(struct adoption *adoption, uint8_t *ret_outcome)
 {
     struct salvage_walk *walk = adoption->walk;
+    const char *reason = aside_reason(adoption, *ret_outcome);
     enum errc rc = aside_bucket_settle(walk, ret_outcome);
     if (rc != ERRC_OK || *ret_outcome != META_OK) {
         return rc;
@@ -164,7 +173,7 @@ static enum errc found_set_aside(struct adoption *adoption, uint8_t *ret_outcome
     put->attributes = (struct meta_attributes){ .tags = put->attributes.tags };
     rc = propose(walk, &command, ret_outcome);
     if (rc == ERRC_OK && *ret_outcome == META_OK) {
-        aside_report(adoption, key, adoption->bucket.exists ? "a newer object has this key" : "its bucket is not in the backup");
+        aside_report(adoption, key, reason);
     }
     mem_free(key);
     return rc;

@@ -148,6 +148,15 @@ static enum errc restored_keys_begin(struct reading *reading)
     return rc;
 }
 
+static enum errc record_read(struct reading *reading)
+{
+    struct slice value;
+    const enum errc rc = setting_read(reading, SETTING_RESTORE_RECORD, &value);
+    json_auto_t *json = value.len > 0 ? json_loadb((const char *)value.data, value.len, 0, NULL) : NULL;
+    reading->survey->record = restore_record_parse(json);
+    return rc;
+}
+
 /* Shards may have moved since the backup. A repair or a move by the old records could free them where they are now. */
 static enum errc upkeep_hold(struct reading *reading)
 {
@@ -172,6 +181,9 @@ enum errc backup_survey_run(void *data, struct machine *machine, struct error *e
     rc = rc == ERRC_OK ? buckets_survey(&reading) : rc;
     rc = rc == ERRC_OK ? processes_survey(&reading) : rc;
     rc = rc == ERRC_OK ? restored_keys_begin(&reading) : rc;
+    if (rc == ERRC_OK) {
+        rc = record_read(&reading);
+    }
     if (rc == ERRC_OK) {
         rc = upkeep_hold(&reading);
     }

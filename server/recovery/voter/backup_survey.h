@@ -8,6 +8,7 @@
 
 #include "common/base/codec.h"
 #include "common/secrets/credentials.h"
+#include "features/backup/restore_record.h"
 #include "server/cluster/upkeep_setting.h"
 
 struct machine;
@@ -19,6 +20,7 @@ struct backup_survey {
     bool is_voter_removed;
     uint8_t upkeep[UPKEEP_SETTING_BYTES];
     char *restored_keys; /* the value for SETTING_RESTORED_KEYS */
+    struct restore_record record;
     struct enc report;   /* lines for the operator */
 };
 

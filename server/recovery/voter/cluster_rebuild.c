@@ -19,7 +19,9 @@
 #include "server/recovery/voter/restored_voter.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* What the operator has saved: a recovery file, the small files of a voter in --data, or both. */
 struct saved {
@@ -130,11 +132,19 @@ static enum errc saved_take(struct server *server, struct saved *saved, struct e
     return ERRC_OK;
 }
 
-static enum errc backup_take(struct server *server, const struct saved *saved, const char *folder, uint64_t *ret_term, struct error *e)
+static struct remote_restore remote_of(const struct server *server, const struct saved *saved)
 {
-    const struct remote_restore source = { server->options.from, server->options.endpoint, server->options.backup, server->dirs.cluster,
-                                           saved->has_credentials ? &saved->secrets.credentials : NULL };
-    const enum errc rc = remote_restore_fetch(&source, folder, ret_term, e);
+    return (struct remote_restore){ server->options.from, server->options.endpoint, server->options.backup, server->dirs.cluster,
+                                    saved->has_credentials ? &saved->secrets.credentials : NULL, NULL };
+}
+
+static enum errc backup_find_print(struct server *server, const struct remote_restore *source, struct remote_backup *ret, struct error *e)
+{
+    const enum errc rc = remote_restore_find(source, ret, e);
+    if (rc == ERRC_OK) {
+        remote_backup_print(ret);
+        (void)printf(OTHER_SOURCES_WARNING);
+    }
     bool may_be_foreign = rc == ERRC_NOT_FOUND && server->options.recovery_file != NULL;
     return may_be_foreign ? error_wrap(e, "with the recovery file '%s'", server->options.recovery_file) : rc;
 }
@@ -142,7 +152,7 @@ static enum errc backup_take(struct server *server, const struct saved *saved, c
 static void on_removed(void *data, struct slice name)
 {
     (void)data;
-    (void)printf("Removed from the cluster: %.*s (the former voter)\n", (int)name.len, (const char *)name.data);
+    (void)printf("The former voter %.*s is no longer a member.\n", (int)name.len, (const char *)name.data);
 }
 
 /* Its key is checked only now: a rebuild that was killed while it replaced the key leaves one that does not fit, and replaces it again. */
@@ -175,44 +185,70 @@ static enum errc identity_settle(struct server *server, const struct saved *save
     return rc == ERRC_OK ? cluster_voter_alone(server, e) : rc;
 }
 
-/* Steps 3 and 4. The report comes first, since a rebuild that is killed after step 4 does not run again. */
-enum errc restored_state_create(struct voter_rebuild_config config, const struct backup_survey *survey, struct error *e)
+static void gap_print(const struct backup_survey *survey, uint64_t gap_ms)
 {
-    const struct meta_setting_put settings[] = { { slice_str(SETTING_RESTORED_KEYS), slice_str(survey->restored_keys) },
-                                                 { slice_str(UPKEEP_SETTING), slice_of(survey->upkeep, sizeof(survey->upkeep)) },
-                                                 { slice_str(SETTING_RESTORE), slice_str("{\"needs_salvage\":true}") } };
-    if (survey->report.len > 0) {
-        (void)printf("These keys, access keys and policies may be out of date. Whatever was disabled, deleted, detached or revoked after\n"
-                     "the backup is valid again, so repeat those changes. KMS keys are brought up to date from the storage nodes.\n%.*s",
+    if (gap_ms == 0) {
+        (void)printf("Missing time: none that the data disks know of. They hear of each change within about two seconds.\n");
+    } else if (gap_ms == RESTORE_GAP_UNKNOWN) {
+        (void)printf("Missing time: unknown.\n");
+    } else {
+        const unsigned long long seconds = (gap_ms + 999) / 1000;
+        (void)printf("Missing time: up to %lluh %02llum %02llus.\n", seconds / 3600, seconds / 60 % 60, seconds % 60);
+    }
+    if (gap_ms > 0) {
+        (void)printf("Whatever was disabled, deleted, detached, suspended or revoked in that time is valid again, so repeat those changes.\n");
+    }
+    if (gap_ms > 0 && survey->report.len > 0) {
+        (void)printf("These keys, access keys and policies may be out of date. KMS keys are brought up to date from the storage nodes.\n%.*s",
                      (int)survey->report.len, (const char *)survey->report.data);
     }
     (void)fflush(stdout);
+}
+
+/* Steps 3 and 4. The report comes first, since a rebuild that is killed after step 4 does not run again. */
+enum errc restored_state_create(struct voter_rebuild_config config, const struct backup_survey *survey, struct restore_terms terms,
+                                struct error *e)
+{
+    struct restore_record record = survey->record;
+    restore_record_add(&record, terms.origin);
+    record.needs_review |= terms.admits_only_root;
+    json_auto_t *record_json = restore_record_json(&record);
+    char *record_text = json_dumps(record_json, JSON_COMPACT);
+    uint8_t now_ms[sizeof(uint64_t)];
+    store_le64(now_ms, MAX(env_wall_ms(config.env), 1));
+    const struct meta_setting_put settings[] = { { slice_str(SETTING_RESTORED_KEYS), slice_str(survey->restored_keys) },
+                                                 { slice_str(UPKEEP_SETTING), slice_of(survey->upkeep, sizeof(survey->upkeep)) },
+                                                 { slice_str(SETTING_RESTORE), slice_str("{\"needs_salvage\":true}") },
+                                                 { slice_str(SETTING_RESTORE_RECORD), slice_str(record_text) },
+                                                 { slice_str(SETTING_RESTORE_HOLD), slice_str("1") },
+                                                 { slice_str(META_SETTING_LEFTOVERS), slice_of(now_ms, sizeof(now_ms)) },
+                                                 { slice_str(SETTING_ROOT_ONLY), slice_str("1") } };
+    gap_print(survey, terms.origin.gap_ms);
+    config.term = MAX(terms.origin.point.term, terms.highest_term);
     config.settings = settings;
-    config.setting_count = sizeof(settings) / sizeof(settings[0]);
-    return voter_rebuild(&config, e);
+    config.setting_count = sizeof(settings) / sizeof(settings[0]) - (terms.admits_only_root ? 0 : 1);
+    const enum errc rc = voter_rebuild(&config, e);
+    free(record_text);
+    return rc;
 }
 
 /* Steps 2 to 4. */
-static enum errc voter_create(struct server *server, const struct saved *saved, uint64_t term, bool lists_permissions, struct error *e)
+static enum errc voter_create(struct server *server, const struct saved *saved, struct restore_terms terms, struct error *e)
 {
     struct backup_survey survey = { .credentials = saved->has_credentials ? &saved->secrets.credentials : NULL, .voter = server->node_id };
     struct voter_rebuild_config config = { .env = server->env,
                                            .kv_factory = kv_factory_rocksdb(),
                                            .cluster = server->dirs.cluster,
                                            .dir.path = server->options.data,
-                                           .term = term,
                                            .on_removed = on_removed,
                                            .data = &survey };
     enum errc rc = voter_rebuild_inspect(&config, backup_survey_run, e);
-    if (!lists_permissions) {
-        enc_reset(&survey.report);
-    }
     rc = rc == ERRC_OK ? identity_settle(server, saved, survey.is_voter_removed, e) : rc;
     config.node = server->node_id;
     config.raft_id = cluster_raft_id(server->node_id);
     memcpy(config.dir.disk.bytes, server->node_id.bytes, ID_BYTES);
     if (rc == ERRC_OK) {
-        rc = restored_state_create(config, &survey, e);
+        rc = restored_state_create(config, &survey, terms, e);
     }
     backup_survey_free(&survey);
     return rc;
@@ -227,7 +263,7 @@ enum errc restored_voter_create(const struct restored_voter *voter, struct proce
     server->options = *voter->options;
     server->dirs.cluster = cluster->identity.cluster = saved.secrets.credentials.cluster;
     cluster->identity.epoch = voter->epoch;
-    const enum errc rc = voter_create(server, &saved, voter->term, voter->lists_permissions, e);
+    const enum errc rc = voter_create(server, &saved, voter->terms, e);
     *ret_identity = cluster->identity;
     mem_wipe(&saved, sizeof(saved));
     certificate_key_free(cluster->key_pem);
@@ -240,8 +276,9 @@ enum errc restored_voter_create(const struct restored_voter *voter, struct proce
 static enum errc rebuild(struct server *server, const struct saved *saved, struct error *e)
 {
     const char *data = server->options.data;
-    uint64_t term = 0;
-    if (backup_take(server, saved, NULL, &term, e) != ERRC_OK) {
+    struct remote_restore source = remote_of(server, saved);
+    struct remote_backup backup;
+    if (backup_find_print(server, &source, &backup, e) != ERRC_OK) {
         return e->code;
     }
     if (!server->options.accepts_data_loss) {
@@ -253,7 +290,9 @@ static enum errc rebuild(struct server *server, const struct saved *saved, struc
         return e->code;
     }
     char *folder = voter_rebuild_folder(data);
-    const enum errc rc = backup_take(server, saved, folder, &term, e) == ERRC_OK ? voter_create(server, saved, term, true, e) : e->code;
+    const struct restore_terms terms = { .origin = remote_backup_origin(&backup) };
+    source.backup = backup.name;
+    const enum errc rc = remote_restore_fetch(&source, folder, e) == ERRC_OK ? voter_create(server, saved, terms, e) : e->code;
     if (rc != ERRC_OK) {
         voter_rebuild_abandon(server->env, data);
     }
@@ -281,7 +320,7 @@ void cluster_rebuild_print(const struct server *server)
     const struct process_identity *identity = &server->cluster->identity;
     (void)printf("Voter '%s' has the metadata of the backup. No other voter of this cluster may ever run again.\n"
                  "Start it:  cairn metadata --data %s --listen %s\n"
-                 "Then restart storage nodes and gateways, with this address in --join if it is new. Run 'cairn metadata salvage'\n"
-                 "and 'cairn fsck', and let other voters join.\n",
+                 "Then restart storage nodes and gateways, with this address in --join if it is new. Run 'cairn recovery finish',\n"
+                 "and let other voters join.\n",
                  identity->name, server->options.data, identity->address);
 }

@@ -3,11 +3,12 @@
  *
  * | # | step                                              | a crash behind it leaves                  | and then            |
  * | 1 | the log gets a change of members (voter_recover)  | a sole voter that still looks for others  | again: the same     |
- * | 2 | `identity` names this voter only                  | a sole voter; the map has the others      | again               |
+ * | 2 | `identity` names this voter only, in a new epoch  | a sole voter; the map has the others      | again               |
  * | 3 | a salvage is scheduled, then HISTORY_RESUME       | repair is paused                          | again               |
  * | 4 | the other voters are removed in the map           | done                                      |                     |
  */
 #include "common/base/mem.h"
+#include "common/rpc/rpc_epoch.h"
 #include "features/kms/key_copies.h"
 #include "features/service/wait.h"
 #include "metadata/voter/voter.h"
@@ -15,6 +16,7 @@
 #include "server/cluster/process_files.h"
 #include "server/cluster/restore_state.h"
 #include "server/cluster/voter_folders.h"
+#include "server/recovery/voter/restored_voter.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -69,10 +71,10 @@ static enum errc others_remove(struct server *server, struct error *e)
  * Nobody can tell whether this voter was up to date. If it was not, it is like a backup: shards have moved since, and repair by its
  * records would free them. It would also give out session and version ids a second time, and erase the copies of newer KMS keys.
  */
-static enum errc history_resume(struct server *server, struct error *e)
+static enum errc history_resume(struct server *server, struct restore_origin origin, struct error *e)
 {
     enum restore_state state = RESTORE_FINISHED;
-    if (key_copies_restore_begin(&server->context, KEY_RESTORE_OF_RECOVERY, e) != ERRC_OK ||
+    if (restore_origin_note(server, origin, e) != ERRC_OK || key_copies_restore_begin(&server->context, KEY_RESTORE_OF_RECOVERY, e) != ERRC_OK ||
         restore_state_get(server, &state, e) != ERRC_OK ||
         restore_state_put(server, state == RESTORE_AWAITS_OPERATOR ? state : RESTORE_AWAITS_DISKS, e) != ERRC_OK) {
         return e->code;
@@ -95,7 +97,7 @@ enum errc cluster_step_recover(struct server *server, struct error *e)
     rc = rc == ERRC_OK ? voter_folders_recover(server, e) : rc;
     rc = rc == ERRC_OK ? cluster_voter_recover(server, commit, &found, e) : rc;
     if (rc == ERRC_OK) {
-        (void)printf("The log of '%s' goes to term %llu, index %llu.\n", server->options.data, (unsigned long long)found.term,
+        (void)printf("The log of '%s' goes to term %llu, index %llu.\n" OTHER_SOURCES_WARNING, server->options.data, (unsigned long long)found.term,
                      (unsigned long long)found.last_index);
     }
     if (rc == ERRC_OK && !commit) {
@@ -103,10 +105,11 @@ enum errc cluster_step_recover(struct server *server, struct error *e)
                          "nothing was changed: if no voter that is left has a greater term or index, and the majority is lost for good, "
                          "add --i-accept-data-loss");
     }
+    server->cluster->identity.epoch = rpc_epoch_next(server->cluster->identity.epoch, env_wall_ms(server->env));
     rc = rc == ERRC_OK ? cluster_voter_alone(server, e) : rc;
     rc = rc == ERRC_OK ? cluster_voter_open(server, false, e) : rc;
     if (rc == ERRC_OK) {
-        rc = history_resume(server, e);
+        rc = history_resume(server, (struct restore_origin){ { .index = found.last_index, .term = found.term }, RESTORE_GAP_UNKNOWN }, e);
     }
     return rc == ERRC_OK ? others_remove(server, e) : rc;
 }
@@ -124,6 +127,5 @@ void cluster_recover_print(const struct server *server)
                      server->options.data, identity->address);
     }
     (void)printf("Repair is paused until a salvage has run, which starts once every disk is online or marked as failed.\n"
-                 "If this voter was behind, docs/operate/lost-majority.md says how to bring back newer objects.\n"
-                 "Scheduled backups are paused until you run 'cairn metadata schedule' with their options again.\n");
+                 "Then run 'cairn recovery finish'. It brings back newer objects if this voter was behind, and resumes scheduled backups.\n");
 }

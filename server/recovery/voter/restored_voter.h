@@ -8,15 +8,28 @@
 #include "server/datadir/recovery_file.h"
 #include "server/recovery/voter/backup_survey.h"
 
+/* For the commands that work offline, and take the one source that they are given. */
+#define OTHER_SOURCES_WARNING                                                                                                              \
+    "Warning: the backup on the data disks, or another voter, may be newer. This command cannot see them, but\n"                          \
+    "'cairn recovery restore' compares all copies and takes the newest.\n"
+
+/* What is restored, and how. */
+struct restore_terms {
+    struct restore_origin origin;
+    uint64_t highest_term; /* of any copy that was seen; the new history begins above it */
+    bool admits_only_root;
+};
+
 struct restored_voter {
     const struct server_options *options; /* of `cairn metadata rebuild` */
     const struct recovery_file *secrets;
-    uint64_t term, epoch;   /* the highest that are known */
-    bool lists_permissions; /* prints those that may be out of date */
+    uint64_t epoch; /* the highest that is known */
+    struct restore_terms terms;
 };
 
 MUST_CHECK enum errc restored_voter_create(const struct restored_voter *voter, struct process_identity *ret_identity, struct error *e);
-/* Only steps 3 and 4. It adds the settings that ask for a salvage, and prints the survey's report. */
-MUST_CHECK enum errc restored_state_create(struct voter_rebuild_config config, const struct backup_survey *survey, struct error *e);
+/* Only steps 3 and 4. It adds the settings of a restored store, and prints what is missing. */
+MUST_CHECK enum errc restored_state_create(struct voter_rebuild_config config, const struct backup_survey *survey, struct restore_terms terms,
+                                           struct error *e);
 
 #endif

@@ -56,7 +56,7 @@ static void absence_judge(const struct machine_record *record, struct peer_reply
     } else if (reply->hello.voter_needs != NULL) {
         peer_reply_reject(reply, "%s", reply->hello.voter_needs);
     } else if (reply->hello.lacks_voter) {
-        peer_reply_reject(reply, "the disk with its metadata is missing: mount it");
+        peer_reply_reject(reply, "its metadata is missing: mount that disk, or run 'cairn recovery restore' if it is lost");
     } else {
         peer_reply_check_clock(reply);
     }
@@ -73,9 +73,10 @@ static void absence_explain(struct round *round, struct peer_survey *others)
         round_wait(round, NO_LEADER "on %s, %s. See docs/operate/replace-disk.md", round->facts->self->name, round->facts->voter_needs);
     } else if (own_voter_is_missing(round->state) && own_voter_is_known_to_lack_metadata(round)) {
         round_wait(round,
-                   NO_LEADER "its own copy in '%s' is missing. Mount that disk, and start all machines. If most copies are lost, see "
-                             "docs/operate/lost-majority.md, and if all are, restore.md",
+                   NO_LEADER "if most copies are lost for good, run 'cairn recovery restore'. Otherwise start all machines, and mount '%s'",
                    round->state->record.voter);
+    } else if (round->facts->roles[CHILD_VOTER].failures > 1 && !round->facts->roles[CHILD_VOTER].is_ready) {
+        round_wait(round, NO_LEADER "its voter does not start: read the log. If most voters are damaged, run 'cairn recovery restore'");
     } else if (!peer_survey_explain(others, NO_LEADER, round->plan->waiting, sizeof(round->plan->waiting))) {
         round_wait(round, NO_LEADER "the voters are starting. If this lasts, read their logs, and open TCP port %u between all machines",
                    machine_address(round->facts->self->s3, MACHINE_PORT_VOTER).port);

@@ -1,4 +1,4 @@
-/* `cairn metadata schedule`. */
+/* `cairn recovery backup`, and the older `cairn metadata schedule`. */
 #include "common/base/duration.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
@@ -69,6 +69,26 @@ static int schedule_set(const struct command_call *call, const json_t *body)
     return admin_fail(&e);
 }
 
+/* Setting a schedule again makes a backup at once. It would also resume one that a restore has paused, which a trial must not. */
+static int schedule_run_now(const struct command_call *call)
+{
+    struct error e = ERROR_INIT;
+    json_auto_t *answer = NULL;
+    if (admin_request(&call->connection, "GET", SCHEDULE_PATH, NULL, &answer, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    const json_t *schedule = json_object_get(answer, "schedule");
+    if (!json_is_object(schedule) || format_flag(schedule, "paused")) {
+        (void)error_set(&e, ERRC_CONFLICT, "%s",
+                        json_is_object(schedule) ? "backups are paused since the restore: see 'cairn recovery finish'"
+                                                 : "no backup to a remote is scheduled: give --remote and --to");
+        return admin_fail(&e);
+    }
+    json_auto_t *body = json_pack("{s:s,s:s,s:I,s:I}", "remote", format_text(schedule, "remote"), "to", format_text(schedule, "to"),
+                                  "every_seconds", format_number(schedule, "every_seconds"), "keep_seconds", format_number(schedule, "keep_seconds"));
+    return schedule_set(call, body);
+}
+
 int metadata_schedule_command(const struct command_call *call)
 {
     json_auto_t *body = json_pack("{s:o*,s:o*}", "every_seconds", seconds_json(command_value(call, "--every")), "keep_seconds",
@@ -84,4 +104,47 @@ int metadata_schedule_command(const struct command_call *call)
         return admin_post_print(call, SCHEDULE_PATH, json_pack("{s:b}", "off", true), format_schedule);
     }
     return admin_request_print(call, "GET", SCHEDULE_PATH, NULL, format_schedule);
+}
+
+/* ---- `cairn recovery backup` ---- */
+
+static unsigned action_count(const struct command_call *call)
+{
+    const bool schedules = command_has(call, "--remote") || command_has(call, "--to") || command_has(call, "--every") ||
+                           command_has(call, "--keep") || command_has(call, "--off");
+    return (unsigned)schedules + command_has(call, "--now") + command_has(call, "--from") + command_has(call, "--destinations") +
+           command_has(call, "--forget");
+}
+
+static int destination_forget(const struct command_call *call)
+{
+    char *arguments[] = { (char *)command_value(call, "--forget"), NULL };
+    struct command_call with_argument = *call;
+    with_argument.arguments = arguments;
+    with_argument.argument_count = 1;
+    return metadata_forget_backups_command(&with_argument);
+}
+
+int recovery_backup_command(const struct command_call *call)
+{
+    if (action_count(call) > 1) {
+        return admin_syntax_fail(call, "give only one of a schedule, --now, --from, --destinations and --forget");
+    }
+    if (command_has(call, "--from")) {
+        return metadata_backups_command(call);
+    }
+    if (command_has(call, "--endpoint")) {
+        return admin_syntax_fail(call, "--endpoint needs --from");
+    }
+    const int status = admin_keys_check(call);
+    if (status != 0) {
+        return status;
+    }
+    if (command_has(call, "--forget")) {
+        return destination_forget(call);
+    }
+    if (command_has(call, "--destinations")) {
+        return metadata_backup_destinations_command(call);
+    }
+    return command_has(call, "--now") ? schedule_run_now(call) : metadata_schedule_command(call);
 }

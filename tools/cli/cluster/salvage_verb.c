@@ -1,6 +1,7 @@
 /* `cairn metadata salvage` */
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
+#include "tools/cli/cluster/salvage_run.h"
 
 #include <string.h>
 #include <time.h>
@@ -51,7 +52,9 @@ static void format_tiers(const json_t *json)
 
 static void format_losses(const json_t *json)
 {
-    if (format_number(json, "voters_read") == 0) {
+    if (format_number(json, "voters_read") == 0 && format_flag(json, "restore_was_current")) {
+        (void)printf("Lost        Nothing that the data disks know of: the restored metadata was current.\n");
+    } else if (format_number(json, "voters_read") == 0) {
         (void)printf("Lost        Changes after the backup that leave no record in shards: most objects up to 8 KiB, copies, clones,\n"
                      "            renames, deletes, changes of tags, ACLs and locks, buckets and settings. See docs/operate/restore.md.\n");
     } else {
@@ -126,13 +129,13 @@ static enum errc run_await(const struct command_call *call, json_t **json, struc
 }
 
 /* A run that the leader began by itself does not have the operator's options, so this waits for its end. */
-static enum errc run_begin(const struct command_call *call, json_t **ret_json, struct error *e)
+static enum errc run_begin(const struct command_call *call, bool is_existing_only, json_t **ret_json, struct error *e)
 {
     const struct timespec pause = { .tv_sec = 1 };
     char body[96];
     (void)snprintf(body, sizeof(body), "{\"partial\":%s,\"discard\":%s,\"existing_only\":%s}",
                    command_has(call, "--partial") ? "true" : "false", command_has(call, "--discard") ? "true" : "false",
-                   command_has(call, "--existing-only") ? "true" : "false");
+                   is_existing_only ? "true" : "false");
     for (;;) {
         const enum errc rc = admin_request(&call->connection, "POST", "/admin/v1/metadata/salvage", body, ret_json, e);
         if (rc != ERRC_OK || !json_is_true(json_object_get(*ret_json, "automatic"))) {
@@ -156,18 +159,19 @@ static enum errc existing_only_check(const struct command_call *call, struct err
     return rc;
 }
 
+enum errc salvage_run(const struct command_call *call, bool is_existing_only, struct error *e)
+{
+    json_auto_t *json = NULL;
+    if ((is_existing_only && existing_only_check(call, e) != ERRC_OK) || run_begin(call, is_existing_only, &json, e) != ERRC_OK ||
+        run_await(call, &json, e) != ERRC_OK) {
+        return e->code;
+    }
+    (void)admin_answer_print(call, json_incref(json), format_salvage);
+    return ERRC_OK;
+}
+
 int metadata_salvage_command(const struct command_call *call)
 {
     struct error e = ERROR_INIT;
-    json_t *json = NULL;
-    if (command_has(call, "--existing-only") && existing_only_check(call, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    enum errc rc = run_begin(call, &json, &e);
-    rc = rc == ERRC_OK ? run_await(call, &json, &e) : rc;
-    if (rc != ERRC_OK) {
-        json_decref(json);
-        return admin_fail(&e);
-    }
-    return admin_answer_print(call, json, format_salvage);
+    return salvage_run(call, command_has(call, "--existing-only"), &e) == ERRC_OK ? 0 : admin_fail(&e);
 }

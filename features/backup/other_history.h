@@ -1,0 +1,18 @@
+/* other_history - the backups of lost histories that lie beside a restored cluster's own. Calls block. */
+#ifndef FEATURES_BACKUP_OTHER_HISTORY_H
+#define FEATURES_BACKUP_OTHER_HISTORY_H
+
+#include "features/backup/catalog.h"
+
+struct other_backup {
+    struct piece_name name;
+    struct backup_point end; /* its index is 0 if there is no such backup */
+};
+
+/*
+ * Sets is_needed[i] for their pieces in the store's listing, and gives the highest complete one. If a catalog cannot be read, its
+ * history is unknown, and every piece that `own_run` has not written is needed.
+ */
+struct other_backup other_history_mark(struct piece_store *store, uint64_t own_term, uint64_t own_run, bool *is_needed);
+
+#endif
