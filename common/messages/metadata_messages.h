@@ -809,6 +809,8 @@ enum meta_site_role {
 #define META_SITE_SWITCH_LEVEL 12u
 /* A u64: the bucket with what a rejoin has kept. It is writable in every role. */
 #define META_SETTING_SITE_KEPT  "site-kept"
+/* From LEVEL_SITES on, every change that a mirror makes removes this setting. */
+#define META_SETTING_SITE_UNCHANGED "site-unchanged"
 #define META_REVOCATIONS_PREFIX "revocations/" /* identity records that each site has for itself */
 /* Compare-and-set of META_SETTING_SITE. STALE: it exists with another value than `before`. */
 struct meta_site_put {

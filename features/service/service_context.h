@@ -31,6 +31,9 @@ struct service_hooks {
     struct block_cipher *(*version_cipher_create)(struct service_context *process);
     /* Appends the stored bytes. Blocks. */
     enum errc (*extent_read)(struct service_context *process, const struct meta_data_extent *reference, struct enc *ret_bytes);
+    /* Only in a process with a voter. The first changes whenever this process becomes the leader. See voter_site_checked(). */
+    uint64_t (*lead_taken_ns)(struct service_context *process);
+    void (*site_checked)(struct service_context *process, uint64_t lead_taken_ns);
 };
 
 struct service_context {

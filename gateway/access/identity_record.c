@@ -381,7 +381,7 @@ static bool names_fit(const struct identity *identity)
             (identity->name.len == ACCOUNT_NUMBER_BYTES + 1 + name.len && slice_starts(identity->name, identity->account)));
 }
 
-static enum errc identity_decode(struct slice text, struct identity *ret)
+enum errc identity_record_decode(struct slice text, struct identity *ret)
 {
     struct dec dec = dec_of(text);
     uint8_t version = dec_u8(&dec);
@@ -443,7 +443,7 @@ enum errc identity_record_open(struct slice record_name, struct slice record, co
     (void)enc_reserve(ret_text, record.len + IDENTITY_LONG_ID_BYTES);
     enc_reset(ret_text);
     enum errc rc = sealed_box_open(key, record_name, record, ret_text);
-    rc = rc == ERRC_OK ? identity_decode(enc_slice(ret_text), ret_identity) : rc;
+    rc = rc == ERRC_OK ? identity_record_decode(enc_slice(ret_text), ret_identity) : rc;
     if (rc == ERRC_OK) {
         long_id_restore(ret_text, ret_identity);
         identity_record_name(ret_identity->kind, ret_identity->name, name);

@@ -136,5 +136,7 @@ MUST_CHECK enum errc identity_record_seal(const struct identity *identity, const
  */
 MUST_CHECK enum errc identity_record_open(struct slice record_name, struct slice record, const uint8_t key[SEALED_BOX_KEY_BYTES],
                                           struct enc *ret_text, struct identity *ret_identity);
+/* Of a record that is already open. The identity borrows `text`, and has its id as it is stored. Errors as above. */
+MUST_CHECK enum errc identity_record_decode(struct slice text, struct identity *ret);
 
 #endif

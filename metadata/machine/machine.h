@@ -42,6 +42,9 @@ void machine_chain(const struct machine *machine, uint8_t ret_chain[MACHINE_CHAI
 /* The cluster's level, as applied: commands above it (meta_command_level) must not enter the log. */
 unsigned machine_level(const struct machine *machine);
 
+/* Whether this is a primary site with fencing, which would refuse `command` if it knew that its standby was promoted. Any thread. */
+bool machine_site_would_fence(const struct machine *machine, struct slice command);
+
 /*
  * Whether machine_apply() can decode `command`: ask before it enters the log, since what is in the log
  * and can't be decoded stops every voter.

@@ -134,6 +134,7 @@ struct machine {
 
     _Atomic unsigned level;      /* the cluster's: common/base/level.h */
     uint8_t site_role;           /* of META_SETTING_SITE */
+    atomic_bool is_fencing_primary;
     bool was_ever_paired;        /* that setting exists */
     uint64_t restored_ms;        /* META_SETTING_LEFTOVERS; 0: there are none */
     uint64_t rule_clock_ms;      /* META_SETTING_RULE_CLOCK; 0: there is none */

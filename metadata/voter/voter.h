@@ -59,6 +59,7 @@ struct voter_config {
     void *peers_data;
     const char *node;                /* with peers: this one's name to them */
     unsigned election_ms;            /* 0: 1,000. The same for all voters */
+    bool awaits_site_check;          /* see voter_site_checked() */
 };
 
 /* Does a word of `start_without` mean this DIR? It is its disk's id, its path, or the last names of that. */
@@ -205,6 +206,11 @@ bool voter_leads(struct voter *voter); /* now; queries are answered unless no st
 /* It leads, and has for so long: what the one before it still did has ended. One that is alone has no one before it. */
 bool voter_leads_since(struct voter *voter, uint64_t ns);
 uint64_t voter_lead_taken_ns(struct voter *voter); /* when it last began to lead: another value is another lead */
+/*
+ * The standby site has been asked whether it was promoted, during the lead that began then. With `awaits_site_check`, the leader of a
+ * fenced primary answers its clients' writes with UNAVAILABLE until this call, and they repeat them. Any thread.
+ */
+void voter_site_checked(struct voter *voter, uint64_t lead_taken_ns);
 bool voter_answers(struct voter *voter); /* leads now, and has a state to answer from */
 /* While this is set, session renewals tell gateways that packing has fallen behind. Any thread. */
 void voter_set_pack_overflow(struct voter *voter, bool overflows);

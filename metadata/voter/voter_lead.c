@@ -96,6 +96,11 @@ void voter_lead_let_go(struct voter *voter, const struct raft_core_update *updat
     }
 }
 
+void voter_site_checked(struct voter *voter, uint64_t lead_taken_ns)
+{
+    atomic_store(&voter->lead.site_checked_ns, lead_taken_ns);
+}
+
 /* A voter that is alone leads always. */
 static void lead_event(struct voter *voter, const char *event)
 {

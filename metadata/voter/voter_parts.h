@@ -192,6 +192,7 @@ struct voter_lead {
     uint64_t ready_index;          /* a new leader serves once it has applied this */
     _Atomic uint64_t lease_until_ns; /* queries are answered before this; 0: not the leader. UINT64_MAX: alone */
     _Atomic uint64_t taken_ns;     /* when it began to lead, the last time */
+    _Atomic uint64_t site_checked_ns; /* taken_ns of the last lead that has had voter_site_checked() */
     bool yields;                   /* hands over, or ends: takes no command and answers no query as a leader */
     uint64_t yield_by_ns;
     void (*yield_done)(void *data); /* of a hand-over that has begun */

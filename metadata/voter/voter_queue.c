@@ -21,6 +21,15 @@ static enum errc level_check(const struct voter *voter, struct slice command, st
                      needed, level);
 }
 
+static enum errc site_admit(struct voter *voter, struct slice command, struct error *e)
+{
+    const bool is_awaited = voter->awaits_site_check && atomic_load(&voter->lead.site_checked_ns) != voter_lead_taken_ns(voter);
+    if (is_awaited && voter->stores.now != NULL && machine_site_would_fence(voter->stores.now->machine, command)) {
+        return error_set(e, ERRC_UNAVAILABLE, "this site is asking its standby whether it has been promoted");
+    }
+    return ERRC_OK;
+}
+
 void voter_on_propose(struct rpc_call *call)
 {
     struct voter *voter = call->service_data;
@@ -34,6 +43,9 @@ void voter_on_propose(struct rpc_call *call)
         return;
     }
     enum errc rc = level_check(voter, call->head, &call->error);
+    if (rc == ERRC_OK) {
+        rc = site_admit(voter, call->head, &call->error);
+    }
     if (rc == ERRC_OK) {
         rc = voter_space_admit(voter, call->head, &call->error);
     }

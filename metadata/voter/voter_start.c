@@ -411,6 +411,7 @@ struct voter *start_voter_create(const struct voter_config *config)
     voter->log_segment_bytes = config->log_segment_bytes > 0 ? config->log_segment_bytes : LOG_SEGMENT_BYTES;
     ASSERT(voter->log_segment_bytes <= LOG_SEGMENT_BYTES);
     voter->retention_bytes = config->retention_bytes;
+    voter->awaits_site_check = config->awaits_site_check;
     voter->peers = config->peers;
     voter->peers_data = config->peers_data;
     voter->election_ms = config->election_ms > 0 ? config->election_ms : ELECTION_MS;

@@ -32,6 +32,7 @@ struct voter {
     uint64_t checkpoint_log_bytes;
     uint64_t log_segment_bytes;
     uint64_t retention_bytes; /* 0: by the size of the state */
+    bool awaits_site_check;
     struct task start_task;
 
     struct voter_promotion promotions[RAFT_MEMBERS_MAX]; /* in the order of raft.others */

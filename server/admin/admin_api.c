@@ -22,6 +22,7 @@
 #include "server/admin/buckets/admin_job.h"
 #include "server/admin/cluster/quorum_view.h"
 #include "server/admin/voter_metrics.h"
+#include "server/admin/writable_check.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
@@ -381,7 +382,9 @@ struct open_path {
 
 static const struct open_path *open_path_find(struct slice path)
 {
-    static const struct open_path paths[] = { { "/healthz", healthz }, { "/readyz", readyz } };
+    static const struct open_path paths[] = { { "/healthz", healthz },
+                                              { "/readyz", readyz },
+                                              { "/readyz/writable", writable_check_answer } };
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
         if (slice_equal_str(path, paths[i].path)) {
             return &paths[i];

@@ -56,6 +56,7 @@ static struct voter_config config_of(struct server *server, bool bootstrap, stru
         .peers = &peers,
         .peers_data = server,
         .node = node,
+        .awaits_site_check = true,
         .kv = metadata_sizing(&server->options, host_resources()),
         .retention_bytes = server->options.metadata_retention_bytes,
     };

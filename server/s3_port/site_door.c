@@ -4,7 +4,10 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/replication/site/site_baseline.h"
 #include "features/replication/site/site_difference.h"
+#include "features/replication/site/site_resume.h"
+#include "features/replication/site/site_revocation.h"
 #include "features/replication/site/site_takeover.h"
 #include "gateway/s3/s3_uri.h"
 #include "server/admin/admin_gate.h"
@@ -105,6 +108,26 @@ static unsigned report_take(struct server *server, struct slice value, struct er
     return site_status_of(site_report_put(&server->context, &report, true, e));
 }
 
+static unsigned tell_take(struct server *server, const struct site_beat *beat, const struct site_message *message, struct error *e)
+{
+    unsigned status = http_status_of(site_beat_put(&server->context, beat, message->beat + 1, e));
+    if (status == 200) {
+        status = report_take(server, message->value, e);
+    }
+    /* A repeated report may be a late one, which changes have overtaken. */
+    const bool is_new = beat->count == message->beat;
+    return status == 200 && is_new ? site_resume_note_report(&server->context, message->beat + 1, e) : status;
+}
+
+static unsigned sender_check(const struct site_state *state, const struct site_beat *beat, const struct site_message *message,
+                             struct error *e)
+{
+    if (message->ask == SITE_PROGRESS) {
+        return site_standby_check(state, message, e);
+    }
+    return message->ask >= SITE_SURVEY ? site_rejoiner_check(state, message, e) : site_primary_check(state, beat, message, e);
+}
+
 static unsigned message_answer(struct server *server, const struct site_message *message, struct enc *ret_answer, struct error *e)
 {
     struct site_state state;
@@ -122,7 +145,7 @@ static unsigned message_answer(struct server *server, const struct site_message 
     if (message->ask == SITE_PREPARE || message->ask == SITE_LEAD) {
         return site_takeover_answer(&server->context, &state, &beat, message, ret_answer, e);
     }
-    status = message->ask >= SITE_SURVEY ? site_rejoiner_check(&state, message, e) : site_primary_check(&state, &beat, message, e);
+    status = sender_check(&state, &beat, message, e);
     if (status != 200) {
         return status;
     }
@@ -136,8 +159,13 @@ static unsigned message_answer(struct server *server, const struct site_message 
     case SITE_SURVEY:
     case SITE_INDEX: return index_write(server, &message->place, ret_answer, e);
     case SITE_TELL:
-        status = http_status_of(site_beat_put(&server->context, &beat, message->beat + 1, e));
-        return status == 200 ? report_take(server, message->value, e) : status;
+        return tell_take(server, &beat, message, e);
+    case SITE_PARTS:
+        return site_other_parts_answer(&server->context, &beat, message, ret_answer, e);
+    case SITE_REVOKE:
+        return site_revocation_apply(&server->context, message, e);
+    case SITE_PROGRESS:
+        return site_resume_answer(&server->context, &state, &beat, ret_answer, e);
     default:
         return site_item_take(&server->context, &message->place, message->name, message->ask == SITE_PUT ? &message->value : NULL, e);
     }
@@ -171,9 +199,8 @@ static json_t *name_json(struct slice name)
 /* The record never has an item's value, which may be a secret. */
 static void change_describe(struct site_job *job, const struct site_message *message)
 {
-    static const char *const changes[SITE_ASK_END] = {
-        [SITE_JOIN] = "join", [SITE_PUT] = "put", [SITE_REMOVE] = "remove", [SITE_LEAD] = "lead", [SITE_KEY_MERGE] = "merge"
-    };
+    static const char *const changes[SITE_ASK_END] = { [SITE_JOIN] = "join", [SITE_PUT] = "put",         [SITE_REMOVE] = "remove",
+                                                       [SITE_LEAD] = "lead", [SITE_KEY_MERGE] = "merge", [SITE_REVOKE] = "revoke" };
     ASSERT(message->ask < SITE_ASK_END);
     if (changes[message->ask] == NULL || job->status == SITE_TAKING_OVER) {
         job->task.needs_no_record = true;

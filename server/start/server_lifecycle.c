@@ -75,6 +75,16 @@ static unsigned process_level(struct service_context *process)
     return voter_level(server_of(process)->voter);
 }
 
+static uint64_t process_lead_taken_ns(struct service_context *process)
+{
+    return voter_lead_taken_ns(server_of(process)->voter);
+}
+
+static void process_site_checked(struct service_context *process, uint64_t lead_taken_ns)
+{
+    voter_site_checked(server_of(process)->voter, lead_taken_ns);
+}
+
 static enum errc user_has_quota(struct service_context *process, struct slice user, bool *ret_has_quota, struct error *e)
 {
     struct meta_quota quota = { .scope = META_QUOTA_USER, .name = user };
@@ -90,8 +100,9 @@ static struct block_cipher *version_cipher_create(struct service_context *proces
 
 static void context_init(struct server *server, const struct server_options *options)
 {
-    static const struct service_hooks hooks = { process_leads,      process_level,     kms_record_terms_add,  user_has_quota,
-                                                limits_end_of_user, limits_end_of_key, version_cipher_create, stored_bytes_read };
+    static const struct service_hooks hooks = { process_leads,         process_level,       kms_record_terms_add,  user_has_quota,
+                                                limits_end_of_user,    limits_end_of_key,   version_cipher_create, stored_bytes_read,
+                                                process_lead_taken_ns, process_site_checked };
     server->context = (struct service_context){ .env = server->env,
                                                 .hooks = &hooks,
                                                 .credentials = &server->credentials,

@@ -4,16 +4,19 @@ import contextlib
 import itertools
 import json
 import random
+import signal
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness.counter import equal, true
+from tests.harness.past_program import program_of
 from tests.harness.s3http import S3, Broken, md5_base64
 from tests.harness.waiting import until
 from tests.recovery.model import RETAIN_UNTIL, SSE, VERSIONING, Model, configure, tagging
 from tests.recovery.stores import Cluster, Single, ok, run_cases
 
+RELEASE = "9f40cb2a"
 COMPLIANCE = {"x-amz-object-lock-mode": "COMPLIANCE", "x-amz-object-lock-retain-until-date": RETAIN_UNTIL}
 
 
@@ -50,6 +53,16 @@ def split(first, second):
 def kept_objects(site):
     bucket, s3 = status(site)["kept"]["bucket"], site.s3()
     return {key.split("/", 1)[1]: ok(s3.get(bucket, key)).body for key in s3.list_all(bucket, "")}
+
+
+@contextlib.contextmanager
+def frozen(site):
+    """Its ports accept connections, and never answer."""
+    site.child.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        site.child.send_signal(signal.SIGCONT)
 
 
 @contextlib.contextmanager
@@ -147,6 +160,52 @@ def a_replaced_primary_refuses_writes(world):
         first, second = second, first
 
 
+def is_writable(process):
+    return process.page("/readyz/writable")[0] == 200
+
+
+def first_answer_to_a_write(site):
+    """Writes as soon as the port is open."""
+    def write():
+        with contextlib.suppress(OSError, Broken):
+            return site.s3().put("plain", "first", b"").status
+    return until("the S3 port answers", write, pause_seconds=0.005)
+
+
+def only_the_writable_site_passes_the_health_check(world):
+    first, second, _ = pair(world)
+    equal([is_writable(site) for site in (first, second, world.vault)], [True, False, True])
+    first.change_role("switch")
+    equal([is_writable(site) for site in (first, second)], [False, True])
+    split(second, first)
+    equal([(is_writable(site), site.is_ready()) for site in (first, second)], [(True, True), (False, True)], "without fencing")
+
+
+def a_returning_server_asks_before_its_first_write(world):
+    first, second, _ = pair(world, "--fence")
+    with frozen(second):
+        equal(first_answer_to_a_write(first.kill().start()), 200, "a standby that does not answer")
+    first.kill()
+    second.run("site", "promote")
+    equal(first_answer_to_a_write(first.start()), 403)
+    equal([is_writable(first.ready()), is_writable(second), "site_replaced" in first.log()], [False, True, True])
+
+
+def a_returning_cluster_asks_before_its_first_write(world):
+    """The gateway keeps running, and its write waits for the voter."""
+    cluster, other, _ = paired_cluster(world, "--fence")
+    voter, gateway = cluster.voters[0], cluster.gateways[0]
+    with frozen(other):
+        voter.kill().start()
+        equal(first_answer_to_a_write(cluster), 200, "a standby that does not answer")
+    true(is_writable(gateway.ready()), "the gateway passes the health check")
+    voter.kill()
+    other.run("site", "promote")
+    voter.start()
+    equal(first_answer_to_a_write(cluster), 403)
+    equal(is_writable(gateway.ready()), False)
+
+
 def a_rejoin_keeps_what_only_it_has(world):
     first, second, model = pair(world)
     old, new = first.s3(), second.s3()
@@ -188,7 +247,7 @@ def a_rejoin_keeps_what_only_it_has(world):
     first.run("user", "show", "only-here", status=1)
     kept = kept_objects(first.up())
     described = [json.loads(body) for key, body in kept.items() if key.endswith(".json")]
-    equal(sorted(described, key=str), sorted((row for row in listed if "version_id" in row), key=str), "the descriptions")
+    equal(sorted(described, key=str), sorted((row for row in listed if "version_id" in row or "changes" in row), key=str), "the descriptions")
     true(set(only_here.values()) <= set(kept.values()) and b"setting" in kept["settings/plain/tags"], f"it has kept {list(kept)}")
 
     bucket, old = status(first)["kept"]["bucket"], first.s3()
@@ -196,6 +255,94 @@ def a_rejoin_keeps_what_only_it_has(world):
     equal([user.get(name, old.list_all(name, "")[-1]).status for name in ("plain", bucket)], [200, 403])
     old.delete_all(bucket, old.list_all(bucket, ""))
     ok(old.request("DELETE", f"/{bucket}"))
+
+
+def differences(site, *options):
+    return json.loads(site.change_role("rejoin", "--dry-run", "--json", *options).stdout)["differences"]
+
+
+def changes_of(rows):
+    return {change["text"]: change["revocation"] for row in rows for change in row.get("changes", [])}
+
+
+def can_read(site, key):
+    return S3(site.host, site.port, key["access_key"], key["secret_key"]).get("plain", "shared").status == 200
+
+
+def grant_access(site):
+    """Returns a key for each way in which revoke_access() ends it."""
+    ok(site.s3().put("plain", "shared", b""))
+    keys = {name: site.ask("user", "create", name, "--account", "root", "--policy", "readwrite")
+            for name in ("app", "deleted", "disabled", "detached", "paused")}
+    keys["member"] = site.ask("user", "create", "member", "--account", "root")
+    site.run("group", "create", "team")
+    site.run("policy", "attach", "readwrite", "--group", "team")
+    site.run("group", "add", "team", "member")
+    site.run("user", "create", "tenant")
+    site.run("role", "create", "deploy", "--trust-user", "app")
+    ok(site.s3().request("PUT", "/public"))
+    ok(site.s3().request("DELETE", "/public", "publicAccessBlock"))
+    ok(configure(site.s3(), "/public", "policy", json.dumps(
+        {"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::public"}]})))
+    return keys
+
+
+def revoke_access(site, keys):
+    """Returns how a rejoin should name that."""
+    ok(site.s3().request("DELETE", "/public", "policy"))
+    commands = {f"key delete {keys['app']['access_key']}": f"key {keys['app']['access_key']} of user app was deleted here",
+                f"key disable {keys['paused']['access_key']}": f"key {keys['paused']['access_key']} of user paused was disabled here",
+                "user delete deleted": "user deleted was deleted here",
+                "user disable disabled": "user disabled was disabled here",
+                "policy detach readwrite --user detached": "policy readwrite of user detached was detached here",
+                "group remove team member": "the membership in group team of user member was removed here",
+                "account suspend tenant": "the account of user tenant was suspended here",
+                "role delete deploy": "role deploy was deleted here"}
+    for command in commands:
+        site.run(*command.split())
+    return [*commands.values(), "the policy of bucket public was deleted here"]
+
+
+def a_rejoin_names_revocations_and_applies_them(world):
+    first, second, model = pair(world)
+    keys = grant_access(first)
+    first.await_standby()
+    true("revoked at the primary" in second.run("site", "promote").stdout, "the promotion warns")
+    expected = dict.fromkeys(revoke_access(first, keys), True)
+    new_key = second.ask("key", "create", "app")
+    second.run("user", "create", "new", "--account", "root")
+    expected |= {f"key {new_key['access_key']} of user app was created there": False, "user new was created there": False}
+    equal(changes_of(differences(first)), expected)
+    true("Revocations made only here: 9. THAT ACCESS COMES BACK" in first.change_role("rejoin", "--dry-run").stdout, "the preview warns")
+    equal([name for name, key in keys.items() if not can_read(second, key)], [], "a preview revokes nothing")
+
+    first.change_role("rejoin", "--apply-revocations")
+    check_both(model, second, first)
+    for site in (first, second):
+        equal([name for name, key in keys.items() if can_read(site, key)], [], "keys that still work")
+        true(can_read(site, new_key), "a key that the other site has made since still works")
+        equal(site.s3().request("GET", "/public", "policy").status, 404)
+        equal((site.ask("role", "list")["roles"], site.ask("account", "show", "tenant")["suspended"]), ([], True))
+    kept = kept_objects(first)
+    equal(changes_of(json.loads(body) for key, body in kept.items() if key.startswith("changes/")), expected, "the record")
+    equal([name for name, key in keys.items() if key["secret_key"].encode() in b"".join(kept.values())], [], "kept secrets")
+
+
+def a_promoted_site_rejoins_with_unknown_deletes(world):
+    first, second, model = pair(world)
+    keys = grant_access(first)
+    split(first, second)
+    expected = dict.fromkeys(revoke_access(second, keys), True)
+    ok(second.s3().delete("plain", "shared"))
+    first.run("site", "remove")
+    listed = differences(second, "--remote", "a")
+    equal(changes_of(listed), expected)
+    true("plain" in [row["bucket"] for row in listed if row.get("unknown")], f"the deletes are shown as unknown: {listed}")
+    true("Buckets with unknown deletes" in second.change_role("rejoin", "--remote", "a").stdout, "the command says so")
+    check_both(model, first, second)
+    true(any(key.startswith("deleted/plain/(unknown") for key in kept_objects(second)), "and so does the record")
+    equal([name for name, key in keys.items() if not can_read(second, key)], [], "without the option, nothing is revoked")
+    equal(differences(second), [], "a standby has no deletes of its own")
 
 
 def a_bucket_that_cannot_follow_is_copied_again(world):
@@ -221,28 +368,117 @@ def a_bucket_that_cannot_follow_is_copied_again(world):
     ok(second.s3().get("twice", "locked"))
 
 
-def a_restored_cluster_rejoins_but_does_not_switch(world):
+def a_site_of_the_last_release_is_still_a_partner(world):
+    """Each release takes each role in a start, a rejoin and a switch."""
+    new, old = Single(world, "a", 1).up(), Single(world, "b", 1)
+    old.program = program_of(RELEASE)
+    model = Model(new, random.Random(1))
+    model.work(20)
+    new.run("user", "create", "revoked", "--account", "root")
+    new.pair_with(old.up(), "--fence")
+    ok(new.up().s3().put("plain", "after a start", b""))
+    new.await_standby()
+    new.kill()
+    old.run("site", "promote")
+    old.run("user", "delete", "revoked")
+    equal(first_answer_to_a_write(new.start()), 403)
+    equal(changes_of(differences(new.ready())), {"user revoked differs, and it is unknown how": False})
+    true("earlier release" in new.change_role("rejoin", "--apply-revocations", status=1).stderr, "the option is refused")
+    new.change_role("rejoin")
+    check_both(model, old, new)
+    new.change_role("rejoin")
+    check_both(model, old, new)
+    split(old, new)
+    true("earlier release" in old.change_role("rejoin", "--apply-revocations", status=1).stderr, "the option is not ignored")
+    old.change_role("rejoin")
+    for primary, standby in ((new, old), (old, new)):
+        model.store = primary
+        model.work(10)
+        check_both(model, primary, standby)
+        primary.change_role("switch")
+
+
+def paired_cluster(world, *options):
     cluster, other = Cluster(world), Single(world, "b", 1).up()
     cluster.run("recovery", "export", cluster.recovery_file)
     model = Model(cluster, random.Random(1))
-    cluster.pair_with(other)
-    for is_primary in (True, False):
-        model.work(20)
-        model.store.await_standby()
-        cluster.await_backup()
-        cluster.lose_voters()
-        cluster.restore_from_disks()
-        cluster.salvage()
-        true("restored" in model.store.change_role("switch", status=1).stderr, "a switch is refused")
-        if is_primary:
-            other.run("site", "promote")
-        cluster.change_role("rejoin")
-        check_both(model, other, cluster)
+    cluster.pair_with(other, *options)
+    model.work(20)
+    cluster.await_standby()
+    return cluster, other, model
+
+
+def restore_from_disks(cluster):
+    cluster.await_backup()
+    cluster.lose_voters()
+    cluster.restore_from_disks()
+    cluster.salvage()
+
+
+def stop_advice(site, cause):
+    until(lambda: f"the mirror stops with {cause}: {status(site)}", lambda: status(site)["stopped"] == cause)
+    return site.advice("problems")["site_mirror_stopped"]
+
+
+def a_restored_primary_resumes_and_a_restored_standby_rejoins(world):
+    cluster, other, model = paired_cluster(world)
+    restore_from_disks(cluster)
+    model.work(20)
+    check_both(model, cluster, other)
+    equal((status(cluster)["stopped"], status(other)["kept"]), (None, None))
+
+    cluster.change_role("switch")
+    other.await_standby()
+    restore_from_disks(cluster)
+    true("'cairn site rejoin' there" in stop_advice(other, "standby-restored")["text"], "the primary names the direction")
+    equal(stop_advice(cluster, "standby-restored")["command"], "cairn site rejoin")
+    true("restored" in other.change_role("switch", status=1).stderr, "a switch is refused")
+    cluster.change_role("rejoin")
+    check_both(model, other, cluster)
     other.change_role("switch")
     check_both(model, cluster, other)
 
 
+def a_primary_restored_to_an_earlier_time_yields(world):
+    cluster, other, model = paired_cluster(world)
+    cluster.back_up()
+    for _ in range(3):
+        later = cluster.ask("user", "create", f"later{random.getrandbits(32)}")["name"]
+        cluster.await_standby()
+    cluster.restore()
+    equal(stop_advice(cluster, "standby-newer")["command"], "cairn site rejoin")
+    true("restored" in cluster.change_role("switch", status=1).stderr, "a switch is refused")
+    other.run("site", "promote")
+    equal(changes_of(differences(cluster))[f"user {later} was either deleted here or created there"], False, "a loss is no revocation")
+    cluster.change_role("rejoin", "--apply-revocations")
+    check_both(model, other, cluster)
+    equal(cluster.ask("user", "show", later)["state"], "enabled")
+
+
+def a_standby_that_is_not_ahead_rejoins_a_restored_primary(world):
+    """The standby gets a change that the backup lacks, while a full bucket holds its cursor back."""
+    cluster, other, model = paired_cluster(world)
+    other.run("quota", "set", "bucket", "plain", "--size", "1")
+    model.put(cluster.s3(), "plain", "held back", (100000,), {})
+    until("the cursor is held", lambda: "waits" in (status(cluster)["held_by"] or ""))
+    cluster.back_up()
+    cluster.run("user", "create", "later")
+    until("the standby has the user", lambda: other.run("user", "show", "later", status=None).returncode == 0)
+    cluster.restore()
+    other.run("quota", "remove", "bucket", "plain")
+    true("'cairn site rejoin' there" in stop_advice(cluster, "primary-newer")["text"], "the direction is named")
+    other.run("user", "show", "later")
+    other.change_role("rejoin", "--remote", cluster.home.name)
+    check_both(model, cluster, other)
+    true("site_mirror_stopped" not in cluster.advice("problems"), "the problem has ended")
+
+
 if __name__ == "__main__":
     run_cases("site_roles", [sites_switch_both_ways, a_switch_is_refused_with_its_cause, a_crash_at_any_step_leaves_one_writer,
-                             a_replaced_primary_refuses_writes, a_rejoin_keeps_what_only_it_has,
-                             a_bucket_that_cannot_follow_is_copied_again, a_restored_cluster_rejoins_but_does_not_switch])
+                             a_replaced_primary_refuses_writes, only_the_writable_site_passes_the_health_check,
+                             a_returning_server_asks_before_its_first_write, a_returning_cluster_asks_before_its_first_write,
+                             a_rejoin_keeps_what_only_it_has,
+                             a_rejoin_names_revocations_and_applies_them, a_promoted_site_rejoins_with_unknown_deletes,
+                             a_bucket_that_cannot_follow_is_copied_again, a_site_of_the_last_release_is_still_a_partner,
+                             a_restored_primary_resumes_and_a_restored_standby_rejoins,
+                             a_primary_restored_to_an_earlier_time_yields, a_standby_that_is_not_ahead_rejoins_a_restored_primary])

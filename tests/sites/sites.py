@@ -367,7 +367,7 @@ def a_site_that_goes_back_destroys_nothing(world):
         reached(second)
     first_back()
     held(first, "ahead of this site")
-    waits_for(first, "ahead of this site")
+    waits_for(first, "was restored")
     equal((second.boto.get_object(**PLAIN, Key="k")["Body"].read(), len(second.ask("user", "list")["users"])), (b"later", 1),
           "the stand-by")
     second.ask("batch", "verify", "s3://plain")
@@ -383,6 +383,7 @@ def a_site_that_goes_back_destroys_nothing(world):
         reached(other)
     its_back()
     held(other, "has lost data")
+    equal([row["id"] for row in other.ask("status")["problems"]], ["site_mirror_stopped"], "problems")
     true(its_second.ask("site", "promote")["cursor_ms"] < moment, "a cursor past what it has")
 
 

@@ -52,6 +52,10 @@ bool site_state_decode(struct slice bytes, struct site_state *ret)
         ret->other_history = dec_uint(&dec);
         text_decode(&dec, ret->reverse_remote, sizeof(ret->reverse_remote));
     }
+    if (!dec_done(&dec)) {
+        ret->applies_revocations = dec_u8(&dec) != 0;
+        ret->was_standby = dec_u8(&dec) != 0;
+    }
     return is_known && ret->role < META_SITE_ROLE_END && ret->step < SITE_STEP_END && dec_done(&dec);
 }
 
@@ -70,6 +74,10 @@ void site_state_encode(struct enc *out, const struct site_state *state)
         enc_uint(out, state->deadline_ms);
         enc_uint(out, state->other_history);
         enc_bytes(out, slice_str(state->reverse_remote));
+    }
+    if (state->step == SITE_STEP_COMPARING && (state->applies_revocations || state->was_standby)) {
+        enc_u8(out, state->applies_revocations);
+        enc_u8(out, state->was_standby);
     }
 }
 
@@ -156,6 +164,10 @@ void site_report_encode(struct enc *out, const struct site_report *in)
     }
     enc_u8(out, in->is_replaced);
     enc_bytes(out, slice_str(in->held_by));
+    if (in->beat != 0 || in->stop != SITE_STOP_NONE) {
+        enc_uint(out, in->beat);
+        enc_u8(out, in->stop);
+    }
 }
 
 bool site_report_decode(struct slice bytes, struct site_report *ret)
@@ -170,7 +182,11 @@ bool site_report_decode(struct slice bytes, struct site_report *ret)
     }
     ret->is_replaced = dec_u8(&dec) != 0;
     text_decode(&dec, ret->held_by, sizeof(ret->held_by));
-    return bytes.len == 0 || (is_known && dec_done(&dec));
+    if (!dec_done(&dec)) {
+        ret->beat = dec_uint(&dec);
+        ret->stop = dec_u8(&dec);
+    }
+    return bytes.len == 0 || (is_known && ret->stop < SITE_STOP_END && dec_done(&dec));
 }
 
 enum errc site_report_get(struct service_context *process, struct site_report *ret, struct error *e)

@@ -38,6 +38,10 @@ struct site_state {
     uint64_t deadline_ms;                                /* of DRAINING */
     uint64_t other_history;                              /* of a rejoin: it changes if the other site is restored meanwhile */
     char reverse_remote[META_REMOTE_NAME_BYTES_MAX + 1]; /* the other site's remote for this one, if that is known */
+
+    /* From level 13 on. They are stored only in the step COMPARING. */
+    bool applies_revocations;
+    bool was_standby; /* until this rejoin, so no client has deleted anything here */
 };
 
 static inline bool site_is_writable(const struct site_state *state)
@@ -50,10 +54,29 @@ static inline bool site_has_standby(const struct site_state *state)
     return state->role != META_SITE_NONE && state->role != META_SITE_STAND_BY && state->role != META_SITE_PROMOTED;
 }
 
+/* Whether clients cannot have deleted anything here since the sites were last equal. */
+static inline bool site_has_only_followed(const struct site_state *state)
+{
+    return state->step == SITE_STEP_COMPARING ? state->was_standby : state->role == META_SITE_STAND_BY && state->step == SITE_STEP_NONE;
+}
+
 static inline bool site_is_sending(const struct site_state *state)
 {
     return state->step == SITE_STEP_DRAINING || (state->role == META_SITE_FIRST && state->step == SITE_STEP_NONE);
 }
+
+/* Why a primary's mirror has stopped. Stored: append only. */
+enum site_stop {
+    SITE_STOP_NONE,
+    SITE_STOP_FAILING, /* it may end by itself */
+    SITE_STOP_REFUSED, /* this and the rest need the operator */
+    SITE_STOP_RESTORE_HOLD,
+    SITE_STOP_STANDBY_RESTORED, /* after this and the next one, the standby should rejoin */
+    SITE_STOP_PRIMARY_NEWER,
+    SITE_STOP_STANDBY_NEWER,
+    SITE_STOP_DIRECTION_UNKNOWN,
+    SITE_STOP_END,
+};
 
 /* Made by the first site; both keep it. */
 struct site_report {
@@ -64,6 +87,10 @@ struct site_report {
     uint64_t buckets_left;          /* that the stand-by keeps for that reason */
     bool is_replaced;               /* the stand-by has been promoted */
     char held_by[ERROR_TEXT_BYTES]; /* why the cursor stands; empty: it moves */
+
+    /* Only in the primary's own copy, from LEVEL_SITES on. */
+    uint64_t beat; /* of the last report that the standby acknowledged. Unlike struct site_beat, it survives a restore */
+    uint8_t stop;  /* enum site_stop */
 };
 
 /*
@@ -73,6 +100,12 @@ struct site_report {
 struct site_beat {
     uint64_t count, generation;
 };
+
+static inline bool site_is_restored(const struct site_beat *beat, const struct site_report *report)
+{
+    return beat->generation == 0 && report->told_ms != 0;
+}
+
 enum errc site_beat_get(struct service_context *process, struct site_beat *ret, struct error *e);
 enum errc site_beat_put(struct service_context *process, const struct site_beat *was, uint64_t count, struct error *e);
 

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "features/identity/store/users_change.h"
 #include "features/kms/kms_record.h"
+#include "features/replication/site/site_baseline.h"
 #include "features/replication/site/site_kept.h"
 #include "features/service/json_set.h"
 #include "features/service/speedtest_bucket.h"
@@ -40,11 +41,66 @@ static json_t *attributes_json(const struct meta_attributes *attributes)
                      attributes->event_hold == META_HOLD_ON, "acl", grants);
 }
 
+/* Gives. */
+static char *subject_of(const struct site_difference *difference)
+{
+    const struct slice item = difference->item_name, label = difference->name, bucket = difference->place->bucket;
+    enum identity_kind kind;
+    struct slice name;
+    switch ((enum site_scope)difference->place->scope) {
+    case SITE_BUCKETS:
+        return mem_format("bucket %.*s", (int)item.len, (const char *)item.data);
+    case SITE_BLOCKS:
+        return mem_format("the public access block of account %.*s", (int)item.len, (const char *)item.data);
+    case SITE_LIMITS:
+        return mem_format("the set of limits of account %.*s", (int)item.len, (const char *)item.data);
+    case SITE_DOCUMENTS:
+        return mem_format("the %.*s%s of bucket %.*s", (int)label.len, (const char *)label.data,
+                          item.data[0] == META_DOC_POLICY ? "" : " setting", (int)bucket.len, (const char *)bucket.data);
+    default:
+        return identity_record_name_split(item, &kind, &name)
+                   ? mem_format("%s %.*s", identity_kind_text(kind), (int)name.len, (const char *)name.data)
+                   : mem_format("record %.*s", (int)item.len, (const char *)item.data);
+    }
+}
+
+static void change_json_add(json_t *list, struct enc *text, enum site_origin origin, bool is_revocation)
+{
+    (void)json_array_append_new(list, json_pack("{s:o,s:s,s:b}", "text", json_safe_text(enc_slice(text)), "made", site_origin_word(origin),
+                                                "revocation", is_revocation));
+    enc_free(text);
+}
+
+static json_t *changes_json(const struct site_difference *difference)
+{
+    json_t *list = json_array();
+    char *subject = subject_of(difference);
+    for (size_t i = 0; i < difference->change_count; i++) {
+        const struct site_change *change = &difference->changes[i];
+        struct enc text = ENC_INIT;
+        site_change_describe(&text, change, subject);
+        change_json_add(list, &text, change->origin, change->is_revocation);
+    }
+    if (difference->change_count == 0) {
+        struct enc text = ENC_INIT;
+        enc_format(&text, "%s differs, and it is unknown how", subject);
+        change_json_add(list, &text, SITE_ORIGIN_UNKNOWN, false);
+    }
+    mem_free(subject);
+    return list;
+}
+
 json_t *site_difference_json(const struct site_difference *difference)
 {
     json_t *json = json_pack("{s:s,s:o,s:o,s:s*,s:s*}", "kind", difference_kind_word(difference->kind), "bucket",
                              difference->bucket != NULL ? json_safe_text(difference->bucket->name) : json_null(), "name",
                              json_safe_text(difference->name), "version_id", difference->version_id, "obstacle", difference->obstacle);
+    if (difference->place != NULL) {
+        (void)json_object_set_new(json, "changes", changes_json(difference));
+    }
+    if (difference->is_unknown) {
+        (void)json_object_set_new(json, "unknown", json_true());
+    }
     if (difference->version != NULL && difference->bucket != NULL) {
         const struct meta_row *row = &difference->version->row;
         (void)json_object_update_new(json, json_pack("{s:I,s:o,s:b,s:o}", "size", (json_int_t)row->size, "modified",
@@ -132,40 +188,90 @@ static enum difference_kind item_kind(enum site_scope scope, struct slice name, 
     return decrypts && site_items_find(there, name) == NULL ? DIFFERENCE_KEY : DIFFERENCE_IDENTITY;
 }
 
+struct place_comparison {
+    const struct site_comparison *comparison;
+    const struct meta_bucket *bucket;
+    struct site_place place;
+    bool has_asked; /* for `other`, which only a place with a difference needs */
+    struct site_other_parts other;
+};
+
+static size_t changes_find(const struct place_comparison *run, struct slice name, struct slice here, struct site_change *ret_changes)
+{
+    const struct site_item *there = site_items_find(&run->other.items, name);
+    const struct slice baseline = enc_slice(&run->other.baseline);
+    const struct site_change_query query = { &run->place, name, here, there != NULL ? there->value : SLICE_EMPTY,
+                                             baseline.len > 0 ? &baseline : NULL };
+    return run->other.is_known ? site_changes_find(&query, ret_changes) : 0;
+}
+
+/* item NULL: only the other site has one of this name. */
+static unsigned item_visit(struct place_comparison *run, enum difference_kind kind, struct slice name, const struct site_item *item,
+                           struct error *e)
+{
+    const unsigned status = run->has_asked ? 200 : site_other_parts_ask(run->comparison->link, &run->place, &run->other, e);
+    run->has_asked = true;
+    if (status != 200) {
+        return status;
+    }
+    struct site_change changes[SITE_CHANGES_MAX];
+    struct enc parts = ENC_INIT;
+    if (item != NULL) {
+        site_parts_encode(&parts, run->place.scope, item);
+    }
+    char *label = item_label(run->place.scope, name);
+    const struct site_difference difference = { .kind = kind,
+                                                .bucket = run->bucket,
+                                                .name = slice_str(label),
+                                                .value = item != NULL ? item->value : SLICE_EMPTY,
+                                                .place = &run->place,
+                                                .item_name = name,
+                                                .changes = changes,
+                                                .change_count = changes_find(run, name, enc_slice(&parts), changes) };
+    const unsigned visited = run->comparison->visit(run->comparison->data, &difference, e);
+    mem_free(label);
+    enc_free(&parts);
+    return visited;
+}
+
+static unsigned items_visit(struct place_comparison *run, const struct site_items *here, const struct site_items *there, struct error *e)
+{
+    const enum site_scope scope = run->place.scope;
+    unsigned status = 200;
+    for (size_t i = 0; status == 200 && i < here->count; i++) {
+        const struct site_item *item = &here->all[i];
+        if (site_index_has(there, item) || (scope == SITE_BLOCKS && item->value.len == 0) ||
+            (scope == SITE_BUCKETS && site_items_find(there, item->name) == NULL)) {
+            continue;
+        }
+        status = item_visit(run, item_kind(scope, item->name, there), item->name, item, e);
+    }
+    for (size_t i = 0; status == 200 && scope != SITE_BLOCKS && i < there->count; i++) {
+        if (there->all[i].name.len > 0 && site_items_find(here, there->all[i].name) == NULL) {
+            status = item_visit(run, DIFFERENCE_ONLY_THERE, there->all[i].name, NULL, e);
+        }
+    }
+    return status;
+}
+
 static unsigned items_compare(const struct site_comparison *comparison, enum site_scope scope, const struct meta_bucket *bucket,
                               struct error *e)
 {
     SITE_ITEMS(here);
     SITE_ITEMS(there);
-    const struct site_place place = { .scope = (uint8_t)scope, .bucket = bucket != NULL ? bucket->name : SLICE_EMPTY };
-    unsigned status = site_link_index(comparison->link, SITE_SURVEY, &place, &there, e);
+    struct place_comparison run = { .comparison = comparison,
+                                    .bucket = bucket,
+                                    .place = { .scope = (uint8_t)scope, .bucket = bucket != NULL ? bucket->name : SLICE_EMPTY } };
+    unsigned status = site_link_index(comparison->link, SITE_SURVEY, &run.place, &there, e);
     if (status != 200 && status != SITE_ITEM_REFUSED) { /* the latter: it has no such bucket */
         return status;
     }
     error_clear(e);
-    status = site_items_read(comparison->link->process, &place, &here, e);
-    for (size_t i = 0; status == 200 && i < here.count; i++) {
-        const struct site_item *item = &here.all[i];
-        if (site_index_has(&there, item) || (scope == SITE_BLOCKS && item->value.len == 0) ||
-            (scope == SITE_BUCKETS && site_items_find(&there, item->name) == NULL)) {
-            continue;
-        }
-        char *label = item_label(scope, item->name);
-        const struct site_difference difference = {
-            .kind = item_kind(scope, item->name, &there), .bucket = bucket, .name = slice_str(label), .value = item->value
-        };
-        status = comparison->visit(comparison->data, &difference, e);
-        mem_free(label);
+    status = site_items_read(comparison->link->process, &run.place, &here, e);
+    if (status == 200) {
+        status = items_visit(&run, &here, &there, e);
     }
-    for (size_t i = 0; status == 200 && scope != SITE_BLOCKS && i < there.count; i++) {
-        if (there.all[i].name.len > 0 && site_items_find(&here, there.all[i].name) == NULL) {
-            char *label = item_label(scope, there.all[i].name);
-            status = comparison->visit(
-                comparison->data, &(struct site_difference){ .kind = DIFFERENCE_ONLY_THERE, .bucket = bucket, .name = slice_str(label) },
-                e);
-            mem_free(label);
-        }
-    }
+    site_other_parts_end(&run.other);
     return status;
 }
 
@@ -291,6 +397,36 @@ static unsigned version_compare(const struct site_comparison *comparison, const 
     return comparison->visit(comparison->data, &difference, e);
 }
 
+static enum errc journal_read(const struct site_comparison *comparison, const struct meta_bucket *bucket, uint64_t after, uint32_t limit,
+                              struct meta_call *call, struct error *e)
+{
+    char text[META_REPLICA_READER_BYTES];
+    const struct slice reader = meta_replica_reader_name(slice_str(remote_name_of(comparison->link->remote)), META_SLOT_MIRROR, text);
+    const struct meta_query query = meta_changes_query(bucket->id, META_READER_REPLICA, reader, after, limit);
+    return meta_call_query(comparison->link->process, call, &query, e);
+}
+
+static unsigned unknown_deletions_visit(const struct site_comparison *comparison, const struct meta_bucket *bucket, const char *text,
+                                        struct error *e)
+{
+    const struct site_difference unknown = { .kind = DIFFERENCE_DELETED, .bucket = bucket, .name = slice_str(text), .is_unknown = true };
+    return comparison->visit(comparison->data, &unknown, e);
+}
+
+/* Deletes are known only from the mirror's place in the journal. A promoted site never had one, and `cairn site remove` discards it. */
+static unsigned journal_check(const struct site_comparison *comparison, const struct meta_bucket *bucket, struct error *e)
+{
+    META_CALL(call);
+    if (comparison->has_only_followed) {
+        return 200;
+    }
+    if (journal_read(comparison, bucket, 0, 1, &call, e) != ERRC_OK) {
+        return 503;
+    }
+    return call.op.changes.outcome == META_OK ? 200
+                                              : unknown_deletions_visit(comparison, bucket, "(unknown: deletes were not recorded here)", e);
+}
+
 static unsigned page_compare(const struct site_comparison *comparison, const struct meta_list_reply *list, struct error *e)
 {
     struct service_context *process = comparison->link->process;
@@ -304,8 +440,11 @@ static unsigned page_compare(const struct site_comparison *comparison, const str
         return status;
     }
     status = items_compare(comparison, SITE_DOCUMENTS, &list->bucket, e);
-    if (status != 200 || page.other_bucket == OTHER_BUCKET_SAME) {
+    if (status != 200) {
         return status;
+    }
+    if (page.other_bucket == OTHER_BUCKET_SAME) {
+        return journal_check(comparison, &list->bucket, e);
     }
     return comparison->visit(comparison->data,
                              &(struct site_difference){ .kind = DIFFERENCE_BUCKET, .bucket = &list->bucket, .name = slice_str("") }, e);
@@ -348,15 +487,9 @@ static unsigned deletions_next(const struct site_comparison *comparison, const s
 {
     META_CALL(call);
     const struct meta_changes_reply *page = &call.op.changes;
-    char text[META_REPLICA_READER_BYTES];
-    const struct slice reader = meta_replica_reader_name(slice_str(remote_name_of(comparison->link->remote)), META_SLOT_MIRROR, text);
-    const struct meta_query query = meta_changes_query(bucket->id, META_READER_REPLICA, reader, position->seq - 1, PAGE_VERSIONS);
-    unsigned status = http_status_of(meta_call_query(comparison->link->process, &call, &query, e));
+    unsigned status = http_status_of(journal_read(comparison, bucket, position->seq - 1, PAGE_VERSIONS, &call, e));
     if (status == 200 && page->has_gap) {
-        const struct site_difference gap = { .kind = DIFFERENCE_DELETED,
-                                             .bucket = bucket,
-                                             .name = slice_str("(the journal has dropped earlier deletes)") };
-        status = comparison->visit(comparison->data, &gap, e);
+        status = unknown_deletions_visit(comparison, bucket, "(the journal has dropped earlier deletes)", e);
     }
     for (uint32_t i = 0; status == 200 && i < page->count; i++) {
         const struct meta_change *change = &page->changes[i];

@@ -6,6 +6,7 @@
 #ifndef FEATURES_REPLICATION_SITE_SITE_DIFFERENCE_H
 #define FEATURES_REPLICATION_SITE_SITE_DIFFERENCE_H
 
+#include "features/replication/site/site_change.h"
 #include "features/replication/site/site_link.h"
 
 #include <jansson.h>
@@ -18,7 +19,7 @@ enum difference_kind {
     DIFFERENCE_IDENTITY,
     DIFFERENCE_KEY,        /* a KMS key or key service that only this site has */
     DIFFERENCE_BUCKET,     /* it follows all of its versions */
-    DIFFERENCE_DELETED,    /* a version that was deleted here after the cursor */
+    DIFFERENCE_DELETED,    /* a version that was deleted here after the cursor, or may have been */
     DIFFERENCE_ONLY_THERE, /* an identity, setting or bucket: it is new there, or was deleted here */
     DIFFERENCE_KIND_END,
 };
@@ -33,6 +34,13 @@ struct site_difference {
     const char *obstacle;                     /* NULL, or why it keeps the sites from becoming equal */
     bool may_be_rewrapped; /* of CHANGED */
     struct slice value;    /* of a setting, an identity or a key; it may be secret */
+    bool is_unknown;       /* of DELETED: it stands for deletes that cannot be listed */
+
+    /* Of a setting, an identity or a key; otherwise `place` is NULL. Without changes, it is unknown how the item differs. */
+    const struct site_place *place;
+    struct slice item_name;
+    const struct site_change *changes;
+    size_t change_count;
 };
 
 /* Zeroed: the beginning. */
@@ -47,6 +55,7 @@ struct site_position {
 struct site_comparison {
     struct site_link *link;
     uint64_t cursor_ms; /* of the former mirror */
+    bool has_only_followed; /* see site_state.h */
     unsigned (*visit)(void *data, const struct site_difference *difference, struct error *e);
     void *data;
 };

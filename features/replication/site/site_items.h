@@ -14,6 +14,7 @@
 #define SITE_ITEM_STAYS 423   /* a bucket is not removed, for it has objects */
 #define SITE_TAKING_OVER   425   /* SITE_LEAD was accepted, and is to be repeated */
 #define SITE_SCOPE_UNKNOWN 400   /* what a standby answers for a scope of a later level */
+#define SITE_ASK_UNKNOWN   400   /* and for a message of a later release */
 
 enum site_scope {
     SITE_IDENTITIES, /* the opened records, secret keys and all */

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "features/identity/store/users_change.h"
 #include "features/journal/duty_record.h"
+#include "features/service/json_setting.h"
 #include "features/service/service_context.h"
 #include "gateway/events/replication_rules.h"
 
@@ -16,6 +17,16 @@ void site_link_close(struct site_link *link)
     remote_close(link->remote);
     enc_free(&link->text);
     memset(link, 0, sizeof(*link));
+}
+
+static unsigned link_load(struct site_link *link, const struct site_state *state, struct error *e)
+{
+    META_CALL(call);
+    const enum errc rc = meta_call_setting(link->process, &call, SETTING_RESTORE_HOLD, e);
+    link->is_held = rc != ERRC_OK || call.op.setting.value.len > 0;
+    link->partner = state->partner;
+    link->epoch = state->epoch;
+    return http_status_of(rc == ERRC_OK ? site_beat_get(link->process, &link->beat, e) : rc);
 }
 
 unsigned site_link_open(struct site_link *link, struct service_context *process, const struct site_state *state, const atomic_bool *stops,
@@ -34,9 +45,7 @@ unsigned site_link_open(struct site_link *link, struct service_context *process,
     struct s3_link_config *config = remote_link_config(link->remote);
     config->timeout_ms = MIN(config->timeout_ms, TIMEOUT_MS_MAX);
     link->process = process;
-    link->partner = state->partner;
-    link->epoch = state->epoch;
-    return http_status_of(site_beat_get(process, &link->beat, e));
+    return link_load(link, state, e);
 }
 
 /* ---- a message ---- */
@@ -61,6 +70,9 @@ unsigned site_link_ask(struct site_link *link, struct site_message message, stru
     struct enc box = ENC_INIT;
     char from[ID_HEX_BYTES];
     unsigned status = 200;
+    if (link->is_held && message.ask != SITE_CHECK && message.ask != SITE_PING) {
+        return server_fail(e, 409, SITE_HOLD_TEXT);
+    }
     message.from = link->process->credentials->cluster;
     message.to = link->partner;
     message.beat = link->beat.count;
@@ -87,25 +99,38 @@ unsigned site_link_ask_role(struct site_link *link, enum site_ask ask, const str
     site_state_encode(&value, state);
     const unsigned status = site_link_ask(link, (struct site_message){ .ask = (uint8_t)ask, .value = enc_slice(&value) }, e);
     enc_free(&value);
-    if (status == 400) {
+    if (status == SITE_ASK_UNKNOWN) {
         error_clear(e);
         return server_fail(e, status, "the other site runs an earlier release: upgrade it");
     }
     return status;
 }
 
+static unsigned sender_check(struct site_link *link, struct error *e)
+{
+    struct site_state state;
+    struct site_report report;
+    if (site_state_get(link->process, &state, e) != ERRC_OK || site_report_get(link->process, &report, e) != ERRC_OK ||
+        link_load(link, &state, e) != 200) {
+        return 503;
+    }
+    if (!site_is_sending(&state)) {
+        return server_fail(e, 409, "this site is not mirrored any more");
+    }
+    if (link->is_held) {
+        return server_fail(e, 409, SITE_HOLD_TEXT);
+    }
+    /* A standby that was restored too has the same beat, and would accept. */
+    return site_is_restored(&link->beat, &report) ? server_fail(e, 409, "this site was restored: see 'cairn site status'") : 200;
+}
+
 bool site_mirror_check(void *data, struct remote *remote, struct error *e)
 {
     struct site_link borrowed = { .process = data, .remote = remote };
-    struct site_state state;
-    unsigned status = http_status_of(site_state_get(data, &state, e));
-    borrowed.partner = state.partner;
-    borrowed.epoch = state.epoch;
-    status = status != 200 || site_is_sending(&state) ? status : server_fail(e, 409, "this site is not mirrored any more");
-    status = status == 200 ? http_status_of(site_beat_get(data, &borrowed.beat, e)) : status;
-    status = status == 200 ? site_link_ask(&borrowed, (struct site_message){ .ask = SITE_CHECK }, e) : status;
+    const bool may_send =
+        sender_check(&borrowed, e) == 200 && site_link_ask(&borrowed, (struct site_message){ .ask = SITE_CHECK }, e) == 200;
     enc_free(&borrowed.text);
-    return status == 200;
+    return may_send;
 }
 
 /* ---- a place ---- */

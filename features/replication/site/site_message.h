@@ -14,6 +14,12 @@
 #define SITE_FROM "from"        /* its parameter: the sender's cluster id */
 
 #define SITE_FORCED_PROMOTION "cairn site promote --force" /* in a refusal: nothing else will help */
+#define SITE_REVOCATIONS_FEATURE "rejoins that apply revocations" /* for service_level_check() */
+#define SITE_HOLD_TEXT           "this site was restored, and writes nothing to another site until 'cairn recovery finish' has run"
+#define SITE_DIRECTION_UNKNOWN_TEXT                                                                                                        \
+    "this site was restored or rebuilt. If the standby's cursor is after the restored moment, promote it and run 'cairn site rejoin' "     \
+    "here. "                                                                                                                               \
+    "Otherwise run that command there"
 
 enum site_ask {
     SITE_JOIN,  /* answer: the stand-by's cluster id */
@@ -29,6 +35,10 @@ enum site_ask {
     SITE_SURVEY,   /* this and the next two come from a site that rejoins. Like INDEX */
     SITE_VERSIONS, /* site_difference.h */
     SITE_KEY_MERGE, /* the value is the sender's record of a KMS key */
+    /* From level 13 on. */
+    SITE_PROGRESS, /* site_resume.h */
+    SITE_PARTS,    /* site_baseline.h. This and the next one come from a site that rejoins */
+    SITE_REVOKE,   /* site_revocation.h */
     SITE_ASK_END,
 };
 

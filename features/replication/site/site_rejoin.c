@@ -7,6 +7,7 @@
 #include "features/identity/store/users_change.h"
 #include "features/kms/kms_record.h"
 #include "features/replication/site/site_kept.h"
+#include "features/replication/site/site_revocation.h"
 #include "gateway/s3/s3_time.h"
 
 #include <sys/param.h>
@@ -15,6 +16,7 @@
 
 struct rejoin {
     struct site_link *link;
+    bool applies_revocations;
     struct site_kept kept;
     char folder[S3_TIME_ISO_BYTES]; /* when it began */
 };
@@ -58,14 +60,32 @@ static struct slice public_text(const struct site_difference *difference)
     return slice_starts(difference->name, slice_str(KMS_RECORDS)) && dec_u8(&record) == 1 ? dec_bytes(&record) : SLICE_EMPTY;
 }
 
-/* The description has what a copy cannot: the whole key, the id, the owner, the ACL and the lock. */
-static unsigned version_keep(struct rejoin *rejoin, const char *key, const struct site_difference *difference, struct error *e)
+static unsigned description_keep(struct rejoin *rejoin, const char *key, const struct site_difference *difference, struct error *e)
 {
     json_auto_t *json = site_difference_json(difference);
     char *description = json_dumps(json, JSON_INDENT(2)), *description_key = mem_format("%s.json", key);
     const unsigned status = site_kept_put_text(&rejoin->kept, description_key, slice_str(description), e);
     free(description);
     mem_free(description_key);
+    return status;
+}
+
+/* They have a folder of their own, because the folder of kept keys may hold nothing but their names. */
+static unsigned changes_keep(struct rejoin *rejoin, const struct site_difference *difference, struct error *e)
+{
+    const struct slice bucket = difference->place->bucket, name = difference->name;
+    char *key = bucket.len > 0 ? mem_format("%s/changes/buckets/%.*s/%.*s", rejoin->folder, (int)bucket.len, (const char *)bucket.data,
+                                            (int)name.len, (const char *)name.data)
+                               : mem_format("%s/changes/%.*s", rejoin->folder, (int)name.len, (const char *)name.data);
+    const unsigned status = description_keep(rejoin, key, difference, e);
+    mem_free(key);
+    return status;
+}
+
+/* The description has what a copy cannot: the whole key, the id, the owner, the ACL and the lock. */
+static unsigned version_keep(struct rejoin *rejoin, const char *key, const struct site_difference *difference, struct error *e)
+{
+    const unsigned status = description_keep(rejoin, key, difference, e);
     if (status != 200 || difference->version == NULL || difference->version->row.delete_marker) {
         return status;
     }
@@ -78,6 +98,18 @@ static unsigned difference_keep(struct rejoin *rejoin, const struct site_differe
     const unsigned status = difference->version_id != NULL ? version_keep(rejoin, key, difference, e)
                                                            : site_kept_put_text(&rejoin->kept, key, public_text(difference), e);
     mem_free(key);
+    return status == 200 && difference->place != NULL ? changes_keep(rejoin, difference, e) : status;
+}
+
+/* This follows the record, because an applied revocation is no longer a difference. */
+static unsigned revocations_send(struct rejoin *rejoin, const struct site_difference *difference, struct error *e)
+{
+    unsigned status = 200;
+    for (size_t i = 0; status == 200 && i < difference->change_count; i++) {
+        if (difference->changes[i].is_revocation) {
+            status = site_revocation_send(rejoin->link, difference->place, difference->item_name, &difference->changes[i], e);
+        }
+    }
     return status;
 }
 
@@ -132,7 +164,10 @@ static unsigned difference_settle(void *data, const struct site_difference *diff
     if (difference->obstacle != NULL) {
         return identity_fail(e, 409, "an object prevents the rejoin, because %s: see 'cairn site rejoin --dry-run'", difference->obstacle);
     }
-    const unsigned status = difference_keep(rejoin, difference, e);
+    unsigned status = difference_keep(rejoin, difference, e);
+    if (status == 200 && rejoin->applies_revocations) {
+        status = revocations_send(rejoin, difference, e);
+    }
     if (status != 200) {
         return status;
     }
@@ -156,8 +191,9 @@ static unsigned difference_settle(void *data, const struct site_difference *diff
 unsigned site_rejoin_next(struct site_link *link, const struct site_state *state, uint64_t cursor_ms, struct site_position *position,
                           struct error *e)
 {
-    struct rejoin rejoin = { .link = link, .kept = site_kept_of(link->process) };
+    struct rejoin rejoin = { .link = link, .applies_revocations = state->applies_revocations, .kept = site_kept_of(link->process) };
     ASSERT(state->step == SITE_STEP_COMPARING);
     s3_time_iso(state->since_ms, rejoin.folder);
-    return site_difference_next(&(struct site_comparison){ link, cursor_ms, difference_settle, &rejoin }, position, e);
+    return site_difference_next(&(struct site_comparison){ link, cursor_ms, site_has_only_followed(state), difference_settle, &rejoin },
+                                position, e);
 }

@@ -1,6 +1,5 @@
 #include "features/replication/site/site_steps.h"
 
-#include "common/base/assert.h"
 #include "common/base/revision.h"
 #include "common/io/log.h"
 #include "features/journal/duty_record.h"
@@ -142,26 +141,6 @@ static unsigned bucket_clean(const struct step_run *run, const struct site_item 
 }
 
 /* ---- the steps ---- */
-
-struct site_state site_state_after_round(const struct site_state *state, bool is_drained, bool is_replaced, uint64_t wall_ms)
-{
-    const bool is_draining = state->step == SITE_STEP_DRAINING;
-    struct site_state next = *state;
-    ASSERT(site_is_sending(state));
-    if (is_replaced && (state->fences || is_draining)) {
-        next.role = META_SITE_REPLACED;
-        next.step = SITE_STEP_NONE;
-    } else if (is_draining && is_drained) {
-        next.role = META_SITE_STAND_BY;
-        next.step = SITE_STEP_HANDING_OVER;
-        next.since_ms = wall_ms;
-        next.epoch++;
-    } else if (is_draining && wall_ms > state->deadline_ms) {
-        next.role = META_SITE_FIRST;
-        next.step = SITE_STEP_NONE;
-    }
-    return next;
-}
 
 /* The mirrors go first, or they would count what the new primary sends as pending. */
 static unsigned hand_over(struct step_run *run, struct error *e)

@@ -14,8 +14,6 @@ enum errc site_mirror_start(struct service_context *process, uint64_t bucket_id,
                             uint8_t *ret_outcome, struct error *e);
 enum errc site_mirrors_remove(struct service_context *process, bool is_standby, struct error *e);
 
-/* The state of a site that sends, after a round that began in `state`. is_drained: the standby has everything. */
-struct site_state site_state_after_round(const struct site_state *state, bool is_drained, bool is_replaced, uint64_t wall_ms);
 /* Works on any step other than DRAINING for a while, and updates the report. Returns whether that succeeded. */
 bool site_steps_run(struct site_steps *steps, struct service_context *process, const struct site_state *state, struct site_report *report,
                     const atomic_bool *stops);

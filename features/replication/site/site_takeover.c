@@ -9,8 +9,7 @@
 
 #define PING_MS 5000 /* less than the sender waits */
 
-unsigned site_primary_check(const struct site_state *state, const struct site_beat *beat, const struct site_message *message,
-                            struct error *e)
+unsigned site_standby_check(const struct site_state *state, const struct site_message *message, struct error *e)
 {
     const bool is_partner = cluster_id_equal(state->partner, message->from);
     if (is_partner && state->epoch < message->epoch && state->role != META_SITE_PROMOTED) {
@@ -22,8 +21,18 @@ unsigned site_primary_check(const struct site_state *state, const struct site_be
     if (state->step == SITE_STEP_COMPARING || (state->step == SITE_STEP_REJOINING && state->epoch != message->epoch)) {
         return server_fail(e, 503, "it is rejoining");
     }
+    return 200;
+}
+
+unsigned site_primary_check(const struct site_state *state, const struct site_beat *beat, const struct site_message *message,
+                            struct error *e)
+{
+    const unsigned status = site_standby_check(state, message, e);
+    if (status != 200) {
+        return status;
+    }
     if (state->epoch > message->epoch || beat->count > message->beat + 1) {
-        return server_fail(e, 409, "it is ahead of this site, which was restored or rebuilt: promote it, and run 'cairn site rejoin' here");
+        return server_fail(e, 409, SITE_DIRECTION_UNKNOWN_TEXT);
     }
     if (beat->count < message->beat) {
         return server_fail(e, 409, "it was restored or rebuilt, and has lost data: run 'cairn site rejoin' there");
@@ -134,7 +143,8 @@ unsigned site_takeover_answer(struct service_context *process, const struct site
     if (!site_state_decode(message->value, &sender)) {
         return server_fail(e, 400, "it cannot read the message");
     }
-    const enum errc rc = service_level_check(process, "switches and rejoins", META_SITE_SWITCH_LEVEL, e);
+    const enum errc rc = sender.applies_revocations ? service_level_check(process, SITE_REVOCATIONS_FEATURE, LEVEL_SITES, e)
+                                                    : service_level_check(process, "switches and rejoins", META_SITE_SWITCH_LEVEL, e);
     if (rc != ERRC_OK) {
         return http_status_of(rc);
     }

@@ -4,7 +4,9 @@
 
 #include "features/replication/site/site_message.h"
 
-/* These return a status of the site protocol. The first: may the sender act as this site's primary? */
+/* These return a status of the site protocol. The first: is this site the sender's standby? */
+unsigned site_standby_check(const struct site_state *state, const struct site_message *message, struct error *e);
+/* May the sender also act as its primary, because neither site has gone back in time? */
 unsigned site_primary_check(const struct site_state *state, const struct site_beat *beat, const struct site_message *message,
                             struct error *e);
 /* May it compare itself with this site, in order to rejoin? */

@@ -13,6 +13,8 @@
 #include "common/io/log.h"
 #include "features/journal/duty_record.h"
 #include "features/replication/site/site_cursor.h"
+#include "features/replication/site/site_decision.h"
+#include "features/replication/site/site_resume.h"
 #include "features/replication/site/site_steps.h"
 #include "features/service/cluster_duty.h"
 #include "features/service/service_context.h"
@@ -20,6 +22,7 @@
 
 #define ROUND_MS 1000
 #define STEP_MS       100 /* while the sites change roles */
+#define FENCE_CHECK_MS 5000 /* writes wait for the standby's answer for so long */
 #define NS_PER_S UINT64_C(1000000000)
 #define QUIET_TELL_NS (5 * NS_PER_S) /* each one is a synced write at both sites */
 #define FORGET_NS (300 * NS_PER_S)   /* mends what a message did that came late, or twice */
@@ -36,7 +39,7 @@ struct memory {
 };
 
 enum watch_state {
-    WATCH_STARTING, /* the start of the process does not wait for a round */
+    WATCH_STARTING, /* the start of the process waits for the fence check, but not for a round */
     WATCH_IDLE,     /* this voter is not known to lead a primary site */
     WATCH_MIRRORING,
 };
@@ -48,6 +51,7 @@ struct site_watch {
     struct cluster_duty duty;
     atomic_bool stops;
     bool fails;
+    uint64_t checked_lead_ns; /* the start of the last lead that has had its fence check */
     struct site_link link;
     struct memory memory;
     struct site_mark mark;
@@ -282,19 +286,20 @@ static unsigned tell(struct round *round)
     struct site_watch *watch = round->watch;
     struct enc value = ENC_INIT;
     round->report.is_replaced = false;
+    round->report.beat = 0; /* a standby of an earlier release could not read it */
     site_report_encode(&value, &round->report);
     unsigned status = site_link_ask(&watch->link, (struct site_message){ .ask = SITE_TELL, .value = enc_slice(&value) }, &round->e);
     enc_free(&value);
     round->report.told_ms = env_wall_ms(watch->process->env);
+    round->report.beat = watch->link.beat.count + 1;
     watch->memory.told_ns = env_now_ns(watch->process->env);
-    return status == 200 ? http_status_of(site_beat_put(watch->process, &watch->link.beat, watch->link.beat.count + 1, &round->e)) : status;
+    return status == 200 ? http_status_of(site_beat_put(watch->process, &watch->link.beat, round->report.beat, &round->e)) : status;
 }
 
-static unsigned round_run(struct round *round)
+static unsigned standby_update(struct round *round)
 {
     struct site_watch *watch = round->watch;
-    unsigned status = site_link_open(&watch->link, watch->process, round->state, &watch->stops, &round->e);
-    status = status == 200 ? look(round) : status;
+    unsigned status = look(round);
     bool is_quiet = status == 200 && round->state->step == SITE_STEP_NONE && sum_equal(&watch->memory.quiet, &round->all);
     if (is_quiet && env_now_ns(watch->process->env) - watch->memory.told_ns < QUIET_TELL_NS) {
         return 200;
@@ -304,23 +309,54 @@ static unsigned round_run(struct round *round)
     return status == 200 ? tell(round) : status;
 }
 
+static unsigned round_run(struct round *round, const struct site_report *before)
+{
+    struct site_watch *watch = round->watch;
+    struct site_link *link = &watch->link;
+    unsigned status = site_link_open(link, watch->process, round->state, &watch->stops, &round->e);
+    if (status == 200 && (link->is_held || site_is_restored(&link->beat, before))) {
+        status = site_resume_try(link, before, &round->report.stop, &round->e);
+    }
+    if (status != 200) {
+        return status;
+    }
+    status = standby_update(round);
+    if (status != 409) {
+        return status;
+    }
+    struct error advice = ERROR_INIT;
+    if (site_resume_try(link, before, &round->report.stop, &advice) != 200) {
+        round->e = advice;
+    }
+    return status;
+}
+
 /* The cursor that is shown is one that the stand-by has heard. */
 static void failure_note(struct round *round, const struct site_report *before, unsigned status)
 {
     struct site_report *report = &round->report;
     report->cursor_ms = before->cursor_ms;
     report->told_ms = before->told_ms;
+    report->beat = before->beat;
+    if (report->stop == SITE_STOP_NONE) {
+        report->stop = status >= 500 ? SITE_STOP_FAILING : SITE_STOP_REFUSED;
+    }
     report->is_replaced = before->is_replaced || status == SITE_REPLACED;
     report->held_by[0] = '\0';
     hold(round, round->e.text);
     memory_clear(round->watch);
 }
 
+static void replacement_log(const struct site_state *state)
+{
+    LOG_ERROR(log_event("site_replaced"), log_text("remote", state->remote), log_text("note", "it has been promoted: send clients there"));
+}
+
 static void round_log(struct round *round, const struct site_report *before, bool fails)
 {
     const char *remote = round->state->remote;
     if (round->report.is_replaced && !before->is_replaced) {
-        LOG_ERROR(log_event("site_replaced"), log_text("remote", remote), log_text("note", "it has been promoted: send clients there"));
+        replacement_log(round->state);
     } else if (fails && !round->watch->fails) {
         LOG_WARN(log_event("site_fails"), log_text("remote", remote), log_text("error", round->report.held_by));
     } else if (!fails && round->watch->fails) {
@@ -363,9 +399,14 @@ static void first_round(struct site_watch *watch, const struct site_state *state
         watch->memory.since_ms = state->since_ms;
     }
     round.report.held_by[0] = '\0';
-    unsigned status = round_run(&round);
+    round.report.stop = SITE_STOP_NONE;
+    unsigned status = round_run(&round, report);
     if (status != 200) {
         failure_note(&round, report, status);
+    }
+    if (watch->process->hooks->level(watch->process) < LEVEL_SITES) {
+        round.report.beat = 0;
+        round.report.stop = SITE_STOP_NONE;
     }
     if (!atomic_load(&watch->stops) && watch->process->hooks->leads(watch->process) && !report_equal(report, &round.report)) {
         round_log(&round, report, status != 200);
@@ -378,6 +419,45 @@ static void first_round(struct site_watch *watch, const struct site_state *state
     site_items_end(&round.limits);
     site_items_end(&round.refused);
     site_mirrors_end(&round.mirrors);
+}
+
+/* ---- before the first write ---- */
+
+/* A standby that does not answer must not stop the primary, so only a clear answer fences it. */
+static enum errc fence_if_replaced(struct site_watch *watch, const struct site_state *state)
+{
+    SITE_LINK(link);
+    struct error e = ERROR_INIT;
+    if (site_link_open(&link, watch->process, state, &watch->stops, &e) != 200) {
+        return ERRC_OK;
+    }
+    struct s3_link_config *config = remote_link_config(link.remote);
+    config->connect_ms = config->timeout_ms = FENCE_CHECK_MS;
+    if (site_link_ask(&link, (struct site_message){ .ask = SITE_CHECK }, &e) != SITE_REPLACED) {
+        return ERRC_OK;
+    }
+    replacement_log(state);
+    const struct site_state next = site_state_after_round(state, false, true, env_wall_ms(watch->process->env));
+    return site_state_change(watch->process, state, &next, NULL);
+}
+
+/*
+ * The standby may have been promoted while this site had no leader. A single server runs this before it opens its ports, and the leader
+ * of a cluster holds writes back until it hears of the end. After a failure, the next call tries again.
+ */
+static void fence_check(struct site_watch *watch)
+{
+    struct service_context *process = watch->process;
+    struct site_state state;
+    const uint64_t lead_ns = process->hooks->lead_taken_ns(process);
+    if (lead_ns == watch->checked_lead_ns || !process->hooks->leads(process) || site_state_get(process, &state, NULL) != ERRC_OK) {
+        return;
+    }
+    if (state.fences && site_is_sending(&state) && fence_if_replaced(watch, &state) != ERRC_OK) {
+        return;
+    }
+    watch->checked_lead_ns = lead_ns;
+    process->hooks->site_checked(process, lead_ns);
 }
 
 /* ---- leaving ---- */
@@ -433,6 +513,7 @@ static void work(struct cluster_duty *duty)
     struct site_report report = { .cursor_ms = 0 };
     struct error e = ERROR_INIT;
     watch_check(watch);
+    fence_check(watch);
     bool looks = watch->state != WATCH_STARTING && atomic_load(&process->ready) && process->hooks->leads(process);
     bool knows = looks && site_state_get(process, &state, &e) == ERRC_OK &&
                  (state.role == META_SITE_NONE || site_report_get(process, &report, &e) == ERRC_OK);
@@ -464,6 +545,7 @@ struct site_watch *site_watch_start(struct service_context *process)
     }
     struct site_watch *watch = mem_zalloc(sizeof(*watch));
     watch->process = process;
+    watch->checked_lead_ns = UINT64_MAX;
     watch->executor = process->env->vt->executor_create(process->env, "site", 1);
     (void)pthread_mutex_init(&watch->lock, NULL);
     cluster_duty_init(&watch->duty, watch->executor, work);

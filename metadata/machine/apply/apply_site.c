@@ -4,12 +4,27 @@
  * It is decided here, in the order of the log: what was under way when a site was promoted is refused like what comes later.
  */
 #include "common/base/bytes.h"
+#include "common/base/level.h"
 #include "metadata/machine/machine_state.h"
+
+#define COMMAND_ARENA_BYTES (64u << 20) /* a limit, not an allocation */
+
+/* docs/formats/sites.md has the fields. Those after the remote's name may be absent, and then read as 0. */
+static bool setting_fences(struct slice setting)
+{
+    struct dec dec = dec_of(setting);
+    (void)dec_raw(&dec, 2 + sizeof(struct cluster_id)); /* version, role and other site */
+    (void)dec_uint(&dec);                               /* since */
+    (void)dec_bytes(&dec);                              /* remote */
+    (void)dec_uint(&dec);                               /* epoch */
+    return dec_u8(&dec) != 0;
+}
 
 void machine_site_set(struct machine *m, struct slice setting)
 {
     m->was_ever_paired = setting.len >= 2;
     m->site_role = m->was_ever_paired ? setting.data[1] : META_SITE_NONE;
+    atomic_store(&m->is_fencing_primary, m->site_role == META_SITE_FIRST && setting_fences(setting));
 }
 
 enum errc machine_site_load(struct machine *m, struct error *e)
@@ -97,6 +112,23 @@ static enum meta_outcome refusal_of_clients(uint8_t role, const struct meta_comm
     return role == META_SITE_SWITCHING ? META_SITE_PAUSED : META_SITE_FENCED;
 }
 
+bool machine_site_would_fence(const struct machine *m, struct slice command)
+{
+    if (!atomic_load(&m->is_fencing_primary)) {
+        return false;
+    }
+    struct arena arena;
+    struct meta_command cmd;
+    arena_init(&arena, COMMAND_ARENA_BYTES);
+    enum errc rc = meta_command_decode(command, &arena, &cmd);
+    if (rc == ERRC_OK && cmd.type == META_CMD_JOB_STEP && cmd.job_step.command.len > 0) {
+        rc = meta_command_decode(cmd.job_step.command, &arena, &cmd);
+    }
+    const bool is_fenced = rc == ERRC_OK && changes_mirrored(&cmd) && refusal_of_clients(META_SITE_REPLACED, &cmd) != META_OK;
+    arena_done(&arena);
+    return is_fenced;
+}
+
 static bool changes_only_bucket(const struct meta_command *cmd, uint64_t bucket_id)
 {
     switch (cmd->type) {
@@ -115,11 +147,21 @@ static bool changes_only_bucket(const struct meta_command *cmd, uint64_t bucket_
     }
 }
 
+/* This is in the batch of the change, so a restored primary can rely on the setting while it exists. */
+static void change_note(struct apply *a)
+{
+    struct key key;
+    key_table_raw(&key, TABLE_SETTING, META_SETTING_SITE_UNCHANGED, strlen(META_SETTING_SITE_UNCHANGED));
+    apply_delete(a, &key);
+}
+
 enum errc apply_site_check(struct apply *a, const struct meta_command *cmd)
 {
     if (apply_is_mirrors(a)) {
         if (a->m->site_role != META_SITE_STAND_BY) {
             apply_outcome(a, META_NO_STAND_BY);
+        } else if (changes_mirrored(cmd) && machine_level(a->m) >= LEVEL_SITES) {
+            change_note(a);
         }
         return ERRC_OK;
     }

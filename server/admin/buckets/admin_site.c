@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "features/identity/store/users_change.h"
+#include "features/replication/site/site_baseline.h"
 #include "features/replication/site/site_kept.h"
 #include "features/replication/site/site_steps.h"
 #include "features/service/json_set.h"
@@ -11,8 +12,11 @@
 #include "server/admin/migration/migration_view.h"
 #include "server/server.h"
 
+#include <sys/param.h>
+
 #define LEAVE_LOOKS 50 /* then the answer says that it goes on */
 #define LEAVE_PAUSE_MS 100
+#define FAILING_PATIENCE_MS 60000 /* a restart of the standby is not reported as a stopped mirror */
 
 /* What the operator runs here to go on, or NULL. */
 static const char *next_command(const struct site_state *state, const struct site_report *report)
@@ -25,6 +29,20 @@ static const char *next_command(const struct site_state *state, const struct sit
         return "cairn site rejoin";
     }
     return state->role == META_SITE_SWITCHING || state->step == SITE_STEP_HANDING_OVER ? "cairn site switch" : NULL;
+}
+
+static enum site_stop stop_of(struct server *server, const struct site_state *state, const struct site_report *report)
+{
+    struct site_beat beat;
+    if (state->role == META_SITE_STAND_BY && state->step == SITE_STEP_NONE) {
+        const bool is_restored = site_beat_get(&server->context, &beat, NULL) == ERRC_OK && site_is_restored(&beat, report);
+        return is_restored ? SITE_STOP_STANDBY_RESTORED : SITE_STOP_NONE;
+    }
+    const bool is_recent = MAX(report->told_ms, state->since_ms) + FAILING_PATIENCE_MS > env_wall_ms(server->env);
+    if (!site_is_sending(state) || (report->stop == SITE_STOP_FAILING && is_recent)) {
+        return SITE_STOP_NONE;
+    }
+    return report->stop;
 }
 
 static json_t *kept_json(struct server *server)
@@ -42,9 +60,12 @@ static json_t *change_json(struct server *server, const struct site_state *state
 {
     static const char *const steps[SITE_STEP_END] = { NULL,        "draining",  "taking-over", "handing-over",
                                                       "comparing", "rejoining", "cleaning",    "restarting" };
-    return json_pack("{s:b,s:b,s:I,s:s?,s:s?,s:o}", "writable", site_is_writable(state), "fence", state->fences, "epoch",
+    static const char *const stops[SITE_STOP_END] = {
+        NULL, "failing", "refused", "restore-hold", "standby-restored", "primary-newer", "standby-newer", "direction-unknown"
+    };
+    return json_pack("{s:b,s:b,s:I,s:s?,s:s?,s:o,s:s?}", "writable", site_is_writable(state), "fence", state->fences, "epoch",
                      (json_int_t)state->epoch, "step", steps[state->step], "next_command", next_command(state, report), "kept",
-                     kept_json(server));
+                     kept_json(server), "stopped", stops[stop_of(server, state, report)]);
 }
 
 static json_t *site_json(struct server *server, const struct site_state *state, const struct site_report *report)
@@ -200,6 +221,9 @@ unsigned admin_site_promote(const struct admin_query *query, json_t **ret_json, 
     status = is_forced ? 200 : migrations_promotion_check(server, report.cursor_ms, e);
     if (status != 200) {
         return status;
+    }
+    if (state.step == SITE_STEP_NONE && report.cursor_ms != 0) { /* otherwise the primary never was in this site's state */
+        site_baseline_record(&server->context);
     }
     struct site_state promoted = state;
     promoted.role = META_SITE_PROMOTED;

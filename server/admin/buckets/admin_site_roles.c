@@ -142,6 +142,7 @@ static unsigned change_finish(const struct admin_query *query, const struct role
         return 503;
     }
     *ret_json = json_pack("{s:s,s:O,s:s}", "new_primary", change->after.remote, "stops", stops, "kept_bucket", kept.name);
+    (void)json_object_set_new(*ret_json, "apply_revocations", json_boolean(change->after.applies_revocations));
     json_number_set(*ret_json, "uploads", call.op.service_status.uploads);
     json_number_set(*ret_json, "kept_keys", change->other_kept_keys);
     json_number_set(*ret_json, "pending", change->report.pending);
@@ -205,7 +206,13 @@ unsigned admin_site_rejoin(const struct admin_query *query, json_t **ret_json, s
         return server_fail(e, 409, "run 'cairn metadata salvage' first, so that the objects which it finds are kept too");
     }
     change.after.step = SITE_STEP_COMPARING;
+    change.after.was_standby = false; /* an earlier release at the other site could not read it */
+    change.after.applies_revocations = json_is_true(json_object_get(query->body, "apply_revocations"));
+    if (change.after.applies_revocations && service_level_check(query->process, SITE_REVOCATIONS_FEATURE, LEVEL_SITES, e) != ERRC_OK) {
+        return http_status_of(e->code);
+    }
     status = partner_ask(query, &change, &other_epoch, e); /* it judges by the role and the epoch that this site still has */
+    change.after.was_standby = site_has_only_followed(&change.before) && query->process->hooks->level(query->process) >= LEVEL_SITES;
     change.after.role = META_SITE_STAND_BY;
     change.after.epoch = MAX(change.before.epoch, other_epoch) + 1;
     change.after.since_ms = env_wall_ms(query->process->env);
@@ -247,7 +254,9 @@ unsigned admin_site_differences(const struct admin_query *query, json_t **ret_js
         return status;
     }
     if (site_link_open(&link, query->process, &change.after, NULL, e) != 200 ||
-        site_difference_next(&(struct site_comparison){ &link, change.report.cursor_ms, difference_add, list }, &position, e) != 200) {
+        site_difference_next(
+            &(struct site_comparison){ &link, change.report.cursor_ms, site_has_only_followed(&change.before), difference_add, list },
+            &position, e) != 200) {
         return 409;
     }
     char key[2 * sizeof(position.key) + 1];

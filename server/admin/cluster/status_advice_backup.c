@@ -1,4 +1,4 @@
-/* Advice about the metadata backup and the standby site. */
+/* Advice about the metadata backup. */
 #include "server/admin/cluster/status_advice_parts.h"
 
 #include <string.h>
@@ -26,18 +26,5 @@ void status_advice_backup(const struct advice *advice)
                flag_of(backup, "lacks_deletions")
                    ? " Space is still being freed, so objects that were deleted or overwritten in that time could be unreadable."
                    : "");
-    }
-}
-
-void status_advice_site(const struct advice *advice)
-{
-    const json_t *site = json_object_get(advice->status, "site");
-    const char *command = text_of(site, "next_command");
-    if (strcmp(text_of(site, "role"), "replaced") == 0) {
-        advise(advice->notices, "site_replaced", command, "The standby has been promoted in place of this site, which %s.",
-               flag_of(site, "writable") ? "still accepts writes but no longer mirrors them" : "refuses writes");
-    } else if (command[0] != '\0') {
-        advise(advice->notices, "site_changing_roles", command, "This site refuses writes, and has not finished changing its role (%s).",
-               text_of(site, text_of(site, "held_by")[0] != '\0' ? "held_by" : "step"));
     }
 }

@@ -43,8 +43,9 @@ bool status_machine_is_down(const struct advice *advice, const char *name);
 /* status_advice_voters.c */
 void status_advice_fork(const struct advice *advice);
 void status_advice_voters(const struct advice *advice);
-/* status_advice_backup.c */
+/* status_advice_site.c */
 void status_advice_site(const struct advice *advice);
+/* status_advice_backup.c */
 void status_advice_backup(const struct advice *advice);
 /* status_advice_restore.c */
 void status_advice_restore(const struct advice *advice);

@@ -27,6 +27,7 @@ routes:
     body:
       remote?: string
       reverse_remote?: string -- The other site's remote for this one.
+      apply_revocations?: boolean -- Repeats at the other site each change that is a `revocation`. Both sites need level 13.
       dry_run?: boolean
     returns: Site | SitePlan
   GET site/differences:
@@ -65,6 +66,8 @@ types:
       features/replication/site/README.md.
     next_command: string | null -- The command to run here.
     kept: KeptVersions | null
+    stopped: enum(failing, refused, restore-hold, standby-restored, primary-newer, standby-newer, direction-unknown) | null -- Why the
+      mirror has stopped, from level 13. `failing` appears after a minute without contact, and may end by itself.
   KeptVersions:
     (about): What rejoins have kept.
     bucket: string
@@ -72,6 +75,7 @@ types:
   SitePlan:
     (about): The result of a dry run.
     new_primary, kept_bucket: string
+    apply_revocations: boolean
     uploads, pending, left_over, kept_keys: integer
     stops[]:
       (about): What stops working at a standby.
@@ -81,6 +85,12 @@ types:
     bucket: string | null
     name: string
     obstacle?: string -- A rejoin stops at a difference that has one.
+    unknown?: boolean -- This row stands for deletes in the bucket that cannot be listed.
+    changes?[]:
+      (about): How an identity, key or setting differs.
+      text: string
+      made: enum(here, there, both, unknown)
+      revocation: boolean -- It took access away, only here, and a rejoin can repeat it at the other site.
     version_id?: string -- Only for a version, like the following fields.
     size?: integer
     modified?, retain_until?: time | null

@@ -1,8 +1,10 @@
 /* The role, the beat and the cursor of a site. */
 #include "features/replication/bucket/site_state.h"
 #include "features/replication/site/site_cursor.h"
-#include "features/replication/site/site_steps.h"
+#include "features/replication/site/site_decision.h"
+#include "features/replication/site/site_link.h"
 #include "features/replication/site/site_takeover.h"
+#include "features/service/json_setting.h"
 #include "tests/lib/feature_world.h"
 
 #include <setjmp.h>
@@ -37,6 +39,48 @@ static void a_former_leader_cannot_set_the_beat_back(void **state)
     assert_int_equal(site_beat_put(&world->process, &beat, 1, NULL), ERRC_UNAVAILABLE);
     assert_int_equal(site_beat_get(&world->process, &beat, NULL), ERRC_OK);
     assert_int_equal(beat.count, 9);
+}
+
+/* There is no remote, so anything but an early refusal would crash. */
+static void a_restored_site_sends_no_objects(void **state)
+{
+    struct feature_world *world = *state;
+    struct error e = ERROR_INIT;
+    assert_int_equal(site_state_put(&world->process, &(struct site_state){ .role = META_SITE_FIRST }, true, NULL), ERRC_OK);
+    assert_int_equal(meta_setting_write(&world->process, SETTING_RESTORE_HOLD, slice_str("1"), NULL), ERRC_OK);
+    assert_false(site_mirror_check(&world->process, NULL, &e));
+    assert_string_equal(e.text, SITE_HOLD_TEXT);
+
+    error_clear(&e);
+    assert_int_equal(meta_setting_write(&world->process, SETTING_RESTORE_HOLD, SLICE_EMPTY, NULL), ERRC_OK);
+    assert_int_equal(site_report_put(&world->process, &(struct site_report){ .told_ms = 1 }, false, NULL), ERRC_OK);
+    assert_false(site_mirror_check(&world->process, NULL, &e));
+    assert_string_equal(e.text, "this site was restored: see 'cairn site status'");
+}
+
+static bool would_fence(struct feature_world *world, struct meta_command command)
+{
+    struct enc bytes = ENC_INIT;
+    meta_command_encode(&bytes, &command);
+    const bool is_fenced = machine_site_would_fence(world->machine.machine, enc_slice(&bytes));
+    enc_free(&bytes);
+    return is_fenced;
+}
+
+/* The state machine reads the role and the fence from a setting that site_state.c writes. */
+static void only_writes_of_a_fenced_primary_wait_for_the_standby(void **state)
+{
+    struct feature_world *world = *state;
+    const struct meta_command write = { .type = META_CMD_BUCKET_DELETE, .bucket_delete.name = slice_str("bucket") };
+    const struct meta_command upkeep = { .type = META_CMD_SETTING_PUT, .setting_put.name = slice_str(SITE_REPORT_SETTING) };
+    for (unsigned bits = 0; bits < 4 * META_SITE_ROLE_END; bits++) {
+        const struct site_state site = {
+            .role = (uint8_t)(bits / 4), .since_ms = 1000, .remote = "far", .fences = (bits & 1) != 0, .epoch = bits & 2
+        };
+        assert_int_equal(site_state_put(&world->process, &site, false, NULL), ERRC_OK);
+        assert_int_equal(would_fence(world, write), site.role == META_SITE_FIRST && site.fences);
+        assert_false(would_fence(world, upkeep));
+    }
 }
 
 static void the_cursor_passes_only_what_has_arrived(void **state)
@@ -88,6 +132,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_promoted_site_refuses_the_mirror, feature_world_open, feature_world_close),
         cmocka_unit_test_setup_teardown(a_former_leader_cannot_set_the_beat_back, feature_world_open, feature_world_close),
+        cmocka_unit_test_setup_teardown(a_restored_site_sends_no_objects, feature_world_open, feature_world_close),
+        cmocka_unit_test_setup_teardown(only_writes_of_a_fenced_primary_wait_for_the_standby, feature_world_open, feature_world_close),
         cmocka_unit_test(the_cursor_passes_only_what_has_arrived),
         cmocka_unit_test(a_switch_gives_way_only_when_drained),
     };

@@ -26,6 +26,9 @@ static enum errc change_post(const struct command_call *call, bool is_dry_run, j
     if (body == NULL) {
         return error_set(e, ERRC_INVALID, "the name of a remote must be UTF-8");
     }
+    if (command_has(call, "--apply-revocations")) {
+        (void)json_object_set_new(body, "apply_revocations", json_true());
+    }
     if (timeout != NULL) {
         (void)json_object_set_new(body, "timeout_seconds", json_integer((json_int_t)duration_seconds(timeout, INT32_MAX)));
     }
@@ -72,8 +75,16 @@ static void format_rejoin_plan(const json_t *plan)
 {
     format_plan(plan);
     (void)printf("The other site wins each difference below, and this site's side is kept in the private bucket %s.\n"
-                 "Whatever was deleted or revoked only here comes back, unless you repeat that there.\n",
+                 "Whatever was deleted or revoked only here comes back, unless it is repeated there.\n",
                  format_text(plan, "kept_bucket"));
+}
+
+static void format_changes(const json_t *changes)
+{
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        const json_t *change = json_array_get(changes, i);
+        (void)printf("              %s%s\n", format_text(change, "text"), format_flag(change, "revocation") ? "  REVOCATION" : "");
+    }
 }
 
 static void format_differences(const json_t *differences)
@@ -95,6 +106,52 @@ static void format_differences(const json_t *differences)
             (void)printf("  %s until %s", format_text(row, "lock_mode"), format_text(row, "retain_until"));
         }
         (void)printf("%s\n", format_flag(row, "legal_hold") ? "  LEGAL HOLD" : "");
+        format_changes(json_object_get(row, "changes"));
+    }
+}
+
+struct tally {
+    size_t differences, revocations, other_changes_here, unknown_changes, unknown_deletes;
+};
+
+static void tally_add(struct tally *tally, const json_t *differences)
+{
+    tally->differences += json_array_size(differences);
+    for (size_t i = 0; i < json_array_size(differences); i++) {
+        const json_t *row = json_array_get(differences, i), *changes = json_object_get(row, "changes");
+        tally->unknown_deletes += format_flag(row, "unknown");
+        for (size_t k = 0; k < json_array_size(changes); k++) {
+            const json_t *change = json_array_get(changes, k);
+            if (format_flag(change, "revocation")) {
+                tally->revocations++;
+            } else if (text_is(change, "made", "unknown")) {
+                tally->unknown_changes++;
+            } else if (!text_is(change, "made", "there")) {
+                tally->other_changes_here++;
+            }
+        }
+    }
+}
+
+static void tally_print(const struct tally *tally, bool applies_revocations)
+{
+    (void)printf("%zu differences.\n", tally->differences);
+    if (tally->revocations > 0) {
+        (void)printf("Revocations made only here: %zu. %s\n", tally->revocations,
+                     applies_revocations ? "They will be applied at the other site."
+                                         : "THAT ACCESS COMES BACK, unless you add --apply-revocations.");
+    }
+    if (tally->other_changes_here > 0) {
+        (void)printf("Other changes of identities and settings made here: %zu. Repeat those that you need at the other site.\n",
+                     tally->other_changes_here);
+    }
+    if (tally->unknown_changes > 0) {
+        (void)printf("Changes of unknown origin: %zu. Any of them may be a revocation that you must repeat at the other site.\n",
+                     tally->unknown_changes);
+    }
+    if (tally->unknown_deletes > 0) {
+        (void)printf("Buckets with unknown deletes: %zu. Objects that were deleted only here come back, and cannot be listed.\n",
+                     tally->unknown_deletes);
     }
 }
 
@@ -113,7 +170,7 @@ static enum errc obstacles_check(const json_t *differences, struct error *e)
 static enum errc differences_show(const struct command_call *call, json_t *plan, struct error *e)
 {
     json_auto_t *page = json_pack("{s:s}", "next", "");
-    size_t count = 0;
+    struct tally tally = { .differences = 0 };
     (void)json_object_set_new(plan, "differences", json_array());
     while (json_is_string(json_object_get(page, "next"))) {
         char *remote = admin_escape(format_text(plan, "new_primary"));
@@ -126,7 +183,7 @@ static enum errc differences_show(const struct command_call *call, json_t *plan,
             return rc;
         }
         json_t *differences = json_object_get(page, "differences");
-        count += json_array_size(differences);
+        tally_add(&tally, differences);
         if (call->json) {
             (void)json_array_extend(json_object_get(plan, "differences"), differences);
         } else {
@@ -137,7 +194,7 @@ static enum errc differences_show(const struct command_call *call, json_t *plan,
         }
     }
     if (!call->json) {
-        (void)printf("%zu differences.\n", count);
+        tally_print(&tally, format_flag(plan, "apply_revocations"));
     }
     return ERRC_OK;
 }
@@ -147,6 +204,9 @@ static enum errc preview_show(const struct command_call *call, struct error *e)
     json_auto_t *plan = NULL;
     if (change_post(call, true, &plan, e) != ERRC_OK) {
         return e->code;
+    }
+    if (command_has(call, "--apply-revocations") && !format_flag(plan, "apply_revocations")) {
+        return error_set(e, ERRC_UNSUPPORTED, "this site runs an earlier release, which cannot apply revocations: upgrade it");
     }
     if (!call->json) {
         terminal_format(plan, command_is(call, "switch") ? format_switch_plan : format_rejoin_plan);
@@ -162,10 +222,13 @@ static enum errc preview_show(const struct command_call *call, struct error *e)
 
 /* ---- the change ---- */
 
-/* A rejoin that cannot reach its end starts again. */
+/* A rejoin that cannot reach its end starts again. So does one that may have begun without the revocations. */
 static bool is_under_way(const struct command_call *call, const json_t *site)
 {
-    return command_is(call, "switch") ? text_is(site, "next_command", "cairn site switch") : text_is(site, "step", "comparing");
+    if (command_is(call, "switch")) {
+        return text_is(site, "next_command", "cairn site switch");
+    }
+    return text_is(site, "step", "comparing") && !command_has(call, "--apply-revocations");
 }
 
 static enum errc change_await(const struct command_call *call, json_t **site, struct error *e)
