@@ -103,10 +103,8 @@ size_t credentials_print(const struct credentials *in, char text[TEXT_FILE_BYTES
     id_hex(in->cluster.bytes, cluster);
     hex_encode(in->cluster_secret, CLUSTER_SECRET_BYTES, secret);
     int len = snprintf(text, TEXT_FILE_BYTES_MAX,
-                       CREDENTIALS_COMMENT
-                       "format=%d\ngeneration=%llu\ncluster=%s\naccess_key=%s\nsecret_key=%s\ncluster_secret=%s\n",
-                       FILE_FORMAT, (unsigned long long)in->generation, cluster, in->access_key, in->secret_key,
-                       secret);
+                       CREDENTIALS_COMMENT "format=%d\ngeneration=%llu\ncluster=%s\naccess_key=%s\nsecret_key=%s\ncluster_secret=%s\n",
+                       FILE_FORMAT, (unsigned long long)in->generation, cluster, in->access_key, in->secret_key, secret);
     mem_wipe(secret, sizeof(secret));
     return text_file_seal(text, (size_t)len);
 }

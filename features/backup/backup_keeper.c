@@ -38,8 +38,8 @@ struct schedule {
     uint64_t freed_index; /* up to which deletions may have freed shards, whether or not the backup has them */
     uint64_t append_ns, audit_ns, audit_earliest_ns, checkpoint_earliest_ns; /* when each is due next */
     uint64_t checkpoint_ns;                                                  /* when the last one ended */
-    bool keeps_others; /* as of the last audit */
-    uint64_t others_asked_ns; /* when that was last confirmed */
+    bool keeps_others;                                                       /* as of the last audit */
+    uint64_t others_asked_ns;                                                /* when that was last confirmed */
     struct other_backup other;
     uint64_t outage_ns;                                                      /* since when disks are offline; 0: none is */
     uint64_t map_health;                                                     /* at the last listing */

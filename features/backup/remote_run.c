@@ -64,7 +64,7 @@ static enum errc destination_put(struct run *run, enum meta_backup_step step, ui
     const enum errc rc = meta_call_propose(run->process, &call, &command, e);
     mem_free(name);
     if (rc == ERRC_OK && call.op.result.outcome != META_OK) {
-        return error_set(e, ERRC_LIMIT, "there are too many destinations: see 'cairn metadata backup-destinations'");
+        return error_set(e, ERRC_LIMIT, "there are too many destinations: see 'cairn recovery backup --destinations'");
     }
     run->protected_index = call.op.result.value;
     return rc;

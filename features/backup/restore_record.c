@@ -49,7 +49,8 @@ struct restore_record restore_record_parse(const json_t *json)
                                      .needs_review = json_is_true(json_object_get(json, "needs_review")) };
     for (; record.origin_count < RESTORE_ORIGINS_MAX && record.origin_count < json_array_size(origins); record.origin_count++) {
         const json_t *origin = json_array_get(origins, record.origin_count);
-        record.origins[record.origin_count] = (struct backup_point){ .index = number_get(origin, "index"), .term = number_get(origin, "term") };
+        record.origins[record.origin_count] =
+            (struct backup_point){ .index = number_get(origin, "index"), .term = number_get(origin, "term") };
     }
     return record;
 }
@@ -58,8 +59,8 @@ json_t *restore_record_json(const struct restore_record *record)
 {
     json_t *origins = json_array(), *json = json_pack("{s:o,s:b}", "origins", origins, "needs_review", record->needs_review);
     for (unsigned i = 0; i < record->origin_count; i++) {
-        (void)json_array_append_new(origins, json_pack("{s:I,s:I}", "term", (json_int_t)record->origins[i].term, "index",
-                                                       (json_int_t)record->origins[i].index));
+        (void)json_array_append_new(
+            origins, json_pack("{s:I,s:I}", "term", (json_int_t)record->origins[i].term, "index", (json_int_t)record->origins[i].index));
     }
     json_number_set(json, "moment_ms", record->moment_ms);
     if (record->gap_ms != RESTORE_GAP_UNKNOWN) {

@@ -17,8 +17,7 @@
 enum snapshot_request_kind { /* in messages */
                              SNAPSHOT_DESCRIBE = 1,
                              SNAPSHOT_PIECE = 2,
-                             SNAPSHOT_BACKUP =
-                                 3, /* like DESCRIBE, but a follower answers too and no log is kept */
+                             SNAPSHOT_BACKUP = 3, /* like DESCRIBE, but a follower answers too and no log is kept */
 };
 
 struct snapshot_request {

@@ -261,7 +261,7 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
     { "endpoint", "URL", OPTION_TEXT, OPTION_COMMAND_LINE, SERVER_METADATA_REBUILD, TO(endpoint),
       .help = "S3 service that holds the backups: http(s)://HOST[:PORT]" },
     { "backup", "NAME", OPTION_TEXT, OPTION_COMMAND_LINE, SERVER_METADATA_REBUILD, TO(backup),
-      .help = "backup to restore, as listed by 'cairn metadata backups'", .otherwise = "the newest" },
+      .help = "backup to restore, as listed by 'cairn recovery backup --from'", .otherwise = "the newest" },
     { "i-accept-data-loss", NULL, OPTION_SWITCH, OPTION_COMMAND_LINE, SERVER_METADATA_RECOVER | SERVER_METADATA_REBUILD,
       TO(accepts_data_loss), .help = "confirm the operation; changes that only the lost voters held are lost permanently" },
     { "config", "FILE", OPTION_PATH, OPTION_COMMAND_LINE, SERVER_ALL | SERVER_ROLES | SERVER_ONCE, TO(config),

@@ -42,7 +42,7 @@ static const struct {
     { "bundle_missing", "put it back from a copy of the remote's bucket, and check that no rule there expires objects" },
     { "bundle_forbidden", "its data may be intact: allow the remote's keys s3:GetObject and s3:ListBucket, then run fsck again" },
     { "bundle_damaged", "put it back from a copy of the remote's bucket: 'cairn fsck --read-tiers' names all affected objects" },
-    { "bundle_unknown", "it may be the only copy of newer objects, so keep it: after a cluster's restore, run 'cairn metadata salvage'; "
+    { "bundle_unknown", "it may be the only copy of newer objects, so keep it: after a cluster's restore, run 'cairn recovery finish'; "
                         "see docs/operate/verify.md" },
     { "tiered_object_unreadable", "put back the bundles that 'cairn explain' shows, or " RECOVER_FIRST },
 };

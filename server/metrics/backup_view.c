@@ -55,15 +55,16 @@ json_t *backup_view_restore_json(struct server *server, struct error *e)
     enum restore_state state = RESTORE_FINISHED;
     bool has_leftovers = false, is_on_hold = false, admits_only_root = false;
     if (restore_record_get(server, &record, e) != ERRC_OK || restore_state_get(server, &state, e) != ERRC_OK ||
-        restore_leftovers_get(server, &has_leftovers, e) != ERRC_OK || restore_flag_get(server, SETTING_RESTORE_HOLD, &is_on_hold, e) != ERRC_OK ||
+        restore_leftovers_get(server, &has_leftovers, e) != ERRC_OK ||
+        restore_flag_get(server, SETTING_RESTORE_HOLD, &is_on_hold, e) != ERRC_OK ||
         restore_flag_get(server, SETTING_ROOT_ONLY, &admits_only_root, e) != ERRC_OK) {
         return NULL;
     }
-    json_t *json = json_pack("{s:b,s:b,s:b,s:b,s:b,s:b,s:b,s:o,s:n}", "was_restored", record.origin_count > 0 || has_leftovers || state != RESTORE_FINISHED,
-                             "needs_salvage", state == RESTORE_AWAITS_OPERATOR || state == RESTORE_AWAITS_DISKS, "shards_kept",
-                             state == RESTORE_KEEPS_SHARDS, "on_hold", is_on_hold, "has_leftovers", has_leftovers, "needs_review",
-                             record.needs_review, "root_only", admits_only_root, "newer_backup",
-                             has_leftovers ? newer_backup_json(server, &record) : json_null(), "gap_seconds");
+    json_t *json = json_pack(
+        "{s:b,s:b,s:b,s:b,s:b,s:b,s:b,s:o,s:n}", "was_restored", record.origin_count > 0 || has_leftovers || state != RESTORE_FINISHED,
+        "needs_salvage", state == RESTORE_AWAITS_OPERATOR || state == RESTORE_AWAITS_DISKS, "shards_kept", state == RESTORE_KEEPS_SHARDS,
+        "on_hold", is_on_hold, "has_leftovers", has_leftovers, "needs_review", record.needs_review, "root_only", admits_only_root,
+        "newer_backup", has_leftovers ? newer_backup_json(server, &record) : json_null(), "gap_seconds");
     json_number_set(json, "moment_ms", record.moment_ms);
     if (record.gap_ms != RESTORE_GAP_UNKNOWN) {
         json_number_set(json, "gap_seconds", (record.gap_ms + 999) / 1000);

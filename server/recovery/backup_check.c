@@ -192,7 +192,8 @@ static bool schedule_check(struct restore_session *session, const char *folder)
     (void)printf("Backups in %s at the remote %s:\n", format_text(schedule, "to"), format_text(schedule, "remote"));
     struct scheduled_remote *remote = session->machine != NULL ? scheduled_remote_open(session, &result) : NULL;
     if (remote == NULL) {
-        (void)error_set(&result, ERRC_INVALID, "give --from %s and --endpoint, with the keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+        (void)error_set(&result, ERRC_INVALID,
+                        "give --from %s and --endpoint, with the keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
                         format_text(schedule, "to"));
     } else if (result.code == ERRC_OK) {
         (void)remote_check(session, scheduled_remote_source(remote), folder, &result);
@@ -223,8 +224,8 @@ static enum errc all_check(struct restore_session *session, const char *folder, 
     return is_whole ? ERRC_OK : error_set(e, ERRC_CORRUPT, "a backup is missing, or could not be restored");
 }
 
-static enum errc in_scratch_folder(struct restore_session *session, enum errc (*check)(struct restore_session *, const char *, struct error *),
-                                   struct error *e)
+static enum errc in_scratch_folder(struct restore_session *session,
+                                   enum errc (*check)(struct restore_session *, const char *, struct error *), struct error *e)
 {
     const char *given = command_value(session->call, "--scratch"), *parent = given != NULL ? given : "/var/tmp";
     char *scratch = mem_format("%s/cairn-rehearsal-XXXXXX", parent);
@@ -276,9 +277,11 @@ int backup_check_run(const struct command_call *call, const char *recovery_file)
 {
     struct enc nodes = ENC_INIT;
     struct error e = ERROR_INIT;
-    const int status = storage_nodes_ask(call, recovery_file, &nodes, &e) == ERRC_OK
-                           ? restore_session_run(call, (struct restore_target){ recovery_file, .nodes = nodes.len > 0 ? (const char *)nodes.data : NULL }, check_run)
-                           : admin_fail(&e);
+    const int status =
+        storage_nodes_ask(call, recovery_file, &nodes, &e) == ERRC_OK
+            ? restore_session_run(call, (struct restore_target){ recovery_file, .nodes = nodes.len > 0 ? (const char *)nodes.data : NULL },
+                                  check_run)
+            : admin_fail(&e);
     enc_free(&nodes);
     return status;
 }
@@ -287,5 +290,6 @@ int recovery_rehearse_command(const struct command_call *call)
 {
     struct restore_target target;
     struct error e = ERROR_INIT;
-    return restore_target_of_cluster(call, &target, &e) == ERRC_OK ? restore_session_run(call, target, rehearse_run) : admin_usage_fail(e.text);
+    return restore_target_of_cluster(call, &target, &e) == ERRC_OK ? restore_session_run(call, target, rehearse_run)
+                                                                   : admin_usage_fail(e.text);
 }

@@ -281,8 +281,7 @@ static enum errc restore_steps(struct restore *restore, struct error *e)
     }
     machine_reach_serve_disks(&session->machines, &session->secrets);
     if (restore_session_reach_nodes(session, e) != ERRC_OK || cluster_reach_check_no_majority(&session->cluster, e) != ERRC_OK ||
-        voter_write(restore, e) != ERRC_OK ||
-        machine_reach_fence(&session->machines, restore->voter.epoch, e) != ERRC_OK) {
+        voter_write(restore, e) != ERRC_OK || machine_reach_fence(&session->machines, restore->voter.epoch, e) != ERRC_OK) {
         return e->code;
     }
     if (restore->machine == NULL) {
@@ -294,7 +293,9 @@ static enum errc restore_steps(struct restore *restore, struct error *e)
 
 static enum errc restore_run(struct restore_session *session, struct error *e)
 {
-    struct restore restore = { .session = session, .sources = restore_sources_create(session), .machine = json_array_get(session->machines.machines, 0) };
+    struct restore restore = { .session = session,
+                               .sources = restore_sources_create(session),
+                               .machine = json_array_get(session->machines.machines, 0) };
     const enum errc rc = restore_steps(&restore, e);
     restore_sources_destroy(restore.sources);
     server_options_close(&restore.options);
@@ -311,5 +312,6 @@ int recovery_restore_command(const struct command_call *call)
     if (call->argument_count > 0) {
         return restore_session_run(call, target, server_restore_run);
     }
-    return restore_target_of_cluster(call, &target, &e) == ERRC_OK ? restore_session_run(call, target, restore_run) : admin_usage_fail(e.text);
+    return restore_target_of_cluster(call, &target, &e) == ERRC_OK ? restore_session_run(call, target, restore_run)
+                                                                   : admin_usage_fail(e.text);
 }

@@ -163,9 +163,12 @@ enum errc restore_session_clear(struct restore_session *session, const char *fol
 
 struct remote_restore restore_session_remote(const struct restore_session *session)
 {
-    return (struct remote_restore){ command_value(session->call, "--from"), command_value(session->call, "--endpoint"),
-                                    command_value(session->call, "--backup"), session->secrets.credentials.cluster,
-                                    &session->secrets.credentials, NULL };
+    return (struct remote_restore){ command_value(session->call, "--from"),
+                                    command_value(session->call, "--endpoint"),
+                                    command_value(session->call, "--backup"),
+                                    session->secrets.credentials.cluster,
+                                    &session->secrets.credentials,
+                                    NULL };
 }
 
 static enum errc named_find(struct restore_session *session, const char *wanted, struct error *e)
@@ -214,7 +217,8 @@ enum errc restore_session_load(struct restore_session *session, const char *fold
 
 enum errc restore_target_of_cluster(const struct command_call *call, struct restore_target *ret, struct error *e)
 {
-    *ret = (struct restore_target){ command_value(call, "--recovery-file"), command_value(call, "--machine"), command_value(call, "--nodes") };
+    *ret =
+        (struct restore_target){ command_value(call, "--recovery-file"), command_value(call, "--machine"), command_value(call, "--nodes") };
     if ((ret->machine != NULL) == (ret->nodes != NULL)) {
         return error_set(e, ERRC_INVALID, "give either --machine, for 'cairn server --cluster', or --nodes, for separate roles");
     }
@@ -225,9 +229,10 @@ static enum errc session_open(struct restore_session *session, struct error *e)
 {
     const char *file = session->target.recovery_file, *machine = session->target.machine;
     if (machine == NULL && session->target.nodes == NULL) {
-        return file != NULL ? recovery_file_load(env_real(), file, &session->secrets, e)
-                            : error_set(e, ERRC_INVALID,
-                                        "give --recovery-file. If you have none, 'cairn recovery export FILE DIR...' makes one from the disks");
+        return file != NULL
+                   ? recovery_file_load(env_real(), file, &session->secrets, e)
+                   : error_set(e, ERRC_INVALID,
+                               "give --recovery-file. If you have none, 'cairn recovery export FILE DIR...' makes one from the disks");
     }
     if ((file != NULL ? recovery_file_load(env_real(), file, &session->secrets, e) : environment_load(e)) != ERRC_OK ||
         (machine != NULL && machine_reach_open(&session->machines, machine, &session->secrets, e) != ERRC_OK)) {
@@ -257,7 +262,8 @@ static void process_prepare(void)
     log_set_level(LOG_LEVEL_ERROR);
 }
 
-int restore_session_run(const struct command_call *call, struct restore_target target, enum errc (*work)(struct restore_session *session, struct error *e))
+int restore_session_run(const struct command_call *call, struct restore_target target,
+                        enum errc (*work)(struct restore_session *session, struct error *e))
 {
     struct restore_session session = { .call = call, .target = target };
     struct error e = ERROR_INIT;

@@ -108,7 +108,8 @@ static void machine_voter_add(struct restore_sources *sources, const json_t *mac
     if (voter->client != NULL) {
         running_voter_add(sources, voter, place);
     } else if (has_folder) {
-        (void)error_set(&source.problem, ERRC_UNAVAILABLE, "it does not start from '%s': see the machine's log", member_text(machine, "metadata"));
+        (void)error_set(&source.problem, ERRC_UNAVAILABLE, "it does not start from '%s': see the machine's log",
+                        member_text(machine, "metadata"));
         source_put(sources, source);
     } else if (member_flag(machine, "may_have_metadata")) {
         (void)error_set(&source.problem, ERRC_UNAVAILABLE, "a directory that may hold it cannot be read");
@@ -255,7 +256,8 @@ static enum errc voter_load(struct restore_session *session, struct restore_sour
 {
     struct reached_process *voter = cluster_reach_add(&session->cluster, ROLE_METADATA, slice_str(source->name));
     struct backup_point reached = { .index = 0 };
-    if (restore_session_clear(session, folder, e) != ERRC_OK || voter_source_fetch(&session->cluster, voter, folder, &reached, e) != ERRC_OK ||
+    if (restore_session_clear(session, folder, e) != ERRC_OK ||
+        voter_source_fetch(&session->cluster, voter, folder, &reached, e) != ERRC_OK ||
         restore_session_open_database(session, folder, e) != ERRC_OK ||
         voter_source_replay(&session->cluster, voter, session->machine, &reached, e) != ERRC_OK) {
         return e->code;
@@ -309,7 +311,8 @@ static enum errc forked_voters_mark(struct restore_sources *sources, struct erro
     enc_free(&value);
     FOR_EACH_OF (source, sources->list, e->code == ERRC_OK ? sources->facts.count : 0) {
         if (source->kind == SOURCE_VOTER && source->state == SOURCE_READABLE) {
-            source->is_forked |= history_has_keeper(&history, cluster_reach_add(&sources->session->cluster, ROLE_METADATA, slice_str(source->name))->id);
+            source->is_forked |=
+                history_has_keeper(&history, cluster_reach_add(&sources->session->cluster, ROLE_METADATA, slice_str(source->name))->id);
         }
     }
     return e->code;
@@ -362,8 +365,8 @@ enum errc restore_sources_load(struct restore_sources *sources, const char *fold
         machine_voter_add(sources, json_array_get(session->machines.machines, i));
     }
     other_voters_add(sources);
-    if (cluster_reach_check_no_majority(&session->cluster, e) != ERRC_OK || (has_from(sources) && named_remote_add(sources, e) != ERRC_OK) ||
-        best_load(sources, folder, e) != ERRC_OK) {
+    if (cluster_reach_check_no_majority(&session->cluster, e) != ERRC_OK ||
+        (has_from(sources) && named_remote_add(sources, e) != ERRC_OK) || best_load(sources, folder, e) != ERRC_OK) {
         return e->code;
     }
     if (wanted != NULL && !sources->loaded->is_named) {
@@ -401,7 +404,8 @@ static void source_print(const struct restore_sources *sources, const struct res
         return;
     }
     (void)printf("      term %llu, log entry %llu%s%s\n", (unsigned long long)source->point.term, (unsigned long long)source->point.index,
-                 source->point.wall_ms != 0 ? ", from " : "", source->point.wall_ms != 0 ? restore_moment_text(source->point.wall_ms, moment) : "");
+                 source->point.wall_ms != 0 ? ", from " : "",
+                 source->point.wall_ms != 0 ? restore_moment_text(source->point.wall_ms, moment) : "");
 }
 
 void restore_sources_print(const struct restore_sources *sources)
@@ -435,7 +439,8 @@ enum errc restore_sources_judge(const struct restore_sources *sources, struct er
             return error_set(e, ERRC_CONFLICT, "nothing was changed: %s is running and has more. Add --partial to do without it",
                              verdict.other->place);
         }
-        return error_set(e, ERRC_UNAVAILABLE, "nothing was changed: %s may have newer metadata. Bring it back, or add --partial if it is lost",
+        return error_set(e, ERRC_UNAVAILABLE,
+                         "nothing was changed: %s may have newer metadata. Bring it back, or add --partial if it is lost",
                          verdict.other->place);
     }
     return ERRC_INTERNAL;

@@ -4,7 +4,7 @@
 #include "features/backup/remote_schedule.h"
 #include "features/remote/pool/remote_config.h"
 
-#define CONNECT_MS        5000
+#define CONNECT_MS       5000
 #define LIST_ARENA_BYTES (1u << 20)
 
 struct scheduled_remote {
@@ -69,5 +69,6 @@ const char *scheduled_remote_place(const struct scheduled_remote *remote)
 
 struct remote_restore scheduled_remote_source(const struct scheduled_remote *remote)
 {
-    return (struct remote_restore){ .cluster = remote->credentials->cluster, .credentials = remote->credentials, .client = &remote->client };
+    return (
+        struct remote_restore){ .cluster = remote->credentials->cluster, .credentials = remote->credentials, .client = &remote->client };
 }

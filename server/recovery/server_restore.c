@@ -120,7 +120,8 @@ static void on_voter_removed(void *data, struct slice name)
     (void)printf("Warning: this backup is from a cluster with the voter %.*s.\n", (int)name.len, (const char *)name.data);
 }
 
-static enum errc metadata_create(const struct remote_restore *source, struct restore_terms terms, struct data_dirs *dirs, const struct data_dir *dir, struct error *e)
+static enum errc metadata_create(const struct remote_restore *source, struct restore_terms terms, struct data_dirs *dirs,
+                                 const struct data_dir *dir, struct error *e)
 {
     struct backup_survey survey = { .credentials = source->credentials };
     struct voter_rebuild_config config = { .env = env_real(),
@@ -133,8 +134,7 @@ static enum errc metadata_create(const struct remote_restore *source, struct res
                                            .data = &survey };
     memcpy(config.node.bytes, source->cluster.bytes, ID_BYTES);
     char *folder = voter_rebuild_folder(dir->path);
-    if (voter_rebuild_begin(config.env, config.cluster, &config.dir, e) != ERRC_OK ||
-        remote_restore_fetch(source, folder, e) != ERRC_OK ||
+    if (voter_rebuild_begin(config.env, config.cluster, &config.dir, e) != ERRC_OK || remote_restore_fetch(source, folder, e) != ERRC_OK ||
         (dirs->known_count == 0 && dirs_format(dirs, &config, e) != ERRC_OK) ||
         voter_rebuild_inspect(&config, backup_survey_run, e) != ERRC_OK || restored_state_create(config, &survey, terms, e) != ERRC_OK) {
         voter_rebuild_abandon(config.env, dir->path);
@@ -167,8 +167,9 @@ static enum errc dirs_restore(const struct restore_session *session, struct data
         dir++;
     }
     if (metadata_create(&source, terms, dirs, dir, e) == ERRC_OK) {
-        (void)printf("The metadata is restored. Start the server once with --recovery-file, and run 'cairn recovery finish', unless this is\n"
-                     "a trial.\n");
+        (void)printf(
+            "The metadata is restored. Start the server once with --recovery-file, and run 'cairn recovery finish', unless this is\n"
+            "a trial.\n");
     }
     return e->code;
 }

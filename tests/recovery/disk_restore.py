@@ -9,7 +9,7 @@ from tests.harness.s3http import S3
 from tests.harness.waiting import until
 from tests.recovery.machine_cluster import VOTER_PORT_DISTANCE, MachineCluster
 from tests.recovery.model import Model
-from tests.recovery.stores import Cluster, ok, restored_moment, run_cases
+from tests.recovery.stores import Cluster, ok, restored_moment, run_cases, says
 
 
 def used(cluster):
@@ -18,10 +18,6 @@ def used(cluster):
     model.work(30)
     model.upload(cluster.s3())
     return model
-
-
-def says(done, text):
-    true(text in done.stdout + done.stderr, f"'{text}' is not in: {done.stdout}{done.stderr}")
 
 
 def the_disks_restore_everything(world):

@@ -8,7 +8,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from tests.harness.counter import equal
+from tests.harness.counter import equal, true
 from tests.harness.ports import free_ports
 from tests.harness.waiting import until
 from tests.recovery.stores import SECRET, Cluster, Process
@@ -75,6 +75,10 @@ class MachineCluster(Cluster):
         done = self.run("machine", "list", "--json", status=None)
         return json.loads(done.stdout)["machines"] if done.returncode == 0 else []
 
+    def leader(self):
+        name = next(member["name"] for member in self.ask("metadata", "list")["members"] if member["leads"])
+        return next(machine for machine in self.nodes if machine.name == name)
+
     def settle(self):
         wanted = {machine.name: ("online", len(machine.disks)) for machine in self.nodes}
         until(lambda: f"the machines are complete: {self.run('machine', 'list', status=None)}",
@@ -126,11 +130,23 @@ class MachineCluster(Cluster):
             self.insist("machine", "remove", name)
         self.settle()
 
-    def lose_voters(self):
+    def lose_voters(self, but=None):
         for machine in self.nodes:
             machine.kill()
         for machine in self.voters:
-            shutil.rmtree(machine.data)
+            if machine is not but:
+                shutil.rmtree(machine.data)
+
+    def save_voter(self, machine):
+        """Returns a function that puts this state of the stopped machine's voter back, as if it had been offline since."""
+        saved = machine.kill().data.with_name("saved")
+        subprocess.run(["cp", "-a", machine.data, saved], check=True)
+        machine.start()
+
+        def put_back():
+            shutil.rmtree(machine.data, ignore_errors=True)
+            saved.rename(machine.data)
+        return put_back
 
     def start_without_leader(self, machines):
         for machine in machines:
@@ -156,6 +172,13 @@ class MachineCluster(Cluster):
         self.await_disks()
         is_whole = all(disk["online"] for row in self.listing() for disk in row["disks"])
         return self.ask("metadata", "salvage", *([] if is_whole else ["--partial"]))
+
+    def finish(self, *options):
+        """Its own fsck may find shards that are still being repaired."""
+        self.await_disks()
+        printed = self.run("recovery", "finish", "--yes", *options, status=None)
+        true("The restore is finished" in printed.stdout, printed.stdout + printed.stderr)
+        return printed.stdout
 
     def restore(self):
         self.lose_voters()

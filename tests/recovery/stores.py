@@ -33,6 +33,10 @@ def ok(response):
     return response
 
 
+def says(done, text):
+    true(text in done.stdout + done.stderr, f"'{text}' is not in: {done.stdout}{done.stderr}")
+
+
 def take_space(folder, leave_percent):
     """Another program fills the file system. Returns its file."""
     usage = shutil.disk_usage(folder)

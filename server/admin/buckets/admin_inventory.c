@@ -104,7 +104,8 @@ static enum errc bucket_asleep(struct listing *l, const struct meta_bucket *buck
             if (action == INVENTORIES_WAKE) {
                 pages.status = inventory_wake(l->server, bucket->id, &page->documents[i], l->e);
             } else {
-                (void)json_array_append_new(l->inventories, json_pack("{s:O,s:O}", "bucket", json_object_get(json, "bucket"), "id", json_object_get(json, "id")));
+                (void)json_array_append_new(
+                    l->inventories, json_pack("{s:O,s:O}", "bucket", json_object_get(json, "bucket"), "id", json_object_get(json, "id")));
             }
         }
     }

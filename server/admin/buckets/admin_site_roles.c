@@ -203,7 +203,7 @@ unsigned admin_site_rejoin(const struct admin_query *query, json_t **ret_json, s
         return 503;
     }
     if (restore != RESTORE_FINISHED) {
-        return server_fail(e, 409, "run 'cairn metadata salvage' first, so that the objects which it finds are kept too");
+        return server_fail(e, 409, "run 'cairn recovery finish' first, so that the objects which it finds are kept too");
     }
     change.after.step = SITE_STEP_COMPARING;
     change.after.was_standby = false; /* an earlier release at the other site could not read it */

@@ -510,7 +510,7 @@ static unsigned backup_use_refuse(struct service_context *process, struct slice 
         return 503;
     }
     if (slice_equal_str(remote, schedule.remote)) {
-        return server_fail(e, 409, "the metadata is backed up to this remote: run 'cairn metadata schedule --off' first");
+        return server_fail(e, 409, "the metadata is backed up to this remote: run 'cairn recovery backup --off' first");
     }
     return 200;
 }

@@ -73,7 +73,7 @@ static unsigned destination_write(struct server *server, const struct meta_backu
         return 503;
     }
     if (call.op.result.outcome != META_OK) {
-        return server_fail(e, 409, "the cluster cannot track any more backup destinations: see 'cairn metadata backup-destinations'");
+        return server_fail(e, 409, "the cluster cannot track any more backup destinations: see 'cairn recovery backup --destinations'");
     }
     *ret_json = json_pack("{s:b,s:b,s:b,s:I}", "tracked", true, "new", !is_listed(&before.op.tiers, put->name), "has_tiered_data",
                           before.op.tiers.total_count > 0, "oldest_index", (json_int_t)call.op.result.value);
@@ -109,7 +109,7 @@ unsigned admin_backup_destination_forget(const struct admin_query *query, json_t
         return 503;
     }
     if (outcome != META_OK) {
-        return server_fail(e, 404, "there is no such backup destination: see 'cairn metadata backup-destinations'");
+        return server_fail(e, 404, "there is no such backup destination: see 'cairn recovery backup --destinations'");
     }
     *ret_json = json_pack("{s:o}", "name", json_safe_text(command.backup_put.name));
     return 200;

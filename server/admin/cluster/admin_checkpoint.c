@@ -52,7 +52,8 @@ static unsigned describe(struct server *server, uint64_t wanted, json_t **ret_js
 {
     struct manifest manifest;
     char cluster[ID_HEX_BYTES];
-    const enum errc rc = local_checkpoint_describe((struct local_checkpoint){ voter_channel(server->voter), server->completions, wanted }, &manifest, e);
+    const enum errc rc =
+        local_checkpoint_describe((struct local_checkpoint){ voter_channel(server->voter), server->completions, wanted }, &manifest, e);
     if (rc == ERRC_WOULD_BLOCK) {
         error_clear(e);
         return not_ready(wanted, ret_json);

@@ -51,7 +51,7 @@ unsigned admin_class_empty_check(struct server *server, const struct storage_cla
     }
     const struct tier_figures figures = tier_figures_of(&call.op.tiers, class);
     if (figures.total.bundles > 0 && call.op.tiers.awaits_salvage) {
-        return server_fail(e, 409, "the metadata was restored, so the remote may hold newer data: first run 'cairn metadata salvage'");
+        return server_fail(e, 409, "the metadata was restored, so the remote may hold newer data: first run 'cairn recovery finish'");
     }
     if (figures.usage.versions > 0) {
         return identity_fail(

@@ -34,15 +34,16 @@ static json_t *paused_json(struct server *server, bool is_on_hold, struct error 
         (void)error_set(e, ERRC_UNAVAILABLE, "the lifecycle rules cannot be read");
         return NULL;
     }
-    if (admin_inventories_asleep(server, INVENTORIES_LIST, inventories, e) != ERRC_OK || tiers_held_get(server, &holds_tiers, e) != ERRC_OK ||
-        remote_schedule_get(&server->context, &schedule, e) != ERRC_OK || site_state_get(&server->context, &site, e) != ERRC_OK) {
+    if (admin_inventories_asleep(server, INVENTORIES_LIST, inventories, e) != ERRC_OK ||
+        tiers_held_get(server, &holds_tiers, e) != ERRC_OK || remote_schedule_get(&server->context, &schedule, e) != ERRC_OK ||
+        site_state_get(&server->context, &site, e) != ERRC_OK) {
         return NULL;
     }
     json_t *backups = remote_schedule_is_paused(&schedule, server->voter)
                           ? json_sprintf("s3://%s/%s at the remote %s", schedule.bucket, schedule.prefix, schedule.remote)
                           : json_null();
-    return json_pack("{s:O,s:O,s:o,s:b,s:s?}", "lifecycle", rules, "inventories", inventories, "backups", backups, "remote_classes", holds_tiers,
-                     "mirror", is_on_hold && site_is_sending(&site) ? site.remote : NULL);
+    return json_pack("{s:O,s:O,s:o,s:b,s:s?}", "lifecycle", rules, "inventories", inventories, "backups", backups, "remote_classes",
+                     holds_tiers, "mirror", is_on_hold && site_is_sending(&site) ? site.remote : NULL);
 }
 
 unsigned admin_restore_show(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -84,7 +85,8 @@ static unsigned backups_resume(struct server *server, struct error *e)
     if (keeper == NULL) {
         return server_fail(e, 503, "the leader is still starting");
     }
-    return remote_schedule_get(&server->context, &schedule, e) == ERRC_OK && remote_keeper_schedule(keeper, schedule, e) == ERRC_OK ? 200 : 503;
+    return remote_schedule_get(&server->context, &schedule, e) == ERRC_OK && remote_keeper_schedule(keeper, schedule, e) == ERRC_OK ? 200
+                                                                                                                                    : 503;
 }
 
 /* Each step can be repeated. The hold goes last, so that the status asks for this command until all have succeeded. */

@@ -7,8 +7,8 @@ void status_advice_backup(const struct advice *advice)
 {
     const json_t *remote = json_object_get(advice->status, "remote_backup");
     if (text_of(remote, "error")[0] != '\0') {
-        advise(advice->notices, "remote_backup_fails", "cairn recovery backup",
-               "The metadata backup to the remote %s needs attention: %s.", text_of(remote, "remote"), text_of(remote, "error"));
+        advise(advice->notices, "remote_backup_fails", "cairn recovery backup", "The metadata backup to the remote %s needs attention: %s.",
+               text_of(remote, "remote"), text_of(remote, "error"));
     }
     const json_t *backup = json_object_get(advice->status, "metadata_backup");
     const char *state = text_of(backup, "state");

@@ -113,7 +113,7 @@ static enum errc oldest_find(struct server *server, const struct storage_classes
 static json_t *backup_json(const struct meta_backup *backup)
 {
     json_t *name = json_safe_text(backup->name);
-    json_t *text = json_sprintf("a metadata backup in %s may need it: see 'cairn metadata backup-destinations'", json_string_value(name));
+    json_t *text = json_sprintf("a metadata backup in %s may need it: see 'cairn recovery backup --destinations'", json_string_value(name));
     json_decref(name);
     return text;
 }
@@ -142,7 +142,7 @@ static json_t *keeper_json(struct server *server, const struct meta_tiers_reply 
     const struct bundle_holds holds = bundle_holds_of(reply, tier->keep_deleted_ms, now_ms);
     switch (bundle_keeper_of(bundle, &holds)) {
     case META_KEPT_BY_SALVAGE:
-        return json_string("the metadata was restored: run 'cairn metadata salvage'");
+        return json_string("the metadata was restored: run 'cairn recovery finish'");
     case META_KEPT_BY_DELAY:
         return delay_json((bundle->dead_ms != 0 ? bundle->dead_ms : now_ms) + tier->keep_deleted_ms);
     case META_KEPT_BY_BACKUP:

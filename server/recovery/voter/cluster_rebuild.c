@@ -134,8 +134,12 @@ static enum errc saved_take(struct server *server, struct saved *saved, struct e
 
 static struct remote_restore remote_of(const struct server *server, const struct saved *saved)
 {
-    return (struct remote_restore){ server->options.from, server->options.endpoint, server->options.backup, server->dirs.cluster,
-                                    saved->has_credentials ? &saved->secrets.credentials : NULL, NULL };
+    return (struct remote_restore){ server->options.from,
+                                    server->options.endpoint,
+                                    server->options.backup,
+                                    server->dirs.cluster,
+                                    saved->has_credentials ? &saved->secrets.credentials : NULL,
+                                    NULL };
 }
 
 static enum errc backup_find_print(struct server *server, const struct remote_restore *source, struct remote_backup *ret, struct error *e)
@@ -196,11 +200,13 @@ static void gap_print(const struct backup_survey *survey, uint64_t gap_ms)
         (void)printf("Missing time: up to %lluh %02llum %02llus.\n", seconds / 3600, seconds / 60 % 60, seconds % 60);
     }
     if (gap_ms > 0) {
-        (void)printf("Whatever was disabled, deleted, detached, suspended or revoked in that time is valid again, so repeat those changes.\n");
+        (void)printf(
+            "Whatever was disabled, deleted, detached, suspended or revoked in that time is valid again, so repeat those changes.\n");
     }
     if (gap_ms > 0 && survey->report.len > 0) {
-        (void)printf("These keys, access keys and policies may be out of date. KMS keys are brought up to date from the storage nodes.\n%.*s",
-                     (int)survey->report.len, (const char *)survey->report.data);
+        (void)printf(
+            "These keys, access keys and policies may be out of date. KMS keys are brought up to date from the storage nodes.\n%.*s",
+            (int)survey->report.len, (const char *)survey->report.data);
     }
     (void)fflush(stdout);
 }

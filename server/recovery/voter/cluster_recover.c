@@ -74,7 +74,8 @@ static enum errc others_remove(struct server *server, struct error *e)
 static enum errc history_resume(struct server *server, struct restore_origin origin, struct error *e)
 {
     enum restore_state state = RESTORE_FINISHED;
-    if (restore_origin_note(server, origin, e) != ERRC_OK || key_copies_restore_begin(&server->context, KEY_RESTORE_OF_RECOVERY, e) != ERRC_OK ||
+    if (restore_origin_note(server, origin, e) != ERRC_OK ||
+        key_copies_restore_begin(&server->context, KEY_RESTORE_OF_RECOVERY, e) != ERRC_OK ||
         restore_state_get(server, &state, e) != ERRC_OK ||
         restore_state_put(server, state == RESTORE_AWAITS_OPERATOR ? state : RESTORE_AWAITS_DISKS, e) != ERRC_OK) {
         return e->code;
@@ -97,8 +98,8 @@ enum errc cluster_step_recover(struct server *server, struct error *e)
     rc = rc == ERRC_OK ? voter_folders_recover(server, e) : rc;
     rc = rc == ERRC_OK ? cluster_voter_recover(server, commit, &found, e) : rc;
     if (rc == ERRC_OK) {
-        (void)printf("The log of '%s' goes to term %llu, index %llu.\n" OTHER_SOURCES_WARNING, server->options.data, (unsigned long long)found.term,
-                     (unsigned long long)found.last_index);
+        (void)printf("The log of '%s' goes to term %llu, index %llu.\n" OTHER_SOURCES_WARNING, server->options.data,
+                     (unsigned long long)found.term, (unsigned long long)found.last_index);
     }
     if (rc == ERRC_OK && !commit) {
         return error_set(e, ERRC_INVALID,
@@ -126,6 +127,7 @@ void cluster_recover_print(const struct server *server)
                      "Then let other voters join: 'cairn token create --role metadata', 'cairn metadata promote'.\n",
                      server->options.data, identity->address);
     }
-    (void)printf("Repair is paused until a salvage has run, which starts once every disk is online or marked as failed.\n"
-                 "Then run 'cairn recovery finish'. It brings back newer objects if this voter was behind, and resumes scheduled backups.\n");
+    (void)printf(
+        "Repair is paused until a salvage has run, which starts once every disk is online or marked as failed.\n"
+        "Then run 'cairn recovery finish'. It brings back newer objects if this voter was behind, and resumes scheduled backups.\n");
 }

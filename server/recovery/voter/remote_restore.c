@@ -40,7 +40,8 @@ static enum errc place_open(struct remote_place *place, const struct remote_rest
 
 /* ---- one backup. Without a folder, it is only described ---- */
 
-static enum errc unencrypted_read(struct remote_place *place, const char *name, const char *folder, struct remote_backup *ret, struct error *e)
+static enum errc unencrypted_read(struct remote_place *place, const char *name, const char *folder, struct remote_backup *ret,
+                                  struct error *e)
 {
     struct backup backup = { .count = 0 };
     *ret = (struct remote_backup){ .is_encrypted = false };
@@ -59,7 +60,8 @@ static enum errc unencrypted_read(struct remote_place *place, const char *name, 
     return rc;
 }
 
-static enum errc encrypted_read(struct remote_place *place, struct piece_name name, const char *folder, struct remote_backup *ret, struct error *e)
+static enum errc encrypted_read(struct remote_place *place, struct piece_name name, const char *folder, struct remote_backup *ret,
+                                struct error *e)
 {
     struct piece_store *pieces = &place->store.pieces;
     struct catalog catalog;
@@ -139,7 +141,8 @@ enum errc remote_restore_fetch(const struct remote_restore *source, const char *
 
 /* ---- all of them ---- */
 
-static enum errc place_list(struct remote_place *place, void (*visit)(void *data, const struct remote_backup *backup), void *data, struct error *e)
+static enum errc place_list(struct remote_place *place, void (*visit)(void *data, const struct remote_backup *backup), void *data,
+                            struct error *e)
 {
     const struct piece_list *list = &place->store.pieces.list;
     struct remote_backup backup;
@@ -163,8 +166,8 @@ static enum errc place_list(struct remote_place *place, void (*visit)(void *data
     return ERRC_OK;
 }
 
-enum errc remote_restore_list(const struct remote_restore *source, void (*visit)(void *data, const struct remote_backup *backup), void *data,
-                              struct error *e)
+enum errc remote_restore_list(const struct remote_restore *source, void (*visit)(void *data, const struct remote_backup *backup),
+                              void *data, struct error *e)
 {
     struct remote_place place;
     const enum errc rc = place_open(&place, source, e) == ERRC_OK ? place_list(&place, visit, data, e) : e->code;
@@ -181,7 +184,8 @@ void remote_backup_print(const struct remote_backup *backup)
         return;
     }
     s3_time_basic(backup->point.wall_ms, moment);
-    (void)printf("Backup %s\n  made %s, %zu files, %llu bytes\n", backup->name, moment, backup->file_count, (unsigned long long)backup->bytes);
+    (void)printf("Backup %s\n  made %s, %zu files, %llu bytes\n", backup->name, moment, backup->file_count,
+                 (unsigned long long)backup->bytes);
 }
 
 struct restore_origin remote_backup_origin(const struct remote_backup *backup)

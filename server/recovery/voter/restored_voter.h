@@ -10,7 +10,7 @@
 
 /* For the commands that work offline, and take the one source that they are given. */
 #define OTHER_SOURCES_WARNING                                                                                                              \
-    "Warning: the backup on the data disks, or another voter, may be newer. This command cannot see them, but\n"                          \
+    "Warning: the backup on the data disks, or another voter, may be newer. This command cannot see them, but\n"                           \
     "'cairn recovery restore' compares all copies and takes the newest.\n"
 
 /* What is restored, and how. */
@@ -29,7 +29,7 @@ struct restored_voter {
 
 MUST_CHECK enum errc restored_voter_create(const struct restored_voter *voter, struct process_identity *ret_identity, struct error *e);
 /* Only steps 3 and 4. It adds the settings of a restored store, and prints what is missing. */
-MUST_CHECK enum errc restored_state_create(struct voter_rebuild_config config, const struct backup_survey *survey, struct restore_terms terms,
-                                           struct error *e);
+MUST_CHECK enum errc restored_state_create(struct voter_rebuild_config config, const struct backup_survey *survey,
+                                           struct restore_terms terms, struct error *e);
 
 #endif

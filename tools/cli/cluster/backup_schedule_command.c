@@ -84,8 +84,9 @@ static int schedule_run_now(const struct command_call *call)
                                                  : "no backup to a remote is scheduled: give --remote and --to");
         return admin_fail(&e);
     }
-    json_auto_t *body = json_pack("{s:s,s:s,s:I,s:I}", "remote", format_text(schedule, "remote"), "to", format_text(schedule, "to"),
-                                  "every_seconds", format_number(schedule, "every_seconds"), "keep_seconds", format_number(schedule, "keep_seconds"));
+    json_auto_t *body =
+        json_pack("{s:s,s:s,s:I,s:I}", "remote", format_text(schedule, "remote"), "to", format_text(schedule, "to"), "every_seconds",
+                  format_number(schedule, "every_seconds"), "keep_seconds", format_number(schedule, "keep_seconds"));
     return schedule_set(call, body);
 }
 

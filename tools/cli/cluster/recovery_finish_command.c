@@ -119,13 +119,14 @@ int recovery_finish_command(const struct command_call *call)
     }
     /* With --partial, disks may have returned since the last salvage. */
     if (consent_ask(call, state, resumes, discards, &e) != ERRC_OK || ((resumes || discards) && salvage_insist(call, &e) != ERRC_OK) ||
-        cluster_post(&call->connection, "/admin/v1/recovery/finish", json_pack("{s:b,s:b}", "resume", resumes, "access_reviewed", is_reviewed),
-                     &after, &e) != ERRC_OK) {
+        cluster_post(&call->connection, "/admin/v1/recovery/finish",
+                     json_pack("{s:b,s:b}", "resume", resumes, "access_reviewed", is_reviewed), &after, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
     const int status = resumes || discards ? fsck_command(call) : 0;
-    (void)printf(status == 0 ? "The restore is finished.\n"
-                             : "The restore is finished, but the check was not clean. Run 'cairn fsck' again once 'cairn status' says ok.\n");
+    (void)printf(status == 0
+                     ? "The restore is finished.\n"
+                     : "The restore is finished, but the check was not clean. Run 'cairn fsck' again once 'cairn status' says ok.\n");
     (void)admin_answer_print(call, after, format_next);
     return status;
 }
