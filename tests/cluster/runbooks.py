@@ -5,8 +5,8 @@
 
 Every block of a page is typed by `bash -euo pipefail` as its first line says: "# on v1", or "# on v2, v3 alike" (on each of these,
 with its own name, address and zone). A machine is a folder here: its /etc/cairn, /var/lib/cairn, /srv/cairn, /var/tmp and home lie in it,
-its addresses are ports of the loopback. Those are put in place of the page's, as are the keys that `cluster init` prints and those of
-the backup's bucket; "runuser -u cairn --", owners and chown are left out, there being one user. Stand-ins, for want of several machines
+its addresses are ports of the loopback. Those are put in place of the page's, as are the keys that `cluster init` prints;
+"runuser -u cairn --", owners and chown are left out, there being one user. Stand-ins, for want of several machines
 and of systemd as process 1: systemctl (starts the unit's role, and waits for its READY=1 as systemd does), ssh, scp, and apt-get, which
 restarts what runs as the package's postinst does: a program of the previous version to upgrade from is not there yet.
 
@@ -37,12 +37,9 @@ from tests.harness.waiting import until
 FOLDER = os.path.join(ROOT, "docs", "operate")
 PAGES = {"First cluster": ["separate-roles.md"], "Add a node": ["add-capacity.md"], "Replace a disk": ["replace-disk.md"],
          "Empty a node": ["remove-node.md"], "Lose a voter": ["replace-voter.md"], "Upgrade": ["upgrade.md"],
-         "Lose the majority": ["lost-majority.md"], "Restore the metadata": ["backup.md", "restore-remote.md"],
-         "Restore from the disks": ["restore.md"]}
+         "Restore the metadata": ["restore.md"]}
 SHARED_STEPS = {"Replace a disk": ("replace-disk.md", ["3. Wait for the rebuild"]),
-                "Lose the majority": ("lost-majority.md", ["4. Check"]),
-                "Restore the metadata": ("restore-remote.md", ["3. Salvage", "5. Discard what is left over", "6. Check"]),
-                "Restore from the disks": ("restore.md", ["2. Salvage", "4. Discard what is left over", "5. Check"])}
+                "Restore the metadata": ("restore.md", ["2. Finish", "3. Discard what is left over"])}
 PLACES = {"/etc/cairn": "etc", "/var/lib/cairn": "var", "/srv/cairn": "srv", "/var/tmp": "tmp", "~": "root"}
 NODES = [f"s{i}" for i in range(1, 8)]
 ADDRESSES = {**{f"v{i}": f"10.0.0.1{i}" for i in range(1, 5)}, **{f"s{i}": f"10.0.0.2{i}" for i in range(1, 8)},
@@ -177,7 +174,7 @@ def assert_shown(shown, said):
 
 
 class Site:
-    """The machines, and the service that backups go to."""
+    """The machines."""
 
     def __init__(self):
         self.world = World()
@@ -200,16 +197,12 @@ class Site:
             self.real = {f"{node}/{disk}": RealDisk(self.path(node, "srv", disk)) for node in NODES for disk in ("d1", "d2")}
         for name in ("cairn_amd64.deb",):
             open(self.path("admin", "root", name), "wb").close()
-        self.target = self.world.up(self.world.dirs(1))
-        equal(self.target.s3().make_bucket("backups").status, 200, "make the backups' bucket")
 
     def path(self, machine, *parts):
         return os.path.join(self.base, machine, *parts)
 
     def local(self, address):
         """127.0.0.1:PORT for the page's 10.0.0.11:7000."""
-        if address == "10.0.0.99:9000":
-            return f"127.0.0.1:{self.target.port}"
         if address not in self.ports:
             self.ports[address] = f"127.0.0.1:{free_ports(1)[0]}"
         return self.ports[address]
@@ -223,12 +216,11 @@ class Site:
             text = re.sub(rf"\b({names}):{place}(?=/|\s|$)", lambda m, f=folder: f"{m.group(1)}:{self.path(m.group(1), f)}", text)
             text = re.sub(rf"(?<![\w/.]){place}(?=/|\s|$)", self.path(machine, folder), text)
         text = re.sub(r"10\.0\.0\.\d+:\d+", lambda m: self.local(m.group(0)), text)
-        text = text.replace("BACKUP-ACCESS-KEY", self.target.access).replace("BACKUP-SECRET-KEY", self.target.secret)
         for name, value in self.keys.items():
             text = text.replace(name, value)
         left = re.findall(r"10\.0\.0\.\d+|[A-Z]+-KEY\b|(?<![\w/.])/(?:etc|var|srv)/\S*", text)
         equal(left, [], "what the test put nothing in place of")
-        return text
+        return re.sub(r"^cairn recovery finish.*", r"\g<0> --yes", text, flags=re.M)  # there is no terminal to answer at
 
     def environment(self, machine):
         plain = {name: value for name, value in os.environ.items() if not name.startswith(("CAIRN_", "AWS_", "MINIO_"))}
@@ -413,39 +405,14 @@ def upgrade(_world):
     equal({machine: os.listdir(site().path(machine, "run")) for machine in ADDRESSES}, processes, "what runs")
 
 
-def lose_the_majority(_world):
-    if "Lose a voter" not in site().done:
-        lose_a_voter(None)
-
-    def two_are_lost():
-        for machine in ("v3", "v4"):
-            site().lose(machine)
-    site().run("Lose the majority", {0: two_are_lost})
-    members = site().cairn("metadata", "list", "--json")["members"]
-    equal([(member["name"], member["leads"]) for member in members], [("v1", True)], "members")
-
-
 def restore_the_metadata(_world):
-    if "Add a node" not in site().done:
-        add_a_node(None)
-
-    def all_are_lost():
-        site().put("late")
-        for machine in ("v1", "v2", "v3", "v4"):
-            site().lose(machine)
-    site().run("Restore the metadata", {1: all_are_lost})
-    for size in SIZES[1:]:  # the smallest stood in the metadata only
-        equal(site().s3("g2").get("bucket", f"late{size}").body == pattern("late", size), True, f"late{size}, newer than the backup")
-
-
-def restore_from_the_disks(_world):
     if "Add a node" not in site().done:
         add_a_node(None)
     index = site().cairn("status", "--json")["metadata_index"]
     until("the backup has everything", lambda: site().cairn("status", "--json")["metadata_backup"]["index"] >= index)
     for machine in ("v1", "v2", "v3", "v4"):
         site().lose(machine)
-    site().run("Restore from the disks")
+    site().run("Restore the metadata")
 
 
 def every_runbook_is_run(_world):
@@ -458,8 +425,8 @@ def every_runbook_is_run(_world):
 
 
 CASES = {case.__name__: case for case in (first_cluster, add_a_node, replace_a_disk, empty_a_node,
-                                          a_disk_that_others_fill, lose_a_voter, upgrade, lose_the_majority,
-                                          restore_the_metadata, restore_from_the_disks, every_runbook_is_run)}
+                                          a_disk_that_others_fill, lose_a_voter, upgrade, restore_the_metadata,
+                                          every_runbook_is_run)}
 
 if __name__ == "__main__":
     if sys.argv[1:] not in ([], ["--list"]) and "every_runbook_is_run" not in sys.argv:

@@ -56,8 +56,7 @@ refer to the sections below.
 
 ## Runbooks
 
-See [Deploy a cluster](operate/deploy-cluster.md), [Recover from a lost majority](operate/lost-majority.md) and
-[Restore the metadata](operate/restore.md).
+See [Deploy a cluster](operate/deploy-cluster.md) and [Restore the metadata](operate/restore.md).
 
 ## A balancer
 
