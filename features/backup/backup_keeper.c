@@ -153,9 +153,10 @@ static bool listing_settle(struct backup_keeper *keeper)
     catalog_mark(&run->catalog, list, is_needed);
     const bool is_safe = pieces_judge(keeper, is_needed);
     keeper->schedule.other = (struct other_backup){ .end.index = 0 };
-    keeper->schedule.keeps_others = keeper->config.keeps_others(keeper->config.data);
+    struct restore_record record;
+    keeper->schedule.keeps_others = keeper->config.keeps_others(keeper->config.data, &record);
     if (keeper->schedule.keeps_others && run->state == RUN_APPENDING) {
-        keeper->schedule.other = other_history_mark(&run->disks->pieces, run->end.term, run->writer.run, is_needed);
+        keeper->schedule.other = other_history_mark(&run->disks->pieces, run->end.term, run->writer.run, &record, is_needed);
     }
     backup_run_mark_others(run, is_needed);
     safer_pieces_mark(keeper, is_needed);
@@ -204,7 +205,8 @@ static bool others_were_discarded(struct backup_keeper *keeper)
         return false;
     }
     schedule->others_asked_ns = now_ns(keeper);
-    return !keeper->config.keeps_others(keeper->config.data);
+    struct restore_record record;
+    return !keeper->config.keeps_others(keeper->config.data, &record);
 }
 
 static bool audit_is_due(struct backup_keeper *keeper)

@@ -23,7 +23,8 @@ struct backup_keeper_config {
     struct executor *executor, *completions;
     const struct credentials *credentials;
     bool (*may)(void *data);         /* the voter leads, and the previous leader's calls have ended */
-    bool (*keeps_others)(void *data); /* the backups of other histories, until the operator discards them. May block */
+    /* Whether the backups of other histories stay, because the operator has not discarded them. May block. */
+    bool (*keeps_others)(void *data, struct restore_record *ret_record);
     void *data;
     uint32_t checkpoint_pieces; /* of the log, after which a checkpoint is due; 0: the default */
 };

@@ -1,7 +1,6 @@
 #include "features/backup/other_history.h"
 
 #include "features/backup/backup_reader.h"
-#include "features/backup/restore_record.h"
 
 static void foreign_runs_mark(const struct piece_list *list, uint64_t own_run, bool *is_needed)
 {
@@ -10,7 +9,8 @@ static void foreign_runs_mark(const struct piece_list *list, uint64_t own_run, b
     }
 }
 
-struct other_backup other_history_mark(struct piece_store *store, uint64_t own_term, uint64_t own_run, bool *is_needed)
+struct other_backup other_history_mark(struct piece_store *store, uint64_t own_term, uint64_t own_run, const struct restore_record *record,
+                                       bool *is_needed)
 {
     const struct piece_list *list = &store->list;
     struct other_backup highest = { .end.index = 0 };
@@ -25,7 +25,8 @@ struct other_backup other_history_mark(struct piece_store *store, uint64_t own_t
         } else if (!terms_share_history(catalog.checkpoint.term, own_term)) {
             catalog_mark(&catalog, list, is_needed);
             const struct backup_point end = backup_catalog_end(store, &catalog);
-            if (catalog_has_checkpoint(&catalog, list) && backup_point_compare(end, highest.end) > 0) {
+            if (catalog_has_checkpoint(&catalog, list) && !restore_record_covers(record, end) &&
+                backup_point_compare(end, highest.end) > 0) {
                 highest = (struct other_backup){ name, end };
             }
         }

@@ -2,7 +2,7 @@
 #ifndef FEATURES_BACKUP_OTHER_HISTORY_H
 #define FEATURES_BACKUP_OTHER_HISTORY_H
 
-#include "features/backup/catalog.h"
+#include "features/backup/restore_record.h"
 
 struct other_backup {
     struct piece_name name;
@@ -10,9 +10,11 @@ struct other_backup {
 };
 
 /*
- * Sets is_needed[i] for their pieces in the store's listing, and gives the highest complete one. If a catalog cannot be read, its
- * history is unknown, and every piece that `own_run` has not written is needed.
+ * Sets is_needed[i] for their pieces in the store's listing, and gives the highest complete one that has changes which the
+ * metadata with `record` lacks. If a catalog cannot be read, its history is unknown,
+ * and every piece that `own_run` has not written is needed.
  */
-struct other_backup other_history_mark(struct piece_store *store, uint64_t own_term, uint64_t own_run, bool *is_needed);
+struct other_backup other_history_mark(struct piece_store *store, uint64_t own_term, uint64_t own_run, const struct restore_record *record,
+                                       bool *is_needed);
 
 #endif

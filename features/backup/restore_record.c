@@ -28,8 +28,10 @@ void restore_record_add(struct restore_record *record, struct restore_origin ori
         memmove(record->origins, record->origins + 1, --record->origin_count * sizeof(*record->origins));
     }
     record->origins[record->origin_count++] = origin.point;
-    if (record->needs_review && origin.gap_ms <= REVIEW_GAP_MS) {
-        return; /* the earlier gap is the one to review */
+    if (record->needs_review) { /* the earlier gap is still to be reviewed */
+        const bool is_unknown = record->gap_ms == RESTORE_GAP_UNKNOWN || origin.gap_ms == RESTORE_GAP_UNKNOWN;
+        record->gap_ms = is_unknown ? RESTORE_GAP_UNKNOWN : record->gap_ms + origin.gap_ms;
+        return;
     }
     record->moment_ms = origin.point.wall_ms;
     record->gap_ms = origin.gap_ms;

@@ -19,7 +19,7 @@ struct restore_origin {
 struct restore_record {
     unsigned origin_count;
     struct backup_point origins[RESTORE_ORIGINS_MAX]; /* of the latest restores, oldest first; only terms and indexes */
-    uint64_t moment_ms, gap_ms;                       /* of the last one */
+    uint64_t moment_ms, gap_ms;                       /* of the last one, or of all that await a review */
     bool needs_review;                                /* access that was revoked in a gap may be back */
 };
 

@@ -42,7 +42,7 @@ static json_t *newer_backup_json(struct server *server, const struct restore_rec
 {
     const struct other_backup other = status_of(server).other;
     char id[CATALOG_ID_BYTES], moment[S3_TIME_ISO_BYTES];
-    if (other.end.index == 0 || record->origin_count == 0 || restore_record_covers(record, other.end)) {
+    if (other.end.index == 0 || record->origin_count == 0) {
         return json_null();
     }
     s3_time_iso(other.end.wall_ms, moment);

@@ -161,7 +161,7 @@ static enum errc remote_check(struct restore_session *session, struct remote_res
         restore_session_open_database(session, folder, e) != ERRC_OK) {
         return e->code;
     }
-    (void)printf("The newest of %u restores. It is from %s, and has %llu objects.\n", tally.whole_count,
+    (void)printf("Complete backups: %u. The newest was restored. It is from %s, and has %llu objects.\n", tally.whole_count,
                  restore_moment_text(tally.newest.point.wall_ms, moment), (unsigned long long)restore_session_objects(session));
     return tally.damaged_count == 0 ? ERRC_OK : error_set(e, ERRC_CORRUPT, "%u of its backups are damaged", tally.damaged_count);
 }

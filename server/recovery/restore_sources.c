@@ -418,7 +418,7 @@ void restore_sources_print(const struct restore_sources *sources)
     }
     FOR_EACH_OF (source, sources->list, sources->facts.count) {
         if (sources->loaded != NULL && sources->loaded->is_named && source_has_more(&sources->facts, source, sources->loaded)) {
-            (void)printf("Warning: %s (%s) has changes that the copy which you named lacks.\n", source->place, source->name);
+            (void)printf("Warning: the copy that you named lacks changes from %s (%s).\n", source->place, source->name);
         }
     }
 }

@@ -99,7 +99,7 @@ def all_voters_are_lost(world):
         has(site.rebuild(voter, status=1), [second["name"], "nothing was changed", "--i-accept-data-loss"], "without consent")
         true(not os.path.exists(os.path.join(voter["data"], "metadata")), "metadata without consent")
         done = site.rebuild(voter, "--i-accept-data-loss")
-        has(done, [f"Removed from the cluster: {name}" for name in ("voter2", "voter3")], "rebuild")
+        has(done, [f"The former voter of {name} is retired" for name in ("voter2", "voter3")], "rebuild")
         has(site.rebuild(voter, "--i-accept-data-loss", status=1), "holds metadata already", "a second rebuild")
         site.begin_again(voter)
         check(cluster, "a")

@@ -113,7 +113,7 @@ def a_stalled_backup_keeps_what_was_repacked(world):
     cluster.lose_voters()
     for path in ballast:
         path.unlink()
-    cluster.restore_from_disks()
+    true("Missing time: up to" in cluster.restore_from_disks("--partial"), "it reports the gap")
     cluster.await_disks()
     cluster.await_writes()
     equal([key for key, body in bodies.items() if cluster.s3().get("probe", key).body != body], [], "unreadable objects")

@@ -257,7 +257,7 @@ def a_lost_majority_is_recovered():
         for folder in [folder for machine in cluster.others(survivor) for folder in machine.folder.glob("*/voter")]:
             shutil.rmtree(folder)
         cluster.start_all()
-        await_log(survivor, "the disk with its metadata is missing")
+        await_log(survivor, "its metadata is missing")
         await_log(cluster.others(survivor)[0], "cairn recovery restore")
         cluster.kill_all()
         survivor.run("metadata", "recover", "--data", survivor.disks[1] / "voter", "--i-accept-data-loss")

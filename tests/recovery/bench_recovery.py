@@ -82,7 +82,7 @@ def restore(options):
         began = time.monotonic()
         print(cluster.restore_from_disks())
         until("an object is read", lambda: cluster.s3().get("probe", "original").status == 200)
-        return all([report("seconds from the restore's start to the first GET", [time.monotonic() - began], 300),
+        return all([report("seconds from the restore's start to the first GET", [time.monotonic() - began], 60),
                     report("the backup's size by the metadata's, at most", [max(ratios)], 3)])
 
 

@@ -34,7 +34,7 @@ VOTER_FILES = ["identity", "node.key", "node.pem", "ca.pem", "ca.key", "credenti
 
 
 class Drill:
-    actions, model_class, option = ACTIONS, Model, ""
+    actions, model_class, script = ACTIONS, Model, "drill.py"
 
     def __init__(self, world, seed):
         self.world, self.random, self.sites = world, random.Random(seed), 0
@@ -275,7 +275,7 @@ class MachineDrill(Drill):
 
     actions = [*(action for action in ACTIONS if action not in ("replace_voter_unseen", "restore_from_voter_files")),
                "replace_machine", "remove_machine"]
-    option = "--machines "
+    script = "drill.py --machines"
 
     def new_site(self):
         self.sites += 1
@@ -310,7 +310,7 @@ class MachineDrill(Drill):
 class CompressedDrill(Drill):
     """The same with compression on at every site, and data that shrinks."""
 
-    actions, model_class, option = [*ACTIONS, "rewrite"], CompressibleModel, "--compressed "
+    actions, model_class, script = [*ACTIONS, "rewrite"], CompressibleModel, "drill.py --compressed"
 
     def new_site(self):
         cluster = super().new_site()
@@ -325,7 +325,7 @@ class CompressedDrill(Drill):
 
 
 def run_seed(kind, seed, actions):
-    print(f"again: tests/recovery/drill.py {kind.option}--seed {seed} {' '.join(actions)}", flush=True)
+    print(f"again: tests/recovery/{kind.script} --seed {seed} {' '.join(actions)}", flush=True)
     with RecoveryWorld() as world:
         drill, start = kind(world, seed), time.monotonic()
         for action in actions:
@@ -333,12 +333,12 @@ def run_seed(kind, seed, actions):
             drill.perform(action)
 
 
-def main():
+def main(kind=Drill):
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10**9), help="the first seed; the default is a new one")
     parser.add_argument("--steps", type=int, default=12, help="actions for each seed")
     parser.add_argument("--seconds", type=int, default=0, help="begin further seeds for so long")
-    parser.add_argument("--machines", dest="kind", action="store_const", const=MachineDrill, default=Drill,
+    parser.add_argument("--machines", dest="kind", action="store_const", const=MachineDrill, default=kind,
                         help="run `cairn server --cluster`, which adds the actions replace_machine and remove_machine")
     parser.add_argument("--compressed", dest="kind", action="store_const", const=CompressedDrill,
                         help="compress all buckets and write text, which adds the action rewrite")

@@ -8,7 +8,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from tests.harness.counter import equal, true
+from tests.harness.counter import equal
 from tests.harness.ports import free_ports
 from tests.harness.waiting import until
 from tests.recovery.stores import SECRET, Cluster, Process
@@ -18,7 +18,10 @@ VOTER_PORT_DISTANCE = 10001
 
 class Machine(Process):
     def __init__(self, cluster):
-        super().__init__(cluster.world, cluster.home / f"m{next(cluster.numbers)}", "server", disks=2)
+        home = cluster.home / f"m{next(cluster.numbers)}"
+        if cluster.disk_megabytes:
+            cluster.world.mount(home, cluster.disk_megabytes)
+        super().__init__(cluster.world, home, "server", disks=2)
         self.cluster, self.data = cluster, self.data.with_name("voter")
         if cluster.voter_megabytes:
             self.world.mount(self.data.parent, cluster.voter_megabytes)
@@ -48,11 +51,14 @@ class Machine(Process):
 
 
 class MachineCluster(Cluster):
-    def __init__(self, world, name, voter_megabytes):
-        self.world, self.home, self.voter_megabytes = world, world.folder / name, voter_megabytes
+    def __init__(self, world, name, voter_megabytes, disk_megabytes=0, program=None):
+        self.world, self.home = world, world.folder / name
+        self.voter_megabytes, self.disk_megabytes = voter_megabytes, disk_megabytes
         self.recovery_file = self.home / "recovery.txt"
         self.ports, self.numbers = free_ports(2), itertools.count(1)
         self.nodes = self.gateways = [Machine(self) for _ in range(3)]
+        for machine in self.nodes:
+            machine.program = program or machine.program
         self.start_all()
         self.settle()
 
@@ -172,13 +178,6 @@ class MachineCluster(Cluster):
         self.await_disks()
         is_whole = all(disk["online"] for row in self.listing() for disk in row["disks"])
         return self.ask("metadata", "salvage", *([] if is_whole else ["--partial"]))
-
-    def finish(self, *options):
-        """Its own fsck may find shards that are still being repaired."""
-        self.await_disks()
-        printed = self.run("recovery", "finish", "--yes", *options, status=None)
-        true("The restore is finished" in printed.stdout, printed.stdout + printed.stderr)
-        return printed.stdout
 
     def restore(self):
         self.lose_voters()

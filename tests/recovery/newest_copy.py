@@ -4,7 +4,7 @@ import random
 import re
 import shutil
 
-from tests.console.console_client import Console
+from tests.console.console_client import Console, fetch
 from tests.harness.counter import equal, true
 from tests.harness.waiting import until
 from tests.recovery.machine_cluster import MachineCluster
@@ -123,6 +123,10 @@ def a_released_command_leaves_the_better_backup(world):
     refusal = cluster.recovery("restore", status=1)
     says(refusal, "different histories")
     says(refusal, f"--backup {better}")
+    cluster.restore_from_disks("--backup", re.search(r"'--backup (\S+)' or", refusal.stderr)[1])
+    cluster.salvage()
+    until("it still names the newer backup", lambda: (cluster.ask("status")["restore"]["newer_backup"] or {}).get("name") == better)
+    cluster.lose_voters()
     cluster.restore_from_disks("--backup", better)
     nothing_is_lost(cluster, model, keys)
     cluster.finish("--discard", "--access-reviewed")
@@ -138,7 +142,7 @@ def a_salvage_undoes_no_later_request(world):
         ok(cluster.s3().put("probe", key, body))
     cluster.await_backup()
     cluster.lose_voters()
-    true("Warning: the data disks" in cluster.restore_from_disks(*remote_words(cluster)), "it warns of the newer copy")
+    true("lacks changes from the data disks" in cluster.restore_from_disks(*remote_words(cluster)), "it warns of the newer copy")
     cluster.await_disks()
     cluster.await_writes()
     s3 = cluster.s3()
@@ -160,7 +164,7 @@ def finish_resumes_what_a_trial_leaves_paused(world):
     says(cluster.run("recovery", "finish"), "never restored")
     checked = cluster.run("recovery", "check", cluster.recovery_file, "--backups", "--scratch", world.folder)
     says(checked, "The rehearsal succeeded")
-    says(checked, "The newest of 1 restores")
+    says(checked, "Complete backups: 1")
     cluster.await_backup()
     cluster.lose_voters()
     true("at the remote vault" in cluster.restore_from_disks(), "it finds the remote by itself")
@@ -190,7 +194,8 @@ def revoked_access_waits_for_a_review(world):
     ok(server.s3().put("probe", "probe", b"x"))
     keys = user_create(server, "leaked")
     session = Console(server.console_url, {"access_key": server.access, "secret_key": server.secret}).session()
-    ok(session.s3("GET", "/probe/probe"))
+    link = session.call("CreateShareLink", Bucket="probe", Key="probe")["url"]
+    ok(fetch(link))
     schedule(server)
     server.run("recovery", "export", world.folder / "online.txt")
     server.run("recovery", "check", world.folder / "online.txt", "--backups", "--scratch", world.folder, *remote_words(server))
@@ -204,16 +209,17 @@ def revoked_access_waits_for_a_review(world):
     for options in (["--recovery-file", recovery_file], []):
         server.up(*options)
         equal([client.get("probe", "probe").status for client in (server.s3(), server.s3(*keys))], [200, 503])
-        true(session.s3("GET", "/probe/probe").status in (400, 403, 503), "the console session is refused")
-    server.run("recovery", "finish", "--yes")
-    true("access_review" in server.advice("problems"), "only the operator ends the review")
+        true(session.s3("GET", "/probe/probe").status in (400, 403), "the console session has ended")
+        equal(fetch(link).status, 503, "the status of root's share link")
+    true("access_review" in server.advice("problems"), "the status asks for a review")
     other_keys = user_create(server, "other")
     server.run("user", "disable", "leaked")
     server.run("recovery", "finish", "--access-reviewed")
     until("others are served", lambda: server.s3(*other_keys).get("probe", "probe").status == 200)
     equal(server.s3(*keys).get("probe", "probe").status, 403)
-    true(session.s3("GET", "/probe/probe").status in (400, 403), "the console session has ended")
-    true("access_review" not in advice(server), "the notice is gone")
+    true("access_review" not in advice(server) and server.ask("status")["restore"]["on_hold"], "it may still be a trial")
+    server.run("recovery", "finish", "--yes")
+    says(server.run("recovery", "finish"), "Recovered")  # disks may have returned
 
 
 def an_unreadable_source_is_named(world):

@@ -70,7 +70,8 @@ def a_full_server_reads_deletes_and_restarts(world):
         equal(response.status, 507, what)
     true("full" in server.run("bucket", "clone", "plain", "clone", status=1).stderr, "a clone is refused")
     console = Console(f"http://{server.admin}/", {"access_key": ACCESS, "secret_key": SECRET}).session()
-    equal([console.admin("status").status, console.outcome("SignOut")], [200, "ok"], "the console")
+    ok(console.admin("status"))
+    console.call("SignOut")
     ok(s3.delete("locked", s3.list_all("locked")[0]))
     for disk in server.disks:
         (disk / "ballast").unlink()

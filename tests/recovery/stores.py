@@ -328,6 +328,13 @@ class Cluster(Procedures):
         self.await_disks()
         return self.ask("metadata", "salvage")
 
+    def finish(self, *options):
+        """Its own fsck may find shards that are still being repaired."""
+        self.await_disks()
+        printed = self.run("recovery", "finish", "--yes", *options, status=None)
+        true("The restore is finished" in printed.stdout, printed.stdout + printed.stderr)
+        return printed.stdout
+
     def start_restored(self, voter):
         self.restart_around(voter)
         return self.salvage()

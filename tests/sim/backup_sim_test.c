@@ -109,9 +109,10 @@ static bool leads(void *world)
     return voter_leads(((struct world *)world)->voter);
 }
 
-static bool never(void *world)
+static bool never(void *world, struct restore_record *ret_record)
 {
     (void)world;
+    (void)ret_record;
     return false;
 }
 

@@ -328,6 +328,22 @@ def a_rejoin_names_revocations_and_applies_them(world):
     equal([name for name, key in keys.items() if key["secret_key"].encode() in b"".join(kept.values())], [], "kept secrets")
 
 
+def a_rejoin_removes_no_deny(world):
+    first, second, model = pair(world)
+    ok(first.s3().put("plain", "shared", b""))
+    key = first.ask("user", "create", "app", "--account", "root", "--policy", "readwrite")
+    for name in ("old", "new"):
+        denial = {"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Action": "s3:GetObject", "Resource": "*"}]}
+        first.admin_request("POST", "policies", {"name": name, "policy": json.dumps(denial)})
+    first.run("policy", "attach", "old", "--user", "app")
+    split(first, second)
+    first.run("policy", "attach", "new", "--user", "app")
+    first.run("policy", "detach", "old", "--user", "app")
+    first.change_role("rejoin", "--apply-revocations")
+    check_both(model, second, first)
+    true(not can_read(second, key) and "site_revocation_skipped" in second.log(), "the user is still denied, and the log says why")
+
+
 def a_promoted_site_rejoins_with_unknown_deletes(world):
     first, second, model = pair(world)
     keys = grant_access(first)
@@ -413,6 +429,9 @@ def restore_from_disks(cluster):
     cluster.lose_voters()
     cluster.restore_from_disks()
     cluster.salvage()
+    if status(cluster)["role"] == "first":
+        equal(stop_advice(cluster, "restore-hold")["command"], "cairn recovery finish")
+    cluster.finish()
 
 
 def stop_advice(site, cause):
@@ -446,6 +465,7 @@ def a_primary_restored_to_an_earlier_time_yields(world):
         later = cluster.ask("user", "create", f"later{random.getrandbits(32)}")["name"]
         cluster.await_standby()
     cluster.restore()
+    cluster.finish()
     equal(stop_advice(cluster, "standby-newer")["command"], "cairn site rejoin")
     true("restored" in cluster.change_role("switch", status=1).stderr, "a switch is refused")
     other.run("site", "promote")
@@ -455,7 +475,7 @@ def a_primary_restored_to_an_earlier_time_yields(world):
     equal(cluster.ask("user", "show", later)["state"], "enabled")
 
 
-def a_standby_that_is_not_ahead_rejoins_a_restored_primary(world):
+def a_held_cursor_leaves_the_direction_to_the_operator(world):
     """The standby gets a change that the backup lacks, while a full bucket holds its cursor back."""
     cluster, other, model = paired_cluster(world)
     other.run("quota", "set", "bucket", "plain", "--size", "1")
@@ -464,9 +484,13 @@ def a_standby_that_is_not_ahead_rejoins_a_restored_primary(world):
     cluster.back_up()
     cluster.run("user", "create", "later")
     until("the standby has the user", lambda: other.run("user", "show", "later", status=None).returncode == 0)
+    for _ in range(2):
+        contact = status(cluster)["last_contact"]
+        until("another report has arrived", lambda contact=contact: status(cluster)["last_contact"] != contact)
     cluster.restore()
+    cluster.finish()
     other.run("quota", "remove", "bucket", "plain")
-    true("'cairn site rejoin' there" in stop_advice(cluster, "primary-newer")["text"], "the direction is named")
+    true("each site may have changes" in stop_advice(cluster, "direction-unknown")["text"], "it does not guess")
     other.run("user", "show", "later")
     other.change_role("rejoin", "--remote", cluster.home.name)
     check_both(model, cluster, other)
@@ -480,5 +504,5 @@ if __name__ == "__main__":
                              a_rejoin_keeps_what_only_it_has,
                              a_rejoin_names_revocations_and_applies_them, a_promoted_site_rejoins_with_unknown_deletes,
                              a_bucket_that_cannot_follow_is_copied_again, a_site_of_the_last_release_is_still_a_partner,
-                             a_restored_primary_resumes_and_a_restored_standby_rejoins,
-                             a_primary_restored_to_an_earlier_time_yields, a_standby_that_is_not_ahead_rejoins_a_restored_primary])
+                             a_rejoin_removes_no_deny, a_restored_primary_resumes_and_a_restored_standby_rejoins,
+                             a_primary_restored_to_an_earlier_time_yields, a_held_cursor_leaves_the_direction_to_the_operator])

@@ -316,6 +316,12 @@ static void root_refuse(struct auth_identity *ret_identity)
     ret_identity->why = "Root access is turned off by MINIO_API_ROOT_ACCESS.";
 }
 
+/* Root's share links are in other people's hands, and may have been revoked. */
+static bool is_root_in_person(const struct principal *principal)
+{
+    return principal->kind == PRINCIPAL_ROOT && (principal->session == NULL || principal->session->use != SESSION_FOR_LINK);
+}
+
 /* token NULL: a permanent key. */
 static bool login(struct users_directory *directory, struct slice access_key, const struct slice *token, struct auth_identity *ret_identity)
 {
@@ -331,7 +337,7 @@ static bool login(struct users_directory *directory, struct slice access_key, co
     const enum login_outcome outcome = token != NULL ? identity_login_session(set, access_key, *token, as_of_ms, &found)
                                                      : identity_login_key(set, access_key, wall_ms, &found);
     const bool is_turned_off = outcome == LOGIN_OK && directory->config.refuses_root && stems_from_root(directory, found.principal);
-    const bool must_wait = outcome == LOGIN_OK && atomic_load(&directory->admits_only_root) && found.principal->kind != PRINCIPAL_ROOT;
+    const bool must_wait = outcome == LOGIN_OK && atomic_load(&directory->admits_only_root) && !is_root_in_person(found.principal);
     if (is_turned_off) {
         root_refuse(ret_identity);
     } else if (must_wait) { /* not 403, which would tell a client that its key is gone */

@@ -48,10 +48,14 @@ enum site_stop site_stop_after_restore(const struct primary_progress *primary, c
     }
     /* A cursor from the very next report is about a second ahead, which is no reason to change sites. */
     const bool is_one_report_ahead = is_same_epoch && primary->beat != 0 && standby->beat == primary->beat + 1;
-    if (standby->cursor_ms <= primary->told_ms || is_one_report_ahead || standby_has_nothing_newer(primary, standby)) {
+    if (is_one_report_ahead || standby_has_nothing_newer(primary, standby)) {
         return SITE_STOP_PRIMARY_NEWER;
     }
-    return SITE_STOP_STANDBY_NEWER;
+    if (standby->cursor_ms > primary->told_ms) {
+        return SITE_STOP_STANDBY_NEWER;
+    }
+    /* One refused item holds the cursor back, while any number of later changes arrive. */
+    return is_same_epoch && standby->beat <= primary->beat ? SITE_STOP_PRIMARY_NEWER : SITE_STOP_DIRECTION_UNKNOWN;
 }
 
 /* The standby counts a report first, so it may be one ahead. Its beat then stands still until the sites are paired again. */

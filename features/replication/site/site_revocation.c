@@ -1,9 +1,11 @@
 #include "features/replication/site/site_revocation.h"
 
+#include "common/io/log.h"
 #include "features/identity/store/users_change.h"
 #include "features/service/service_context.h"
 
 #include <stdio.h>
+#include <string.h>
 
 struct revocation {
     enum identity_kind kind;
@@ -74,6 +76,48 @@ static void key_revoke(struct users_change *change, const struct revocation *rev
     element_remove(user->keys, sizeof(user->keys[0]), &user->key_count, index);
 }
 
+/* It errs on the side of true, and so does not parse. */
+static bool text_may_deny(struct slice text)
+{
+    return memmem(text.data, text.len, "Deny", 4) != NULL || memmem(text.data, text.len, "\\u00", 4) != NULL;
+}
+
+static bool policy_may_deny(struct identity_set *set, struct slice name)
+{
+    const struct identity *policy = identity_set_find(set, IDENTITY_POLICY, name);
+    return policy != NULL && text_may_deny(policy->text);
+}
+
+static bool group_may_deny(struct identity_set *set, struct slice name)
+{
+    const struct identity *group = identity_set_find(set, IDENTITY_GROUP, name);
+    bool may_deny = false;
+    for (uint32_t i = 0; group != NULL && i < group->attached_count; i++) {
+        may_deny |= policy_may_deny(set, group->attached[i]);
+    }
+    for (uint32_t i = 0; group != NULL && i < group->inline_count; i++) {
+        may_deny |= text_may_deny(group->inlines[i].text);
+    }
+    return may_deny;
+}
+
+/* The other site may have replaced that Deny by another one, which is not sent. Both sites would then be stricter than the result. */
+static bool removes_deny(struct identity_set *set, const struct identity *holder, const struct revocation *revocation)
+{
+    if (revocation->part == SITE_PART_ATTACHED) {
+        return policy_may_deny(set, revocation->part_name);
+    }
+    if (revocation->part == SITE_PART_GROUP) {
+        return group_may_deny(set, revocation->part_name);
+    }
+    for (uint32_t i = 0; revocation->part == SITE_PART_INLINE && i < holder->inline_count; i++) {
+        if (slice_equal(holder->inlines[i].name, revocation->part_name)) {
+            return text_may_deny(holder->inlines[i].text);
+        }
+    }
+    return false;
+}
+
 static enum errc revocation_decide(struct users_change *change)
 {
     const struct revocation *revocation = change->data;
@@ -85,6 +129,12 @@ static enum errc revocation_decide(struct users_change *change)
         return ERRC_OK;
     }
     *target = *found;
+    if (removes_deny(change->set, found, revocation)) {
+        LOG_WARN(log_event("site_revocation_skipped"), log_slice("identity", revocation->identity_name),
+                 log_slice("name", revocation->part_name));
+        change->same = true;
+        return ERRC_OK;
+    }
     switch (revocation->part) {
     case SITE_PART_IDENTITY:
         change->remove = target->kind == IDENTITY_ROLE || target->kind == IDENTITY_MAPPING;

@@ -5,8 +5,7 @@
 static void review_advise(const struct advice *advice, const json_t *restore)
 {
     const json_t *gap = json_object_get(restore, "gap_seconds");
-    char *span =
-        json_is_integer(gap) ? mem_format("up to %lld minutes", (json_integer_value(gap) + 59) / 60) : mem_strdup("an unknown time");
+    char *span = json_is_integer(gap) ? mem_format("up to %lld min", (json_integer_value(gap) + 59) / 60) : mem_strdup("an unknown time");
     advise(flag_of(restore, "root_only") ? advice->problems : advice->notices, "access_review", "cairn recovery finish --access-reviewed",
            "%sThe restore lost the changes of %s. Keys, users, policies, share links and tenants that were revoked or suspended then work "
            "again. Review them with 'cairn access report', repeat those changes, and confirm it.",

@@ -250,13 +250,13 @@ static void workers_start(struct task *task)
 }
 
 /* A release before 0.11.0 has restored without noting leftovers. */
-static bool keeps_other_histories(void *data)
+static bool keeps_other_histories(void *data, struct restore_record *ret_record)
 {
     struct error e = ERROR_INIT;
     enum restore_state state = RESTORE_FINISHED;
     bool has_leftovers = false;
-    return restore_leftovers_get(data, &has_leftovers, &e) != ERRC_OK || has_leftovers || restore_state_get(data, &state, &e) != ERRC_OK ||
-           state != RESTORE_FINISHED;
+    return restore_record_get(data, ret_record, &e) != ERRC_OK || restore_leftovers_get(data, &has_leftovers, &e) != ERRC_OK ||
+           has_leftovers || restore_state_get(data, &state, &e) != ERRC_OK || state != RESTORE_FINISHED;
 }
 
 /* It starts before the workers, because it limits what they free. */

@@ -156,7 +156,7 @@ static enum errc backup_find_print(struct server *server, const struct remote_re
 static void on_removed(void *data, struct slice name)
 {
     (void)data;
-    (void)printf("The former voter %.*s is no longer a member.\n", (int)name.len, (const char *)name.data);
+    (void)printf("The former voter of %.*s is retired.\n", (int)name.len, (const char *)name.data);
 }
 
 /* Its key is checked only now: a rebuild that was killed while it replaced the key leaves one that does not fit, and replaces it again. */

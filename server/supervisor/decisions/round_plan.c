@@ -56,7 +56,7 @@ static void absence_judge(const struct machine_record *record, struct peer_reply
     } else if (reply->hello.voter_needs != NULL) {
         peer_reply_reject(reply, "%s", reply->hello.voter_needs);
     } else if (reply->hello.lacks_voter) {
-        peer_reply_reject(reply, "its metadata is missing: mount that disk, or run 'cairn recovery restore' if it is lost");
+        peer_reply_reject(reply, "its metadata is missing: mount it, or use 'cairn recovery restore'");
     } else {
         peer_reply_check_clock(reply);
     }

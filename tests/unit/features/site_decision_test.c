@@ -125,6 +125,7 @@ static void a_restored_pair_loses_nothing_by_the_advice(void **state)
         CHECK(seed, !is_comparable || !has_stood_still || stop == SITE_STOP_NONE);
         CHECK(seed, stop != SITE_STOP_STANDBY_NEWER || (reported_changes & ~standby.changes) == 0);
         CHECK(seed, !is_far_ahead || stop == SITE_STOP_STANDBY_NEWER);
+        CHECK(seed, stop != SITE_STOP_PRIMARY_NEWER || !has_newer || standby.progress.beat <= true_beat + 1);
         CHECK(seed, stop != SITE_STOP_STANDBY_RESTORED || standby.progress.beat == 0);
     }
     assert_true(seen[SITE_STOP_NONE] > 0 && seen[SITE_STOP_STANDBY_RESTORED] > 0);

@@ -4,6 +4,7 @@
  * Method: a map of one key in a bucket with versions is rebuilt, the key is written again, and versions of before are adopted in
  * some order, deleted and adopted again. The listing must be in the order of their times, and the audit finds nothing.
  */
+#include "common/base/level.h"
 #include "metadata/machine/record.h"
 #include "tests/lib/machine_fixture.h"
 
@@ -166,6 +167,54 @@ static void without_room_they_come_back_once(void **state)
     fixture_close(&f);
 }
 
+static void leftovers_set(struct lost *l, bool exist)
+{
+    static const uint8_t restored_ms[sizeof(uint64_t)] = { 1 };
+    const struct meta_command command = {
+        .type = META_CMD_SETTING_PUT,
+        .setting_put = { slice_str(META_SETTING_LEFTOVERS), slice_of(restored_ms, exist ? sizeof(restored_ms) : 0) },
+    };
+    assert_int_equal(fixture_apply(&l->f, &command).outcome, META_OK);
+}
+
+static void a_key_that_was_deleted_since_stays_deleted(void **state)
+{
+    (void)state;
+    for (unsigned was_written = 0; was_written < 2; was_written++) {
+        struct lost l;
+        lost_open(&l, META_VERSIONING_UNSET);
+        fixture_level(&l.f, LEVEL_REMOVALS);
+        leftovers_set(&l, true);
+        if (was_written) {
+            fixture_put(&l.f, l.bucket, "k", "newer");
+        }
+        fixture_delete(&l.f, l.bucket, "k");
+        fixture_reopen(&l.f);
+        l.commands[1].type = META_CMD_OBJECT_ADOPT;
+        assert_int_equal(fixture_apply(&l.f, &l.commands[1]).outcome, META_NO_KEY);
+        leftovers_set(&l, false);
+        leftovers_set(&l, true); /* the next restore */
+        assert_int_equal(fixture_apply(&l.f, &l.commands[1]).outcome, META_OK);
+        fixture_close(&l.f);
+    }
+}
+
+static void a_second_salvage_leaves_a_deleted_version_deleted(void **state)
+{
+    (void)state;
+    struct lost l;
+    lost_open(&l, META_VERSIONING_ENABLED);
+    fixture_level(&l.f, LEVEL_REMOVALS);
+    leftovers_set(&l, true);
+    const struct meta_result put = fixture_put(&l.f, l.bucket, "k", "newer"), back = fixture_apply(&l.f, &l.commands[1]);
+    const struct meta_version_ref version = { .seq = back.seq, .nonce = back.nonce };
+    assert_int_equal(fixture_delete_version(&l.f, l.bucket, "k", version).outcome, META_OK);
+    assert_int_equal(fixture_apply(&l.f, &l.commands[1]).outcome, META_EXISTS);
+    assert_int_equal(fixture_apply(&l.f, &l.commands[3]).outcome, META_OK);
+    order_check(&l, 2, put.nonce);
+    fixture_close(&l.f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -174,6 +223,8 @@ int main(void)
         cmocka_unit_test(locks_come_back_with_them),
         cmocka_unit_test(where_nothing_is_newer_they_are_refused),
         cmocka_unit_test(without_room_they_come_back_once),
+        cmocka_unit_test(a_key_that_was_deleted_since_stays_deleted),
+        cmocka_unit_test(a_second_salvage_leaves_a_deleted_version_deleted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -194,7 +194,7 @@ static void a_review_outlasts_a_later_restore(void **unused)
     assert_false(record.needs_review);
     restore_record_add(&record, (struct restore_origin){ .gap_ms = RESTORE_GAP_UNKNOWN });
     for (unsigned i = 0; i < 2 * RESTORE_ORIGINS_MAX; i++) {
-        restore_record_add(&record, (struct restore_origin){ .point = { .term = 1, .index = i } });
+        restore_record_add(&record, (struct restore_origin){ .point = { .term = 1, .index = i }, .gap_ms = i * REVIEW_GAP_MS });
         json_auto_t *json = restore_record_json(&record);
         record = restore_record_parse(json);
         assert_true(record.needs_review && record.gap_ms == RESTORE_GAP_UNKNOWN && record.origins[record.origin_count - 1].index == i);

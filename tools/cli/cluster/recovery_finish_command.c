@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#define LEADER_WAIT_S   30
 #define SALVAGE_WAIT_S  90 /* for the disks to come online after the restore */
 #define SALVAGE_PAUSE_S 2
 
@@ -60,7 +61,9 @@ static void format_next(const json_t *state)
         (void)printf("Next: repeat the revocations that were lost, and confirm it with 'cairn recovery finish --access-reviewed'.%s\n",
                      format_flag(state, "root_only") ? " Until then, only root is served." : "");
     }
-    if (format_flag(state, "has_leftovers")) {
+    if (format_flag(state, "on_hold")) {
+        (void)printf("Next: run 'cairn recovery finish', unless this is a trial.\n");
+    } else if (format_flag(state, "has_leftovers")) {
         (void)printf("Later: when you know that nothing is missing, free the leftovers with 'cairn recovery finish --discard'.\n");
     }
 }
@@ -103,27 +106,62 @@ static enum errc consent_ask(const struct command_call *call, json_t *state, boo
     return resumes || discards ? dialog_ask(call, "nothing was changed", e) : ERRC_OK;
 }
 
+/* The machines need a few seconds to start the restored voter. */
+static enum errc state_await(const struct command_call *call, json_t **ret_state, struct error *e)
+{
+    const time_t began_s = time(NULL);
+    while (admin_request(&call->connection, "GET", "/admin/v1/recovery", NULL, ret_state, e) == ERRC_UNAVAILABLE &&
+           time(NULL) - began_s < LEADER_WAIT_S) {
+        error_clear(e);
+        (void)sleep(SALVAGE_PAUSE_S);
+    }
+    return e->code;
+}
+
+static enum errc finish_post(const struct command_call *call, bool resumes, json_t **ret_state, struct error *e)
+{
+    json_t *body = json_pack("{s:b,s:b}", "resume", resumes, "access_reviewed", command_has(call, "--access-reviewed"));
+    return cluster_post(&call->connection, "/admin/v1/recovery/finish", body, ret_state, e);
+}
+
+/* This alone is safe in a trial. */
+static int review_confirm(const struct command_call *call)
+{
+    struct error e = ERROR_INIT;
+    json_t *after = NULL;
+    if (finish_post(call, false, &after, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    (void)printf("The review of access is confirmed.\n");
+    return admin_answer_print(call, after, format_next);
+}
+
 int recovery_finish_command(const struct command_call *call)
 {
     struct error e = ERROR_INIT;
     json_auto_t *state = NULL;
     json_t *after = NULL;
-    if (admin_request(&call->connection, "GET", "/admin/v1/recovery", NULL, &state, &e) != ERRC_OK) {
+    if (state_await(call, &state, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
-    const bool resumes = needs_resuming(state), is_reviewed = command_has(call, "--access-reviewed");
-    const bool discards = command_has(call, "--discard") && format_flag(state, "was_restored");
-    if (!resumes && !discards && !(is_reviewed && format_flag(state, "needs_review"))) {
-        (void)printf(format_flag(state, "was_restored") ? "The restore is finished.\n" : "This store was never restored.\n");
+    if (!format_flag(state, "was_restored")) {
+        (void)printf("This store was never restored.\n");
+        return 0;
+    }
+    const bool resumes = needs_resuming(state), discards = command_has(call, "--discard");
+    if (command_has(call, "--access-reviewed") && !discards) {
+        return review_confirm(call);
+    }
+    if (!resumes && !discards && !format_flag(state, "has_leftovers")) {
+        (void)printf("The restore is finished.\n");
         return admin_answer_print(call, json_incref(state), format_next);
     }
     /* With --partial, disks may have returned since the last salvage. */
-    if (consent_ask(call, state, resumes, discards, &e) != ERRC_OK || ((resumes || discards) && salvage_insist(call, &e) != ERRC_OK) ||
-        cluster_post(&call->connection, "/admin/v1/recovery/finish",
-                     json_pack("{s:b,s:b}", "resume", resumes, "access_reviewed", is_reviewed), &after, &e) != ERRC_OK) {
+    if (consent_ask(call, state, resumes, discards, &e) != ERRC_OK || salvage_insist(call, &e) != ERRC_OK ||
+        finish_post(call, resumes, &after, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
-    const int status = resumes || discards ? fsck_command(call) : 0;
+    const int status = fsck_command(call);
     (void)printf(status == 0
                      ? "The restore is finished.\n"
                      : "The restore is finished, but the check was not clean. Run 'cairn fsck' again once 'cairn status' says ok.\n");
