@@ -48,11 +48,11 @@ bool history_is_disproved(const struct history *history, uint64_t index, struct 
     return mark.era >= history->era && (verdict == HISTORY_DIFFERS || verdict == HISTORY_IS_BEHIND);
 }
 
-/* The first lead of `history` within the span of `other` that is not among the leads of `other`. */
-static const struct history_lead *foreign_lead_find(const struct history *history, const struct history *other)
+/* The first lead of `history` within the span of `reference` that is not among the leads of `reference`. */
+static const struct history_lead *foreign_lead_find(const struct history *history, const struct history *reference)
 {
     FOR_EACH_OF (lead, history->leads, history->lead_count) {
-        if (lead->first_index >= other->leads[0].first_index && lead_find(other, lead->nonce) == NULL) {
+        if (lead->first_index >= reference->leads[0].first_index && lead_find(reference, lead->nonce) == NULL) {
             return lead;
         }
     }

@@ -68,8 +68,12 @@ static void loader_add(struct loader *loader, const struct log_record *record)
     }
     /* Data moves when `bytes` grows: remember the offset now, make it a pointer at the end. */
     contents->entries[contents->count++] = (struct log_entry){
-        record->index, record->term, record->crc, (uint8_t)record->type,
-        { (const uint8_t *)(uintptr_t)contents->bytes.len, record->length }, record->batch_first,
+        record->index,
+        record->term,
+        record->crc,
+        (uint8_t)record->type,
+        { (const uint8_t *)(uintptr_t)contents->bytes.len, record->length },
+        record->batch_first,
     };
     enc_raw(&contents->bytes, record->data, record->length);
     contents->chain = record->crc;

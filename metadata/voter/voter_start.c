@@ -75,8 +75,8 @@ static enum errc tail_append(struct mirror *mirror, const struct log_contents *o
     for (uint64_t index = start_log_last(own) + 1; index <= start_log_last(base) && rc == ERRC_OK; index++) {
         const struct log_entry *entry = &base->entries[index - base->first_index];
         struct enc record = ENC_INIT;
-        uint32_t next = log_record_encode(&record, mirror->cluster, index, entry->term, entry->type, entry->batch_first, chain,
-                                          entry->data);
+        uint32_t next =
+            log_record_encode(&record, mirror->cluster, index, entry->term, entry->type, entry->batch_first, chain, entry->data);
         rc = next == entry->chain ? mirror_append(mirror, enc_slice(&record), index, chain, e)
                                   : error_set(e, ERRC_CONFLICT, "the newest log does not continue that of '%s'", mirror->dir);
         enc_free(&record);

@@ -253,7 +253,7 @@ static enum errc voter_check_alone(struct cluster_reach *reach, struct reached_p
 {
     struct enc memory = ENC_INIT;
     struct error why = ERROR_INIT;
-    struct voter_log_reply reply;
+    struct voter_log_reply reply = { .leads = false };
     const enum errc rc = cluster_reach_log_read(reach, voter, VOTER_TAIL_NONE, 0, &memory, &reply, &why);
     enc_free(&memory);
     voter->has_log = rc == ERRC_OK;

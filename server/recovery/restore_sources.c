@@ -369,7 +369,7 @@ enum errc restore_sources_load(struct restore_sources *sources, const char *fold
         (has_from(sources) && named_remote_add(sources, e) != ERRC_OK) || best_load(sources, folder, e) != ERRC_OK) {
         return e->code;
     }
-    if (wanted != NULL && !sources->loaded->is_named) {
+    if (wanted != NULL && (sources->loaded == NULL || !sources->loaded->is_named)) {
         sources->loaded = NULL;
         return error_set(e, ERRC_NOT_FOUND, "there is no backup '%s' that can be read", wanted);
     }

@@ -26,9 +26,9 @@ const struct restore_source *source_prefer(const struct restore_source *sources,
     return best;
 }
 
-static bool shares_history(const struct restore_source *one, const struct restore_source *other)
+static bool shares_history(const struct restore_source *a, const struct restore_source *b)
 {
-    return one == other || (!one->is_forked && !other->is_forked && terms_share_history(one->point.term, other->point.term));
+    return a == b || (!a->is_forked && !b->is_forked && terms_share_history(a->point.term, b->point.term));
 }
 
 bool source_has_more(const struct source_facts *facts, const struct restore_source *other, const struct restore_source *chosen)

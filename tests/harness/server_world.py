@@ -229,7 +229,7 @@ class World:
             if up.process.poll() is None:
                 up.process.kill()
                 up.process.wait()
-        for mount in self.mounts:
+        for mount in reversed(self.mounts):
             subprocess.run(["umount", "--lazy", mount], check=True)
         for parent, folders, _ in os.walk(self.base):
             for path in (os.path.join(parent, name) for name in folders):

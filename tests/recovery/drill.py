@@ -29,7 +29,8 @@ REPLICATION = ("<ReplicationConfiguration><Role>arn:aws:iam::000000000000:role/v
 ACTIONS = ["replace_disk", "replace_voter", "replace_voter_unseen", "fill_disks", "move_addresses", "shift_clock", "rotate_keys",
            "add_node", "rotate_master_key", "rotate_ca", "clone", "back_up", "restore", "restore_from_voter_files", "fail_over",
            "tier_out", "tier_back", "restore_from_disks", "switch_sites", "rejoin"]
-WITHOUT_CLIENTS = ["restore", "restore_from_voter_files", "fail_over", "restore_from_disks", "switch_sites", "rejoin", "rewrite"]
+WITHOUT_CLIENTS = ["restore", "restore_from_voter_files", "fail_over", "restore_from_disks", "switch_sites", "rejoin", "rewrite",
+                   "disaster"]
 VOTER_FILES = ["identity", "node.key", "node.pem", "ca.pem", "ca.key", "credentials"]
 
 

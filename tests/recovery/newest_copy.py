@@ -6,6 +6,7 @@ import shutil
 
 from tests.console.console_client import Console, fetch
 from tests.harness.counter import equal, true
+from tests.harness.preload import shifted_clock
 from tests.harness.waiting import until
 from tests.recovery.machine_cluster import MachineCluster
 from tests.recovery.model import Model, configure
@@ -246,6 +247,16 @@ def an_unreadable_source_is_named(world):
     cluster.await_writes()
 
 
+def a_wrong_clock_does_not_choose_the_backup(world):
+    cluster = Cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    cluster.run("metadata", "backup", "--to", *cluster.backup_place(), env=shifted_clock(world.base, 600))
+    ok(cluster.s3().put("probe", "later", b"x"))
+    cluster.back_up()
+    cluster.restore()
+    ok(cluster.s3().get("probe", "later"))
+
+
 def a_password_manager_may_reformat_the_file(world):
     server, path = Single(world, "s", 1).up(), world.folder / "recovery.txt"
     cluster = Cluster(world, nodes=0)
@@ -265,4 +276,4 @@ if __name__ == "__main__":
     run_cases("newest_copy", [the_backup_wins_over_a_lagging_voter, a_current_voter_wins_over_the_backup, a_surviving_role_is_read_and_fenced,
                               a_released_command_leaves_the_better_backup, a_salvage_undoes_no_later_request,
                               finish_resumes_what_a_trial_leaves_paused, revoked_access_waits_for_a_review, an_unreadable_source_is_named,
-                              a_password_manager_may_reformat_the_file])
+                              a_wrong_clock_does_not_choose_the_backup, a_password_manager_may_reformat_the_file])

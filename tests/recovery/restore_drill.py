@@ -3,6 +3,7 @@
 worse copy, and the order of the commands afterwards. Nothing may be lost in the end, and no key may return without a report."""
 import contextlib
 import re
+import shutil
 
 from tests.harness.counter import equal, true
 from tests.harness.waiting import until
@@ -29,8 +30,15 @@ class RestoreDrill(MachineDrill):
         return choice
 
     def fill_data_disks(self):
-        ballast = [take_space(machine.home, FULL_PERCENT) for machine in self.cluster.nodes]
-        until("the disks are full", lambda: all(disk["state"] == "full" for disk in self.cluster.ask("disk", "list")["disks"]))
+        ballast = []
+
+        def top_up():  # the collector frees space meanwhile
+            for machine in self.cluster.nodes:
+                usage = shutil.disk_usage(machine.home)
+                if usage.free > usage.total * FULL_PERCENT / 100:
+                    ballast.append(take_space(machine.home, FULL_PERCENT - 0.05).rename(machine.home / f"ballast{len(ballast)}"))
+            return all(disk["state"] == "full" for disk in self.cluster.ask("disk", "list")["disks"])
+        until("the disks are full", top_up)
         for _ in range(10):
             self.model.delete(self.cluster.s3())
         return ballast
@@ -75,7 +83,7 @@ class RestoreDrill(MachineDrill):
         until(lambda: f"the mirror runs, or names a direction: {advice()}", lambda: not advice() or "rejoin" in advice())
         if advice():
             true(re.search("rejoin' there$", advice()), f"nothing was lost here, so the standby gives way: {advice()}")
-            standby.change_role("rejoin")
+            standby.change_role("rejoin", "--remote", self.cluster.home.name)
         self.cluster.await_standby()
         self.model.store = standby
         self.model.check()

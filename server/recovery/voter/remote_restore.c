@@ -3,10 +3,14 @@
 #include "common/base/mem.h"
 #include "features/backup/backup_reader.h"
 #include "features/backup/remote_store.h"
+#include "features/backup/restore_record.h"
 #include "features/remote/backup_fetch.h"
 #include "gateway/s3/s3_time.h"
 
 #include <stdio.h>
+#include <sys/param.h>
+
+#define COMPARED_MAX 32u /* of the unencrypted backups with the latest names; each costs a request */
 
 struct remote_place {
     const struct remote_restore *source;
@@ -99,25 +103,76 @@ static const struct piece_entry *catalog_choose(const struct piece_list *list, c
     return NULL;
 }
 
+struct latest_names {
+    char *names[COMPARED_MAX]; /* a ring */
+    size_t count;
+};
+
+static void on_name(void *data, const char *name)
+{
+    struct latest_names *latest = data;
+    char **slot = &latest->names[latest->count++ % COMPARED_MAX];
+    mem_free(*slot);
+    *slot = mem_strdup(name);
+}
+
+/* A name has the time in seconds, by the clock of whoever made the backup. It decides only if the log cannot. */
+static bool is_newer(const struct remote_backup *backup, const struct remote_backup *other)
+{
+    const bool is_comparable =
+        backup->point.index > 0 && other->point.index > 0 && terms_share_history(backup->point.term, other->point.term);
+    const int order = is_comparable ? backup_point_compare(backup->point, other->point) : 0;
+    return order != 0 ? order > 0 : strcmp(backup->name, other->name) > 0;
+}
+
+/* Its name is empty if there is none. It may be unreadable. */
+static enum errc unencrypted_newest(struct remote_place *place, struct remote_backup *ret, struct error *e)
+{
+    struct latest_names latest = { .count = 0 };
+    *ret = (struct remote_backup){ .is_encrypted = false };
+    const enum errc rc = backup_names(&place->client, place->cluster, on_name, &latest, e);
+    for (size_t age = 0; age < MIN(latest.count, COMPARED_MAX); age++) {
+        char *name = latest.names[(latest.count - 1 - age) % COMPARED_MAX];
+        struct remote_backup backup;
+        struct error problem = ERROR_INIT;
+        (void)unencrypted_read(place, name, NULL, &backup, &problem);
+        backup.problem = problem;
+        if (is_newer(&backup, ret)) {
+            *ret = backup;
+        }
+        mem_free(name);
+    }
+    return rc;
+}
+
+static bool encrypted_is_newer(struct remote_place *place, struct piece_name name, const struct remote_backup *other)
+{
+    struct remote_backup backup;
+    (void)encrypted_read(place, name, NULL, &backup, &(struct error)ERROR_INIT);
+    return is_newer(&backup, other);
+}
+
 static enum errc chosen_read(struct remote_place *place, const char *folder, struct remote_backup *ret, struct error *e)
 {
     const struct remote_restore *source = place->source;
     const struct piece_entry *encrypted = catalog_choose(&place->store.pieces.list, source->backup);
     const struct backup_label label = remote_store_label(encrypted != NULL ? encrypted->name : (struct piece_name){ .kind = 0 });
-    char *newest = NULL;
-    if (source->backup == NULL && backup_newest(&place->client, place->cluster, &newest, e) != ERRC_OK &&
-        (encrypted == NULL || e->code != ERRC_NOT_FOUND)) {
+    struct remote_backup newest = { .is_encrypted = false };
+    if (source->backup == NULL && unencrypted_newest(place, &newest, e) != ERRC_OK) {
         return e->code;
     }
-    error_clear(e);
-    if (encrypted == NULL || (newest != NULL && strcmp(newest, label.name) > 0)) {
-        (void)unencrypted_read(place, source->backup != NULL ? source->backup : newest, folder, ret, e);
+    const char *name = source->backup != NULL ? source->backup : newest.name;
+    if (encrypted == NULL && name[0] == '\0') {
+        return error_set(e, ERRC_NOT_FOUND, "there is no backup of cluster %s in s3://%s/%s", place->cluster, place->client.bucket,
+                         place->client.prefix);
+    }
+    if (encrypted == NULL || (newest.name[0] != '\0' && !encrypted_is_newer(place, encrypted->name, &newest))) {
+        (void)unencrypted_read(place, name, folder, ret, e);
     } else if (source->credentials == NULL) {
         (void)error_set(e, ERRC_INVALID, "backup %s is encrypted: give --recovery-file", label.name);
     } else if (encrypted_read(place, encrypted->name, folder, ret, e) != ERRC_OK) {
         (void)error_wrap(e, "backup %s cannot be used (--backup selects another)", label.name);
     }
-    mem_free(newest);
     return e->code;
 }
 
@@ -154,15 +209,12 @@ static enum errc place_list(struct remote_place *place, void (*visit)(void *data
         backup.problem = problem;
         visit(data, &backup);
     }
-    char *newest = NULL;
-    struct error problem = ERROR_INIT;
-    if (backup_newest(&place->client, place->cluster, &newest, &problem) != ERRC_OK) {
-        return problem.code == ERRC_NOT_FOUND ? ERRC_OK : error_set(e, problem.code, "%s", problem.text);
+    if (unencrypted_newest(place, &backup, e) != ERRC_OK) {
+        return e->code;
     }
-    (void)unencrypted_read(place, newest, NULL, &backup, &problem);
-    backup.problem = problem;
-    visit(data, &backup);
-    mem_free(newest);
+    if (backup.name[0] != '\0') {
+        visit(data, &backup);
+    }
     return ERRC_OK;
 }
 
