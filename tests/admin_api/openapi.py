@@ -84,6 +84,7 @@ def cluster_walk(cluster: Cluster, world: World) -> None:
     route_walk.reports(api)
     route_walk.cluster_routes(api, cluster)
     route_walk.retirement(api, cluster, world)
+    api.post("recovery/finish", access_reviewed=True)
     api.post("metadata/salvage")
     api.post("ca/rotate")
 

@@ -317,7 +317,7 @@ def sites(near: Api, far: Api) -> None:
 
 
 def cluster_routes(api: Api, cluster: Cluster) -> None:
-    for route in ("nodes", "storage/nodes", "machines", "metadata", "metadata/salvage", "ca"):
+    for route in ("nodes", "storage/nodes", "machines", "metadata", "metadata/salvage", "ca", "recovery"):
         api.get(route)
     api.post("durability/rule", rule="machine")
     api.post("tokens", role="gateway", expires_minutes=1)

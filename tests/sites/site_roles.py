@@ -475,6 +475,21 @@ def a_primary_restored_to_an_earlier_time_yields(world):
     equal(cluster.ask("user", "show", later)["state"], "enabled")
 
 
+def the_released_procedure_needs_no_finish(world):
+    cluster, other, model = paired_cluster(world)
+    cluster.back_up()
+    cluster.restore()
+    other.change_role("rejoin", "--remote", cluster.home.name)
+    model.work(10)
+    check_both(model, cluster, other)
+    cluster.back_up()
+    cluster.restore()
+    cluster.run("site", "remove")
+    third = Single(world, "third", 1).up()
+    cluster.pair_with(third)
+    check_both(model, cluster, third)
+
+
 def a_held_cursor_leaves_the_direction_to_the_operator(world):
     """The standby gets a change that the backup lacks, while a full bucket holds its cursor back."""
     cluster, other, model = paired_cluster(world)
@@ -504,5 +519,6 @@ if __name__ == "__main__":
                              a_rejoin_keeps_what_only_it_has,
                              a_rejoin_names_revocations_and_applies_them, a_promoted_site_rejoins_with_unknown_deletes,
                              a_bucket_that_cannot_follow_is_copied_again, a_site_of_the_last_release_is_still_a_partner,
-                             a_rejoin_removes_no_deny, a_restored_primary_resumes_and_a_restored_standby_rejoins,
+                             a_rejoin_removes_no_deny, the_released_procedure_needs_no_finish,
+                             a_restored_primary_resumes_and_a_restored_standby_rejoins,
                              a_primary_restored_to_an_earlier_time_yields, a_held_cursor_leaves_the_direction_to_the_operator])

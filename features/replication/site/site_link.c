@@ -4,7 +4,6 @@
 #include "common/base/mem.h"
 #include "features/identity/store/users_change.h"
 #include "features/journal/duty_record.h"
-#include "features/service/json_setting.h"
 #include "features/service/service_context.h"
 #include "gateway/events/replication_rules.h"
 
@@ -21,12 +20,9 @@ void site_link_close(struct site_link *link)
 
 static unsigned link_load(struct site_link *link, const struct site_state *state, struct error *e)
 {
-    META_CALL(call);
-    const enum errc rc = meta_call_setting(link->process, &call, SETTING_RESTORE_HOLD, e);
-    link->is_held = rc != ERRC_OK || call.op.setting.value.len > 0;
     link->partner = state->partner;
     link->epoch = state->epoch;
-    return http_status_of(rc == ERRC_OK ? site_beat_get(link->process, &link->beat, e) : rc);
+    return http_status_of(site_beat_get(link->process, &link->beat, e));
 }
 
 unsigned site_link_open(struct site_link *link, struct service_context *process, const struct site_state *state, const atomic_bool *stops,
@@ -70,9 +66,6 @@ unsigned site_link_ask(struct site_link *link, struct site_message message, stru
     struct enc box = ENC_INIT;
     char from[ID_HEX_BYTES];
     unsigned status = 200;
-    if (link->is_held && message.ask != SITE_CHECK && message.ask != SITE_PING) {
-        return server_fail(e, 409, SITE_HOLD_TEXT);
-    }
     message.from = link->process->credentials->cluster;
     message.to = link->partner;
     message.beat = link->beat.count;
@@ -116,9 +109,6 @@ static unsigned sender_check(struct site_link *link, struct error *e)
     }
     if (!site_is_sending(&state)) {
         return server_fail(e, 409, "this site is not mirrored any more");
-    }
-    if (link->is_held) {
-        return server_fail(e, 409, SITE_HOLD_TEXT);
     }
     /* A standby that was restored too has the same beat, and would accept. */
     return site_is_restored(&link->beat, &report) ? server_fail(e, 409, "this site was restored: see 'cairn site status'") : 200;

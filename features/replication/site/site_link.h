@@ -14,8 +14,7 @@ struct site_link {
     struct service_context *process;
     struct cluster_id partner;
     uint64_t epoch;
-    struct site_beat beat;      /* as it was opened */
-    bool is_held;               /* by SETTING_RESTORE_HOLD: only questions are sent */
+    struct site_beat beat; /* as it was opened */
     struct remote *remote;
     struct enc text;
     struct slice answer;        /* to the last message */

@@ -2,6 +2,7 @@
 
 #include "common/io/log.h"
 #include "features/replication/site/site_decision.h"
+#include "features/service/json_setting.h"
 #include "features/service/service_context.h"
 
 /* ---- the standby ---- */
@@ -93,13 +94,20 @@ static unsigned beat_adopt(struct site_link *link, uint64_t count, struct error 
     return http_status_of(site_beat_get(link->process, &link->beat, e));
 }
 
+/* This holds back only the mirror that was restored. Whoever pairs the sites again, or makes one rejoin, has decided. */
+static bool may_be_trial(struct service_context *process)
+{
+    META_CALL(call);
+    return meta_call_setting(process, &call, SETTING_RESTORE_HOLD, &(struct error)ERROR_INIT) != ERRC_OK || call.op.setting.value.len > 0;
+}
+
 unsigned site_resume_try(struct site_link *link, const struct site_report *report, uint8_t *ret_stop, struct error *e)
 {
     const bool is_restored = site_is_restored(&link->beat, report);
     const struct primary_progress primary = { link->epoch, is_restored ? report->beat : link->beat.count, report->told_ms, is_restored };
     struct standby_progress standby;
     const unsigned checked = site_link_ask(link, (struct site_message){ .ask = SITE_CHECK }, e);
-    if (link->is_held && checked != SITE_REPLACED) {
+    if (is_restored && checked != SITE_REPLACED && may_be_trial(link->process)) {
         return stop_fail(SITE_STOP_RESTORE_HOLD, ret_stop, e);
     }
     const bool is_out_of_step = checked == 409 || (checked == 200 && is_restored);

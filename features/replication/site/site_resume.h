@@ -9,7 +9,7 @@
 #include "features/replication/site/site_link.h"
 
 /*
- * For a primary that is restored or held, or whose standby has answered 409. 200: the link's beat matches the standby's.
+ * For a primary that is restored, or whose standby has answered 409. 200: the link's beat matches the standby's.
  * *ret_stop is set only if the failure has one of the causes that concern a restore.
  */
 unsigned site_resume_try(struct site_link *link, const struct site_report *report, uint8_t *ret_stop, struct error *e);

@@ -314,7 +314,7 @@ static unsigned round_run(struct round *round, const struct site_report *before)
     struct site_watch *watch = round->watch;
     struct site_link *link = &watch->link;
     unsigned status = site_link_open(link, watch->process, round->state, &watch->stops, &round->e);
-    if (status == 200 && (link->is_held || site_is_restored(&link->beat, before))) {
+    if (status == 200 && site_is_restored(&link->beat, before)) {
         status = site_resume_try(link, before, &round->report.stop, &round->e);
     }
     if (status != 200) {
