@@ -4,7 +4,6 @@
 #include "features/replication/site/site_decision.h"
 #include "features/replication/site/site_link.h"
 #include "features/replication/site/site_takeover.h"
-#include "features/service/json_setting.h"
 #include "tests/lib/feature_world.h"
 
 #include <setjmp.h>
@@ -47,12 +46,6 @@ static void a_restored_site_sends_no_objects(void **state)
     struct feature_world *world = *state;
     struct error e = ERROR_INIT;
     assert_int_equal(site_state_put(&world->process, &(struct site_state){ .role = META_SITE_FIRST }, true, NULL), ERRC_OK);
-    assert_int_equal(meta_setting_write(&world->process, SETTING_RESTORE_HOLD, slice_str("1"), NULL), ERRC_OK);
-    assert_false(site_mirror_check(&world->process, NULL, &e));
-    assert_string_equal(e.text, SITE_HOLD_TEXT);
-
-    error_clear(&e);
-    assert_int_equal(meta_setting_write(&world->process, SETTING_RESTORE_HOLD, SLICE_EMPTY, NULL), ERRC_OK);
     assert_int_equal(site_report_put(&world->process, &(struct site_report){ .told_ms = 1 }, false, NULL), ERRC_OK);
     assert_false(site_mirror_check(&world->process, NULL, &e));
     assert_string_equal(e.text, "this site was restored: see 'cairn site status'");

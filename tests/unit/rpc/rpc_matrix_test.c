@@ -38,6 +38,7 @@ static const struct row {
     { "RAFT_CHAIN", METADATA },
     { "RAFT_READ_INDEX", METADATA },
     { "RAFT_KEPT_QUERY", METADATA },
+    { "RAFT_LOG_READ", METADATA },
     { "NODE_SHARD_PUT", METADATA | GATEWAY },
     { "NODE_SHARD_OPEN", METADATA | GATEWAY },
     { "NODE_SHARD_WRITE", METADATA | GATEWAY },
@@ -78,6 +79,7 @@ static const struct row {
     { "GATEWAYS_LIST", NODE },
     { "RESTORE_SURVEY", METADATA },
     { "RESTORE_FENCE", METADATA },
+    { "RESTORE_PROGRESS", METADATA },
     { "ADMIN_REQUEST", METADATA },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
