@@ -273,7 +273,8 @@ def a_password_manager_may_reformat_the_file(world):
 
 
 if __name__ == "__main__":
-    run_cases("newest_copy", [the_backup_wins_over_a_lagging_voter, a_current_voter_wins_over_the_backup, a_surviving_role_is_read_and_fenced,
-                              a_released_command_leaves_the_better_backup, a_salvage_undoes_no_later_request,
-                              finish_resumes_what_a_trial_leaves_paused, revoked_access_waits_for_a_review, an_unreadable_source_is_named,
+    run_cases("newest_copy", [the_backup_wins_over_a_lagging_voter, a_current_voter_wins_over_the_backup,
+                              a_surviving_role_is_read_and_fenced, a_released_command_leaves_the_better_backup,
+                              a_salvage_undoes_no_later_request, finish_resumes_what_a_trial_leaves_paused,
+                              revoked_access_waits_for_a_review, an_unreadable_source_is_named,
                               a_wrong_clock_does_not_choose_the_backup, a_password_manager_may_reformat_the_file])

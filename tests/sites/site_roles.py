@@ -247,7 +247,8 @@ def a_rejoin_keeps_what_only_it_has(world):
     first.run("user", "show", "only-here", status=1)
     kept = kept_objects(first.up())
     described = [json.loads(body) for key, body in kept.items() if key.endswith(".json")]
-    equal(sorted(described, key=str), sorted((row for row in listed if "version_id" in row or "changes" in row), key=str), "the descriptions")
+    equal(sorted(described, key=str), sorted((row for row in listed if "version_id" in row or "changes" in row), key=str),
+          "the descriptions")
     true(set(only_here.values()) <= set(kept.values()) and b"setting" in kept["settings/plain/tags"], f"it has kept {list(kept)}")
 
     bucket, old = status(first)["kept"]["bucket"], first.s3()

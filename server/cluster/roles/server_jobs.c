@@ -159,7 +159,7 @@ static void start_there(void *data)
                                                                 .cipher = jobs->cipher,
                                                                 .alone = alone,
                                                                 .guests = { &migration_job, &migration_verify_job, server->context.copier },
-                                                                .accounts = { account_find, accounts_refresh, server },
+                                                                .accounts = { account_find, accounts_refresh, server, NULL },
                                                                 .directory = { identities_look_up, jobs },
                                                                 .name = alone ? "server" : server->cluster->identity.name });
     }
@@ -171,7 +171,7 @@ struct server_jobs *server_jobs_start(struct server *server)
     jobs->server = server;
     server->context.copier = copier_create(&(const struct copier_config){ .process = &server->context,
                                                                           .store = &server->store,
-                                                                          .accounts = { account_find, accounts_refresh, server },
+                                                                          .accounts = { account_find, accounts_refresh, server, NULL },
                                                                           .cipher = server_version_cipher(server) });
     wait_run(server->completions, start_there, jobs);
     return jobs;
