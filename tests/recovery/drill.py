@@ -56,10 +56,10 @@ class Drill:
         self.sites += 1
         cluster = Cluster(self.world, f"site{self.sites}", voters=3, nodes=4, voter_megabytes=self.voter_megabytes)
         cluster.run("recovery", "export", cluster.recovery_file)
-        self.first_voter = cluster.voters[0]
+        cluster.first_voter = cluster.voters[0]
         (cluster.home / "saved").mkdir(mode=0o700)
         for name in VOTER_FILES:
-            shutil.copy2(self.first_voter.data / name, cluster.home / "saved")
+            shutil.copy2(cluster.first_voter.data / name, cluster.home / "saved")
         return cluster
 
     def open_site(self):
@@ -173,9 +173,9 @@ class Drill:
 
     def restore_from_voter_files(self):
         self.cluster.lose_voters()
-        shutil.copytree(self.cluster.home / "saved", self.first_voter.data)
-        self.cluster.rebuild(self.first_voter)
-        self.finish_restore(self.cluster.start_restored(self.first_voter))
+        shutil.copytree(self.cluster.home / "saved", self.cluster.first_voter.data)
+        self.cluster.rebuild(self.cluster.first_voter)
+        self.finish_restore(self.cluster.start_restored(self.cluster.first_voter))
 
     def start_background_work(self):
         """Packing, tiering, an upload, and a rebalance or a repair. Returns a function that completes the upload."""

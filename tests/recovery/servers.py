@@ -107,6 +107,7 @@ def a_store_that_the_release_filled_starts_with_a_new_directory(world):
     true(min(shutil.disk_usage(disk).free for disk in server.disks) < MIB, "the release has used up the reserve")
     server.program = current
     server.disks.append(server.home / "added")
+    world.mount(server.disks[-1], 1024)
     s3 = server.up().s3()
     model.check()
     delete_prefix(s3, "plain", "fill")
