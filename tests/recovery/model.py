@@ -288,3 +288,6 @@ class Model:
                 true(version.tag(s3) in version.tags, f"{version} has a tag that it never had")
                 version.tags.append(version.tag(s3))
         delete_prefix(s3, "plain", "expiring/")
+        wanted = {f"s3://{version.bucket}/{version.key}" for version in self.versions}
+        for place in {finding["kept_as"] for finding in report["findings"] if finding["kept_as"]} - wanted:
+            ok(s3.delete(*place.removeprefix("s3://").split("/", 1)))  # it was overwritten, and may have no shards left
