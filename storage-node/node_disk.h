@@ -291,8 +291,8 @@ uint64_t node_metadata_bytes(struct node *node);
 
 /* node_admit.c */
 void admit_call(struct node_op *op);                    /* any thread; dispatches it, now or when there is room */
+bool admit_refuses_as_full(const struct node_disk *disk, struct extent_id extent); /* any thread */
 /* Any thread: promised bytes have been written, or never will be. */
-bool admit_refuses_as_full(const struct node_disk *disk, struct extent_id extent);
 void admit_promise_end(struct node_disk *disk, uint64_t bytes);
 bool admit_wants_commit(const struct node_disk *disk);  /* care executor: unseen_bytes hold calls back, or soon will */
 void admit_release(struct node_disk *disk);             /* care executor: dispatches the held calls for which there is room */

@@ -10,7 +10,7 @@
 #define SETTING_RESTORED_KEYS "restored-keys" /* the KMS keys since the last `cairn metadata rebuild` */
 #define SETTING_STORED_PARITY "stored-parity" /* of `cairn server`: the most parity shards of any extent when it was upgraded */
 #define SETTING_RESTORE       "restore"       /* whether a salvage has followed it */
-#define SETTING_RESTORE_HOLD   "restore-hold"  /* not empty: the store may be a trial, and writes nothing elsewhere */
+#define SETTING_RESTORE_HOLD   "restore-hold"  /* not empty: the store may be a trial, so its mirror does not resume */
 #define SETTING_KMS_INDEX     "kms-index"     /* every KMS key and alias has the term of its account */
 #define SETTING_MACHINES      "machines"      /* which are to be replaced or removed */
 #define SETTING_RESTORE_RECORD "restore-record"    /* features/backup/restore_record.h */

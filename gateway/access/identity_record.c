@@ -443,7 +443,9 @@ enum errc identity_record_open(struct slice record_name, struct slice record, co
     (void)enc_reserve(ret_text, record.len + IDENTITY_LONG_ID_BYTES);
     enc_reset(ret_text);
     enum errc rc = sealed_box_open(key, record_name, record, ret_text);
-    rc = rc == ERRC_OK ? identity_record_decode(enc_slice(ret_text), ret_identity) : rc;
+    if (rc == ERRC_OK) {
+        rc = identity_record_decode(enc_slice(ret_text), ret_identity);
+    }
     if (rc == ERRC_OK) {
         long_id_restore(ret_text, ret_identity);
         identity_record_name(ret_identity->kind, ret_identity->name, name);

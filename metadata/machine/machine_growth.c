@@ -167,15 +167,21 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     return GROWTH_ORDINARY;
 }
 
+enum errc machine_inner_command_decode(struct slice command, struct arena *arena, struct meta_command *ret)
+{
+    const enum errc rc = meta_command_decode(command, arena, ret);
+    if (rc == ERRC_OK && ret->type == META_CMD_JOB_STEP && ret->job_step.command.len > 0) {
+        return meta_command_decode(ret->job_step.command, arena, ret);
+    }
+    return rc;
+}
+
 enum machine_growth machine_command_growth(struct machine *machine, struct slice command)
 {
     struct arena arena;
     struct meta_command decoded;
     arena_init(&arena, ARENA_BYTES);
-    enum errc rc = meta_command_decode(command, &arena, &decoded);
-    if (rc == ERRC_OK && decoded.type == META_CMD_JOB_STEP && decoded.job_step.command.len > 0) {
-        rc = meta_command_decode(decoded.job_step.command, &arena, &decoded);
-    }
+    const enum errc rc = machine_inner_command_decode(command, &arena, &decoded);
     const enum machine_growth growth = rc == ERRC_OK ? command_growth(machine, &decoded, &arena) : GROWTH_ORDINARY;
     arena_done(&arena);
     return growth;

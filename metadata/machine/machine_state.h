@@ -359,6 +359,10 @@ MUST_CHECK enum errc apply_import_removal_check(struct apply *a, const struct st
 /* Reduces the command to the parts that were not changed here. */
 MUST_CHECK enum errc apply_import_refresh_check(struct apply *a, const struct meta_row *row, struct meta_version_set *cmd);
 
+/* ---- machine_growth.c ---- */
+/* The command, or the one inside it if it is a job's step. Any thread. */
+MUST_CHECK enum errc machine_inner_command_decode(struct slice command, struct arena *arena, struct meta_command *ret);
+
 /* ---- apply_leftovers.c ---- */
 MUST_CHECK enum errc machine_leftovers_load(struct machine *m, struct error *e);
 void apply_leftovers_set(struct apply *a, struct slice value);

@@ -34,13 +34,6 @@ enum errc restore_state_get(struct server *server, enum restore_state *ret, stru
     return ERRC_OK;
 }
 
-static enum errc setting_put(struct server *server, const char *name, struct slice value, struct error *e)
-{
-    META_CALL(call);
-    const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(name), value } };
-    return meta_call_propose(&server->context, &call, &command, e);
-}
-
 enum errc restore_flag_get(struct server *server, const char *name, bool *ret_is_set, struct error *e)
 {
     META_CALL(call);
@@ -53,7 +46,7 @@ enum errc restore_flag_clear(struct server *server, const char *name, struct err
 {
     bool is_set = false;
     const enum errc rc = restore_flag_get(server, name, &is_set, e);
-    return is_set ? setting_put(server, name, SLICE_EMPTY, e) : rc;
+    return is_set ? meta_setting_write(&server->context, name, SLICE_EMPTY, e) : rc;
 }
 
 enum errc restore_leftovers_get(struct server *server, bool *ret_exist, struct error *e)
@@ -70,7 +63,7 @@ static enum errc leftovers_begin(struct server *server, struct error *e)
 {
     uint8_t now_ms[sizeof(uint64_t)];
     store_le64(now_ms, MAX(env_wall_ms(server->env), 1));
-    return setting_put(server, META_SETTING_LEFTOVERS, slice_of(now_ms, sizeof(now_ms)), e);
+    return meta_setting_write(&server->context, META_SETTING_LEFTOVERS, slice_of(now_ms, sizeof(now_ms)), e);
 }
 
 enum errc restore_record_get(struct server *server, struct restore_record *ret, struct error *e)
@@ -102,11 +95,25 @@ enum errc restore_review_end(struct server *server, struct error *e)
     return json_setting_put(&server->context, SETTING_RESTORE_RECORD, restore_record_json(&record), e);
 }
 
+/* A rollback, or a storage node that the metadata does not know, shows that more is missing than the last restore could tell. */
+static enum errc gap_forget(struct server *server, struct error *e)
+{
+    struct restore_record record;
+    if (restore_record_get(server, &record, e) != ERRC_OK || record.gap_ms != 0) {
+        return e->code;
+    }
+    record.gap_ms = RESTORE_GAP_UNKNOWN;
+    return json_setting_put(&server->context, SETTING_RESTORE_RECORD, restore_record_json(&record), e);
+}
+
 /* In this order, a crash never leaves repair paused without the status saying why. */
 enum errc restore_state_put(struct server *server, enum restore_state state, struct error *e)
 {
     const bool needs_salvage = state == RESTORE_AWAITS_OPERATOR || state == RESTORE_AWAITS_DISKS;
-    if ((needs_salvage ? leftovers_begin(server, e) : repair_hold(server, false, e)) != ERRC_OK) {
+    if (needs_salvage && (leftovers_begin(server, e) != ERRC_OK || gap_forget(server, e) != ERRC_OK)) {
+        return e->code;
+    }
+    if (!needs_salvage && repair_hold(server, false, e) != ERRC_OK) {
         return e->code;
     }
     json_t *value = json_pack("{s:b,s:b,s:b}", "needs_salvage", needs_salvage, "automatic", state == RESTORE_AWAITS_DISKS, "shards_kept",

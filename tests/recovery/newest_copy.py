@@ -247,6 +247,27 @@ def an_unreadable_source_is_named(world):
     cluster.await_writes()
 
 
+def a_later_rollback_is_not_reported_as_lossless(world):
+    cluster = machines(world)
+    cluster.await_backup()
+    cluster.lose_voters()
+    cluster.restore_from_disks()
+    true("Lost        Nothing" in cluster.finish("--discard"), "the restore was current")
+    cluster.settle()
+    until("there are three voters again", lambda: len(cluster.voters) == 3)
+    put_backs = [cluster.save_voter(machine) for machine in cluster.nodes]
+    cluster.settle()
+    for number in range(5):  # the disks hear of changes about every second
+        ok(cluster.s3().put("probe", f"lost{number}", b"x"))
+        cluster.await_backup()
+    cluster.lose_voters()
+    for put_back in put_backs:
+        put_back()
+    cluster.start_all()
+    until("the rollback is noticed", lambda: cluster.listing() and cluster.ask("status")["needs_salvage"])
+    equal(cluster.salvage()["restore_was_current"], False)
+
+
 def a_wrong_clock_does_not_choose_the_backup(world):
     cluster = Cluster(world)
     cluster.run("recovery", "export", cluster.recovery_file)
@@ -277,4 +298,5 @@ if __name__ == "__main__":
                               a_surviving_role_is_read_and_fenced, a_released_command_leaves_the_better_backup,
                               a_salvage_undoes_no_later_request, finish_resumes_what_a_trial_leaves_paused,
                               revoked_access_waits_for_a_review, an_unreadable_source_is_named,
-                              a_wrong_clock_does_not_choose_the_backup, a_password_manager_may_reformat_the_file])
+                              a_later_rollback_is_not_reported_as_lossless, a_wrong_clock_does_not_choose_the_backup,
+                              a_password_manager_may_reformat_the_file])

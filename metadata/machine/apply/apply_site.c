@@ -29,16 +29,10 @@ void machine_site_set(struct machine *m, struct slice setting)
 
 enum errc machine_site_load(struct machine *m, struct error *e)
 {
-    struct key key;
     struct slice value = SLICE_EMPTY;
-    struct enc *record = machine_scratch(m);
-    key_table_raw(&key, TABLE_SETTING, META_SETTING_SITE, sizeof(META_SETTING_SITE) - 1);
-    enum errc rc = m->kv->vt->get(m->kv, key_slice(&key), false, record, e);
-    if (rc == ERRC_OK && record_bytes_decode(enc_slice(record), &value) != ERRC_OK) {
-        return record_error(e, ERRC_CORRUPT, "the role of the site");
-    }
+    const enum errc rc = machine_setting_load(m, META_SETTING_SITE, &value, e);
     machine_site_set(m, value);
-    return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+    return rc;
 }
 
 /* Parts need an upload, and change nothing that is mirrored; nor does the upkeep of disks. */
@@ -120,10 +114,7 @@ bool machine_site_would_fence(const struct machine *m, struct slice command)
     struct arena arena;
     struct meta_command cmd;
     arena_init(&arena, COMMAND_ARENA_BYTES);
-    enum errc rc = meta_command_decode(command, &arena, &cmd);
-    if (rc == ERRC_OK && cmd.type == META_CMD_JOB_STEP && cmd.job_step.command.len > 0) {
-        rc = meta_command_decode(cmd.job_step.command, &arena, &cmd);
-    }
+    const enum errc rc = machine_inner_command_decode(command, &arena, &cmd);
     const bool is_fenced = rc == ERRC_OK && changes_mirrored(&cmd) && refusal_of_clients(META_SITE_REPLACED, &cmd) != META_OK;
     arena_done(&arena);
     return is_fenced;

@@ -4,6 +4,7 @@
 #include "features/replication/bucket/site_state.h"
 #include "features/service/json_setting.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_routes.h"
 #include "server/admin/buckets/admin_inventory.h"
 #include "server/admin/buckets/bucket_report.h"
 #include "server/cluster/copy_guard.h"
@@ -12,8 +13,6 @@
 #include "server/cluster/roles/server_background.h"
 #include "server/metrics/backup_view.h"
 #include "server/server.h"
-
-typedef unsigned admin_handler(const struct admin_query *query, json_t **ret_json, struct error *e);
 
 static enum errc tiers_held_get(struct server *server, bool *ret_held, struct error *e)
 {
@@ -59,7 +58,7 @@ unsigned admin_restore_show(const struct admin_query *query, json_t **ret_json, 
 }
 
 /* Takes the body. */
-static unsigned route_run(const struct admin_query *query, admin_handler *handler, json_t *body, struct error *e)
+static unsigned route_run(const struct admin_query *query, admin_verb handler, json_t *body, struct error *e)
 {
     json_auto_t *taken = body;
     json_auto_t *answer = NULL;

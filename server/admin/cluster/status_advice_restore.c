@@ -28,7 +28,8 @@ static void next_step_advise(const struct advice *advice, const json_t *restore)
                "Shards that no object refers to are kept since the recovery. They may be objects that the surviving voter had missed.");
     } else if (flag_of(restore, "on_hold")) {
         advise(advice->notices, "restore_on_hold", "cairn recovery finish",
-               "Since the restore, everything that deletes data or writes to other services is paused. Leave it so if this is a trial.");
+               "Since the restore, lifecycle rules, inventories, scheduled backups and the mirror to a standby are paused. Leave them so "
+               "if this is a trial. Bucket replication and events are not paused.");
     } else if (flag_of(restore, "has_leftovers")) {
         advise(advice->notices, "restore_leftovers", "cairn recovery finish --discard",
                "The disks keep what the restore could not use, and the metadata remembers every deletion meanwhile. Once you know that "

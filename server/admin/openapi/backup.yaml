@@ -95,7 +95,7 @@ types:
   Restore:
     (about): See docs/operate/restore.md.
     was_restored, needs_salvage, shards_kept: boolean
-    on_hold: boolean -- The store may be a trial, so it deletes nothing by itself and writes nothing elsewhere.
+    on_hold: boolean -- The store may be a trial, because `cairn recovery finish` has not run. Bucket replication and events go on.
     has_leftovers: boolean -- The disks may hold shards and backups of the lost history.
     needs_review, root_only: boolean -- Revoked access may be back, and whether only root is served until that has been reviewed.
     moment_ms: integer -- Up to which the restored metadata had every change, or 0 if that is unknown.

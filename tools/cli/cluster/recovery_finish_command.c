@@ -26,7 +26,7 @@ static void format_paused(const json_t *state)
     const json_t *paused = json_object_get(state, "paused"), *rules = json_object_get(paused, "lifecycle");
     const json_t *inventories = json_object_get(paused, "inventories");
     (void)printf(has_paused_work(state) ? "This will delete data or write elsewhere again:\n"
-                                        : "Nothing that deletes data or writes elsewhere is waiting.\n");
+                                        : "Nothing that deletes data or writes elsewhere is paused.\n");
     for (size_t i = 0; i < json_array_size(rules); i++) {
         (void)printf("  the lifecycle rules of %s, as they were at the restored moment\n", json_string_value(json_array_get(rules, i)));
     }
