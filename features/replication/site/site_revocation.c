@@ -82,16 +82,21 @@ static bool text_may_deny(struct slice text)
     return memmem(text.data, text.len, "Deny", 4) != NULL || memmem(text.data, text.len, "\\u00", 4) != NULL;
 }
 
+static bool is_unreadable(const struct identity *identity)
+{
+    return identity != NULL && identity->damage != ERRC_OK && !identity->canned;
+}
+
 static bool policy_may_deny(struct identity_set *set, struct slice name)
 {
     const struct identity *policy = identity_set_find(set, IDENTITY_POLICY, name);
-    return policy != NULL && text_may_deny(policy->text);
+    return is_unreadable(policy) || (policy != NULL && text_may_deny(policy->text));
 }
 
 static bool group_may_deny(struct identity_set *set, struct slice name)
 {
     const struct identity *group = identity_set_find(set, IDENTITY_GROUP, name);
-    bool may_deny = false;
+    bool may_deny = is_unreadable(group);
     for (uint32_t i = 0; group != NULL && i < group->attached_count; i++) {
         may_deny |= policy_may_deny(set, group->attached[i]);
     }
