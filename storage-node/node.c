@@ -731,6 +731,12 @@ enum disk_state node_disk_state(struct node *node, struct disk_id id)
     return disk == NULL ? DISK_ABSENT : disk_state(disk);
 }
 
+uint64_t node_disk_dead_bytes(struct node *node, struct disk_id id)
+{
+    const struct node_disk *disk = node_disk_find(node, id);
+    return disk == NULL ? 0 : atomic_load(&disk->segments->dead_bytes);
+}
+
 bool node_disk_gone(struct node *node, struct disk_id id, bool *ret_displaced)
 {
     struct node_disk *disk = node_disk_find(node, id);

@@ -87,6 +87,7 @@ MUST_CHECK enum errc node_disk_remove(struct node *node, struct disk_id disk);
 
 /* DISK_ABSENT for one that is not here or not open yet. */
 enum disk_state node_disk_state(struct node *node, struct disk_id disk);
+uint64_t node_disk_dead_bytes(struct node *node, struct disk_id disk); /* that compaction can reclaim; 0 for an unknown disk */
 
 /* Is it out of service, and its folder gone? *ret_displaced: another disk of the cluster is there. It does not touch the disk, which
  * may hang: its own thread looks once a second. */

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "erasure/geometry.h"
+#include "gateway/data/cluster_map_rewrite.h"
 #include "gateway/data/shard_call.h"
 #include "upkeep/copy_duty.h"
 
@@ -165,6 +166,7 @@ static void plan_begin(struct extent_rebuild *r)
         rebuild_end(r, ERRC_UNAVAILABLE, "no disks for the new shards");
         return;
     }
+    cluster_map_rewrite_begins(r->store->map, &r->plan.after, r->plan.targets);
     r->state = r->plan.adopt_only ? REBUILD_ADOPTING : r->state;
     if (geometry_init(&r->geometry, r->plan.after.stored_bytes, &r->plan.after.code) != ERRC_OK) {
         rebuild_end(r, ERRC_CORRUPT, "its erasure scheme is invalid");

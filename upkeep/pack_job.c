@@ -119,6 +119,7 @@ void pack_job_start(const struct pack_job_params *params)
         .class_m = page->class_m,
         .class_medium = page->class_medium,
         .is_move = true,
+        .frees_space = true,
         .never_inline = true,
         .on_ready = push,
         .data = job,

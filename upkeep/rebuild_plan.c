@@ -2,8 +2,10 @@
 
 #include "common/base/assert.h"
 #include "common/cluster/placement.h"
+#include "common/cluster/rewrite_rule.h"
 #include "erasure/geometry.h"
 #include "gateway/data/cluster_map_durability.h"
+#include "gateway/data/cluster_map_rewrite.h"
 
 /* What a plan is made from, and where it goes. */
 struct asked {
@@ -64,16 +66,24 @@ static struct loss_tolerance planned_tolerance(const struct group_site *site, co
     return tolerance_of(site, &planned);
 }
 
-/* Only a drain may lower a tolerance, because it must end: to one if the layout still allows that, and otherwise to none. */
-static bool move_is_safe(const struct asked *a, bool is_drain)
+static bool plan_is_safe(const struct asked *a)
+{
+    return cluster_map_rewrite_is_safe(a->map, a->extent, &a->plan->after, rewrite_repair_class(a->extent, &a->plan->after));
+}
+
+static bool loses_domain(const struct asked *a)
 {
     const struct loss_tolerance before = tolerance_of(&a->site, a->extent), after = tolerance_of(&a->site, &a->plan->after);
-    if (!a->site.counts_machines || (after.nodes >= before.nodes && after.zones >= before.zones)) {
+    return a->site.counts_machines && (after.nodes < before.nodes || after.zones < before.zones);
+}
+
+/* The rule lets a drain lower a tolerance, because it must end. It goes to one if the layout still allows that, and otherwise to none. */
+static bool drain_is_safe(const struct asked *a)
+{
+    if (!loses_domain(a)) {
         return true;
     }
-    if (!is_drain) {
-        return false;
-    }
+    const struct loss_tolerance before = tolerance_of(&a->site, a->extent), after = tolerance_of(&a->site, &a->plan->after);
     const struct loss_tolerance planned = planned_tolerance(&a->site, a->extent);
     const bool keeps_node = before.nodes > 0 && (planned.nodes > 0 || a->site.goal.wanted >= DURABILITY_NODE);
     const bool keeps_zone = before.zones > 0 && (planned.zones > 0 || a->site.goal.wanted >= DURABILITY_ZONE);
@@ -110,6 +120,12 @@ bool rebuild_stays_narrow(const struct group_site *site, const struct extent *ex
 
 /* ---- plans ---- */
 
+/* Rebalancing is optional, unless one machine has too many of the shards. */
+static bool is_worth_a_move(const struct asked *a, const struct cluster_map_shard *group, uint8_t position)
+{
+    return group[position].primary && (a->is_crowded || (a->site.roomy >> position & 1) != 0);
+}
+
 /* Missing shards, and those of `move` that find a better place; those that leave take any. */
 static bool plan_mend_try(struct asked *a, const struct cluster_map_shard *group, uint32_t move)
 {
@@ -124,7 +140,7 @@ static bool plan_mend_try(struct asked *a, const struct cluster_map_shard *group
     for (unsigned i = 0; i < count_of(old); i++) {
         bool missing = (old->missing >> i & 1) != 0;
         bool better = (found >> i & 1) != 0 && positions[i] != old->position[i] &&
-                      (group[positions[i]].primary || (a->leaving >> i & 1) != 0);
+                      (is_worth_a_move(a, group, positions[i]) || (a->leaving >> i & 1) != 0);
         if ((found >> i & 1) != 0 && (missing || better)) {
             a->plan->after.position[i] = positions[i];
             a->plan->after.missing &= ~(1u << i);
@@ -135,7 +151,7 @@ static bool plan_mend_try(struct asked *a, const struct cluster_map_shard *group
         return false;
     }
     const bool is_drain = move != 0 && move == a->leaving;
-    const bool is_safe = move_is_safe(a, is_drain);
+    const bool is_safe = plan_is_safe(a) && (is_drain ? drain_is_safe(a) : !loses_domain(a));
     a->move_was_unsafe |= is_drain && !is_safe;
     return is_safe;
 }
@@ -176,7 +192,8 @@ static bool plan_recode_on(struct asked *a, uint64_t usable, enum durability lev
     }
     a->plan->after.code = geometry_code(old->stored_bytes, scheme.k, scheme.m);
     a->plan->after.missing = 0;
-    return apart && (scheme.k > 1 || class.k == 1 || old->is_stopgap); /* whole copies are widened again only with that flag */
+    const bool can_be_widened = scheme.k > 1 || class.k == 1 || old->is_stopgap; /* whole copies only with that flag */
+    return apart && can_be_widened && plan_is_safe(a);
 }
 
 /* A second set in the class's scheme. */
@@ -211,15 +228,14 @@ static void placement_set_apart(struct cluster_map_placement *placed, const stru
 }
 
 /* A second set where a new extent of the wanted class would go. It waits until the whole scheme can be written. */
-static bool plan_upgrade(struct asked *a)
+static bool plan_upgrade(struct asked *a, bool is_repair)
 {
     const struct extent *old = a->extent;
     const struct extent_upgrade to = old->upgrade;
     struct cluster_map_shard sources[CODE_SHARDS_MAX];
     struct cluster_map_placement placed;
     if (!extent_awaits_upgrade(old) || cluster_map_locate(a->map, old, sources) != ERRC_OK ||
-        cluster_map_place(a->map, old->id, to.as_copies ? 1 : to.k, to.m, (uint8_t)(to.k + to.m), to.medium, NULL, 0, &placed) != ERRC_OK ||
-        placed.smaller) {
+        cluster_map_place_upgrade(a->map, old, is_repair, &placed) != ERRC_OK) {
         return false;
     }
     const enum durability reachable = cluster_map_goal(a->map, (struct scheme){ to.k, to.m }, to.medium).wanted;
@@ -239,7 +255,7 @@ static bool plan_upgrade(struct asked *a)
     for (unsigned i = 0; i < count_of(after); i++) {
         after->position[i] = placed.shards[i].position;
     }
-    return true;
+    return plan_is_safe(a);
 }
 
 /* Marked shards whose own disk is there: they are looked at in their places. */
@@ -272,7 +288,7 @@ static bool plan_make(struct asked *a, const struct cluster_map_shard *group, un
     if (rebuild_lost(a->extent) || sources_lack(a->extent, group, group_count)) {
         return plan_adopt(a, group, group_count);
     }
-    if (a->extent->missing == 0 && a->leaving == 0 && plan_upgrade(a)) { /* a repair or a drain needs less space, and comes first */
+    if (a->extent->missing == 0 && a->leaving == 0 && plan_upgrade(a, false)) { /* a repair or a drain needs less space, and comes first */
         return true;
     }
     if (meta_extent_smaller(a->extent) && plan_recode(a)) {
@@ -290,7 +306,7 @@ static bool plan_make(struct asked *a, const struct cluster_map_shard *group, un
     if ((lacks_parity || (must_change && !class_will_fit(&a->site, a->extent))) && plan_narrow(a)) {
         return true;
     }
-    return plan_upgrade(a);
+    return plan_upgrade(a, a->extent->missing != 0 || lacks_parity || a->leaving != 0);
 }
 
 bool rebuild_plan_make(struct cluster_map *map, const struct extent *extent, uint32_t leaving, uint32_t misplaced, struct rebuild_plan *ret)

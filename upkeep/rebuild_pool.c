@@ -97,8 +97,8 @@ static bool has_work(const struct pool_job *job)
     return job->kind == REBUILD_UPGRADE ? extent_awaits_upgrade(&job->extent) : rebuild_wanted(&job->extent);
 }
 
-/* By its record and the map as they are now. */
-static void job_plan(struct pool_job *job)
+/* By its record and the map as they are now. False: there is no plan. */
+static bool job_plan(struct pool_job *job)
 {
     struct cluster_map *map = job->pool->config.store->map;
     struct rebuild_plan plan;
@@ -108,9 +108,10 @@ static void job_plan(struct pool_job *job)
     }
     if (rebuild_plan_make(map, &job->extent, job->stand.leaving, job->stand.misplaced, &plan)) {
         rebuild_claim_make(&job->pool->load, map, &job->extent, &plan, &job->claim);
-    } else {
-        job->claim = (struct rebuild_claim){ .load = &job->pool->load }; /* its rebuild says why */
+        return true;
     }
+    job->claim = (struct rebuild_claim){ .load = &job->pool->load }; /* its rebuild says why */
+    return false;
 }
 
 static void job_wait(struct pool_job *job)
@@ -199,8 +200,10 @@ static void on_record(struct meta_op *op)
     job_leave(job);
     job->extent = there ? op->extent.extent : job->extent;
     meta_op_release(op);
-    job_plan(job);
-    if (job->canceled || !known || (there && is_move(job) && rebuild_comes_first(job->pool->config.store->map, &job->extent))) {
+    const bool is_optional = job->kind == REBUILD_UPGRADE || job->kind == REBUILD_BALANCE;
+    const bool must_wait = !job_plan(job) && is_optional && there && has_work(job); /* others have taken the room meanwhile */
+    if (job->canceled || !known || must_wait ||
+        (there && is_move(job) && rebuild_comes_first(job->pool->config.store->map, &job->extent))) {
         job_end(job, &canceled);
     } else if (!there || !has_work(job)) {
         job_end(job, NULL);
@@ -350,7 +353,7 @@ bool rebuild_pool_add(struct rebuild_pool *pool, enum rebuild_kind kind, const s
     job->extent = *extent;
     entry = id_table_put(&pool->jobs, extent->id.bytes, sizeof(*entry));
     entry->job = job;
-    job_plan(job);
+    (void)job_plan(job); /* it is planned again when it begins */
     job_wait(job);
     return true;
 }

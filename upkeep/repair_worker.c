@@ -8,7 +8,6 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/base/spin_lock.h"
-#include "gateway/data/cluster_map_durability.h"
 #include "upkeep/retired_sets.h"
 
 #define IDLE_MS_DEFAULT 2000
@@ -231,16 +230,10 @@ static bool lost_is_due(struct repair_worker *worker, const struct extent *exten
     return true;
 }
 
-/* While a long download keeps old shards from being freed, an upgrade leaves the last of the space to clients. */
 static bool is_upgrade_due(const struct repair_worker *worker, const struct extent *extent)
 {
-    struct cluster_map *map = worker->config.store->map;
     struct rebuild_plan plan;
-    struct group_site site;
-    if (!rebuild_plan_make(map, extent, 0, 0, &plan) || plan.adopt_only || !cluster_map_site(map, plan.after.group, &site)) {
-        return false;
-    }
-    return !worker->retired_waits || (extent_positions(&plan.after, plan.targets, site.disk_count) & ~site.roomy) == 0;
+    return rebuild_plan_make(worker->config.store->map, extent, 0, 0, &plan) && !plan.adopt_only;
 }
 
 static bool is_due(struct repair_worker *worker, const struct extent *extent)

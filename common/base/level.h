@@ -24,6 +24,7 @@
 #define LEVEL_MOVED_FROM  13u /* an extent records that a version has left it, so that its shards wait for the backup */
 #define LEVEL_REMOVALS    13u /* removals are remembered after a restore, so that a salvage does not undo them */
 #define LEVEL_SITES       13u /* what sites record for a restore and for a rejoin */
+#define LEVEL_REWRITES    13u /* rewrites that weaken data are refused, partly used extents are counted, and so is a job's last page */
 
 unsigned level_ours(void);
 

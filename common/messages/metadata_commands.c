@@ -709,6 +709,7 @@ static const struct later_field {
     LATER_FIELD(OBJECT_ADOPT, 11, SAME(adopted_part_refs)),
     LATER_FIELD(VERSION_ADOPT, 11, SAME(adopted_part_refs)),
     LATER_FIELD(VERSION_MOVE, 12, BYTES(meta_version_move, replaced, ID_BYTES)),
+    LATER_FIELD(EXTENT_REPAIRED, 13, BOOL(meta_extent_repaired, is_salvage)),
 };
 #define LATER_FIELD_COUNT (sizeof(later_fields) / sizeof(later_fields[0]))
 

@@ -72,6 +72,7 @@ enum meta_outcome {
     META_SUPERSEDED,   /* a change that was made here wins over the import */
     META_SITE_PAUSED,  /* the sites are switching roles. This and the next one from level 12 on */
     META_SITE_FENCED,  /* the standby has been promoted in place of this site */
+    META_WEAKER,       /* the new shards would survive less than those that they replace. From level 13 on */
     META_OUTCOME_COUNT,
 };
 
@@ -531,7 +532,7 @@ void meta_version_digest(const struct meta_attributes *attributes, const struct 
 /* The bytes of one reference of a version, from `offset` of the object on, stand in a new extent from now on; or its row names another
  * class; or both. NO_VERSION; PRECONDITION: other tags; STALE: no such reference, or as meta_object_put says of new extents.
  * A tiered extent may also replace all bytes of an inline version. It needs no `session`, but an OPEN bundle of this bucket: else STALE.
- * Unless it is `adopted`, sets_class gives STALE while a reference is not in `tier`. */
+ * Unless it is `adopted`, sets_class gives STALE while a reference is not in `tier`, and the extent may be WEAKER. */
 struct meta_version_move {
     uint64_t bucket_id;
     struct slice key;
@@ -668,6 +669,7 @@ struct meta_extent_repaired {      /* compare-and-set on (id, epoch): publishes 
     uint32_t epoch;
     struct extent after;           /* epoch + 1; references are kept as they are */
     uint64_t map_revision;         /* as in meta_object_put */
+    bool is_salvage;               /* the record is out of date, so what was found is never WEAKER. From level 13 on */
 };
 /* Shards are about to be written where the record does not name them. What then is not named by it, because the repair failed or its
  * process ended, is found by META_QRY_RETIRED, and freed. */
@@ -822,6 +824,8 @@ struct meta_site_put {
 #define META_SETTING_BLOCKS "public-access-block/" /* and an account's canonical id */
 /* The default of buckets without META_DOC_COMPRESSION, from level 12 on. Putting it updates their records in the same command. */
 #define META_SETTING_COMPRESSION "compression"
+#define META_SETTING_DURABILITY_RULE "durability-rule"
+#define META_DURABILITY_RULE_DISK    "disk" /* any other value means that machines count too */
 #define META_COMPRESSION_ON      "on"
 #define META_COMPRESSION_OFF     "off"
 #define META_COMPRESSION_MINIO   "minio" /* on, because of MINIO_COMPRESSION_ENABLE */

@@ -273,10 +273,17 @@ static FIELDS(meta_space_sum,
     UINT(meta_space_sum, foreign_bytes),
     UINT(meta_space_sum, compressed_bytes),
     UINT(meta_space_sum, saved_bytes));
+static FIELDS(meta_space_unused,
+    UINT(meta_space_unused, data_bytes),
+    UINT(meta_space_unused, parity_bytes));
 static FIELDS(meta_space_reply,
     BYTES(meta_space_reply, next, BYTES_ANY),
     UINT(meta_space_reply, rows),
-    BOOL(meta_space_reply, is_sampled),
+    FLAGS,
+    FLAG(meta_space_reply, is_sampled),
+    FLAG(meta_space_reply, has_unused),
+    WHEN(meta_space_reply, has_unused, 1, 1),
+    PART(meta_space_reply, unused, meta_space_unused),
     ARRAY(meta_space_reply, count, sums, META_SPACE_SUMS_MAX, meta_space_sum));
 
 /* ---- about tiers ---- */

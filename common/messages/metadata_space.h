@@ -5,6 +5,7 @@
 #include "common/base/extent.h"
 
 #define META_SPACE_SUMS_MAX (4 * (CODE_K_MAX + 1) * (CODE_M_MAX + 1)) /* every possible meta_space_kind */
+#define META_SPACE_SAMPLE_VERSIONS 20000 /* of a bucket; the standard error is then at most 0.7% of its size */
 
 enum meta_space_holder {
     META_SPACE_CURRENT, /* this and the next two are counted for one bucket */
@@ -33,6 +34,11 @@ struct meta_space_sum {
     uint64_t saved_bytes;      /* how much more that part would take without compression */
 };
 
+/* What versions hold of extents without using it (rewrite_unused_share()). It is a part of the sums. */
+struct meta_space_unused {
+    uint64_t data_bytes, parity_bytes;
+};
+
 /*
  * META_QRY_SPACE reads a page of the holder `from`, from the cursor `ids` on. Extents of up to `range_first` bytes are small. If the bucket
  * has more than `range_length` versions, about that many are looked up, each with a chance in proportion to its size, and weighted to
@@ -42,6 +48,8 @@ struct meta_space_reply {
     struct slice next; /* empty after the last page */
     uint32_t rows;
     bool is_sampled;
+    bool has_unused; /* from level 13 on */
+    struct meta_space_unused unused;
     uint32_t count;
     struct meta_space_sum *sums;
 };

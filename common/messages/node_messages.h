@@ -9,6 +9,7 @@
 #define COMMON_MESSAGES_NODE_MESSAGES_H
 
 #include "common/base/cluster_size.h"
+#include "common/base/disk_space.h"
 #include "common/base/error.h"
 #include "common/base/extent.h"
 #include "common/base/medium.h"
@@ -135,11 +136,9 @@ struct node_disk_status_entry {
     uint64_t scrub_age_ms;     /* since the last complete pass; UINT64_MAX: none yet */
     uint8_t medium, medium_source; /* only in heartbeats to voters of LEVEL_MEDIA */
 };
-/* Compaction returns dead bytes when they are needed, so the free space alone makes a disk look fuller than it is. */
 static inline uint64_t disk_available_bytes(const struct node_disk_status_entry *entry)
 {
-    const uint64_t bytes = entry->free_bytes + entry->dead_bytes;
-    return bytes < entry->total_bytes ? bytes : entry->total_bytes;
+    return disk_space_available(entry->total_bytes, entry->free_bytes, entry->dead_bytes);
 }
 #define NODE_DISKS_MAX (2 * NODE_DIRS_MAX) /* of one node, including those that were replaced while it runs */
 struct node_disk_status_reply {

@@ -1,6 +1,7 @@
 #include "features/jobs/batch_job.h"
 
 #include "features/jobs/class_move.h"
+#include "features/jobs/compress_job.h"
 #include "features/jobs/job_rights.h"
 #include "gateway/keys/key_wrap.h"
 #include "gateway/keys/tag_seal.h"
@@ -113,11 +114,14 @@ static void class_row(struct job_run *run, const struct job_row *row)
 const struct job_kind change_class_job = { .name = "change-class", .state_bytes = sizeof(struct class_codes), .open = class_open,
                                            .row = class_row };
 
+/* The planner starts a repack for the sake of the disks, so that one leaves remotes alone. */
 static void repack_row(struct job_run *run, const struct job_row *row)
 {
     const struct class_codes *codes = run->state;
     const struct storage_class *class = storage_classes_find(&codes->own, row->entry->row.storage_class);
-    if (row->entry->row.is_tiered && storage_class_is_remote(class) && batch_row_is_object(run, row)) {
+    if (!row->entry->row.is_tiered) {
+        rewrite_version_begin(run, row);
+    } else if (!run->head.scheduled && storage_class_is_remote(class) && batch_row_is_object(run, row)) {
         (void)class_move_begin(run, row, codes, (struct class_move){ .name = slice_str(class->name), .only_repacks = true });
     }
 }

@@ -207,6 +207,11 @@ static void asked(struct job_act *act)
 {
     struct class_move *move = act->state;
     const struct meta_object_reply *reply = &act->call.op.object;
+    if (move->follows_bucket) { /* its scheme may have been upgraded since the run began */
+        move->k = reply->bucket.class_k;
+        move->m = reply->bucket.class_m;
+        move->medium = reply->bucket.class_medium;
+    }
     if (move->remote != NULL && !move->only_repacks && reply->parts_count == 0 && reply->inline_bytes.len >= TIER_INLINE_BYTES_MIN) {
         move->length = reply->inline_bytes.len;
         job_tier_send(act, move->remote, NULL, sent);
@@ -237,9 +242,12 @@ struct job_act *class_move_begin(struct job_run *run, const struct job_row *row,
     }
     struct job_act *act = job_act_begin(run, row, sizeof(move), row->entry->row.size);
     if (act != NULL) {
-        move.k = own != NULL ? own->k : codes->bucket_k;
-        move.m = own != NULL ? own->m : codes->bucket_m;
-        move.medium = own != NULL ? own->medium : codes->bucket_medium;
+        move.follows_bucket = own == NULL;
+        if (own != NULL) {
+            move.k = own->k;
+            move.m = own->m;
+            move.medium = own->medium;
+        }
         move.compresses = codes->bucket_compresses;
         move.remote = storage_class_is_remote(own) ? own : NULL;
         *(struct class_move *)act->state = move;

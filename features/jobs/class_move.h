@@ -31,6 +31,7 @@ struct class_move {
     bool only_repacks;  /* the row stays as it is, and so does data that is not in the class */
     size_t place;       /* the caller's */
     uint8_t k, m, medium;               /* class_move's own, like the rest */
+    bool follows_bucket;                /* the class has no scheme of its own */
     bool compresses;                    /* the bucket does */
     const struct storage_class *remote; /* NULL: the class is local */
     bool is_repacking;                  /* the last reference leaves a bundle that is mostly dead */

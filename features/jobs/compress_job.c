@@ -9,6 +9,7 @@
 #include "features/jobs/compress_job.h"
 
 #include "common/base/assert.h"
+#include "common/cluster/rewrite_rule.h"
 #include "features/jobs/batch_job.h"
 #include "features/jobs/job_bytes.h"
 
@@ -55,6 +56,9 @@ static void reference_settle(struct rewrite *rewrite, enum job_result result)
 static enum job_result reference_judge(const struct job_run *run, const struct meta_data_extent *reference)
 {
     const struct extent *extent = &reference->extent;
+    if (run->head.kind == JOB_REPACK) {
+        return rewrite_unused_share(extent, reference->length) > 0 ? ROW_DONE : ROW_AS_IS;
+    }
     if (extent_is_compressed(extent) == is_compressing(run)) {
         return ROW_AS_IS;
     }
@@ -70,11 +74,19 @@ static enum job_result reference_judge(const struct job_run *run, const struct m
     return extent->references > 1 ? ROW_SHARED : ROW_DONE;
 }
 
+static enum write_compression compression_of(const struct job_run *run, const struct extent *extent)
+{
+    if (is_compressing(run)) {
+        return WRITE_COMPRESSED_ONLY;
+    }
+    return run->head.kind == JOB_REPACK && extent_is_compressed(extent) ? WRITE_COMPRESSED : WRITE_PLAIN;
+}
+
 /* The record of an extent that is stored as whole copies does not have the k of its class, but its group does. */
 static struct job_layout layout_of(const struct job_run *run, const struct extent *extent)
 {
     struct cluster_map *map = run->shop->store->map;
-    const enum write_compression compression = is_compressing(run) ? WRITE_COMPRESSED_ONLY : WRITE_PLAIN;
+    const enum write_compression compression = compression_of(run, extent);
     if (extent_awaits_upgrade(extent)) {
         return (struct job_layout){ extent->upgrade.k, extent->upgrade.m, extent->upgrade.medium, compression };
     }
@@ -101,9 +113,12 @@ static void rest_locate(struct job_act *act)
     const struct rewrite *rewrite = act->state;
     if (rewrite->offset < act->row.entry->row.size) {
         job_bytes_ask(act, rewrite->offset, on_located);
-    } else {
-        job_act_end(act, rewrite->result);
+        return;
     }
+    if (act->run->head.kind == JOB_REPACK && rewrite->result == ROW_AS_IS) { /* a repack reports only what it has changed */
+        act->row.entry = NULL;
+    }
+    job_act_end(act, rewrite->result);
 }
 
 static void on_moved(struct job_act *act)
@@ -169,7 +184,7 @@ static void on_located(struct job_act *act)
     rest_locate(act);
 }
 
-static void version_begin(struct job_run *run, const struct job_row *row)
+void rewrite_version_begin(struct job_run *run, const struct job_row *row)
 {
     const uint64_t size = row->entry->row.size;
     if (!batch_row_is_object(run, row)) {
@@ -183,10 +198,10 @@ static void version_begin(struct job_run *run, const struct job_row *row)
     struct job_act *act = job_act_begin(run, NULL, sizeof(struct rewrite), run->head.dry_run ? 0 : size);
     act->row = *row;
     act->incompressible = on_incompressible;
-    act->fails_job_when_full = true;
+    act->fails_job_when_full = run->head.kind != JOB_REPACK; /* later versions may free the room */
     *(struct rewrite *)act->state = (struct rewrite){ .result = is_compressing(run) ? ROW_SMALL : ROW_AS_IS };
     rest_locate(act);
 }
 
-const struct job_kind compress_job = { .name = "compress", .row = version_begin };
-const struct job_kind expand_job = { .name = "expand", .row = version_begin };
+const struct job_kind compress_job = { .name = "compress", .row = rewrite_version_begin };
+const struct job_kind expand_job = { .name = "expand", .row = rewrite_version_begin };

@@ -1,6 +1,7 @@
 /* Acts: what a kind does about one row, or in opening and closing. Each command goes with the run's fences. */
 #include "common/base/bytes.h"
 #include "common/base/digest.h"
+#include "common/base/level.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "features/jobs/job_run.h"
@@ -16,6 +17,9 @@ void job_row_count(struct job_run *job, const struct job_row *row, enum job_resu
 {
     struct run *run = run_of(job);
     struct job_metrics *metrics = &job->shop->metrics;
+    if (result >= ROW_NO_ROOM && job->shop->level < LEVEL_REWRITES) { /* older programs could not read the range */
+        result = ROW_UNAVAILABLE;
+    }
     uint64_t bytes = is_done(result) ? row->entry->row.size : 0;
     run->range.counts.results[result]++;
     run->range.counts.results[ROW_DONE] += result == ROW_AS_IS;
@@ -163,6 +167,8 @@ static enum job_result result_of(enum meta_outcome outcome)
     case META_LOCKED: return ROW_LOCKED;
     case META_QUOTA: return ROW_QUOTA;
     case META_TOO_LARGE: return ROW_TOO_LARGE;
+    case META_WEAKER:
+        return ROW_WEAKER;
     case META_STALE: return ROW_UNAVAILABLE;
     default: return ROW_ERROR;
     }

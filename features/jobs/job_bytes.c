@@ -2,14 +2,18 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/cluster/rewrite_rule.h"
 #include "common/messages/node_messages.h"
 #include "features/jobs/job_key.h"
 #include "features/jobs/job_run.h"
+#include "gateway/data/cluster_map_rewrite.h"
 #include "gateway/data/object_reader.h"
 
 #include <stdio.h>
 
 #define WHY_BYTES (KEY_BYTES_MAX + ERROR_TEXT_BYTES + 100)
+#define ROOM_POLL_MS     500
+#define ROOM_PATIENCE_NS UINT64_C(25000000000) /* since the run's last rewrite; replaced shards wait up to 10 s for the backup */
 
 struct job_bytes {
     job_step *next;
@@ -31,6 +35,10 @@ struct job_bytes {
     job_step *after_ask; /* the arguments of the last job_bytes_ask() */
     uint64_t asked_offset;
     bool rewrites_twin;
+    bool is_move;           /* what is written replaces stored shards */
+    struct scheme class;    /* of a move, like the next two */
+    struct extent replaced; /* of no code if it replaces a whole version */
+    struct timer room_timer;
 
     /* of a file */
     job_step *file_next;
@@ -40,6 +48,7 @@ struct job_bytes {
 static struct job_bytes *bytes_of(struct job_act *act, job_step *next)
 {
     act->bytes = act->bytes != NULL ? act->bytes : mem_zalloc(sizeof(*act->bytes));
+    act->bytes->act = act;
     act->bytes->next = next;
     act->bytes->rewrites_twin = false;
     return act->bytes;
@@ -107,7 +116,7 @@ void job_bytes_cancel(struct run *run)
 /* A file of the job is tried again with its page, unless there is no room for it. */
 static void bytes_fail(struct job_act *act, enum errc status, const struct error *story)
 {
-    if ((act->row.entry == NULL || act->fails_job_when_full) && status == ERRC_NO_SPACE) {
+    if (act->row.entry == NULL && status == ERRC_NO_SPACE) {
         job_fail(act->run, story->text);
     } else if (act->row.entry == NULL) {
         run_lose(run_of(act->run));
@@ -130,16 +139,88 @@ static void rewrite_abandon(struct job_bytes *bytes)
     bytes->writer = NULL;
 }
 
+static void on_room_due(struct task *task)
+{
+    struct job_bytes *bytes = container_of(task, struct job_bytes, room_timer.task);
+    if (job_is_over(bytes->act->run)) {
+        job_act_end(bytes->act, ROW_UNAVAILABLE);
+    } else {
+        job_bytes_ask(bytes->act, bytes->asked_offset, bytes->after_ask);
+    }
+}
+
+/* Room returns as the shards of earlier rewrites are freed. A pin would prevent that, so the act goes back to its question. */
+static void room_await(struct job_act *act)
+{
+    struct job_bytes *bytes = act->bytes;
+    const struct job_caller *caller = &act->run->shop->caller;
+    rewrite_abandon(bytes);
+    pin_end(act);
+    if (env_now_ns(caller->env) - run_of(act->run)->rewritten_ns < ROOM_PATIENCE_NS) {
+        job_waits(act->run, JOB_WAITS_FOR_ROOM);
+        bytes->room_timer.task.run = on_room_due;
+        timer_start(caller->executor, &bytes->room_timer, ROOM_POLL_MS);
+        return;
+    }
+    job_waits(act->run, NULL);
+    if (act->fails_job_when_full) {
+        job_fail(act->run, "the disks are full, or the rewrite would take the last 15% of one, which is kept for clients. "
+                           "Add disks, or see 'cairn space'");
+    }
+    job_act_end(act, ROW_NO_ROOM);
+}
+
+/* True: the writer has failed in a way that the act can go on from, and it has. */
+static bool rewrite_turns_back(struct job_act *act, enum errc writer_status)
+{
+    if (is_incompressible(act, writer_status)) {
+        rewrite_abandon(act->bytes);
+        act->incompressible(act);
+        return true;
+    }
+    if (act->bytes->is_move && writer_status == ERRC_NO_SPACE) {
+        room_await(act);
+        return true;
+    }
+    return false;
+}
+
+/* The state machine checks this too, but only from level 13 on. */
+static bool move_is_safe(const struct job_act *act, const struct object_writer_result *result)
+{
+    const struct job_bytes *bytes = act->bytes;
+    for (uint32_t i = 0; i < result->extent_count; i++) {
+        const struct extent *written = &result->extents[i];
+        const bool is_safe = bytes->replaced.code.matrix == 0
+                                 ? rewrite_is_complete(written, bytes->class)
+                                 : cluster_map_rewrite_is_safe(act->run->shop->store->map, &bytes->replaced, written, bytes->class);
+        if (!is_safe) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void move_conclude(struct job_act *act, const struct object_writer_result *result)
+{
+    if (!move_is_safe(act, result)) {
+        job_act_end(act, ROW_WEAKER);
+        return;
+    }
+    run_of(act->run)->rewritten_ns = env_now_ns(act->run->shop->caller.env);
+    job_waits(act->run, NULL);
+    act->bytes->next(act);
+}
+
 static void finished(void *data, const struct object_writer_result *result)
 {
     struct job_act *act = data;
     act->bytes->written = result;
-    if (result->status == ERRC_OK) {
+    if (result->status == ERRC_OK && act->bytes->is_move) {
+        move_conclude(act, result);
+    } else if (result->status == ERRC_OK) {
         act->bytes->next(act);
-    } else if (is_incompressible(act, result->status)) {
-        rewrite_abandon(act->bytes);
-        act->incompressible(act);
-    } else {
+    } else if (!rewrite_turns_back(act, result->status)) {
         bytes_fail(act, result->status, &result->error);
     }
 }
@@ -215,9 +296,7 @@ static void pump(void *data)
             job_act_end(act, ROW_UNAVAILABLE);
             return;
         }
-        if (bytes->writer != NULL && is_incompressible(act, object_writer_status(bytes->writer))) { /* the rest need not be read */
-            rewrite_abandon(bytes);
-            act->incompressible(act);
+        if (bytes->writer != NULL && rewrite_turns_back(act, object_writer_status(bytes->writer))) { /* the rest need not be read */
             return;
         }
         if (!source_is_open(act)) {
@@ -244,7 +323,6 @@ static void reader_open(struct job_act *act, struct object_reader_params params)
     params.on_ready = pump;
     params.data = act;
     act->bytes->reader = object_reader_open(act->run->shop->store, &params);
-    act->bytes->act = act;
     list_append(&run_of(act->run)->readers, &act->bytes->node);
     pin_end(act);
 }
@@ -260,6 +338,8 @@ static void writer_open(struct job_act *act, struct object_writer_params params,
     if (record != NULL) {
         meta_command_encode(&bytes->footer, record);
     }
+    bytes->is_move = params.is_move;
+    bytes->class = (struct scheme){ params.class_k, params.class_m };
     bytes->take = NULL;
     bytes->finishes = false;
     bytes->writer = object_writer_open(act->run->shop->store, &params);
@@ -369,6 +449,21 @@ void job_bytes_read_stored(struct job_act *act, const struct meta_data_extent *f
     pump(act);
 }
 
+/* A shared extent stays until its last reference has left, so only a very small share of it is sure to be worth its copy. */
+static bool rewrite_frees_space(const struct job_act *act, const struct meta_data_extent *from, struct job_layout layout)
+{
+    const struct data_store *store = act->run->shop->store;
+    const struct extent *extent = &from->extent;
+    if (extent_is_tiered(extent) || cluster_map_group_medium(store->map, extent->group) != layout.class_medium ||
+        (extent->references > 1 && from->length >= extent->logical_bytes / PART_COPY_SHARE_DIVISOR)) {
+        return false;
+    }
+    const bool expands = extent_is_compressed(extent) && layout.compression == WRITE_PLAIN;
+    const uint64_t stored_bytes = expands ? from->length : from->length * extent->stored_bytes / extent->logical_bytes;
+    const struct scheme scheme = { object_writer_k(store, from->length, layout.class_k, layout.class_m), layout.class_m };
+    return layout.compression == WRITE_COMPRESSED_ONLY || rewrite_shrinks(extent, stored_bytes, scheme);
+}
+
 void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from, struct job_layout layout,
                        const struct meta_command *record, job_step *next)
 {
@@ -378,11 +473,13 @@ void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from,
         .class_medium = layout.class_medium,
         .compression = layout.compression,
         .is_move = true,
+        .frees_space = rewrite_frees_space(act, from, layout),
         .never_inline = true,
         .owner = { .bucket_id = act->run->head.source.bucket_id, .key = act->row.entry->key, .object_offset = from->object_offset },
     };
     struct job_bytes *bytes = bytes_of(act, next);
     bytes->rewrites_twin = from->extent.is_twin;
+    bytes->replaced = from->extent;
     bytes->source = stored_of(from, &params.sealed_as);
     params.length = bytes->source.length;
     writer_open(act, params, record);

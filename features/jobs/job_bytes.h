@@ -2,7 +2,11 @@
  * job_bytes - steps of an act that read the bytes of its version, or write some.
  *
  * Where one fails the act ends by itself, as UNAVAILABLE or DAMAGED; an act of no row takes its job with it. What is written is kept or
- * freed by the answer to the act's next command. Thread: the worker's executor.  Memory: ends with the act.
+ * freed by the answer to the act's next command.
+ *
+ * What replaces stored shards never weakens them (common/cluster/rewrite_rule.h): the act ends as WEAKER instead. Without room it waits,
+ * goes back to its last job_bytes_ask(), and in the end gives up as NO_ROOM.
+ * Thread: the worker's executor.  Memory: ends with the act.
  */
 #ifndef FEATURES_JOBS_JOB_BYTES_H
 #define FEATURES_JOBS_JOB_BYTES_H
@@ -11,6 +15,8 @@
 #include "features/jobs/job_kind.h"
 #include "features/jobs/own_object.h"
 #include "gateway/data/object_writer.h"
+
+#define JOB_WAITS_FOR_ROOM "too little free space: rewrites leave the last 15% of each disk to clients. Add disks, or see 'cairn space'"
 
 /* Asks for the act's version, and where its bytes are from `offset` on: act->call.op.object. One that is gone ends the act, CHANGED. */
 void job_bytes_ask(struct job_act *act, uint64_t offset, job_step *next);

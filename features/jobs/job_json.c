@@ -95,12 +95,13 @@ static double work_left(const struct job_head *head)
 
 static void outlook_set(json_t *json, const struct job_head *head)
 {
+    (void)json_object_set_new(json, "waiting", text_json(head->waiting));
     if (head->kind == JOB_MIGRATE || head->kind == JOB_MIGRATE_VERIFY) {
         const bool has_ended = head->ended_ms != 0;
-        (void)json_object_update_new(
-            json, json_pack("{s:o,s:I,s:o}", "total_bytes",
-                            head->total > 0 && !has_ended ? json_integer((json_int_t)head->total_bytes) : json_null(), "passed_bytes",
-                            (json_int_t)(has_ended ? head->counts.bytes : head->passed_bytes), "waiting", text_json(head->waiting)));
+        (void)json_object_update_new(json,
+                                     json_pack("{s:o,s:I}", "total_bytes",
+                                               head->total > 0 && !has_ended ? json_integer((json_int_t)head->total_bytes) : json_null(),
+                                               "passed_bytes", (json_int_t)(has_ended ? head->counts.bytes : head->passed_bytes)));
     }
 }
 

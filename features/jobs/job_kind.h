@@ -81,6 +81,7 @@ struct job_shop {
     const char *name;
     bool splits;                         /* there may be other workers */
     bool is_stopping;
+    unsigned level;       /* that the cluster has at least; asked when a range is opened */
     unsigned mover_count; /* processes that share the bandwidth of remotes; 0: not counted */
     uint64_t movers_counted_ns;
     struct job_pace pace;
@@ -118,6 +119,8 @@ struct slice job_row_tags(const struct job_run *run, const struct job_row *row, 
 void *job_page_alloc(struct job_run *run, size_t bytes);
 /* The whole job ends as FAILED, for this reason (copied). A closing goes on, and the job ends so. */
 void job_fail(struct job_run *run, const char *why);
+/* Tells operators why the range makes no progress, until it is called with NULL. `why` is a constant. */
+void job_waits(struct job_run *run, const char *why);
 /* The run has lost its range, or the process ends: long work stops. */
 bool job_is_over(const struct job_run *run);
 /*
@@ -140,7 +143,7 @@ struct job_act {
     void (*ended)(struct job_act *act, enum job_result result); /* may be set: the last thing, however it ends */
     job_step *gone;                      /* may be set: runs where job_bytes_ask() would end it */
     job_step *incompressible;            /* for WRITE_COMPRESSED_ONLY: runs if the bytes do not shrink, and nothing was written */
-    bool fails_job_when_full;            /* may be set: if the disks have no room for its bytes, the whole job fails */
+    bool fails_job_when_full;            /* may be set: if the disks have no room for its rewrite, the whole job fails */
     bool skips_twins;                    /* may be set: for the queries of job_bytes_ask() */
 
     /* the engine's */

@@ -9,7 +9,9 @@
 #include "features/jobs/lifecycle/restore_expiry.h"
 #include "features/jobs/lifecycle/rule_clock.h"
 #include "features/jobs/lifecycle/upload_expiry.h"
+#include "features/jobs/repack_plan.h"
 #include "features/jobs/schedule_plan.h"
+#include "gateway/data/cluster_map_rewrite.h"
 
 #define REST_MS 60000  /* where a test has made days short: some times a day */
 #define SOON_MS 1000
@@ -18,8 +20,8 @@
 #define LIVING_ROWS 1000
 #define WALK_ROWS 500
 
-static const struct job_plan *const plans[] = { &lifecycle_plan, &schedule_plan,       &usage_plan,
-                                                &job_prune_plan, &restore_expiry_plan, &upload_expiry_plan };
+static const struct job_plan *const plans[] = { &lifecycle_plan,      &schedule_plan,      &usage_plan, &job_prune_plan,
+                                                &restore_expiry_plan, &upload_expiry_plan, &repack_plan };
 #define PLAN_COUNT (sizeof(plans) / sizeof(plans[0]))
 
 struct job_planner {
@@ -177,8 +179,12 @@ static void living_answered(struct meta_op *op)
         return;
     }
     planner->living = 0;
+    planner->round.is_repacking = false;
+    planner->round.is_short_of_space = planner->config.map != NULL && cluster_map_is_short_of_space(planner->config.map);
     for (uint32_t at = 0; job_rows_next(&op->jobs, &at, &planner->job);) {
         planner->living += is_living(&planner->job);
+        planner->round.is_repacking |=
+            planner->job.status == ERRC_OK && planner->job.head.scheduled && planner->job.head.kind == JOB_REPACK;
     }
     planner->plan_at = 0;
     plan_begin(planner);

@@ -11,6 +11,7 @@
 
 #include "features/jobs/job_submit.h"
 
+struct cluster_map;
 struct job_planner;
 
 struct job_planner_config {
@@ -21,6 +22,7 @@ struct job_planner_config {
     void (*ask_voters)(void *data, uint64_t wall_ms);
     void *data;
     uint64_t day_ms;
+    struct cluster_map *map; /* NULL: space is never short */
 };
 
 struct job_planner *job_planner_start(const struct job_planner_config *config);
@@ -39,6 +41,8 @@ struct job_round {
     uint64_t now_ms;                 /* the rules' time */
     uint64_t day_ms;
     uint64_t today_ms;               /* when the day began */
+    bool is_short_of_space;
+    bool is_repacking;               /* a repack that was planned has not ended */
     void *state;                     /* the plan's own, from round to round; zeroed at first */
 };
 

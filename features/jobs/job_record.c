@@ -32,6 +32,15 @@ void job_counts_add(struct job_counts *to, const struct job_counts *more)
     }
 }
 
+void job_counts_subtract(struct job_counts *from, const struct job_counts *part)
+{
+    from->seen -= part->seen;
+    from->bytes -= part->bytes;
+    for (unsigned i = 0; i < ROW_RESULT_COUNT; i++) {
+        from->results[i] -= part->results[i];
+    }
+}
+
 /* ---- bytes ---- */
 
 static void counts_encode(struct enc *enc, const void *part)
@@ -121,6 +130,9 @@ static FIELDS(job_range,
     FLAG(job_range, has_outlook),
     FLAG(job_range, has_deferred),
     FLAG(job_range, is_second_walk),
+    FLAG(job_range, has_broken_page),
+    WHEN(job_range, has_broken_page, 1, 1),
+    PART(job_range, broken_page, job_counts),
     WHEN(job_range, is_second_walk, 1, 1),
     UINT(job_range, second_walk_until_ms),
     WHEN(job_range, has_outlook, 1, 1),
@@ -214,6 +226,7 @@ void job_rows_sum(const struct job_rows *job, struct job_counts *ret_counts, str
     for (unsigned i = 0; i < job->range_count; i++) {
         const struct job_range *range = &job->ranges[i];
         job_counts_add(ret_counts, &range->counts);
+        job_counts_add(ret_counts, &range->broken_page);
         if (samples->len + range->samples.len <= JOB_SAMPLES_BYTES_MAX) {
             enc_raw(samples, range->samples.data, range->samples.len);
         }
@@ -225,12 +238,14 @@ struct job_head job_rows_head(const struct job_rows *job, struct enc *samples)
     struct job_head head = job->head;
     job_rows_sum(job, &head.counts, samples);
     head.samples = enc_slice(samples);
+    for (unsigned i = 0; i < job->range_count && head.state == JOB_RUNNING && head.waiting.len == 0; i++) {
+        head.waiting = job->ranges[i].outlook.waiting;
+    }
     if (job->range_count == 0 || !job->ranges[0].has_outlook) {
         return head;
     }
-    const struct job_outlook *outlook = &job->ranges[0].outlook; /* such a job has one range */
+    const struct job_outlook *outlook = &job->ranges[0].outlook; /* a job that counts its source has one range */
     head.passed_bytes = outlook->passed_bytes + outlook->moving_bytes;
-    head.waiting = head.state == JOB_RUNNING ? outlook->waiting : SLICE_EMPTY;
     if (outlook->is_counted) {
         head.total = outlook->rows;
         head.total_bytes = outlook->bytes;

@@ -44,8 +44,8 @@ enum job_kind_number {
 /* Likewise. From JOB_DONE on nothing more is worked on; the job has ended when its head has ended_ms. */
 enum job_state { JOB_PREPARING, JOB_RUNNING, JOB_PAUSED, JOB_DONE, JOB_FAILED, JOB_CANCELED };
 
-/* What came of one row; likewise. From NO_KEY on they are of level 10, from DENIED on of 11, from SMALL on of 12.
- * AS_IS is counted as DONE, too. */
+/* What came of one row; likewise. From NO_KEY on they are of level 10, from DENIED on of 11, from SMALL on of 12, and from NO_ROOM on
+ * of 13. AS_IS is counted as DONE, too. */
 /* clang-format off */
 /*    name          word            is a failure */
 #define JOB_RESULTS(X)                     \
@@ -73,7 +73,9 @@ enum job_state { JOB_PREPARING, JOB_RUNNING, JOB_PAUSED, JOB_DONE, JOB_FAILED, J
     X(ENCRYPTED,    "encrypted",    false) \
     X(TIERED,       "tiered",       false) \
     X(SHARED,       "shared",       false) \
-    X(INCOMPRESSIBLE, "incompressible", false)
+    X(INCOMPRESSIBLE, "incompressible", false) \
+    X(NO_ROOM,      "no_room",      true)  \
+    X(WEAKER,       "weaker",       true)
 /* clang-format on */
 enum job_result {
 #define X(name, word, fails) ROW_##name,
@@ -90,6 +92,7 @@ struct job_counts {
     uint64_t results[ROW_RESULT_COUNT];
 };
 void job_counts_add(struct job_counts *to, const struct job_counts *more);
+void job_counts_subtract(struct job_counts *from, const struct job_counts *part);
 
 struct job_lease {
     struct slice holder; /* the worker's name, for people; empty: free */
@@ -131,7 +134,7 @@ struct job_head {
     struct slice waiting;
 };
 
-/* What a job that reads another store knows about its remaining work. From level 11 on. */
+/* What a job that reads another store knows about its remaining work. Other jobs have only `waiting`. From level 11 on. */
 struct job_outlook {
     bool is_counted;
     uint64_t rows, bytes; /* at the source, up to and including counted_key */
@@ -161,6 +164,8 @@ struct job_range {
     struct slice tally;             /* the kind's own counts: `uint` each */
     bool has_outlook;
     struct job_outlook outlook;
+    bool has_broken_page;          /* from level 13 on */
+    struct job_counts broken_page; /* what was done behind `key`. It counts until the page is repeated */
 };
 
 static inline bool job_changes_compression(enum job_kind_number kind)

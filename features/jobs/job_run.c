@@ -1,8 +1,11 @@
 #include "features/jobs/job_run.h"
 
 #include "common/base/assert.h"
+#include "common/base/level.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+
+#include <sys/param.h>
 
 #define ARENA_BYTES (32u << 20)        /* a job's rows, and the longest document with what is read from it */
 #define TURN_NS UINT64_C(60000000000)  /* then the range is given back, so that other jobs have their turn */
@@ -60,6 +63,15 @@ bool job_is_over(const struct job_run *job)
 {
     const struct run *run = run_of(job);
     return run->lost || (run->state != RUN_TELLING && (run->yields || (run->why != NULL && job->index > 0)));
+}
+
+void job_waits(struct job_run *job, const char *why)
+{
+    struct run *run = run_of(job);
+    const struct slice waiting = why != NULL ? slice_str(why) : SLICE_EMPTY;
+    run->has_news = run->has_news || !slice_equal(waiting, run->range.outlook.waiting);
+    run->range.has_outlook = why != NULL;
+    run->range.outlook.waiting = waiting;
 }
 
 void job_defer(struct job_run *job)
@@ -149,6 +161,22 @@ void run_row_write(struct run *run, enum meta_job_action action, struct slice va
     own_row_write(run, action, value, other, true);
 }
 
+static void beat_write(struct run *run)
+{
+    struct job_range range;
+    if (!run->has_news || job_range_decode(enc_slice(&run->saved), &range) != ERRC_OK) {
+        run_row_write(run, META_ROW_SAVE, enc_slice(&run->saved), NULL);
+        return;
+    }
+    struct enc value = ENC_INIT;
+    run->has_news = false;
+    range.has_outlook = run->range.has_outlook;
+    range.outlook = run->range.outlook;
+    job_range_encode(&value, &range);
+    run_row_write(run, META_ROW_SAVE, enc_slice(&value), NULL);
+    enc_free(&value);
+}
+
 static void beat_run(struct task *task)
 {
     struct run *run = container_of(container_of(task, struct timer, task), struct run, beat_timer);
@@ -158,7 +186,7 @@ static void beat_run(struct task *task)
     if (row_lease_is_busy(&run->lease) || run->state == RUN_SPLITTING) {
         timer_start(run->job.shop->caller.executor, &run->beat_timer, ROW_LEASE_BEAT_MS / 4);
     } else {
-        run_row_write(run, META_ROW_SAVE, enc_slice(&run->saved), NULL);
+        beat_write(run);
     }
 }
 
@@ -175,10 +203,19 @@ static void second_walk_open(struct run *run)
     run->is_overdue = wall_ms >= run->range.second_walk_until_ms;
 }
 
+static void on_level(struct job_act *act)
+{
+    struct dec dec = dec_of(act->call.op.setting.value);
+    const unsigned level = act->call.op.setting.outcome == META_OK ? dec_uint32(&dec) : LEVEL_FIRST;
+    act->run->shop->level = MAX(act->run->shop->level, level);
+    job_act_end(act, ROW_DONE);
+}
+
 static void range_open(struct run *run)
 {
     struct job_run *job = &run->job;
     run->range = run->rows.ranges[job->index - 1];
+    run->range.has_broken_page = false; /* that page is repeated now */
     run->is_open = true;
     memcpy(run->key, run->range.key.data, run->range.key.len);
     run->range.key.data = run->key;
@@ -187,6 +224,13 @@ static void range_open(struct run *run)
     enc_raw(&run->samples, run->range.samples.data, run->range.samples.len);
     if (run->range.is_second_walk) {
         second_walk_open(run);
+    }
+    if (run->kind->page == NULL) {
+        job_waits(job, NULL);
+    }
+    if (job->shop->level < level_ours()) {
+        const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(META_SETTING_LEVEL) };
+        job_act_query(job_act_begin(job, NULL, 0, 0), &query, on_level);
     }
     if (run->kind->open != NULL) {
         run->kind->open(job);
@@ -268,20 +312,38 @@ static bool range_save(struct run *run)
     return keeps;
 }
 
+/* The job may end before the page is repeated. Of two attempts at a page, the one that came further counts. */
+static void broken_page_note(const struct run *run, struct job_range *saved)
+{
+    struct job_counts counts = run->range.counts;
+    job_counts_subtract(&counts, &saved->counts);
+    if (run->job.shop->level >= LEVEL_REWRITES && counts.seen > 0 && counts.seen >= saved->broken_page.seen) {
+        saved->has_broken_page = true;
+        saved->broken_page = counts;
+    }
+}
+
 /* At the place that was saved last, so that nobody waits for the lease. */
 static void range_give_back(struct run *run)
 {
     struct job_range range;
-    if (run->job.index > 0 && run->is_open && run->kind->consumes && job_range_decode(enc_slice(&run->saved), &range) == ERRC_OK) {
+    if (run->job.index == 0 || !run->is_open || job_range_decode(enc_slice(&run->saved), &range) != ERRC_OK) {
+        own_row_write(run, META_ROW_SAVE, enc_slice(&run->saved), NULL, false);
+        return;
+    }
+    if (run->kind->consumes) {
         range.counts.results[ROW_DONE] = run->range.counts.results[ROW_DONE];
         range.counts.bytes = run->range.counts.bytes;
         range.files = run->range.files;
         range.second_walk_until_ms = run->range.second_walk_until_ms;
-        if (range_write(run, range, false)) {
-            return;
-        }
     }
-    own_row_write(run, META_ROW_SAVE, enc_slice(&run->saved), NULL, false);
+    broken_page_note(run, &range);
+    if (!run->kind->consumes || !range_write(run, range, false)) {
+        struct enc value = ENC_INIT;
+        job_range_encode(&value, &range);
+        own_row_write(run, META_ROW_SAVE, enc_slice(&value), NULL, false);
+        enc_free(&value);
+    }
 }
 
 static void rest_run(struct task *task)
@@ -539,7 +601,7 @@ struct run *run_begin(struct job_shop *shop, const struct job_rows *rows, unsign
     run->kind = job_kind_of(&shop->guests, run->job.head.kind);
     run->job.state = mem_zalloc(run->kind->state_bytes + 1);
     run->lease.generation = run->rows.rows[index].generation;
-    run->taken_ns = now_ns(run);
+    run->taken_ns = run->rewritten_ns = now_ns(run);
     run->over = over;
     run->data = data;
     list_init(&run->readers);

@@ -68,6 +68,7 @@ struct run {
     bool is_suspended;                   /* it yields once its acts have ended */
     bool is_overdue;                     /* the day of its second walk has ended */
     const char *why;                     /* the job fails; in job.arena */
+    bool has_news;                       /* job_waits() has changed what the next heartbeat says */
     bool has_told_key;                   /* the log says why one was refused */
     void (*over)(struct run *run, void *data);
     void *data;
@@ -81,6 +82,7 @@ struct run {
     struct timer beat_timer, rest_timer;
     uint64_t taken_ns, page_ns;
     uint64_t work_ns;                    /* when the lookups of the page had ended */
+    uint64_t rewritten_ns;               /* when the last rewrite was stored, or the range was taken */
     uint64_t page_bytes;                 /* that the page's acts read or write */
     bool page_uses_tier;                 /* its time depends on a remote, and says nothing about the load on this store */
     bool page_awaits_repair;             /* likewise, since repair gives way to clients by itself */

@@ -155,6 +155,8 @@ static void sums_begin(struct job_act *act, const struct meta_object_reply *sour
     struct sealing *sealing = act->state;
     const struct meta_checksum *stored = &source->body.checksum;
     const bool hides = sse_hides_md5(job_key_task(act)->wrap.mode), is_of_parts = s3_etag_is_of_parts(source->row.etag);
+    checksum_done(&sealing->md5); /* of an attempt that had to wait for room */
+    checksum_done(&sealing->sum);
     if (hides && (is_of_parts || !is_in_place(act))) {
         uint8_t opaque[MD5_BYTES];
         env_random(act->run->shop->caller.env, opaque, sizeof(opaque));
@@ -186,7 +188,9 @@ static void source_asked(struct job_act *act)
                                   .etag = row->etag, .storage_class = row->storage_class, .owner = stays ? row->owner : SLICE_EMPTY };
     put->body = (struct meta_body){ .headers = source->body.headers, .user_metadata = source->body.user_metadata,
                                     .checksum = { .algorithm = source->body.checksum.algorithm, .value = source->body.checksum.value } };
-    attributes_take(act, &source->attributes);
+    if (put->attributes.tags.len + put->attributes.acl.len == 0) { /* not again after a wait, since the arena is small */
+        attributes_take(act, &source->attributes);
+    }
     sums_begin(act, source);
     const struct class_codes *codes = &sealing->target->codes;
     const struct storage_class *own = storage_classes_find(&codes->own, class_of_row(row));
@@ -194,11 +198,14 @@ static void source_asked(struct job_act *act)
         put->row.storage_class = SLICE_EMPTY;
         own = NULL;
     }
+    const struct meta_bucket loaded = { .class_k = codes->bucket_k, .class_m = codes->bucket_m, .class_medium = codes->bucket_medium };
+    const struct meta_bucket *bucket = stays ? &source->bucket : &loaded; /* the answer knows of an upgrade since the run began */
     const struct object_writer_params params = {
         .length = row->size,
-        .class_k = own != NULL ? own->k : codes->bucket_k,
-        .class_m = own != NULL ? own->m : codes->bucket_m,
-        .class_medium = own != NULL ? own->medium : codes->bucket_medium,
+        .class_k = own != NULL ? own->k : bucket->class_k,
+        .class_m = own != NULL ? own->m : bucket->class_m,
+        .class_medium = own != NULL ? own->medium : bucket->class_medium,
+        .is_move = is_in_place(act),
         .key = &job_key_task(act)->seal.key,
         .owner = { .bucket_id = put->bucket_id, .key = put->key },
     };

@@ -11,7 +11,9 @@
 
 #include "common/base/mem.h"
 #include "features/jobs/class_move.h"
+#include "features/jobs/job_bytes.h"
 #include "features/jobs/job_run.h"
+#include "gateway/data/cluster_map_rewrite.h"
 #include "gateway/data/object_writer.h"
 
 #define POLL_MS   100
@@ -122,12 +124,27 @@ static void extent_pass(struct upgrade *upgrade)
     locate(upgrade->act);
 }
 
+/* NULL if repair can convert the extent, as far as this process can tell. */
+static const char *obstacle_of(const struct job_run *run, const struct extent *extent)
+{
+    struct cluster_map_placement placed;
+    switch (cluster_map_place_upgrade(run->shop->store->map, extent, false, &placed)) {
+    case ERRC_OK:
+        return NULL;
+    case ERRC_NO_SPACE:
+        return JOB_WAITS_FOR_ROOM;
+    default:
+        return "too few disks are online for the whole scheme. See 'cairn status'";
+    }
+}
+
 static void extent_answered(struct job_act *act)
 {
     struct upgrade *upgrade = act->state;
     const struct extent extent = act->call.op.extent.extent;
     if (act->call.op.extent.outcome != META_OK || !needs_upgrade(act->run, &extent)) {
         upgrade->looks_again = true;
+        job_waits(act->run, NULL);
         extent_pass(upgrade);
         return;
     }
@@ -138,6 +155,7 @@ static void extent_answered(struct job_act *act)
         upgrade->result = readability;
         extent_pass(upgrade);
     } else if (!job_act_suspend_if_due(act)) {
+        job_waits(act->run, obstacle_of(act->run, &extent));
         poll_later(upgrade, POLL_MS);
     }
 }

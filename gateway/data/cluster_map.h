@@ -68,6 +68,7 @@ struct cluster_map_placement {
     uint8_t k, m;                  /* k + m shards, wholly writable */
     bool smaller;                  /* than asked for: counts as degraded */
     bool crowded;                  /* more than m shards in one failure domain of several: likewise */
+    bool has_full_disks;           /* of its group, which it could otherwise have used */
     uint8_t level;                 /* enum durability that it is sure to reach */
     uint64_t revision;             /* of the map that it was placed by */
     struct cluster_map_shard shards[CODE_SHARDS_MAX];

@@ -59,6 +59,10 @@ static bool draws_decide(struct search *search, struct map_view *view, struct ma
     if (class->group_count <= FEW_GROUPS_MAX) {
         return false;
     }
+    if (search->terms->optional_bytes > 0) { /* the weights do not know its stricter limit, and it can try again */
+        search->most_with_full = (unsigned)search->wish->k + search->wish->m;
+        return true;
+    }
     if (cluster_map_weights_hold(search->map, class, search->terms->now_ns) &&
         grade >= group_offer_grade_limit(atomic_load(&class->weights.best_grade), top_grade)) {
         search->most_with_away = atomic_load(&class->weights.most_with_away);

@@ -2,8 +2,6 @@
 
 #include "gateway/data/cluster_map_parts.h"
 
-#define ROOMY_FREE_PERCENT 15
-
 void cluster_map_set_counts_machines(struct cluster_map *map, bool counts_machines)
 {
     if (atomic_exchange(&map->counts_only_disks, !counts_machines) == counts_machines) {
@@ -87,11 +85,6 @@ enum durability cluster_map_durability(struct cluster_map *map, const struct ext
     return durability_of(places, present, (struct scheme){ extent->code.k, extent->code.m });
 }
 
-static bool disk_is_roomy(const struct map_view_disk *disk)
-{
-    return atomic_load(&disk->health->free_bytes) >= atomic_load(&disk->health->total_bytes) / 100 * ROOMY_FREE_PERCENT;
-}
-
 static void site_fill(struct cluster_map *map, const struct map_view *view, const struct map_view_group *group, struct group_site *ret)
 {
     const struct offer_terms terms = { .view = view, .now_ns = env_now_ns(map->config.env) };
@@ -110,7 +103,8 @@ static void site_fill(struct cluster_map *map, const struct map_view *view, cons
         const struct map_view_disk *disk = &view->disks[group->disks[i]];
         const bool stays = disk->in_map && disk->map_state == META_DISK_IN && !disk->node_leaves;
         ret->expected |= (uint64_t)(stays && !cluster_map_disk_belongs(disk)) << i;
-        ret->roomy |= offer.usable & (uint64_t)disk_is_roomy(disk) << i;
+        ret->roomy |= offer.usable & (uint64_t)!disk_health_is_low(disk->health, disk_health_claimed_bytes(disk->health, terms.now_ns))
+                                         << i;
     }
 }
 

@@ -106,6 +106,9 @@ struct group_choice {
 };
 MUST_CHECK enum errc cluster_map_choose(struct cluster_map *map, struct map_view *view, const struct offer_terms *terms,
                                         const struct group_wish *wish, struct group_choice *ret);
+/* cluster_map_place.c: cluster_map_place() with the given `avoid` and `optional_bytes`. It fills in the other terms. */
+MUST_CHECK enum errc cluster_map_place_on_terms(struct cluster_map *map, const struct group_wish *wish, struct offer_terms terms,
+                                                struct cluster_map_placement *ret);
 
 /* cluster_map_weigh.c. A large class is weighed later, on the map's executor. */
 void cluster_map_weigh(struct cluster_map *map, struct map_view *view, struct map_view_class *class);

@@ -100,22 +100,24 @@ static enum errc terms_choose(struct cluster_map *map, struct map_view *view, st
     return cluster_map_choose(map, view, terms, wish, ret);
 }
 
-enum errc cluster_map_place(struct cluster_map *map, struct extent_id id, uint8_t k, uint8_t m, uint8_t width, uint8_t medium,
-                            const struct disk_id *avoid, unsigned avoid_count, struct cluster_map_placement *ret)
+enum errc cluster_map_place_on_terms(struct cluster_map *map, const struct group_wish *wish, struct offer_terms terms,
+                                     struct cluster_map_placement *ret)
 {
     struct group_choice choice;
     struct cluster_map_placement placed = { .crowded = false };
     cluster_map_links_watch(map);
     struct map_view *view = cluster_map_view(map);
-    const struct group_wish wish = { id, k, m, width, medium };
-    struct offer_terms terms = { .view = view, .now_ns = env_now_ns(map->config.env), .avoid = avoid, .avoid_count = avoid_count, .m = m };
-    const enum errc rc = terms_choose(map, view, &terms, &wish, &choice);
+    terms.view = view;
+    terms.now_ns = env_now_ns(map->config.env);
+    terms.m = wish->m;
+    const enum errc rc = terms_choose(map, view, &terms, wish, &choice);
     if (rc == ERRC_OK) {
         uint8_t positions[CODE_SHARDS_MAX];
-        positions_choose(&terms, &choice, &wish, &placed, positions);
+        positions_choose(&terms, &choice, wish, &placed, positions);
         placed.group = choice.group->id;
         placed.revision = view->revision;
-        placed.smaller = placed.k != k || placed.m != m;
+        placed.smaller = placed.k != wish->k || placed.m != wish->m;
+        placed.has_full_disks = choice.offer.full != 0;
         for (unsigned i = 0; i < (unsigned)placed.k + placed.m; i++) {
             cluster_map_shard_fill(map, view, choice.group, positions[i], terms.now_ns, &placed.shards[i]);
         }
@@ -123,6 +125,13 @@ enum errc cluster_map_place(struct cluster_map *map, struct extent_id id, uint8_
     }
     map_view_unref(view);
     return rc;
+}
+
+enum errc cluster_map_place(struct cluster_map *map, struct extent_id id, uint8_t k, uint8_t m, uint8_t width, uint8_t medium,
+                            const struct disk_id *avoid, unsigned avoid_count, struct cluster_map_placement *ret)
+{
+    const struct group_wish wish = { id, k, m, width, medium };
+    return cluster_map_place_on_terms(map, &wish, (struct offer_terms){ .avoid = avoid, .avoid_count = avoid_count }, ret);
 }
 
 uint64_t cluster_map_revision_of(struct cluster_map *map, const struct extent *extent, const struct cluster_map_shard *shards,

@@ -7,6 +7,8 @@
 #define FULL_NS     (10000 * MS_NS) /* the same of a full one, whether a call or its node said so: space comes back slowly */
 #define SILENT_NS   (4000 * MS_NS)  /* how long a node that gave no answer counts as silent; more than the next question takes */
 #define SLOW_TRY_NS (1000 * MS_NS)  /* between two reads of a slow disk that nobody waits for */
+#define CLAIM_NS       (4000 * MS_NS)  /* a claim lasts for one or two such periods; the space is reported every 3 s */
+#define CLAIM_KIB_BITS 40
 
 struct disk_health *disk_health_create(void)
 {
@@ -49,6 +51,28 @@ void disk_health_space(struct disk_health *health, bool full, uint64_t total_byt
     if (full) {
         atomic_store(&health->full_until_ns, now_ns + FULL_NS);
     }
+}
+
+static uint64_t claim_kib(uint64_t claim, uint64_t period)
+{
+    const uint64_t kib = claim & ((UINT64_C(1) << CLAIM_KIB_BITS) - 1);
+    return claim - kib == period << CLAIM_KIB_BITS ? kib : 0;
+}
+
+void disk_health_claim(struct disk_health *health, uint64_t bytes, uint64_t now_ns)
+{
+    const uint64_t period = now_ns / CLAIM_NS;
+    _Atomic uint64_t *slot = &health->claims[period % 2];
+    uint64_t claim = atomic_load(slot);
+    while (!atomic_compare_exchange_weak(slot, &claim, (period << CLAIM_KIB_BITS) + claim_kib(claim, period) + (bytes + 1023) / 1024)) {
+    }
+}
+
+uint64_t disk_health_claimed_bytes(const struct disk_health *health, uint64_t now_ns)
+{
+    const uint64_t period = now_ns / CLAIM_NS;
+    return 1024 * (claim_kib(atomic_load(&health->claims[period % 2]), period) +
+                   claim_kib(atomic_load(&health->claims[(period + 1) % 2]), period - 1));
 }
 
 void disk_health_silent(struct disk_health *health, bool silent, uint64_t now_ns)

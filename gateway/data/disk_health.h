@@ -26,6 +26,7 @@ struct disk_health {
     _Atomic uint64_t silent_until_ns; /* its node does not answer us */
     _Atomic uint64_t avoided_until_ns; /* by writes, because its node calls it slow */
     _Atomic uint64_t slow_try_ns;     /* when a read may find out whether it still is slow */
+    _Atomic uint64_t claims[2];       /* disk_health_claim(): for the even and the odd periods, a number and KiB */
 };
 
 struct disk_health *disk_health_create(void); /* with one reference */
@@ -42,6 +43,14 @@ bool disk_health_try(struct disk_health *health, uint64_t now_ns);
 void disk_health_space(struct disk_health *health, bool full, uint64_t total_bytes, uint64_t free_bytes, uint64_t now_ns);
 /* Did its node answer at all? */
 void disk_health_silent(struct disk_health *health, bool silent, uint64_t now_ns);
+/* A rewrite of this process takes so many bytes. They are remembered until the disk's report of its space must include them. */
+void disk_health_claim(struct disk_health *health, uint64_t bytes, uint64_t now_ns);
+uint64_t disk_health_claimed_bytes(const struct disk_health *health, uint64_t now_ns);
+
+static inline bool disk_health_is_low(const struct disk_health *health, uint64_t more_bytes)
+{
+    return disk_space_is_low(atomic_load(&health->total_bytes), atomic_load(&health->free_bytes), more_bytes);
+}
 
 /* enum disk_state; ONLINE where nothing was told. */
 static inline uint8_t disk_health_state(const struct disk_health *health)

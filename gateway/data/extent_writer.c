@@ -8,6 +8,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/cluster_map_durability.h"
 #include "gateway/data/cluster_map_links.h"
+#include "gateway/data/cluster_map_rewrite.h"
 #include "gateway/data/object_seal.h"
 #include "gateway/data/shard_call.h"
 #include "gateway/data/write_batch.h"
@@ -406,8 +407,15 @@ static enum errc placement_find(const struct extent_writer *writer, const struct
                                 struct cluster_map_placement *ret)
 {
     const struct extent_writer_params *p = &writer->params;
-    const enum errc rc = cluster_map_place(writer->store->map, writer->extent.id, p->k, p->m, p->width, p->medium, avoid, avoid_count, ret);
-    return rc == ERRC_OK && p->is_move && ret->level < writer_goal(writer).required ? ERRC_UNAVAILABLE : rc;
+    if (!p->is_move) {
+        return cluster_map_place(writer->store->map, writer->extent.id, p->k, p->m, p->width, p->medium, avoid, avoid_count, ret);
+    }
+    const struct rewrite_wish wish = { writer->extent.id, p->k, p->m, p->width, p->medium, avoid, avoid_count, p->bytes, p->frees_space };
+    const enum errc rc = cluster_map_place_rewrite(writer->store->map, &wish, ret);
+    if (rc == ERRC_OK && ret->level < writer_goal(writer).required) {
+        return ret->has_full_disks ? ERRC_NO_SPACE : ERRC_UNAVAILABLE;
+    }
+    return rc;
 }
 
 static void patience_begin(struct extent_writer *writer)
@@ -482,6 +490,9 @@ static void writer_place(struct extent_writer *writer)
         extent->position[i] = placed.shards[i].position;
         writer->where[i] = placed.shards[i];
         writer->shards[i] = (struct shard_writer){ .state = SHARD_IDLE };
+    }
+    if (p->is_move) {
+        cluster_map_rewrite_begins(writer->store->map, extent, UINT32_MAX);
     }
     rc = geometry_init(&writer->geometry, p->bytes, &extent->code);
     ASSERT(rc == ERRC_OK);
@@ -987,6 +998,9 @@ enum extent_verdict extent_writer_verdict(const struct extent_writer *writer)
     ASSERT(writer->state == EXTENT_DONE);
     const struct durability_goal goal = writer_goal(writer);
     const enum durability level = writer_durability(writer);
+    if (writer->params.is_move && writer->extent.missing != 0) {
+        return EXTENT_UNSAFE;
+    }
     if (level >= goal.wanted) {
         return EXTENT_SAFE;
     }

@@ -48,7 +48,8 @@ struct extent_writer_params {
     uint8_t k, m;                  /* wanted code; a smaller one is taken where disks are missing */
     uint8_t width;                 /* disks of the groups to use: k+m of the bucket's class */
     uint8_t medium;                /* of those groups */
-    bool is_move;                  /* the data is stored already: fail at once rather than settle for less than the wanted level */
+    bool is_move;                  /* the data is stored already: fail at once rather than settle for a lower level or less parity */
+    bool frees_space;              /* of a move: it may use disks that are low on space (cluster_map_rewrite.h) */
     struct extent_owner owner;     /* key borrowed until the end */
     struct hash_feed *feed;        /* of the stream that this extent is some of; NULL: none. Borrowed until the end */
     uint64_t feed_first;           /* offset of the extent in it */

@@ -22,6 +22,13 @@ static bool is_avoided(const struct offer_terms *terms, const struct map_view_di
     return false;
 }
 
+static bool is_full(const struct offer_terms *terms, const struct disk_health *health)
+{
+    return disk_health_is_full(health, terms->now_ns) ||
+           (terms->optional_bytes > 0 &&
+            disk_health_is_low(health, terms->optional_bytes + disk_health_claimed_bytes(health, terms->now_ns)));
+}
+
 struct group_offer group_offer_read(const struct offer_terms *terms, const struct map_view_group *group, uint64_t positions)
 {
     struct group_offer offer = { 0 };
@@ -33,7 +40,7 @@ struct group_offer group_offer_read(const struct offer_terms *terms, const struc
             continue;
         }
         const bool answers = disk_health_is_readable(disk->health, terms->now_ns);
-        if (disk_health_is_full(disk->health, terms->now_ns)) {
+        if (is_full(terms, disk->health)) {
             offer.full |= (uint64_t)answers << at;
         } else if (answers && !is_avoided(terms, disk)) {
             offer.usable |= UINT64_C(1) << at;

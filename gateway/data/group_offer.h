@@ -19,6 +19,7 @@ struct offer_terms {
     enum link_condition avoid_links;  /* nodes behind such a link, or a worse one; LINK_GOOD: none. LINK_SLOW includes slow disks */
     struct durability_goal goal;
     uint8_t m; /* of the extent */
+    uint64_t optional_bytes; /* of each shard of an optional rewrite, for which a disk is full once it is low on space; otherwise 0 */
 };
 
 /* Bits by position. */

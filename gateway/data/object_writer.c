@@ -297,6 +297,7 @@ static struct extent_writer_params extent_params(struct object_writer *writer, u
         .medium = writer->params.class_medium,
         .width = (uint8_t)(writer->params.class_k + writer->params.class_m),
         .is_move = writer->params.is_move,
+        .frees_space = writer->params.frees_space,
         .owner = writer->params.owner,
         .feed = writer->params.feed,
         .feed_first = writer->last_end,

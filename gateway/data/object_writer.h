@@ -51,7 +51,7 @@ struct object_writer_params {
     const struct object_key *key;     /* extents are sealed; inline bytes are the caller's to seal. NULL: no. Borrowed */
     struct extent_transform sealed_as; /* without a key: the bytes are whole units of one sealed extent (sealed_units_of) */
     enum write_compression compression;
-    bool is_move;                      /* as in extent_writer_params */
+    bool is_move, frees_space;        /* as in extent_writer_params */
     bool never_inline;                /* parts of uploads: an object then never mixes inline bytes with extents */
     struct extent_owner owner;        /* session and object_offset are filled in; key is copied */
     void (*on_ready)(void *data);     /* after a short push: push again. Also when the stream failed */

@@ -54,6 +54,7 @@ enum s3_error outcome_to_s3(enum meta_outcome outcome)
     case META_NOT_ARRIVED:
         return S3_ERROR_SERVICE_UNAVAILABLE;
     case META_SUPERSEDED:
+    case META_WEAKER:
     case META_FENCED: /* of jobs */
     case META_OUTCOME_COUNT: break;
     }

@@ -4,11 +4,14 @@
  * Commands are applied meanwhile. A record that has vanished was deleted after the page began, and is left out.
  */
 #include "common/base/assert.h"
+#include "common/base/level.h"
 #include "common/base/storage_class.h"
+#include "common/cluster/rewrite_rule.h"
 #include "metadata/machine/read.h"
 #include "metadata/machine/tier_rows.h"
 
 #define PAGE_ROWS    20000
+#define PART_BYTES_MIN (5U << 20)
 #define PAGE_LOOKUPS 2000 /* a page ends after the row that reaches this */
 
 struct space_page {
@@ -52,6 +55,16 @@ static void saving_add(struct space_page *page, const struct extent *extent, dou
     sum->saved_bytes += rounded(stored_bytes * (double)(extent->logical_bytes - extent->stored_bytes) / (double)extent->stored_bytes);
 }
 
+/* Only versions can be repacked. An older process could not decode the figure. */
+static void unused_add(struct space_page *page, const struct extent *extent, double unused_bytes)
+{
+    if (unused_bytes > 0 && page->r->query->from <= META_SPACE_NONCURRENT && machine_written_level(page->r->m) >= LEVEL_REWRITES) {
+        page->reply.has_unused = true;
+        page->reply.unused.data_bytes += rounded(unused_bytes);
+        page->reply.unused.parity_bytes += rounded(unused_bytes * extent->code.m / extent->code.k);
+    }
+}
+
 /* Adds the share of one reference. A packed extent does not record the sizes of its deleted objects, so they count as average ones. */
 static void share_add(struct space_page *page, const struct extent *extent, uint64_t referred_bytes)
 {
@@ -61,6 +74,7 @@ static void share_add(struct space_page *page, const struct extent *extent, uint
     const double share_bytes = whole_bytes / (extent->references > 0 ? extent->references : 1);
     sum->data_bytes += rounded(share_bytes);
     sum->parity_bytes += rounded(share_bytes * extent->code.m / extent->code.k);
+    unused_add(page, extent, share_bytes * rewrite_unused_share(extent, referred_bytes));
     if (extent_is_compressed(extent)) {
         saving_add(page, extent, share_bytes, referred_bytes);
     }
@@ -169,14 +183,22 @@ static enum errc body_add(struct space_page *page, uint64_t bucket, struct slice
 
 /* ---- rows ---- */
 
+/* A multipart version that is smaller than a part can be was probably copied from a range, and may keep a whole extent. */
+static uint64_t expected_bytes(const struct meta_row *row)
+{
+    const bool is_multipart = row->etag.len > 0 && memchr(row->etag.data, '-', row->etag.len) != NULL;
+    return is_multipart && row->size < PART_BYTES_MIN ? PART_BYTES_MIN : row->size;
+}
+
 /* The nonce is random, and decides whether a version is in the sample. So repeated counts agree. */
 static enum errc version_add(struct space_page *page, struct slice key, const struct meta_row *row)
 {
     uint8_t object_key[KEY_BYTES_MAX];
     size_t length = 0;
-    const bool is_certain = row->size >= page->certain_bytes;
+    const uint64_t bytes = expected_bytes(row);
+    const bool is_certain = bytes >= page->certain_bytes;
     const uint64_t draw = (row->nonce ^ row->seq) * UINT64_C(0x9e3779b97f4a7c15) >> 8;
-    if (row->size == 0 || (!is_certain && draw % page->certain_bytes >= row->size)) {
+    if (row->size == 0 || (!is_certain && draw % page->certain_bytes >= bytes)) {
         return ERRC_OK;
     }
     if (key_unescape(key, KEY_OBJECT_AT, object_key, &length) == 0) {
@@ -184,7 +206,7 @@ static enum errc version_add(struct space_page *page, struct slice key, const st
     }
     const struct storage_class *class = storage_classes_find(&page->classes, row->storage_class);
     page->has_own_class = class != NULL && !storage_class_is_remote(class);
-    page->weight = is_certain ? 1 : (double)page->certain_bytes / (double)row->size;
+    page->weight = is_certain ? 1 : (double)page->certain_bytes / (double)bytes;
     return body_add(page, page->r->query->bucket_id, slice_of(object_key, length), row->seq);
 }
 

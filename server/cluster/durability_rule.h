@@ -8,19 +8,17 @@
 
 #include "common/messages/metadata_messages.h"
 
-#define DURABILITY_RULE_SETTING "durability-rule"
 #define DURABILITY_RULE_MACHINE "machine"
-#define DURABILITY_RULE_DISK    "disk"
 
 static inline const char *durability_rule_name(bool counts_machines)
 {
-    return counts_machines ? DURABILITY_RULE_MACHINE : DURABILITY_RULE_DISK;
+    return counts_machines ? DURABILITY_RULE_MACHINE : META_DURABILITY_RULE_DISK;
 }
 
 /* An absent or unknown value means the stricter rule. */
 static inline bool durability_rule_counts_machines(const struct meta_setting_reply *setting)
 {
-    return setting->outcome != META_OK || !slice_equal_str(setting->value, DURABILITY_RULE_DISK);
+    return setting->outcome != META_OK || !slice_equal_str(setting->value, META_DURABILITY_RULE_DISK);
 }
 
 #endif

@@ -334,16 +334,16 @@ def run_seed(kind, seed, actions):
             drill.perform(action)
 
 
-def main(kind=Drill):
+def main(kind=Drill, machine_kind=MachineDrill):
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10**9), help="the first seed; the default is a new one")
     parser.add_argument("--steps", type=int, default=12, help="actions for each seed")
     parser.add_argument("--seconds", type=int, default=0, help="begin further seeds for so long")
-    parser.add_argument("--machines", dest="kind", action="store_const", const=MachineDrill, default=kind,
-                        help="run `cairn server --cluster`, which adds the actions replace_machine and remove_machine")
+    parser.add_argument("--machines", dest="kind", action="store_const", const=machine_kind, default=kind,
+                        help="run `cairn server --cluster`, which has some actions of its own")
     parser.add_argument("--compressed", dest="kind", action="store_const", const=CompressedDrill,
                         help="compress all buckets and write text, which adds the action rewrite")
-    parser.add_argument("actions", nargs="*", help=f"instead of random ones: {', '.join(ACTIONS)}")
+    parser.add_argument("actions", nargs="*", help=f"instead of random ones: {', '.join(kind.actions)}")
     options = parser.parse_args()
     if unknown := set(options.actions) - set(options.kind.actions):
         parser.error(f"there is no action {unknown.pop()}")

@@ -22,6 +22,7 @@ class Machine(Process):
         if cluster.disk_megabytes:
             cluster.world.mount(home, cluster.disk_megabytes)
         super().__init__(cluster.world, home, "server", disks=2)
+        cluster.prepare(self)
         self.cluster, self.data = cluster, self.data.with_name("voter")
         if cluster.voter_megabytes:
             self.world.mount(self.data.parent, cluster.voter_megabytes)
@@ -61,6 +62,9 @@ class MachineCluster(Cluster):
             machine.program = program or machine.program
         self.start_all()
         self.settle()
+
+    def prepare(self, machine):
+        """A subclass may give a new machine its disks and options."""
 
     @property
     def voters(self):

@@ -1,5 +1,6 @@
 #include "tools/cli/disk_format.h"
 
+#include "common/base/disk_space.h"
 #include "tools/cli/admin_format.h"
 
 #include <stdio.h>
@@ -17,7 +18,8 @@ const char *format_disk_medium(const json_t *disk)
 /* An older server reports only the state. */
 long long format_available_bytes(const json_t *disk)
 {
-    return format_number(disk, "free_bytes") + format_number(disk, "dead_bytes");
+    return (long long)disk_space_available((uint64_t)format_number(disk, "total_bytes"), (uint64_t)format_number(disk, "free_bytes"),
+                                           (uint64_t)format_number(disk, "dead_bytes"));
 }
 
 bool format_disk_is_troubled(const json_t *disk)

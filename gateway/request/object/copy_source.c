@@ -1,6 +1,7 @@
 #include "gateway/request/object/copy_source.h"
 
 #include "common/base/assert.h"
+#include "common/cluster/rewrite_rule.h"
 #include "gateway/request/key_slashes.h"
 #include "gateway/request/object/archive_state.h"
 #include "gateway/request/object/object_record.h"
@@ -449,13 +450,24 @@ static void rewrite_ready(struct request *r)
     hash_pump(r);
 }
 
+/* An extent is kept whole for as long as anything refers to it, and a quota counts only the range. */
+static bool range_wastes_extent(const struct copy_source *source)
+{
+    for (uint32_t i = 0; source->has_range && i < source->extent_count; i++) {
+        if (source->extents[i].length * PART_COPY_SHARE_DIVISOR < source->extents[i].extent.logical_bytes) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool copy_source_shareable(const struct request *r, const struct copy_source *source, const struct request_seal *target)
 {
     const struct object_seal *seal = request_seal_of(&source->seal);
     bool packed = source->extent_count > 0 && source->extents[0].extent.packed > 0; /* with others, which come and go */
     bool alike = seal == NULL ? target->wrap.mode == SSE_NONE : target->wrap.mode != SSE_NONE && !seal->is_small;
-    return source->inline_bytes.len > 0 ||
-           (!packed && !source->is_scattered && alike && write_class_fits(r, source->extents, source->extent_count));
+    return source->inline_bytes.len > 0 || (!packed && !source->is_scattered && !range_wastes_extent(source) && alike &&
+                                            write_class_fits(r, source->extents, source->extent_count));
 }
 
 bool copy_source_share(struct request *r, struct copy_source *source, const struct request_seal *target, uint16_t part_number)

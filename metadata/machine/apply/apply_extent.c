@@ -10,6 +10,7 @@
 #include "common/base/level.h"
 #include "common/base/mem.h"
 #include "metadata/machine/apply/apply_index.h"
+#include "metadata/machine/apply/apply_rewrite.h"
 #include "metadata/machine/apply/apply_tier.h"
 
 static uint32_t *head_of(struct extent_set *set, struct extent_id id)
@@ -552,6 +553,10 @@ enum errc apply_extent_repaired(struct apply *a, const struct meta_extent_repair
         cmd->after.logical_bytes != change->before.logical_bytes || !extent_valid(&cmd->after)) {
         apply_outcome(a, META_INVALID);
         return ERRC_OK;
+    }
+    rc = cmd->is_salvage ? ERRC_OK : apply_rewrite_repair_check(a, &change->before, &cmd->after);
+    if (rc != ERRC_OK || !apply_ok(a)) {
+        return rc;
     }
     change->after = cmd->after;
     change->after.references = change->before.references;

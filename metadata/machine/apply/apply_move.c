@@ -5,6 +5,7 @@
  * now. Nothing else of the version changes, and a read that is under way goes on with the same offsets.
  */
 #include "common/base/medium.h"
+#include "metadata/machine/apply/apply_rewrite.h"
 #include "metadata/machine/apply/apply_tier.h"
 #include "metadata/machine/pack_queue.h"
 
@@ -52,7 +53,8 @@ static enum errc replaced_check(struct apply *a, const struct meta_version_move 
  * Writes `refs`, which begin at byte `base` of the object, to `moved` with the new extent in the place of the command's offset.
  * STALE: no reference begins there and has the extent's length. A sealed extent has the whole units that hold the reference's bytes.
  */
-static enum errc refs_move(struct apply *a, const struct meta_version_move *cmd, struct slice refs, uint64_t base, struct enc *moved)
+static enum errc refs_move(struct apply *a, const struct meta_version_move *cmd, const struct meta_row *row, struct slice refs,
+                           uint64_t base, struct enc *moved)
 {
     const struct extent *extent = &cmd->extents[0];
     struct dec dec = dec_of(refs);
@@ -84,6 +86,9 @@ static enum errc refs_move(struct apply *a, const struct meta_version_move *cmd,
                                     .extent_count = 1, .extents = cmd->extents, .ref_count = 1, .refs = &new_ref, .size = ref.length };
     struct dec old = dec_of(slice_skip(refs, at));
     rc = extent_use(a, &use);
+    if (rc == ERRC_OK && apply_ok(a) && !cmd->adopted) { /* a salvage finds the new extent because the old one was freed */
+        rc = apply_rewrite_check(a, ref.extent, extent->id, cmd->replaced.len > 0 ? row->storage_class : cmd->storage_class);
+    }
     return rc == ERRC_OK && apply_ok(a) ? extent_drop(a, &old, 1, DROP_MOVED) : rc;
 }
 
@@ -108,7 +113,8 @@ static enum errc part_find(struct apply *a, const struct meta_version_move *cmd,
     return rc;
 }
 
-static enum errc part_move(struct apply *a, const struct meta_version_move *cmd, const struct body_record *body, struct enc *moved)
+static enum errc part_move(struct apply *a, const struct meta_version_move *cmd, const struct meta_row *row, const struct body_record *body,
+                           struct enc *moved)
 {
     struct key key;
     struct meta_part_ref part = { .size = 0 };
@@ -116,7 +122,7 @@ static enum errc part_move(struct apply *a, const struct meta_version_move *cmd,
     uint64_t base;
     enum errc rc = part_find(a, cmd, body, &part, &base);
     rc = rc == ERRC_OK && apply_ok(a) ? apply_manifest_get(a, part.part_id, machine_scratch(a->m), &manifest) : rc;
-    rc = rc == ERRC_OK && apply_ok(a) ? refs_move(a, cmd, manifest.refs, base, moved) : rc;
+    rc = rc == ERRC_OK && apply_ok(a) ? refs_move(a, cmd, row, manifest.refs, base, moved) : rc;
     if (rc == ERRC_OK && apply_ok(a)) {
         struct enc *record = machine_record(a->m);
         manifest.refs = enc_slice(moved);
@@ -161,12 +167,12 @@ static enum errc data_move(struct apply *a, const struct meta_version_move *cmd,
         return rc == ERRC_NOT_FOUND ? record_error(a->e, ERRC_CORRUPT, "a version: no body") : rc;
     }
     if (body.data_kind == META_DATA_PARTS) {
-        return part_move(a, cmd, &body, moved);
+        return part_move(a, cmd, row, &body, moved);
     }
     if (body.data_kind == META_DATA_INLINE && extent_is_tiered(&cmd->extents[0])) {
         return cmd->replaced.len > 0 ? apply_refuse(a, META_PRECONDITION) : inline_move(a, cmd, row, &body);
     }
-    rc = refs_move(a, cmd, body.refs, 0, moved);
+    rc = refs_move(a, cmd, row, body.refs, 0, moved);
     if (rc == ERRC_OK && apply_ok(a)) {
         body.refs = enc_slice(moved);
         apply_body_put(a, cmd->key, row->seq, &body, SLICE_EMPTY);

@@ -2,6 +2,7 @@
  * Objects: put (also the second half of a copy) and delete.
  */
 #include "metadata/machine/apply/adopt_parts.h"
+#include "metadata/machine/apply/apply_rewrite.h"
 #include "metadata/machine/machine_state.h"
 
 #include "common/base/level.h"
@@ -152,6 +153,13 @@ static void id_choose(const struct apply *a, const struct meta_object_put *cmd, 
                        row->mtime_ms > (stack->exists ? stack->current.row.mtime_ms : 0);
 }
 
+/* A job that replaces a version by a copy names it in a condition. Without versioning, the copy is then all that is left. */
+static bool is_rewrite(const struct apply *a, const struct meta_object_put *cmd, const struct stack *stack)
+{
+    return a->by_job && cmd->conditions.if_match.len > 0 && stack->exists && stack->current.row.null_version &&
+           a->bucket->bucket.versioning != META_VERSIONING_ENABLED;
+}
+
 static enum errc object_put(struct apply *a, const struct meta_object_put *cmd, enum origin origin)
 {
     struct stack stack;
@@ -180,6 +188,9 @@ static enum errc object_put(struct apply *a, const struct meta_object_put *cmd, 
         return rc;
     }
     rc = data_use(a, cmd, origin != ORIGIN_CLIENT); /* before the old version is dropped: it may be a copy onto itself */
+    if (rc == ERRC_OK && apply_ok(a) && is_rewrite(a, cmd, &stack)) {
+        rc = apply_rewrite_put_check(a, cmd, &stack.current.row);
+    }
     if (rc != ERRC_OK || !apply_ok(a)) {
         return rc;
     }

@@ -11,7 +11,7 @@
 unsigned admin_durability_rule(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     META_CALL(call);
-    if (meta_call_setting(&query->server->context, &call, DURABILITY_RULE_SETTING, e) != ERRC_OK) {
+    if (meta_call_setting(&query->server->context, &call, META_SETTING_DURABILITY_RULE, e) != ERRC_OK) {
         return 503;
     }
     *ret_json = json_pack("{s:s}", "rule", durability_rule_name(durability_rule_counts_machines(&call.op.setting)));
@@ -37,7 +37,7 @@ unsigned admin_durability_rule_set(const struct admin_query *query, json_t **ret
 {
     struct server *server = query->server;
     const char *rule = json_string_value(json_object_get(query->body, "rule"));
-    if (rule == NULL || (strcmp(rule, DURABILITY_RULE_MACHINE) != 0 && strcmp(rule, DURABILITY_RULE_DISK) != 0)) {
+    if (rule == NULL || (strcmp(rule, DURABILITY_RULE_MACHINE) != 0 && strcmp(rule, META_DURABILITY_RULE_DISK) != 0)) {
         return server_fail(e, 400, "specify the rule: machine or disk");
     }
     if (server->cluster == NULL) {
@@ -46,7 +46,7 @@ unsigned admin_durability_rule_set(const struct admin_query *query, json_t **ret
     if (has_older_voter(server)) {
         return server_fail(e, 409, "not all voters are upgraded: see 'cairn node list'");
     }
-    if (meta_setting_write(&server->context, DURABILITY_RULE_SETTING, slice_str(rule), e) != ERRC_OK) {
+    if (meta_setting_write(&server->context, META_SETTING_DURABILITY_RULE, slice_str(rule), e) != ERRC_OK) {
         return 503;
     }
     cluster_map_set_counts_machines(server->map, strcmp(rule, DURABILITY_RULE_MACHINE) == 0);

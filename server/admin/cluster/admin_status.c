@@ -34,8 +34,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BRIEF_DISKS_MAX  48 /* up to here, a brief status lists healthy disks too */
-#define LOW_FREE_PERCENT 15
+#define BRIEF_DISKS_MAX 48 /* up to here, a brief status lists healthy disks too */
 
 static const char *disk_state_text(uint8_t state)
 {
@@ -73,8 +72,7 @@ static bool needs_attention(struct server *server, const struct meta_cluster_rep
 {
     const struct meta_node *node = meta_cluster_node(map, disk->node);
     return entry == NULL || entry->state != DISK_ONLINE || disk_entry_is_slow(entry) || disk->state != META_DISK_IN ||
-           (node != NULL && node->state == META_NODE_DRAINING) ||
-           disk_available_bytes(entry) < entry->total_bytes / 100 * LOW_FREE_PERCENT ||
+           (node != NULL && node->state == META_NODE_DRAINING) || disk_space_is_low(entry->total_bytes, disk_available_bytes(entry), 0) ||
            disk_logs_doubts(server->proof.disk_logs, &disk->id) > 0;
 }
 

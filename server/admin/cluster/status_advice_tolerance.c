@@ -97,7 +97,7 @@ static bool exemptions_advise(const struct advice *advice, const char *scheme_id
         advise(advice->notices, EXEMPT, "cairn node list",
                "One of the two storage nodes is out of service, so new data is stored only on the other. Bring it back.");
     }
-    if (strcmp(text_of(advice->status, "durability_rule"), DURABILITY_RULE_DISK) == 0) {
+    if (strcmp(text_of(advice->status, "durability_rule"), META_DURABILITY_RULE_DISK) == 0) {
         advise(advice->notices, EXEMPT, "cairn durability rule machine",
                "The durability rule is 'disk', so a write may be acknowledged with all its shards on one machine.");
     }

@@ -46,6 +46,11 @@ uint64_t survey_number(const json_t *json, const char *name)
     return (uint64_t)json_integer_value(json_object_get(json, name));
 }
 
+uint64_t survey_available_bytes(const json_t *disk)
+{
+    return disk_space_available(survey_number(disk, "total_bytes"), survey_number(disk, "free_bytes"), survey_number(disk, "dead_bytes"));
+}
+
 uint64_t survey_count_param(const json_t *params, const char *name, uint64_t fallback, uint64_t most)
 {
     const char *text = survey_text(params, name);

@@ -40,6 +40,7 @@ json_t *survey_cursor_text(struct server *server, const json_t *cursor);
 json_t *survey_cursor_read(struct server *server, const char *after);
 const char *survey_text(const json_t *json, const char *name); /* NULL if it is missing */
 uint64_t survey_number(const json_t *json, const char *name);  /* 0 if it is missing */
+uint64_t survey_available_bytes(const json_t *disk);           /* of a disk of the status: common/base/disk_space.h */
 /* A parameter from 1 to `most`, or the fallback if it is missing. Returns 0 for anything else. */
 uint64_t survey_count_param(const json_t *params, const char *name, uint64_t fallback, uint64_t most);
 

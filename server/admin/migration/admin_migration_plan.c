@@ -5,6 +5,7 @@
 #include "gateway/request/disk_room.h"
 #include "gateway/s3/s3_name.h"
 #include "server/admin/buckets/quota_rows.h"
+#include "server/admin/live/survey.h"
 #include "server/admin/migration/bucket_plan.h"
 #include "server/admin/migration/source_errand.h"
 #include "server/cluster/class_codes.h"
@@ -20,9 +21,8 @@ static bool is_writable(const json_t *disk)
 static uint64_t disk_room(const json_t *disks, const json_t *disk)
 {
     const json_t *filesystem = json_object_get(disk, "filesystem");
-    const json_int_t room = json_integer_value(json_object_get(disk, "free_bytes")) +
-                            json_integer_value(json_object_get(disk, "dead_bytes")) -
-                            json_integer_value(json_object_get(disk, "total_bytes")) / DISK_ROOM_RESERVE_DIVISOR;
+    const json_int_t room =
+        (json_int_t)survey_available_bytes(disk) - (json_int_t)survey_number(disk, "total_bytes") / DISK_ROOM_RESERVE_DIVISOR;
     uint64_t sharers = 1;
     for (size_t i = 0; json_is_string(filesystem) && i < json_array_size(disks); i++) {
         const json_t *other = json_array_get(disks, i);

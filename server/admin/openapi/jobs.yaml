@@ -63,7 +63,7 @@ types:
       repack, upgrade, compress, expand, migrate, migrate-verify)
     state: enum(preparing, running, paused, ending, done, failed, canceled)
     why: string | null -- The reason for a failure.
-    owner: enum(root, bucket) -- `bucket` means that a bucket's configuration scheduled it.
+    owner: enum(root, bucket) -- `bucket` means that the store started it, usually for a bucket's configuration.
     dry_run: boolean
     source, target, report: JobPlace | null
     began, ended: time | null
@@ -80,7 +80,7 @@ types:
     total: integer | null -- Null if it is unknown.
     rows_per_second: integer
     eta_seconds: Eta
-    total_bytes?: integer | null -- Only for a migration, like `passed_bytes` and `waiting`.
+    total_bytes?: integer | null -- Only for a migration, like `passed_bytes`.
     passed_bytes?: integer
     waiting?: string | null -- What the job is waiting for.
     samples: ReportLine[]

@@ -242,6 +242,10 @@ types:
       bytes: integer
     unexplained_bytes: integer -- The size minus all parts. It may be negative.
     compression: SpaceCompression | null -- Null until the versions have been counted.
+    partly_used[]:
+      (about): The 20 buckets that have most of the part `partly_used`, the largest first.
+      bucket: string
+      bytes: integer -- With parity.
     advice: SpaceAdvice[] -- What can be freed, the largest first.
     counting: boolean -- Whether versions are being counted.
     sampled: boolean -- Whether the last count used samples.

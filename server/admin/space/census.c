@@ -5,8 +5,7 @@
 
 #include <stdlib.h>
 
-#define BUCKETS_PAGE    1000
-#define SAMPLE_VERSIONS 20000 /* of a bucket; the standard error is then at most 0.7% of its size */
+#define BUCKETS_PAGE 1000
 
 struct counting {
     struct server *server;
@@ -51,7 +50,7 @@ static enum errc holder_count(struct counting *counting, enum meta_space_holder 
                                 .from = holder,
                                 .bucket_id = counting->bucket.id,
                                 .range_first = counting->server->store.config.copies_bytes_max,
-                                .range_length = SAMPLE_VERSIONS };
+                                .range_length = META_SPACE_SAMPLE_VERSIONS };
     do {
         if (atomic_load(counting->stop)) {
             return error_set(counting->e, ERRC_CANCELED, "the server is stopping");
@@ -62,6 +61,10 @@ static enum errc holder_count(struct counting *counting, enum meta_space_holder 
         }
         for (uint32_t i = 0; i < page->count; i++) {
             sum_add(counting, holder, &page->sums[i]);
+        }
+        if (holder < META_SPACE_UPLOADS) {
+            counting->bucket.unused[holder].data_bytes += page->unused.data_bytes;
+            counting->bucket.unused[holder].parity_bytes += page->unused.parity_bytes;
         }
         counting->bucket.rows += page->rows;
         counting->bucket.is_sampled |= page->is_sampled;

@@ -19,6 +19,7 @@ struct census_bucket {
     char *name, *owner; /* the census frees them. NULL for the queues, and for a bucket that is newer than the census */
     uint64_t rows; /* versions and parts */
     bool is_sampled;
+    struct meta_space_unused unused[META_SPACE_UPLOADS]; /* of current and of old versions */
     size_t first_row, row_count; /* in the census */
 };
 

@@ -14,6 +14,7 @@
 
 #define SHARD_OVERHEAD_BYTES_MAX 5000 /* a header, and the padding of a large or rebuilt shard to a block */
 #define ADVICE_SHARE             100  /* less than this fraction of the used space is not worth advice */
+#define LISTED_BUCKETS_MAX       20
 #define SECOND_NS                UINT64_C(1000000000)
 #define ADVICE_KEPT_NS           (30 * SECOND_NS)
 
@@ -26,6 +27,7 @@ enum part {
     PART_PARITY,
     PART_DELETED,
     PART_DEAD_IN_PACKS,
+    PART_PARTLY_USED,
     PART_BACKUP,
     PART_DATABASES,
     PART_SHARD_HEADERS,
@@ -54,6 +56,8 @@ static const struct part_text {
                        "They are freed once older downloads have ended, if their disks are online and repair is not paused." },
     [PART_DEAD_IN_PACKS] = { "dead_in_packs", "waiting", "Waiting to be freed: in packed extents", "Deleted small objects",
                              "A packed extent is freed once half of its objects are deleted." },
+    [PART_PARTLY_USED] = { "partly_used", "waiting", "Waiting to be freed: partly used extents", "The unused parts of extents",
+                           "Free them with 'cairn batch repack', which also starts by itself when space is short." },
     [PART_BACKUP] = { "metadata_backup", "metadata", .label = "Backup of the metadata" },
     [PART_DATABASES] = { "databases", "metadata", .label = "Metadata, indexes and inline objects" },
     [PART_SHARD_HEADERS] = { "shard_headers", "metadata", .label = "Shard headers and padding" },
@@ -79,6 +83,7 @@ struct report {
     uint64_t shard_count, live_bytes;
     uint64_t tallied_data_bytes, tallied_parity_bytes; /* on the surveyed disks */
     struct part_size parts[PART_COUNT];
+    json_t *partly_used; /* the buckets with the most of that part, the largest first */
     struct {
         uint64_t original_bytes, stored_bytes; /* without parity */
         uint64_t saved_bytes;                  /* with parity */
@@ -149,6 +154,46 @@ static void row_add(struct report *report, const struct census_row *row, double 
     }
 }
 
+static uint64_t part_take(struct part_size *part, double bytes)
+{
+    const uint64_t taken_bytes = MIN(part->bytes, (uint64_t)bytes);
+    part->bytes -= taken_bytes;
+    return taken_bytes;
+}
+
+/* The list is ordered by "bytes", the largest first. */
+static void ordered_insert(json_t *list, json_t *item)
+{
+    size_t at = 0;
+    while (at < json_array_size(list) && survey_number(json_array_get(list, at), "bytes") >= survey_number(item, "bytes")) {
+        at++;
+    }
+    (void)json_array_insert_new(list, at, item);
+}
+
+/* The rows have counted these bytes with the versions that hold them. */
+static void partly_used_add(struct report *report, const struct census_bucket *bucket, double data_scale, double parity_scale)
+{
+    struct part_size *part = &report->parts[PART_PARTLY_USED];
+    uint64_t bytes = 0;
+    for (unsigned holder = META_SPACE_CURRENT; holder <= META_SPACE_NONCURRENT; holder++) {
+        const struct meta_space_unused *unused = &bucket->unused[holder];
+        bytes += part_take(&report->parts[holder == META_SPACE_CURRENT ? PART_CURRENT : PART_OLD_VERSIONS],
+                           data_scale * (double)unused->data_bytes);
+        bytes += part_take(&report->parts[PART_PARITY], parity_scale * (double)unused->parity_bytes);
+    }
+    if (bytes == 0) {
+        return;
+    }
+    freeable_add(report, PART_PARTLY_USED, bytes);
+    if (bytes > part->top_bucket_bytes) {
+        part->top_bucket = bucket->id;
+        part->top_bucket_bytes = bytes;
+    }
+    ordered_insert(report->partly_used, json_pack("{s:s,s:I}", "bucket", bucket->name, "bytes", (json_int_t)bytes));
+    (void)json_array_remove(report->partly_used, LISTED_BUCKETS_MAX); /* it fails while the list is shorter */
+}
+
 static void compression_add(struct report *report, const struct meta_space_sum *sum, double scale)
 {
     const double with_parity = (double)(sum->data_bytes + sum->parity_bytes) / (double)sum->data_bytes;
@@ -199,6 +244,9 @@ static void census_add(struct report *report, const struct census *census)
             row_add(report, &census->rows[i], data_scale, parity_scale);
             compression_add(report, &census->rows[i].sum, data_scale);
         }
+    }
+    for (size_t i = 0; i < census->bucket_count; i++) {
+        partly_used_add(report, &census->buckets[i], data_scale, parity_scale);
     }
     freeable_add(report, PART_DELETED, MIN(garbage_bytes, surplus_bytes(report))); /* some may have been freed since the census */
 }
@@ -252,14 +300,9 @@ static json_t *advice_list(const struct report *report)
     json_t *list = json_array();
     for (unsigned part = 0; part < PART_COUNT; part++) {
         const uint64_t bytes = report->parts[part].freeable_bytes;
-        if (texts[part].remedy == NULL || bytes <= report->used_bytes / ADVICE_SHARE) {
-            continue;
+        if (texts[part].remedy != NULL && bytes > report->used_bytes / ADVICE_SHARE) {
+            ordered_insert(list, advice_json(report, part));
         }
-        size_t at = 0;
-        while (survey_number(json_array_get(list, at), "bytes") >= bytes) {
-            at++;
-        }
-        (void)json_array_insert_new(list, at, advice_json(report, part));
     }
     return list;
 }
@@ -299,13 +342,15 @@ static json_t *report_json(const struct report *report)
     json_number_set(json, "disks", report->survey.disks.count);
     json_number_set(json, "disks_missing", report->survey.missing_count);
     (void)json_object_set_new(json, "compression", compression_json(report));
+    (void)json_object_set(json, "partly_used", report->partly_used);
     return json;
 }
 
 /* NULL with an error. */
 static json_t *space_report_make(struct server *server, struct error *e)
 {
-    struct report report = { .server = server };
+    json_auto_t *partly_used = json_array();
+    struct report report = { .server = server, .partly_used = partly_used };
     json_t *json = report_measure(&report, e) == ERRC_OK ? report_json(&report) : NULL;
     disk_survey_free(&report.survey);
     return json;

@@ -233,15 +233,19 @@ static enum errc room_check(struct planning *planning, struct layout_class class
         }
     }
     plan->room_bytes = MAX(plan->room_bytes, room_bytes);
-    if (after_bytes <= room_bytes) {
+    /* The last extent exists twice for a moment. If the data shrinks, that may take the space that is kept for clients. */
+    const uint64_t twice_bytes = MIN(before_bytes, (uint64_t)EXTENT_BYTES_MAX / class.k * (class.k + class.m));
+    const bool shrinks = after_bytes < before_bytes - before_bytes / 100;
+    const uint64_t peak_bytes = after_bytes + (shrinks ? 0 : twice_bytes);
+    if (peak_bytes <= room_bytes) {
         return ERRC_OK;
     }
-    char before[AMOUNT_TEXT_BYTES], after[AMOUNT_TEXT_BYTES], room[AMOUNT_TEXT_BYTES];
+    char before[AMOUNT_TEXT_BYTES], after[AMOUNT_TEXT_BYTES], peak[AMOUNT_TEXT_BYTES], room[AMOUNT_TEXT_BYTES];
     return error_set(planning->e, ERRC_CONFLICT,
-                     "the data would not fit: it takes %s now and %s in %u+%u, and the disks have room for %s in that scheme. "
-                     "Add disks, name fewer buckets, or see 'cairn space'",
+                     "the data would not fit: it takes %s now, %s in %u+%u and up to %s meanwhile, and the disks have room for %s in "
+                     "that scheme. Add disks, name fewer buckets, or see 'cairn space'",
                      amount_text_size(before_bytes, before), amount_text_size(after_bytes, after), class.k, class.m,
-                     amount_text_size(room_bytes, room));
+                     amount_text_size(peak_bytes, peak), amount_text_size(room_bytes, room));
 }
 
 static enum errc class_check(struct planning *planning, const struct meta_cluster_reply *map, const struct disk_survey *survey,

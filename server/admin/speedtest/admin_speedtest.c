@@ -9,7 +9,6 @@
 #include "server/cluster/class_codes.h"
 #include "server/server.h"
 
-#define NEARLY_FULL_PERCENT 15 /* of a disk is free */
 #define ANYWAY              ": see 'cairn status', or use --force to test anyway"
 
 struct setting {
@@ -56,11 +55,10 @@ static bool has_text(const json_t *json, const char *name, const char *text)
 static enum errc disk_check(const json_t *disk, struct error *e)
 {
     const char *node = survey_text(disk, "node"), *on = node != NULL ? " on " : "", *path = survey_text(disk, "path");
-    const uint64_t available_bytes = survey_number(disk, "free_bytes") + survey_number(disk, "dead_bytes");
     node = node != NULL ? node : "";
-    if (has_text(disk, "state", "full") || available_bytes < survey_number(disk, "total_bytes") / 100 * NEARLY_FULL_PERCENT) {
+    if (has_text(disk, "state", "full") || disk_space_is_low(survey_number(disk, "total_bytes"), survey_available_bytes(disk), 0)) {
         return error_set(e, ERRC_CONFLICT, "the store is nearly full: %s%s%s has less than %d%% free" ANYWAY, path, on, node,
-                         NEARLY_FULL_PERCENT);
+                         DISK_LOW_PERCENT);
     }
     if (!has_text(disk, "state", "online")) {
         return error_set(e, ERRC_CONFLICT, "the store is degraded: %s%s%s is %s" ANYWAY, path, on, node, survey_text(disk, "state"));
@@ -70,7 +68,7 @@ static enum errc disk_check(const json_t *disk, struct error *e)
 
 static void disk_add(const json_t *disk, struct speedtest_plan *plan, json_t *report)
 {
-    const uint64_t room_bytes = speedtest_room_bytes(survey_number(disk, "total_bytes"), survey_number(disk, "free_bytes"));
+    const uint64_t room_bytes = speedtest_room_bytes(survey_number(disk, "total_bytes"), survey_available_bytes(disk));
     if (has_text(disk, "state", "online") && room_bytes < plan->room_bytes) { /* the others get no shards */
         plan->room_bytes = room_bytes;
     }

@@ -8,6 +8,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "features/service/json_set.h"
+#include "gateway/request/disk_room.h"
 #include "server/admin/speedtest/speedtest_probe.h"
 #include "server/server.h"
 
@@ -26,6 +27,7 @@ struct disk_test {
     struct disk_id disk;
     char *dir;
     uint64_t device;
+    uint64_t dead_bytes;    /* when the test began */
     unsigned sharing_count; /* tests on this file system */
     struct executor *thread;
     struct task task;
@@ -47,6 +49,7 @@ static void rate_note(struct disk_test *test, const char *name, uint64_t amount,
     json_number_set(test->result, name, speedtest_rate(amount, env_now_ns(test->env) - start_ns));
 }
 
+/* Dead bytes count as free, but the file needs real blocks, and must leave the storage node its reserve. */
 static enum errc room_require(const struct disk_test *test, uint64_t *ret_room_bytes, struct error *e)
 {
     struct env_space space;
@@ -54,8 +57,17 @@ static enum errc room_require(const struct disk_test *test, uint64_t *ret_room_b
     if (rc != ERRC_OK) {
         return rc;
     }
-    *ret_room_bytes = speedtest_room_bytes(space.total_bytes, space.free_bytes) / ROOM_DIVISOR / test->sharing_count;
-    return *ret_room_bytes >= PIECE_BYTES ? ERRC_OK : error_set(e, ERRC_NO_SPACE, "it has too little free space for a test");
+    const uint64_t available_bytes = disk_space_available(space.total_bytes, space.free_bytes, test->dead_bytes);
+    const uint64_t room_bytes = speedtest_room_bytes(space.total_bytes, available_bytes) / ROOM_DIVISOR / test->sharing_count;
+    const uint64_t spare_bytes = space.free_bytes - MIN(space.free_bytes, space.total_bytes / DISK_ROOM_RESERVE_DIVISOR);
+    *ret_room_bytes = MIN(room_bytes, spare_bytes / ROOM_DIVISOR / test->sharing_count);
+    if (*ret_room_bytes >= PIECE_BYTES) {
+        return ERRC_OK;
+    }
+    if (room_bytes >= PIECE_BYTES) {
+        return error_set(e, ERRC_NO_SPACE, "its free space is in deleted data that has not been reclaimed yet: try 'cairn speedtest s3'");
+    }
+    return error_set(e, ERRC_NO_SPACE, "it has too little free space for a test");
 }
 
 static enum errc head_write(struct disk_test *test, size_t bytes, uint64_t offset, struct error *e)
@@ -181,6 +193,7 @@ static unsigned tests_list(const struct speedtest_probe *probe, struct disk_test
                                                  .disk = dir->disk,
                                                  .dir = mem_format("%s", dir->path),
                                                  .device = dir->device,
+                                                 .dead_bytes = node_disk_dead_bytes(server->node, dir->disk),
                                                  .task.run = test_run,
                                                  .result = json_object() };
         }

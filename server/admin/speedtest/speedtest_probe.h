@@ -25,10 +25,10 @@ json_t *probe_link(const struct speedtest_probe *probe);
 /* probe_s3.c: up to "objects" PUTs or GETs through this gateway's own port. */
 json_t *probe_s3(const struct speedtest_probe *probe);
 
-static inline uint64_t speedtest_room_bytes(uint64_t total_bytes, uint64_t free_bytes)
+static inline uint64_t speedtest_room_bytes(uint64_t total_bytes, uint64_t available_bytes)
 {
     const uint64_t untouched_bytes = total_bytes / 100 * SPEEDTEST_UNTOUCHED_PERCENT;
-    return free_bytes > untouched_bytes ? free_bytes - untouched_bytes : 0;
+    return available_bytes > untouched_bytes ? available_bytes - untouched_bytes : 0;
 }
 
 static inline uint64_t speedtest_rate(uint64_t amount, uint64_t elapsed_ns)

@@ -58,9 +58,13 @@ static void voters_ask(void *data, uint64_t wall_ms)
 static void planner_start(struct server_jobs *jobs)
 {
     struct server *server = jobs->server;
-    const struct job_planner_config config = { .caller = { &server->meta, server->env, server->completions }, .level = leaders_level,
-                                               .begun = job_begun, .ask_voters = server->cluster != NULL ? voters_ask : NULL, .data = jobs,
-                                               .day_ms = server->options.lifecycle_day_s * UINT64_C(1000) };
+    const struct job_planner_config config = { .caller = { &server->meta, server->env, server->completions },
+                                               .level = leaders_level,
+                                               .begun = job_begun,
+                                               .ask_voters = server->cluster != NULL ? voters_ask : NULL,
+                                               .data = jobs,
+                                               .day_ms = server->options.lifecycle_day_s * UINT64_C(1000),
+                                               .map = server->map };
     if (config.day_ms != LIFECYCLE_DAY_MS) {
         LOG_WARN(
             log_event("lifecycle_day_is_short"), log_u64("seconds", server->options.lifecycle_day_s),

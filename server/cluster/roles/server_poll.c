@@ -139,7 +139,7 @@ static void on_meta(struct meta_op *op)
         poll_sleep(poll);
         return;
     }
-    setting_ask(poll, DURABILITY_RULE_SETTING, on_rule);
+    setting_ask(poll, META_SETTING_DURABILITY_RULE, on_rule);
 }
 
 static struct id_table disks_copy(const struct id_table *disks)

@@ -5,6 +5,7 @@
  *   1 the group gets the disks that it lacks (salvage_place.c)   a crash leaves unused spares
  *   2 the record gets the new places, by compare-and-set         done
  */
+#include "common/base/level.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/upkeep_setting.h"
@@ -273,7 +274,11 @@ static enum errc extent_relocate(struct salvage_walk *walk, struct extent before
     after.is_stopgap = before.is_stopgap && salvage_code_equal(&before.code, &after.code);
     const struct meta_command command = {
         .type = META_CMD_EXTENT_REPAIRED,
-        .extent_repaired = { .id = before.id, .epoch = before.epoch, .after = after, .map_revision = walk->map.revision },
+        .extent_repaired = { .id = before.id,
+                             .epoch = before.epoch,
+                             .after = after,
+                             .map_revision = walk->map.revision,
+                             .is_salvage = voter_level(walk->server->voter) >= LEVEL_REWRITES },
     };
     uint8_t outcome = META_OK;
     const enum errc rc = meta_call_outcome(&walk->server->context, &command, &outcome, walk->e);

@@ -4,7 +4,7 @@
  */
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
-#include "gateway/data/cluster_map.h"
+#include "gateway/data/cluster_map_rewrite.h"
 #include "tests/lib/turn_env.h"
 
 #include <setjmp.h>
@@ -209,6 +209,49 @@ static void disks_of_any_size_are_full_together(void **state)
     map_close();
 }
 
+static enum errc rewrite_begin(uint64_t shard_bytes, bool may_use_low_disks)
+{
+    const struct rewrite_wish wish = {
+        .k = 2, .m = 1, .width = 3, .stored_bytes = 2 * shard_bytes, .may_use_low_disks = may_use_low_disks
+    };
+    struct cluster_map_placement placed;
+    const enum errc rc = cluster_map_place_rewrite(world.map, &wish, &placed);
+    if (rc == ERRC_OK) {
+        const struct extent extent = { .code = { .k = placed.k, .m = placed.m },
+                                       .stored_bytes = wish.stored_bytes,
+                                       .position = { placed.shards[0].position, placed.shards[1].position, placed.shards[2].position } };
+        cluster_map_rewrite_begins(world.map, &extent, UINT32_MAX);
+    }
+    return rc;
+}
+
+static void optional_rewrites_leave_the_last_of_the_space(void **state)
+{
+    (void)state;
+    map_open(two_groups, 1);
+    for (unsigned i = 0; i < DISKS; i++) {
+        disk_set(i, 100 * GB, i < 3 ? 22 * GB : 14 * GB);
+    }
+    ask();
+    assert_int_equal(rewrite_begin(8 * GB, false), ERRC_NO_SPACE);
+    assert_int_equal(rewrite_begin(4 * GB, false), ERRC_OK);
+    assert_int_equal(rewrite_begin(4 * GB, false), ERRC_NO_SPACE); /* no node has reported the first one yet */
+    assert_int_equal(rewrite_begin(4 * GB, true), ERRC_OK);
+    assert_int_equal(place().k, 2);
+
+    world.env.now_ns += 8 * GB;
+    disk_set(0, 100 * GB, 2 * GB);
+    world.nodes[0].entry.dead_bytes = 20 * GB;
+    ask();
+    assert_int_equal(rewrite_begin(4 * GB, false), ERRC_OK);
+
+    world.env.now_ns += 8 * GB;
+    world.nodes[0].entry.dead_bytes = 10 * GB;
+    ask();
+    assert_int_equal(rewrite_begin(GB, false), ERRC_NO_SPACE); /* although two copies would fit */
+    map_close();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -216,6 +259,7 @@ int main(void)
         cmocka_unit_test(a_group_with_a_full_disk_rests_while_others_have_room),
         cmocka_unit_test(who_is_asked_and_believed),
         cmocka_unit_test(disks_of_any_size_are_full_together),
+        cmocka_unit_test(optional_rewrites_leave_the_last_of_the_space),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

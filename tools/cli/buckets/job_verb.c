@@ -99,6 +99,14 @@ static void advice_print(const json_t *job)
     if (json_object_get(failures, "no_key") != NULL) {
         (void)printf("%-10s  a key is disabled or deleted: see 'cairn kms key list', and job_key_refused in the log\n", "no_key");
     }
+    if (json_object_get(failures, "no_room") != NULL) {
+        (void)printf("%-10s  rewrites leave the last 15%% of each disk to clients. Add disks or see 'cairn space', and run the job again\n",
+                     "no_room");
+    }
+    if (json_object_get(failures, "weaker") != NULL) {
+        (void)printf("%-10s  the new shards would survive fewer failures than the old ones. Run the job again when 'cairn status' is ok\n",
+                     "weaker");
+    }
 }
 
 static void ranges_print(const json_t *job)
@@ -147,6 +155,10 @@ static void job_print(const json_t *job)
     (void)printf("%lld: %s%s\n", format_number(job, "id"), format_text(job, "kind"), is_dry ? ", a dry run that changes nothing" : "");
     label_print("state");
     (void)printf("%s%s%s\n", format_text(job, "state"), json_is_string(json_object_get(job, "why")) ? ": " : "", text_or(job, "why", ""));
+    if (json_is_string(json_object_get(job, "waiting"))) {
+        label_print("waiting");
+        (void)printf("%s\n", format_text(job, "waiting"));
+    }
     places_print(job);
     encryption_print(json_object_get(job, "encryption"));
     (void)printf("%-10s  %s\n%-10s  %s\n", "began", format_text(job, "began"), "ended", format_text(job, "ended"));
@@ -179,7 +191,7 @@ static void job_print(const json_t *job)
 int job_await(const struct command_call *call, long long id, json_t **ret_job)
 {
     char *target = mem_format("/admin/v1/jobs/show?name=%lld", id);
-    bool shows = isatty(STDERR_FILENO) && !call->json, seen = false, was_paused = false;
+    bool shows = isatty(STDERR_FILENO) && !call->json, seen = false, was_paused = false, has_told_wait = false;
     json_t *job = NULL;
     int status = 0;
     for (unsigned away = 0; status == 0 && !json_is_string(json_object_get(job, "ended"));) {
@@ -196,6 +208,10 @@ int job_await(const struct command_call *call, long long id, json_t **ret_job)
                           shows ? "\r\033[K" : "", id, id);
         }
         was_paused = is_paused;
+        if (!has_told_wait && !call->json && json_is_string(json_object_get(job, "waiting"))) {
+            (void)fprintf(stderr, "%sJob %lld is waiting: %s\n", shows ? "\r\033[K" : "", id, format_text(job, "waiting"));
+            has_told_wait = true;
+        }
         if (shows && job != NULL) {
             (void)fprintf(stderr, "\r\033[Kjob %lld %s: examined ", id, format_text(job, "state"));
             progress_print(stderr, job);

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define LABEL_BYTES 100
+
 static void line_print(const json_t *report, const char *label, long long bytes)
 {
     char amount[FORMAT_AMOUNT_BYTES];
@@ -13,14 +15,28 @@ static void line_print(const json_t *report, const char *label, long long bytes)
     (void)printf("%-40s %11s %6.1f%%\n", label, format_bytes(bytes, amount), size_bytes > 0 ? 100 * (double)bytes / (double)size_bytes : 0);
 }
 
+static void buckets_print(const json_t *report, const json_t *buckets)
+{
+    for (size_t i = 0; i < json_array_size(buckets); i++) {
+        char label[LABEL_BYTES];
+        (void)snprintf(label, sizeof(label), "  in the bucket %s", format_text(json_array_get(buckets, i), "bucket"));
+        line_print(report, label, format_number(json_array_get(buckets, i), "bytes"));
+    }
+}
+
 static void parts_print(const json_t *report)
 {
     const json_t *parts = json_object_get(report, "parts");
     for (size_t i = 0; i < json_array_size(parts); i++) {
         const json_t *part = json_array_get(parts, i);
-        const bool is_rare = strcmp(format_text(part, "id"), "restored") == 0 || strcmp(format_text(part, "id"), "uncounted") == 0;
+        const char *id = format_text(part, "id");
+        const bool is_partly_used = strcmp(id, "partly_used") == 0;
+        const bool is_rare = is_partly_used || strcmp(id, "restored") == 0 || strcmp(id, "uncounted") == 0;
         if (!is_rare || format_number(part, "bytes") > 0) {
             line_print(report, format_text(part, "label"), format_number(part, "bytes"));
+        }
+        if (is_partly_used) {
+            buckets_print(report, json_object_get(report, "partly_used"));
         }
     }
     const long long unexplained_bytes = format_number(report, "unexplained_bytes");

@@ -39,6 +39,16 @@ static bool was_measured(const json_t *disk)
     return json_object_get(disk, "write_bytes_per_second") != NULL || json_object_get(disk, "error") != NULL;
 }
 
+static bool has_rate(const json_t *disks)
+{
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        if (json_object_get(json_array_get(disks, i), "write_bytes_per_second") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void disks_print(const json_t *disks)
 {
     if (!was_measured(json_array_get(disks, 0))) {
@@ -152,8 +162,7 @@ void speedtest_format(const json_t *report)
     operation_print(report, "get", "GET");
     each_print(report, "skipped", skipped_print);
     each_print(report, "outliers", outlier_print);
-    if (json_array_size(json_object_get(report, "outliers")) == 0 &&
-        (was_measured(json_array_get(disks, 0)) || json_array_size(links) > 0)) {
+    if (json_array_size(json_object_get(report, "outliers")) == 0 && (has_rate(disks) || json_array_size(links) > 0)) {
         (void)printf("Nothing that was measured is far slower than its peers.\n");
     }
     each_print(report, "bottlenecks", bottleneck_print);
