@@ -22,6 +22,7 @@
 #define LEVEL_HISTORY     13u /* the metadata records its leaders, so that a rollback of the voters can be proved */
 #define LEVEL_MIRRORS     13u /* a cluster's voter has several directories */
 #define LEVEL_MOVED_FROM  13u /* an extent records that a version has left it, so that its shards wait for the backup */
+#define LEVEL_NAMES       13u /* the owners of deleted buckets are remembered by name */
 #define LEVEL_REMOVALS    13u /* removals are remembered after a restore, so that a salvage does not undo them */
 #define LEVEL_SITES       13u /* what sites record for a restore and for a rejoin */
 

@@ -79,6 +79,7 @@ static void new_bucket_encode(struct enc *enc, const void *part)
     struct meta_bucket bucket = *(const struct meta_bucket *)part;
     bucket.documents = 0;
     bucket.compresses = false;
+    bucket.has_had_one_owner = false;
     meta_bucket_encode(enc, &bucket);
 }
 
@@ -86,7 +87,7 @@ static void new_bucket_decode(struct dec *dec, void *part)
 {
     struct meta_bucket *ret = part;
     meta_bucket_decode(dec, ret);
-    dec->failed = dec->failed || ret->documents != 0 || ret->compresses;
+    dec->failed = dec->failed || ret->documents != 0 || ret->compresses || ret->has_had_one_owner;
 }
 
 static const struct fields new_bucket_fields = { .encode = new_bucket_encode, .decode = new_bucket_decode, .least_bytes = 11 };

@@ -312,6 +312,7 @@ const struct fields meta_attributes_fields = { .encode = attributes_encode, .dec
 #define BUCKET_SETTINGS 0x80u
 #define BUCKET_OWN_MEDIUM 0x40u
 #define BUCKET_COMPRESSES 0x20u
+#define BUCKET_ONE_OWNER  0x10u
 
 static FIELDS(bucket_names,
     UINT(meta_bucket, id),
@@ -335,7 +336,7 @@ static void bucket_encode(struct enc *enc, const void *part)
     bool settings = in->documents != 0 || in->lock.enabled;
     fields_encode(enc, &bucket_names_fields, in);
     enc_u8(enc, (uint8_t)(in->versioning | (settings ? BUCKET_SETTINGS : 0) | (in->has_own_medium ? BUCKET_OWN_MEDIUM : 0) |
-                          (in->compresses ? BUCKET_COMPRESSES : 0)));
+                          (in->compresses ? BUCKET_COMPRESSES : 0) | (in->has_had_one_owner ? BUCKET_ONE_OWNER : 0)));
     fields_encode(enc, &bucket_numbers_fields, in);
     if (settings) {
         fields_encode(enc, &bucket_settings_fields, in);
@@ -347,7 +348,8 @@ static void bucket_decode(struct dec *dec, void *part)
     struct meta_bucket *ret = part;
     fields_decode_part(dec, &bucket_names_fields, ret);
     uint8_t versioning = dec_u8(dec);
-    ret->versioning = versioning & (BUCKET_COMPRESSES - 1);
+    ret->versioning = versioning & (BUCKET_ONE_OWNER - 1);
+    ret->has_had_one_owner = (versioning & BUCKET_ONE_OWNER) != 0;
     ret->compresses = (versioning & BUCKET_COMPRESSES) != 0;
     ret->has_own_medium = (versioning & BUCKET_OWN_MEDIUM) != 0;
     fields_decode_part(dec, &bucket_numbers_fields, ret);

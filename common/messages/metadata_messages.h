@@ -148,6 +148,7 @@ struct meta_bucket {
     uint8_t class_medium;    /* enum medium of new extents */
     bool has_own_medium;     /* it was given a class; otherwise class_medium follows that of STANDARD */
     bool compresses;         /* new data is compressed, by its own setting or the store's default. Set by apply, never below level 12 */
+    bool has_had_one_owner;  /* no other account can have had a bucket of this name. Set by apply, never below level 13 */
     uint64_t objects;        /* counters: current versions that are no delete markers */
     uint64_t bytes;          /* of all versions */
     uint64_t revision;       /* grows with every change of the record (not of the counters) and of a document */

@@ -7,6 +7,7 @@
 #include "gateway/auth/auth_payload.h"
 #include "gateway/auth/auth_sigv2.h"
 #include "gateway/auth/auth_sigv4.h"
+#include "gateway/auth/auth_unsigned.h"
 #include "gateway/s3/s3_time.h"
 
 #include <inttypes.h>
@@ -462,38 +463,12 @@ static enum s3_error run_verify_v2(struct auth_run *run)
     return code;
 }
 
-static bool is_covered_v2(const char *query)
-{
-    return query[0] == '\0' || auth_sigv2_covers(slice_str(query));
-}
-
-/*
- * Version 2 does not sign the names of newer subresources, nor which configuration or tag is meant. To read another one is harmless; but
- * whoever was given a URL to upload an object must not lock it with that (`&retention`), or one to delete `&id=a` take `&id=b`.
- */
-static enum s3_error run_covered_v2(struct auth_run *run)
-{
-    const struct s3_request *request = run->request;
-    bool is_read = (slice_equal_str(request->method, "GET") || slice_equal_str(request->method, "HEAD")) &&
-                   request->operation != S3_OPERATION_LISTEN_BUCKET_NOTIFICATION; /* that one makes a reader, and outlives its URL */
-    bool is_covered = s3_param_get(request, "append") == NULL && s3_param_get(request, "tagKeys") == NULL;
-    if (request->operation != S3_OPERATION_NONE) {
-        const struct s3_operation_row *row = s3_operation_row(request->operation);
-        is_covered = is_covered && is_covered_v2(row->query) && is_covered_v2(row->query_two);
-    }
-    if (run->claim.form != AUTH_FORM_PRESIGNED || is_read || is_covered) {
-        return S3_ERROR_NONE;
-    }
-    return s3_fail(run->err, S3_ERROR_ACCESS_DENIED,
-                   "Signature version 2 does not cover this operation; presign it with AWS4-HMAC-SHA256.");
-}
-
 static enum s3_error run_signed_v2(struct auth_run *run)
 {
     enum s3_error code = run_time_v2(run);
     code = code == S3_ERROR_NONE ? run_payload(run) : code;
     code = code == S3_ERROR_NONE ? run_verify_v2(run) : code;
-    return code == S3_ERROR_NONE ? run_covered_v2(run) : code;
+    return code == S3_ERROR_NONE ? auth_unsigned_filter(run->request, run->claim.form == AUTH_FORM_PRESIGNED, run->err) : code;
 }
 
 static enum s3_error run_signed(struct auth_run *run)

@@ -380,9 +380,6 @@ static void archive_cleanup(struct request *r)
 
 static enum s3_error request_check(struct request *r, struct slice prefix)
 {
-    if (r->auth.is_v2) { /* it does not sign the query, so a URL for a listing could be turned into one for the content */
-        return s3_fail(&r->err, S3_ERROR_INVALID_REQUEST, "A request for an archive must use Signature Version 4.");
-    }
     if (prefix.len > KEY_BYTES_MAX || !s3_utf8_valid(prefix)) {
         return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The prefix must be valid UTF-8 of at most 1,024 bytes.");
     }

@@ -121,10 +121,8 @@ void object_encryption_update(struct request *r)
 {
     struct update_state *state = request_zalloc(r, sizeof(*state));
     r->state = state;
-    if (r->auth.is_v2) {
-        request_fail_with(r, S3_ERROR_INVALID_REQUEST, "Requests that modify an object's encryption require AWS Signature Version 4.");
-    } else if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || request_seal_read(r, &state->seal, false) != S3_ERROR_NONE ||
-               upload_body_prepare_document(r, S3_XML_BYTES_MAX, false) != S3_ERROR_NONE) {
+    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || request_seal_read(r, &state->seal, false) != S3_ERROR_NONE ||
+        upload_body_prepare_document(r, S3_XML_BYTES_MAX, false) != S3_ERROR_NONE) {
         request_fail(r);
     } else {
         request_bucket_document(r, update_read);

@@ -318,9 +318,6 @@ static enum s3_error name_read(struct request *r, struct slice *ret_name)
         return s3_fail_argument(&r->err, "Name one function: transform=NAME, or lambdaArn=arn:minio:s3-object-lambda::NAME:webhook",
                                 plain != NULL ? NAME_PARAM : ARN_PARAM, param->value);
     }
-    if (r->s3.is_presigned_v2) { /* whoever has such a URL can leave the name out */
-        return s3_fail(&r->err, S3_ERROR_INVALID_REQUEST, "A URL that names a transform must have signature version 4.");
-    }
     return S3_ERROR_NONE;
 }
 
@@ -334,11 +331,6 @@ static enum s3_error request_judge(struct request *r, const struct transform_sou
     }
     if (name.len > 0 && !slice_equal(name, transform->name)) {
         return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED, "The object is under a path that is bound to another transform.");
-    }
-    for (size_t i = 0; r->s3.is_presigned_v2 && i < r->s3.param_count; i++) {
-        if (slice_starts(r->s3.params[i].name, slice_str(OWN_PARAMS))) { /* the function would take it for the signer's word */
-            return s3_fail(&r->err, S3_ERROR_INVALID_REQUEST, "A URL with parameters for a function must have signature version 4.");
-        }
     }
     if (r->http->is_head || source->is_partial) {
         return s3_fail(&r->err, S3_ERROR_NOT_IMPLEMENTED,

@@ -188,7 +188,7 @@ def a_listing_url_does_not_open_an_archive(world):
     up = any_store(world, "--signature-v2", "on")
     up.s3().make_bucket("shop")
     url = root_of(up).client("s3", signature_version="s3").generate_presigned_url("list_objects", {"Bucket": "shop"})
-    has(unsigned(up.port, "GET", url[url.index("/shop"):] + "&cairn-archive").body.decode(), "archive must use Signature Version 4")
+    has(unsigned(up.port, "GET", url[url.index("/shop"):] + "&cairn-archive").body.decode(), "use Signature Version 4")
 
 
 def changes_during_a_download(world):

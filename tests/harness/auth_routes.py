@@ -215,7 +215,10 @@ def answer(row, form, validity):
     if validity in FORMS[form][1]:
         return FORMS[form][1][validity]
     named = {parameter.split("=")[0] for parameter in row.selector.split("&") if parameter}
-    if form == "URL of version 2" and (row.method not in ("GET", "HEAD") or "events" in named) and not named <= SIGNED_BY_V2:
+    if form.endswith("version 2") and row.name in ("GetBucketArchive", "UpdateObjectEncryption"):
+        return 400, "InvalidRequest"
+    narrowing = {"list-type", "id"} if row.method == "GET" else set()
+    if form == "URL of version 2" and not named <= SIGNED_BY_V2 | narrowing:
         return 403, "AccessDenied"  # anybody could have put that parameter there
     return ROUTES[row.name] if row.offered else (501, "NotImplemented")
 

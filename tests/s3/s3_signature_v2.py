@@ -13,7 +13,7 @@ from tests.s3.s3_world import Config, answered, case, equal, s3_client, true
 
 HEADER = "RESTAuthentication"
 FORMS = "userguide/HTTPPOSTForms"
-COVERED = ("acl", "delete", "metrics", "partNumber", "response-content-type", "uploadId", "uploads", "versionId")  # of those that cases use
+COVERED = ("acl", "delete", "metrics", "partNumber", "response-content-type", "uploadId", "uploads", "versionId", "versions")  # in use
 
 
 def signature(secret, text):
@@ -161,6 +161,24 @@ for name in ("retention", "legal-hold"):
     @case("PutObject", f"a URL of version 2 for an upload is no URL for ?{name}, which it does not sign: 403 AccessDenied", "Choice")
     def grown(world, name=name):
         answered(ask(world, "PUT", presigned(world, "PUT", stored(world)) + "&" + name, b"<a/>"), 403, "AccessDenied")
+
+
+for operation, query in (("ListObjects", ""), ("ListObjectsV2", "list-type=2"), ("ListObjectVersions", "versions")):
+    @case(operation, "a URL of version 2 for a listing can be paged, but is none for the objects' metadata: 400 InvalidRequest", "Choice")
+    def listing_grown(world, query=query):
+        url = presigned(world, "GET", "/" + stored(world).split("/")[1], query)
+        equal(answered(ask(world, "GET", url + "&prefix=a&max-keys=1&encoding-type=url&_=1"), 200).value("Prefix"), "a", "prefix")
+        equal(answered(ask(world, "GET", url + "&metadata=true"), 400, "InvalidRequest").value("Parameter"), "metadata", "parameter")
+
+
+@case("ListParts", "a URL of version 2 for the list of parts is none for their contents: 403 AccessDenied", "Choice")
+def parts_grown(world):
+    path = f"/{world.bucket()}/k"
+    upload = answered(signed(world, "POST", path, "uploads"), 200).value("UploadId")
+    answered(signed(world, "PUT", path, f"partNumber=1&uploadId={upload}", b"part"), 200)
+    url = presigned(world, "GET", path, f"uploadId={upload}")
+    answered(ask(world, "GET", url + "&max-parts=1"), 200)
+    answered(ask(world, "GET", url + "&part=1"), 403, "AccessDenied")
 
 
 @case("GetObject", "a URL of version 2 for one version is none for the current one, though `&` may stand in a value: 403 "

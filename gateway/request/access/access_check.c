@@ -24,6 +24,7 @@
 #define ACCESS_SETTINGS  (META_DOC_BIT(META_DOC_IGNORES_ACLS) | META_DOC_BIT(META_DOC_MINIO_ACCESS))
 #define PRESUMED_SEQ     UINT64_MAX /* a real null version has the imported_seq 0 */
 #define LINK_DATE_MARGIN_MS 2000       /* a URL's date has whole seconds, from another clock */
+#define CONSOLE_MARGIN_MS   10000      /* the console corrects the browser's clock only if it is seconds off */
 
 static void check_decide(struct request *r);
 
@@ -407,24 +408,33 @@ bool access_is_foreign(const struct principal *principal, struct slice bucket_ow
     return principal->kind != PRINCIPAL_ROOT && !slice_equal(principal->account.canonical_id, bucket_owner);
 }
 
+static const char undated_refusal[] =
+    "version 2 has no date, and this bucket's name may have had another owner: sign with Signature Version 4, or with the owner's keys";
+
 /*
- * A link must not pass to a later bucket of the same name. A share link names its bucket. Of an older one, and of a URL with which root
- * reaches into a tenant's bucket, only the date is known.
+ * A URL or form must not pass to a later bucket of the same name. A share link names its bucket. Of others at most the date is known, which
+ * counts in another account's bucket. Root needs no grant there, so without a date the name must never have had another owner.
+ * NULL: it may be used.
  */
-static bool link_predates_bucket(const struct request *r, const struct meta_bucket *bucket)
+static const char *signature_age_refusal(const struct request *r, const struct meta_bucket *bucket)
 {
+    static const char *const older = "the link is older than the bucket";
     const struct principal *caller = r->auth.principal;
+    if ((r->auth.form != AUTH_FORM_PRESIGNED && r->auth.form != AUTH_FORM_POST) || bucket->id == 0) {
+        return NULL;
+    }
+    const enum session_use use = caller->session != NULL ? caller->session->use : SESSION_FOR_STS;
+    if (use == SESSION_FOR_LINK && caller->session->bucket_id != 0) {
+        return caller->session->bucket_id != bucket->id ? older : NULL;
+    }
+    if (use != SESSION_FOR_LINK && slice_equal(caller->account.canonical_id, bucket->owner)) {
+        return NULL;
+    }
     uint64_t signed_ms;
-    if (r->auth.form != AUTH_FORM_PRESIGNED || bucket->id == 0) {
-        return false;
+    if (s3_time_parse_basic(slice_str(r->auth.date), &signed_ms)) {
+        return bucket->created_ms >= signed_ms + (use == SESSION_FOR_CONSOLE ? CONSOLE_MARGIN_MS : LINK_DATE_MARGIN_MS) ? older : NULL;
     }
-    const bool is_link = caller->session != NULL && caller->session->use == SESSION_FOR_LINK;
-    if (is_link && caller->session->bucket_id != 0) {
-        return caller->session->bucket_id != bucket->id;
-    }
-    const bool is_root_elsewhere = caller->kind == PRINCIPAL_ROOT && !slice_equal(caller->account.canonical_id, bucket->owner);
-    return (is_link || (is_root_elsewhere && caller->session == NULL)) && s3_time_parse_basic(slice_str(r->auth.date), &signed_ms) &&
-           bucket->created_ms >= signed_ms + LINK_DATE_MARGIN_MS;
+    return caller->kind == PRINCIPAL_ROOT && !bucket->has_had_one_owner ? undated_refusal : NULL;
 }
 
 /* The buckets of a deleted or suspended account are closed, whatever they grant. Its own principals cannot sign in anyway. */
@@ -436,8 +446,9 @@ static void owner_check(struct request *r)
         request_fail_with(r, S3_ERROR_SERVICE_UNAVAILABLE, ROOT_ONLY_TEXT); /* anonymous; others cannot sign in */
         return;
     }
-    if (link_predates_bucket(r, &check->bucket)) {
-        check->why = "the link is older than the bucket";
+    const char *refusal = signature_age_refusal(r, &check->bucket);
+    if (refusal != NULL) {
+        check->why = refusal;
         check_end(check, false);
         return;
     }
@@ -614,6 +625,8 @@ void access_refuse(struct request *r, const struct access_check *check)
     }
     if (policy_budget_is_spent(&check->budget)) {
         message = "Access Denied: " POLICY_BUDGET_REFUSAL;
+    } else if (check->why == undated_refusal) {
+        message = arena_format(&r->scratch, "Access Denied: %s", undated_refusal);
     } else if (r->auth.principal->kind == PRINCIPAL_ANONYMOUS && check->need_count > 0 && check->needs[0].takes_account) {
         message = arena_format(&r->scratch, "%s is never open to anonymous users: sign the request", s3_operation_name(r->s3.operation));
     }

@@ -5,6 +5,7 @@
 #include "common/base/level.h"
 #include "common/base/mem.h"
 #include "metadata/machine/apply/apply_index.h"
+#include "metadata/machine/apply/apply_names.h"
 #include "metadata/machine/apply/apply_tier.h"
 #include "metadata/machine/machine_state.h"
 
@@ -224,6 +225,10 @@ enum errc apply_bucket_create(struct apply *a, const struct meta_bucket_create *
     if (rc != ERRC_OK) {
         return rc;
     }
+    rc = apply_names_bucket_begin(a, &bucket);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
     bucket.id = a->m->counters.next_bucket++;
     bucket.objects = 0;
     bucket.bytes = 0;
@@ -271,6 +276,10 @@ enum errc apply_bucket_delete(struct apply *a, const struct meta_bucket_delete *
     if (a->bucket->counts.versions > 0) {
         apply_outcome(a, META_BUCKET_NOT_EMPTY);
         return ERRC_OK;
+    }
+    rc = apply_names_bucket_end(a, &a->bucket->bucket);
+    if (rc != ERRC_OK) {
+        return rc;
     }
     struct key key;
     key_table_raw(&key, TABLE_BUCKET, cmd->name.data, cmd->name.len);
@@ -343,6 +352,7 @@ enum errc apply_buckets_rebuilt(struct apply *a)
     key_begin(&first, TABLE_BUCKET);
     key_begin(&end, TABLE_BUCKET + 1);
     a->m->counters.next_bucket = apply_rebuilt_counter(a, a->m->counters.next_bucket);
+    apply_names_history_lost(a);
     struct kv_iterator *it = kv->vt->iterate(kv, key_slice(&first), key_slice(&end));
     for (kv->vt->iterator_seek(it, key_slice(&first)); rc == ERRC_OK && kv->vt->iterator_valid(it); kv->vt->iterator_next(it)) {
         struct meta_bucket bucket;

@@ -5,6 +5,7 @@
  * where the log raises it.
  */
 #include "common/base/level.h"
+#include "metadata/machine/apply/apply_names.h"
 #include "metadata/machine/machine_state.h"
 
 static enum errc too_new(unsigned level, struct error *e)
@@ -58,8 +59,12 @@ enum errc apply_level(struct apply *a, struct slice value)
         return ERRC_OK;
     }
     const bool gains_owners = atomic_load(&a->m->level) < LEVEL_TENANTS && level >= LEVEL_TENANTS;
+    const bool gains_names = atomic_load(&a->m->level) < LEVEL_NAMES && level >= LEVEL_NAMES;
     atomic_store(&a->m->level, level);
-    const enum errc rc = gains_owners ? apply_owners_upgrade(a) : ERRC_OK;
+    enum errc rc = gains_owners ? apply_owners_upgrade(a) : ERRC_OK;
+    if (rc == ERRC_OK && gains_names) {
+        rc = apply_names_upgrade(a);
+    }
     if (rc != ERRC_OK || level < META_INDEX_LEVEL) {
         return rc;
     }

@@ -218,7 +218,7 @@ static void urls_do_not_grow(void **state)
     for (size_t i = 0; i < sizeof(more) / sizeof(more[0]); i++) {
         expect(&f, "PUT", arena_format(&f.arena, "%s&%s", put, more[i]), S3_ERROR_ACCESS_DENIED);
     }
-    expect(&f, "GET", arena_format(&f.arena, "%s&retention", presign(&f, "GET", "/bkt/k?" QUERY)), S3_ERROR_NONE);
+    expect(&f, "GET", arena_format(&f.arena, "%s&retention", presign(&f, "GET", "/bkt/k?" QUERY)), S3_ERROR_ACCESS_DENIED);
     /* One parameter that reads like two headers. */
     expect(&f, "PUT", presign(&f, "PUT", "/bkt/k?x-amz-acl=private%0Ax-amz-meta-a:1&" QUERY), S3_ERROR_SIGNATURE_DOES_NOT_MATCH);
     expect(&f, "PUT", presign(&f, "PUT", "/bkt/k?x-amz-acl:a=private&" QUERY), S3_ERROR_SIGNATURE_DOES_NOT_MATCH);
@@ -226,6 +226,108 @@ static void urls_do_not_grow(void **state)
     struct slice value;
     parse(&f, "PUT", "/bkt/k?If-None-Match=*&Content-Type=a&" QUERY "x");
     assert_false(s3_value_get(&f.request, "if-none-match", &value) || s3_value_get(&f.request, "expires", &value));
+    fixture_done(&f);
+}
+
+/* Signs the plain request for an operation, and then appends `more`. */
+static enum s3_error operation_check(struct fixture *f, enum s3_operation operation, bool is_url, const char *more)
+{
+    static const char *const paths[] = { [S3_RESOURCE_SERVICE] = "/",
+                                         [S3_RESOURCE_BUCKET] = "/bkt",
+                                         [S3_RESOURCE_OBJECT] = "/bkt/k",
+                                         [S3_RESOURCE_ANY] = "/bkt",
+                                         [S3_RESOURCE_RESPONSE] = "/WriteGetObjectResponse",
+                                         [S3_RESOURCE_ACCOUNT] = "/v20180820/configuration/publicAccessBlock",
+                                         [S3_RESOURCE_TAGGED] = "/v20180820/tags/arn:aws:s3:::bkt" };
+    const struct s3_operation_row *row = s3_operation_row(operation);
+    f->header_count = 0;
+    set_header(f, "Host", "s3.amazonaws.com");
+    set_header(f, "Date", "Tue, 27 Mar 2007 19:36:42 GMT");
+    if (row->header[0] != '\0') {
+        set_header(f, row->header, "1");
+    }
+    const char *target = arena_format(&f->arena, "%s?%s%s%s%s%s", paths[row->resource], row->query, row->query[0] != '\0' ? "=2&" : "",
+                                      row->query_two, row->query_two[0] != '\0' ? "=2&" : "", is_url ? QUERY : "x-id=1");
+    target = is_url ? presign(f, row->method, target) : sign(f, row->method, target, f->headers[1].value, AUTH_SIGV2_AS_SENT);
+    assert_int_equal(f->request.operation, operation);
+    return check(f, row->method, arena_format(&f->arena, "%s%s", target, more));
+}
+
+static bool selector_is_safe(const struct s3_operation_row *row, const char *name)
+{
+    return name[0] == '\0' || auth_sigv2_covers(slice_str(name)) || strcmp(name, "list-type") == 0 ||
+           (strcmp(name, "id") == 0 && strcmp(row->method, "GET") == 0);
+}
+
+/* A new operation fails here until it is listed for signed headers, or named as an exception. */
+static void every_operation_is_decided(void **state)
+{
+    (void)state;
+    for (enum s3_operation operation = 1; operation < S3_OPERATION_COUNT; operation++) {
+        struct fixture f;
+        fixture_init(&f);
+        const struct s3_operation_row *row = s3_operation_row(operation);
+        const bool takes_url = selector_is_safe(row, row->query) && selector_is_safe(row, row->query_two);
+        const bool takes_header = operation != S3_OPERATION_GET_BUCKET_ARCHIVE && operation != S3_OPERATION_UPDATE_OBJECT_ENCRYPTION;
+        if ((operation_check(&f, operation, true, "") == S3_ERROR_NONE) != takes_url ||
+            (operation_check(&f, operation, false, "") == S3_ERROR_NONE) != takes_header) {
+            fail_msg("%s", row->name);
+        }
+        fixture_done(&f);
+    }
+}
+
+/* The request is refused, or is still the signed one, and its handler does not see the parameter. */
+static void expect_no_effect(enum s3_operation operation, bool is_url, const char *name)
+{
+    struct fixture f;
+    struct s3_config s3 = { .region = slice_str("us-east-1") };
+    fixture_init(&f);
+    if (operation_check(&f, operation, is_url, "") == S3_ERROR_NONE && s3_param_get(&f.request, name) == NULL) {
+        const char *target = arena_format(&f.arena, "%.*s&%s=true", (int)f.request.target.len, (const char *)f.request.target.data, name);
+        f.request = (struct s3_request){
+            .method = f.request.method, .target = slice_str(target), .headers = f.headers, .header_count = f.header_count
+        };
+        auth_result_wipe(&f.result);
+        if (s3_request_parse(&f.request, &s3, &f.arena, &f.err) == S3_ERROR_NONE &&
+            auth_check(&f.config, &f.request, f.now_ms, &f.result, &f.err) == S3_ERROR_NONE &&
+            (f.request.operation != operation || s3_param_get(&f.request, name) != NULL)) {
+            fail_msg("%s takes the unsigned parameter %s", s3_operation_name(operation), name);
+        }
+    }
+    fixture_done(&f);
+}
+
+static void no_parameter_widens_a_url(void **state)
+{
+    (void)state;
+    static const char *const others[] = { "metadata", "transform", "transform-size", "lambdaArn", "tagKeys", "append", "ack", "since" };
+    for (enum s3_operation operation = 1; operation < S3_OPERATION_COUNT; operation++) {
+        expect_no_effect(operation, true, "a-future-parameter");
+        expect_no_effect(operation, false, "a-future-parameter");
+        for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+            expect_no_effect(operation, true, others[i]);
+        }
+        for (enum s3_operation other = 1; other < S3_OPERATION_COUNT; other++) {
+            const char *name = s3_operation_row(other)->query;
+            if (name[0] != '\0' && strcmp(name, "list-type") != 0 && s3_operation_implemented(other)) {
+                expect_no_effect(operation, true, name);
+            }
+        }
+    }
+}
+
+static void harmless_parameters_pass(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_init(&f);
+    assert_int_equal(operation_check(&f, S3_OPERATION_LIST_OBJECTS_V2, true, "&_=1&prefix=a&utm=b&start-after=c"), S3_ERROR_NONE);
+    assert_true(slice_equal_str(s3_param_get(&f.request, "prefix")->value, "a") && s3_param_get(&f.request, "start-after") != NULL);
+    assert_int_equal(operation_check(&f, S3_OPERATION_GET_OBJECT, true, "&metadata=true&events"), S3_ERROR_NONE);
+    /* They stay to be refused, or the request would delete the bucket. */
+    assert_int_equal(operation_check(&f, S3_OPERATION_DELETE_BUCKET, false, "&minio-inventory&max-parts=1"), S3_ERROR_NONE);
+    assert_int_equal(f.request.param_count, 2);
     fixture_done(&f);
 }
 
@@ -387,13 +489,11 @@ static void one_changed_byte_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(vectors_sign_as_published),
-        cmocka_unit_test(vectors_pass_the_door),
-        cmocka_unit_test(urls_hold_what_was_signed),
-        cmocka_unit_test(urls_do_not_grow),
-        cmocka_unit_test(clients_may_write_the_resource_in_two_ways),
-        cmocka_unit_test(bent_credentials_are_refused),
-        cmocka_unit_test(payload_value_is_free),
+        cmocka_unit_test(vectors_sign_as_published),    cmocka_unit_test(vectors_pass_the_door),
+        cmocka_unit_test(urls_hold_what_was_signed),    cmocka_unit_test(urls_do_not_grow),
+        cmocka_unit_test(every_operation_is_decided),   cmocka_unit_test(no_parameter_widens_a_url),
+        cmocka_unit_test(harmless_parameters_pass),     cmocka_unit_test(clients_may_write_the_resource_in_two_ways),
+        cmocka_unit_test(bent_credentials_are_refused), cmocka_unit_test(payload_value_is_free),
         cmocka_unit_test(one_changed_byte_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -34,6 +34,7 @@ static struct meta_bucket bucket(void)
                                  MEDIUM_ANY,
                                  false,
                                  true,
+                                 false,
                                  10,
                                  20,
                                  3,
