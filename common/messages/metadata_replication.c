@@ -58,6 +58,24 @@ bool meta_replication_rules_want_existing(struct slice rules)
     return rule.existing;
 }
 
+struct slice meta_replication_rules_prefix(struct slice rules)
+{
+    struct slice common = SLICE_EMPTY;
+    bool is_first = true;
+    for (struct dec dec = dec_of(rules); dec_left(&dec) > 0; is_first = false) {
+        struct meta_replication_rule rule = { .existing = false };
+        fields_decode_part(&dec, &rule_fields, &rule);
+        if (dec.failed) {
+            return SLICE_EMPTY;
+        }
+        common = is_first ? rule.prefix : common;
+        while (!slice_starts(rule.prefix, common)) {
+            common.len--;
+        }
+    }
+    return common;
+}
+
 struct meta_destination meta_mirror_destination(enum meta_mirror_start start)
 {
     static const uint8_t everything[] = { 0, 0, 0, 0x0f }; /* one rule: no prefix, tags or class; all flags */

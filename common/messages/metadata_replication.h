@@ -40,6 +40,8 @@ void meta_replication_rule_encode(struct enc *enc, const struct meta_replication
 /* The first of these encoded rules that fits. tags NULL: whatever tags it asks for. */
 bool meta_replication_rule_find(struct slice rules, struct slice key, const struct slice *tags, struct meta_replication_rule *ret);
 bool meta_replication_rules_want_existing(struct slice rules);
+/* What the keys of all these rules begin with. */
+struct slice meta_replication_rules_prefix(struct slice rules);
 
 struct meta_destination {
     struct slice remote, bucket;      /* no remote: the slot is free */

@@ -5,6 +5,7 @@
 #include "features/backup/checkpoint_upload.h"
 #include "features/backup/remote_store.h"
 #include "features/remote/pool/remote_pool.h"
+#include "features/remote/pool/remote_self.h"
 #include "features/remote/s3_link.h"
 
 #include <sys/param.h>
@@ -89,10 +90,22 @@ static void files_review(struct run *run)
     }
 }
 
+/* An earlier release accepted such a schedule, and an address can come to lead here. */
+static enum errc self_refuse(struct run *run, struct error *e)
+{
+    char key[REMOTE_STORE_KEY_BYTES];
+    const struct piece_list *list = &run->store.pieces.list;
+    if (list->count == 0) {
+        return ERRC_OK;
+    }
+    return remote_self_refuse_by_key(run->process, run->remote, slice_str(run->store.bucket),
+                                     remote_store_key(&run->store, list->entries[0].name, key), e);
+}
+
 static enum errc run_begin(struct run *run, struct error *e)
 {
     struct piece_store *pieces = &run->store.pieces;
-    if (pieces->vt->list(pieces, e) != ERRC_OK) {
+    if (pieces->vt->list(pieces, e) != ERRC_OK || self_refuse(run, e) != ERRC_OK) {
         return e->code;
     }
     for (size_t i = 0; run->schedule->run != 0 && i < pieces->list.count; i++) {

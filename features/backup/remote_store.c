@@ -25,13 +25,18 @@ struct backup_label remote_store_label(struct piece_name catalog)
     return backup_label_of_piece(text);
 }
 
+struct slice remote_store_key(const struct remote_store *store, struct piece_name name, char room[REMOTE_STORE_KEY_BYTES])
+{
+    name_format(name, stpcpy(room, store->folder));
+    return slice_str(room);
+}
+
 static enum errc piece_request(struct piece_store *pieces, const char *method, struct piece_name name, struct slice body,
                                struct enc *ret_body, struct error *e)
 {
     struct remote_store *store = container_of(pieces, struct remote_store, pieces);
-    char key[sizeof(store->folder) + NAME_DIGITS];
-    name_format(name, stpcpy(key, store->folder));
-    S3_CALL(call, method, slice_str(store->bucket), slice_str(key));
+    char key[REMOTE_STORE_KEY_BYTES];
+    S3_CALL(call, method, slice_str(store->bucket), remote_store_key(store, name, key));
     call.body = body;
     call.result_header = body.len > 0 ? "etag" : NULL;
     const enum errc rc = store->run(store->connection, &call, e);

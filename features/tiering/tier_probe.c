@@ -53,19 +53,9 @@ static enum errc probe_delete(const struct tier_probe *probe, struct slice key, 
     return call_run(probe, &call, "s3:DeleteObject", e);
 }
 
-/* Addresses cannot show that the remote is this store, but the test object's random name in our own metadata does. */
-static enum errc written_check(const struct tier_probe *probe, const struct service_context *process, struct slice key, struct error *e)
+static enum errc written_check(const struct tier_probe *probe, struct slice key, struct error *e)
 {
-    META_CALL(call);
-    const struct meta_query query = { .type = META_QRY_OBJECT, .bucket = probe->bucket, .key = key };
-    enum errc rc = meta_call_query(process, &call, &query, e);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    if (call.op.object.outcome == META_OK) {
-        return error_set(e, ERRC_INVALID, "the remote is this store itself: a class needs another store, or an erasure scheme");
-    }
-    rc = probe_get(probe, key, e);
+    enum errc rc = probe_get(probe, key, e);
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -82,7 +72,7 @@ enum errc tier_probe_access(const struct tier_probe *probe, const struct service
     enum errc rc = probe_put(probe, slice_str(key), e);
     if (rc == ERRC_OK) {
         struct error deletion = ERROR_INIT;
-        rc = written_check(probe, process, slice_str(key), e);
+        rc = written_check(probe, slice_str(key), e);
         if (probe_delete(probe, slice_str(key), &deletion) != ERRC_OK && rc == ERRC_OK) {
             *e = deletion;
             rc = deletion.code;

@@ -24,7 +24,7 @@ struct tier_bucket_traits {
     struct error doubt;
 };
 
-/* Writes, reads, lists and deletes a test object. INVALID: the remote is this store. */
+/* Writes, reads, lists and deletes a test object. */
 MUST_CHECK enum errc tier_probe_access(const struct tier_probe *probe, const struct service_context *process, struct error *e);
 /* INVALID: a lifecycle rule of the bucket would delete the data or make it unreadable. */
 MUST_CHECK enum errc tier_probe_settings(const struct tier_probe *probe, struct tier_bucket_traits *ret, struct error *e);

@@ -1,13 +1,15 @@
 /*
  * The second half of PutBucketReplication (bucket_document.c), and DeleteBucketReplication.
  *
- *   ASKED (for keys of a KMS the level; the remotes) -> PROPOSED (the document, its destinations and their readers) -> answered
+ *   ASKED (for keys of a KMS the level; the remotes and their claims) -> PROPOSED (the document, its destinations and their readers) ->
+ * answered
  *
  * No remote is called: what is wrong there `cairn replication status` tells, and nothing is lost meanwhile.
  */
 #include "gateway/request/operations.h"
 
 #include "gateway/access/author.h"
+#include "gateway/events/remote_claim.h"
 #include "gateway/events/replication_rules.h"
 #include "gateway/request/access/request_accounts.h"
 #include "gateway/request/object/request_seal.h"
@@ -56,33 +58,77 @@ static void put_propose(struct request *r, const struct meta_command *command)
     (void)request_propose(r, kept, decided); /* found again as r->calls */
 }
 
-static void remotes_asked(struct request *r)
+struct put_state {
+    const struct s3_xml_node *root;
+    struct remote_claims claims;
+    unsigned settings_taken;
+};
+
+/* The source of a migration is not among these claims. That one ends by itself, so a rule may wait for it. */
+static enum s3_error claims_check(struct request *r, const struct remote_claims *claims, const struct meta_replication_put *put)
 {
-    struct target_list remotes;
+    for (uint32_t i = 0; i < put->count; i++) {
+        char service[REMOTE_SERVICE_BYTES];
+        struct remote_claim wanted = remote_claim_of_rules(r->s3.bucket, r->bucket.owner, &put->destinations[i]);
+        wanted.service = remote_claims_service(claims, wanted.remote, service);
+        if (remote_claims_obstacle(claims, &wanted) != NULL) {
+            (void)s3_fail(&r->err, S3_ERROR_ACCESS_DENIED,
+                          "The operator has reserved a destination for this store's own data: choose another.");
+            s3_error_add(&r->err, "Remote", wanted.remote);
+            s3_error_add(&r->err, "Destination", wanted.bucket);
+            return S3_ERROR_ACCESS_DENIED;
+        }
+    }
+    return S3_ERROR_NONE;
+}
+
+static void rules_judge(struct request *r, const struct put_state *state)
+{
     struct meta_command command = { .type = META_CMD_REPLICATION_PUT,
                                     .replication_put = { .bucket_id = r->bucket.id, .document = enc_slice(&r->out) } };
-    if (request_call_failed(r, r->calls)) {
-        return;
-    }
+    struct meta_replication_put *put = &command.replication_put;
     const struct slice author =
         r->auth.principal->kind == PRINCIPAL_ROOT ? SLICE_EMPTY : author_access_key(r->auth.principal, r->auth.access_key);
-    enum errc rc = target_list_decode(r->calls->op.setting.value, &r->scratch, &remotes);
-    if (rc != ERRC_OK) {
-        request_fail_errc(r, rc, NULL);
-        return;
-    }
-    if (replication_destinations(&r->scratch, r->state, &remotes, r->bucket.owner, author, &command.replication_put, &r->err) !=
-        S3_ERROR_NONE) {
+    if (replication_destinations(&r->scratch, state->root, &state->claims.remotes, r->bucket.owner, author, put, &r->err) !=
+            S3_ERROR_NONE ||
+        claims_check(r, &state->claims, put) != S3_ERROR_NONE) {
         request_fail(r);
     } else {
         put_propose(r, &command);
     }
 }
 
+static void setting_ask(struct request *r);
+
+static void setting_asked(struct request *r)
+{
+    struct put_state *state = r->state;
+    if (request_call_failed(r, r->calls)) {
+        return;
+    }
+    const enum errc rc = remote_claims_take_setting(&state->claims, state->settings_taken++, r->calls->op.setting.value);
+    if (rc != ERRC_OK) {
+        request_fail_errc(r, rc, NULL);
+    } else if (state->settings_taken < REMOTE_CLAIM_SETTINGS) {
+        setting_ask(r);
+    } else {
+        rules_judge(r, state);
+    }
+}
+
+static void setting_ask(struct request *r)
+{
+    const struct put_state *state = r->state;
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(remote_claims_setting(state->settings_taken)) };
+    (void)request_query(r, &query, setting_asked); /* found again as r->calls */
+}
+
 static void remotes_ask(struct request *r)
 {
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) };
-    (void)request_query(r, &query, remotes_asked); /* found again as r->calls */
+    struct put_state *state = request_zalloc(r, sizeof(*state));
+    *state = (struct put_state){ .root = r->state, .claims.arena = &r->scratch };
+    r->state = state;
+    setting_ask(r);
 }
 
 /* Each version under a key of a KMS is opened as its rule's author, long after this request. */

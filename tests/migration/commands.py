@@ -324,7 +324,7 @@ def a_remote_in_use_is_guarded(world):
         file.write(source.keys[1] + "\n")
     settings = [f"access-key={source.keys[0]}", f"secret-key=@{secret}", "--replace"]
     direct = f"http://127.0.0.1:{source.port}"
-    has(target.text("remote", "remove", "old", "--force", status=1), "photos is migrating", "a removal")
+    has(target.text("remote", "remove", "old", "--force", status=1), "migration of photos uses this remote", "a removal")
     has(target.text("remote", "add", "old", direct, *settings, status=1), "--moved", "another address")
     target.ask("remote", "add", "old", source.link.url, "bandwidth=5MiB", *settings)
     equal(states(target, "status"), {"photos": "verified"}, "after new settings")

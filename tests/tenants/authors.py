@@ -255,10 +255,16 @@ def objects_keep_their_owner_at_a_standby(world):
 
 
 def the_standbys_remote_is_closed_to_tenants(world):
-    up, acme, _, far = with_standby(world)
+    _, acme, _, _ = with_standby(world)
     equal(refusal(replicate, caller=acme), refusal(replicate, caller=acme, to="absent:copy"), "as if absent")
-    remote_add(up, far, "--replace", "--accounts=*")  # as an earlier release has left it
-    replicate(acme)
+
+
+def an_old_rule_into_the_standby_is_paused(world):
+    world.form = Form.SERVER
+    with with_release():
+        up, acme, _, _ = with_standby(world)
+        replicate(acme)
+    up, acme = upgraded(world, up, acme)
     acme.s3.put_object(Bucket="acmes", Key="k")
     until("the status says why", lambda: "only root's account" in str(verb(up, "replication", "status", "acmes")))
 
@@ -283,6 +289,6 @@ if __name__ == "__main__":
     run_cases("authors", [a_destination_belongs_to_its_first_account, rules_copy_what_their_author_may_read, rules_stop_with_their_author,
                           a_job_pauses_when_its_operator_is_deleted, rules_of_the_release_go_on,
                           objects_keep_their_owner_at_a_standby,
-                          the_standbys_remote_is_closed_to_tenants,
+                          the_standbys_remote_is_closed_to_tenants, an_old_rule_into_the_standby_is_paused,
                           deletes_reach_a_full_destination, a_destination_has_one_owner_through_all_remotes, status_names_a_removed_remote,
                           rules_of_a_role_stop_with_who_assumed_it, replicas_are_judged_by_what_they_carry])

@@ -140,11 +140,12 @@ def no_rule_writes_into_the_tier(world):
         keys = user["access_key"], user["secret_key"]
         s3 = client(store.port, *keys)
         versioned(s3, name)
-        replicate(S3("127.0.0.1", store.port, *keys), rule(through, "tier"), rule(through, "spare", priority=2), bucket=name)
+        raw = S3("127.0.0.1", store.port, *keys)
+        equal(rules_put(raw, rule(through, "tier"), bucket=name).code, "AccessDenied", "a rule into the tier")
+        replicate(raw, rule(through, "spare"), bucket=name)
         s3.put_object(Bucket=name, Key=bundle, Body=b"overwritten")
-        until("the rule is held", lambda name=name: "holds a storage class" in store.text("replication", "status", name))
         until("another bucket there gets its replica", lambda: remote.bundles("spare"))
-        refused(store, ["OTHER", "--remote", "far", "--bucket", "spare"], "replicates into that bucket")
+        refused(store, ["OTHER", "--remote", "far", "--bucket", "spare"], "the replication of", "already uses this place")
     store.define()
     true(store.get("key") == body, "the tiered object")
 

@@ -1,10 +1,9 @@
 #include "features/replication/bucket/rule_rights.h"
 
 #include "common/base/mem.h"
-#include "common/base/storage_class.h"
 #include "features/identity/store/users_view.h"
+#include "features/remote/pool/claim_list.h"
 #include "features/replication/bucket/bucket_twin.h"
-#include "features/replication/bucket/site_state.h"
 #include "gateway/access/access_actions.h"
 #include "gateway/data/bundle.h"
 #include "gateway/events/account_use.h"
@@ -118,80 +117,41 @@ static enum reason destination_check(struct lane *lane, struct slice owner)
     return reason;
 }
 
-/* Denies the rule if its remote leads to the same service as the remote `name`. Other accounts than root's need proof that it does not. */
-static enum reason same_service_refuse(struct lane *lane, struct slice owner, struct slice name, struct slice known_key, const char *why)
+/* Two addresses may lead to one store, so other accounts than root's need proof that a claimed bucket of this name is another one. */
+static bool is_told_apart(struct lane *lane, const struct remote_claim *wanted, const struct remote_claim *held)
 {
-    META_CALL(call);
-    struct target_list remotes;
-    char service[REMOTE_SERVICE_BYTES];
-    if (remotes_read(lane->partner->shop->process, &call, &remotes, NULL) != ERRC_OK) {
-        return lane_fail(lane, REASON_SOURCE, "the list of remotes cannot be read");
+    if (wanted->use == REMOTE_USE_ROOT_RULES) {
+        return true;
     }
-    const struct target *remote = target_list_find(&remotes, name);
-    if (remote != NULL && slice_equal_str(remote_service(remote, service), lane->partner->service)) {
-        return lane_fail(lane, REASON_DENIED, "%s", why);
-    }
-    if (!account_is_root(owner) && !bucket_twin_differs(lane, name, known_key)) {
-        return lane_fail(lane, REASON_DENIED, "%s. If it only has the same name, it must answer s3:ListBucketVersions", why);
-    }
-    return REASON_NONE;
+    char *known_key =
+        mem_format("%.*s%s", (int)held->prefix.len, (const char *)held->prefix.data, held->use == REMOTE_USE_TIER ? TIER_MARKER_NAME : "");
+    const bool differs = bucket_twin_differs(lane, held->remote, slice_str(known_key));
+    mem_free(known_key);
+    return differs;
 }
 
-/* The source of a migration is only read, whoever put the rule and whichever remote leads there. A migrating bucket keeps its name. */
-static enum reason migration_source_refuse(struct lane *lane, struct slice owner)
+/* The rules may be older than the claim, or than a change of their remote. */
+static enum reason claims_check(struct lane *lane, const struct meta_bucket *bucket, const struct meta_destination *destination)
 {
-    const struct meta_query query = { .type = META_QRY_DOCUMENTS,
-                                      .bucket = lane->errand->far_bucket,
-                                      .from = META_DOC_BIT(META_DOC_MIGRATION) };
-    META_CALL(bucket);
-    const enum reason reason = lane_ask(lane, &bucket, &query);
-    if (reason != REASON_NONE || bucket.op.documents.outcome != META_OK || !meta_bucket_is_migrating(&bucket.op.documents.bucket)) {
-        return reason;
+    CLAIM_LIST(claims);
+    struct error e = ERROR_INIT;
+    const struct service_context *process = lane->partner->shop->process;
+    struct remote_claim wanted = remote_claim_of_rules(bucket->name, bucket->owner, destination);
+    wanted.service = slice_str(lane->partner->service);
+    if (claim_list_read(process, &claims, &e) != ERRC_OK || claim_list_add_migration(process, &claims, wanted.bucket, &e) != ERRC_OK) {
+        return lane_fail(lane, REASON_SOURCE, "%s", e.text);
     }
-    struct meta_migration migration;
-    if (meta_migration_decode(job_document_found(&bucket.op.documents, META_DOC_MIGRATION), &migration) != ERRC_OK) {
-        return lane_fail(lane, REASON_SOURCE, "a migration's record cannot be read");
-    }
-    return same_service_refuse(lane, owner, migration.remote, SLICE_EMPTY,
-                               "the destination is the source of a migration: see 'cairn migrate status'");
-}
-
-/* A replica or a delete marker with a bundle's name would replace the only copy of somebody else's data. */
-static enum reason tier_refuse(struct lane *lane, struct slice owner)
-{
-    META_CALL(call);
-    struct storage_classes list;
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(STORAGE_CLASSES_SETTING) };
-    enum reason reason = lane_ask(lane, &call, &query);
-    if (reason != REASON_NONE || call.op.setting.value.len == 0) {
-        return reason;
-    }
-    if (storage_classes_decode(call.op.setting.value, &list) != ERRC_OK) {
-        return lane_fail(lane, REASON_SOURCE, "the list of storage classes cannot be read");
-    }
-    for (unsigned i = 0; reason == REASON_NONE && i < list.count; i++) {
-        const struct storage_tier *tier = &list.classes[i].tier;
-        if (storage_class_is_remote(&list.classes[i]) && slice_equal_str(lane->errand->far_bucket, tier->bucket)) {
-            char *marker = mem_format("%s" TIER_MARKER_NAME, tier->prefix);
-            reason = same_service_refuse(lane, owner, slice_str(tier->remote), slice_str(marker),
-                                         "the destination holds a storage class: choose another bucket");
-            mem_free(marker);
+    for (const struct remote_claim *held = claims.reserved; held != NULL; held = held->next) {
+        const enum remote_clash clash = remote_claim_clash(&wanted, held);
+        if (clash == REMOTE_CLASH_CERTAIN) {
+            return lane_fail(lane, REASON_DENIED, "%s", remote_uses[held->use].pause);
+        }
+        if (clash == REMOTE_CLASH_POSSIBLE && !is_told_apart(lane, &wanted, held)) {
+            return lane_fail(lane, REASON_DENIED, "%s. If it only has the same name, it must answer s3:ListBucketVersions",
+                             remote_uses[held->use].pause);
         }
     }
-    return reason;
-}
-
-/* Its keys are root's at the standby. After a promotion, a tenant's rule could write into any bucket there. */
-static enum reason standby_refuse(struct lane *lane)
-{
-    META_CALL(call);
-    struct site_state site = { .role = META_SITE_NONE };
-    enum reason reason = lane_ask(lane, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(META_SETTING_SITE) });
-    if (reason == REASON_NONE && site_state_decode(call.op.setting.value, &site) && site.role != META_SITE_NONE &&
-        strcmp(site.remote, lane->partner->name) == 0) {
-        reason = lane_fail(lane, REASON_DENIED, "the remote is the standby site, which only root's account may use");
-    }
-    return reason;
+    return REASON_NONE;
 }
 
 static enum reason principals_read(struct rule_rights *rights, struct lane *lane, struct slice author)
@@ -258,10 +218,7 @@ enum reason rule_rights_open(struct rule_rights *rights, struct lane *lane, uint
     const struct slice author = job_document_found(reply, META_DOC_REPLICATION_AUTHOR);
     reason = destination_check(lane, reply->bucket.owner);
     if (reason == REASON_NONE) {
-        reason = migration_source_refuse(lane, reply->bucket.owner);
-    }
-    if (reason == REASON_NONE) {
-        reason = tier_refuse(lane, reply->bucket.owner);
+        reason = claims_check(lane, &reply->bucket, &plan.slots[lane->errand->slot]);
     }
     if (reason == REASON_NONE) {
         reason = principals_read(rights, lane, author);
@@ -272,10 +229,7 @@ enum reason rule_rights_open(struct rule_rights *rights, struct lane *lane, uint
     if (rights->owner == NULL || rights->owner->account.is_suspended) {
         return lane_fail(lane, REASON_DENIED, "the bucket's account is suspended or deleted");
     }
-    if (!slice_equal_str(rights->owner->account.number, ACCOUNT_ROOT)) {
-        reason = standby_refuse(lane);
-    }
-    return reason == REASON_NONE && author.len > 0 ? author_check(rights, lane) : reason;
+    return author.len > 0 ? author_check(rights, lane) : REASON_NONE;
 }
 
 void rule_rights_close(struct rule_rights *rights)

@@ -16,7 +16,8 @@ unsigned journal_setting_put(struct server *server, const char *name, struct sli
 unsigned journal_bucket_find(struct server *server, const char *name, uint64_t *ret_id, struct error *e);   /* 404 */
 
 /* admin_target.c */
-unsigned admin_remote_reserve(struct server *server, const char *name, struct error *e); /* for root's account, from level 11 on */
+/* For root's account, from level 11 on. Only remote_guard.c calls it. */
+unsigned admin_remote_reserve(struct server *server, struct slice name, struct error *e);
 json_t *admin_targets_failing(struct server *server); /* as admin_targets() shows them. Gives */
 
 #endif

@@ -7,8 +7,8 @@
 #include "features/replication/site/site_kept.h"
 #include "features/replication/site/site_steps.h"
 #include "features/service/json_set.h"
-#include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
+#include "server/admin/buckets/remote_guard.h"
 #include "server/admin/migration/migration_view.h"
 #include "server/server.h"
 
@@ -185,9 +185,13 @@ unsigned admin_site_add(const struct admin_query *query, json_t **ret_json, stru
         return identity_fail(e, 409, "this site is already mirrored to '%s', and can have only one standby: see 'cairn site status'",
                              before.remote);
     }
+    const struct remote_claim claim = { .use = REMOTE_USE_SITE, .remote = slice_str(remote) };
+    if (status == 200) { /* a refusal must not leave the other site a standby */
+        status = remote_guard_check(server, claim, &(bool){ false }, e);
+    }
     status = status == 200 ? partner_join(server, &state, e) : status;
     if (status == 200) {
-        status = admin_remote_reserve(server, remote, e);
+        status = remote_guard_claim(query, claim, NULL, NULL, e);
     }
     status = status == 200 ? http_status_of(site_state_put(&server->context, &state, true, e)) : status;
     return status == 200 ? admin_site(query, ret_json, e) : status;

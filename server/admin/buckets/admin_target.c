@@ -2,7 +2,6 @@
  * second. */
 #include "common/base/level.h"
 #include "common/base/mem.h"
-#include "features/backup/remote_schedule.h"
 #include "features/identity/store/users_change.h"
 #include "features/journal/courier.h"
 #include "features/remote/pool/remote_config.h"
@@ -14,10 +13,9 @@
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/buckets/outbound_settings.h"
+#include "server/admin/buckets/remote_guard.h"
 #include "server/admin/buckets/remote_settings.h"
-#include "server/admin/cluster/admin_class.h"
 #include "server/admin/migration/migration_view.h"
-#include "server/admin/migration/source_guard.h"
 #include "server/admin/security/account_sets.h"
 #include "server/cluster/roles/server_journal.h"
 #include "server/server.h"
@@ -288,24 +286,15 @@ static unsigned default_choose(const struct admin_query *query, struct target_li
     return http_status_of(service_level_check(query->process, "default remotes", LEVEL_TENANTS, e));
 }
 
-/* Another store at a new address would lack a class's data, and the objects that a migration has not copied yet. */
-static unsigned source_change_check(const struct admin_query *query, struct target_list *remotes, const struct target *added,
+static unsigned remote_change_check(const struct admin_query *query, struct target_list *remotes, const struct target *added,
                                     struct error *e)
 {
     const struct target *replaced = target_list_find(remotes, added->name);
     if (replaced == NULL || !json_is_true(json_object_get(query->body, "replace"))) {
         return 200;
     }
-    const char *remedy = "if the same store has a new URL, confirm that with --moved";
-    const bool has_moved = !slice_equal(replaced->place, added->place), is_confirmed = json_is_true(json_object_get(query->body, "moved"));
-    unsigned status = slice_equal(replaced->accounts, added->accounts) ? 200 : source_guard_accounts_check(query->server, added, e);
-    if (status == 200 && has_moved && !is_confirmed) {
-        status = admin_class_remote_check(query->server, added->name, remedy, e);
-        return status == 200 ? migrations_remote_check(query->server, added->name, remedy, e) : status;
-    }
-    if (status == 200) {
-        status = remote_settings_try(query, replaced, added, e);
-    }
+    const unsigned status = remote_guard_replace(query, replaced, added, e);
+    const bool has_moved = !slice_equal(replaced->place, added->place);
     return status == 200 && has_moved ? migrations_verifications_forget(query->server, added->name, e) : status;
 }
 
@@ -333,12 +322,12 @@ static unsigned target_add(const struct admin_query *query, const struct target_
     if (status == 200 && kind == &remote_kind) {
         status = default_choose(query, &targets.list, &target, e);
     }
-    if (status == 200 && kind == &remote_kind) {
-        status = source_change_check(query, &targets.list, &target, e);
-    }
     char service[REMOTE_SERVICE_BYTES];
     if (status == 200 && kind == &remote_kind && voter_level(query->server->voter) >= LEVEL_TENANTS) {
         target.service = remote_service_choose(&targets.list, &target, service);
+    }
+    if (status == 200 && kind == &remote_kind) {
+        status = remote_change_check(query, &targets.list, &target, e);
     }
     const struct target *replaced = kind == &remote_kind ? target_list_find(&targets.list, target.name) : NULL;
     json_t *dropped = replaced != NULL ? remote_settings_dropped(query, replaced) : NULL;
@@ -383,11 +372,11 @@ unsigned admin_remote_add(const struct admin_query *query, json_t **ret_json, st
     return status;
 }
 
-unsigned admin_remote_reserve(struct server *server, const char *name, struct error *e)
+unsigned admin_remote_reserve(struct server *server, struct slice name, struct error *e)
 {
     struct targets targets;
     unsigned status = targets_get(server, &of_remotes, &targets, e);
-    struct target *remote = target_list_find(&targets.list, slice_str(name));
+    struct target *remote = target_list_find(&targets.list, name);
     if (status == 200 && remote != NULL && voter_level(server->voter) >= LEVEL_TENANTS) {
         remote->accounts = server->context.root->account.canonical_id;
         status = targets_put(&targets, e);
@@ -503,32 +492,13 @@ static enum errc rest_remove(void *data, const struct meta_reader_row *row, stru
 }
 
 /* A bucket that names it meanwhile keeps its events for a target of that name, within the journal's limits. */
-static unsigned backup_use_refuse(struct service_context *process, struct slice remote, struct error *e)
-{
-    struct remote_schedule schedule;
-    if (remote_schedule_get(process, &schedule, e) != ERRC_OK) {
-        return 503;
-    }
-    if (slice_equal_str(remote, schedule.remote)) {
-        return server_fail(e, 409, "the metadata is backed up to this remote: run 'cairn recovery backup --off' first");
-    }
-    return 200;
-}
-
 static unsigned target_remove(const struct admin_query *query, const struct book *book, json_t **ret_json, struct error *e)
 {
     struct targets targets;
     unsigned status = targets_get_meant(query, book, &targets, e);
     targets.is_forced = json_is_true(json_object_get(query->body, "force"));
     if (status == 200 && book == &of_remotes) {
-        status = admin_class_remote_check(query->server, targets.meant->name, "run 'cairn class remove' first", e);
-    }
-    if (status == 200 && book == &of_remotes) {
-        status =
-            migrations_remote_check(query->server, targets.meant->name, "run 'cairn migrate finish' or 'cairn migrate abandon' first", e);
-    }
-    if (status == 200 && book == &of_remotes) {
-        status = backup_use_refuse(query->process, targets.meant->name, e);
+        status = remote_guard_remove(query->server, targets.meant->name, e);
     }
     status = status == 200 ? http_status_of(journal_rows_visit(query->process, use_refuse, &targets, e)) : status;
     status = status == 200 ? http_status_of(journal_rows_visit(query->process, rest_remove, &targets, e)) : status;

@@ -8,6 +8,7 @@
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/admin_replication.h"
 #include "server/admin/buckets/quota_rows.h"
+#include "server/admin/buckets/remote_guard.h"
 #include "server/admin/migration/migration_view.h"
 #include "server/admin/security/account_limits.h"
 #include "server/admin/space/weak_schemes.h"
@@ -34,6 +35,7 @@ static enum errc parts_read(struct server *server, json_t *asleep, json_t *json,
     (void)json_object_set_new(json, "lifecycle_asleep", asleep);
     (void)json_object_set_new(json, "targets_failing", admin_targets_failing(server));
     (void)json_object_set_new(json, "replication_troubled", admin_replication_troubled(server));
+    (void)json_object_set_new(json, "replication_paused", remote_guard_paused_rules(server));
     enum errc rc = quota_rows_warnings(server, json, e);
     if (rc == ERRC_OK) {
         rc = account_limits_warnings(server, json, e);

@@ -2,9 +2,10 @@
 
 #include "common/base/mem.h"
 #include "features/identity/store/users_change.h"
+#include "features/remote/pool/claim_list.h"
 #include "features/remote/pool/remote_config.h"
+#include "features/remote/pool/remote_self.h"
 #include "features/tiering/tier_probe.h"
-#include "server/admin/cluster/admin_class.h"
 #include "server/admin/migration/source_errand.h"
 #include "server/server.h"
 
@@ -72,36 +73,40 @@ static bool changes_only_limits(const struct admin_query *query, const struct ta
     return is_same;
 }
 
-/* On a thread of its own. */
-static enum errc classes_probe(const struct source_survey *survey, json_t *answer, struct error *e)
+static enum errc place_probe(const struct source_survey *survey, const struct remote_claim *claim, struct error *e)
 {
-    META_CALL(call);
-    struct storage_classes list;
-    (void)answer;
-    if (meta_call_setting(survey->process, &call, STORAGE_CLASSES_SETTING, NULL) != ERRC_OK ||
-        storage_classes_decode(call.op.setting.value, &list) != ERRC_OK) {
-        return error_set(e, ERRC_UNAVAILABLE, "the list of storage classes cannot be read");
+    const struct tier_probe probe = { .source = survey->source, .bucket = claim->bucket, .prefix = claim->prefix };
+    enum errc rc = remote_self_refuse(survey->process, survey->source, claim->bucket, claim->prefix, e);
+    if (rc == ERRC_OK && claim->use == REMOTE_USE_TIER) {
+        rc = tier_probe_access(&probe, survey->process, e);
+        return rc == ERRC_OK ? tier_probe_marker_read(&probe, e) : rc;
     }
-    for (unsigned i = 0; i < list.count; i++) {
-        const struct storage_tier *tier = &list.classes[i].tier;
-        const struct tier_probe probe = { .source = survey->source, .bucket = slice_str(tier->bucket), .prefix = slice_str(tier->prefix) };
-        if (strcmp(tier->remote, remote_name_of(survey->source)) == 0 &&
-            (tier_probe_access(&probe, survey->process, e) != ERRC_OK || tier_probe_marker_read(&probe, e) != ERRC_OK)) {
-            return error_wrap(e, "class %s", list.classes[i].name);
+    return rc;
+}
+
+/* On a thread of its own. */
+static enum errc places_probe(const struct source_survey *survey, json_t *answer, struct error *e)
+{
+    CLAIM_LIST(claims);
+    (void)answer;
+    const enum errc rc = claim_list_read(survey->process, &claims, e);
+    for (const struct remote_claim *claim = claims.reserved; rc == ERRC_OK && claim != NULL; claim = claim->next) {
+        if (remote_uses[claim->use].writes && slice_equal_str(claim->remote, remote_name_of(survey->source)) &&
+            place_probe(survey, claim, e) != ERRC_OK) {
+            return error_wrap(e, "%s%.*s", REMOTE_CLAIM_SHOWN(claim));
         }
     }
-    return ERRC_OK;
+    return rc;
 }
 
 unsigned remote_settings_try(const struct admin_query *query, const struct target *replaced, const struct target *added, struct error *e)
 {
-    struct error use = ERROR_INIT, cause = ERROR_INIT;
-    if (json_is_true(json_object_get(query->body, "force")) || changes_only_limits(query, replaced) ||
-        admin_class_remote_check(query->server, added->name, "", &use) == 200) {
+    struct error cause = ERROR_INIT;
+    if (json_is_true(json_object_get(query->body, "force")) || changes_only_limits(query, replaced)) {
         return 200;
     }
     json_t *answer = NULL;
-    const unsigned status = source_errand_try(query, added, "", "", classes_probe, &answer, &cause);
+    const unsigned status = source_errand_try(query, added, places_probe, &answer, &cause);
     json_decref(answer);
     if (status == 200 || status == SOURCE_ERRAND_PENDING) {
         return status;

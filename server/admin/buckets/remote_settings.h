@@ -9,7 +9,7 @@
 json_t *remote_settings_json(const struct service_context *process, const struct target *remote);
 /* The same for those that the request leaves out. */
 json_t *remote_settings_dropped(const struct admin_query *query, const struct target *replaced);
-/* Tests a new address or new keys with every class at the remote. Returns the HTTP status, which may be SOURCE_ERRAND_PENDING. */
+/* Tests a new address or new keys at the places of classes and backups. Returns the HTTP status, or SOURCE_ERRAND_PENDING. */
 unsigned remote_settings_try(const struct admin_query *query, const struct target *replaced, const struct target *added, struct error *e);
 
 #endif

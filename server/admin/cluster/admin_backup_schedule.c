@@ -1,8 +1,8 @@
 /* The routes of `cairn metadata schedule`. */
 #include "features/backup/backup_keeper.h"
 #include "features/backup/remote_keeper.h"
-#include "features/remote/pool/remote_pool.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/buckets/remote_guard.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/metrics/backup_view.h"
 #include "server/server.h"
@@ -21,10 +21,9 @@ unsigned admin_backup_schedule(const struct admin_query *query, json_t **ret_jso
     return 200;
 }
 
-static unsigned schedule_parse(const struct admin_query *query, struct remote_schedule *ret, struct error *e)
+static unsigned schedule_prepare(const struct admin_query *query, struct remote_schedule *ret, struct error *e)
 {
     struct s3_client place = { .region = NULL };
-    struct remote *remote = NULL;
     const char *name = NULL, *to = NULL;
     json_int_t every_s = EVERY_S_DEFAULT, keep_s = KEEP_S_DEFAULT;
     if (json_unpack(query->body, "{s:s,s:s,s?I,s?I}", "remote", &name, "to", &to, "every_seconds", &every_s, "keep_seconds", &keep_s) !=
@@ -34,11 +33,16 @@ static unsigned schedule_parse(const struct admin_query *query, struct remote_sc
     if (every_s <= 0 || every_s > SECONDS_MAX || keep_s > SECONDS_MAX || (keep_s != 0 && keep_s < every_s)) {
         return server_fail(e, 400, "--every must be a duration such as 1h, and --keep either 'all' or at least as long, up to 3650d");
     }
-    if (s3_client_place_set(&place, to, e) != ERRC_OK ||
-        remote_open_fresh(query->process->sources, slice_str(name), NULL, &remote, e) != ERRC_OK) {
+    if (s3_client_place_set(&place, to, e) != ERRC_OK) {
         return http_status_of_refusal(e->code);
     }
-    remote_close(remote);
+    const struct remote_claim claim = {
+        .use = REMOTE_USE_BACKUP, .remote = slice_str(name), .bucket = slice_str(place.bucket), .prefix = slice_str(place.prefix)
+    };
+    const unsigned status = remote_guard_claim(query, claim, NULL, NULL, e);
+    if (status != 200) {
+        return status;
+    }
     *ret = (struct remote_schedule){ .every_s = (uint64_t)every_s, .keep_s = (uint64_t)keep_s };
     (void)snprintf(ret->remote, sizeof(ret->remote), "%s", name);
     memcpy(ret->bucket, place.bucket, sizeof(ret->bucket));
@@ -55,7 +59,7 @@ unsigned admin_backup_schedule_set(const struct admin_query *query, json_t **ret
     }
     unsigned status = http_status_of(service_level_check(query->process, "scheduled backups", BACKUP_LEVEL, e));
     if (status == 200 && !json_is_true(json_object_get(query->body, "off"))) {
-        status = schedule_parse(query, &schedule, e);
+        status = schedule_prepare(query, &schedule, e);
     }
     if (status != 200) {
         return status;

@@ -75,20 +75,6 @@ unsigned admin_class_empty_check(struct server *server, const struct storage_cla
     return 200;
 }
 
-unsigned admin_class_remote_check(struct server *server, struct slice remote, const char *remedy, struct error *e)
-{
-    struct storage_classes list;
-    if (class_list_get(server, &list, e) != ERRC_OK) {
-        return 503;
-    }
-    for (unsigned i = 0; i < list.count; i++) {
-        if (storage_class_is_remote(&list.classes[i]) && slice_equal_str(remote, list.classes[i].tier.remote)) {
-            return identity_fail(e, 409, "the storage class %s uses this remote: %s", list.classes[i].name, remedy);
-        }
-    }
-    return 200;
-}
-
 static json_t *class_json(const char *name, uint8_t k, uint8_t m, uint8_t medium)
 {
     char code[CODE_TEXT_BYTES];

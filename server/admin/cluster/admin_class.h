@@ -11,7 +11,5 @@ unsigned admin_class_name_check(const char *name, struct error *e);
 unsigned admin_class_list_put(struct server *server, const struct storage_classes *list, struct error *e);
 /* 409, with the remedy, if the class has data at a remote. It may be NULL. */
 unsigned admin_class_empty_check(struct server *server, const struct storage_class *class, struct error *e);
-/* 409, with `remedy`, if a class uses the remote. */
-unsigned admin_class_remote_check(struct server *server, struct slice remote, const char *remedy, struct error *e);
 
 #endif

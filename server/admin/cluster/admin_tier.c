@@ -5,17 +5,13 @@
  */
 #include "common/io/log.h"
 #include "features/identity/store/users_change.h"
-#include "features/remote/pool/remote_config.h"
-#include "features/service/job_call.h"
 #include "features/service/json_set.h"
 #include "features/tiering/tier_probe.h"
 #include "gateway/s3/s3_name.h"
 #include "server/admin/admin_api.h"
-#include "server/admin/buckets/admin_journal.h"
+#include "server/admin/buckets/remote_guard.h"
 #include "server/admin/cluster/admin_class.h"
 #include "server/admin/cluster/tier_view.h"
-#include "server/admin/migration/source_errand.h"
-#include "server/admin/migration/source_guard.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/copy_guard.h"
 #include "server/metrics/tier_watch.h"
@@ -133,79 +129,6 @@ static unsigned definition_read(struct definition *definition, struct error *e)
 
 /* ---- the remote ---- */
 
-struct bucket_search {
-    const struct definition *definition;
-    const struct target_list *remotes;
-    struct slice service; /* of the class's remote */
-};
-
-/* Two remotes may be names for one service. */
-static bool is_class_bucket(const struct bucket_search *search, struct slice remote_name, struct slice bucket)
-{
-    char room[REMOTE_SERVICE_BYTES];
-    const struct target *remote = target_list_find(search->remotes, remote_name);
-    return remote != NULL && slice_equal(remote_service(remote, room), search->service) &&
-           slice_equal_str(bucket, search->definition->tier.bucket);
-}
-
-/* Replication never writes into a class's bucket, so the class would stop this rule. */
-static enum errc rule_refuse(void *data, const struct meta_reader_row *row, struct error *e)
-{
-    const struct bucket_search *search = data;
-    struct slice remote;
-    unsigned slot;
-    if (row->reader.closed || row->reader.kind != META_READER_REPLICA || !meta_replica_reader_parse(row->reader.name, &remote, &slot) ||
-        slot >= META_SLOT_MIRROR) {
-        return ERRC_OK;
-    }
-    META_CALL(call);
-    struct meta_plan plan;
-    const struct meta_query query = { .type = META_QRY_DOCUMENTS,
-                                      .bucket_id = row->journal.bucket_id,
-                                      .from = META_DOC_BIT(META_DOC_REPLICATION_PLAN) };
-    const enum errc rc = meta_call_query(&search->definition->query->server->context, &call, &query, e);
-    if (rc == ERRC_OK && meta_plan_decode(job_document_found(&call.op.documents, META_DOC_REPLICATION_PLAN), &plan) &&
-        is_class_bucket(search, remote, plan.slots[slot].bucket)) {
-        return error_set(e, ERRC_CONFLICT, "the bucket %.*s replicates into that bucket: choose another --bucket, or delete its rules",
-                         S3_SHOWN(row->journal.bucket));
-    }
-    return rc;
-}
-
-static unsigned sharing_check(const struct definition *definition, const struct target_list *remotes, const struct target *remote,
-                              struct error *e)
-{
-    char room[REMOTE_SERVICE_BYTES];
-    struct bucket_search search = { definition, remotes, remote_service(remote, room) };
-    for (unsigned i = 0; i < definition->list.count; i++) {
-        const struct storage_class *other = &definition->list.classes[i];
-        if (is_class_bucket(&search, slice_str(other->tier.remote), slice_str(other->tier.bucket)) &&
-            strcmp(other->name, definition->name) != 0 && strcmp(other->tier.prefix, definition->tier.prefix) == 0) {
-            return identity_fail(e, 409, "the class %s already uses this bucket and prefix: choose another --prefix", other->name);
-        }
-    }
-    return http_status_of(journal_rows_visit(&definition->query->server->context, rule_refuse, &search, e));
-}
-
-static unsigned remote_check(const struct definition *definition, struct error *e)
-{
-    META_CALL(call);
-    struct server *server = definition->query->server;
-    struct target_list remotes;
-    if (remotes_read(&server->context, &call, &remotes, e) != ERRC_OK) {
-        return 503;
-    }
-    const struct target *remote = target_list_find(&remotes, slice_str(definition->tier.remote));
-    if (remote == NULL) {
-        return identity_fail(e, 400, "there is no remote named '%s': see 'cairn remote list'", definition->tier.remote);
-    }
-    const unsigned status = definition->is_new_place ? sharing_check(definition, &remotes, remote, e) : 200;
-    if (status != 200) {
-        return status;
-    }
-    return http_status_of(source_guard_tenants_check(server, remote, "a class", e));
-}
-
 static json_t *warnings_json(const struct tier_bucket_traits *traits)
 {
     json_t *warnings = json_array();
@@ -261,12 +184,14 @@ static enum errc known_place_test(const struct source_survey *survey, json_t *an
 static unsigned place_prepare(const struct definition *definition, struct error *e)
 {
     const struct storage_tier *tier = &definition->tier;
-    json_t *found = NULL;
-    unsigned status = remote_check(definition, e);
-    if (status == 200) {
-        status = source_errand_ask_below(definition->query, tier->remote, tier->bucket, tier->prefix,
-                                         definition->is_new_place ? new_place_test : known_place_test, &found, e);
-    }
+    const struct remote_claim claim = { .use = REMOTE_USE_TIER,
+                                        .holder = slice_str(definition->name),
+                                        .remote = slice_str(tier->remote),
+                                        .bucket = slice_str(tier->bucket),
+                                        .prefix = slice_str(tier->prefix) };
+    json_auto_t *found = NULL;
+    const unsigned status =
+        remote_guard_claim(definition->query, claim, definition->is_new_place ? new_place_test : known_place_test, &found, e);
     if (status != 200) {
         return status;
     }
@@ -275,8 +200,7 @@ static unsigned place_prepare(const struct definition *definition, struct error 
         (void)json_array_append_new(definition->warnings,
                                     json_string("The class's marker was missing, so its data may be missing too. Run 'cairn fsck'."));
     }
-    json_decref(found);
-    return admin_remote_reserve(definition->query->server, tier->remote, e);
+    return 200;
 }
 
 /* A request that names no place needs no answer from the remote, so settings can change during an outage. */

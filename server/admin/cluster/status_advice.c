@@ -350,6 +350,21 @@ static void migrations_advise(const struct advice *advice)
     }
 }
 
+static void paused_rules_advise(const struct advice *advice)
+{
+    const json_t *paused = json_object_get(advice->status, "replication_paused");
+    if (json_is_null(paused)) {
+        advise(advice->notices, "replication_claims_unknown", "cairn replication status",
+               "It is unknown whether replication rules are paused, because the uses of the remotes could not be read.");
+    }
+    for (size_t i = 0; i < json_array_size(paused); i++) {
+        const json_t *row = json_array_get(paused, i);
+        advise(advice->notices, "replication_paused", "cairn replication status",
+               "The replication of %s to %s/%s is paused, because %s. The bucket's owner or root can change or delete its rules.",
+               text_of(row, "bucket"), text_of(row, "remote"), text_of(row, "remote_bucket"), text_of(row, "reason"));
+    }
+}
+
 /* Takes the list. Advice of one kind is adjacent. */
 static json_t *shortened(json_t *list)
 {
@@ -397,6 +412,7 @@ void status_advice_add(json_t *status)
     restriction_advise(&advice);
     https_advise(&advice);
     migrations_advise(&advice);
+    paused_rules_advise(&advice);
     if (status_advice_tiers(&advice)) {
         (void)json_object_set_new(status, "state", json_string("unreadable data"));
     }

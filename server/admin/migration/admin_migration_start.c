@@ -3,6 +3,7 @@
 #include "features/service/default_scheme.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/quota_rows.h"
+#include "server/admin/buckets/remote_guard.h"
 #include "server/admin/migration/bucket_plan.h"
 #include "server/admin/migration/migration_jobs.h"
 #include "server/admin/migration/report_place.h"
@@ -200,7 +201,7 @@ static unsigned start_run(struct start *start, json_t **ret_json, struct error *
     if (blocker != NULL) {
         return identity_fail(e, 409, "the setting '%s' cannot be carried over: see 'cairn migrate plan'", blocker);
     }
-    unsigned status = plan->restricts_remote ? admin_remote_reserve(start->server, plan->remote, e) : 200;
+    unsigned status = plan->has_started ? 200 : remote_guard_claim(plan->query, bucket_plan_claim(plan), NULL, NULL, e);
     if (status == 200) {
         status = plan->has_started ? repeated_start(start, e) : first_start(start, e);
     }

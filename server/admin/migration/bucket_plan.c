@@ -9,8 +9,9 @@
 #include "gateway/s3/s3_name.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/admin/buckets/limit_verbs.h"
+#include "server/admin/buckets/remote_guard.h"
 #include "server/admin/migration/source_errand.h"
-#include "server/admin/migration/source_guard.h"
+#include "server/admin/migration/source_notes.h"
 #include "server/admin/migration/source_tiers.h"
 #include "server/server.h"
 
@@ -142,7 +143,24 @@ static unsigned settings_make(struct bucket_plan *plan, struct error *e)
         return status;
     }
     status = tiers_check(plan, e);
-    return status == 200 ? source_guard_warn(plan, e) : status;
+    return status == 200 ? source_notes_add(plan, e) : status;
+}
+
+struct remote_claim bucket_plan_claim(const struct bucket_plan *plan)
+{
+    const struct slice bucket = slice_str(plan->bucket);
+    return (struct remote_claim){ .use = REMOTE_USE_MIGRATION, .holder = bucket, .remote = slice_str(plan->remote), .bucket = bucket };
+}
+
+static unsigned claim_check(struct bucket_plan *plan, struct error *e)
+{
+    struct error cause = ERROR_INIT;
+    const unsigned status = remote_guard_check(plan->query->server, bucket_plan_claim(plan), &plan->restricts_remote, &cause);
+    if (status == 409) {
+        (void)error_set(&plan->refusal, ERRC_CONFLICT, "%s", cause.text);
+        return 200;
+    }
+    return status == 200 ? 200 : server_fail(e, status, cause.text);
 }
 
 unsigned bucket_plan_store_check(struct server *server, struct error *e)
@@ -172,7 +190,7 @@ unsigned bucket_plan_make(struct bucket_plan *plan, struct error *e)
     if (plan->has_started) {
         return 200;
     }
-    status = source_guard_plan(plan, e);
+    status = claim_check(plan, e);
     return status == 200 && plan->refusal.code == ERRC_OK ? settings_make(plan, e) : status;
 }
 

@@ -5,6 +5,7 @@
 #define SERVER_ADMIN_MIGRATION_BUCKET_PLAN_H
 
 #include "features/migration/buckets/carried_settings.h"
+#include "gateway/events/remote_claim.h"
 #include "server/admin/migration/migration_view.h"
 
 struct bucket_plan {
@@ -30,6 +31,7 @@ struct bucket_plan {
 unsigned bucket_plan_store_check(struct server *server, struct error *e);
 /* Returns the HTTP status, which may be SOURCE_ERRAND_PENDING. The plan is to be ended in any case. */
 unsigned bucket_plan_make(struct bucket_plan *plan, struct error *e);
+struct remote_claim bucket_plan_claim(const struct bucket_plan *plan);
 json_t *bucket_plan_json(const struct bucket_plan *plan);
 void bucket_plan_end(struct bucket_plan *plan);
 

@@ -232,7 +232,6 @@ struct walk {
     bool includes_ended, has_enough;
     unsigned (*visit)(struct walk *walk, struct migration_view *view, struct error *e);
     json_t *json;
-    const char *remedy;
     uint64_t cursor_ms; /* of a standby site */
 };
 
@@ -312,16 +311,6 @@ enum errc migrations_status_add(struct server *server, json_t *status, struct er
         return rc;
     }
     return walk_run(&walk, e) == 200 ? ERRC_OK : ERRC_UNAVAILABLE;
-}
-
-static unsigned use_refuse(struct walk *walk, struct migration_view *view, struct error *e)
-{
-    return identity_fail(e, 409, "the bucket %.*s is migrating from this remote: %s", S3_SHOWN(view->bucket.name), walk->remedy);
-}
-
-unsigned migrations_remote_check(struct server *server, struct slice remote, const char *remedy, struct error *e)
-{
-    return walk_run(&(struct walk){ server, remote, .visit = use_refuse, .remedy = remedy }, e);
 }
 
 static unsigned verification_forget(struct walk *walk, struct migration_view *view, struct error *e)

@@ -34,8 +34,6 @@ bool migration_view_doubts_contents(const struct migration_view *view);
 
 /* Adds "migrations" to the answer of `cairn status`. */
 MUST_CHECK enum errc migrations_status_add(struct server *server, json_t *status, struct error *e);
-/* 409 if a bucket is migrating from the remote. `remedy` ends the message. */
-unsigned migrations_remote_check(struct server *server, struct slice remote, const char *remedy, struct error *e);
 /* Before a remote gets another address: comparisons with the old one no longer count. */
 unsigned migrations_verifications_forget(struct server *server, struct slice remote, struct error *e);
 /* At a standby site: 409 if a migration had not finished before its cursor. */

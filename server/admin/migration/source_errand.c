@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "features/identity/store/users_change.h"
+#include "features/remote/pool/remote_self.h"
 #include "server/admin/admin_turn.h"
 #include "server/server.h"
 
@@ -24,6 +25,7 @@ struct errand {
     uint64_t deadline_ns;
     atomic_bool stops;
     source_question *question;
+    bool will_write;
     char *remote, *bucket, *prefix, *after;
     struct enc box;
     struct errand_result *result;
@@ -75,7 +77,12 @@ static void errand_run(struct task *task)
                                : remote_open_fresh(server->context.sources, trial.name, &errand->stops, &survey.source, &e);
     if (e.code == ERRC_OK) {
         remote_persist(survey.source);
-        e.code = errand->question(&survey, answer, &e);
+        if (errand->will_write) {
+            e.code = remote_self_refuse(survey.process, survey.source, survey.bucket, survey.prefix, &e);
+        }
+        if (e.code == ERRC_OK && errand->question != NULL) {
+            e.code = errand->question(&survey, answer, &e);
+        }
         if ((e.code == ERRC_UNAVAILABLE || e.code == ERRC_CANCELED) && remote_was_throttled(survey.source)) {
             e.code = ERRC_WOULD_BLOCK;
         }
@@ -109,20 +116,19 @@ static unsigned result_take(const struct errand_result *result, json_t **ret_jso
     }
 }
 
-unsigned source_errand_ask(const struct admin_query *query, const char *remote, const char *bucket, source_question *question,
-                           json_t **ret_json, struct error *e)
+struct errand_order {
+    struct target remote;
+    struct slice bucket, prefix;
+    source_question *question;
+    bool will_write;
+};
+
+static char *text_copy(struct slice text)
 {
-    return source_errand_ask_below(query, remote, bucket, "", question, ret_json, e);
+    return text.len > 0 ? mem_strndup((const char *)text.data, text.len) : mem_strdup("");
 }
 
-unsigned source_errand_ask_below(const struct admin_query *query, const char *remote, const char *bucket, const char *prefix,
-                                 source_question *question, json_t **ret_json, struct error *e)
-{
-    return source_errand_try(query, &(const struct target){ .name = slice_str(remote) }, bucket, prefix, question, ret_json, e);
-}
-
-unsigned source_errand_try(const struct admin_query *query, const struct target *remote, const char *bucket, const char *prefix,
-                           source_question *question, json_t **ret_json, struct error *e)
+static unsigned errand_ask(const struct admin_query *query, const struct errand_order *order, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
     if (query->wait->state != NULL) {
@@ -137,16 +143,36 @@ unsigned source_errand_try(const struct admin_query *query, const struct target 
                                .task.run = errand_run,
                                .watch.task.run = on_watch,
                                .deadline_ns = env_now_ns(server->env) + DEADLINE_S * UINT64_C(1000000000),
-                               .question = question,
-                               .remote = mem_strndup((const char *)remote->name.data, remote->name.len),
-                               .bucket = mem_strdup(bucket),
-                               .prefix = mem_strdup(prefix),
+                               .question = order->question,
+                               .will_write = order->will_write,
+                               .remote = text_copy(order->remote.name),
+                               .bucket = text_copy(order->bucket),
+                               .prefix = text_copy(order->prefix),
                                .after = mem_strdup(admin_param_or(query, "after", "")) };
-    enc_raw(&errand->box, remote->box.data, remote->box.len);
+    enc_raw(&errand->box, order->remote.box.data, order->remote.box.len);
     (void)atomic_fetch_add(&errand_count, 1);
     admin_repeat(query->wait, 0); /* discards this run's answer */
     errand->turn->is_suspended = true;
     timer_start(server->admin_jobs, &errand->watch, WATCH_MS);
     executor_post(errand->thread, &errand->task);
     return SOURCE_ERRAND_PENDING;
+}
+
+unsigned source_errand_ask(const struct admin_query *query, const char *remote, const char *bucket, source_question *question,
+                           json_t **ret_json, struct error *e)
+{
+    const struct errand_order order = { .remote.name = slice_str(remote), .bucket = slice_str(bucket), .question = question };
+    return errand_ask(query, &order, ret_json, e);
+}
+
+unsigned source_errand_ask_before_writing(const struct admin_query *query, struct slice remote, struct slice bucket, struct slice prefix,
+                                          source_question *question, json_t **ret_json, struct error *e)
+{
+    return errand_ask(query, &(const struct errand_order){ { .name = remote }, bucket, prefix, question, .will_write = true }, ret_json, e);
+}
+
+unsigned source_errand_try(const struct admin_query *query, const struct target *remote, source_question *question, json_t **ret_json,
+                           struct error *e)
+{
+    return errand_ask(query, &(const struct errand_order){ .remote = *remote, .question = question }, ret_json, e);
 }

@@ -16,10 +16,11 @@
 /* Returns the HTTP status. With 200, the caller owns *ret_json. */
 unsigned source_errand_ask(const struct admin_query *query, const char *remote, const char *bucket, source_question *question,
                            json_t **ret_json, struct error *e);
-unsigned source_errand_ask_below(const struct admin_query *query, const char *remote, const char *bucket, const char *prefix,
-                                 source_question *question, json_t **ret_json, struct error *e);
+/* First refuses a remote that is this store. The question may be NULL. */
+unsigned source_errand_ask_before_writing(const struct admin_query *query, struct slice remote, struct slice bucket, struct slice prefix,
+                                          source_question *question, json_t **ret_json, struct error *e);
 /* If the remote has a box, those settings are used instead of the stored ones. */
-unsigned source_errand_try(const struct admin_query *query, const struct target *remote, const char *bucket, const char *prefix,
-                           source_question *question, json_t **ret_json, struct error *e);
+unsigned source_errand_try(const struct admin_query *query, const struct target *remote, source_question *question, json_t **ret_json,
+                           struct error *e);
 
 #endif

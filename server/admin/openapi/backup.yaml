@@ -71,6 +71,11 @@ routes:
       keep_seconds?: integer -- The default is 14 days, and 0 keeps all backups.
       off?: boolean
     returns: ScheduleSetting
+    errors:
+      409: Something else uses the place, or another account replicates to the remote, which the schedule restricts to root's account.
+      429: The remote is throttling. Repeat the request.
+      502: The test of whether the remote is this store failed. It is made only if a bucket here has the same name.
+      504: The remote did not answer that test in time.
   GET metadata/salvage:
     summary: Shows the current or last salvage.
     returns: Salvage

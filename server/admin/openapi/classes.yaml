@@ -28,7 +28,7 @@ routes:
       (include): TierSettings
       warnings: string[]
     errors:
-      409: The class holds data, so its place cannot change.
+      409: The class holds data, so its place cannot change. Or something else uses the place.
       429: The remote is throttling. Repeat the request.
       502: The remote failed.
       504: The remote did not answer in time.

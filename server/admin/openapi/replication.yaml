@@ -14,13 +14,14 @@ routes:
       default?: boolean -- It requires format level 11. A replacement keeps the flag unless the body sets it.
       replace?: boolean
       moved?: boolean -- It confirms that a new URL leads to the same store.
-      force?: boolean -- Without it, a change of more than the limits is first tested with each class at the remote.
+      force?: boolean -- Without it, a change of more than the limits is first tested with each class and the backup there.
     returns:
       (include): Remote
       dropped_settings?: ShownSettings -- After a replacement, those that the body did not repeat.
     errors:
       409: The name is taken. While a bucket migrates from the remote or a class uses it, a new URL without `moved` and other `accounts`
-        than root are refused too.
+        than root are refused too. So are other `accounts` for the remote of the backup or of the other site, and a URL at which two
+        uses would share a place.
       429: The remote is throttling.
       502: The test with the new settings failed.
       504: The remote did not answer in time.

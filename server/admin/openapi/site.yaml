@@ -10,6 +10,8 @@ routes:
       remote: string
       fence?: boolean
     returns: Site
+    errors:
+      409: The other store cannot become the standby, or another account replicates to it.
   POST site/promote:
     summary: Promotes this standby site.
     body:

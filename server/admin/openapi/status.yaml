@@ -181,13 +181,16 @@ types:
     site: PairedSite | null
 
     bucket_report_age_seconds: integer | null -- With more than 1,000 buckets, the age of `lifecycle_asleep`, `targets_failing`,
-      `replication_troubled`, `migrations` and the warnings about quotas and limits. Null if they were read for this request.
+      `replication_troubled`, `replication_paused`, `migrations` and the warnings about quotas and limits. Null if they were read for
+      this request.
     lifecycle_asleep: string[] -- Buckets whose lifecycle rules have yet to be enabled. It is up to a minute old.
     journal:
       (about): It is up to a second old.
       bytes, readers, waiting, oldest_seconds, readers_behind, dropped: integer
     targets_failing: ListedTarget[]
     replication_troubled: Destination[] -- Destinations that are waiting, are late or have failures.
+    replication_paused: PausedDestination[] | null -- Destinations in a place that a class, the backup, a migration or the other site
+      has claimed. Null if the claims cannot be read.
     key_services_failing[]:
       name, error: string
       failing_since: time
@@ -207,6 +210,9 @@ types:
     tiers: Tier[]
     restores_lack_space: boolean -- Whether the restore of an archived object is waiting for local space.
 
+  PausedDestination:
+    bucket, remote, remote_bucket: string
+    reason: string -- It ends with what to do.
   SchemeInUse:
     erasure: Scheme
     medium: Medium | null
