@@ -2,8 +2,8 @@
 
 #include "common/base/mem.h"
 #include "common/base/typed_text.h"
+#include "common/io/text_input.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -110,7 +110,7 @@ static enum errc line_parse(struct option_file *file, struct slice written, unsi
 {
     const struct slice text = typed_text_trim(written);
     if (text.len > 0 && memchr(text.data, '\0', text.len) != NULL) {
-        return line_refuse(file, line, "found a NUL byte: save the file as UTF-8 text, not as UTF-16", e);
+        return line_refuse(file, line, "found a NUL byte: this is not a text file", e);
     }
     if (text.len == 0 || text.data[0] == '#' || text.data[0] == ';') {
         return ERRC_OK;
@@ -139,43 +139,20 @@ enum errc option_file_parse(const char *text, size_t len, const char *path, enum
     return ERRC_OK;
 }
 
-/* At most `capacity` bytes; *ret_len is capacity where there are more. */
-static enum errc file_read(const char *path, char *target, size_t capacity, size_t *ret_len, struct error *e)
-{
-    FILE *in = fopen(path, "re");
-    if (in == NULL) {
-        int code = errno;
-        return error_set(e, code == ENOENT ? ERRC_NOT_FOUND : ERRC_INVALID, "'%s': %s", path, strerror(code));
-    }
-    *ret_len = fread(target, 1, capacity, in);
-    bool failed = ferror(in) != 0;
-    (void)fclose(in); /* it was only read */
-    return failed ? error_set(e, ERRC_INVALID, "'%s' cannot be read", path) : ERRC_OK;
-}
-
 enum errc option_file_open(const char *path, enum option_syntax syntax, struct option_file *ret_file, struct error *e)
 {
-    size_t len = 0;
-    char *bytes = mem_alloc(OPTION_FILE_BYTES_MAX + 1);
-    enum errc rc = file_read(path, bytes, OPTION_FILE_BYTES_MAX + 1, &len, e);
-    if (rc == ERRC_NOT_FOUND) {
-        rc = ERRC_INVALID; /* the text is set */
-    } else if (rc == ERRC_OK && len > OPTION_FILE_BYTES_MAX) {
-        rc = error_set(e, ERRC_INVALID, "'%s' has more than %u bytes", path, OPTION_FILE_BYTES_MAX);
-    } else if (rc == ERRC_OK) {
-        rc = option_file_parse(bytes, len, path, syntax, ret_file, e);
-        mem_wipe(bytes, len);
+    char *text = NULL;
+    if (text_input_read(path, OPTION_FILE_BYTES_MAX, &text, e) != ERRC_OK) {
+        return ERRC_INVALID;
     }
-    mem_free(bytes);
+    const enum errc rc = option_file_parse(text, strlen(text), path, syntax, ret_file, e);
+    text_input_free(text);
     return rc;
 }
 
 void option_secret_free(char *text)
 {
-    if (text != NULL) {
-        mem_wipe(text, strlen(text));
-    }
-    mem_free(text);
+    text_input_free(text);
 }
 
 void option_file_close(struct option_file *file)
@@ -193,27 +170,20 @@ void option_file_close(struct option_file *file)
 
 enum errc option_secrets_read(const char *path, char **ret_text, struct error *e)
 {
-    size_t len = 0;
-    char *bytes = mem_alloc(OPTION_FILE_BYTES_MAX + 1);
+    char *text = NULL;
     struct error why = ERROR_INIT;
-    enum errc rc = file_read(path, bytes, OPTION_FILE_BYTES_MAX + 1, &len, &why);
+    const enum errc rc = text_input_read(path, OPTION_FILE_BYTES_MAX, &text, &why);
     *ret_text = NULL;
-    if (rc == ERRC_NOT_FOUND) {
-        rc = ERRC_OK;
-    } else if (rc != ERRC_OK) {
-        rc = error_set(e, rc, "%s", why.text);
-    } else if (len > OPTION_FILE_BYTES_MAX || memchr(bytes, '\0', len) != NULL) {
-        rc = error_set(e, ERRC_INVALID, "'%s' is not UTF-8 text of at most %u bytes", path, OPTION_FILE_BYTES_MAX);
-    } else {
-        size_t text_len = len;
-        while (text_len > 0 && strchr(BLANKS "\n", bytes[text_len - 1]) != NULL) {
-            text_len--;
-        }
-        *ret_text = text_copy(typed_text_trim(typed_text_skip_mark(slice_of(bytes, text_len))));
+    if (rc != ERRC_OK) {
+        return rc == ERRC_NOT_FOUND ? ERRC_OK : error_set(e, rc, "%s", why.text);
     }
-    mem_wipe(bytes, len);
-    mem_free(bytes);
-    return rc;
+    size_t len = strlen(text);
+    while (len > 0 && strchr(BLANKS "\n", text[len - 1]) != NULL) {
+        len--;
+    }
+    *ret_text = text_copy(typed_text_trim(slice_of(text, len)));
+    text_input_free(text);
+    return ERRC_OK;
 }
 
 enum errc option_secret_read(const char *path, char **ret_text, struct error *e)

@@ -1,34 +1,15 @@
 #include "common/io/storage_key.h"
 
-#include "common/base/mem.h"
+#include "common/io/text_input.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+
+#define LINE_BYTES_MAX 4096
 
 const char *storage_key_path(void)
 {
     return getenv(STORAGE_KEY_VARIABLE);
-}
-
-static enum errc line_read(int fd, char ret_secret[STORAGE_KEY_BYTES_MAX + 1], struct error *e)
-{
-    char text[STORAGE_KEY_BYTES_MAX + 2] = "";
-    if (TEMP_FAILURE_RETRY(read(fd, text, sizeof(text) - 1)) < 0) {
-        return error_set_sys(e, errno, STORAGE_KEY_VARIABLE ": cannot read '%s'", storage_key_path());
-    }
-    const size_t len = strcspn(text, "\r\n");
-    text[len] = '\0';
-    memcpy(ret_secret, text, STORAGE_KEY_BYTES_MAX + 1);
-    mem_wipe(text, sizeof(text));
-    if (len < STORAGE_KEY_BYTES_MIN || len > STORAGE_KEY_BYTES_MAX) {
-        mem_wipe(ret_secret, STORAGE_KEY_BYTES_MAX + 1);
-        return error_set(e, ERRC_INVALID, STORAGE_KEY_VARIABLE ": '%s' must hold a line of %d to %d characters", storage_key_path(),
-                         STORAGE_KEY_BYTES_MIN, STORAGE_KEY_BYTES_MAX);
-    }
-    return ERRC_OK;
 }
 
 enum errc storage_key_read(char ret_secret[STORAGE_KEY_BYTES_MAX + 1], struct error *e)
@@ -37,11 +18,18 @@ enum errc storage_key_read(char ret_secret[STORAGE_KEY_BYTES_MAX + 1], struct er
     if (path == NULL) {
         return error_set(e, ERRC_NOT_FOUND, STORAGE_KEY_VARIABLE " is not set");
     }
-    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0) {
-        return error_set_sys(e, errno, STORAGE_KEY_VARIABLE ": cannot open '%s'", path);
+    char *line = NULL;
+    struct error why = ERROR_INIT;
+    if (text_input_read_line(path, LINE_BYTES_MAX, &line, &why) != ERRC_OK) {
+        return error_set(e, ERRC_INVALID, STORAGE_KEY_VARIABLE ": %s", why.text);
     }
-    const enum errc rc = line_read(fd, ret_secret, e);
-    (void)close(fd);
-    return rc;
+    const size_t len = strlen(line);
+    const bool fits = len >= STORAGE_KEY_BYTES_MIN && len <= STORAGE_KEY_BYTES_MAX;
+    if (fits) {
+        memcpy(ret_secret, line, len + 1);
+    }
+    text_input_free(line);
+    return fits ? ERRC_OK
+                : error_set(e, ERRC_INVALID, STORAGE_KEY_VARIABLE ": '%s' must hold a line of %d to %d characters", path,
+                            STORAGE_KEY_BYTES_MIN, STORAGE_KEY_BYTES_MAX);
 }

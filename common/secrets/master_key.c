@@ -5,6 +5,7 @@
 #include "common/base/digest.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "common/io/text_input.h"
 #include "common/secrets/master_key_variable.h"
 
 #include <ctype.h>
@@ -88,15 +89,19 @@ static enum errc key_text_read(const char *path, char ret_text[KEY_TEXT_BYTES_MA
         memcpy(ret_text, variable, *ret_len);
         return ERRC_OK;
     }
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t len = fd >= 0 ? TEMP_FAILURE_RETRY(read(fd, ret_text, KEY_TEXT_BYTES_MAX)) : -1;
-    enum errc rc = len < 0 ? error_set_sys(e, errno, "key file '%s'", path) : ERRC_OK;
+    FILE *stream = text_input_open(strcmp(path, "-") == 0 ? "./-" : path);
+    if (stream == NULL) {
+        return error_set_sys(e, errno, "key file '%s'", path);
+    }
+    *ret_len = fread(ret_text, 1, KEY_TEXT_BYTES_MAX, stream);
+    const enum errc rc = ferror(stream) != 0 && errno != EILSEQ ? error_set_sys(e, errno, "key file '%s'", path) : ERRC_OK;
+    text_input_close(stream);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd >= 0) { /* one that was made a moment ago must outlive a power cut, as what it seals will; not every place can say so */
         (void)fsync(fd);
         (void)folder_sync(path);
         (void)close(fd);
     }
-    *ret_len = len > 0 ? (size_t)len : 0;
     return rc;
 }
 

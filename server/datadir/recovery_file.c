@@ -4,15 +4,17 @@
 #include "common/base/crypto/sealed_box.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "common/base/typed_text.h"
 #include "common/io/certificate.h"
+#include "common/io/text_input.h"
 #include "common/secrets/master_key.h"
 #include "server/datadir/authority_bundle.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #define BOX_NAME "recovery file"
+#define SAVED_BYTES_MAX (1u << 20) /* with whatever has been added to it */
 
 STATIC_ASSERT(4 * RECOVERY_PEM_BYTES_MAX + 1024 < TEXT_FILE_BYTES_MAX, "the credentials and two texts in hex fit");
 
@@ -109,8 +111,11 @@ static const char *damage_of(const char *text)
     if (text_file_value(text, "crc32c", 0, &len) == NULL) {
         return "its end is missing";
     }
-    return text_file_check(text, "", 1, NULL) == ERRC_CORRUPT ? "its checksum does not match: a line was changed, wrapped or lost"
-                                                              : "it has a newer format, or an invalid value";
+    const enum errc rc = text_file_check(text, "", 1, NULL);
+    if (rc == ERRC_CORRUPT) {
+        return "its checksum does not match: a character was changed, or a line was lost";
+    }
+    return rc == ERRC_FORMAT ? "it has a newer format: use a newer release" : "it has an invalid value";
 }
 
 enum errc recovery_file_parse(const char *text, const char *name, struct recovery_file *ret, struct error *e)
@@ -125,75 +130,98 @@ enum errc recovery_file_parse(const char *text, const char *name, struct recover
     return ERRC_OK;
 }
 
-/*
- * People keep this file in editors, notes and password managers, which add a byte order mark, indent it, or drop or wrap its comment.
- * So it is put together again from its NAME=VALUE lines, and the checksum then decides. `text` has room for TEXT_FILE_BYTES_MAX + 2.
- */
-static void text_normalize(char *text)
+/* Removes comments, blanks and all that is not ASCII, which no value has. A comment with "format=" has the fields joined to it. */
+static void text_squeeze(char *text)
 {
-    char *copy = mem_strdup(text);
-    const size_t copy_len = strlen(copy);
-    size_t len = (size_t)snprintf(text, TEXT_FILE_BYTES_MAX, "%s", CREDENTIALS_COMMENT);
-    for (const char *line = copy; *line != '\0'; line += strspn(line, "\r\n")) {
-        const char *end = line + strcspn(line, "\r\n"), *first = line, *last = end;
-        while (first < last && !isgraph((unsigned char)*first)) { /* also the bytes of a mark, or of a no-break space */
-            first++;
+    const size_t old_len = strlen(text);
+    size_t len = 0;
+    for (struct slice rest = slice_of(text, old_len); rest.len > 0;) {
+        const struct slice line = typed_text_trim(typed_text_take_line(&rest));
+        const bool is_comment = slice_starts(line, slice_str("# ")) && memmem(line.data, line.len, "format=", strlen("format=")) == NULL;
+        for (size_t i = 0; i < line.len && !is_comment; i++) {
+            if (line.data[i] > ' ' && line.data[i] <= '~') {
+                text[len++] = (char)line.data[i];
+            }
         }
-        while (first < last && isspace((unsigned char)last[-1])) {
-            last--;
-        }
-        const size_t name_len = strspn(first, "abcdefghijklmnopqrstuvwxyz0123456789_"), line_len = (size_t)(last - first);
-        if (name_len > 0 && name_len < line_len && first[name_len] == '=' && len + line_len < TEXT_FILE_BYTES_MAX) {
-            memcpy(text + len, first, line_len);
-            text[len + line_len] = '\n';
-            len += line_len + 1;
-        }
-        line = end;
     }
-    text[len] = '\0';
-    mem_wipe(copy, copy_len);
-    mem_free(copy);
+    mem_wipe(text + len, old_len - len);
 }
 
-static enum errc normalized_read(struct env *env, const char *path, char ret_text[TEXT_FILE_BYTES_MAX + 2], struct error *e)
+/* Any name can also occur in the secret key, so the search for "cluster_secret=" goes from the end. */
+static const char *field_find(const char *from, const char *name)
 {
-    enum errc rc = text_file_read_unchecked(env, path, ret_text, e);
-    if (rc == ERRC_OK && (strncmp(ret_text, "\xff\xfe", 2) == 0 || strncmp(ret_text, "\xfe\xff", 2) == 0)) {
-        return error_set(e, ERRC_INVALID, "'%s' is in UTF-16: save it as UTF-8", path);
+    const char *found = strstr(from, name);
+    for (const char *later = found; later != NULL && strcmp(name, "cluster_secret=") == 0; later = strstr(later + 1, name)) {
+        found = later;
     }
-    if (rc == ERRC_OK && text_file_check(ret_text, path, 1, NULL) == ERRC_CORRUPT) {
-        text_normalize(ret_text);
+    return found;
+}
+
+/* Appends a line unless the text is full, which the checksum then shows. */
+static void line_add(char text[TEXT_FILE_BYTES_MAX + 2], const char *start, size_t len)
+{
+    const size_t used = strlen(text);
+    if (used + len < TEXT_FILE_BYTES_MAX) {
+        (void)snprintf(text + used, len + 2, "%.*s\n", (int)len, start);
     }
+}
+
+/*
+ * People keep this file in notes and password managers, which indent it, wrap or join its lines, drop its comment or put text around it.
+ * So it is put together again from its fields, whose order is fixed, and the checksum then decides.
+ */
+static void text_rebuild(char *saved, char ret_text[TEXT_FILE_BYTES_MAX + 2])
+{
+    static const char *const names[] = { "format=",         "generation=", "cluster=", "access_key=", "secret_key=",
+                                         "cluster_secret=", "ca=",         "ca_key=",  "crc32c=" };
+    const char *field = NULL;
+    text_squeeze(saved);
+    (void)snprintf(ret_text, TEXT_FILE_BYTES_MAX, "%s", CREDENTIALS_COMMENT);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        const char *next = field_find(field != NULL ? strchr(field, '=') + 1 : saved, names[i]);
+        if (next != NULL && field != NULL) {
+            line_add(ret_text, field, (size_t)(next - field));
+        }
+        field = next != NULL ? next : field;
+    }
+    if (field != NULL) {
+        line_add(ret_text, field,
+                 slice_starts(slice_str(field), slice_str("crc32c=")) ? strnlen(field, strlen("crc32c=01234567")) : strlen(field));
+    }
+}
+
+static enum errc saved_read(const char *path, char ret_text[TEXT_FILE_BYTES_MAX + 2], struct error *e)
+{
+    char *saved = NULL;
+    if (text_input_read(path, SAVED_BYTES_MAX, &saved, e) != ERRC_OK) {
+        return ERRC_INVALID;
+    }
+    (void)snprintf(ret_text, TEXT_FILE_BYTES_MAX + 1, "%s", saved);
+    if (text_file_check(ret_text, path, 1, NULL) == ERRC_CORRUPT) {
+        text_rebuild(saved, ret_text);
+    }
+    text_input_free(saved);
+    return ERRC_OK;
+}
+
+enum errc recovery_file_read(const char *path, struct credentials *ret, struct error *e)
+{
+    char text[TEXT_FILE_BYTES_MAX + 2];
+    enum errc rc = saved_read(path, text, e);
+    if (rc == ERRC_OK && credentials_parse(text, path, ret, NULL) != ERRC_OK) {
+        rc = error_set(e, ERRC_INVALID, "'%s' is not a file from 'cairn credentials --export', or it is damaged (%s)", path,
+                       damage_of(text));
+    }
+    mem_wipe(text, sizeof(text));
     return rc;
 }
 
-enum errc recovery_file_read(struct env *env, const char *path, struct credentials *ret, struct error *e)
+enum errc recovery_file_load(const char *path, struct recovery_file *ret, struct error *e)
 {
     char text[TEXT_FILE_BYTES_MAX + 2];
-    struct error why = ERROR_INIT;
-    enum errc rc = normalized_read(env, path, text, &why);
-    if (rc == ERRC_OK) {
-        rc = text_file_check(text, path, 1, &why);
-    }
-    if (rc == ERRC_OK) {
-        rc = credentials_parse(text, path, ret, &why);
-    }
-    mem_wipe(text, sizeof(text));
-    if (rc == ERRC_FORMAT || rc == ERRC_CORRUPT) {
-        return error_set(e, ERRC_INVALID, "'%s' is not a file from 'cairn credentials --export', or it is damaged", path);
-    }
-    return rc == ERRC_OK ? rc : error_set(e, why.sys_errno != 0 ? ERRC_IO : ERRC_INVALID, "%s", why.text);
-}
-
-enum errc recovery_file_load(struct env *env, const char *path, struct recovery_file *ret, struct error *e)
-{
-    char text[TEXT_FILE_BYTES_MAX + 2];
-    struct error why = ERROR_INIT;
-    enum errc rc = normalized_read(env, path, text, &why);
+    enum errc rc = saved_read(path, text, e);
     if (rc == ERRC_OK) {
         rc = recovery_file_parse(text, path, ret, e);
-    } else {
-        rc = error_set(e, ERRC_INVALID, "%s", why.text);
     }
     mem_wipe(text, sizeof(text));
     return rc;

@@ -24,10 +24,10 @@ MUST_CHECK enum errc recovery_file_authority_read(struct env *env, const char *d
 size_t recovery_file_print(const struct recovery_file *in, char text[TEXT_FILE_BYTES_MAX]);
 /* INVALID, with `name` in the message: it is damaged, or no recovery file. */
 MUST_CHECK enum errc recovery_file_parse(const char *text, const char *name, struct recovery_file *ret, struct error *e);
-MUST_CHECK enum errc recovery_file_load(struct env *env, const char *path, struct recovery_file *ret, struct error *e);
+MUST_CHECK enum errc recovery_file_load(const char *path, struct recovery_file *ret, struct error *e);
 MUST_CHECK enum errc recovery_file_create(const char *path, const struct recovery_file *in, struct error *e);
 /* The credentials alone, whatever the state of the certificate authority in the file. */
-MUST_CHECK enum errc recovery_file_read(struct env *env, const char *path, struct credentials *ret, struct error *e);
+MUST_CHECK enum errc recovery_file_read(const char *path, struct credentials *ret, struct error *e);
 
 /* The admin port may have no TLS, so the file travels encrypted under the root secret key. Gives hexadecimal digits. */
 char *recovery_file_wrap(struct env *env, const struct recovery_file *in);

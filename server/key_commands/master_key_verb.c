@@ -61,7 +61,7 @@ int master_key_split_command(const struct command_call *call)
     struct credentials credentials;
     char proof[MASTER_KEY_ID_TEXT_BYTES];
     struct error e = ERROR_INIT;
-    if (recovery_file_read(env_real(), call->arguments[0], &credentials, &e) != ERRC_OK) {
+    if (recovery_file_read(call->arguments[0], &credentials, &e) != ERRC_OK) {
         return failed(&e);
     }
     recovery_proof(&credentials, proof);

@@ -36,7 +36,7 @@ static enum errc file_check(const struct command_call *call, const char *path, j
 {
     struct recovery_file file;
     char proof[MASTER_KEY_ID_TEXT_BYTES];
-    enum errc rc = recovery_file_load(env_real(), path, &file, e);
+    enum errc rc = recovery_file_load(path, &file, e);
     if (rc != ERRC_OK) {
         return rc;
     }

@@ -259,7 +259,7 @@ static enum errc storage_nodes_ask(const struct command_call *call, const char *
 {
     struct recovery_file secrets;
     json_auto_t *answer = NULL;
-    const bool is_cluster = recovery_file_load(env_real(), recovery_file, &secrets, e) == ERRC_OK && secrets.ca_pem[0] != '\0';
+    const bool is_cluster = recovery_file_load(recovery_file, &secrets, e) == ERRC_OK && secrets.ca_pem[0] != '\0';
     mem_wipe(&secrets, sizeof(secrets));
     if (!is_cluster || admin_request(&call->connection, "GET", "/admin/v1/nodes", NULL, &answer, e) != ERRC_OK) {
         return e->code;

@@ -230,11 +230,11 @@ static enum errc session_open(struct restore_session *session, struct error *e)
     const char *file = session->target.recovery_file, *machine = session->target.machine;
     if (machine == NULL && session->target.nodes == NULL) {
         return file != NULL
-                   ? recovery_file_load(env_real(), file, &session->secrets, e)
+                   ? recovery_file_load(file, &session->secrets, e)
                    : error_set(e, ERRC_INVALID,
                                "give --recovery-file. If you have none, 'cairn recovery export FILE DIR...' makes one from the disks");
     }
-    if ((file != NULL ? recovery_file_load(env_real(), file, &session->secrets, e) : environment_load(e)) != ERRC_OK ||
+    if ((file != NULL ? recovery_file_load(file, &session->secrets, e) : environment_load(e)) != ERRC_OK ||
         (machine != NULL && machine_reach_open(&session->machines, machine, &session->secrets, e) != ERRC_OK)) {
         return e->code;
     }

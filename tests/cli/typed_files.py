@@ -5,8 +5,9 @@ import os
 import shutil
 from pathlib import Path
 
+from tests.events.event_world import Hook
 from tests.harness.any_store import any_store
-from tests.harness.s3http import md5_base64
+from tests.harness.s3http import S3, md5_base64
 from tests.harness.server_world import equal, has, run_cases, true
 
 
@@ -148,7 +149,68 @@ def policies(world):
         has(out + err, ["tatement 1", word])
 
 
+ENCODINGS = ["utf-8-sig", "utf-16", "utf-16-be", "utf-16-le"]  # the first two have a byte order mark
+
+
+def every_encoding_is_read(world):
+    up = any_store(world)
+    s3 = up.s3()
+    s3.make_bucket("lists")
+    admin, hook = S3("127.0.0.1", up.admin_port, up.access, up.secret), Hook()
+    document = {"Version": "2012-10-17",
+                "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "arn:aws:s3:::lists/\u00e9\U0001f600"}]}
+
+    def run(*words):
+        code, out, err = up.cli(*words)
+        equal(code, 0, f"{words} in {encoding}: {err}")
+        return out
+
+    def saved(text):
+        path = Path(world.base, "saved")
+        path.write_bytes(text.replace("\n", "\r\n").encode(encoding))
+        return str(path)
+
+    for number, encoding in enumerate(ENCODINGS):
+        name = f"user{number}"
+        run("policy", "put", name, saved(json.dumps(document, indent=1, ensure_ascii=False)))
+        equal(run("policy", "show", name)["policy"], document, encoding)
+        run("user", "create", name, "--account", "root", "--policy", name, "--access-key", name,
+            "--secret-key-file", saved("a-secret-key\n"))
+        equal(up.s3(name, "a-secret-key").put("lists", "\u00e9\U0001f600", b"x").status, 200, encoding)
+        run("batch", "delete", "--from", saved("s3://lists/\u00e9\U0001f600\n"), "--wait")
+        equal(list(s3.list_all("lists")), [], encoding)
+        run("target", "add", name, "webhook", "@" + saved(hook.url + "\n"))
+        word, mode = (("true", "on"), ("No", "off"))[number % 2]
+        run("apply", saved(f"compression: {word}\n"), "--yes")
+        equal(json.loads(admin.request("GET", "/admin/v1/compression").body)["compression"], mode, word)
+    Path(world.base, "saved").write_bytes("{}".encode("utf-16") + b"\x00\xd8")
+    has(up.cli("policy", "put", "cut", str(Path(world.base, "saved")))[2], "not text in UTF-8 or UTF-16")
+
+
+def recovery_files(world):
+    up = any_store(world)
+    path = Path(world.base, "recovery.txt")
+    equal(up.cli("recovery", "export", str(path))[0], 0, "export")
+    text = path.read_text()
+    lines = text.splitlines()
+
+    def complaint(changed, encoding="utf-8"):
+        path.write_bytes(changed.encode(encoding))
+        code, _, err = up.cli("recovery", "check", str(path))
+        return err if code != 0 else ""
+
+    kept = {"joined": "".join(lines), "spaces": " ".join(lines), "no comment": "\n".join(lines[1:]), "quoted": f'"{text}"',
+            "indented": "".join(f"\u00a0 {line}\u00a0\r\n\r\n" for line in lines),
+            "in a note": f"Cairn\n\n{text}\n# kept by Ann\nUser: ann",
+            "wrapped": "\n".join(line[at:at + 20] for line in lines for at in range(0, len(line), 20))}
+    equal({name: complaint(changed) for name, changed in kept.items()}, dict.fromkeys(kept, ""), "intact files")
+    equal([complaint(text, encoding) for encoding in ("utf-8-sig", "utf-16")], ["", ""], "encodings")
+    has(complaint("\n".join(lines[:-1])), "its end is missing")
+    has(complaint(text.replace("generation=", "generation=1")), "a character was changed")
+    has(complaint("a password\n"), "no line 'cluster_secret='")
+
+
 if __name__ == "__main__":
     run_cases("typed_files", {case.__name__: case for case in (
         paths_in_the_configuration, existing_names_keep_their_meaning, existing_patterns_keep_their_meaning, environment_files,
-        lists_of_keys, xml_documents, policies)})
+        lists_of_keys, xml_documents, policies, every_encoding_is_read, recovery_files)})

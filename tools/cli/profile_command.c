@@ -1,5 +1,6 @@
 /* `cairn profile` */
 #include "common/base/mem.h"
+#include "common/io/text_input.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/profile_store.h"
@@ -55,8 +56,11 @@ static int change_print(const struct command_call *call, const char *change)
 
 static char *secret_ask(void)
 {
-    char line[2 * CONNECTION_TEXT_BYTES];
-    char *typed = isatty(STDIN_FILENO) ? getpass("Secret key: ") : fgets(line, sizeof(line), stdin);
+    char *line = NULL;
+    if (!isatty(STDIN_FILENO)) {
+        return text_input_read_line("-", 2 * CONNECTION_TEXT_BYTES, &line, &(struct error)ERROR_INIT) == ERRC_OK ? line : NULL;
+    }
+    char *typed = getpass("Secret key: ");
     if (typed == NULL) {
         return NULL;
     }

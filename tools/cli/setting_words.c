@@ -1,34 +1,25 @@
 #include "tools/cli/setting_words.h"
 
 #include "common/base/duration.h"
-#include "common/base/mem.h"
+#include "common/io/text_input.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #define FILE_BYTES_MAX (64u << 10)
 
-/* Without the end of its last line. */
-static enum errc file_read(const char *path, json_t **ret_text, struct error *e)
+enum errc setting_file_read(const char *path, json_t **ret_text, struct error *e)
 {
-    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    if (file == NULL) {
-        return error_set_sys(e, errno, "'%s' (a value that begins with @ names a file)", path);
+    char *text = NULL;
+    if (text_input_read(path, FILE_BYTES_MAX, &text, e) != ERRC_OK) {
+        return error_wrap(e, "a value that begins with @ names a file");
     }
-    char *text = mem_alloc(FILE_BYTES_MAX + 1);
-    size_t len = fread(text, 1, FILE_BYTES_MAX + 1, file);
-    const bool fits = len <= FILE_BYTES_MAX;
-    (void)fclose(file); /* read only */
+    size_t len = strlen(text);
     while (len > 0 && (text[len - 1] == '\n' || text[len - 1] == '\r')) {
         len--;
     }
-    *ret_text = fits && len > 0 ? json_stringn(text, len) : NULL;
-    mem_wipe(text, len);
-    mem_free(text);
-    return *ret_text != NULL
-               ? ERRC_OK
-               : error_set(e, ERRC_INVALID, "'%s' must contain between 1 byte and %u KiB of UTF-8 text", path, FILE_BYTES_MAX >> 10);
+    *ret_text = json_stringn(text, len);
+    text_input_free(text);
+    return *ret_text != NULL ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' is not text in UTF-8 or UTF-16", path);
 }
 
 enum errc setting_words_read(const struct command_call *call, unsigned first, json_t *settings, struct error *e)
@@ -39,8 +30,12 @@ enum errc setting_words_read(const struct command_call *call, unsigned first, js
         if (equals == NULL || json_object_getn(settings, word, (size_t)(equals - word)) != NULL) {
             return error_set(e, ERRC_INVALID, "argument %u is not of the form SETTING=VALUE, or that setting is given twice", i + 1);
         }
-        if (equals[1] == '@' && file_read(equals + 2, &value, e) != ERRC_OK) {
+        if (equals[1] == '@' && setting_file_read(equals + 2, &value, e) != ERRC_OK) {
             return e->code;
+        }
+        if (value != NULL && json_string_length(value) == 0) {
+            json_decref(value);
+            return error_set(e, ERRC_INVALID, "'%s' is empty", equals + 2);
         }
         if (json_object_setn_new(settings, word, (size_t)(equals - word), value != NULL ? value : json_string(equals + 1)) != 0) {
             return error_set(e, ERRC_INVALID, "argument %u is not UTF-8", i + 1);

@@ -156,7 +156,7 @@ static enum errc key_give(struct key_holders *holders, const char *path, struct 
 
 static enum errc recovery_read(const struct key_holders *holders, const char *path, struct credentials *ret, struct error *e)
 {
-    enum errc rc = recovery_file_read(holders->env, path, ret, e);
+    enum errc rc = recovery_file_read(path, ret, e);
     if (rc == ERRC_OK && !cluster_id_equal(ret->cluster, holders->cluster)) {
         return error_set(e, ERRC_INVALID, "'%s' is the recovery file of another data set", path);
     }

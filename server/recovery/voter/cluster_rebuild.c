@@ -106,7 +106,7 @@ static enum errc saved_take(struct server *server, struct saved *saved, struct e
 {
     const struct server_options *options = &server->options;
     saved->has_credentials = options->recovery_file != NULL;
-    if (saved->has_credentials && recovery_file_load(server->env, options->recovery_file, &saved->secrets, e) != ERRC_OK) {
+    if (saved->has_credentials && recovery_file_load(options->recovery_file, &saved->secrets, e) != ERRC_OK) {
         return e->code;
     }
     if (options->listen.port != 0 && options->advertise.port == 0 && server_address_is_any(&options->listen)) {

@@ -244,7 +244,7 @@ static void bytes_that_are_no_text_are_refused(void **state)
     struct option_file file;
     struct error e = ERROR_INIT;
     assert_int_equal(option_file_parse("[a]\nb=\0c\n", 9, "f", OPTION_SYNTAX_INI, &file, &e), ERRC_INVALID);
-    assert_string_equal(e.text, "f:2: found a NUL byte: save the file as UTF-8 text, not as UTF-16");
+    assert_string_equal(e.text, "f:2: found a NUL byte: this is not a text file");
     e = (struct error)ERROR_INIT;
     char *many = mem_zalloc(8 * OPTION_FILE_ENTRIES_MAX);
     memcpy(many, "[a]\n", 4);

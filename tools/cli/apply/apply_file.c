@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "common/base/storage_class.h"
+#include "common/io/text_input.h"
 #include "gateway/access/identity_record.h"
 #include "gateway/access/policy/policy.h"
 #include "gateway/s3/s3_encryption.h"
@@ -226,7 +227,7 @@ static const struct shape bucket_keys[] = {
     { .key = "versioning", .kind = SHAPE_FLAG },
     { .key = "object_lock", .kind = SHAPE_FLAG },
     { .key = "encryption", .kind = SHAPE_RECORD, .inner = encryption_keys },
-    { "compression", SHAPE_TEXT, NULL, is_compression, "on, off or default" },
+    { "compression", SHAPE_SWITCH, NULL, is_compression, "on, off or default" },
     { "class", SHAPE_TEXT, NULL, is_class, "the name of a storage class" },
     { .key = "quota", .kind = SHAPE_RECORD, .inner = quota_keys },
     { .key = "policy", .kind = SHAPE_DOCUMENT },
@@ -282,7 +283,7 @@ static const struct shape file_keys[] = {
     { .key = "ssh", .kind = SHAPE_RECORD, .inner = ssh_keys },
     { .key = "package", .kind = SHAPE_TEXT },
     { "erasure", SHAPE_TEXT, NULL, is_code, CODE_FORM },
-    { "compression", SHAPE_TEXT, NULL, is_on_or_off, "on or off" },
+    { "compression", SHAPE_SWITCH, NULL, is_on_or_off, "on or off" },
     { "classes", SHAPE_TABLE, &code, is_own_class, CLASS_FORM },
     { "class_media", SHAPE_TABLE, &class_medium, is_class, "each key is STANDARD or one of 'classes'" },
     { "remote_classes", SHAPE_TABLE, &tier_shape, is_own_class, CLASS_FORM },
@@ -313,13 +314,13 @@ int apply_bytes_read(const char *path, size_t bytes_max, struct enc *ret_text)
     return failure;
 }
 
-/* Editors add a mark before the text and a line's end behind it. */
-static char *trimmed(char *text, size_t len)
+/* Editors add a line's end. */
+static char *trimmed(char *text)
 {
-    while (len > 0 && text[len - 1] != '\0' && strchr(" \t\r\n", text[len - 1]) != NULL) {
+    for (size_t len = strlen(text); len > 0 && strchr(" \t\r\n", text[len - 1]) != NULL;) {
         text[--len] = '\0';
     }
-    return strlen(text) != len ? text + len : strncmp(text, "\xef\xbb\xbf", 3) == 0 ? text + 3 : text;
+    return text;
 }
 
 static enum errc key_read(const struct apply_file *file, json_t *user, bool is_secret, struct error *e)
@@ -329,23 +330,19 @@ static enum errc key_read(const struct apply_file *file, json_t *user, bool is_s
     if (named == NULL) {
         return ERRC_OK;
     }
-    struct enc text = ENC_INIT;
-    char *path = apply_file_path(file, json_string_value(named));
-    int failure = apply_bytes_read(path, 2 * KEY_BYTES_MAX, &text);
-    const char *key = failure == 0 ? trimmed((char *)text.data, text.len) : "";
+    char *text = NULL, *path = apply_file_path(file, json_string_value(named));
+    int failure = text_input_load(path, 2 * KEY_BYTES_MAX, &text);
+    const char *key = failure == 0 ? trimmed(text) : "";
     enum errc rc = ERRC_OK;
     if (failure != 0) { /* without the path: it may be the secret itself */
-        rc = apply_file_fail(file, named, e, "the file in %s cannot be read: %s", member, strerror(failure));
+        rc = apply_file_fail(file, named, e, "the file in %s cannot be read: %s", member, text_input_cause(failure));
     } else if (!(is_secret ? is_secret_key : is_access_key)(key)) {
         rc = apply_file_fail(file, named, e, "the file in %s must contain %s", member,
                              is_secret ? "8 to 128 printable characters without space" : ACCESS_KEY_FORM);
     } else {
         (void)json_object_set_new(user, is_secret ? "secret_key" : "access_key", json_string(key));
     }
-    if (text.data != NULL) {
-        mem_wipe(text.data, text.len);
-    }
-    enc_free(&text);
+    text_input_free(text);
     mem_free(path);
     return rc;
 }
@@ -547,12 +544,12 @@ enum errc apply_file_parse(struct apply_file *file, const char *path, struct sli
 
 enum errc apply_file_read(struct apply_file *file, const char *path, struct error *e)
 {
-    struct enc text = ENC_INIT;
+    char *text = NULL;
     *file = (struct apply_file){ .path = path };
-    int failure = apply_bytes_read(path, FILE_BYTES_MAX, &text);
-    enum errc rc = failure == 0 ? apply_file_parse(file, path, enc_slice(&text), e)
-                                : error_set(e, ERRC_INVALID, "cannot read %s: %s", path, strerror(failure));
-    enc_free(&text);
+    int failure = text_input_load(path, FILE_BYTES_MAX, &text);
+    enum errc rc = failure == 0 ? apply_file_parse(file, path, slice_str(text), e)
+                                : error_set(e, ERRC_INVALID, "cannot read %s: %s", path, text_input_cause(failure));
+    text_input_free(text);
     return rc;
 }
 

@@ -74,11 +74,25 @@ static json_t *text_read(struct reading *reading, const yaml_node_t *node, const
     return json != NULL ? json : fail(reading, node, "'%s' must be %s", key, shape->wants != NULL ? shape->wants : "a string");
 }
 
+/* The booleans of YAML 1.1, which tools turn into one another. */
+static bool is_true(const yaml_node_t *node)
+{
+    return is_word(node, "true") || is_word(node, "yes") || is_word(node, "on") || is_word(node, "y");
+}
+
+static bool is_boolean(const yaml_node_t *node)
+{
+    return is_true(node) || is_word(node, "false") || is_word(node, "no") || is_word(node, "off") || is_word(node, "n");
+}
+
 static json_t *flag_read(struct reading *reading, const yaml_node_t *node, const char *key)
 {
-    bool is_true = is_word(node, "true") || is_word(node, "yes") || is_word(node, "on");
-    bool is_false = is_word(node, "false") || is_word(node, "no") || is_word(node, "off");
-    return is_true || is_false ? json_boolean(is_true) : fail(reading, node, "'%s' must be true or false, without quotes", key);
+    return is_boolean(node) ? json_boolean(is_true(node)) : fail(reading, node, "'%s' must be true or false, without quotes", key);
+}
+
+static json_t *switch_read(struct reading *reading, const yaml_node_t *node, const struct shape *shape, const char *key)
+{
+    return is_boolean(node) ? json_string(is_true(node) ? "on" : "off") : text_read(reading, node, shape, key);
 }
 
 /* Tools that keep numbers as floats write a million as 1e+06. */
@@ -241,6 +255,8 @@ static json_t *shape_read(struct reading *reading, const yaml_node_t *node, cons
     switch (shape->kind) {
     case SHAPE_TEXT: return text_read(reading, node, shape, key);
     case SHAPE_FLAG: return flag_read(reading, node, key);
+    case SHAPE_SWITCH:
+        return switch_read(reading, node, shape, key);
     case SHAPE_SIZE:
     case SHAPE_COUNT: return amount_read(reading, node, shape->kind == SHAPE_SIZE, key);
     case SHAPE_DOCUMENT: return shape == &free_form ? free_read(reading, node, key) : document_read(reading, node, key);

@@ -16,6 +16,7 @@
 enum shape_kind {
     SHAPE_TEXT,
     SHAPE_FLAG,
+    SHAPE_SWITCH,   /* a text, where YAML's booleans mean "on" and "off" */
     SHAPE_SIZE,     /* an integer; `none` gives null */
     SHAPE_COUNT,    /* the same */
     SHAPE_DOCUMENT, /* any mapping, or JSON in a text; `none` and {} give null */

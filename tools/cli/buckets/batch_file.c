@@ -1,6 +1,7 @@
 #include "tools/cli/buckets/batch_file.h"
 
 #include "common/base/typed_text.h"
+#include "common/io/text_input.h"
 #include "gateway/s3/s3_error.h"
 #include "gateway/s3/s3_request.h"
 #include "gateway/s3/s3_uri.h"
@@ -185,7 +186,7 @@ static enum errc text_take(struct reading *r, uint8_t *text, size_t len, struct 
 {
     struct slice rest = key_line_bare(slice_of(text, len), ++r->line_number == 1);
     if (memchr(text, '\0', len) != NULL) {
-        return error_set(e, ERRC_INVALID, "found a zero byte: save the list as UTF-8 text, not as UTF-16");
+        return error_set(e, ERRC_INVALID, "found a zero byte: save the list as text in UTF-8 or UTF-16");
     }
     if (r->file->bucket != NULL) {
         return rest.len > 0 ? lone_key_take(r, rest, e) : ERRC_OK;
@@ -207,9 +208,10 @@ enum errc batch_file_read(const struct batch_file *file, struct batch_list *list
     char *text = NULL;
     size_t capacity = 0;
     enum errc rc = ERRC_OK;
-    for (ssize_t len; rc == ERRC_OK && (len = getline(&text, &capacity, file->stream)) >= 0;) {
+    for (ssize_t len; rc == ERRC_OK && (len = getline(&text, &capacity, file->stream)) >= 0 && !ferror(file->stream);) {
         rc = text_take(&r, (uint8_t *)text, (size_t)len, e);
     }
+    const int code = errno;
     free(text);
     enc_free(&r.key);
     enc_free(&r.other_key);
@@ -217,7 +219,7 @@ enum errc batch_file_read(const struct batch_file *file, struct batch_list *list
         return error_wrap(e, "%s, line %lu", file->name, r.line_number);
     }
     if (ferror(file->stream)) {
-        return error_set(e, ERRC_IO, "cannot read '%s': %s", file->name, strerror(errno));
+        return error_set(e, ERRC_IO, "cannot read '%s': %s", file->name, text_input_cause(code));
     }
     if (r.plus_lookups > 0 && !r.has_escaped_plus && (r.literal_may_exist || r.has_raw_space)) {
         return error_set(e, ERRC_INVALID, "%s, %s", file->name, r.plus_doubt.text);

@@ -1,5 +1,6 @@
 /* `cairn batch`, `cairn bucket clone`, `snapshot` */
 #include "common/base/mem.h"
+#include "common/io/text_input.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/buckets/batch_file.h"
@@ -113,7 +114,7 @@ static enum errc list_send(struct batch *b, json_t **ret_job, struct error *e)
 {
     struct batch_list list = { .options = &b->call->connection, .body = b->body };
     bool is_input = strcmp(b->from, "-") == 0;
-    FILE *file = is_input ? stdin : fopen(b->from, "re");
+    FILE *file = text_input_open(b->from);
     if (file == NULL) {
         return error_set(e, ERRC_NOT_FOUND, "cannot read '%s': %s. To select a bucket or prefix, write s3://BUCKET/PREFIX", b->from,
                          strerror(errno));
@@ -122,9 +123,7 @@ static enum errc list_send(struct batch *b, json_t **ret_job, struct error *e)
         .stream = file, .name = is_input ? "the input" : b->from, .bucket = b->bucket, .encoding = b->key_encoding
     };
     enum errc rc = batch_list_end(&list, batch_file_read(&source, &list, e), e);
-    if (!is_input) {
-        (void)fclose(file); /* read only: nothing to lose */
-    }
+    text_input_close(file);
     *ret_job = list.job;
     return rc;
 }

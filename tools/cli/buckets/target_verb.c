@@ -12,38 +12,21 @@
 #include <string.h>
 #include <time.h>
 
-#define FILE_BYTES_MAX 4098 /* a value, and its line's end */
 #define TEST_POLL_MS 200
 #define TEST_POLLS 450
 
 /* ---- add ---- */
 
-/* Without a byte order mark, and without the end of its line. */
-static enum errc file_read(const char *path, char text[FILE_BYTES_MAX + 1], const char **ret_value, struct error *e)
-{
-    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    if (file == NULL) {
-        return error_set_sys(e, errno, "'%s' (a value that begins with @ names a file)", path);
-    }
-    size_t len = fread(text, 1, FILE_BYTES_MAX, file);
-    (void)fclose(file); /* read only */
-    while (len > 0 && (text[len - 1] == '\n' || text[len - 1] == '\r')) {
-        len--;
-    }
-    text[len] = '\0';
-    *ret_value = strncmp(text, "\xef\xbb\xbf", 3) == 0 ? text + 3 : text;
-    return strlen(text) == len ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' is not a UTF-8 text file", path);
-}
-
 static enum errc setting_add(json_t *settings, const char *name, const char *value, struct error *e)
 {
-    char text[FILE_BYTES_MAX + 1];
-    enum errc rc = value[0] == '@' ? file_read(value + 1, text, &value, e) : ERRC_OK;
-    if (rc == ERRC_OK && (json_object_get(settings, name) != NULL || json_object_set_new(settings, name, json_string(value)) != 0)) {
-        rc = error_set(e, ERRC_INVALID, "'%s' is given twice, or is not UTF-8", name);
+    json_auto_t *text = value[0] == '@' ? NULL : json_string(value);
+    if (value[0] == '@' && setting_file_read(value + 1, &text, e) != ERRC_OK) {
+        return e->code;
     }
-    mem_wipe(text, sizeof(text));
-    return rc;
+    if (json_object_get(settings, name) != NULL || json_object_set(settings, name, text) != 0) {
+        return error_set(e, ERRC_INVALID, "'%s' is given twice, or is not UTF-8", name);
+    }
+    return ERRC_OK;
 }
 
 static void format_added(const json_t *json)

@@ -2,6 +2,7 @@
 #include "common/base/gzip.h"
 #include "common/base/mem.h"
 #include "common/base/safe_text.h"
+#include "common/io/text_input.h"
 #include "features/telemetry/search/audit_filter.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
@@ -94,23 +95,30 @@ static enum errc packed_read(struct search *search, int fd, const char *path, st
     return is_whole ? ERRC_OK : error_set(e, ERRC_CORRUPT, "'%s' is damaged or truncated", path);
 }
 
-static enum errc file_read(struct search *search, const char *path, struct error *e)
+static enum errc plain_read(struct search *search, const char *path, struct error *e)
 {
     static uint8_t piece[PIECE_BYTES];
-    int fd = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
+    FILE *stream = text_input_open(path);
+    if (stream == NULL) {
+        return error_set_sys(e, errno, "open '%s'", path);
+    }
+    for (size_t len; (len = fread(piece, 1, sizeof(piece), stream)) > 0;) {
+        (void)piece_take(search, slice_of(piece, len));
+    }
+    const enum errc rc = ferror(stream) != 0 ? error_set(e, ERRC_IO, "read '%s': %s", path, text_input_cause(errno)) : ERRC_OK;
+    text_input_close(stream);
+    return rc;
+}
+
+static enum errc file_read(struct search *search, const char *path, struct error *e)
+{
+    uint8_t magic[2];
+    int fd = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) {
         return error_set_sys(e, errno, "open '%s'", path);
     }
-    enum errc rc = ERRC_OK;
-    ssize_t n = 0;
-    if (pread(fd, piece, 2, 0) == 2 && piece[0] == 0x1f && piece[1] == 0x8b) {
-        rc = packed_read(search, fd, path, e);
-    } else {
-        while ((n = TEMP_FAILURE_RETRY(read(fd, piece, sizeof(piece)))) > 0) {
-            (void)piece_take(search, slice_of(piece, (size_t)n));
-        }
-    }
-    rc = n < 0 ? error_set_sys(e, errno, "read '%s'", path) : rc;
+    const bool is_packed = pread(fd, magic, sizeof(magic), 0) == sizeof(magic) && magic[0] == 0x1f && magic[1] == 0x8b;
+    const enum errc rc = is_packed ? packed_read(search, fd, path, e) : plain_read(search, path, e);
     (void)piece_take(search, slice_str("\n"));
     (void)close(fd);
     return rc;

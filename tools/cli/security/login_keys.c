@@ -4,6 +4,7 @@
 #include "common/base/env.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "common/io/text_input.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/security/login_http.h"
 
@@ -75,7 +76,7 @@ static enum errc file_replace(const char *path, struct slice text, struct error 
 /* Appends all lines but the keys of that profile; `section`: its head with the new keys, takes the place of its head. */
 static enum errc profiles_copy(const char *path, const char *head, const char *section, struct enc *out, struct error *e)
 {
-    FILE *file = fopen(path, "re");
+    FILE *file = text_input_open(path);
     char *line = NULL;
     size_t capacity = 0;
     bool is_inside = false, was_there = false;
@@ -94,9 +95,7 @@ static enum errc profiles_copy(const char *path, const char *head, const char *s
     }
     enc_format(out, "%s", was_there ? "" : section);
     const bool failed = file != NULL && ferror(file) != 0;
-    if (file != NULL) {
-        (void)fclose(file); /* read only */
-    }
+    text_input_close(file);
     free(line);
     return failed ? error_set(e, ERRC_IO, "'%s' cannot be read to its end", path) : ERRC_OK;
 }

@@ -1,5 +1,6 @@
 /* `cairn login`: changes the word of an identity provider for temporary keys. */
 #include "common/base/mem.h"
+#include "common/io/text_input.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/profile_store.h"
@@ -11,6 +12,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#define LINE_BYTES_MAX  (1u << 20) /* of a token or password */
 #define ENDPOINT_USUAL "http://127.0.0.1:9000"
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+=,.@-"
 
@@ -38,23 +40,11 @@ static enum errc sts_ask(const struct login *login, const char *action, struct e
     return rc;
 }
 
-/* Its first line; gives. */
-static enum errc line_read(FILE *file, const char *name, char **ret_line, struct error *e)
-{
-    char *line = NULL;
-    size_t capacity = 0;
-    const bool ok = file != NULL && getline(&line, &capacity, file) > 0;
-    if (ok) {
-        *ret_line = mem_strndup(line, strcspn(line, "\r\n"));
-    }
-    free(line);
-    return ok ? ERRC_OK : error_set(e, ERRC_NOT_FOUND, "%s cannot be read, or is empty", name);
-}
-
 static enum errc password_read(const struct login *login, char **ret_password, struct error *e)
 {
     if (!isatty(STDIN_FILENO)) {
-        return line_read(stdin, "the password on standard input", ret_password, e);
+        return text_input_read_line("-", LINE_BYTES_MAX, ret_password, e) == ERRC_OK ? ERRC_OK
+                                                                                     : error_wrap(e, "the password on standard input");
     }
     char *prompt = mem_format("Password of %s: ", login->user);
     const char *typed = getpass(prompt);
@@ -100,12 +90,7 @@ static enum errc token_get(const struct login *login, char **ret_token, struct e
     struct enc form = ENC_INIT;
     char *answer = NULL;
     if (login->token_file != NULL) {
-        FILE *file = fopen(login->token_file, "re");
-        const enum errc rc = line_read(file, login->token_file, ret_token, e);
-        if (file != NULL) {
-            (void)fclose(file); /* read only */
-        }
-        return rc;
+        return text_input_read_line(login->token_file, LINE_BYTES_MAX, ret_token, e);
     }
     if (login->oidc.issuer != NULL) {
         struct login_oidc oidc = login->oidc;

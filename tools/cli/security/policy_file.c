@@ -1,10 +1,7 @@
 #include "tools/cli/security/policy_file.h"
 
-#include "common/base/mem.h"
+#include "common/io/text_input.h"
 #include "tools/cli/admin_run.h"
-
-#include <stdio.h>
-#include <string.h>
 
 #define POLICY_BYTES_MAX 65536 /* the server takes less, and says so */
 
@@ -13,18 +10,14 @@ enum errc policy_file_add(json_t **body, const char *member, const char *path, s
     if (path == NULL) {
         return ERRC_OK;
     }
-    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    if (file == NULL) {
+    char *text = NULL;
+    const enum errc rc = text_input_read(path, POLICY_BYTES_MAX, &text, e);
+    if (rc != ERRC_OK) {
         json_decref(*body);
         *body = NULL;
-        return error_set(e, ERRC_NOT_FOUND, "cannot read '%s'", path);
-    }
-    char *text = mem_zalloc(POLICY_BYTES_MAX + 1);
-    text[fread(text, 1, POLICY_BYTES_MAX, file)] = '\0'; /* what is cut off is no JSON */
-    if (file != stdin) {
-        (void)fclose(file); /* read only: nothing to lose */
+        return rc;
     }
     *body = admin_body_text(*body, member, text);
-    mem_free(text);
+    text_input_free(text);
     return ERRC_OK;
 }

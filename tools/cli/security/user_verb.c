@@ -1,5 +1,7 @@
 /* `cairn user` and `cairn key` */
 #include "common/base/mem.h"
+#include "common/base/typed_text.h"
+#include "common/io/text_input.h"
 #include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/security/identity_format.h"
@@ -23,13 +25,14 @@ static enum errc secret_read(const char *path, char secret[SECRET_BYTES], struct
                    : error_set(e, ERRC_INVALID,
                                "--access-key needs its secret key: --secret-key-file FILE (- for standard input), or CAIRN_NEW_SECRET_KEY");
     }
-    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    bool is_read = file != NULL && fgets(secret, SECRET_BYTES, file) != NULL;
-    if (file != NULL && file != stdin) {
-        (void)fclose(file); /* read only: nothing to lose */
+    char *line = NULL;
+    const enum errc rc = text_input_read_line(path, SECRET_BYTES - 1, &line, e);
+    if (rc == ERRC_OK) {
+        const struct slice word = typed_text_trim(slice_str(line));
+        (void)snprintf(secret, SECRET_BYTES, "%.*s", (int)word.len, (const char *)word.data);
     }
-    secret[is_read ? strcspn(secret, "\r\n") : 0] = '\0';
-    return is_read ? ERRC_OK : error_set(e, ERRC_NOT_FOUND, "cannot read the secret key from '%s'", path);
+    text_input_free(line);
+    return rc == ERRC_OK ? rc : error_wrap(e, "the secret key");
 }
 
 /* What both verbs say of a key that is to be made. */
