@@ -101,6 +101,9 @@ static bool value_of(void *data, struct slice key, struct policy_values *ret)
     if (is_under(key, "aws:ResourceTag/", &name)) {
         return members(facts, json_object_get(facts->key, "tags"), &name, ret);
     }
+    if (asker->ret_asks_address != NULL && s3_name_equal(key, "aws:SourceIp")) {
+        *asker->ret_asks_address = true;
+    }
     if (s3_name_equal(key, "kms:CallerAccount") || s3_name_equal(key, "aws:SourceIp")) {
         return one(facts, s3_name_equal(key, "aws:SourceIp") ? asker->who.address : asker->who.principal->account.number, ret);
     }
@@ -108,16 +111,22 @@ static bool value_of(void *data, struct slice key, struct policy_values *ret)
     return text != NULL && one(facts, slice_str(text), ret);
 }
 
+static struct policy_request request_of(struct facts *facts, const char *action, const char *resource)
+{
+    return (struct policy_request){ .action = slice_str(action),
+                                    .resource = slice_str(resource),
+                                    .principal = facts->asker->who.principal,
+                                    .value = value_of,
+                                    .data = facts,
+                                    .assume = facts->asker->assume,
+                                    .budget = facts->asker->budget };
+}
+
 /* guard NULL: of no key. */
 static bool decide(struct facts *facts, const char *action, const char *resource, const struct key_guard *guard, struct kms_fault *fault)
 {
     const struct principal *principal = facts->asker->who.principal;
-    const struct policy_request request = { .action = slice_str(action),
-                                            .resource = slice_str(resource),
-                                            .principal = principal,
-                                            .value = value_of,
-                                            .data = facts,
-                                            .budget = facts->asker->budget };
+    const struct policy_request request = request_of(facts, action, resource);
     struct access_ground ground;
     if (principal == NULL) {
         return true;
@@ -142,6 +151,17 @@ bool kms_may_use(struct kms *kms, const struct kms_asker *asker, const char *act
         guard.is_lent = slice_equal_str(asker->who.lender, owner);
     }
     return decide(&(struct facts){ .kms = kms, .asker = asker, .key = key }, action, kms_text(key, "arn"), &guard, fault);
+}
+
+bool kms_denies_use(struct kms *kms, const struct kms_asker *asker, const char *action, const struct kms_record *key)
+{
+    struct facts facts = { .kms = kms, .asker = asker, .key = key->json };
+    const struct policy_request request = request_of(&facts, action, kms_text(key->json, "arn"));
+    arena_init(&facts.arena, ARENA_BYTES);
+    const bool denies = key_access_is_denied(&request, &(struct key_guard){ .policy = key->policy });
+    arena_done(&facts.arena);
+    json_decref(facts.context);
+    return denies;
 }
 
 bool kms_may(struct kms *kms, const struct kms_asker *asker, const char *action, const char *resource, struct kms_fault *fault)

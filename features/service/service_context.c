@@ -23,6 +23,7 @@ unsigned http_status_of_refusal(enum errc rc)
         return 400;
     case ERRC_NOT_FOUND:
         return 404;
+    case ERRC_EXISTS:
     case ERRC_UNSUPPORTED:
         return 409;
     default:

@@ -200,14 +200,19 @@ static bool has_none_match_etag(const struct s3_request *request)
     return s3_value_get(request, "if-none-match", &value) && value.len > 0 && !slice_equal_str(value, "*");
 }
 
+static struct access_need delete_need(bool has_version)
+{
+    return (struct access_need){ .action = has_version ? "s3:DeleteObjectVersion" : "s3:DeleteObject",
+                                 .on = ACCESS_ON_OBJECT,
+                                 .denied_with = has_version ? "s3:DeleteObject" : "s3:DeleteObjectVersion",
+                                 .bucket_acl = has_version ? 0 : S3_PERMISSION_WRITE };
+}
+
 size_t access_actions_delete(const struct s3_request *request, bool has_version, bool has_match,
                              struct access_need ret_needs[ACCESS_NEEDS_MAX])
 {
     struct needs needs = { .request = request, .items = ret_needs };
-    need_add(&needs, (struct access_need){ .action = has_version ? "s3:DeleteObjectVersion" : "s3:DeleteObject",
-                                           .on = ACCESS_ON_OBJECT,
-                                           .denied_with = has_version ? "s3:DeleteObject" : "s3:DeleteObjectVersion",
-                                           .bucket_acl = has_version ? 0 : S3_PERMISSION_WRITE });
+    need_add(&needs, delete_need(has_version));
     needs_of_bypass(&needs);
     if (has_match) {
         needs_of_match(&needs);
@@ -254,8 +259,7 @@ size_t access_actions_carry(bool has_grants, bool has_tags, struct access_need n
 
 struct access_need access_action_rename(void)
 {
-    return (struct access_need){ .action = "s3:DeleteObject", .on = ACCESS_ON_OBJECT, .denied_with = "s3:DeleteObjectVersion",
-                                 .bucket_acl = S3_PERMISSION_WRITE };
+    return delete_need(false);
 }
 
 struct access_need access_action_list(void)
@@ -281,10 +285,17 @@ static enum s3_operation operation_of(const char *action)
 struct access_need access_action_need(const char *action, enum access_on on)
 {
     enum s3_operation operation = operation_of(action);
-    bool is_delete = operation == S3_OPERATION_DELETE_OBJECT; /* access_actions_delete() */
-    return (struct access_need){ .action = action, .on = on,
-                                 .bucket_acl = is_delete ? S3_PERMISSION_WRITE : bucket_permission(operation),
-                                 .object_acl = object_permission(operation), .is_policy = is_policy(operation) };
+    if (operation == S3_OPERATION_DELETE_OBJECT) {
+        struct access_need need = delete_need(strcmp(action, "s3:DeleteObjectVersion") == 0);
+        need.on = on;
+        return need;
+    }
+    return (struct access_need){ .action = action,
+                                 .on = on,
+                                 .bucket_acl = bucket_permission(operation),
+                                 .object_acl = object_permission(operation),
+                                 .is_policy = is_policy(operation),
+                                 .takes_account = takes_account(operation) };
 }
 
 size_t access_actions(const struct s3_request *request, struct access_need ret_needs[ACCESS_NEEDS_MAX])

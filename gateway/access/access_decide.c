@@ -347,6 +347,10 @@ static enum access_verdict bucket_decide(struct run *run)
         run->why = "one of the user's groups is disabled";
         return ACCESS_DENIED;
     }
+    if (question->is_owner_gone) {
+        run->why = "the bucket's account is suspended or deleted";
+        return ACCESS_DENIED;
+    }
     if (!pays(run)) {
         return ACCESS_DENIED;
     }
@@ -526,6 +530,14 @@ bool access_allows(const struct policy_request *request, struct access_ground *r
         ret_ground->why = allows ? NULL : why;
     }
     return allows;
+}
+
+const char *access_operator_refusal(const struct principal *principal, bool is_minio_exact)
+{
+    if (!slice_equal_str(principal->account.number, ACCOUNT_ROOT)) {
+        return "the user is not in root's account ('cairn user create NAME --account root')";
+    }
+    return is_minio_exact && principal->has_disabled_group ? "one of the user's groups is disabled" : NULL;
 }
 
 bool access_trusts(const struct policy_request *request, const struct policy *trust, struct slice account)

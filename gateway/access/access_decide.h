@@ -74,6 +74,7 @@ struct access_question {
     const struct bucket_access *bucket; /* NULL: of the service, or a bucket that is yet to be */
     struct slice bucket_owner;      /* canonical id */
     bool is_versioned;              /* the bucket, or was once */
+    bool is_owner_gone;             /* its account is suspended or deleted. A request finds that out only once it is allowed */
     bool is_minio_exact;            /* the store's mode, which counts where there is no bucket */
     bool accepts_charge;            /* x-amz-request-payer */
     const struct access_object *object; /* NULL: not looked up */
@@ -108,6 +109,8 @@ bool access_denies(const struct access_question *question, const struct access_n
 bool access_allows(const struct policy_request *request, struct access_ground *ret_ground);
 /* Whether one of those policies denies it explicitly. Where two actions permit the same effect, a Deny of either must win. */
 bool access_is_denied(const struct policy_request *request);
+/* Why the principal can use no admin command, whatever its policies say (static). NULL: they decide. */
+const char *access_operator_refusal(const struct principal *principal, bool is_minio_exact);
 /*
  * May he, or whom request->provider vouches for, do this to the role (request->resource) of that account? The trust policy has to allow it;
  * unless it names him and he is of that account, his own policies too.

@@ -405,3 +405,9 @@ const struct principal *identity_holder_of(void *set, struct slice arn)
 {
     return by_principal(set, arn);
 }
+
+bool identity_account_is_gone(struct identity_set *set, struct slice canonical_id)
+{
+    const struct principal *owner = identity_account(set, ACCOUNT_BY_CANONICAL_ID, canonical_id);
+    return owner == NULL || owner->account.is_suspended;
+}

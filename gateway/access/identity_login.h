@@ -38,7 +38,9 @@ bool identity_is_refused(struct identity_set *set, const struct identity *holder
 /* The user whose account it is, or root; with ACCOUNT_BY_PRINCIPAL a canonical id, an account's number, or the ARN of a user, a role or a
  * session. NULL: nobody. */
 struct principal *identity_account(struct identity_set *set, enum account_question question, struct slice text);
-/* The same by ARN, as a policy_principal_find whose data is the set. */
+/* Whether the account is suspended or deleted, so that only root can use its buckets. */
+bool identity_account_is_gone(struct identity_set *set, struct slice canonical_id);
+/* As identity_account() by ARN, as a policy_principal_find whose data is the set. */
 const struct principal *identity_holder_of(void *set, struct slice arn);
 
 #endif

@@ -90,6 +90,11 @@ const char *key_access_refusal(const struct policy_request *request, const struc
     return policy_budget_is_spent(budgeted.budget) ? POLICY_BUDGET_REFUSAL : refusal;
 }
 
+bool key_access_is_denied(const struct policy_request *request, const struct key_guard *guard)
+{
+    return own_ask(request).denies || key_says(guard, *request, POLICY_NAMES_ANYHOW) == POLICY_DENY;
+}
+
 bool key_access_is_hidden(const struct principal *principal, const struct key_guard *guard)
 {
     if (principal->kind == PRINCIPAL_ROOT || slice_equal(principal->account.number, guard->account)) {

@@ -21,6 +21,8 @@ struct key_guard {
 
 /* NULL: he may. Else why not, and what would help (static). */
 const char *key_access_refusal(const struct policy_request *request, const struct key_guard *guard);
+/* For work that another right allows: does a policy of the principal or the key deny it? */
+bool key_access_is_denied(const struct policy_request *request, const struct key_guard *guard);
 /* Whether a refusal must not reveal the key: it is another tenant's, and is not shared with this principal. */
 bool key_access_is_hidden(const struct principal *principal, const struct key_guard *guard);
 

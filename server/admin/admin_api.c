@@ -21,6 +21,7 @@
 #include "server/admin/admin_task.h"
 #include "server/admin/buckets/admin_job.h"
 #include "server/admin/cluster/quorum_view.h"
+#include "server/admin/security/route_denial.h"
 #include "server/admin/voter_metrics.h"
 #include "server/admin/writable_check.h"
 #include "server/cluster/cluster.h"
@@ -45,6 +46,7 @@ struct admin_job {
     const struct admin_route *route;
     struct admin_answer answer;
     struct admin_forward forward;
+    bool has_begun;
     bool runs_here; /* a command that has begun here also repeats here */
 };
 
@@ -149,7 +151,7 @@ bool admin_authenticate(struct server *server, struct sign_in_guard *guard, stru
 
 /* ---- verbs ---- */
 
-static json_t *params_json(const struct s3_param *params, size_t count)
+json_t *admin_params_json(const struct s3_param *params, size_t count)
 {
     json_t *json = json_object();
     for (size_t i = count; i-- > 0;) { /* backwards, so that the first of two with one name wins */
@@ -221,7 +223,7 @@ struct admin_answer admin_verb_run(struct admin_turn *run, const struct admin_ro
     } else if (!admin_audit_has_room(query.body)) {
         answer = admin_answer_error(400, "the body has more members than its audit record of 1536 bytes can hold");
     } else {
-        query.params = params_json(params, count);
+        query.params = admin_params_json(params, count);
         answer = verb_answer(route, &query);
     }
     if (!run->wait.repeats) {
@@ -264,10 +266,31 @@ static char *body_with_author(const struct admin_job *job)
     return text;
 }
 
+/* Only before the first step: a command that has been sent or has begun must not be reported as refused. */
+static bool job_is_denied(struct admin_job *job)
+{
+    const struct admin_task *task = &job->task;
+    struct error e = ERROR_INIT;
+    if (job->has_begun || task->caller->is_root) {
+        return false;
+    }
+    job->has_begun = true;
+    const unsigned status =
+        route_denial_check(&task->server->context, task->call->http, task->caller->access_key, &task->call->request, &e);
+    if (status != 200) {
+        job->answer = admin_answer_error(status, e.text);
+    }
+    return status != 200;
+}
+
 static unsigned job_run(struct admin_task *task)
 {
     struct admin_job *job = container_of(task, struct admin_job, task);
     const struct admin_request *request = &job->task.call->request;
+    if (job_is_denied(job)) {
+        task->change = *request;
+        return job->answer.status;
+    }
     struct admin_request passed = *request;
     char *body = job->route->verb != admin_job_keys ? body_with_author(job) : NULL; /* those bodies may be at the limit of size */
     if (body != NULL) {

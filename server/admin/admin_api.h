@@ -31,6 +31,8 @@ MUST_CHECK enum s3_error admin_request_view(const struct server *server, const s
 bool admin_host_is_bucket(const struct server *server, struct http_request *http);
 /* For a voter that still waits for its quorum (others: admin_gate.h). Is the request, body included, signed with the root keys? */
 bool admin_authenticate(struct server *server, struct sign_in_guard *guard, struct admin_call *call);
+/* The parameters of a query, as struct admin_query has them. Gives. */
+json_t *admin_params_json(const struct s3_param *params, size_t count);
 
 /* A verb that needs the map of the cluster. */
 typedef unsigned admin_with_map(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json,

@@ -149,7 +149,7 @@ static bool authorize(struct call_gate *entry)
     struct admin_gate *admin = container_of(entry, struct admin_gate, entry);
     struct admin_caller *caller = &admin->caller;
     const struct principal *principal = entry->gate.principal;
-    struct access_ground ground = { .why = "the user is not in root's account ('cairn user create NAME --account root')" };
+    struct access_ground ground = { .why = access_operator_refusal(principal, entry->server->context.is_minio_exact) };
     const char *action = operator_action_text(admin->need.action);
     caller_fill(entry, caller);
     if (action == NULL && (admin->need.is_of_console || session_acts_as_key(principal->session))) {
@@ -159,8 +159,7 @@ static bool authorize(struct call_gate *entry)
     if (admin_storage_key_opens(principal, admin_target_path(entry->gate.http->target))) {
         return true;
     }
-    if (principal->kind == PRINCIPAL_ROOT ||
-        (action != NULL && slice_equal_str(principal->account.number, ACCOUNT_ROOT) && allows(entry, principal, admin->need, &ground))) {
+    if (principal->kind == PRINCIPAL_ROOT || (action != NULL && ground.why == NULL && allows(entry, principal, admin->need, &ground))) {
         if (admin->need.action == MAY_JOB_WRITE && principal->kind != PRINCIPAL_ROOT) {
             caller->author = author_keep(entry);
         }

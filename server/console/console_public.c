@@ -1,4 +1,5 @@
 /* Tells which files an anonymous client can download, by deciding its GetObject as the S3 port would. */
+#include "features/kms/kms_read_trial.h"
 #include "gateway/access/identity_login.h"
 #include "gateway/keys/key_wrap.h"
 #include "gateway/keys/tag_seal.h"
@@ -102,11 +103,25 @@ static enum exposure folder_exposure(struct anonymous_get get, struct slice fold
     return exposure;
 }
 
-/* The keys of SSE-KMS and SSE-C are not available to an anonymous client, whatever the policy says. */
-static bool opens_without_key(const struct meta_object_reply *reply)
+/* Lowers *exposure to what the object's encryption leaves of it. */
+static bool key_limit(const struct anonymous_get *get, struct slice user_metadata, enum exposure *exposure)
 {
+    const struct access_question *question = &get->probe->trial.question;
+    const struct key_asker reader = { .principal = principal_anonymous(),
+                                      .is_tls = slice_equal_str(get->uses_tls, "true"),
+                                      .lender = question->bucket->has_minio_rules ? question->bucket_owner : SLICE_EMPTY };
+    enum kms_read_chance chance = KMS_READ_ALWAYS;
+    struct error e = ERROR_INIT;
     struct key_wrap wrap;
-    return key_wrap_find(reply->body.user_metadata, &wrap) && wrap.mode != SSE_CUSTOMER && !sse_has_kms(wrap.mode);
+    if (!key_wrap_find(user_metadata, &wrap) || wrap.mode == SSE_CUSTOMER) {
+        chance = KMS_READ_NEVER;
+    } else if (sse_has_kms(wrap.mode) && kms_read_trial(kms_of(get->probe->call->process), reader, &wrap, &chance, &e) != ERRC_OK) {
+        return query_fail_unavailable(get->probe->call, &e);
+    }
+    if (chance != KMS_READ_ALWAYS) {
+        *exposure = chance == KMS_READ_NEVER ? EXPOSURE_PRIVATE : EXPOSURE_CONDITIONAL;
+    }
+    return true;
 }
 
 static bool file_exposure(struct anonymous_get get, struct slice key, enum exposure *ret)
@@ -123,7 +138,7 @@ static bool file_exposure(struct anonymous_get get, struct slice key, enum expos
         *ret = exposure_decide(&get, key);
         return true;
     }
-    if (reply->outcome != META_OK || reply->row.delete_marker || !opens_without_key(reply)) {
+    if (reply->outcome != META_OK || reply->row.delete_marker) {
         return true;
     }
     get.tags = reply->attributes.tags;
@@ -135,7 +150,7 @@ static bool file_exposure(struct anonymous_get get, struct slice key, enum expos
         get.object.owner = reply->row.owner;
     }
     *ret = exposure_decide(&get, key);
-    return true;
+    return *ret == EXPOSURE_PRIVATE || key_limit(&get, reply->body.user_metadata, ret);
 }
 
 static struct slice folder_of(struct slice key)
@@ -149,7 +164,7 @@ static struct slice folder_of(struct slice key)
 static bool bucket_may_be_public(const struct anonymous_get *get)
 {
     const struct access_question *question = &get->probe->trial.question;
-    return get->owner != NULL && !get->owner->is_suspended &&
+    return get->owner != NULL &&
            (question->bucket->policy != NULL || bucket_access_obeys_public_acls(question->bucket, question->account_block));
 }
 

@@ -1,5 +1,6 @@
 /* Tells the pages what the user may do, so that they can hide the rest. */
 #include "features/identity/iam/access_trial.h"
+#include "features/service/service_context.h"
 #include "server/console/console_actions.h"
 
 #define CHECKS_MAX         100
@@ -22,7 +23,8 @@ bool console_denies(struct query_call *call, const struct principal *principal, 
 
 bool console_may_operate(struct query_call *call, const struct principal *principal, const char *operator_action)
 {
-    return slice_equal_str(principal->account.number, ACCOUNT_ROOT) && console_allows(call, principal, operator_action, slice_str("*"));
+    return access_operator_refusal(principal, call->process->is_minio_exact) == NULL &&
+           console_allows(call, principal, operator_action, slice_str("*"));
 }
 
 /* Returns an HTTP status. For a bucket that does not exist, the user's own policies decide. */

@@ -95,7 +95,7 @@ static void job_run_verb(struct minio_job *job, const struct minio_verb *verb)
     const struct admin_request *request = &job->task.call->request;
     struct minio_request asked = { .server = job->task.server,
                                    .run = &job->task.turn,
-                                   .peer = job->task.call->http->peer,
+                                   .http = job->task.call->http,
                                    .caller = job->task.caller,
                                    .code = "InvalidRequest",
                                    .e = ERROR_INIT };

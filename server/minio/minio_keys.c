@@ -200,7 +200,7 @@ static bool limits_take(struct minio_request *request, json_t *asked, json_t *bo
     return true;
 }
 
-/* Takes `asked`. Start scripts run again, so the same access key replaces the earlier one. */
+/* Takes `asked`. Start scripts run again, so adding the very same key again is no error. */
 static unsigned root_key_add(struct minio_request *request, json_t *asked, json_t **ret_made)
 {
     json_t *holder = json_pack("{s:s,s:s,s:s}", "name", ROOT_KEY_HOLDER, "account", "root", "policy", ROOT_KEY_POLICY);
@@ -212,7 +212,7 @@ static unsigned root_key_add(struct minio_request *request, json_t *asked, json_
         return minio_ask(request, "POST", "/admin/v1/users", NULL, holder, ret_made);
     }
     json_decref(holder);
-    (void)json_object_set_new(asked, "replace", json_true());
+    (void)json_object_set_new(asked, "may_exist", json_true());
     return minio_ask(request, "POST", "/admin/v1/keys", NULL, asked, ret_made);
 }
 
@@ -228,7 +228,7 @@ static unsigned key_add(struct minio_request *request, json_t *body, json_t **re
     if (status != 200) {
         return status;
     }
-    json_t *asked = json_pack("{s:s}", "user", user);
+    json_t *asked = json_pack("{s:s,s:b}", "user", user, "exact_case", true);
     member_take(asked, "access_key", body, "accessKey");
     member_take(asked, "secret_key", body, "secretKey");
     member_take(asked, "key_name", body, "name");

@@ -79,7 +79,7 @@ unsigned minio_policy_remove(struct minio_request *request, json_t **ret_json)
 {
     (void)ret_json;
     request->code = NO_POLICY;
-    return minio_change(request, "/admin/v1/policies/delete", json_pack("{s:s}", "name", minio_param(request, "name")));
+    return minio_delete(request, "/admin/v1/policies/delete", minio_param(request, "name"));
 }
 
 /* ---- attach, detach ---- */

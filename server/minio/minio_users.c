@@ -49,22 +49,35 @@ static unsigned state_set(struct minio_request *request, const char *name, bool 
     return minio_change(request, "/admin/v1/users/state", json_pack("{s:s,s:b}", "name", name, "enabled", enabled));
 }
 
-/* Who is to be disabled never has the new key while he is enabled, nor the old one who is to be enabled. */
+/*
+ * This is MinIO's only way to change a secret. `mc` always sends the status "enabled", and start scripts repeat the call, so it neither
+ * enables the user nor gives it a key that it lacks.
+ */
 static unsigned user_change(struct minio_request *request, const char *name, const char *secret, bool enabled)
 {
     unsigned status = enabled ? 200 : state_set(request, name, false);
     if (status == 200) {
-        status = minio_change(request, "/admin/v1/keys", json_pack("{s:s,s:s,s:s,s:b}", "user", name, "access_key", name, "secret_key",
-                                                                   secret, "replace", 1));
+        status = minio_change(request, "/admin/v1/keys/change",
+                              json_pack("{s:s,s:s,s:s}", "user", name, "access_key", name, "secret_key", secret));
     }
-    return status == 200 && enabled ? state_set(request, name, true) : status;
+    if (status == 404) {
+        minio_forget(request);
+        return server_fail(&request->e, 409,
+                           "this user already exists, but has no access key of its own name: add one with 'cairn key create', or choose "
+                           "another name");
+    }
+    return status;
 }
 
 static unsigned user_add(struct minio_request *request, const char *name, const char *secret, bool enabled)
 {
-    unsigned status = minio_ask(request, "GET", "/admin/v1/users/show", name, NULL, NULL);
-    if (status != 404) {
-        return status == 200 ? user_change(request, name, secret, enabled) : status;
+    json_auto_t *user = NULL;
+    unsigned status = minio_ask(request, "GET", "/admin/v1/users/show", name, NULL, &user);
+    if (status != 200 && status != 404) {
+        return status;
+    }
+    if (status == 200 && strcmp(minio_text(user, "name"), name) == 0) {
+        return user_change(request, name, secret, enabled);
     }
     minio_forget(request);
     status = minio_change(request, "/admin/v1/users",
@@ -104,7 +117,7 @@ unsigned minio_user_remove(struct minio_request *request, json_t **ret_json)
 {
     (void)ret_json;
     request->code = NO_USER;
-    return minio_change(request, "/admin/v1/users/delete", json_pack("{s:s}", "name", minio_param(request, "accessKey")));
+    return minio_delete(request, "/admin/v1/users/delete", minio_param(request, "accessKey"));
 }
 
 /* ---- groups ---- */
@@ -178,7 +191,7 @@ static unsigned group_need(struct minio_request *request, const char *name)
 static unsigned group_update(struct minio_request *request, const char *name, json_t *members, bool leave)
 {
     if (leave && json_array_size(members) == 0) {
-        return minio_change(request, "/admin/v1/groups/delete", json_pack("{s:s}", "name", name));
+        return minio_delete(request, "/admin/v1/groups/delete", name);
     }
     unsigned status = members_find(request, members);
     status = status == 200 && !leave ? group_need(request, name) : status;

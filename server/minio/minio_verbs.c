@@ -6,6 +6,7 @@
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_audit.h"
 #include "server/admin/admin_verb.h"
+#include "server/admin/security/route_denial.h"
 #include "server/minio/minio_idp.h"
 #include "server/server.h"
 
@@ -146,6 +147,22 @@ bool minio_are_texts(json_t *list)
     return all;
 }
 
+/* What a change reads for its own use is shown to nobody, so no Deny applies to it. */
+static struct admin_answer route_run(struct minio_request *request, const struct admin_request *asked)
+{
+    const bool is_shown_or_changes = slice_equal_str(request->http->method, "GET") || !slice_equal_str(asked->method, "GET");
+    struct error e = ERROR_INIT;
+    if (is_shown_or_changes && !request->caller->is_root) {
+        const unsigned status = route_denial_check(&request->server->context, request->http, request->caller->access_key, asked, &e);
+        if (status != 200) {
+            request->code = status == 403 ? "AccessDenied" : "SlowDown";
+            return admin_answer_error(status, e.text);
+        }
+    }
+    /* A gateway of a cluster runs these by itself: all that they need is in the metadata. */
+    return admin_verb_run(request->run, admin_route_find(asked->method, asked->path), asked->query, asked->body);
+}
+
 /* `parameter`: "name=" or "after=". */
 static unsigned page_ask(struct minio_request *request, const char *method, const char *path, const char *parameter, const char *name,
                          json_t *body, json_t **ret_json)
@@ -157,9 +174,8 @@ static unsigned page_ask(struct minio_request *request, const char *method, cons
     }
     char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
     const struct admin_request asked = { slice_str(method), slice_str(path), enc_slice(&query), slice_str(text != NULL ? text : "") };
-    /* A gateway of a cluster runs these by itself: all that they need is in the metadata. */
-    struct admin_answer answer = admin_verb_run(request->run, admin_route_find(asked.method, asked.path), asked.query, asked.body);
-    admin_change_log(request->server, request->peer, slice_str(request->caller->arn), &asked, answer.status);
+    struct admin_answer answer = route_run(request, &asked);
+    admin_change_log(request->server, request->http->peer, slice_str(request->caller->arn), &asked, answer.status);
     request->is_recorded = true;
     json_t *json = json_loads(answer.text, 0, NULL);
     if (answer.status != 200) {
@@ -206,6 +222,11 @@ unsigned minio_ask(struct minio_request *request, const char *method, const char
 unsigned minio_change(struct minio_request *request, const char *path, json_t *body)
 {
     return minio_ask(request, "POST", path, NULL, body, NULL);
+}
+
+unsigned minio_delete(struct minio_request *request, const char *path, const char *name)
+{
+    return minio_change(request, path, json_pack("{s:s,s:b}", "name", name, "exact_case", true));
 }
 
 void minio_forget(struct minio_request *request)

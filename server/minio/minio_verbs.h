@@ -21,7 +21,7 @@ struct server;
 struct minio_request {
     struct server *server;
     struct admin_turn *run;
-    const char *peer;        /* who asks, for the log of changes */
+    const struct http_request *http; /* not to be answered */
     const struct admin_caller *caller;
     struct slice name;       /* its path below /minio/admin/v3/ */
     struct s3_param *params; /* of the query */
@@ -64,6 +64,8 @@ unsigned minio_ask(struct minio_request *request, const char *method, const char
                    json_t **ret_json);
 /* The same for a change of which only the status counts. */
 unsigned minio_change(struct minio_request *request, const char *path, json_t *body);
+/* Deletes only what is spelled exactly so, since MinIO's names are case-sensitive. */
+unsigned minio_delete(struct minio_request *request, const char *path, const char *name);
 /* The error that was told is none: a 404 of what may be missing. */
 void minio_forget(struct minio_request *request);
 /* A member that is a text; "": there is none. */

@@ -245,21 +245,6 @@ static void on_turn(struct fair_call *turn)
     }
 }
 
-static void context_begin(struct query_call *call)
-{
-    char iso[S3_TIME_ISO_BYTES];
-    const struct slice none = SLICE_EMPTY, agent = http_header_find(call->http, "User-Agent");
-    s3_time_iso(call->now_ms, iso);
-    query_context_add(call, "aws:SourceIp", none, http_client_address(call->http));
-    query_context_add(call, "aws:SecureTransport", none, slice_str(call->http->client_uses_tls ? "true" : "false"));
-    query_context_add(call, "aws:CurrentTime", none, slice_str(iso));
-    query_context_add(call, "aws:EpochTime", none, slice_str(arena_format(&call->arena, "%" PRIu64, call->now_ms / 1000)));
-    query_context_add(call, "aws:RequestedRegion", none, server_of(call->process)->s3.config.region);
-    if (agent.len > 0) {
-        query_context_add(call, "aws:UserAgent", none, agent);
-    }
-}
-
 static void on_client_check(struct task *task)
 {
     struct door_call *at = container_of(container_of(task, struct timer, task), struct door_call, client_check);
@@ -295,7 +280,7 @@ static void lane_enter(struct door_call *at)
     struct query_call *call = &at->call;
     struct http_request *http = at->received->http;
     const enum query_lane lane = lane_of(call);
-    context_begin(call);
+    query_context_begin(call);
     at->turn = (struct fair_call){ .run = on_turn,
                                    .places = 1 + (unsigned)((at->received->request.body.len + call->arena.used_bytes) / PLACE_BYTES) };
     if (!fair_lane_submit(at->door->lanes[lane], lane_account(call), &at->turn)) {

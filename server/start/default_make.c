@@ -143,11 +143,15 @@ static void folder_buckets_make(struct server *server)
 
 /* ---- users ---- */
 
-/* 200, 404, or another status with why. */
+/* 200, 404, or another status with why. A namesake in another case is only reported, since a store that has one must still start. */
 static unsigned user_look(const struct admin_query *query, struct error *why)
 {
     json_t *answer = NULL;
     unsigned status = admin_user_show(query, &answer, why);
+    const char *wanted = admin_param(query, "name"), *existing = json_string_value(json_object_get(answer, "name"));
+    if (status == 200 && existing != NULL && strcmp(existing, wanted) != 0) {
+        LOG_WARN(log_event("default_user_refused"), log_text("user", wanted), log_text("existing", existing));
+    }
     json_decref(answer);
     return status;
 }

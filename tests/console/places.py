@@ -108,6 +108,23 @@ def public_means_what_an_anonymous_client_gets(world: Any) -> None:
     true(len(seen) > 8, f"only {len(seen)} outcomes were compared")
 
 
+def the_key_decides_as_for_a_request(world: Any) -> None:
+    up, acme, _ = two_tenants(world, "--compat", "minio-exact")
+    acme.s3.create_bucket(Bucket="site")
+    acme.s3.put_bucket_policy(Bucket="site", Policy=policy(allow("s3:GetObject", arns("site")[1], Principal="*")))
+    kms, own = acme.client("kms"), allow("kms:*", Principal={"AWS": account_of(acme)})
+    elsewhere = {"NotIpAddress": {"aws:SourceIp": "127.0.0.0/8"}}
+    denials = {"lent": [], "disabled": [], "denied": [deny("kms:Decrypt", Principal="*")],
+               "office": [deny("kms:Decrypt", Principal="*", Condition=elsewhere)]}
+    for name, statements in denials.items():
+        key = kms.create_key(Policy=policy(own, *statements))["KeyMetadata"]["Arn"]
+        acme.s3.put_object(Bucket="site", Key=name, ServerSideEncryption="aws:kms", SSEKMSKeyId=key)
+        if name == "disabled":
+            kms.disable_key(KeyId=key)
+    equal([unsigned(up.port, "GET", f"/site/{name}").status == 200 for name in denials], [True, False, False, True], "downloads")
+    equal(exposures(console_of(up, acme), "site", list(denials)), ["public", "private", "private", "conditional"], "marks")
+
+
 def the_state_of_the_account_counts(world: Any) -> None:
     up, acme, _ = two_tenants(world)
     acme.s3.create_bucket(Bucket="site")
@@ -130,4 +147,4 @@ def the_state_of_the_account_counts(world: Any) -> None:
 
 if __name__ == "__main__":
     run_cases("places", [places_follow_the_policies, other_tenants_stay_unknown, public_means_what_an_anonymous_client_gets,
-                         the_state_of_the_account_counts])
+                         the_key_decides_as_for_a_request, the_state_of_the_account_counts])

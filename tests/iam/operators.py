@@ -3,6 +3,7 @@
 
     tests/iam/operators.py [CASE...]
 """
+import concurrent.futures
 import json
 import os
 import re
@@ -10,13 +11,16 @@ import subprocess
 import time
 
 from tests.cluster.cluster_world import Cluster
+from tests.console.console_client import Console
 from tests.harness.any_store import any_store
 from tests.harness.conda import programs
 from tests.harness.preload import shifted_clock
+from tests.harness.roles_store import Roles
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import until
-from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
+from tests.iam.iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, tags, tenant, user, verb
+from tests.tenants.tenant_world import deny, unsigned
 
 DAY_S = 86400
 
@@ -70,6 +74,119 @@ def an_operator_may_what_his_policies_name(world):
     verb(up, "user", "disable", "pat")
     true(refusal(up, pat, "status") and refusal(up, session, "status"), "a disabled operator")
     equal(up.stop(), 0, "exit status")
+
+
+def denying(up, *statements):
+    verb(up, "policy", "put", "fence", file_of(up.world, policy(*statements)), "--user", "pat")
+
+
+def a_deny_binds_the_admin_routes(world):
+    up = any_store(world)
+    pat, root = user(up, "pat", "--account", "root", "--policy", "cairn/Administrator"), root_of(up)
+    door = S3("127.0.0.1", up.admin_port, pat.access, pat.secret)
+    has_console = not isinstance(up, Roles)  # there, this is a voter's port
+    console = Console(f"http://127.0.0.1:{up.admin_port}/", pat.keys).session() if has_console else None
+    text, fence = policy(allow("s3:GetObject")), {"name": "fence", "user": "pat"}
+    key, ann = verb(up, "kms", "key", "create", "old")["id"], {"user": "ann"}
+    steps = [
+        ("iam:CreateUser", "users", {"name": "ann", "account": "root"}),
+        ("iam:CreateAccessKey", "keys", {**ann, "access_key": "anns-key", "secret_key": "anns-secret"}),
+        ("iam:UpdateAccessKey", "keys/state", {"access_key": "anns-key", "enabled": False}),
+        ("iam:CreateAccessKey", "keys/change", {"access_key": "anns-key", "secret_key": "another-secret"}),
+        ("iam:DeleteAccessKey", "keys/delete", {"access_key": "anns-key"}),
+        ("iam:CreatePolicy", "policies", {"name": "reads", "policy": text}),
+        ("iam:CreatePolicyVersion", "policies", {"name": "reads", "policy": text}),
+        ("iam:PutUserPolicy", "policies", {**ann, "name": "own", "policy": text}),
+        ("iam:GetUserPolicy", "policies/show?key=user%2Fann&name=own", None),
+        ("iam:DeleteUserPolicy", "policies/delete", {**ann, "name": "own"}),
+        ("iam:PutUserPermissionsBoundary", "policies/bound", {**ann, "name": "reads"}),
+        ("iam:DeleteUserPermissionsBoundary", "policies/unbound", {**ann, "name": "reads"}),
+        ("iam:CreateGroup", "groups", {"name": "team"}),
+        ("iam:AttachGroupPolicy", "policies/attach", {"group": "team", "name": "reads"}),
+        ("iam:DetachGroupPolicy", "groups/state", {"name": "team", "enabled": False}),
+        ("iam:AddUserToGroup", "groups/member", {**ann, "group": "team", "member": True}),
+        ("iam:RemoveUserFromGroup", "groups/member", {**ann, "group": "team", "member": False}),
+        ("iam:CreateRole", "roles", {"name": "etl", "trust_user": "ann"}),
+        ("iam:UpdateAssumeRolePolicy", "roles/trust", {"name": "etl", "trust_user": "pat"}),
+        ("iam:ListAccessKeys", "keys", None),
+        ("iam:DeleteUser", "users/delete", {"name": "ann"}),
+        ("kms:CreateKey", "kms/keys", {"alias": "new"}),
+        ("kms:CreateAlias", "kms/aliases", {"alias": "other", "key": key}),
+        ("kms:UpdateAlias", "kms/aliases", {"alias": "other", "key": "alias/new"}),
+        ("kms:DeleteAlias", "kms/aliases/remove", {"alias": "other"}),
+        *((f"kms:{action}", "kms/keys/change", {"key": key, "action": word}) for action, word in (
+            ("RotateKeyOnDemand", "rotate"), ("EnableKeyRotation", "rotate-every"), ("DisableKeyRotation", "rotate-never"),
+            ("DisableKey", "disable"), ("EnableKey", "enable"), ("ScheduleKeyDeletion", "schedule-delete"),
+            ("CancelKeyDeletion", "cancel-delete")))]
+
+    def call(route, body):
+        path, _, query = route.partition("?")
+        return door.request("POST" if body else "GET", f"/admin/v1/{path}", query, json.dumps(body).encode() if body else b"")
+
+    for action, route, body in steps:
+        denying(up, deny(action))
+        for answer in [call(route, body), *([console.admin(route, body)] if console else [])]:
+            equal((answer.status, action in answer.body.decode()), (403, True), f"{route} under a Deny of {action}: {answer.body}")
+        denying(up, deny(sorted({other for other, _, _ in steps if other.startswith("kms:") and other != action} - {"kms:CreateAlias"}))
+                if action.startswith("kms:") else deny("iam:TagUser"))
+        equal(call(route, body).status, 200, f"{route} under a Deny of other actions")
+
+    root.iam.create_user(UserName="boss", Path="/board/")
+    root.iam.create_user(UserName="vip", Tags=tags(guarded="yes"))
+    user(up, "plain", "--account", "root")
+    readwrite = {"ArnLike": {"iam:PolicyARN": "arn:aws:iam::*:policy/readwrite"}}
+    denying(up, deny("iam:*", f"arn:aws:iam::{ROOT_ACCOUNT}:user/board/*"), deny("iam:AttachUserPolicy", Condition=readwrite),
+            deny("iam:*", Condition={"StringEquals": {"aws:ResourceTag/guarded": "yes"}}), deny("*", "arn:aws:s3:::payroll/*"),
+            deny("*", Condition={"NotIpAddress": {"aws:SourceIp": "127.0.0.0/8"}}))
+    for name in ("boss", "BOSS", "vip", "plain"):
+        by_iam = outcome(pat.iam.create_access_key, UserName=name) == "ok"
+        equal((by_iam, refusal(up, pat, "key", "create", name) == ""), (name == "plain",) * 2, f"a key for {name}")
+    equal([refusal(up, pat, "policy", "attach", name, "--user", "plain") == "" for name in ("READWRITE", "readonly")], [False, True])
+    has(refusal(up, pat, "user", "create", "eve", "--policy", "readwrite"), "iam:AttachUserPolicy")
+    has(refusal(up, pat.session(pat.sts.get_session_token()), "user", "delete", "boss"), "user/board/boss")
+    has(refusal(up, pat, "key", "list"), "iam:ListAccessKeys")
+    denying(up, deny("*", "arn:aws:s3:::payroll/*"), deny("*", Condition={"NotIpAddress": {"aws:SourceIp": "127.0.0.0/8"}}))
+    equal(refusal(up, pat, "key", "list"), "", "Denies that concern neither IAM nor this client")
+
+    denying(up, deny(["iam:*", "kms:*"]))
+    equal(call("policies/delete", fence).status, 403, "removing the Deny")
+    equal(refusal(up, pat, "status"), "", "a route without an equivalent")
+    verb(up, "policy", "delete", "fence", "--user", "pat")
+    verb(up, "kms", "key", "policy", key, file_of(world, policy(deny("kms:EnableKey", Principal="*"))))
+    has(refusal(up, pat, "kms", "key", "enable", key), "kms:EnableKey")
+    verb(up, "kms", "key", "enable", key)
+
+
+def reports_agree_with_requests(world):
+    up = any_store(world)
+    acme, other = tenant(up, "acme"), tenant(up, "other")
+    acme.s3.create_bucket(Bucket="site")
+    everything = "arn:aws:s3:::site/*"
+
+    def compare(what):
+        root_of(up).s3.put_object(Bucket="site", Key="k", ACL="bucket-owner-full-control")
+        listed = unsigned(up.port, "GET", "/site").status == 200
+        deleted = unsigned(up.port, "DELETE", "/site/k").status == 204
+        rows = verb(up, "access", "report", "--bucket", "site")["access"]
+        reported = {right for row in rows if row["kind"] == "everybody" for right in row["may"]}
+        equal(("list" in reported, "delete" in reported), (listed, deleted), f"the report, {what}")
+        simulated = [up.cli("policy", "simulate", who, action, place)[1]["allowed"]
+                     for who, action, place in (("-", "s3:ListBucket", "site"), ("-", "s3:DeleteObject", "site/k"),
+                                                ("other", "s3:ListBucket", "site"))]
+        equal(simulated, [listed, deleted, outcome(other.s3.list_objects, Bucket="site") == "ok"], f"the simulation, {what}")
+        equal(verb(up, "bucket", "show", "site")["public"], listed or deleted, f"the bucket's mark, {what}")
+        return listed, deleted
+
+    def under(*statements):
+        acme.s3.put_bucket_policy(Bucket="site", Policy=policy(*statements))
+        return compare(statements)
+
+    deletes, lists = allow("s3:DeleteObject", everything, Principal="*"), allow("s3:ListBucket", "arn:aws:s3:::site", Principal="*")
+    equal(under(deletes, deny("s3:DeleteObjectVersion", everything, Principal="*")), (False, False))
+    equal(under(lists, deny("s3:ListBucket", "arn:aws:s3:::site", Principal="*")), (False, False))
+    equal(under(lists, deletes), (True, True))
+    verb(up, "account", "suspend", "acme")
+    equal(compare("while the account is suspended"), (False, False))
 
 
 def roles_accounts_and_revocations(world):
@@ -231,12 +348,21 @@ def in_a_cluster(world):
         cluster.run("session", "revoke", "--user", "pat", env=keys_of(session))  # a voter knows him
         equal([outcome(at.sts.get_caller_identity) for at in gateways], ["InvalidClientTokenId"] * 2, "when the verb has returned")
         cluster.run("status", status=1, env=keys_of(session))
+        boss = Caller(0, cluster.ask("user", "create", "boss", "--account", "root", "--policy", "cairn/Administrator"))
+        both = [boss.at(cluster.gateway_s3(number).port).iam for number in (0, 1)]
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            for name in ("one", "two", "three"):
+                calls = [pool.submit(outcome, iam.put_user_policy, UserName="pat", PolicyName=spelling,
+                                     PolicyDocument=policy(allow("s3:GetObject")))
+                         for iam, spelling in zip(both, (name, name.upper()), strict=True)]
+                equal(sorted(call.result() for call in calls), ["EntityAlreadyExists", "ok"], "two gateways, two spellings")
     finally:
         cluster.close()
 
 
 CASES = {case.__name__: case for case in (
-    an_operator_may_what_his_policies_name, roles_accounts_and_revocations, the_report_names_the_statement, idle_keys_are_found,
+    an_operator_may_what_his_policies_name, a_deny_binds_the_admin_routes, reports_agree_with_requests,
+    roles_accounts_and_revocations, the_report_names_the_statement, idle_keys_are_found,
     service_accounts_with_mc, in_a_cluster)}
 
 if __name__ == "__main__":

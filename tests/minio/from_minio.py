@@ -228,14 +228,16 @@ def a_users_status_counts_before_his_key(world):
             equal(answer[0], 400, f"{name} as {wrong!r}: {answer[1]}")
     equal(up.s3("ann", "anns-secret").request("GET", "/").status, 200, "ann's key")
     equal(admin(up, "GET", "user-info", "accessKey=bob")[0], 404, "bob")
-    for state, status in (("disabled", 403), ("enabled", 200)):
+    for state in ("disabled", "enabled"):  # adding a user again does not enable it
         for name in ("ann", "bob"):
             equal(admin(up, "PUT", "add-user", f"accessKey={name}", {"secretKey": "another-secret", "status": state})[0], 200, state)
-            equal(json.loads(admin(up, "GET", "user-info", f"accessKey={name}")[1])["status"], state, f"{name}'s status")
-        equal(up.s3("ann", "another-secret").request("GET", "/").status, status, f"ann's key, {state}")
+            equal(json.loads(admin(up, "GET", "user-info", f"accessKey={name}")[1])["status"], "disabled", f"{name}'s status")
+        equal(up.s3("ann", "another-secret").request("GET", "/").status, 403, f"ann's key, {state}")
+    equal(admin(up, "PUT", "set-user-status", "accessKey=ann&status=enabled")[0], 200, "enabling ann")
+    equal(up.s3("ann", "another-secret").request("GET", "/").status, 200, "ann's new secret")
     with open(audit, encoding="utf-8") as file:
         changes = re.findall(r"/admin/v1/(users/state|keys|users)\b", file.read())
-    equal(changes, ["users/state", "keys", "users", "users/state", *("keys", "users/state") * 2], "changes in their order")
+    equal(changes, ["users/state", "keys", "users", "users/state", "keys", "keys", "users/state"], "changes in their order")
     equal(up.stop(), 0, "exit status")
 
 

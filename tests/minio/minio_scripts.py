@@ -156,6 +156,85 @@ def root_has_service_accounts(world):
     equal([up.s3(key, SECRET).get("bucket", "k").status for key in ("reader", "writer")], [200, 403], "reads after the removal")
 
 
+def a_deny_of_iam_binds_mc(world):
+    up = start(world)
+    user_add(up, "ann", bare("admin:*"), deny(["iam:CreateUser", "iam:CreateAccessKey", "iam:ListUsers"]))
+    user_add(up, "bob", allow("s3:GetObject"))
+    for line, action in ((f"add m eve {SECRET}", "CreateUser"), ("add m bob another-secret", "CreateAccessKey"),
+                         ("svcacct add m bob", "CreateAccessKey"), ("list m", "ListUsers")):
+        has(mc(up, f"admin user {line}", "ann", works=False), f"iam:{action}")
+    mc(up, "admin policy attach m readonly --user bob", "ann")
+
+
+def another_case_takes_nothing_over(world):
+    world.keys, dirs = tuple(KEYS.values()), world.dirs(1)
+    up = world.up(dirs, env=KEYS)
+    up.s3().make_bucket("bucket")
+    user_add(up, "backup", allow("s3:GetObject"))
+    policy_create(up, "reports", allow("s3:GetObject"))
+    verb(up, "group", "create", "team")
+    verb(up, "role", "create", "etl", "--trust-user", "backup")
+    wide = os.path.join(world.base, "wide.json")
+    with open(wide, "w") as out:
+        out.write(policy(allow("s3:*")))
+    verb(up, "policy", "put", "own", os.path.join(world.base, "policy.json"), "--user", "backup")
+
+    def state():
+        return [verb(up, *words.split()) for words in ("user list", "key list", "group list", "role list", "policy list",
+                                                        "policy show reports")]
+
+    before = state()
+    for line in (f"user add m Backup {SECRET}", "user rm m Backup", "user svcacct add m Backup", "policy create m Reports wide.json",
+                 "policy rm m Reports", "group add m Team backup", "group rm m Team"):
+        has(mc(up, f"admin {line}", works=False), "case")
+    for words in ("user create Backup", "group create Team", "role create ETL --trust-user backup", f"policy put Reports {wide}",
+                  f"policy put Own {wide} --user backup",
+                  f"bucket allow bucket --user Backup --read --endpoint http://127.0.0.1:{up.port}"):
+        has(verb(up, *words.split(), code=1), "case")
+    for table, name, entry in (("users", "Backup", {"policies": ["readwrite"]}), ("groups", "Team", {"policies": ["readwrite"]}),
+                               ("policies", "Reports", json.loads(policy(allow("s3:*"))))):
+        with open(wide + ".yaml", "w") as out:
+            json.dump({table: {name: entry}}, out)
+        has(up.cli("apply", wide + ".yaml", "--yes")[2], "differs only in case")
+    iam, text = Caller(up.port, {"access_key": up.access, "secret_key": up.secret}).iam, policy(allow("s3:*"))
+    equal([outcome(iam.create_user, UserName="Backup"), outcome(iam.create_group, GroupName="Team"),
+           outcome(iam.create_policy, PolicyName="Reports", PolicyDocument=text),
+           outcome(iam.put_user_policy, UserName="backup", PolicyName="Own", PolicyDocument=text)], ["EntityAlreadyExists"] * 4, "IAM")
+    equal(state(), before, "the identities")
+    equal(verb(up, "user", "show", "BACKUP")["name"], "backup", "a look-up")
+    equal(up.stop(), 0, "exit status")
+    up = world.up(dirs, env={**KEYS, "CAIRN_DEFAULT_USERS": f"Backup:{SECRET}:readwrite"})
+    has(up.log, "default_user_refused")
+    equal(state(), before, "the identities after a start with default users")
+
+
+def creating_again_enables_and_widens_nothing(world):
+    up = start(world)
+    user_add(up, "ann", allow("s3:*"))
+    policy_create(up, "reads", allow("s3:GetObject"))
+    add = f"admin user svcacct add m {up.access} --access-key reader --secret-key {SECRET}"
+
+    def writes(key, secret=SECRET):
+        return up.s3(key, secret).put("bucket", "k", b"").status == 200
+
+    twice(up, f"{add} --policy policy.json")
+    for line in (add, f"{add}-changed --policy policy.json"):
+        has(mc(up, line, works=False), "already exists")
+    true(not writes("reader"), "the key has kept its policy")
+    mc(up, "admin user svcacct disable m reader")
+    has(mc(up, f"{add} --policy policy.json", works=False), "is disabled")
+    equal(verb(up, "key", "show", "reader")["state"], "disabled")
+
+    for disable, enable in (("user disable ann", "user enable ann"), ("key disable ann", "key enable ann")):
+        verb(up, *disable.split())
+        mc(up, f"admin user add m ann {SECRET}-new")
+        true(not writes("ann", SECRET + "-new"), f"after '{disable}'")
+        verb(up, *enable.split())
+        true(writes("ann", SECRET + "-new"), f"after '{enable}'")
+    verb(up, "key", "delete", "ann")
+    has(mc(up, f"admin user add m ann {SECRET}", works=False), "no access key of its own name")
+
+
 def lifecycle_extensions_act(world):
     up = start(world, "--lifecycle-day", "2s")
     s3 = up.s3()
@@ -330,7 +409,9 @@ def a_mixed_cluster_refuses_the_new_forms(_):
 
 
 run_cases("minio_scripts", [
-    admin_actions_allow_only_their_calls, a_webhook_gets_reads, events_are_as_on_aws, root_has_service_accounts, lifecycle_extensions_act,
+    admin_actions_allow_only_their_calls, a_webhook_gets_reads, events_are_as_on_aws, root_has_service_accounts,
+        a_deny_of_iam_binds_mc, another_case_takes_nothing_over, creating_again_enables_and_widens_nothing,
+        lifecycle_extensions_act,
     groups_keys_and_export, the_mode_is_stored, a_buckets_cors_rules_win, minio_py_writes_under_default_retention,
     users_see_the_buckets_they_may_list, tokens_by_mode, unknown_actions_never_widen_a_policy, huge_documents_do_not_hide_a_clones_deny,
     a_cluster_has_the_mode_and_read_events, a_mixed_cluster_refuses_the_new_forms])

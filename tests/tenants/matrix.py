@@ -162,7 +162,7 @@ def mc_admin_refuses_outsiders(world):
     answers = {name: send(root, method, name, seals_body)
                for method, name, seals_body in sorted(repeated, key=lambda row: (row[0] == "DELETE", "remove" in row[1]))}
     equal({name: answer.status for name, answer in answers.items() if answer.status >= 300},
-          {"remove-canned-policy": 409}, "root (the policy is in use)")
+          {"add-user": 409, "remove-canned-policy": 409}, "root (the user is not one of mc's, and the policy is in use)")
     true(changes(before, victim.state()), "root's changes are seen")
 
 

@@ -11,7 +11,9 @@
 
 void access_trial_begin(struct access_trial *trial, struct service_context *process, struct error *e)
 {
-    *trial = (struct access_trial){ .process = process, .e = e, .question.accepts_charge = true };
+    *trial = (struct access_trial){ .process = process,
+                                    .e = e,
+                                    .question = { .accepts_charge = true, .is_minio_exact = process->is_minio_exact } };
     arena_init(&trial->arena, ARENA_BYTES);
 }
 
@@ -58,6 +60,27 @@ static struct meta_op *ask(struct access_trial *trial, const struct meta_query *
     return meta_call_query(trial->process, call, query, trial->e) == ERRC_OK ? &call->op : NULL;
 }
 
+static unsigned owner_find(struct access_trial *trial)
+{
+    struct access_question *question = &trial->question;
+    const struct principal *asker = question->principal;
+    struct identity_set *set = NULL;
+    if (slice_equal(question->bucket_owner, trial->process->root->account.canonical_id)) {
+        return 200;
+    }
+    if (asker != NULL && slice_equal(question->bucket_owner, asker->account.canonical_id)) {
+        question->is_owner_gone = asker->account.is_suspended;
+        return 200;
+    }
+    if (users_view_open(trial->process, &set, trial->e) != ERRC_OK) {
+        return 503;
+    }
+    question->is_owner_gone = identity_account_is_gone(set, question->bucket_owner);
+    const enum errc rc = users_view_status(set, trial->e);
+    users_view_close(set);
+    return rc == ERRC_OK ? 200 : 503;
+}
+
 static unsigned bucket_find(struct access_trial *trial)
 {
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket = trial->bucket, .from = ACCESS_DOCUMENTS };
@@ -73,7 +96,7 @@ static unsigned bucket_find(struct access_trial *trial)
     trial->question.bucket = trial->documents;
     trial->question.bucket_owner = op->documents.bucket.owner;
     trial->question.is_versioned = op->documents.bucket.versioning != META_VERSIONING_UNSET;
-    return 200;
+    return owner_find(trial);
 }
 
 /* Reading one that isn't there is decided as if the bucket's owner had just written it: the question is about rights. */

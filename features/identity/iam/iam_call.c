@@ -319,6 +319,9 @@ static bool change_run(struct query_call *query)
     if (rc == ERRC_OK || rc == ERRC_DENIED) {
         return rc == ERRC_OK;
     }
+    if (rc == ERRC_EXISTS) {
+        return query_fail(query, 409, "EntityAlreadyExists", "%s", e.text);
+    }
     if (rc == ERRC_CONFLICT || rc == ERRC_UNSUPPORTED) {
         const bool is_temporary = !attempts.is_indexed || rc == ERRC_UNSUPPORTED;
         return query_fail(query, 409, is_temporary ? "EntityTemporarilyUnmodifiable" : "LimitExceeded", "%s", e.text);

@@ -1,9 +1,11 @@
 #include "features/identity/iam/query_call.h"
 
 #include "common/base/assert.h"
+#include "common/http/http_request.h"
 #include "features/identity/store/users_view.h"
 #include "features/service/service_context.h"
 #include "gateway/access/text_list.h"
+#include "gateway/s3/s3_time.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -230,6 +232,21 @@ void query_context_add(struct query_call *call, const char *prefix, struct slice
     enc_raw(&call->context, name.data, name.len);
     enc_bytes(&call->context, value);
     call->values = NULL;
+}
+
+void query_context_begin(struct query_call *call)
+{
+    char iso[S3_TIME_ISO_BYTES];
+    const struct slice none = SLICE_EMPTY, agent = http_header_find(call->http, "User-Agent");
+    s3_time_iso(call->now_ms, iso);
+    query_context_add(call, "aws:SourceIp", none, http_client_address(call->http));
+    query_context_add(call, "aws:SecureTransport", none, slice_str(call->http->client_uses_tls ? "true" : "false"));
+    query_context_add(call, "aws:CurrentTime", none, slice_str(iso));
+    query_context_add(call, "aws:EpochTime", none, slice_str(arena_format(&call->arena, "%" PRIu64, call->now_ms / 1000)));
+    query_context_add(call, "aws:RequestedRegion", none, slice_str(call->process->region != NULL ? call->process->region : ""));
+    if (agent.len > 0) {
+        query_context_add(call, "aws:UserAgent", none, agent);
+    }
 }
 
 static size_t context_find(const struct query_call *call, struct slice key, struct slice *ret_values)

@@ -105,6 +105,7 @@ struct slice query_keep(struct query_call *call, struct enc *bytes);
 
 /* ---- who may ---- */
 
+void query_context_begin(struct query_call *call); /* adds the keys that every call has: its client, time and region */
 void query_context_add(struct query_call *call, const char *prefix, struct slice name, struct slice value); /* a key may have several */
 /* With the call's condition keys and its principal, the anonymous one where it has none. */
 struct policy_request query_request(struct query_call *call, const char *action, struct slice resource);

@@ -43,9 +43,62 @@ static bool has_administrator_policy(const struct identity *target)
     return slice_equal_str(target->boundary, POLICY_ADMINISTRATOR);
 }
 
+static enum errc case_refuse(struct error *e, const char *what, struct slice existing, struct slice wanted)
+{
+    return error_set(e, ERRC_EXISTS,
+                     "there is a %s '%.*s' already, and names must differ in more than case: use that spelling to change it, or choose "
+                     "another name than '%.*s'",
+                     what, (int)existing.len, (const char *)existing.data, (int)wanted.len, (const char *)wanted.data);
+}
+
+static bool has_inline(const struct identity *holder, struct slice name)
+{
+    for (uint32_t i = 0; i < holder->inline_count; i++) {
+        if (slice_equal(holder->inlines[i].name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only added names are checked: an earlier release may have stored two that differ in case. */
+static enum errc inline_names_check(struct users_change *change)
+{
+    const struct identity *target = &change->target;
+    const struct identity *stored = target->inline_count > 1 ? identity_set_find(change->set, target->kind, target->name) : NULL;
+    for (uint32_t i = 0; stored != NULL && i < target->inline_count; i++) {
+        const struct slice name = target->inlines[i].name;
+        for (uint32_t k = 0; k < target->inline_count; k++) {
+            if (k != i && s3_names_equal(name, target->inlines[k].name) && !has_inline(stored, name)) {
+                return case_refuse(change->e, "policy", target->inlines[k].name, name);
+            }
+        }
+    }
+    return ERRC_OK;
+}
+
+/* The write is conditional on the revision of the set, so no other process can take a name in between. */
+static enum errc names_check(struct users_change *change)
+{
+    const struct identity *target = &change->target;
+    struct identity_terms terms;
+    identity_terms_of(target, &terms);
+    for (uint32_t i = 0; i < terms.unique_count; i++) {
+        const struct identity *other = identity_set_get(change->set, terms.all[i]);
+        if (other == NULL || slice_equal(other->name, target->name) || slice_equal(other->name, change->former_name)) {
+            continue;
+        }
+        if (s3_names_equal(other->name, target->name)) {
+            return case_refuse(change->e, identity_kind_text(other->kind), other->name, target->name);
+        }
+        return error_set(change->e, ERRC_EXISTS, "a %s with this name already exists in the account, or one with this key or address",
+                         identity_kind_text(other->kind));
+    }
+    return inline_names_check(change);
+}
+
 static enum errc target_check(struct users_change *change)
 {
-    struct identity_terms terms;
     struct identity *target = &change->target;
     target->account = target->account.len > 0 ? target->account : slice_str(ACCOUNT_ROOT);
     if (!users_view_is_indexed(change->set) && (identity_is_newer(target) || change->former_name.len > 0)) {
@@ -60,15 +113,7 @@ static enum errc target_check(struct users_change *change)
                          "automatically. 'cairn node list' shows which are behind",
                          POLICY_ADMINISTRATOR_LEVEL);
     }
-    identity_terms_of(target, &terms);
-    for (uint32_t i = 0; i < terms.unique_count; i++) {
-        const struct identity *other = identity_set_get(change->set, terms.all[i]);
-        if (other != NULL && !slice_equal(other->name, target->name) && !slice_equal(other->name, change->former_name)) {
-            return error_set(change->e, ERRC_CONFLICT, "a %s with this name already exists in the account, or one with this key or address",
-                             identity_kind_text(other->kind));
-        }
-    }
-    return ERRC_OK;
+    return names_check(change);
 }
 
 static enum errc target_seal(struct users_change *change, struct enc *ret_record)
@@ -252,10 +297,28 @@ struct verb {
     unsigned status;
 };
 
+/* For clients of a store whose names are case-sensitive, to whom `Backup` is not `backup`. */
+static unsigned spelling_check(struct users_change *change)
+{
+    const struct identity *target = &change->target;
+    const char *name = identity_body_text(change->query, "name");
+    if (*name == '\0') {
+        name = identity_body_text(change->query, "user");
+    }
+    if (!json_is_true(json_object_get(change->query->body, "exact_case")) || slice_equal_str(target->name, name)) {
+        return 200;
+    }
+    return identity_fail(change->e, 404, "there is no %s '%.128s': the name '%.*s' differs in case, so nothing was changed",
+                         identity_kind_text(target->kind), name, (int)target->name.len, (const char *)target->name.data);
+}
+
 static enum errc verb_decide(struct users_change *change)
 {
     struct verb *verb = change->data;
     verb->status = verb->decide(change);
+    if (verb->status == 200) {
+        verb->status = spelling_check(change);
+    }
     return verb->status == 200 ? ERRC_OK : ERRC_DENIED;
 }
 
@@ -371,6 +434,23 @@ enum errc identity_target_new_in(struct users_change *change, struct slice accou
 unsigned identity_target_new(struct users_change *change, enum identity_kind kind, const char *name, const char *id_prefix)
 {
     return http_status_of_refusal(identity_target_new_in(change, slice_str(ACCOUNT_ROOT), kind, name, id_prefix));
+}
+
+unsigned identity_target_put(struct users_change *change, enum identity_kind kind, const char *name, const char *id_prefix)
+{
+    const struct identity *found = identity_set_find(change->set, kind, slice_str(name));
+    if (found == NULL) {
+        return identity_target_new(change, kind, name, id_prefix);
+    }
+    if (found->canned) {
+        return identity_fail(change->e, 409, "the policy '%s' is built in and cannot be changed: choose another name", name);
+    }
+    if (found->id.len == 0) { /* the whole record is damaged, which this reports */
+        return identity_target(change, kind, name);
+    }
+    change->target = *found;
+    change->target.name = slice_str(name);
+    return 200;
 }
 
 unsigned identity_target_holder(struct users_change *change)

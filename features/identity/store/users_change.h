@@ -31,7 +31,6 @@ struct users_change {
     struct enc list;                  /* room for a list or text of the target's */
     struct enc pins;
     char name[IDENTITY_FULL_NAME_BYTES_MAX + 1];
-    bool replaces;                    /* the key to be added takes the place of one of the target's */
     enum errc (*afterwards)(const struct users_change *change); /* what follows from it, once it is in force; may be NULL */
     char id[IDENTITY_LONG_ID_BYTES + 1];
     char account[ACCOUNT_NUMBER_BYTES + 1];
@@ -43,6 +42,7 @@ typedef unsigned identity_decide(struct users_change *change);
 /* From what is there after it; `change` as it was decided. */
 typedef json_t *identity_answer(const struct users_change *change, struct identity_set *set);
 
+/* With "exact_case" in the body, its "name" or "user" must be spelled as the target is. */
 unsigned users_change_run(const struct admin_query *query, identity_decide *decide, identity_answer *answer, json_t **ret_json,
                              struct error *e);
 
@@ -55,8 +55,8 @@ struct users_changer {
     void (*decided)(const struct users_change *change); /* it has been written, or was so already; may be NULL */
     uint64_t *ret_wait_ms;            /* not NULL: it is in force at every gateway only after so long, and the caller sees to that */
 };
-/* DENIED: by `decide`. CONFLICT: the record is too large, or a name or key is taken. UNSUPPORTED: the format level is too low, or this is
- * a standby site. UNAVAILABLE, INTERNAL. */
+/* DENIED: by `decide`. EXISTS: a name or key is taken, or a name differs only in case from another. CONFLICT: the record is too large.
+ * UNSUPPORTED: the format level is too low, or this is a standby site. UNAVAILABLE, INTERNAL. */
 MUST_CHECK enum errc users_change_make(const struct users_changer *changer, struct error *e);
 
 /* Runs `afterwards` of a change that was left in struct admin_wait, and frees it. Its target must not borrow from the request. */
@@ -74,7 +74,12 @@ unsigned identity_fail(struct error *e, unsigned status, const char *format, ...
 unsigned identity_target(struct users_change *change, enum identity_kind kind, const char *name);
 /* A new identity of that name, into the target. 400, or 409: there is one, or there are too many. */
 unsigned identity_target_new(struct users_change *change, enum identity_kind kind, const char *name, const char *id_prefix);
-/* The same for an account, whose own it is called then (identity_record.h). INVALID or CONFLICT. */
+/*
+ * For "create or replace": the one of that name, also if only its text cannot be read, or else a new one. The target keeps the caller's
+ * spelling, so that the write is refused if the two differ in case.
+ */
+unsigned identity_target_put(struct users_change *change, enum identity_kind kind, const char *name, const char *id_prefix);
+/* As identity_target_new() for an account, whose own it is called then (identity_record.h). INVALID or CONFLICT. */
 enum errc identity_target_new_in(struct users_change *change, struct slice account, enum identity_kind kind, const char *name,
                                  const char *id_prefix);
 /*

@@ -101,6 +101,8 @@ struct policy_request {
     enum policy_assume assume;
     bool ignores_public;               /* an Allow for "*" does not count */
     bool is_limit;                     /* the policy gives nothing: its "*" is every action */
+    /* Asks whether some resource that begins with `resource` may be denied: a Deny's conditions on the resource are taken to hold. */
+    bool is_of_any_resource;
     struct policy_budget *budget;      /* shared by all policies of one authorization; NULL: the call has its own */
     size_t lookup_steps;               /* what `value` costs beyond POLICY_LOOKUP_STEPS, if the caller can send very many keys */
 };

@@ -218,10 +218,43 @@ static bool condition_holds(const struct policy_statement *statement, const stru
     return (request->assume == POLICY_ASSUME_BEST) == (statement->effect == POLICY_ALLOW);
 }
 
+static bool describes_resource(struct slice key)
+{
+    return key_starts(key, "iam:") || key_starts(key, "kms:") || key_starts(key, "aws:Resource") || key_starts(key, "aws:RequestTag/") ||
+           key_starts(key, "aws:TagKeys");
+}
+
+/* Judges by the text before the first wildcard, and so errs towards true. */
+static bool patterns_may_reach(const struct policy_patterns *patterns, struct slice prefix)
+{
+    bool may = patterns->negated;
+    for (size_t i = 0; i < patterns->count && !may; i++) {
+        const struct policy_pattern *pattern = &patterns->items[i];
+        const struct slice head =
+            slice_of(pattern->pieces != NULL ? pattern->pieces[0].text.data : pattern->text.data, pattern->head_bytes);
+        may = slice_starts(head, prefix) || slice_starts(prefix, head);
+    }
+    return may;
+}
+
+static bool denies_some_resource(const struct policy *policy, const struct policy_statement *statement, struct policy_view *view)
+{
+    view->steps += 1 + statement->actions.count + statement->resources.count + statement->condition_count;
+    bool denies = statement->effect == POLICY_DENY && action_matches(policy, statement, view) &&
+                  patterns_may_reach(&statement->resources, view->request->resource);
+    for (size_t i = 0; i < statement->condition_count && denies; i++) {
+        denies = describes_resource(statement->conditions[i].key) || condition_holds(statement, &statement->conditions[i], view);
+    }
+    return denies;
+}
+
 /* What costs least comes first; conditions last, for their keys may have to be fetched. */
 static bool statement_matches(const struct policy *policy, const struct policy_statement *statement, struct policy_view *view)
 {
     const struct policy_request *request = view->request;
+    if (request->is_of_any_resource) {
+        return denies_some_resource(policy, statement, view);
+    }
     view->steps += 1 + statement->resources.count;
     if (!patterns_may_match(&statement->resources, request->resource)) {
         return false;

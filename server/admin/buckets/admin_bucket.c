@@ -60,16 +60,6 @@ static enum errc doors_get(struct server *server, const struct meta_bucket *buck
     return rc;
 }
 
-/* By grants or by its policy, with no block before it. Grants of single objects are not looked at. */
-static bool is_public(const struct bucket_doors *doors)
-{
-    const struct bucket_access *access = doors->access;
-    struct public_access_block block = public_access_block_join(&access->block, &doors->account_block);
-    bool by_grants = bucket_access_obeys_public_acls(access, &doors->account_block) && acl_is_public(access->acl);
-    bool by_policy = access->policy_is_public && !block.restrict_buckets;
-    return !access->is_unreadable && (by_grants || by_policy);
-}
-
 /* ---- list ---- */
 
 /* The user whose account it is, or root; null: nobody's any more. */
@@ -80,7 +70,7 @@ static json_t *owner_json(struct identity_set *set, struct slice canonical_id)
     return json;
 }
 
-static json_t *bucket_json(const struct meta_bucket *bucket, struct identity_set *set, bool open, bool obeys_acls, const char *exposure)
+static json_t *bucket_json(const struct meta_bucket *bucket, struct identity_set *set, bool obeys_acls, const char *exposure)
 {
     static const char *const versioning[] = { "unset", "enabled", "suspended" };
     char code[16];
@@ -97,7 +87,7 @@ static json_t *bucket_json(const struct meta_bucket *bucket, struct identity_set
     (void)json_object_set_new(json, "owner", owner_json(set, bucket->owner));
     (void)json_object_set_new(json, "owner_id", identity_text_json(bucket->owner));
     (void)json_object_set_new(json, "object_lock", json_boolean(bucket->lock.enabled));
-    (void)json_object_set_new(json, "public", json_boolean(open));
+    (void)json_object_set_new(json, "public", json_boolean(strcmp(exposure, BUCKET_EXPOSURE_PRIVATE) != 0));
     (void)json_object_set_new(json, "exposure", json_string(exposure));
     (void)json_object_set_new(json, "acls_can_publish", json_boolean(obeys_acls));
     return json;
@@ -117,7 +107,7 @@ static enum errc entry_add(struct server *server, const struct meta_bucket *buck
     }
     known->owner = bucket->owner;
     const char *exposure = BUCKET_EXPOSURE_PRIVATE;
-    bool open = false, obeys_acls = !bucket_has(bucket, META_DOC_IGNORES_ACLS) && !known->block.ignore_acls;
+    bool obeys_acls = !bucket_has(bucket, META_DOC_IGNORES_ACLS) && !known->block.ignore_acls;
     if (bucket_has(bucket, META_DOC_POLICY) || bucket_has(bucket, META_DOC_ACL) || bucket_has(bucket, META_DOC_OWNERSHIP) ||
         bucket_has(bucket, META_DOC_PUBLIC_ACCESS)) {
         struct bucket_doors doors;
@@ -125,12 +115,11 @@ static enum errc entry_add(struct server *server, const struct meta_bucket *buck
         if (rc != ERRC_OK) {
             return rc;
         }
-        open = is_public(&doors);
         exposure = bucket_exposure_of(set, bucket, doors.access, &doors.account_block);
         obeys_acls = bucket_access_obeys_public_acls(doors.access, &doors.account_block);
         bucket_access_unref(doors.access);
     }
-    (void)json_array_append_new(buckets, bucket_json(bucket, set, open, obeys_acls, exposure));
+    (void)json_array_append_new(buckets, bucket_json(bucket, set, obeys_acls, exposure));
     return ERRC_OK;
 }
 
@@ -276,7 +265,7 @@ static enum errc bucket_describe(struct server *server, const struct meta_bucket
     if (rc != ERRC_OK) {
         return rc;
     }
-    json_t *json = bucket_json(bucket, set, is_public(&doors), bucket_access_obeys_public_acls(doors.access, &doors.account_block),
+    json_t *json = bucket_json(bucket, set, bucket_access_obeys_public_acls(doors.access, &doors.account_block),
                                bucket_exposure_of(set, bucket, doors.access, &doors.account_block));
     (void)json_object_set_new(json, "default_retention", retention_json(&bucket->lock));
     (void)json_object_set_new(json, "default_event_hold", event_hold_json(&bucket->lock));

@@ -14,7 +14,8 @@ static const struct probe {
 } probes[] = {
     { "s3:GetObject", ACCESS_ON_OBJECT },          { "s3:GetObjectVersion", ACCESS_ON_OBJECT },    { "s3:PutObject", ACCESS_ON_OBJECT },
     { "s3:DeleteObject", ACCESS_ON_OBJECT },       { "s3:DeleteObjectVersion", ACCESS_ON_OBJECT }, { "s3:ListBucket", ACCESS_ON_BUCKET },
-    { "s3:ListBucketVersions", ACCESS_ON_BUCKET },
+    { "s3:ListBucketVersions", ACCESS_ON_BUCKET }, { "s3:PutBucketPolicy", ACCESS_ON_BUCKET },     { "s3:PutBucketAcl", ACCESS_ON_BUCKET },
+    { "s3:PutObjectAcl", ACCESS_ON_OBJECT },
 };
 
 /* `question` lacks only the resource and the object. */
@@ -62,8 +63,7 @@ static bool may_spare_unknown_keys(const struct bucket_access *access, const str
 const char *bucket_exposure_of(struct identity_set *set, const struct meta_bucket *bucket, const struct bucket_access *access,
                                const struct public_access_block *account_block)
 {
-    const struct principal *owner = identity_account(set, ACCOUNT_BY_CANONICAL_ID, bucket->owner);
-    if (owner == NULL || owner->account.is_suspended) {
+    if (identity_account_is_gone(set, bucket->owner)) {
         return BUCKET_EXPOSURE_PRIVATE;
     }
     struct access_question question = {

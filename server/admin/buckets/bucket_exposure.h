@@ -1,5 +1,6 @@
 /*
- * bucket_exposure - whether strangers can read, list, write or delete objects of a bucket, as the evaluator of real requests decides it.
+ * bucket_exposure - whether strangers can read, list, write or delete objects of a bucket, or grant themselves that, as the evaluator of
+ * real requests decides it.
  *
  * This differs from AWS's meaning of "public", which ignores Deny statements and calls a grant to a range of addresses private.
  * The ACLs of single objects are not looked at. Thread: one that may wait.

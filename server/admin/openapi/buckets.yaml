@@ -90,9 +90,9 @@ types:
     owner: string | null -- The user who owns the account, `root`, or null if the user was deleted.
     owner_id: string -- The canonical id.
     object_lock: boolean
-    public: boolean -- Whether the policy or ACL grants public access that is not blocked. Object ACLs are not examined.
-    exposure: enum(public, conditional, accounts, private) -- Who can read, list, write or delete some object, with Deny statements
-      taken into account. It is anyone, anyone whose request meets conditions, the users of every account, or none of these.
+    public: boolean -- Whether `exposure` is anything but `private`. Object ACLs are not examined.
+    exposure: enum(public, conditional, accounts, private) -- Who can read, list, write or delete some object, or grant that, with Deny
+      statements taken into account. It is anyone, anyone whose request meets conditions, the users of every account, or none of these.
     acls_can_publish: boolean -- Whether object ACLs can make single objects public.
   BucketDetail:
     (include): Bucket

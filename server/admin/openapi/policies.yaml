@@ -30,7 +30,9 @@ routes:
       412: The policy has another revision than `if_revision`.
   POST policies/delete:
     summary: Deletes a managed or inline policy.
-    body: PolicyBinding
+    body:
+      (include): PolicyBinding
+      exact_case?: boolean -- For a managed policy, answer 404 if the stored name differs in case.
     returns: PolicyBinding
     errors:
       409: The policy is built in or attached.
@@ -83,7 +85,9 @@ routes:
     returns: Named
   POST groups/delete:
     summary: Deletes a group.
-    body: Named
+    body:
+      name: string
+      exact_case?: boolean -- Answer 404 if the stored name differs in case.
     returns: Named
     errors:
       409: The group has members.

@@ -35,6 +35,7 @@ routes:
     body:
       name: string
       force?: boolean -- Leave the user's buckets for root to manage.
+      exact_case?: boolean -- Answer 404 if the stored name differs in case.
     returns: Named
     errors:
       409: The user's account has buckets or other identities.
@@ -141,7 +142,9 @@ types:
     user: string
     access_key?, secret_key?: string -- Both or neither.
     expires?: Duration
-    replace?: boolean -- The user's existing key gets the new secret.
+    replace?: boolean -- The user's existing key gets the new secret. It keeps its state, and whatever the request does not name.
+    may_exist?: boolean -- Succeed without a change if the user has this very key, enabled and with the same secret and details.
+    exact_case?: boolean -- Answer 404 if the stored name differs in case.
   KeyDetails:
     key_policy?: string | null -- A policy document as a string. Null removes it.
     key_name?, description?: string

@@ -3,6 +3,7 @@
 #include "common/base/duration.h"
 #include "features/identity/store/key_use.h"
 #include "features/identity/store/users_change.h"
+#include "gateway/auth/auth_sigv4.h"
 #include "gateway/s3/s3_time.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/limits_end.h"
@@ -86,39 +87,71 @@ static unsigned pair_make(struct users_change *change)
     return 200;
 }
 
-/* With `replace` the key may be this user's already: then it gets the new secret in the same write, and clients are never without one. */
-static void key_leave(struct users_change *change)
+/* Moves the target's own key of this name to the end of its keys, where the answer looks for it. NULL: it has none. */
+static struct identity_key *own_key_take(struct identity *user, const char *access_key)
 {
-    struct identity *user = &change->target;
-    const char *access_key = identity_body_text(change->query, "access_key");
-    uint32_t i = 0;
-    while (i < user->key_count && !slice_equal_str(user->keys[i].access_key, access_key)) {
-        i++;
+    for (uint32_t i = 0; i < user->key_count; i++) {
+        if (slice_equal_str(user->keys[i].access_key, access_key)) {
+            const struct identity_key key = user->keys[i];
+            memmove(&user->keys[i], &user->keys[i + 1], (user->key_count - i - 1) * sizeof(key));
+            user->keys[user->key_count - 1] = key;
+            return &user->keys[user->key_count - 1];
+        }
     }
-    if (i < user->key_count && json_is_true(json_object_get(change->query->body, "replace"))) {
-        user->key_count--;
-        memmove(&user->keys[i], &user->keys[i + 1], (user->key_count - i) * sizeof(user->keys[0]));
-        change->replaces = true;
+    return NULL;
+}
+
+/* The new secret comes in one write, so that clients are never without one. The key keeps its state, and the limits that are not named. */
+static unsigned key_replace(struct users_change *change, struct identity_key *key)
+{
+    key->secret_key = slice_str(change->secret_key);
+    key->created_ms = change->now_ms;
+    return details_take(change, key);
+}
+
+/* Start scripts run again. That succeeds only if it would change nothing. */
+static unsigned key_repeat(struct users_change *change, const struct identity_key *key)
+{
+    struct identity_key wanted = { .secret_key = slice_str(change->secret_key) };
+    const unsigned status = details_take(change, &wanted);
+    if (status != 200) {
+        return status;
     }
+    if (key->disabled) {
+        return server_fail(change->e, 409, "this access key already exists, and is disabled: adding it again does not enable it");
+    }
+    change->same = auth_text_equal(key->secret_key, wanted.secret_key) && slice_equal(key->policy, wanted.policy) &&
+                   key->expires_ms == wanted.expires_ms && slice_equal(key->label, wanted.label) &&
+                   slice_equal(key->description, wanted.description);
+    if (!change->same) {
+        return server_fail(change->e, 409,
+                           "this access key already exists with another secret, policy, expiry, name or description: edit the key instead");
+    }
+    return 200;
 }
 
 unsigned identity_key_add(struct users_change *change)
 {
     struct identity *user = &change->target;
-    key_leave(change);
-    if (user->key_count == IDENTITY_KEYS_MAX) {
-        return identity_fail(change->e, 409, "a user can have at most %d access keys: delete one", IDENTITY_KEYS_MAX);
-    }
-    unsigned status = pair_make(change);
+    const unsigned status = pair_make(change);
     if (status != 200) {
         return status;
     }
-    struct slice access_key = slice_str(change->access_key);
-    if ((identity_set_key_owner(change->set, access_key) != NULL && !change->replaces) ||
-        slice_equal_str(access_key, change->process->credentials->access_key)) {
+    struct identity_key *own = own_key_take(user, change->access_key);
+    if (own != NULL && json_is_true(json_object_get(change->query->body, "replace"))) {
+        return key_replace(change, own);
+    }
+    if (own != NULL && json_is_true(json_object_get(change->query->body, "may_exist"))) {
+        return key_repeat(change, own);
+    }
+    if (user->key_count == IDENTITY_KEYS_MAX) {
+        return identity_fail(change->e, 409, "a user can have at most %d access keys: delete one", IDENTITY_KEYS_MAX);
+    }
+    const struct slice access_key = slice_str(change->access_key);
+    if (identity_set_key_owner(change->set, access_key) != NULL || slice_equal_str(access_key, change->process->credentials->access_key)) {
         return server_fail(change->e, 409, "this access key is already in use");
     }
-    change->only_adds = !change->replaces;
+    change->only_adds = true;
     user->keys[user->key_count] =
         (struct identity_key){ .access_key = access_key, .secret_key = slice_str(change->secret_key), .created_ms = change->now_ms };
     return details_take(change, &user->keys[user->key_count++]);

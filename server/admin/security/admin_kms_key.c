@@ -1,5 +1,5 @@
-/* Keys and aliases of the KMS: each verb is an action of the protocol (features/kms/kms_request.h), for which no policy of a key is
- * asked. */
+/* Keys and aliases of the KMS: each verb is an action of the protocol (features/kms/kms_request.h), for which no Allow of a key's
+ * policy is needed. route_denial.h has looked for a Deny. */
 #include "common/base/mem.h"
 #include "features/identity/iam/bucket_walk.h"
 #include "features/identity/store/users_change.h"

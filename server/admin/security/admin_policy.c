@@ -176,7 +176,6 @@ static unsigned put_decide(struct users_change *change)
 {
     const char *name = identity_body_text(change->query, "name");
     struct slice text = slice_str(identity_body_text(change->query, "policy"));
-    const struct identity *found = identity_set_find(change->set, IDENTITY_POLICY, slice_str(name));
     unsigned status = identity_policy_check(change, POLICY_IDENTITY, text);
     if (status != 200) {
         return status;
@@ -184,20 +183,12 @@ static unsigned put_decide(struct users_change *change)
     if (names_holder(change->query)) {
         return inline_put(change, (struct identity_document){ .name = slice_str(name), .text = text, .is_strict = true });
     }
-    if (found != NULL && found->canned) {
-        return identity_fail(change->e, 409, "the policy '%s' is built in and cannot be changed: choose another name", name);
-    }
-    status = admin_revision_check(change, found != NULL ? found->text : SLICE_EMPTY);
+    status = identity_target_put(change, IDENTITY_POLICY, name, "ANPA");
     if (status != 200) {
         return status;
     }
-    if (found != NULL && found->id.len > 0) { /* also where its old text cannot be read */
-        change->target = *found;
-        version_replace(change);
-    } else {
-        status = found != NULL ? identity_target(change, IDENTITY_POLICY, name)
-                               : identity_target_new(change, IDENTITY_POLICY, name, "ANPA");
-    }
+    status = admin_revision_check(change, change->target.text);
+    version_replace(change);
     change->target.text = text;
     change->target.is_strict = true;
     return status;

@@ -202,8 +202,9 @@ static unsigned subject_read(struct simulation *s, const char *resource, const c
     if (strpbrk(action, "*?") != NULL || operator_action_is_unknown(slice_str(action))) {
         return identity_fail(s->e, 400, "'%.64s' is not a Cairn action: 'cairn policy --help' lists them", action);
     }
-    if (!slice_equal_str(s->trial.question.principal->account.number, ACCOUNT_ROOT)) {
-        return server_fail(s->e, 409, "admin commands are only for users of root's account, whatever a policy says");
+    const char *refusal = access_operator_refusal(s->trial.question.principal, s->server->context.is_minio_exact);
+    if (refusal != NULL) {
+        return identity_fail(s->e, 409, "admin commands are refused whatever a policy says: %s", refusal);
     }
     s->trial.need = (struct access_need){ .action = action, .on = ACCESS_ON_SERVICE };
     s->trial.question.resource = slice_str("*");

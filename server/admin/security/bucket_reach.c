@@ -1,14 +1,13 @@
 #include "server/admin/security/bucket_reach.h"
 
 #include "common/base/mem.h"
+#include "features/identity/iam/access_trial.h"
 #include "features/identity/store/users_change.h"
 #include "gateway/access/access_actions.h"
 #include "gateway/access/policy/policy_samples.h"
 #include "gateway/access/text_list.h"
-#include "gateway/request/access/access_check.h"
 #include "server/server.h"
 
-#define ARENA_BYTES (4u << 20)
 #define ARN_PREFIX "arn:aws:s3:::"
 #define STRANGER "999999999999"
 
@@ -21,11 +20,8 @@ static const struct right {
 
 struct bucket_reach {
     struct identity_set *set;
-    struct arena arena;
-    struct meta_call call;         /* the bucket's documents point into it */
+    struct access_trial trial;
     struct slice bucket, arn, all; /* its name, its ARN, that of all its keys */
-    struct bucket_access *documents;
-    struct public_access_block block;
     json_t *public;    /* [right, row] of what everybody has */
 };
 
@@ -54,7 +50,7 @@ struct principal bucket_reach_stranger(void)
 
 const struct policy *bucket_reach_policy(const struct bucket_reach *reach)
 {
-    return reach->documents->policy;
+    return reach->trial.documents->policy;
 }
 
 /* ---- one question ---- */
@@ -63,20 +59,14 @@ static bool is_allowed(const struct bucket_reach *reach, const struct principal 
                        enum policy_assume assume, struct access_ground *ret_ground)
 {
     const struct access_need need = access_action_need(right->action, right->on);
-    const struct slice owner = reach->call.op.documents.bucket.owner;
-    const struct access_object object = { .exists = need.object_acl != 0, .owner = owner };
-    const struct access_question question = {
-        .principal = principal,
-        .resource = arn,
-        .bucket = reach->documents,
-        .bucket_owner = owner,
-        .accepts_charge = true,
-        .object = &object,
-        .account_block = &reach->block,
-        .value = bucket_reach_no_value,
-        .ground = ret_ground,
-        .assume = assume,
-    };
+    struct access_question question = reach->trial.question;
+    const struct access_object object = { .exists = need.object_acl != 0, .owner = question.bucket_owner };
+    question.principal = principal;
+    question.resource = arn;
+    question.object = &object;
+    question.value = bucket_reach_no_value;
+    question.ground = ret_ground;
+    question.assume = assume;
     const char *why;
     return access_decide(&question, &need, &why) == ACCESS_ALLOWED;
 }
@@ -146,7 +136,7 @@ static enum degree right_ask(struct bucket_reach *reach, struct asker *asker, co
 static void samples_make(const struct bucket_reach *reach, const struct principal *principal, struct enc *arns)
 {
     enc_bytes(arns, reach->all);
-    policy_samples(reach->documents->policy, principal, reach->bucket, arns);
+    policy_samples(reach->trial.documents->policy, principal, reach->bucket, arns);
     for (size_t i = 0; i < principal->policy_count; i++) {
         policy_samples(principal->policies[i], principal, reach->bucket, arns);
     }
@@ -210,7 +200,7 @@ void bucket_reach_holder(struct bucket_reach *reach, const struct identity *hold
         return;
     }
     const struct principal *principal = identity_principal(reach->set, holder);
-    if (holder->owns_account && !slice_equal(principal->account.canonical_id, reach->call.op.documents.bucket.owner)) {
+    if (holder->owns_account && !slice_equal(principal->account.canonical_id, reach->trial.question.bucket_owner)) {
         account_run(reach, (struct asker){ .kind = "account", .name = holder->name }, &principal->account, rows);
     }
     if (!holder->disabled && !identity_is_refused(reach->set, holder)) {
@@ -221,41 +211,25 @@ void bucket_reach_holder(struct bucket_reach *reach, const struct identity *hold
 
 /* ---- life ---- */
 
-static enum errc block_read(struct server *server, struct bucket_reach *reach, struct error *e)
-{
-    const struct meta_query query = { .type = META_QRY_SETTING,
-                                      .name = access_block_setting(&reach->arena, reach->call.op.documents.bucket.owner) };
-    META_CALL(call);
-    const enum errc rc = meta_call_query(&server->context, &call, &query, e);
-    if (rc == ERRC_OK && call.op.setting.outcome == META_OK) {
-        reach->block = public_access_block_parse(call.op.setting.value);
-    }
-    return rc;
-}
-
 enum errc bucket_reach_open(struct server *server, struct identity_set *set, struct slice bucket, struct bucket_reach **ret,
                             struct error *e)
 {
     if (bucket.len == 0 || bucket.len > BUCKET_NAME_BYTES_MAX) {
         return error_set(e, ERRC_NOT_FOUND, "there is no such bucket: see 'cairn bucket list'");
     }
-    const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket = bucket, .from = ACCESS_DOCUMENTS };
     struct bucket_reach *reach = mem_zalloc(sizeof(*reach));
+    struct error why = ERROR_INIT;
     *reach = (struct bucket_reach){ .set = set, .bucket = bucket, .public = json_array() };
-    arena_init(&reach->arena, ARENA_BYTES);
-    reach->all = slice_str(arena_format(&reach->arena, ARN_PREFIX "%.*s/*", (int)bucket.len, (const char *)bucket.data));
+    access_trial_begin(&reach->trial, &server->context, &why);
+    reach->all = slice_str(arena_format(&reach->trial.arena, ARN_PREFIX "%.*s/*", (int)bucket.len, (const char *)bucket.data));
     reach->arn = slice_of(reach->all.data, reach->all.len - 2);
-    enum errc rc = meta_call_query(&server->context, &reach->call, &query, e);
-    if (rc == ERRC_OK && reach->call.op.documents.outcome != META_OK) {
-        rc = error_set(e, ERRC_NOT_FOUND, "there is no bucket '%.*s': see 'cairn bucket list'", (int)bucket.len, (const char *)bucket.data);
-    }
-    rc = rc == ERRC_OK ? block_read(server, reach, e) : rc;
-    if (rc != ERRC_OK) {
+    const unsigned status = access_trial_load(&reach->trial, bucket);
+    reach->trial.e = NULL; /* nothing more is read */
+    if (status != 200) {
         bucket_reach_close(reach);
-        return rc;
+        return status == 404 ? error_set(e, ERRC_NOT_FOUND, "%s: see 'cairn bucket list'", why.text)
+                             : error_set(e, ERRC_UNAVAILABLE, "%s", why.text);
     }
-    const struct bucket_documents documents = access_documents(&reach->call.op.documents);
-    reach->documents = bucket_access_create(bucket, &documents);
     *ret = reach;
     return ERRC_OK;
 }
@@ -263,15 +237,13 @@ enum errc bucket_reach_open(struct server *server, struct identity_set *set, str
 void bucket_reach_close(struct bucket_reach *reach)
 {
     if (reach != NULL) {
-        bucket_access_unref(reach->documents);
+        access_trial_end(&reach->trial);
         json_decref(reach->public);
-        meta_call_end(&reach->call);
-        arena_done(&reach->arena);
         mem_free(reach);
     }
 }
 
 bool bucket_reach_obeys_public_acls(const struct bucket_reach *reach)
 {
-    return bucket_access_obeys_public_acls(reach->documents, &reach->block);
+    return bucket_access_obeys_public_acls(reach->trial.documents, &reach->trial.block);
 }

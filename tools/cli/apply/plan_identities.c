@@ -296,6 +296,23 @@ static enum errc group_plan(struct identities *all, const char *name, const json
 
 /* ---- the door ---- */
 
+/* An entry creates or replaces, so it must not take over a namesake. Lists of members and policies only refer, and may differ in case. */
+static enum errc spellings_check(const struct identities *all, const char *table, const json_t *existing, struct error *e)
+{
+    const char *name;
+    json_t *entry;
+    json_object_foreach(file_table(all->plan, table), name, entry)
+    {
+        const char *stored = apply_text(apply_named(existing, name), "name");
+        if (stored != NULL && strcmp(stored, name) != 0) {
+            return apply_file_fail(all->file, entry, e,
+                                   "'%s' differs only in case from '%s' among the cluster's %s: use that spelling, or choose another name",
+                                   name, stored, table);
+        }
+    }
+    return ERRC_OK;
+}
+
 static enum errc each_plan(struct identities *all, const char *table,
                            enum errc (*one_plan)(struct identities *, const char *, const json_t *, struct error *), struct error *e)
 {
@@ -316,6 +333,9 @@ enum errc apply_identities_plan(struct apply_plan *plan, struct error *e)
     rc = rc == ERRC_OK ? apply_ask_table(plan->apply, "policies", "name", &all.policies, e) : rc;
     rc = rc == ERRC_OK ? apply_ask_table(plan->apply, "groups", "name", &all.groups, e) : rc;
     rc = rc == ERRC_OK ? apply_ask_table(plan->apply, "keys", "access_key", &all.keys, e) : rc;
+    rc = rc == ERRC_OK ? spellings_check(&all, "policies", all.policies, e) : rc;
+    rc = rc == ERRC_OK ? spellings_check(&all, "users", plan->users, e) : rc;
+    rc = rc == ERRC_OK ? spellings_check(&all, "groups", all.groups, e) : rc;
     rc = rc == ERRC_OK ? each_plan(&all, "policies", policy_plan, e) : rc;
     rc = rc == ERRC_OK ? each_plan(&all, "users", owner_plan, e) : rc; /* an account before those who join it */
     rc = rc == ERRC_OK ? each_plan(&all, "users", joiner_plan, e) : rc;

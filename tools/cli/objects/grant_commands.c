@@ -68,6 +68,12 @@ static enum errc user_obtain(struct grant *grant, struct error *e)
         grant->is_new_user = true;
         return admin_post(grant, "/admin/v1/users", json_pack("{s:s,s:s}", "name", name, "account", owner), &grant->user, e);
     }
+    const char *stored = format_text(grant->user, "name");
+    const char *spelled = strchr(name, '/') == NULL && strchr(stored, '/') != NULL ? strchr(stored, '/') + 1 : stored;
+    if (grant->allows && strcmp(spelled, name) != 0) { /* the caller may mean a new user */
+        return error_set(e, ERRC_CONFLICT, "'%.64s' differs only in case from the user '%.64s': use that spelling, or choose another name",
+                         name, spelled);
+    }
     /* The name may be another tenant's by coincidence, and that tenant would own whatever the user uploads. */
     if (grant->allows && strcmp(format_text(grant->user, "account"), format_text(grant->owner.account, "account")) != 0) {
         return error_set(e, ERRC_CONFLICT,
