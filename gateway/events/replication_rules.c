@@ -1,5 +1,6 @@
 #include "gateway/events/replication_rules.h"
 
+#include "common/base/assert.h"
 #include "gateway/events/account_use.h"
 #include "gateway/s3/s3_encryption.h"
 #include "gateway/s3/s3_name.h"
@@ -180,17 +181,54 @@ static enum s3_error pair_check(const struct s3_xml_node *one, const struct s3_x
     return S3_ERROR_NONE;
 }
 
-static enum s3_error root_check(struct arena *arena, const struct s3_xml_node *root, struct s3_error_info *err)
+static int priority_order(const void *a, const void *b)
 {
+    uint64_t x = priority_of(*(const struct s3_xml_node *const *)a), y = priority_of(*(const struct s3_xml_node *const *)b);
+    return (x < y) - (x > y);
+}
+
+static int child_order(const void *a, const void *b, const char *name)
+{
+    return slice_compare(s3_xml_child_text(*(const struct s3_xml_node *const *)a, name),
+                         s3_xml_child_text(*(const struct s3_xml_node *const *)b, name));
+}
+
+static int id_order(const void *a, const void *b)
+{
+    return child_order(a, b, "ID");
+}
+
+static int prefix_order(const void *a, const void *b)
+{
+    return child_order(a, b, "Prefix");
+}
+
+/* If any two rules conflict, then two neighbours do in one of these orders. */
+static enum s3_error pairs_check(const struct s3_xml_node **rules, size_t count, struct s3_error_info *err)
+{
+    static int (*const orders[])(const void *, const void *) = { id_order, priority_order, prefix_order };
     enum s3_error code = S3_ERROR_NONE;
-    (void)arena;
-    for (const struct s3_xml_node *rule = s3_xml_child(root, "Rule"); rule != NULL && code == S3_ERROR_NONE; rule = s3_xml_again(rule)) {
-        code = rule_check(rule, err);
-        for (const struct s3_xml_node *other = s3_xml_again(rule); other != NULL && code == S3_ERROR_NONE; other = s3_xml_again(other)) {
-            code = pair_check(rule, other, err);
+    for (size_t order = 0; order < sizeof(orders) / sizeof(orders[0]); order++) {
+        qsort(rules, count, sizeof(rules[0]), orders[order]);
+        for (size_t i = 1; i < count && code == S3_ERROR_NONE; i++) {
+            code = pair_check(rules[i - 1], rules[i], err);
         }
     }
     return code;
+}
+
+static enum s3_error root_check(struct arena *arena, const struct s3_xml_node *root, struct s3_error_info *err)
+{
+    const struct s3_xml_node *rules[RULES_MAX];
+    size_t count = 0;
+    enum s3_error code = S3_ERROR_NONE;
+    (void)arena;
+    for (const struct s3_xml_node *rule = s3_xml_child(root, "Rule"); rule != NULL && code == S3_ERROR_NONE; rule = s3_xml_again(rule)) {
+        ASSERT(count < RULES_MAX); /* the schema has been checked */
+        rules[count++] = rule;
+        code = rule_check(rule, err);
+    }
+    return code == S3_ERROR_NONE ? pairs_check(rules, count, err) : code;
 }
 
 const struct s3_document replication_document = { &root_rule, NULL, root_check };
@@ -228,11 +266,11 @@ static const struct target *default_find(const struct target_list *remotes)
     return NULL;
 }
 
-static enum s3_error place_read(const struct s3_xml_node *root, const struct s3_xml_node *rule, const struct target_list *remotes,
-                                struct slice owner, struct meta_destination *ret, struct s3_error_info *err)
+static enum s3_error place_read(struct slice role, const struct s3_xml_node *rule, const struct target_list *remotes, struct slice owner,
+                                struct meta_destination *ret, struct s3_error_info *err)
 {
     const struct slice arn = s3_xml_child_text(s3_xml_child(rule, "Destination"), "Bucket");
-    struct slice rest = arn, role = s3_xml_child_text(root, "Role");
+    struct slice rest = arn;
     *ret = (struct meta_destination){ .bucket = last_word(&rest) };
     bool is_aws = slice_equal_str(rest, "arn:aws:s3::");
     if ((!is_aws && !slice_starts(rest, slice_str("arn:cairn:replication:")) && !slice_starts(rest, slice_str("arn:minio:replication:"))) ||
@@ -273,12 +311,6 @@ static void rule_write(struct enc *out, const struct s3_xml_node *rule, struct s
     enc_free(&tags);
 }
 
-static int priority_order(const void *a, const void *b)
-{
-    uint64_t x = priority_of(*(const struct s3_xml_node *const *)a), y = priority_of(*(const struct s3_xml_node *const *)b);
-    return (x < y) - (x > y);
-}
-
 struct drafts {
     struct meta_destination places[META_SLOT_MIRROR];
     struct enc rules[META_SLOT_MIRROR];
@@ -314,9 +346,10 @@ enum s3_error replication_destinations(struct arena *arena, const struct s3_xml_
         rules[count++] = rule;
     }
     qsort(rules, count, sizeof(rules[0]), priority_order);
+    const struct slice role = s3_xml_child_text(root, "Role");
     for (size_t i = 0; i < count && code == S3_ERROR_NONE; i++) {
         struct meta_destination place;
-        code = place_read(root, rules[i], remotes, owner, &place, err);
+        code = place_read(role, rules[i], remotes, owner, &place, err);
         code = code == S3_ERROR_NONE && is_enabled(rules[i], NULL) ? draft_add(&drafts, &place, rules[i], err) : code;
     }
     bool fits = true;

@@ -1,11 +1,15 @@
 #include "gateway/access/policy/minio_policy.h"
 
+#include "common/base/mem.h"
 #include "gateway/access/policy/minio_conditions.h"
 #include "gateway/access/policy/policy_document.h"
 #include "gateway/access/policy/policy_names.h"
 #include "gateway/access/policy/policy_review.h"
 #include "gateway/s3/s3_request.h"
 
+#include <stdlib.h>
+
+#define DEPTH_MAX          16
 #define S3_ARN "arn:aws:s3:::"
 #define OWN_GRANT_SID      "CairnAllow" /* of `cairn bucket allow` and the console */
 #define IMPLIED_FOR_PUBLIC 1 /* the first rows below, which add no access to old versions */
@@ -25,50 +29,64 @@ static const struct {
 
 /* ---- comparison ---- */
 
-static bool values_equal(json_t *value, json_t *other);
-
-static bool list_has(const json_t *list, json_t *value)
+static int texts_compare(const void *left, const void *right)
 {
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        if (values_equal(json_array_get(list, i), value)) {
-            return true;
-        }
-    }
-    return false;
+    return slice_compare(enc_slice(left), enc_slice(right));
 }
 
-static bool list_covers(const json_t *list, const json_t *wanted)
+/* Takes the texts. A set of one is written like its member, since a single value means a list of one. */
+static void set_write(struct enc *texts, size_t count, const char *brackets, struct enc *out)
 {
-    for (size_t i = 0; i < json_array_size(wanted); i++) {
-        if (!list_has(list, json_array_get(wanted, i))) {
-            return false;
+    qsort(texts, count, sizeof(*texts), texts_compare);
+    const bool is_single = brackets[0] == '[' && count > 0 && texts_compare(&texts[0], &texts[count - 1]) == 0;
+    enc_raw(out, brackets, !is_single);
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || texts_compare(&texts[i - 1], &texts[i]) != 0) {
+            enc_raw(out, ",", i > 0);
+            enc_raw(out, texts[i].data, texts[i].len);
         }
     }
-    return true;
+    enc_raw(out, brackets + 1, !is_single);
+    for (size_t i = 0; i < count; i++) {
+        enc_free(&texts[i]);
+    }
+    mem_free(texts);
 }
 
-/* One side is always a valid policy or a part of one, which bounds the depth. */
-static bool values_equal(json_t *value, json_t *other)
+static int bytes_append(const char *bytes, size_t len, void *out)
 {
-    if (json_is_array(value) && json_is_array(other)) {
-        return list_covers(value, other) && list_covers(other, value);
+    enc_raw(out, bytes, len);
+    return 0;
+}
+
+/* Writes the same bytes for values that differ only in order and repetition. False: it is nested more deeply than any policy. */
+/* NOLINTNEXTLINE(misc-no-recursion): the depth is limited. */
+static bool canonical_write(json_t *value, unsigned depth, struct enc *out)
+{
+    if (depth > DEPTH_MAX) {
+        return false;
     }
-    if (json_is_array(value) != json_is_array(other)) { /* a single value is a list of one */
-        json_t *list = json_is_array(value) ? value : other;
-        return json_array_size(list) == 1 && values_equal(json_array_get(list, 0), list == value ? other : value);
+    if (!json_is_array(value) && !json_is_object(value)) {
+        return json_dump_callback(value, bytes_append, out, JSON_ENCODE_ANY) == 0;
     }
-    if (!json_is_object(value) || !json_is_object(other)) {
-        return json_equal(value, other) != 0;
+    bool is_written = true;
+    struct enc *texts = mem_zalloc((json_array_size(value) + json_object_size(value) + 1) * sizeof(*texts));
+    size_t count = 0;
+    for (; count < json_array_size(value); count++) {
+        is_written &= canonical_write(json_array_get(value, count), depth + 1, &texts[count]);
     }
-    const char *name;
-    json_t *member;
-    json_object_foreach(value, name, member)
-    {
-        if (!values_equal(member, json_object_get(other, name))) {
-            return false;
-        }
+    for (void *at = json_object_iter(value); at != NULL; at = json_object_iter_next(value, at), count++) {
+        enc_bytes(&texts[count], slice_str(json_object_iter_key(at)));
+        is_written &= canonical_write(json_object_iter_value(at), depth + 1, &texts[count]);
     }
-    return json_object_size(value) == json_object_size(other);
+    set_write(texts, count, json_is_array(value) ? "[]" : "{}", out);
+    return is_written;
+}
+
+static bool text_canonicalize(struct slice text, struct enc *out)
+{
+    json_auto_t *document = json_loadb((const char *)text.data, text.len, 0, NULL);
+    return document != NULL && canonical_write(document, 0, out);
 }
 
 bool minio_policy_equal(struct slice text, struct slice other_text)
@@ -76,11 +94,11 @@ bool minio_policy_equal(struct slice text, struct slice other_text)
     if (text.len == 0 || other_text.len == 0) {
         return text.len == other_text.len;
     }
-    json_t *document = json_loadb((const char *)text.data, text.len, 0, NULL);
-    json_t *other = json_loadb((const char *)other_text.data, other_text.len, 0, NULL);
-    const bool is_equal = values_equal(document, other);
-    json_decref(document);
-    json_decref(other);
+    struct enc form = ENC_INIT, other_form = ENC_INIT;
+    const bool is_equal =
+        text_canonicalize(text, &form) && text_canonicalize(other_text, &other_form) && texts_compare(&form, &other_form) == 0;
+    enc_free(&form);
+    enc_free(&other_form);
     return is_equal;
 }
 
@@ -114,10 +132,21 @@ static void form_adapt(json_t *document)
     json_decref(seen);
 }
 
-/* Takes the value. */
-static void list_extend(json_t *list, json_t *value, size_t statement_number, json_t *notes)
+/* The texts of a list, as the names of an object's members. */
+static json_t *list_index(const json_t *list)
 {
-    if (!list_has(list, value)) {
+    json_t *index = json_object();
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        (void)json_object_set_new(index, json_string_value(json_array_get(list, i)), json_true());
+    }
+    return index;
+}
+
+/* Takes the value. */
+static void list_extend(json_t *list, json_t *index, json_t *value, size_t statement_number, json_t *notes)
+{
+    if (json_object_get(index, json_string_value(value)) == NULL) {
+        (void)json_object_set_new(index, json_string_value(value), json_true());
         (void)json_array_append(list, value);
         (void)json_array_append_new(
             notes, json_sprintf("statement %zu gains %s, which MinIO implies", statement_number, json_string_value(value)));
@@ -157,9 +186,10 @@ static void actions_extend(json_t *statement, const struct policy_statement *par
     if (!takes_all && parsed->effect == POLICY_DENY) {
         return;
     }
+    json_auto_t *index = list_index(actions);
     for (size_t i = 0; i < count; i++) {
         if (actions_name(&parsed->actions, implied_actions[i].action) && !actions_name(&parsed->actions, implied_actions[i].implied)) {
-            list_extend(actions, json_string(implied_actions[i].implied), number, notes);
+            list_extend(actions, index, json_string(implied_actions[i].implied), number, notes);
         }
     }
 }
@@ -184,6 +214,7 @@ static void resources_extend(json_t *statement, const struct policy_statement *p
         return;
     }
     const size_t count = has_bucket_action(&parsed->actions) ? json_array_size(resources) : 0;
+    json_auto_t *index = list_index(resources);
     for (size_t i = 0; i < count; i++) {
         const char *arn = json_string_value(json_array_get(resources, i)), *slash = strchr(arn, '/');
         if (!slice_starts(slice_str(arn), slice_str(S3_ARN)) || slash == NULL || slash[1 + strspn(slash + 1, "*")] != '\0') {
@@ -193,7 +224,7 @@ static void resources_extend(json_t *statement, const struct policy_statement *p
         const size_t len = (size_t)(slash - arn), plain_len = strcspn(arn, "*?/");
         const bool is_exact = plain_len == len || strcmp(arn + plain_len, "*/*") == 0;
         if (len > strlen(S3_ARN) && (is_exact || list_restricts(parsed, &parsed->resources))) {
-            list_extend(resources, json_stringn(arn, len), number, notes);
+            list_extend(resources, index, json_stringn(arn, len), number, notes);
         } else {
             (void)json_array_append_new(notes, json_sprintf("statement %zu: %s does not match the buckets themselves here", number, arn));
         }
@@ -238,6 +269,7 @@ static enum errc bucket_patterns_check(json_t *statement, const struct policy_st
 {
     const json_t *resources = member_as_list(statement, parsed->resources.negated ? "NotResource" : "Resource");
     const bool may_widen = has_bucket_action(&parsed->actions) && !list_restricts(parsed, &parsed->resources);
+    json_auto_t *index = list_index(resources);
     for (size_t i = 0; may_widen && i < json_array_size(resources); i++) {
         const char *arn = json_string_value(json_array_get(resources, i));
         if (!slice_starts(slice_str(arn), slice_str(S3_ARN)) || strchr(arn, '/') != NULL || strpbrk(arn, "*?") == NULL ||
@@ -245,7 +277,7 @@ static enum errc bucket_patterns_check(json_t *statement, const struct policy_st
             continue;
         }
         json_auto_t *objects = json_sprintf("%s/*", arn);
-        if (!list_has(resources, objects)) {
+        if (json_object_get(index, json_string_value(objects)) == NULL) {
             return error_set(e, ERRC_INVALID,
                              "in statement %zu, %.80s matches no bucket in MinIO, but would here: remove it, or also list it with /*",
                              number, arn);

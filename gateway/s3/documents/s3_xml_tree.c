@@ -11,6 +11,8 @@
 #define XML_NAMES 64 /* power of two */
 #define XML_SCHEMA_INSTANCE "http://www.w3.org/2001/XMLSchema-instance"
 
+#define DIFFERENT_NAMES_MAX 1000
+
 /* libxml2 calls us per element (SAX2). The first refusal stops the parser. */
 struct xml_run {
     xmlParserCtxtPtr parser;
@@ -143,6 +145,20 @@ static void xml_link(struct xml_run *run, struct s3_xml_node *node)
     run->depth++;
 }
 
+/* The dictionary of libxml2 stops growing its table, and then each new name takes longer than the last. */
+static void names_check(struct xml_run *run, const xmlChar *name)
+{
+    if (run->code == S3_ERROR_NONE && xmlDictSize(run->parser->dict) > DIFFERENT_NAMES_MAX) {
+        xml_malformed(run, "too many different names, at", slice_str((const char *)name));
+    }
+}
+
+static void on_instruction(void *ctx, const xmlChar *target, const xmlChar *data)
+{
+    (void)data;
+    names_check(ctx, target);
+}
+
 static void on_start_element(void *ctx, const xmlChar *name, const xmlChar *prefix, const xmlChar *uri,
                              int namespace_count, const xmlChar **namespaces, int attribute_count,
                              int defaulted_count, const xmlChar **attributes)
@@ -152,6 +168,7 @@ static void on_start_element(void *ctx, const xmlChar *name, const xmlChar *pref
     (void)namespace_count;
     (void)namespaces;
     (void)defaulted_count;
+    names_check(run, name);
     if (run->code != S3_ERROR_NONE) {
         return;
     }
@@ -310,6 +327,7 @@ static enum s3_error xml_parse(struct xml_run *run, struct slice body)
     sax.externalSubset = on_subset;
     sax.getEntity = on_entity;
     sax.reference = on_reference;
+    sax.processingInstruction = on_instruction;
     sax.serror = on_error;
     static pthread_once_t library_once = PTHREAD_ONCE_INIT; /* libxml2 initializes itself on first use, which is not thread-safe */
     (void)pthread_once(&library_once, xmlInitParser);

@@ -180,6 +180,28 @@ static void elements_and_attributes_are_bounded(void **state)
     assert_int_equal(read_repeated("<!--", "=", 1000, "--><a/>"), S3_ERROR_NONE);
 }
 
+static enum s3_error read_numbered(const char *before, const char *after, unsigned count)
+{
+    struct enc body = ENC_INIT;
+    for (unsigned i = 0; i < count; i++) {
+        enc_format(&body, "%s%u%s", before, i, after);
+    }
+    enc_u8(&body, 0);
+    const enum s3_error code = read_repeated("<a>", (const char *)body.data, 1, "</a>");
+    enc_free(&body);
+    return code;
+}
+
+static void different_names_are_bounded(void **state)
+{
+    (void)state;
+    static const char *const forms[][2] = { { "<b", "/>" }, { "<?b", "?>" }, { "<b xml", "=''/>" } };
+    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+        assert_int_equal(read_numbered(forms[i][0], forms[i][1], 900), S3_ERROR_NONE);
+        assert_int_equal(read_numbered(forms[i][0], forms[i][1], 1100), S3_ERROR_MALFORMED_XML);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -188,6 +210,7 @@ int main(void)
         cmocka_unit_test(trees_are_written_as_they_were_read),
         cmocka_unit_test(limits_hold),
         cmocka_unit_test(elements_and_attributes_are_bounded),
+        cmocka_unit_test(different_names_are_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
