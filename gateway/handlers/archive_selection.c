@@ -1,11 +1,8 @@
 #include "gateway/handlers/archive_selection.h"
 
-#include "common/base/crc32c.h"
-#include "common/base/memory_limit.h"
 #include "gateway/s3/s3_name.h"
 #include "gateway/s3/s3_uri.h"
 
-#include <stdatomic.h>
 #include <stdlib.h>
 
 #define FIELD "name="
@@ -85,34 +82,4 @@ enum s3_error archive_selection_read(struct arena *arena, struct slice form, siz
     *ret = (struct archive_selection){ names, count };
     overlaps_drop(ret);
     return S3_ERROR_NONE;
-}
-
-/* ---- memory ---- */
-
-#define EXEMPT_BYTES      (256U << 10)
-#define ALL_BYTES_MAX     (128U << 20)
-#define ACCOUNT_BYTES_MAX (16U << 20)
-#define ACCOUNT_SLOTS     256 /* accounts in one slot share its limit */
-
-static atomic_size_t all_bytes, account_bytes[ACCOUNT_SLOTS];
-
-bool archive_selection_admit(struct slice account, size_t bytes, struct archive_selection_share *ret)
-{
-    if (bytes <= EXEMPT_BYTES) {
-        return true;
-    }
-    const struct archive_selection_share share = { crc32c(account.data, account.len) % ACCOUNT_SLOTS, bytes };
-    const size_t all_before = atomic_fetch_add(&all_bytes, bytes), own_before = atomic_fetch_add(&account_bytes[share.account_slot], bytes);
-    if (all_before >= memory_share(ALL_BYTES_MAX, 8) || own_before >= memory_share(ACCOUNT_BYTES_MAX, 64)) {
-        archive_selection_release(&share);
-        return false;
-    }
-    *ret = share;
-    return true;
-}
-
-void archive_selection_release(const struct archive_selection_share *share)
-{
-    (void)atomic_fetch_sub(&all_bytes, share->bytes);
-    (void)atomic_fetch_sub(&account_bytes[share->account_slot], share->bytes);
 }

@@ -1,6 +1,6 @@
 /*
- * archive_selection - the files and folders that a POST for an archive names (docs/features/archives.md, "A selection"),
- * and the memory that they hold while it is downloaded. Thread: any.
+ * archive_selection - the files and folders that a POST for an archive names (docs/features/archives.md, "A selection").
+ * Thread: any.
  */
 #ifndef GATEWAY_HANDLERS_ARCHIVE_SELECTION_H
 #define GATEWAY_HANDLERS_ARCHIVE_SELECTION_H
@@ -25,14 +25,5 @@ static inline bool archive_name_is_folder(struct slice name)
 /* The result lives in the arena, and borrows nothing of the form. Errors: InvalidArgument. */
 MUST_CHECK enum s3_error archive_selection_read(struct arena *arena, struct slice form, size_t prefix_bytes, struct archive_selection *ret,
                                                 struct s3_error_info *err);
-
-struct archive_selection_share {
-    size_t account_slot, bytes;
-};
-
-/* False: this account, or all accounts together, hold too much already. Small selections are always admitted. */
-MUST_CHECK bool archive_selection_admit(struct slice account, size_t bytes, struct archive_selection_share *ret);
-/* A zeroed share is fine. */
-void archive_selection_release(const struct archive_selection_share *share);
 
 #endif

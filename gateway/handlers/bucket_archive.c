@@ -8,7 +8,6 @@
  */
 #include "gateway/request/operations.h"
 
-#include "common/base/memory_limit.h"
 #include "common/base/safe_text.h"
 #include "common/base/zip_name.h"
 #include "common/base/zip_writer.h"
@@ -29,11 +28,7 @@
 #define PAGE_ARENA_BYTES       (4U << 20)
 #define FLUSH_BYTES            (64U << 10)
 #define PAUSE_MS               100
-#define PAUSES_MAX             600          /* in a row */
-#define DIRECTORIES_BYTES_MAX  (256U << 20) /* for all archives of the process */
-#define DIRECTORY_EXEMPT_BYTES (256U << 10) /* so that huge archives cannot break small ones */
-
-static atomic_size_t directories_bytes;
+#define PAUSES_MAX             600 /* in a row */
 
 struct archive_page {
     struct meta_op op;
@@ -48,10 +43,10 @@ struct archive {
     struct slice prefix, folder_name;
     size_t folder_bytes; /* of the prefix, through its last slash */
     struct archive_selection selection;
-    struct archive_selection_share selection_share;
     size_t begun_count; /* of the selection's names */
     struct enc item;    /* the prefix that is being listed, or the selected file's key */
     bool is_file_due;   /* `item` is that of a file that has not been read yet */
+    bool is_item_paid;  /* the object or selected folder that is next */
     struct archive_page page;
     struct access_renewal renewal;
     struct principal *caller;
@@ -61,8 +56,7 @@ struct archive {
     struct zip_writer zip;
     struct zip_entry entry;
     struct enc entry_name, report;
-    size_t entry_at;      /* where the entry's header begins in r->out */
-    size_t counted_bytes; /* in directories_bytes */
+    size_t entry_at; /* where the entry's header begins in r->out */
     struct slice id;
     struct archive_outcome outcome;
     bool has_report, is_complete;
@@ -111,11 +105,23 @@ static void archive_flush(struct archive *archive)
     http_body_write(r->http, &(struct http_part){ enc_slice(&r->out), NULL }, 1, on_flushed, archive);
 }
 
-static void memory_count(struct archive *archive)
+/* False: the archive goes on later. Its client gets what there is, because a low rate may take longer than its time-out to fill r->out. */
+static bool item_pay(struct archive *archive)
 {
-    const size_t bytes = archive->zip.entries.len;
-    (void)atomic_fetch_add(&directories_bytes, bytes - archive->counted_bytes);
-    archive->counted_bytes = bytes;
+    struct request *r = archive->request;
+    const uint64_t wait_ms = archive->is_item_paid ? 0 : request_rate_item(r, BATCH_WAITS);
+    archive->is_item_paid = wait_ms == 0;
+    if (archive->is_item_paid) {
+        return true;
+    }
+    if (http_client_has_ended(r->http)) {
+        request_cut(r);
+    } else if (r->out.len > 0) {
+        archive_flush(archive);
+    } else {
+        timer_start(r->executor, &archive->next_step, wait_ms);
+    }
+    return false;
 }
 
 /* ---- objects ---- */
@@ -156,7 +162,6 @@ static void entry_end(struct archive *archive)
     archive->entry.crc = archive->get.section.crc;
     zip_writer_end(&archive->zip, &archive->entry);
     archive->outcome.sent_count++;
-    memory_count(archive);
 }
 
 static void refusal_note(struct archive *archive, struct slice key, const char *reason)
@@ -192,6 +197,7 @@ static void on_object_done(struct request *r, enum inner_get_result result)
         return;
     }
     archive->pause_count = 0;
+    archive->is_item_paid = false;
     archive->page.at += !archive->is_file_due;
     archive->is_file_due = false;
     executor_post(r->executor, &archive->next_step.task); /* the callers of this function still refer to the old stream */
@@ -218,22 +224,15 @@ static bool knows_transforms(const struct request *r)
     return leased_cache_state(&r->gateway->transforms.cache, env_now_ns(request_config(r)->env)) != LEASED_EXPIRED;
 }
 
-/* One archive may exceed the share of a small memory, since no retry would make it fit. */
-static bool directory_has_room(const struct archive *archive)
-{
-    const size_t all_bytes = atomic_load(&directories_bytes);
-    return all_bytes <= DIRECTORIES_BYTES_MAX && all_bytes - archive->counted_bytes <= memory_share(DIRECTORIES_BYTES_MAX, 8);
-}
-
 static void object_next(struct archive *archive)
 {
-    if (archive->counted_bytes > DIRECTORY_EXEMPT_BYTES && !directory_has_room(archive)) {
-        archive_cut(archive, "the archives that are being downloaded have too many objects together");
+    if (!request_memory_hold(archive->request, POOL_DIRECTORIES, archive->zip.entries.len)) {
+        archive_cut(archive, archive->request->err.message);
     } else if (access_renewal_is_due(&archive->renewal)) {
         access_renewal_start(&archive->renewal);
     } else if (!knows_transforms(archive->request)) {
         archive_pause(archive);
-    } else {
+    } else if (item_pay(archive)) {
         archive->entry_at = archive->request->out.len;
         inner_get_start(archive->request, current_key(archive), archive->caller);
     }
@@ -330,6 +329,17 @@ static void item_begin(struct archive *archive, struct slice name)
     executor_post(archive->request->executor, &archive->next_step.task);
 }
 
+static void name_next(struct archive *archive)
+{
+    const struct slice name = archive->selection.names[archive->begun_count];
+    if (archive_name_is_folder(name) && !item_pay(archive)) {
+        return;
+    }
+    archive->is_item_paid = false;
+    archive->begun_count++;
+    item_begin(archive, name);
+}
+
 static void ending_send(struct archive *archive)
 {
     if (archive->outcome.missing_count > 0 && !archive->has_report) {
@@ -355,7 +365,7 @@ static void archive_step(struct archive *archive)
     } else if (list->truncated) {
         page_next(archive);
     } else if (archive->begun_count < archive->selection.count) {
-        item_begin(archive, archive->selection.names[archive->begun_count++]);
+        name_next(archive);
     } else {
         ending_send(archive);
     }
@@ -368,8 +378,6 @@ static void archive_cleanup(struct request *r)
         archive->outcome.phase = ARCHIVE_CUT;
     }
     archive_outcome_put(archive->caller, archive->id, &archive->outcome);
-    archive_selection_release(&archive->selection_share);
-    (void)atomic_fetch_sub(&directories_bytes, archive->counted_bytes);
     page_release(&archive->page);
     principal_unref(archive->caller);
     zip_writer_free(&archive->zip);
@@ -443,12 +451,13 @@ static void on_selection(struct request *r)
         request_fail(r);
         return;
     }
-    if (!archive_selection_admit(r->auth.principal->account.number, r->scratch.used_bytes - before_bytes, &archive->selection_share)) {
-        request_fail_with(r, S3_ERROR_SLOW_DOWN, "Too many large selections are being downloaded. Try again when one has finished.");
+    if (!request_memory_hold(r, POOL_SELECTIONS, r->scratch.used_bytes - before_bytes)) {
+        request_fail(r);
         return;
     }
     /* A download can take hours, and must not hold the memory that the documents of all requests share. */
     upload_body_done(&r->body);
+    request_memory_release(r, POOL_DOCUMENTS);
     r->body = (struct upload_body){ .seen_bytes = r->body.seen_bytes };
     archive_begin(r);
 }

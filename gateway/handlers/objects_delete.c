@@ -301,6 +301,19 @@ static void entry_authorize(struct request *r)
     access_check_run(r, &state->access, entry_authorized);
 }
 
+/* An entry whose turn comes again is not charged again. */
+static void entry_pay(struct request *r)
+{
+    struct objects_delete_state *state = r->state;
+    const bool is_paid = state->next >= state->wanted.entry_count || state->busy > 0;
+    const uint64_t wait_ms = is_paid ? 0 : request_rate_item(r, BATCH_WAITS_BRIEFLY);
+    if (wait_ms > 0) {
+        deletes_pause(r, state, wait_ms);
+    } else {
+        entry_authorize(r);
+    }
+}
+
 /* What is too long for a key, or for a version id, is shown to be so and no more. */
 static struct slice cut_off(struct slice text)
 {
@@ -349,7 +362,7 @@ static void deletes_pump(struct request *r)
         } else if (env_now_ns(env) - began_ns > AUTHORIZE_NS) {
             deletes_pause(r, state, 1);
         } else {
-            entry_authorize(r);
+            entry_pay(r);
         }
     }
     state->pumping = false;

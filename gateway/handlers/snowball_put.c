@@ -6,7 +6,6 @@
 #include "gateway/handlers/snowball_put.h"
 
 #include "common/base/gzip.h"
-#include "common/base/memory_limit.h"
 #include "gateway/request/access/acl_request.h"
 #include "gateway/request/operations.h"
 #include "gateway/request/subrequest.h"
@@ -14,11 +13,8 @@
 #include "gateway/s3/s3_etag.h"
 #include "gateway/s3/snowball_archive.h"
 
-#define ARCHIVE_BYTES_MAX memory_share(128U << 20, 8)
-#define HELD_BYTES_MAX    (2 * ARCHIVE_BYTES_MAX) /* enough for the largest archive, both compressed and unpacked */
+#define ARCHIVE_BYTES_MAX (memory_pool_limits(POOL_SNOWBALLS).bytes / 4) /* an account's share holds it both compressed and unpacked */
 #define BODY_MS_MAX       600000
-
-static atomic_size_t held_bytes[2]; /* by signed and by anonymous requests, so that the latter cannot keep users out */
 
 struct snowball {
     struct enc body, unpacked;
@@ -29,11 +25,6 @@ struct snowball {
 
 /* ---- memory ---- */
 
-static atomic_size_t *held_bytes_of(const struct request *r)
-{
-    return &held_bytes[r->auth.principal->kind == PRINCIPAL_ANONYMOUS];
-}
-
 /* False: r->err is set. */
 static bool bytes_hold(struct request *r, struct enc *buffer, struct slice bytes)
 {
@@ -42,9 +33,8 @@ static bool bytes_hold(struct request *r, struct enc *buffer, struct slice bytes
                       "The unpacked archive is larger than 128 MiB, or than an eighth of the server's memory.");
         return false;
     }
-    if (atomic_fetch_add(held_bytes_of(r), bytes.len) + bytes.len > HELD_BYTES_MAX) {
-        (void)atomic_fetch_sub(held_bytes_of(r), bytes.len);
-        (void)s3_fail(&r->err, S3_ERROR_SLOW_DOWN, "Please reduce your request rate: too many archives are being uploaded.");
+    const struct snowball *snowball = r->state;
+    if (!request_memory_hold(r, POOL_SNOWBALLS, snowball->body.len + snowball->unpacked.len + bytes.len)) {
         return false;
     }
     enc_raw(buffer, bytes.data, bytes.len);
@@ -54,7 +44,6 @@ static bool bytes_hold(struct request *r, struct enc *buffer, struct slice bytes
 static void snowball_cleanup(struct request *r)
 {
     struct snowball *snowball = r->state;
-    (void)atomic_fetch_sub(held_bytes_of(r), snowball->body.len + snowball->unpacked.len);
     enc_free(&snowball->body);
     enc_free(&snowball->unpacked);
     snowball_archive_free(&snowball->archive);
@@ -111,7 +100,7 @@ static void growth_pay(void *data)
     static const struct subrequest_steps steps = { entry_plan, header_is_inherited, entry_start, failure_is_ignored, on_stored };
     struct request *r = data;
     struct snowball *snowball = r->state;
-    while (snowball->unpaid_bytes > 0) {
+    while (snowball->unpaid_bytes > 0 && !request_memory_is_overdue(r)) { /* the batch fails then */
         const size_t paid_bytes = request_rate_allow(r, snowball->unpaid_bytes, growth_pay, r);
         if (paid_bytes == 0) {
             return;

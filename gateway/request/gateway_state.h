@@ -36,7 +36,7 @@ struct gateway {
     struct overload overload[GATEWAY_LOOPS_MAX + 1];    /* likewise */
     struct read_queue *reads[GATEWAY_LOOPS_MAX + 1];    /* likewise; NULL while no read event waits */
     _Atomic uint64_t read_events_lost;
-    struct data_budget documents[2];                /* upload_body.h: of users, of those without credentials */
+    struct shared_memory *memory;
     struct gateway_counters counters[S3_OPERATION_COUNT];
     _Atomic uint64_t received_bytes, sent_bytes, active, refused, failed, ignored_headers;
     _Atomic uint64_t quota_refused[META_QUOTA_USER + 1]; /* by scope */

@@ -25,6 +25,7 @@
 #include "gateway/request/listing_turns.h"
 #include "gateway/request/object/upload_body.h"
 #include "gateway/request/overload.h"
+#include "gateway/request/request_memory.h"
 #include "gateway/request/request_meter.h"
 #include "gateway/request/request_offload.h"
 #include "gateway/request/request_record.h"
@@ -136,6 +137,7 @@ struct request {
 
     struct upload_body body;
     struct request_rate rate;
+    struct request_memory memory;
     struct request_meter meter;
     void *state;                   /* the handler's own */
     void (*cleanup)(struct request *r); /* runs once at the end, may be NULL: frees what `state` holds */

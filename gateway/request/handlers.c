@@ -3,11 +3,11 @@
 #include "common/base/assert.h"
 #include "common/base/base64.h"
 #include "common/base/mem.h"
-#include "common/base/memory_limit.h"
 #include "gateway/data/range_runs.h"
 #include "gateway/request/dispatch.h"
 #include "gateway/request/gateway_state.h"
 #include "gateway/request/handler_request.h"
+#include "gateway/request/shared_memory.h"
 #include "gateway/request/website.h"
 
 static struct slice slice_or(struct slice text, const char *otherwise)
@@ -31,8 +31,7 @@ struct gateway *gateway_create(const struct gateway_config *config)
     gateway->listings = listing_turns_create(config->loop_count);
     transform_view_init(&gateway->transforms, config->transform_caller != NULL);
     account_canonical_id(gateway->config.account, gateway->canonical_id);
-    data_budget_init(&gateway->documents[0], memory_share(DOCUMENTS_BYTES_MAX, 32));
-    data_budget_init(&gateway->documents[1], memory_share(DOCUMENTS_BYTES_MAX, 32));
+    gateway->memory = shared_memory_create();
     for (size_t i = 0; i <= config->loop_count; i++) {
         gateway->auth[i] = (struct auth_config){
             .identities = config->identities,
@@ -67,6 +66,7 @@ void gateway_destroy(struct gateway *gateway)
         access_cache_destroy(gateway->access[i]);
     }
     ASSERT(gateway->watch == NULL);
+    shared_memory_destroy(gateway->memory);
     rate_meters_destroy(gateway->rates);
     range_runs_destroy(gateway->range_runs);
     listing_turns_destroy(gateway->listings);

@@ -167,6 +167,7 @@ static void request_dispose(struct request *r, uint64_t sent_bytes)
     request_offload_done(r);
     request_rate_done(r);
     upload_body_done(&r->body);
+    request_memory_done(r);
     request_seals_done(r);
     access_done(r);
     request_accounts_done(r);

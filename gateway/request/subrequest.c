@@ -5,8 +5,6 @@
 #include "gateway/request/gateway_state.h"
 #include "gateway/s3/s3_router.h"
 
-#define RATE_PAUSE_MS 20
-
 struct subrequest {
     struct request request;
     struct subrequest_batch *batch;
@@ -203,6 +201,9 @@ static void batch_step(struct subrequest_batch *batch)
     if (batch_goes_on(batch) && (request_gone(parent) || atomic_load(&parent->gateway->stops))) {
         (void)s3_fail(&parent->err, S3_ERROR_SERVICE_UNAVAILABLE, NULL); /* sent when the others have ended */
     }
+    if (batch_goes_on(batch) && request_memory_is_overdue(parent)) {
+        (void)s3_fail(&parent->err, S3_ERROR_SLOW_DOWN, MEMORY_OVERDUE_TEXT " Some entries are stored. Send fewer in each request.");
+    }
     for (; batch_goes_on(batch); batch->started_count++) {
         struct subrequest_plan plan;
         if (!batch->steps->plan(parent, batch->started_count, &plan)) {
@@ -211,8 +212,9 @@ static void batch_step(struct subrequest_batch *batch)
         if (!batch_has_room(batch, &plan)) {
             return;
         }
-        if (!request_rate_admits_another(parent)) {
-            timer_start(parent->executor, &batch->pause, RATE_PAUSE_MS);
+        const uint64_t wait_ms = request_rate_item(parent, BATCH_WAITS);
+        if (wait_ms > 0) {
+            timer_start(parent->executor, &batch->pause, wait_ms);
             return;
         }
         subrequest_start(batch, &plan);

@@ -101,4 +101,15 @@ static const struct query_action *action_find(struct slice name)
     return NULL;
 }
 
-const struct query_service console_service = { "console", CAIRN_VERSION, NULL, action_find, "application/json", answer_write };
+static size_t item_count(const struct query_call *call)
+{
+    const char *keys = query_text(call, "Keys");
+    json_auto_t *list = keys != NULL ? json_loads(keys, 0, NULL) : NULL;
+    size_t count = json_array_size(list);
+    for (size_t i = 0; i < call->param_count; i++) {
+        count += slice_starts(call->params[i].name, slice_str("Buckets.member."));
+    }
+    return count <= CONSOLE_ITEMS_MAX ? count : 0; /* the action refuses more */
+}
+
+const struct query_service console_service = { "console", CAIRN_VERSION, NULL, action_find, "application/json", answer_write, item_count };

@@ -9,6 +9,8 @@
 
 #include "features/identity/iam/sts_vouched.h"
 
+#define CONSOLE_ITEMS_MAX 100
+
 extern const struct query_service console_service;
 
 /* Makes `json`, which it takes, the answer. */

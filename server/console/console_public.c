@@ -7,7 +7,7 @@
 #include "server/console/console_port.h"
 #include "server/server.h"
 
-#define KEYS_MAX 100
+#define KEYS_MAX CONSOLE_ITEMS_MAX
 #define TAG_KEY  "s3:ExistingObjectTag/"
 
 enum exposure { EXPOSURE_PRIVATE, EXPOSURE_CONDITIONAL, EXPOSURE_PUBLIC };

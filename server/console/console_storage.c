@@ -13,7 +13,7 @@
 #include "server/console/bucket_view.h"
 #include "server/console/console_actions.h"
 
-#define BUCKETS_MAX   100
+#define BUCKETS_MAX   CONSOLE_ITEMS_MAX
 #define DAYS_MAX      365
 #define DAYS_USUAL    30
 #define HOURLY_DAYS   7 /* a longer history has one point for each day */

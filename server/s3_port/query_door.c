@@ -8,6 +8,7 @@
 #include "features/identity/iam/query_form.h"
 #include "features/identity/iam/sts_actions.h"
 #include "features/kms/external/service_http.h"
+#include "gateway/request/access/request_rate.h"
 #include "gateway/request/fair_lane.h"
 #include "gateway/s3/documents/s3_xml_write.h"
 #include "gateway/s3/s3_time.h"
@@ -54,6 +55,8 @@ struct door_call {
     struct admin_call *received;
     struct fair_call turn;
     bool needs_record;
+    struct rate_batch batch;
+    size_t unpaid_count;       /* of the batch's items */
     struct timer timer;        /* its task also takes the call back to its loop */
     struct timer client_check; /* runs from the call's entry into its lane until it is back */
 };
@@ -310,6 +313,28 @@ static void lane_enter(struct door_call *at)
     timer_start(http->executor, &at->client_check, CLIENT_CHECK_MS);
 }
 
+/* The items are paid first, so that no thread of a lane waits for the rate. */
+static void items_pay(struct task *task)
+{
+    struct door_call *at = container_of(task, struct door_call, timer.task);
+    struct http_request *http = at->received->http;
+    uint64_t wait_ms = 0;
+    while (at->unpaid_count > 0 && (wait_ms = gate_rate_item(at->received->gate, &at->batch)) == 0) {
+        at->unpaid_count--;
+    }
+    if (at->unpaid_count == 0) {
+        lane_enter(at);
+    } else if (atomic_load(&at->call.client_is_gone) || http_client_has_ended(http)) {
+        (void)query_fail(&at->call, 400, "Throttling", "The client left while its request waited for the request rate");
+        answer(at);
+    } else {
+        http->user = at;
+        http->on_closed = on_client_closed;
+        task->run = items_pay;
+        timer_start(http->executor, &at->timer, wait_ms);
+    }
+}
+
 /* ---- who asks ---- */
 
 /* In the words of this protocol. */
@@ -391,7 +416,8 @@ static void on_gate_end(struct call_gate *passage)
     case GATE_PASSED:
         call->principal = passage->gate.principal != NULL ? principal_ref(passage->gate.principal) : NULL;
         call->access_key = passage->gate.access_key;
-        lane_enter(at);
+        at->unpaid_count = call->service->item_count != NULL ? call->service->item_count(call) : 0;
+        items_pay(&at->timer.task);
         return;
     case GATE_DENIED:
         break; /* on_body() has set the error */

@@ -150,7 +150,7 @@ def a_selection_has_each_object_once(world):
 
 
 def large_selections_use_up_only_their_own_account(world):
-    _, acme, beta = two_tenants(world)
+    _, acme, beta = two_tenants(world, "--memory", "256MiB")
     form = "name=a&" + "&".join(f"name=b{number:0900}" for number in range(8000))
     for caller, bucket in ((acme, "shop"), (beta, "other")):
         caller.s3.create_bucket(Bucket=bucket)

@@ -49,6 +49,8 @@ struct query_service {
     /* Of one that does not answer in XML; else NULL. */
     const char *content_type;
     void (*answer_write)(const struct query_call *call, const char *id, struct enc *out);
+    /* How many objects or buckets the call names for a lookup, each of which counts as a request. NULL: no action does. */
+    size_t (*item_count)(const struct query_call *call);
 };
 
 struct query_call {

@@ -199,4 +199,6 @@ static const struct query_action *action_find(struct slice name)
     return NULL;
 }
 
-const struct query_service sts_service = { "sts", "2011-06-15", "https://sts.amazonaws.com/doc/2011-06-15/", action_find, NULL, NULL };
+const struct query_service sts_service = {
+    "sts", "2011-06-15", "https://sts.amazonaws.com/doc/2011-06-15/", action_find, NULL, NULL, NULL
+};

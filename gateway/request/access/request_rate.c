@@ -11,6 +11,7 @@
 #define NS_PER_S UINT64_C(1000000000)
 #define SLEEP_MS_MAX 1000 /* then it looks whether the client is still there, and rates are */
 #define RETRY_AFTER_S_MAX 3600
+#define ITEM_PAUSE_MS     20
 
 /* Sessions count for the key that asked for them: nobody gets around his rate with temporary keys. */
 static struct rate_caller rate_caller_of(const struct principal *principal, struct slice access_key)
@@ -48,12 +49,16 @@ static uint32_t retry_after_s(const struct rate_verdict *verdict)
     return wait_s < RETRY_AFTER_S_MAX ? (uint32_t)wait_s : RETRY_AFTER_S_MAX;
 }
 
+static bool is_of_console(const struct principal *principal)
+{
+    return principal->session != NULL && principal->session->use == SESSION_FOR_CONSOLE;
+}
+
 /* The console queues for the rate. If it only tried again, a busy application would take every request before it. */
 static struct rate_verdict request_count(const struct gate *gate)
 {
-    const struct session_token *session = gate->principal->session;
     const struct rate_caller caller = rate_caller_of(gate->principal, gate->access_key);
-    if (gate->waits_for_rate || (session != NULL && session->use == SESSION_FOR_CONSOLE)) {
+    if (gate->waits_for_rate || is_of_console(gate->principal)) {
         return rate_meters_queue(gate->rated_by->rates, caller, GATE_RATE_WAIT_MS_MAX * NS_PER_MS, env_now_ns(gate->env));
     }
     return rate_meters_begin(gate->rated_by->rates, caller, RATE_REQUESTS, 1, env_now_ns(gate->env));
@@ -76,9 +81,56 @@ bool request_rate_admits(struct gate *gate, uint64_t *ret_wait_ms)
     return false;
 }
 
-bool request_rate_admits_another(struct request *r)
+/* ---- batches ---- */
+
+struct batch_payer {
+    struct rate_meters *rates;
+    struct rate_caller caller;
+    bool queues;
+};
+
+static uint64_t item_pay(struct batch_payer payer, struct rate_batch *batch, enum batch_patience patience, uint64_t at_ns)
 {
-    return !rate_meters_any(r->gateway->rates) || !rate_meters_begin(r->gateway->rates, caller_of(r), RATE_REQUESTS, 1, now_ns(r)).refused;
+    if (batch->began_ns == 0) {
+        batch->began_ns = at_ns | 1;
+        return 0;
+    }
+    if (batch->ready_ns == 0) {
+        if (patience == BATCH_WAITS_BRIEFLY && at_ns >= batch->began_ns + RATE_BATCH_WAIT_MS_MAX * NS_PER_MS) {
+            (void)rate_meters_buy(payer.rates, payer.caller, RATE_REQUESTS, 1, at_ns);
+            return 0;
+        }
+        const uint64_t queue_ns = payer.queues ? GATE_RATE_WAIT_MS_MAX * NS_PER_MS : 0;
+        const struct rate_verdict verdict = rate_meters_queue(payer.rates, payer.caller, queue_ns, at_ns);
+        if (verdict.refused) {
+            return ITEM_PAUSE_MS;
+        }
+        batch->ready_ns = at_ns + verdict.wait_ns;
+    }
+    if (at_ns < batch->ready_ns) {
+        return (batch->ready_ns - at_ns + NS_PER_MS - 1) / NS_PER_MS;
+    }
+    batch->ready_ns = 0;
+    return 0;
+}
+
+uint64_t request_rate_item(struct request *r, enum batch_patience patience)
+{
+    if (!rate_meters_any(r->gateway->rates)) {
+        return 0;
+    }
+    const struct batch_payer payer = { r->gateway->rates, caller_of(r), is_of_console(r->auth.principal) };
+    return item_pay(payer, &r->rate.batch, patience, now_ns(r));
+}
+
+uint64_t gate_rate_item(const struct gate *gate, struct rate_batch *batch)
+{
+    if (gate->rated_by == NULL || !rate_meters_any(gate->rated_by->rates)) {
+        return 0;
+    }
+    const struct batch_payer payer = { gate->rated_by->rates, rate_caller_of(gate->principal, gate->access_key),
+                                       is_of_console(gate->principal) };
+    return item_pay(payer, batch, BATCH_WAITS_BRIEFLY, env_now_ns(gate->env));
 }
 
 static enum s3_error refusal_set(struct request *r, enum rate_kind kind, const struct rate_verdict *verdict)

@@ -13,8 +13,23 @@
 struct gate;
 struct request;
 
+/* The items of one request. Zeroed at first. Written by request_rate.c. */
+struct rate_batch {
+    uint64_t began_ns; /* 0: no item has begun */
+    uint64_t ready_ns; /* not 0: the next item is paid, and may begin then */
+};
+
+/* How long the items of a batch wait for the rate. */
+enum batch_patience {
+    BATCH_WAITS,        /* as long as it takes */
+    BATCH_WAITS_BRIEFLY /* its client gets nothing meanwhile: after RATE_BATCH_WAIT_MS_MAX, the caller's next requests pay for the rest */
+};
+
+#define RATE_BATCH_WAIT_MS_MAX 20000
+
 /* Written by request_rate.c. */
 struct request_rate {
+    struct rate_batch batch;
     enum rate_kind kind;        /* of the transfer */
     uint64_t left_bytes;        /* of the transfer, at most; 0: not known */
     uint64_t bought_bytes;      /* and not moved yet */
@@ -26,8 +41,12 @@ struct request_rate {
 
 /* Counts one request of any protocol, which may go on after *ret_wait_ms. False: the gate's message and retry_after_s are set. */
 MUST_CHECK bool request_rate_admits(struct gate *gate, uint64_t *ret_wait_ms);
-/* Counts one more request of r's caller, if the rate allows it. */
-MUST_CHECK bool request_rate_admits_another(struct request *r);
+/*
+ * The rule for batches: each object or bucket that a request looks up or changes by itself counts as one request. The request has paid
+ * for the first. Both return 0 when the next item is paid and may begin, and otherwise the milliseconds after which to ask again.
+ */
+MUST_CHECK uint64_t request_rate_item(struct request *r, enum batch_patience patience);
+MUST_CHECK uint64_t gate_rate_item(const struct gate *gate, struct rate_batch *batch); /* for other protocols; it waits briefly */
 /* Before the body of an object or a part is read, or so many bytes of one are sent. False: the request is refused. */
 bool request_rate_upload(struct request *r);
 bool request_rate_download(struct request *r, uint64_t bytes);

@@ -421,8 +421,8 @@ static enum s3_error payload_take(struct request *r, struct slice payload)
         checksum_update(&body->also_sum, payload.data, payload.len);
     }
     if (body->is_document) {
-        if (!data_budget_try(body->budget, payload.len)) {
-            return s3_fail(&r->err, S3_ERROR_SLOW_DOWN, NULL);
+        if (!request_memory_hold(r, POOL_DOCUMENTS, body->collected.len + payload.len)) {
+            return r->err.code;
         }
         enc_raw(&body->collected, payload.data, payload.len);
     } else {
@@ -595,7 +595,6 @@ void upload_body_run(struct request *r, struct object_writer *writer, void (*nex
     }
     body->writer = writer;
     body->next = next;
-    body->budget = body->is_document ? &r->gateway->documents[r->auth.principal->kind == PRINCIPAL_ANONYMOUS] : NULL;
     if (r->parent == NULL) {
         http_body_deadline(r->http, body->is_document ? document_ms(body) : 0);
     }
@@ -636,9 +635,6 @@ void upload_body_done(struct upload_body *body)
     checksum_done(&body->also_sum);
     if (body->is_chunked) {
         auth_chunked_done(&body->chunked);
-    }
-    if (body->budget != NULL) {
-        data_budget_give(body->budget, body->collected.len);
     }
     enc_free(&body->collected);
 }

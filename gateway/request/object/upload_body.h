@@ -27,8 +27,7 @@
 #include "gateway/s3/s3_headers.h"
 
 #define DOCUMENT_MS 60000 /* every body but an object's is in by then: whoever was let in before it may not be any more */
-#define DOCUMENT_BYTES_PER_S 8192 /* a slow line's: for what a document's head declares it has so much longer */
-#define DOCUMENTS_BYTES_MAX (128u << 20) /* of all requests; as much again of those without credentials, who so keep nobody out */
+#define DOCUMENT_BYTES_PER_S 8192  /* a slow line's: for what a document's head declares it has so much longer */
 
 struct request;
 
@@ -63,7 +62,6 @@ struct upload_body {
     /* its own */
     struct object_writer *writer;       /* the handler's, NULL for documents */
     struct enc collected;
-    struct data_budget *budget;         /* that holds as many bytes of it; NULL: no document */
     struct hash_feed *feed;             /* filled by the writer; NULL if everything is hashed inline */
     struct hash_stream md5_stream;
     bool hashing; /* all bytes are here, the feed is not done with them */

@@ -6,6 +6,7 @@
 #include "common/base/storage_class.h"
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/request_end.h"
+#include "gateway/request/shared_memory.h"
 #include "tests/unit/handlers/s3_world.h"
 
 static struct slice pattern(size_t len, unsigned seed)
@@ -1296,7 +1297,7 @@ static void documents_are_bounded_in_time_and_memory(void **state)
 {
     (void)state;
     struct exchange x;
-    struct data_budget *budget = &world.gateway->documents[0];
+    struct memory_hold share = { .account = NULL };
     const char *wanted = "<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>";
     expect("PUT", "/bucket", NULL, NULL, 200, NULL);
     call(&x, "PUT", "/bucket?versioning", NULL, wanted);
@@ -1312,9 +1313,10 @@ static void documents_are_bounded_in_time_and_memory(void **state)
     call(&x, "PUT", "/bucket/k", NULL, "an object");
     assert_int_equal(x.body_deadline_ms, 0);
     exchange_free(&x);
-    data_budget_force(budget, DOCUMENTS_BYTES_MAX);
+    const uint64_t share_bytes = memory_pool_limits(POOL_DOCUMENTS).bytes / 2;
+    assert_true(memory_hold_grow(world.gateway->memory, POOL_DOCUMENTS, &share, slice_str(ACCOUNT_ROOT), share_bytes, 0));
     expect("PUT", "/bucket?versioning", NULL, wanted, 503, "SlowDown");
-    data_budget_give(budget, DOCUMENTS_BYTES_MAX);
+    memory_hold_release(&share);
     expect("PUT", "/bucket?versioning", NULL, wanted, 200, NULL);
 }
 

@@ -433,7 +433,6 @@ static int world_close(void **state)
     ASSERT(data_budget_used(&world.store.write_budget) == 0);
     ASSERT(data_budget_used(&world.store.read_budget) == 0);
     ASSERT(data_budget_used(&world.store.small_read_budget) == 0);
-    ASSERT(data_budget_used(&world.gateway->documents[0]) == 0);
     for (unsigned i = 0; i < OVERLOAD_KINDS; i++) {
         ASSERT(world.gateway->overload[0].queues[i].waiting == 0);
     }
