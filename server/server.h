@@ -77,9 +77,10 @@ struct server_admin {
     struct index_filler *index_filler;   /* likewise */
     atomic_uint verbs;                 /* begun and not yet ended there */
     atomic_uint runs;                  /* of admin_turn.h; the admin thread must outlive their timers */
-    struct admin_turn *cleanup_owner;  /* on admin_jobs: the run whose wait.unfinished is set, or NULL */
+    struct admin_threads *threads;     /* on admin_jobs: admin_turn.c's, made at its first use */
+    struct admin_turn *cleanup_owner;  /* the run whose wait.unfinished is set, or NULL; used by one change at a time */
     struct json_t *asleep;             /* admin_jobs: buckets whose lifecycle rules sleep, as they were at asleep_ns; NULL: not asked */
-    uint64_t asleep_ns;
+    _Atomic uint64_t asleep_ns;
     unsigned likely_leader; /* admin_jobs: the place in voter_links_list() at which forwarding begins */
 };
 

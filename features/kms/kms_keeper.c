@@ -122,10 +122,13 @@ static bool record_see(void *data, struct kms_record *record)
 
 static bool walk(struct round *round, const char *prefix)
 {
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* an older list of services must not replace a newer one */
+    (void)pthread_mutex_lock(&lock);
     const bool ok = kms_store_walk(round->kms->store, prefix, NULL, record_see, round, &round->fault);
     if (ok) {
         service_links_watch(round->kms->links, round->services, round->service_count);
     }
+    (void)pthread_mutex_unlock(&lock);
     for (size_t i = 0; i < round->service_count; i++) {
         kms_record_unref(round->services[i]);
     }

@@ -2,7 +2,7 @@
  * admin_query - what an admin verb is asked.
  *
  * A verb fills *ret_json (gives) and returns the HTTP status; on a status other than 200 the answer is {"error": e->text}. Runs on
- * server->admin_jobs.
+ * server->admin_jobs, or beside it if its route says so (server/admin/admin_turn.h).
  */
 #ifndef FEATURES_SERVICE_ADMIN_QUERY_H
 #define FEATURES_SERVICE_ADMIN_QUERY_H
@@ -23,6 +23,8 @@ struct admin_wait {
     bool repeats;                    /* after the delay the answer is discarded, and the command runs again */
     void *state;                     /* what the command keeps between repeats; freed with mem_free() */
     struct users_change *unfinished; /* for users_change_finish(), after the wait */
+    /* Instead of a delay before a repeat: a long read for a command that cannot leave the admin thread. It runs beside that thread. */
+    void (*long_read)(struct server *server, void *state);
 };
 
 struct admin_query {

@@ -1,9 +1,17 @@
 #include "features/service/meta_call.h"
 
 #include "common/base/assert.h"
+#include "features/service/caller_watch.h"
 #include "features/service/service_context.h"
 
 #define ARENA_BYTES (8u << 20) /* a limit, not an allocation: the arrays of the longest answer */
+
+static _Thread_local uint64_t thread_read_bytes;
+
+uint64_t meta_call_thread_bytes(void)
+{
+    return thread_read_bytes;
+}
 
 void meta_call_end(struct meta_call *call)
 {
@@ -28,17 +36,24 @@ static void on_answer(struct meta_op *op)
 static enum errc call_run(const struct service_context *process, struct meta_call *call, const struct meta_query *query,
                           const struct meta_command *command, struct error *e)
 {
+    if (caller_watch_check(e) != ERRC_OK) {
+        meta_call_end(call); /* the previous answer must not pass for this one */
+        call->op.status = ERRC_CANCELED;
+        return ERRC_CANCELED;
+    }
     struct waiter waiter;
     waiter_init(&waiter);
     struct meta_call before = meta_call_begin(call, process->completions, on_answer, &waiter);
     if (query != NULL) {
         meta_query(process->meta, &call->op, query);
     } else {
+        caller_watch_note_change();
         meta_propose(process->meta, &call->op, command);
     }
     meta_call_end(&before);
     const enum errc rc = waiter_wait(&waiter);
     call->op.data = NULL;
+    thread_read_bytes += call->op.call.reply.len;
     if (rc == ERRC_OK) {
         return rc;
     }

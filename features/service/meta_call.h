@@ -35,6 +35,8 @@ MUST_CHECK enum errc meta_call_bucket(const struct service_context *process, str
 /* call->op.setting.value is empty if the setting does not exist, and after an error. */
 MUST_CHECK enum errc meta_call_setting(const struct service_context *process, struct meta_call *call, const char *name, struct error *e);
 
+uint64_t meta_call_thread_bytes(void); /* of all the answers that this thread has waited for */
+
 /* The rest keep no memory. *ret_outcome is META_OK after an error. */
 MUST_CHECK enum errc meta_call_outcome(const struct service_context *process, const struct meta_command *command, uint8_t *ret_outcome,
                                        struct error *e);

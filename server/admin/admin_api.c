@@ -45,7 +45,8 @@ struct admin_job {
     const struct admin_route *route;
     struct admin_answer answer;
     struct admin_forward forward;
-    bool runs_here; /* a command that has begun here also repeats here */
+    bool runs_here;
+    bool has_begun_here; /* then it also repeats here */
 };
 
 /* Texts quote names as they came, or cut off: what is not UTF-8 then is said in ASCII. */
@@ -206,8 +207,9 @@ struct admin_answer admin_verb_run(struct admin_turn *run, const struct admin_ro
 {
     struct server *server = run->server;
     struct admin_query query = { .server = server, .process = &server->context, .wait = &run->wait };
-    if (strcmp(route->method, "GET") != 0) {
-        admin_cleanup_flush(server);
+    const uint64_t before_bytes = meta_call_thread_bytes();
+    if (admin_turn_changes(run) && strcmp(route->method, "GET") != 0) {
+        admin_cleanup_flush(server); /* `mc admin` makes several changes in one step */
     }
     struct admin_answer answer;
     struct s3_param *params = NULL;
@@ -225,9 +227,10 @@ struct admin_answer admin_verb_run(struct admin_turn *run, const struct admin_ro
         answer = verb_answer(route, &query);
     }
     if (!run->wait.repeats) {
-        admin_shapes_record(route, &answer);
+        admin_shapes_record(route, &answer, admin_work_is_long(run->work) ? 0 : meta_call_thread_bytes() - before_bytes);
     }
     if (run->wait.unfinished != NULL) {
+        ASSERT(admin_turn_changes(run));
         server->admin.cleanup_owner = run;
     }
     json_decref(query.params);
@@ -264,6 +267,14 @@ static char *body_with_author(const struct admin_job *job)
     return text;
 }
 
+static enum admin_work job_work(struct admin_task *task)
+{
+    struct admin_job *job = container_of(task, struct admin_job, task);
+    const bool is_forwarding = job->forward.is_sent || job->forward.relayed != NULL;
+    job->runs_here = job->has_begun_here || (!is_forwarding && !admin_forward_wanted(task->server, job->route));
+    return job->runs_here ? admin_route_work(job->route) : WORK_SHORT_READ;
+}
+
 static unsigned job_run(struct admin_task *task)
 {
     struct admin_job *job = container_of(task, struct admin_job, task);
@@ -275,7 +286,7 @@ static unsigned job_run(struct admin_task *task)
     }
     free(job->answer.text);
     const bool is_relayed = job->forward.relayed != NULL;
-    job->runs_here = job->runs_here || (!job->forward.is_sent && !is_relayed && !admin_forward_wanted(task->server, job->route));
+    job->has_begun_here = job->runs_here;
     job->answer = job->runs_here ? admin_verb_run(&task->turn, job->route, passed.query, passed.body)
                                  : admin_forward_step(&task->turn, &job->forward, &passed);
     free(body);
@@ -297,10 +308,19 @@ static void verb_begin(struct server *server, struct admin_call *call, struct ad
         admin_call_fail(call, caller->status, caller->refusal);
         return;
     }
+    const struct admin_route *route = admin_route_find(call->request.method, call->request.path);
     struct admin_job *job = mem_zalloc(sizeof(*job));
     *job = (struct admin_job){
-        .task = { .server = server, .call = call, .caller = caller, .run = job_run, .fail = job_refuse, .reply = job_reply },
-        .route = admin_route_find(call->request.method, call->request.path)
+        .task = { .server = server,
+                  .call = call,
+                  .caller = caller,
+                  .name = route->path,
+                  .work_of = job_work,
+                  .run = job_run,
+                  .fail = job_refuse,
+                  .reply = job_reply },
+        .route = route,
+        .forward.work = admin_route_work(route),
     };
     job->forward.relayed = admin_route_is_served(server, job->route) ? NULL : call->http;
     admin_task_start(&job->task);

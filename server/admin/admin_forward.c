@@ -4,6 +4,8 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter.h"
+#include "server/admin/admin_abandon.h"
+#include "server/admin/admin_client.h"
 #include "server/admin/admin_relay.h"
 #include "server/admin/admin_reply_text.h"
 #include "server/admin/admin_routes.h"
@@ -47,7 +49,34 @@ static struct admin_answer answer_take(const struct rpc_call *call)
 
 static void on_reply(struct rpc_call *call)
 {
-    admin_turn_resume(call->data);
+    struct admin_forward *forward = container_of(call, struct admin_forward, call);
+    struct admin_turn *run = call->data;
+    timer_stop(run->server->admin_jobs, &forward->caller_check);
+    if (call->status == ERRC_TIMEOUT && forward->work == WORK_LONG_READ) { /* a change may still succeed */
+        admin_abandon_send(run->server, forward->voter.node, call);
+    }
+    admin_turn_resume(run);
+}
+
+static void on_caller_check(struct task *task)
+{
+    struct admin_forward *forward = container_of(task, struct admin_forward, caller_check.task);
+    struct admin_turn *run = forward->call.data;
+    if (caller_watch_says_stop(&run->caller)) {
+        admin_abandon_send(run->server, forward->voter.node, &forward->call);
+    } else {
+        timer_start(run->server->admin_jobs, &forward->caller_check, ADMIN_CLIENT_CHECK_MS);
+    }
+}
+
+static void call_send(struct task *task)
+{
+    struct admin_forward *forward = container_of(task, struct admin_forward, caller_check.task);
+    if (admin_work_is_long(forward->work)) {
+        task->run = on_caller_check;
+        timer_start(forward->call.reply_to, &forward->caller_check, ADMIN_CLIENT_CHECK_MS);
+    }
+    rpc_call_start(forward->voter.channel, &forward->call);
 }
 
 static struct admin_answer reply_take(struct admin_turn *run, struct admin_forward *forward)
@@ -99,11 +128,20 @@ static struct admin_answer no_leader_answer(struct server *server, const struct 
 
 static enum rpc_method head_encode(const struct server *server, struct admin_forward *forward, const struct admin_request *request)
 {
+    uint8_t random[ID_BYTES];
+    char ticket[ID_HEX_BYTES];
+    env_random(server->env, random, sizeof(random));
+    id_hex(random, ticket);
     if (forward->relayed != NULL) {
-        admin_relay_write(forward->relayed, request->body, &forward->head);
+        admin_relay_write(forward->relayed, request->body, slice_str(ticket), &forward->head);
         return RPC_ADMIN_RELAY;
     }
-    admin_request_encode(&forward->head, request);
+    struct enc query = ENC_INIT;
+    enc_raw(&query, request->query.data, request->query.len);
+    enc_format(&query, "%s" ADMIN_TICKET_NAME "=%s", query.len > 0 ? "&" : "", ticket);
+    const struct slice marked = admin_work_is_long(forward->work) ? enc_slice(&query) : request->query;
+    admin_request_encode(&forward->head, &(struct admin_request){ request->method, request->path, marked, request->body });
+    enc_free(&query);
     return server->voter != NULL ? RPC_ADMIN_REQUEST : RPC_ADMIN_FORWARD;
 }
 
@@ -150,8 +188,10 @@ struct admin_answer admin_forward_step(struct admin_turn *run, struct admin_forw
                                            .reply_to = server->admin_jobs,
                                            .done = on_reply,
                                            .data = run };
-        forward->is_sent = run->is_suspended = true;
-        rpc_call_start(voters[(forward->first_voter + forward->next_voter++) % voter_count].channel, &forward->call);
+        forward->is_sent = true;
+        forward->voter = voters[(forward->first_voter + forward->next_voter++) % voter_count];
+        forward->caller_check.task.run = call_send;
+        admin_turn_suspend(run, &forward->caller_check.task);
     } else if (now_ns < forward->until_ns && !forward->met_older_voter) {
         forward->next_voter = 0;
         admin_repeat(&run->wait, PAUSE_MS);
@@ -168,17 +208,23 @@ struct forwarded {
     struct admin_answer answer;
     struct rpc_call *call;
     struct admin_request request; /* borrows call->head */
+    const struct admin_route *route; /* NULL: this process has none such */
+    struct admin_served served;
 };
+
+static enum admin_work forwarded_work(struct admin_turn *run)
+{
+    const struct admin_route *route = container_of(run, struct forwarded, run)->route;
+    return route != NULL ? admin_route_work(route) : WORK_SHORT_READ;
+}
 
 static void forwarded_step(struct admin_turn *run)
 {
     struct forwarded *forwarded = container_of(run, struct forwarded, run);
     const struct admin_request *request = &forwarded->request;
-    const struct admin_route *route = admin_route_find(request->method, request->path);
-    bool known = route != NULL && admin_route_is_nodes(route) == (run->server->voter == NULL);
     free(forwarded->answer.text);
-    forwarded->answer = known ? admin_verb_run(run, route, request->query, request->body)
-                              : admin_answer_error(404, "the receiving process does not support this request");
+    forwarded->answer = forwarded->route != NULL ? admin_verb_run(run, forwarded->route, request->query, request->body)
+                                                 : admin_answer_error(404, "the receiving process does not support this request");
 }
 
 static void forwarded_finish(struct admin_turn *run)
@@ -196,8 +242,27 @@ static void forwarded_finish(struct admin_turn *run)
         admin_reply_encode(&call->reply, &(struct admin_reply){ answer.status, slice_str(answer.text) });
     }
     free(answer.text);
+    admin_served_end(&forwarded->served);
     mem_free(forwarded);
     rpc_call_finish(call, ERRC_OK);
+}
+
+static void forwarded_start(struct server *server, struct rpc_call *call, const struct admin_request *request)
+{
+    struct forwarded *forwarded = mem_alloc(sizeof(*forwarded));
+    *forwarded = (struct forwarded){
+        .run = { .server = server, .work_of = forwarded_work, .step = forwarded_step, .finish = forwarded_finish },
+        .call = call,
+        .request = *request,
+    };
+    const struct admin_route *route = admin_route_find(request->method, request->path);
+    if (route != NULL && admin_route_is_nodes(route) == (server->voter == NULL)) {
+        forwarded->route = route;
+        forwarded->run.name = route->path;
+    }
+    admin_served_begin(&forwarded->served, server, call);
+    forwarded->run.caller.has_left = &forwarded->served.has_left;
+    admin_turn_start(&forwarded->run);
 }
 
 void admin_forwarded(struct server *server, struct rpc_call *call)
@@ -214,12 +279,10 @@ void admin_forwarded(struct server *server, struct rpc_call *call)
         admin_relay_serve(server, call);
         return;
     }
-    struct forwarded *forwarded = mem_zalloc(sizeof(*forwarded));
-    *forwarded = (struct forwarded){ .run = { .server = server, .step = forwarded_step, .finish = forwarded_finish }, .call = call };
-    if (admin_request_decode(call->head, &forwarded->request) != ERRC_OK) {
-        mem_free(forwarded);
+    struct admin_request request;
+    if (admin_request_decode(call->head, &request) != ERRC_OK) {
         rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "the admin request is malformed"));
-        return;
+    } else if (!admin_abandon_take(server, call, request.method, request.body)) {
+        forwarded_start(server, call, &request);
     }
-    admin_turn_start(&forwarded->run);
 }

@@ -8,6 +8,7 @@
 #define SERVER_ADMIN_ADMIN_FORWARD_H
 
 #include "common/rpc/rpc.h"
+#include "gateway/data/metadata_client.h"
 #include "server/admin/admin_verb.h"
 
 struct admin_request;
@@ -24,6 +25,9 @@ struct admin_forward {
     unsigned first_voter;
     bool met_older_voter;
     bool was_answered;
+    enum admin_work work;        /* set by the caller: that of the route */
+    struct metadata_voter voter; /* that `call` goes to */
+    struct timer caller_check;   /* its task also sends `call` */
 };
 
 /* Is it for another process to answer? */

@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "gateway/access/text_list.h"
+#include "server/admin/admin_abandon.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_reply_text.h"
 #include "server/server.h"
@@ -12,15 +13,22 @@ struct relayed {
     struct admin_relay message; /* borrows call->head */
     struct server *server;
     struct rpc_call *call;
+    struct admin_served served;
     struct task task;
 };
 
-void admin_relay_write(const struct http_request *http, struct slice body, struct enc *out)
+const atomic_bool *admin_relay_has_left(struct http_request *http)
+{
+    return &container_of(http, struct relayed, http)->served.has_left;
+}
+
+void admin_relay_write(const struct http_request *http, struct slice body, struct slice ticket, struct enc *out)
 {
     struct enc headers = ENC_INIT;
     for (size_t i = 0; i < http->header_count; i++) {
         text_pair_add(&headers, http->headers[i].name, http->headers[i].value);
     }
+    text_pair_add(&headers, slice_str(ADMIN_TICKET_NAME), ticket);
     const struct admin_relay message = { .method = http->method,
                                          .target = http->target,
                                          .body = body,
@@ -36,6 +44,7 @@ static void on_answered(struct task *task)
 {
     struct relayed *relayed = container_of(task, struct relayed, task);
     struct server *server = relayed->server;
+    admin_served_end(&relayed->served);
     rpc_call_finish(relayed->call, ERRC_OK);
     arena_done(&relayed->http.arena);
     mem_free(relayed);
@@ -92,9 +101,13 @@ void admin_relay_serve(struct server *server, struct rpc_call *call)
         rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "the relayed admin request is malformed"));
         return;
     }
+    if (admin_abandon_take(server, call, message.method, message.body)) {
+        return;
+    }
     struct relayed *relayed = mem_alloc(sizeof(*relayed));
     *relayed = (struct relayed){ .message = message, .server = server, .call = call, .task.run = on_loop };
     request_rebuild(relayed);
+    admin_served_begin(&relayed->served, server, call);
     (void)atomic_fetch_add(&server->admin.runs, 1);
     executor_post(relayed->http.executor, &relayed->task);
 }

@@ -12,7 +12,8 @@
 struct server;
 
 /* Appends the head of an RPC_ADMIN_RELAY. */
-void admin_relay_write(const struct http_request *http, struct slice body, struct enc *out);
+void admin_relay_write(const struct http_request *http, struct slice body, struct slice ticket, struct enc *out);
 void admin_relay_serve(struct server *server, struct rpc_call *call); /* any thread */
+const atomic_bool *admin_relay_has_left(struct http_request *http);   /* of a request that admin_relay_serve() has made */
 
 #endif

@@ -19,6 +19,15 @@ const struct admin_route *admin_route_find(struct slice method, struct slice pat
     return NULL;
 }
 
+enum admin_work admin_route_work(const struct admin_route *route)
+{
+    if (admin_work_is_long(route->work)) {
+        ASSERT(route->lock == LOCK_NOTHING); /* `cairn status` would wait for it */
+        return route->work;
+    }
+    return strcmp(route->method, "GET") == 0 ? WORK_SHORT_READ : WORK_SHORT_CHANGE;
+}
+
 bool admin_route_is_leaders(const struct admin_route *route)
 {
     return route->place == BY_LEADER;

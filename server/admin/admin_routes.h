@@ -37,7 +37,10 @@ struct admin_route {
     enum admin_place place;
     enum operator_action action;
     enum admin_lock lock;
+    enum admin_work work; /* only for long work; see admin_route_work() */
 };
+
+enum admin_work admin_route_work(const struct admin_route *route);
 
 bool admin_route_is_served(const struct server *server, const struct admin_route *route); /* by this process, over HTTP */
 bool admin_path_is_served(const struct server *server, struct slice path);                /* with any method */

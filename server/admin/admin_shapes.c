@@ -12,6 +12,7 @@
 
 #define WORD_BYTES_MAX  32 /* no value of an enumeration is longer */
 #define NAME_HASH_BYTES 12
+#define READ_STEP_BYTES (16u << 10) /* coarse, so that equal responses share a file */
 
 /* NOLINTNEXTLINE(misc-no-recursion): the parser limits the depth. */
 static void values_blank(json_t *json, const char *name)
@@ -49,7 +50,7 @@ static void shape_write(const char *folder, const char *text)
     mem_free(path);
 }
 
-void admin_shapes_record(const struct admin_route *route, const struct admin_answer *answer)
+void admin_shapes_record(const struct admin_route *route, const struct admin_answer *answer, uint64_t admin_thread_bytes)
 {
     const char *folder = secure_getenv("RECORD_ADMIN_SHAPES");
     if (folder == NULL || folder[0] == '\0' || admin_route_is_nodes(route)) {
@@ -57,8 +58,9 @@ void admin_shapes_record(const struct admin_route *route, const struct admin_ans
     }
     json_t *body = answer->is_binary ? NULL : json_loads(answer->text, JSON_ALLOW_NUL, NULL);
     values_blank(body, "");
-    json_auto_t *record = json_pack("{s:s,s:s,s:s,s:i,s:o?}", "version", CAIRN_VERSION, "method", route->method, "path", route->path,
-                                    "status", (int)answer->status, "body", body);
+    json_auto_t *record = json_pack("{s:s,s:s,s:s,s:i,s:o?,s:I}", "version", CAIRN_VERSION, "method", route->method, "path", route->path,
+                                    "status", (int)answer->status, "body", body, "admin_thread_bytes",
+                                    (json_int_t)(admin_thread_bytes - admin_thread_bytes % READ_STEP_BYTES));
     char *text = json_dumps(record, JSON_COMPACT);
     if (text != NULL) {
         shape_write(folder, text);

@@ -3,7 +3,7 @@
  *
  * What nodes say of their disks, repair and collection are known to the leader alone; so every voter answers for the whole
  * cluster, and a gateway or voter for itself (its log, its options).
- * Thread: server->admin_jobs, one at a time; it may block on a call, but never sleeps.
+ * Thread: that of a step of admin_turn.h; it may block on a call, but never sleeps.
  */
 #ifndef SERVER_ADMIN_ADMIN_VERB_H
 #define SERVER_ADMIN_ADMIN_VERB_H

@@ -20,7 +20,7 @@
 #define ARENA_BYTES (64u << 10)
 #define OWN_BACKLOG_MAX 4 /* verbs that wait, beyond which users do not add theirs: operators must get their turn */
 
-/* loop -> admin_jobs -> loop */
+/* loop -> admin_turn -> loop */
 struct minio_job {
     struct admin_task task;
     unsigned status;
@@ -143,6 +143,17 @@ static void job_reply(struct admin_task *task)
     mem_free(job);
 }
 
+/* Most calls read all pages of a list, and many derive a key from a password. */
+static enum admin_work job_work(struct admin_task *task)
+{
+    const struct admin_request *request = &task->call->request;
+    const struct minio_verb *verb = minio_verb_find(request->method, call_name(request->path));
+    if (verb == NULL || verb->run == minio_service) {
+        return WORK_SHORT_READ;
+    }
+    return slice_equal_str(request->method, "GET") ? WORK_LONG_READ : WORK_LONG_CHANGE;
+}
+
 static unsigned job_run(struct admin_task *task)
 {
     struct minio_job *job = container_of(task, struct minio_job, task);
@@ -192,10 +203,15 @@ static void on_call(struct server *server, struct admin_call *call, struct admin
         minio_trace_begin(server, admin_call_take(call, 200), caller->access_key);
     } else {
         struct minio_job *job = mem_zalloc(sizeof(*job));
-        *job = (struct minio_job){
-            .task = { .server = server, .call = call, .caller = caller, .run = job_run, .fail = job_refuse, .reply = job_reply },
-            .answer = ENC_INIT
-        };
+        *job = (struct minio_job){ .task = { .server = server,
+                                             .call = call,
+                                             .caller = caller,
+                                             .name = ROOT,
+                                             .work_of = job_work,
+                                             .run = job_run,
+                                             .fail = job_refuse,
+                                             .reply = job_reply },
+                                   .answer = ENC_INIT };
         admin_task_start(&job->task);
     }
 }

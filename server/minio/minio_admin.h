@@ -7,7 +7,7 @@
  *
  *   request -> may he? -> whole body -> [admin_jobs: body opened, verb run, answer sealed] -> answered
  *
- * Thread: the loops of the S3 port; verbs on server->admin_jobs, one at a time.
+ * Thread: the loops of the S3 port; verbs beside the admin thread (server/admin/admin_turn.h).
  */
 #ifndef SERVER_MINIO_MINIO_ADMIN_H
 #define SERVER_MINIO_MINIO_ADMIN_H

@@ -8,7 +8,9 @@
 #include "gateway/request/access/sign_in_guard.h"
 #include "gateway/s3/s3_request.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_client.h"
 #include "server/admin/admin_gate.h"
+#include "server/admin/admin_turn.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/gateway_readiness.h"
@@ -47,7 +49,7 @@ struct door_path {
     door_answer *answer;
     uint32_t wait_ms;           /* for the metadata */
     minio_metrics_write *write; /* of metrics (NULL: version 3), where ... */
-    bool blocks;                /* ... this one waits: it runs on admin_jobs, others on the admin loop */
+    bool blocks;                /* ... this one waits: it runs as an admin_turn, others on the admin loop */
 };
 
 /* One request; freed when both the request and the question have ended. */
@@ -55,6 +57,8 @@ struct door_call {
     struct minio_door *door;
     struct http_request *http;
     const struct door_path *path;
+    struct admin_turn turn;
+    struct admin_client client;
     struct meta_op op;
     struct arena arena;
     struct timer timer; /* of the wait for the metadata */
@@ -187,6 +191,7 @@ static bool is_bearer(struct slice authorization)
 static void metrics_made(struct task *task)
 {
     struct door_call *call = container_of(task, struct door_call, task);
+    admin_client_unwatch(&call->client);
     if (call->is_whole) {
         reply(call, 200, "text/plain; version=0.0.4; charset=utf-8", enc_slice(&call->text));
     } else {
@@ -194,15 +199,41 @@ static void metrics_made(struct task *task)
     }
 }
 
-static void metrics_make(struct task *task)
+static void metrics_write(struct door_call *call)
 {
-    struct door_call *call = container_of(task, struct door_call, task);
     struct server *server = call->door->server;
     call->is_whole = call->path->write != NULL ? call->path->write(server, &call->text)
                                                : minio_metrics_v3(server, admin_target_path(call->http->target), &call->text);
-    (void)atomic_fetch_sub(&server->admin.verbs, 1);
+}
+
+static void metrics_return(struct door_call *call)
+{
+    (void)atomic_fetch_sub(&call->door->server->admin.verbs, 1);
     call->task.run = metrics_made;
     executor_post(call->http->executor, &call->task);
+}
+
+static void metrics_make(struct task *task)
+{
+    struct door_call *call = container_of(task, struct door_call, task);
+    metrics_write(call);
+    metrics_return(call);
+}
+
+static enum admin_work turn_work(struct admin_turn *turn)
+{
+    (void)turn;
+    return WORK_LONG_READ;
+}
+
+static void on_turn_step(struct admin_turn *turn)
+{
+    metrics_write(container_of(turn, struct door_call, turn));
+}
+
+static void on_turn_finish(struct admin_turn *turn)
+{
+    metrics_return(container_of(turn, struct door_call, turn));
 }
 
 static void metrics_begin(struct door_call *call)
@@ -217,7 +248,17 @@ static void metrics_begin(struct door_call *call)
     call->task.run = metrics_make;
     (void)atomic_fetch_add(&server->admin.verbs, 1);
     const bool blocks = call->path->write != NULL ? call->path->blocks : minio_metrics_v3_blocks(admin_target_path(call->http->target));
-    executor_post(blocks ? server->admin_jobs : loop_executor(server->admin.loop), &call->task);
+    if (!blocks) {
+        executor_post(loop_executor(server->admin.loop), &call->task);
+        return;
+    }
+    call->turn = (struct admin_turn){ .server = server,
+                                      .name = call->path->path,
+                                      .work_of = turn_work,
+                                      .step = on_turn_step,
+                                      .finish = on_turn_finish,
+                                      .caller.has_left = admin_client_watch(&call->client, call->http) };
+    admin_turn_start(&call->turn);
 }
 
 static void on_token_judged(struct task *task)

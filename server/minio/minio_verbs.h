@@ -3,7 +3,7 @@
  *
  * MinIO's users share one account: here they are users of root's account, who may do what their policies say. Their name is their
  * access key.
- * Thread: server->admin_jobs; they may wait.
+ * Thread: one beside the admin thread (server/admin/admin_turn.h); they may wait.
  */
 #ifndef SERVER_MINIO_MINIO_VERBS_H
 #define SERVER_MINIO_MINIO_VERBS_H

@@ -25,7 +25,7 @@ struct site_door {
     struct http_handler behind;
 };
 
-/* loop -> admin_jobs -> loop */
+/* loop -> admin_turn -> loop */
 struct site_job {
     struct admin_task task;
     unsigned status;
@@ -213,6 +213,12 @@ static void change_describe(struct site_job *job, const struct site_message *mes
     json_decref(json);
 }
 
+static enum admin_work job_work(struct admin_task *task)
+{
+    (void)task;
+    return WORK_SITE_CHANGE;
+}
+
 static unsigned job_run(struct admin_task *task)
 {
     struct site_job *job = container_of(task, struct site_job, task);
@@ -263,7 +269,13 @@ static void on_call(struct server *server, struct admin_call *call, struct admin
         admin_call_fail(call, 409, "it is this site itself, or was created from a copy of it");
     } else if (!ping_answer(server, call)) {
         struct site_job *job = mem_zalloc(sizeof(*job));
-        *job = (struct site_job){ .task = { .server = server, .call = call, .caller = caller, .run = job_run, .reply = job_reply },
+        *job = (struct site_job){ .task = { .server = server,
+                                            .call = call,
+                                            .caller = caller,
+                                            .name = TARGET,
+                                            .work_of = job_work,
+                                            .run = job_run,
+                                            .reply = job_reply },
                                   .e = ERROR_INIT };
         admin_task_start(&job->task);
     }

@@ -19,6 +19,8 @@
 #include "features/replication/site/site_link.h"
 #include "features/tiering/remote_tiers.h"
 #include "gateway/data/cluster_map_links.h"
+#include "server/admin/admin_abandon.h"
+#include "server/admin/admin_turn.h"
 #include "server/admin/buckets/limits_end.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/admin/live/survey_topics.h"
@@ -669,6 +671,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
         metadata_client_hurry(&server->meta, env_now_ns(server->env) + LAST_CALLS_NS);
     }
     stop_watch_step(watch, "jobs of the admin port");
+    admin_abandon_all(server);
     speedtest_desk_close();
     if (server->completions != NULL) {
         wait_run(server->completions, jobs_end_there, server);
@@ -678,6 +681,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     }
     executor_end(server->topology_jobs);
     executor_end(server->admin_jobs);
+    admin_threads_stop(server);
     survey_desk_stop(server->surveys);
     traffic_history_stop(server->s3.traffic);
     if (server->cluster == NULL && !server->failed) { /* what was lost or damaged a moment ago must not be needed for the next start */

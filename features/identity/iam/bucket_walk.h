@@ -2,7 +2,7 @@
  * bucket_walk - every bucket, in order of names, for verbs that look for those of an account or a user.
  *
  * Cost: a question for each 1,000; with users one more for each bucket, BUCKET_WALK_ASKS at a time.
- * Thread: process->admin_jobs; waits.
+ * Thread: an admin command's; waits.
  */
 #ifndef FEATURES_IDENTITY_IAM_BUCKET_WALK_H
 #define FEATURES_IDENTITY_IAM_BUCKET_WALK_H

@@ -1,4 +1,4 @@
-/* admin_inventory - admin verbs of inventories (server/admin/openapi/usage.yaml). Thread: server->admin_jobs. */
+/* admin_inventory - admin verbs of inventories (server/admin/openapi/usage.yaml). Thread: an admin command's. */
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_INVENTORY_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_INVENTORY_H
 

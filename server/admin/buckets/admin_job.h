@@ -1,7 +1,7 @@
 /*
  * admin_job - what the admin verbs of jobs share: one job as it stands, and changes of its rows.
  *
- * Thread: server->admin_jobs; they wait. Those that return `unsigned` give an HTTP status, and set the error unless it is 200.
+ * Thread: an admin command's; they wait. Those that return `unsigned` give an HTTP status, and set the error unless it is 200.
  */
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_JOB_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_JOB_H

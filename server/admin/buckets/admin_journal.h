@@ -2,7 +2,7 @@
  * admin_journal - the verbs of journals, of their feed, of the targets of events and of remotes (docs/reference/admin-api.md), and what
  * they share.
  *
- * Functions that return `unsigned` return the HTTP status. Thread: server->admin_jobs.
+ * Functions that return `unsigned` return the HTTP status. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_JOURNAL_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_JOURNAL_H

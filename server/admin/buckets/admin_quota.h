@@ -1,4 +1,4 @@
-/* admin_quota - admin verbs of quotas. Thread: server->admin_jobs. */
+/* admin_quota - admin verbs of quotas. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_QUOTA_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_QUOTA_H
 

@@ -1,4 +1,4 @@
-/* admin_rate - admin verbs of rates. Thread: server->admin_jobs. */
+/* admin_rate - admin verbs of rates. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_RATE_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_RATE_H
 

@@ -1,7 +1,7 @@
 /*
  * admin_replication - how far each destination of each bucket is, and `resync` (docs/reference/admin-api.md). Remotes: admin_journal.h.
  *
- * Functions that return `unsigned` return the HTTP status. Thread: server->admin_jobs.
+ * Functions that return `unsigned` return the HTTP status. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_REPLICATION_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_REPLICATION_H

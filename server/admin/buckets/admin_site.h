@@ -1,7 +1,7 @@
 /*
  * admin_site - the verbs of `cairn site` (docs/reference/admin-api.md). They change roles; the work is site_watch.h's.
  *
- * Functions that return `unsigned` return the HTTP status. Thread: server->admin_jobs.
+ * Functions that return `unsigned` return the HTTP status. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_SITE_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_SITE_H

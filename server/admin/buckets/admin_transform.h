@@ -1,5 +1,5 @@
 /*
- * admin_transform - the verbs of transforms (docs/reference/admin-api.md). They return the HTTP status. Thread: server->admin_jobs.
+ * admin_transform - the verbs of transforms (docs/reference/admin-api.md). They return the HTTP status. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_TRANSFORM_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_TRANSFORM_H

@@ -2,7 +2,7 @@
  * bucket_clone - the empty bucket that a clone or a snapshot fills.
  *
  * It has the source's owner, user, code, ownership rule and public access block, and nothing else of its configuration: no versions, no
- * rules, nobody else's access. A snapshot has a policy that refuses all changes of objects. Thread: server->admin_jobs; it waits.
+ * rules, nobody else's access. A snapshot has a policy that refuses all changes of objects. Thread: an admin command's; it waits.
  */
 #ifndef SERVER_ADMIN_BUCKETS_BUCKET_CLONE_H
 #define SERVER_ADMIN_BUCKETS_BUCKET_CLONE_H

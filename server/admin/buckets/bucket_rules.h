@@ -1,7 +1,7 @@
 /*
  * bucket_rules - a bucket's lifecycle rules: do they act, and what have they done.
  *
- * Thread: server->admin_jobs; it waits.  Memory: ended with bucket_rules_end(), also after an error.
+ * Thread: an admin command's; it waits.  Memory: ended with bucket_rules_end(), also after an error.
  */
 #ifndef SERVER_ADMIN_BUCKETS_BUCKET_RULES_H
 #define SERVER_ADMIN_BUCKETS_BUCKET_RULES_H

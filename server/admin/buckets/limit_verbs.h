@@ -1,7 +1,7 @@
 /*
  * limit_verbs - what the verbs of quotas and of rates share: accounts by name, limits as JSON.
  *
- * Functions that return `unsigned` return the HTTP status. Thread: server->admin_jobs.
+ * Functions that return `unsigned` return the HTTP status. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_BUCKETS_LIMIT_VERBS_H
 #define SERVER_ADMIN_BUCKETS_LIMIT_VERBS_H

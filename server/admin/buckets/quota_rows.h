@@ -1,7 +1,7 @@
 /*
  * quota_rows - quotas in the metadata: read, written, and as the admin API shows them.
  *
- * Voters below level 5 have none. Thread: server->admin_jobs, and waits.
+ * Voters below level 5 have none. Thread: an admin command's, and waits.
  */
 #ifndef SERVER_ADMIN_BUCKETS_QUOTA_ROWS_H
 #define SERVER_ADMIN_BUCKETS_QUOTA_ROWS_H

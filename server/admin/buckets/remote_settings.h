@@ -1,4 +1,4 @@
-/* remote_settings - shows a remote's settings, and checks those that are to replace them. Thread: server->admin_jobs. */
+/* remote_settings - shows a remote's settings, and checks those that are to replace them. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_BUCKETS_REMOTE_SETTINGS_H
 #define SERVER_ADMIN_BUCKETS_REMOTE_SETTINGS_H
 

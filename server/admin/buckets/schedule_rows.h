@@ -1,7 +1,7 @@
 /*
  * schedule_rows - what the verbs of inventories and of usage share: a question that is waited for, and a row of kind SCHEDULE as JSON.
  *
- * Thread: server->admin_jobs.
+ * Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_BUCKETS_SCHEDULE_ROWS_H
 #define SERVER_ADMIN_BUCKETS_SCHEDULE_ROWS_H

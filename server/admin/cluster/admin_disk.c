@@ -320,9 +320,12 @@ static unsigned state_change(const struct admin_query *query, const struct meta_
     if (status != 200) {
         return status;
     }
-    struct disk_holdings held = { .map = map, .disks = &disk->id, .disk_count = 1, .is_for_removal = state == META_DISK_REMOVED };
+    struct disk_holdings held = { .map = map, .disks = &disk->id, .disk_count = 1 };
     if (disk_holdings_count(server, &held, e) != ERRC_OK) {
         return 503;
+    }
+    if (state == META_DISK_REMOVED && (status = disk_holdings_confirm(query, &held, e)) != 200) {
+        return status;
     }
     status = state_check(server, &held, disk, state, e);
     if (status == 200 && !dry_run && disk->state != state) {

@@ -1,8 +1,10 @@
-/* Where an object's bytes lie: one metadata query for each page of extents, one verifying read for each shard. */
+/* Where an object's bytes lie: one metadata query for each page of extents, one verifying read for each shard of each extent. */
 #include "common/base/base64.h"
 #include "common/base/checksum.h"
+#include "common/base/id_table.h"
 #include "common/rpc/rpc_schema.h"
 #include "features/identity/store/users_change.h"
+#include "features/service/caller_watch.h"
 #include "features/service/json_set.h"
 #include "gateway/data/bundle.h"
 #include "gateway/keys/key_wrap.h"
@@ -13,6 +15,27 @@
 #include "server/cluster/roles/server_node.h"
 #include "server/metrics/server_observe.h"
 #include "server/server.h"
+
+#define DIGITS_MAX 18
+#define PAGE_NS    UINT64_C(2000000000) /* after which a page verifies no further extent */
+
+struct verified_extent {
+    struct extent_id id;
+    json_t *shards; /* borrowed from the first reference */
+};
+
+struct page {
+    struct server *server;
+    const struct meta_cluster_reply *map;
+    struct storage_classes classes;
+    uint64_t from;  /* the offset in the object at which it begins */
+    uint64_t limit; /* of references; 0: all, however long it takes */
+    uint64_t deadline_ns;
+    struct id_table verified;
+    json_t *extents;
+    bool is_full;
+    uint64_t next; /* is_full: where the next page begins */
+};
 
 static json_t *json_slice(struct slice text)
 {
@@ -77,7 +100,7 @@ static void place_set(struct server *server, const struct meta_cluster_reply *ma
     json_medium_set(shard, disk != NULL ? disk->medium : MEDIUM_ANY);
 }
 
-/* The remote is not asked, because the admin thread must not wait for it. */
+/* The remote is not asked. */
 static json_t *explain_tiered(struct server *server, const struct storage_classes *classes, const struct meta_data_extent *data)
 {
     const struct extent_remote *remote = &data->extent.remote;
@@ -95,17 +118,45 @@ static json_t *explain_tiered(struct server *server, const struct storage_classe
     return json;
 }
 
-static json_t *explain_extent(struct server *server, const struct meta_cluster_reply *map, const struct storage_classes *classes,
-                              const struct meta_data_extent *data)
+static json_t *shards_verify(const struct page *page, const struct extent *extent)
+{
+    json_t *shards = json_array();
+    struct cluster_map_shard where[CODE_SHARDS_MAX];
+    if (cluster_map_locate(page->server->map, extent, where) != ERRC_OK) {
+        return shards;
+    }
+    for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m; i++) {
+        json_t *shard = json_object();
+        (void)json_object_set_new(shard, "index", json_integer((json_int_t)i));
+        (void)json_object_set_new(shard, "kind", json_string(i < extent->code.k ? "data" : "parity"));
+        (void)json_object_set_new(shard, "disk", json_id(where[i].disk.bytes));
+        place_set(page->server, page->map, where[i].disk, shard);
+        enum errc status = (extent->missing >> i & 1) != 0 ? ERRC_NOT_FOUND : shard_verify(page->server, &where[i], extent->id, i, shard);
+        (void)json_object_set_new(shard, "state", json_string(shard_state(status)));
+        (void)json_array_append_new(shards, shard);
+    }
+    return shards;
+}
+
+static json_t *shards_json(struct page *page, const struct extent *extent)
+{
+    struct verified_extent *verified = id_table_put(&page->verified, extent->id.bytes, sizeof(*verified));
+    if (verified->shards != NULL) {
+        return json_incref(verified->shards);
+    }
+    verified->shards = shards_verify(page, extent);
+    return verified->shards;
+}
+
+static json_t *explain_extent(struct page *page, const struct meta_data_extent *data)
 {
     const struct extent *extent = &data->extent;
     if (extent_is_tiered(extent)) {
-        return explain_tiered(server, classes, data);
+        return explain_tiered(page->server, &page->classes, data);
     }
     char code[16];
     (void)snprintf(code, sizeof(code), "%u+%u", extent->code.k, extent->code.m);
     json_t *json = json_object();
-    json_t *shards = json_array();
     (void)json_object_set_new(json, "id", json_id(extent->id.bytes));
     (void)json_object_set_new(json, "erasure", json_string(code));
     (void)json_object_set_new(json, "kind", json_string(extent->code.matrix == MATRIX_COPIES ? "copies" : "cauchy"));
@@ -114,58 +165,64 @@ static json_t *explain_extent(struct server *server, const struct meta_cluster_r
     (void)json_object_set_new(json, "offset", json_integer((json_int_t)data->offset));
     (void)json_object_set_new(json, "length", json_integer((json_int_t)data->length));
     (void)json_object_set_new(json, "group", json_integer(extent->group));
-    json_medium_set(json, cluster_map_group_medium(server->map, extent->group));
+    json_medium_set(json, cluster_map_group_medium(page->server->map, extent->group));
     (void)json_object_set_new(json, "temporary", json_boolean(extent->is_twin));
     if (extent_is_compressed(extent)) { /* a reference to a part of the extent has its share */
         json_number_set(json, "compressed_bytes", extent->stored_bytes * data->length / extent->logical_bytes);
     }
-    (void)json_object_set_new(json, "shards", shards);
-    struct cluster_map_shard where[CODE_SHARDS_MAX];
-    if (cluster_map_locate(server->map, extent, where) != ERRC_OK) {
-        return json;
-    }
-    for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m; i++) {
-        json_t *shard = json_object();
-        (void)json_object_set_new(shard, "index", json_integer((json_int_t)i));
-        (void)json_object_set_new(shard, "kind", json_string(i < extent->code.k ? "data" : "parity"));
-        (void)json_object_set_new(shard, "disk", json_id(where[i].disk.bytes));
-        place_set(server, map, where[i].disk, shard);
-        enum errc status = (extent->missing >> i & 1) != 0 ? ERRC_NOT_FOUND
-                                                           : shard_verify(server, &where[i], extent->id, i, shard);
-        (void)json_object_set_new(shard, "state", json_string(shard_state(status)));
-        (void)json_array_append_new(shards, shard);
-    }
+    (void)json_object_set_new(json, "shards", shards_json(page, extent));
     return json;
 }
 
-/* Further pages of a large object's extents. */
-static enum errc explain_extents(struct server *server, const struct meta_cluster_reply *map, const struct meta_object_reply *first,
-                                 struct slice key, json_t *extents, struct error *e)
+static bool page_takes(const struct page *page, const struct extent *extent)
 {
-    uint64_t until = first->extents_until;
-    struct storage_classes classes;
-    if (class_list_get(server, &classes, e) != ERRC_OK) {
+    const size_t count = json_array_size(page->extents);
+    if (page->limit == 0 || count == 0) {
+        return true;
+    }
+    const bool is_verified = id_table_find(&page->verified, extent->id.bytes) != NULL;
+    return count < page->limit && (is_verified || env_now_ns(page->server->env) < page->deadline_ns);
+}
+
+static enum errc page_add(struct page *page, const struct meta_object_reply *reply, struct error *e)
+{
+    for (uint32_t i = 0; i < reply->extent_count; i++) {
+        const struct meta_data_extent *data = &reply->extents[i];
+        if (caller_watch_check(e) != ERRC_OK) {
+            return ERRC_CANCELED;
+        }
+        if (!page_takes(page, &data->extent)) {
+            page->is_full = true;
+            page->next = data->object_offset;
+            break;
+        }
+        (void)json_array_append_new(page->extents, explain_extent(page, data));
+    }
+    return ERRC_OK;
+}
+
+static enum errc page_fill(struct page *page, const struct meta_object_reply *first, struct slice key, struct error *e)
+{
+    if (class_list_get(page->server, &page->classes, e) != ERRC_OK || page_add(page, first, e) != ERRC_OK) {
         return e->code;
     }
-    for (uint32_t i = 0; i < first->extent_count; i++) {
-        (void)json_array_append_new(extents, explain_extent(server, map, &classes, &first->extents[i]));
-    }
-    while (until < first->row.size && first->extent_count > 0) {
+    for (uint64_t until = first->extents_until; !page->is_full && first->extent_count > 0 && until < first->row.size;) {
         META_CALL(call);
         const struct meta_query query = {
             .type = META_QRY_EXTENTS, .bucket_id = first->bucket.id, .key = key, .has_version = true,
             .version = { first->row.seq, first->row.nonce, false }, .want_data = true, .range_first = until,
             .range_length = first->row.size - until,
         };
-        enum errc rc = meta_call_query(&server->context, &call, &query, e);
-        bool more = rc == ERRC_OK && call.op.object.outcome == META_OK && call.op.object.extents_until > until;
-        for (uint32_t i = 0; more && i < call.op.object.extent_count; i++) {
-            (void)json_array_append_new(extents, explain_extent(server, map, &classes, &call.op.object.extents[i]));
+        if (meta_call_query(&page->server->context, &call, &query, e) != ERRC_OK) {
+            return e->code;
         }
-        until = more ? call.op.object.extents_until : UINT64_MAX;
-        if (rc != ERRC_OK) {
-            return rc;
+        if (call.op.object.outcome != META_OK || call.op.object.extents_until <= until) {
+            return error_set(e, ERRC_CONFLICT, "the object was replaced or deleted while its shards were verified");
         }
+        if (page_add(page, &call.op.object, e) != ERRC_OK) {
+            return e->code;
+        }
+        until = call.op.object.extents_until;
     }
     return ERRC_OK;
 }
@@ -235,7 +292,26 @@ static bool has_stray_id(const struct admin_query *query, const struct meta_obje
            version_id_decode(query->server->admin.version_cipher, slice_str(id), &version) != ERRC_OK;
 }
 
-static unsigned explain(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json, struct error *e)
+static unsigned answer_make(const struct admin_query *query, struct page *page, const struct meta_object_reply *object, json_t **ret_json,
+                            struct error *e)
+{
+    json_t *json = *ret_json = json_object();
+    page->extents = json_array();
+    (void)json_object_set_new(json, "bucket", json_string(admin_param(query, "bucket")));
+    (void)json_object_set_new(json, "key", json_string(admin_param(query, "key")));
+    explain_row(page->server, object, json);
+    const enum errc rc = page_fill(page, object, slice_str(admin_param(query, "key")), e);
+    id_table_free(&page->verified);
+    json_number_set(json, "saved_bytes", saved_bytes_of(page->extents));
+    (void)json_object_set_new(json, "extents", page->extents);
+    (void)json_object_set_new(json, "mirrors", server_mirrors_json(page->server));
+    if (page->is_full) {
+        json_number_set(json, "next_offset", page->next);
+    }
+    return rc == ERRC_OK ? 200 : http_status_of(rc);
+}
+
+static unsigned explain(const struct admin_query *query, struct page *page, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
     if (admin_param(query, "bucket") == NULL || admin_param(query, "key") == NULL) {
@@ -246,7 +322,8 @@ static unsigned explain(const struct admin_query *query, const struct meta_clust
                               .key = slice_str(admin_param(query, "key")),
                               .want_body = true,
                               .want_data = true,
-                              .range_length = UINT64_MAX };
+                              .range_first = page->from,
+                              .range_length = UINT64_MAX - page->from };
     if (admin_param(query, "version-id") != NULL) {
         ask.has_version = true;
         if (version_id_find(server->admin.version_cipher, slice_str(admin_param(query, "version-id")), &ask.version) != ERRC_OK) {
@@ -264,23 +341,25 @@ static unsigned explain(const struct admin_query *query, const struct meta_clust
     } else if (call.op.object.outcome != META_OK) {
         status = server_fail(e, 404, call.op.object.outcome == META_NO_BUCKET ? "no such bucket" : "no such object");
     } else {
-        json_t *json = json_object();
-        json_t *extents = json_array();
-        (void)json_object_set_new(json, "bucket", json_string(admin_param(query, "bucket")));
-        (void)json_object_set_new(json, "key", json_string(admin_param(query, "key")));
-        explain_row(server, &call.op.object, json);
-        if (explain_extents(server, map, &call.op.object, slice_str(admin_param(query, "key")), extents, e) != ERRC_OK) {
-            status = 503;
-        }
-        json_number_set(json, "saved_bytes", saved_bytes_of(extents));
-        (void)json_object_set_new(json, "extents", extents);
-        (void)json_object_set_new(json, "mirrors", server_mirrors_json(server));
-        *ret_json = json;
+        status = answer_make(query, page, &call.op.object, ret_json, e);
     }
     return status;
 }
 
+static bool number_read(const struct admin_query *query, const char *name, uint64_t *ret)
+{
+    const char *text = admin_param_or(query, name, "0");
+    const size_t digit_count = strspn(text, "0123456789");
+    *ret = strtoull(text, NULL, 10);
+    return digit_count > 0 && digit_count <= DIGITS_MAX && text[digit_count] == '\0';
+}
+
 unsigned admin_explain(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return admin_map_run(query, explain, ret_json, e);
+    META_CALL(map);
+    struct page page = { .server = query->server, .map = &map.op.cluster, .deadline_ns = env_now_ns(query->server->env) + PAGE_NS };
+    if (!number_read(query, "offset", &page.from) || !number_read(query, "limit", &page.limit)) {
+        return server_fail(e, 400, "'offset' and 'limit' must be whole numbers");
+    }
+    return meta_call_map(query->process, &map, e) == ERRC_OK ? explain(query, &page, ret_json, e) : 503;
 }

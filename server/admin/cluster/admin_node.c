@@ -149,9 +149,11 @@ static unsigned change(const struct admin_query *query, const struct meta_cluste
     }
     DISK_IDS(disks, map->disk_count);
     struct disk_holdings held = { .map = map, .disks = disks, .disk_count = disks_of(map, node->id, disks) };
-    held.is_for_removal = state == META_NODE_REMOVED_FOR_EVER;
     if (disk_holdings_count(server, &held, e) != ERRC_OK) {
         return 503;
+    }
+    if (state == META_NODE_REMOVED_FOR_EVER && (status = disk_holdings_confirm(query, &held, e)) != 200) {
+        return status;
     }
     status = change_check(server, &held, node, state, e);
     if (status != 200) {

@@ -52,6 +52,18 @@ static bool is_concerned(void *data, const struct meta_group *group)
     return false;
 }
 
+static bool shard_is_placed(const struct meta_group *group, const struct extent *extent, unsigned shard)
+{
+    return (extent->missing >> shard & 1) == 0 && extent->position[shard] < group->disk_count;
+}
+
+static void shards_count(struct disk_holdings *held, unsigned of_each_extent, const struct meta_tally_amount *amount)
+{
+    held->extents += of_each_extent > 0 ? amount->extents : 0;
+    held->shards += of_each_extent * amount->extents;
+    held->bytes += of_each_extent * amount->shard_bytes;
+}
+
 static void on_tally(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent,
                      const struct meta_tally_amount *amount)
 {
@@ -65,7 +77,7 @@ static void on_tally(void *data, const struct meta_group *group, uint64_t up, co
     unsigned others = 0;
     for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m; i++) {
         unsigned at = extent->position[i];
-        bool missing = (extent->missing >> i & 1) != 0 || at >= group->disk_count;
+        bool missing = !shard_is_placed(group, extent, i);
         bool own = !missing && is_of(&look->disks, group->disks[at]);
         here += own ? 1 : 0;
         bool there = !missing && (up & look->stays & UINT64_C(1) << at) != 0 && !strength_awaits_sweep(held->map, extent, i);
@@ -75,9 +87,7 @@ static void on_tally(void *data, const struct meta_group *group, uint64_t up, co
     if (here > 0 && wide > held->widest[group->medium]) {
         held->widest[group->medium] = wide;
     }
-    held->extents += here > 0 ? amount->extents : 0;
-    held->shards += here * amount->extents;
-    held->bytes += here * amount->shard_bytes;
+    shards_count(held, here, amount);
     held->unsafe += here > 0 && others < extent->code.k ? amount->extents : 0;
 }
 
@@ -85,13 +95,92 @@ enum errc disk_holdings_count(struct server *server, struct disk_holdings *held,
 {
     struct look look = { .server = server, .held = held, .disks = disks_index(held) };
     struct strength_survey survey = { held->map, is_concerned, on_tally, .data = &look };
-    enum errc rc = strength_tally(server, &survey, e);
-    if (rc == ERRC_OK && held->is_for_removal && held->shards == 0) {
-        survey.always_walks = true;
-        rc = strength_tally(server, &survey, e);
-    }
+    const enum errc rc = strength_tally(server, &survey, e);
     id_table_free(&look.disks);
     return rc;
+}
+
+/* ---- before a removal ---- */
+
+/* One block, because the turn frees it. */
+struct confirmation {
+    struct error error;
+    uint64_t extents, shards, bytes;
+    unsigned disk_count;
+    struct disk_id disks[];
+};
+
+static void on_extent(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent,
+                      const struct meta_tally_amount *amount)
+{
+    const struct look *look = data;
+    unsigned here = 0;
+    (void)up;
+    for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m; i++) {
+        here += shard_is_placed(group, extent, i) && is_of(&look->disks, group->disks[extent->position[i]]);
+    }
+    shards_count(look->held, here, amount);
+}
+
+static void extents_walk(struct server *server, void *state)
+{
+    struct confirmation *confirmation = state;
+    META_CALL(map);
+    if (meta_call_map(&server->context, &map, &confirmation->error) != ERRC_OK) {
+        return;
+    }
+    struct disk_holdings held = { .map = &map.op.cluster, .disks = confirmation->disks, .disk_count = confirmation->disk_count };
+    struct look look = { .server = server, .held = &held, .disks = disks_index(&held) };
+    const struct strength_survey survey = { held.map, is_concerned, on_extent, .data = &look, .always_walks = true };
+    confirmation->error.code = strength_tally(server, &survey, &confirmation->error);
+    confirmation->extents = held.extents;
+    confirmation->shards = held.shards;
+    confirmation->bytes = held.bytes;
+    id_table_free(&look.disks);
+}
+
+static struct confirmation *confirmation_create(const struct disk_holdings *held)
+{
+    struct confirmation *confirmation = mem_zalloc(sizeof(*confirmation) + held->disk_count * sizeof(*held->disks));
+    confirmation->disk_count = held->disk_count;
+    memcpy(confirmation->disks, held->disks, held->disk_count * sizeof(*held->disks));
+    return confirmation;
+}
+
+static unsigned confirmation_take(const struct confirmation *confirmation, struct disk_holdings *held, struct error *e)
+{
+    if (confirmation->error.code != ERRC_OK) {
+        return server_fail(e, 503, confirmation->error.text);
+    }
+    if (confirmation->disk_count != held->disk_count ||
+        memcmp(confirmation->disks, held->disks, held->disk_count * sizeof(*held->disks)) != 0) {
+        return server_fail(e, 503, "the disks have changed while their extents were counted: repeat the command");
+    }
+    held->extents = confirmation->extents;
+    held->shards = confirmation->shards;
+    held->bytes = confirmation->bytes;
+    return 200;
+}
+
+unsigned disk_holdings_confirm(const struct admin_query *query, struct disk_holdings *held, struct error *e)
+{
+    if (held->shards > 0 || held->disk_count == 0) {
+        return 200;
+    }
+    if (query->wait == NULL) {
+        struct confirmation *confirmation = confirmation_create(held);
+        extents_walk(query->server, confirmation);
+        const unsigned status = confirmation_take(confirmation, held, e);
+        mem_free(confirmation);
+        return status;
+    }
+    if (query->wait->state != NULL) {
+        return confirmation_take(query->wait->state, held, e);
+    }
+    query->wait->state = confirmation_create(held);
+    query->wait->long_read = extents_walk;
+    admin_repeat(query->wait, 0);
+    return server_fail(e, 503, "the extents have yet to be counted: repeat the command");
 }
 
 static unsigned medium_suffices(struct server *server, const struct disk_holdings *held, uint8_t medium, struct layout_class standard,

@@ -1,4 +1,4 @@
-/* tier_view - remote classes as the admin API shows them. Thread: server->admin_jobs. */
+/* tier_view - remote classes as the admin API shows them. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_CLUSTER_TIER_VIEW_H
 #define SERVER_ADMIN_CLUSTER_TIER_VIEW_H
 

@@ -1,5 +1,5 @@
 /*
- * bucket_plan - what starting the migration of one bucket would do. Making a plan changes nothing. Thread: server->admin_jobs.
+ * bucket_plan - what starting the migration of one bucket would do. Making a plan changes nothing. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_MIGRATION_BUCKET_PLAN_H
 #define SERVER_ADMIN_MIGRATION_BUCKET_PLAN_H

@@ -1,5 +1,5 @@
 /*
- * migration_jobs - starts, pauses and cancels the jobs of one migration. All return the HTTP status. Thread: server->admin_jobs.
+ * migration_jobs - starts, pauses and cancels the jobs of one migration. All return the HTTP status. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_MIGRATION_MIGRATION_JOBS_H
 #define SERVER_ADMIN_MIGRATION_MIGRATION_JOBS_H

@@ -1,7 +1,7 @@
 /*
  * migration_view - one bucket's migration as it stands: its record, its jobs and its state.
  *
- * Functions that return `unsigned` return the HTTP status. Thread: server->admin_jobs, which also keeps their changes in order.
+ * Functions that return `unsigned` return the HTTP status. Thread: an admin command's, which also keeps their changes in order.
  */
 #ifndef SERVER_ADMIN_MIGRATION_MIGRATION_VIEW_H
 #define SERVER_ADMIN_MIGRATION_MIGRATION_VIEW_H

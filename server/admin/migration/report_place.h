@@ -1,5 +1,5 @@
 /*
- * report_place - where a migration's job writes its report. Both functions return the HTTP status. Thread: server->admin_jobs.
+ * report_place - where a migration's job writes its report. Both functions return the HTTP status. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_MIGRATION_REPORT_PLACE_H
 #define SERVER_ADMIN_MIGRATION_REPORT_PLACE_H

@@ -35,7 +35,8 @@ static void on_watch(struct task *task)
 {
     struct errand *errand = container_of(task, struct errand, watch.task);
     struct server *server = errand->turn->server;
-    if (!atomic_load(&server->context.ready) || env_now_ns(server->env) >= errand->deadline_ns) {
+    const bool is_unwanted = !atomic_load(&server->context.ready) || caller_watch_says_stop(&errand->turn->caller);
+    if (is_unwanted || env_now_ns(server->env) >= errand->deadline_ns) {
         atomic_store(&errand->stops, true);
     }
     timer_start(server->admin_jobs, &errand->watch, WATCH_MS);
@@ -90,6 +91,14 @@ static void errand_run(struct task *task)
     executor_post(server->admin_jobs, &errand->task);
 }
 
+static void errand_begin(struct task *task)
+{
+    struct errand *errand = container_of(task, struct errand, task);
+    timer_start(errand->turn->server->admin_jobs, &errand->watch, WATCH_MS);
+    errand->task.run = errand_run;
+    executor_post(errand->thread, &errand->task);
+}
+
 static unsigned result_take(const struct errand_result *result, json_t **ret_json, struct error *e)
 {
     switch (result->error.code) {
@@ -134,7 +143,7 @@ unsigned source_errand_try(const struct admin_query *query, const struct target 
     struct errand *errand = mem_alloc(sizeof(*errand));
     *errand = (struct errand){ .turn = container_of(query->wait, struct admin_turn, wait),
                                .thread = server->env->vt->executor_create(server->env, "source-errand", 1),
-                               .task.run = errand_run,
+                               .task.run = errand_begin,
                                .watch.task.run = on_watch,
                                .deadline_ns = env_now_ns(server->env) + DEADLINE_S * UINT64_C(1000000000),
                                .question = question,
@@ -144,9 +153,6 @@ unsigned source_errand_try(const struct admin_query *query, const struct target 
                                .after = mem_strdup(admin_param_or(query, "after", "")) };
     enc_raw(&errand->box, remote->box.data, remote->box.len);
     (void)atomic_fetch_add(&errand_count, 1);
-    admin_repeat(query->wait, 0); /* discards this run's answer */
-    errand->turn->is_suspended = true;
-    timer_start(server->admin_jobs, &errand->watch, WATCH_MS);
-    executor_post(errand->thread, &errand->task);
+    admin_turn_suspend(errand->turn, &errand->task);
     return SOURCE_ERRAND_PENDING;
 }

@@ -2,7 +2,7 @@
  * source_errand - lets an admin command put one question to a remote, while the admin thread serves other commands.
  *
  * The first call starts a thread, suspends the command and returns 202, which the command returns too. When the remote has answered, the
- * command runs again from its beginning, and the same call returns the result. Thread: server->admin_jobs.
+ * command runs again from its beginning, and the same call returns the result. Thread: that of the command.
  */
 #ifndef SERVER_ADMIN_MIGRATION_SOURCE_ERRAND_H
 #define SERVER_ADMIN_MIGRATION_SOURCE_ERRAND_H

@@ -1,7 +1,7 @@
 /*
  * source_guard - keeps other accounts from using the remote of a migration or a class, whose keys can write to everybody's data.
  *
- * An unsigned result is the HTTP status. Thread: server->admin_jobs.
+ * An unsigned result is the HTTP status. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_MIGRATION_SOURCE_GUARD_H
 #define SERVER_ADMIN_MIGRATION_SOURCE_GUARD_H

@@ -1,5 +1,5 @@
 /*
- * source_tiers - finds this store's own tiers at the source of a migration, which people delete afterwards. Thread: server->admin_jobs.
+ * source_tiers - finds this store's own tiers at the source of a migration, which people delete afterwards. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_MIGRATION_SOURCE_TIERS_H
 #define SERVER_ADMIN_MIGRATION_SOURCE_TIERS_H

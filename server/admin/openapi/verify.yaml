@@ -13,9 +13,11 @@ routes:
     query:
       bucket, key: string
       version-id?: string
+      limit?: integer -- Asks for a page of at most this many `extents`, which also ends after about two seconds. Absent or 0, all are verified.
+      offset?: integer -- The `next_offset` of the previous page.
     returns: Explanation
     errors:
-      409: The object has not arrived from the source of a migration.
+      409: The object has not arrived from the source of a migration, or was replaced or deleted meanwhile.
 
 types:
   Fsck:
@@ -79,8 +81,9 @@ types:
       restoring: boolean
       restored_until: time | null
     data: string -- How the data is stored.
-    saved_bytes: integer -- The part of `size` that compression saves, before parity.
+    saved_bytes: integer -- The part of `size` that compression saves, before parity. A page counts only its own extents.
     extents: Extent[]
+    next_offset?: integer -- Only if another page follows. It is the offset in the object at which that page begins.
     mirrors: Mirror[]
   Extent: LocalExtent | TieredExtent
   ExtentRange:

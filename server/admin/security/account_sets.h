@@ -1,7 +1,7 @@
 /*
  * account_sets - the member "accounts" of targets, remotes, transforms and replication destinations in the admin API.
  *
- * Functions that return `unsigned` return the HTTP status. Thread: server->admin_jobs.
+ * Functions that return `unsigned` return the HTTP status. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_SECURITY_ACCOUNT_SETS_H
 #define SERVER_ADMIN_SECURITY_ACCOUNT_SETS_H

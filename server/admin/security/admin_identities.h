@@ -1,4 +1,4 @@
-/* admin_identities - admin verbs of roles, accounts, sessions, limits and reports. Thread: server->admin_jobs. */
+/* admin_identities - admin verbs of roles, accounts, sessions, limits and reports. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_SECURITY_ADMIN_IDENTITIES_H
 #define SERVER_ADMIN_SECURITY_ADMIN_IDENTITIES_H
 

@@ -4,7 +4,7 @@
  * Each answer is access_decide()'s, for the whole bucket and for every pattern of keys that a policy names (policy_samples.h): once as if
  * every condition on the request were against him, once as if all were for him. Objects are taken to be the bucket owner's, without
  * grants of their own.
- * Thread: server->admin_jobs.
+ * Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_SECURITY_BUCKET_REACH_H
 #define SERVER_ADMIN_SECURITY_BUCKET_REACH_H

@@ -114,7 +114,7 @@ static json_t *plan_json(const struct upgrade_plan *plan, bool is_dry_run)
 
 static unsigned upgrade_run(struct server *server, const json_t *names, bool is_dry_run, json_t **ret_json, struct error *e)
 {
-    struct census_view view = { .census = NULL };
+    CENSUS_VIEW(view);
     if (census_keeper_get(server, CENSUS_RECENT, &view, e) != ERRC_OK) {
         return 503;
     }

@@ -9,21 +9,50 @@
 #define REST_FACTOR      20
 #define RECENT_NS        UINT64_C(10000000000)
 
+/* The keeper and each view hold a reference. */
+struct shared_census {
+    struct census census;
+    atomic_uint reference_count;
+};
+
 struct census_keeper {
     struct server *server;
-    struct census last;        /* none while its ended_ns is 0 */
-    struct executor *executor; /* exists from the start of a background census until its result is taken */
+    struct shared_census *last; /* NULL: none */
+    struct executor *executor;  /* exists from the start of a background census until its result is taken */
     struct task task;
     atomic_bool stop, has_ended;
-    struct census next; /* the executor's until has_ended, like the error */
+    struct shared_census *next; /* the executor's until has_ended, like the error */
     struct error error;
     struct kept_advice advice;
 };
 
+static pthread_mutex_t keeper_lock = PTHREAD_MUTEX_INITIALIZER; /* never held during a census */
+
+static struct shared_census *shared_create(void)
+{
+    struct shared_census *shared = mem_zalloc(sizeof(*shared));
+    atomic_init(&shared->reference_count, 1);
+    return shared;
+}
+
+static void shared_drop(struct shared_census *shared)
+{
+    if (shared != NULL && atomic_fetch_sub(&shared->reference_count, 1) == 1) {
+        census_free(&shared->census);
+        mem_free(shared);
+    }
+}
+
+void census_view_end(struct census_view *view)
+{
+    shared_drop(view->shared);
+    *view = (struct census_view){ .census = NULL };
+}
+
 static void on_count(struct task *task)
 {
     struct census_keeper *keeper = container_of(task, struct census_keeper, task);
-    keeper->error.code = census_take(keeper->server, &keeper->stop, &keeper->next, &keeper->error);
+    keeper->error.code = census_take(keeper->server, &keeper->stop, &keeper->next->census, &keeper->error);
     atomic_store(&keeper->has_ended, true);
 }
 
@@ -32,6 +61,7 @@ static void background_begin(struct census_keeper *keeper)
     struct env *env = keeper->server->env;
     error_clear(&keeper->error);
     atomic_store(&keeper->has_ended, false);
+    keeper->next = shared_create();
     keeper->executor = env->vt->executor_create(env, "census", 1);
     executor_post(keeper->executor, &keeper->task);
 }
@@ -43,34 +73,43 @@ static enum errc background_collect(struct census_keeper *keeper, struct error *
     }
     executor_destroy(keeper->executor);
     keeper->executor = NULL;
+    struct shared_census *result = keeper->next;
+    keeper->next = NULL;
     if (keeper->error.code != ERRC_OK) {
-        census_free(&keeper->next);
+        shared_drop(result);
         return error_set(e, keeper->error.code, "the count of versions failed: %s", keeper->error.text);
     }
-    census_free(&keeper->last);
-    keeper->last = keeper->next;
-    keeper->next = (struct census){ 0 };
+    shared_drop(keeper->last);
+    keeper->last = result;
     return ERRC_OK;
 }
 
 static struct census_view large_store_view(struct census_keeper *keeper, enum census_need need)
 {
-    const struct census *last = &keeper->last;
+    const struct census *last = keeper->last != NULL ? &keeper->last->census : &(const struct census){ 0 };
     const uint64_t age_ns = env_now_ns(keeper->server->env) - last->ended_ns, took_ns = last->ended_ns - last->began_ns;
-    const bool is_usable = last->ended_ns != 0 && (need == CENSUS_ANY || age_ns < RECENT_NS + took_ns);
+    const bool is_usable = keeper->last != NULL && (need == CENSUS_ANY || age_ns < RECENT_NS + took_ns);
     if (keeper->executor == NULL && (!is_usable || age_ns >= RECENT_NS + REST_FACTOR * took_ns)) {
         background_begin(keeper);
     }
-    return (struct census_view){ .census = is_usable ? last : NULL, .is_counting = keeper->executor != NULL };
+    struct census_view view = { .is_counting = keeper->executor != NULL };
+    if (is_usable) {
+        (void)atomic_fetch_add(&keeper->last->reference_count, 1);
+        view.shared = keeper->last;
+        view.census = &keeper->last->census;
+    }
+    return view;
 }
 
 static struct census_keeper *keeper_of(struct server *server)
 {
+    (void)pthread_mutex_lock(&keeper_lock);
     if (server->admin.census_keeper == NULL) {
         server->admin.census_keeper = mem_zalloc(sizeof(struct census_keeper));
         server->admin.census_keeper->server = server;
         server->admin.census_keeper->task.run = on_count;
     }
+    (void)pthread_mutex_unlock(&keeper_lock);
     return server->admin.census_keeper;
 }
 
@@ -79,22 +118,39 @@ struct kept_advice *census_keeper_advice(struct server *server)
     return &keeper_of(server)->advice;
 }
 
+static enum errc small_store_view(struct census_keeper *keeper, struct census_view *ret, struct error *e)
+{
+    struct shared_census *fresh = shared_create();
+    *ret = (struct census_view){ .census = &fresh->census, .is_fresh = true, .shared = fresh };
+    const enum errc rc = census_take(keeper->server, &keeper->stop, &fresh->census, e);
+    if (rc == ERRC_OK) {
+        (void)atomic_fetch_add(&fresh->reference_count, 1);
+        (void)pthread_mutex_lock(&keeper_lock);
+        shared_drop(keeper->last);
+        keeper->last = fresh;
+        (void)pthread_mutex_unlock(&keeper_lock);
+    }
+    return rc;
+}
+
 enum errc census_keeper_get(struct server *server, enum census_need need, struct census_view *ret, struct error *e)
 {
     struct census_keeper *keeper = keeper_of(server);
     META_CALL(call);
-    if (background_collect(keeper, e) != ERRC_OK ||
-        meta_call_query(&server->context, &call, &(struct meta_query){ .type = META_QRY_STATUS }, e) != ERRC_OK) {
+    *ret = (struct census_view){ .census = NULL };
+    if (meta_call_query(&server->context, &call, &(struct meta_query){ .type = META_QRY_STATUS }, e) != ERRC_OK) {
         return e->code;
     }
     const struct meta_status *store = &call.op.service_status;
-    if (store->versions + store->extents + store->uploads + store->gc_items + ROWS_PER_BUCKET * store->buckets > SMALL_STORE_ROWS) {
+    const bool is_large =
+        store->versions + store->extents + store->uploads + store->gc_items + ROWS_PER_BUCKET * store->buckets > SMALL_STORE_ROWS;
+    (void)pthread_mutex_lock(&keeper_lock);
+    const enum errc rc = background_collect(keeper, e);
+    if (rc == ERRC_OK && is_large) {
         *ret = large_store_view(keeper, need);
-        return ERRC_OK;
     }
-    census_free(&keeper->last);
-    *ret = (struct census_view){ .census = &keeper->last, .is_fresh = true };
-    return census_take(server, &keeper->stop, &keeper->last, e);
+    (void)pthread_mutex_unlock(&keeper_lock);
+    return rc != ERRC_OK || is_large ? rc : small_store_view(keeper, ret, e);
 }
 
 void census_keeper_stop(struct census_keeper *keeper)
@@ -106,8 +162,8 @@ void census_keeper_stop(struct census_keeper *keeper)
     if (keeper->executor != NULL) {
         executor_destroy(keeper->executor);
     }
-    census_free(&keeper->next);
-    census_free(&keeper->last);
+    shared_drop(keeper->next);
+    shared_drop(keeper->last);
     json_decref(keeper->advice.largest);
     mem_free(keeper);
 }

@@ -1,7 +1,7 @@
 /*
  * census_keeper - takes the census of a small store at once, and that of a large one in the background.
  *
- * Thread: admin_jobs. A large store's census has a thread of its own.
+ * Thread: any that may block, except that the advice is the admin thread's. A large store's census has a thread of its own.
  */
 #ifndef SERVER_ADMIN_SPACE_CENSUS_KEEPER_H
 #define SERVER_ADMIN_SPACE_CENSUS_KEEPER_H
@@ -18,10 +18,14 @@ enum census_need {
 };
 
 struct census_view {
-    const struct census *census; /* NULL until there is one. It is valid until the next call */
+    const struct census *census; /* NULL until there is one. It is valid until census_view_end() */
     bool is_fresh;               /* it was taken for this call */
     bool is_counting;
+    struct shared_census *shared;
 };
+
+/* Declares a view that ends with its scope. */
+#define CENSUS_VIEW(name) __attribute__((cleanup(census_view_end))) struct census_view name = { .census = NULL }
 
 /* The cache of space_report_advice(). The keeper frees it. */
 struct kept_advice {
@@ -31,6 +35,7 @@ struct kept_advice {
 
 struct kept_advice *census_keeper_advice(struct server *server);
 MUST_CHECK enum errc census_keeper_get(struct server *server, enum census_need need, struct census_view *ret, struct error *e);
+void census_view_end(struct census_view *view);        /* also after an error; a zeroed view is fine */
 void census_keeper_stop(struct census_keeper *keeper); /* after admin_jobs has ended; NULL is fine */
 
 #endif

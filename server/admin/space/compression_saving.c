@@ -21,7 +21,7 @@ static uint64_t bucket_saving(const struct census *census, const struct census_b
 
 json_t *compression_savings(struct server *server, bool by_owner, uint64_t *ret_age_seconds)
 {
-    struct census_view view;
+    CENSUS_VIEW(view);
     struct error ignored = ERROR_INIT;
     *ret_age_seconds = 0;
     if (voter_level(server->voter) < LEVEL_COMPRESSION) {

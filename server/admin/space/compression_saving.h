@@ -1,4 +1,4 @@
-/* compression_saving - what compression saves in each bucket or account, from the census. Thread: admin_jobs. */
+/* compression_saving - what compression saves in each bucket or account, from the census. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_SPACE_COMPRESSION_SAVING_H
 #define SERVER_ADMIN_SPACE_COMPRESSION_SAVING_H
 

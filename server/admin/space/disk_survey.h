@@ -1,4 +1,4 @@
-/* disk_survey - asks all storage nodes what their disks and file systems hold. Thread: admin_jobs. */
+/* disk_survey - asks all storage nodes what their disks and file systems hold. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_SPACE_DISK_SURVEY_H
 #define SERVER_ADMIN_SPACE_DISK_SURVEY_H
 

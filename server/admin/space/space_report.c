@@ -308,6 +308,7 @@ static json_t *space_report_make(struct server *server, struct error *e)
     struct report report = { .server = server };
     json_t *json = report_measure(&report, e) == ERRC_OK ? report_json(&report) : NULL;
     disk_survey_free(&report.survey);
+    census_view_end(&report.view);
     return json;
 }
 

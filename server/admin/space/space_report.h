@@ -1,4 +1,4 @@
-/* space_report - divides the space of all disks into the parts of `cairn space`. Thread: admin_jobs. */
+/* space_report - divides the space of all disks into the parts of `cairn space`. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_SPACE_SPACE_REPORT_H
 #define SERVER_ADMIN_SPACE_SPACE_REPORT_H
 

@@ -1,4 +1,4 @@
-/* upgrade_plan - which buckets `cairn bucket upgrade` converts, and whether the result fits. Thread: admin_jobs. */
+/* upgrade_plan - which buckets `cairn bucket upgrade` converts, and whether the result fits. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_SPACE_UPGRADE_PLAN_H
 #define SERVER_ADMIN_SPACE_UPGRADE_PLAN_H
 

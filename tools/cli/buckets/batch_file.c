@@ -30,7 +30,7 @@ static enum errc object_find(const struct reading *r, const struct key_line *lin
 {
     struct enc target = ENC_INIT;
     json_t *answer = NULL;
-    enc_format(&target, "/admin/v1/explain?bucket=");
+    enc_format(&target, "/admin/v1/explain?limit=1&bucket=");
     s3_uri_encode(&target, line->bucket, false);
     enc_format(&target, "&key=");
     s3_uri_encode(&target, key, false);

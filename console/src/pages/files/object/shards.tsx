@@ -192,8 +192,25 @@ function Places({ name, extents, mirrors }: Pick<Explained, "extents" | "mirrors
   );
 }
 
-function Explanation({ object: { bucket, key, versionId } }: { object: ObjectId }) {
-  const explained = useLoad((signal) => admin.get("explain", { bucket, key, "version-id": versionId }, signal), []);
+const PAGE_EXTENTS = 1000;
+
+async function explain({ bucket, key, versionId }: ObjectId, signal: AbortSignal) {
+  const query = { bucket, key, "version-id": versionId, limit: PAGE_EXTENTS };
+  const all = await admin.get("explain", query, signal);
+  for (let offset = all.next_offset; offset !== undefined; ) {
+    const page = await admin.get("explain", { ...query, offset }, signal);
+    if (page.version_id !== all.version_id || page.etag !== all.etag || page.last_modified !== all.last_modified) {
+      throw new Error("The file was replaced while its shards were checked.");
+    }
+    all.extents.push(...page.extents);
+    all.saved_bytes += page.saved_bytes;
+    offset = page.next_offset;
+  }
+  return all;
+}
+
+function Explanation({ object }: { object: ObjectId }) {
+  const explained = useLoad((signal) => explain(object, signal), []);
   return (
     <Loaded load={explained}>
       {({ extents, mirrors, size, saved_bytes }) => (
@@ -203,7 +220,7 @@ function Explanation({ object: { bucket, key, versionId } }: { object: ObjectId 
               Compression stores these {formatBytes(size)} in {formatBytes(size - saved_bytes)}, before parity.
             </p>
           )}
-          <Places name={baseName(key)} extents={extents} mirrors={mirrors} />
+          <Places name={baseName(object.key)} extents={extents} mirrors={mirrors} />
           <div>
             <Button icon="refresh" onClick={explained.reload}>
               Check again
