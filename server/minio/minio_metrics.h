@@ -17,7 +17,7 @@ typedef bool minio_metrics_write(struct server *server, struct enc *text);
 minio_metrics_write minio_metrics_of_cluster;
 /* Disk by disk. */
 minio_metrics_write minio_metrics_of_disks;
-/* Bucket by bucket, which is asked of the metadata. Thread: server->admin_jobs. */
+/* Bucket by bucket, which is asked of the metadata. Thread: an admin command's. */
 minio_metrics_write minio_metrics_of_buckets;
 /* Capacity, usage and requests. Thread: either of those. */
 void minio_metrics_totals_write(struct server *server, bool has_v3_labels, struct enc *text);

@@ -1,7 +1,7 @@
 /*
  * remote_guard - what an admin command calls before it begins to use a remote, or changes one that is in use.
  *
- * An unsigned result is the HTTP status. Thread: server->admin_jobs.
+ * An unsigned result is the HTTP status. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_BUCKETS_REMOTE_GUARD_H
 #define SERVER_ADMIN_BUCKETS_REMOTE_GUARD_H

@@ -1,4 +1,4 @@
-/* admin_class - what other admin commands need of storage classes. Each function returns the HTTP status. Thread: server->admin_jobs. */
+/* admin_class - what other admin commands need of storage classes. Each function returns the HTTP status. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_CLUSTER_ADMIN_CLASS_H
 #define SERVER_ADMIN_CLUSTER_ADMIN_CLASS_H
 

@@ -2,7 +2,7 @@
  * locked_versions - counts the versions that Object Lock protects and that cannot be read without one KMS key.
  *
  * No index leads from a key to its versions, so this walks the buckets that have Object Lock. It does one page for each request, which
- * lets other admin commands run in between. Thread: server->admin_jobs.
+ * lets other admin commands run in between. Thread: an admin command's.
  */
 #ifndef SERVER_ADMIN_CLUSTER_LOCKED_VERSIONS_H
 #define SERVER_ADMIN_CLUSTER_LOCKED_VERSIONS_H

@@ -1,4 +1,4 @@
-/* tier_forget - drops the records of a class's deleted data without asking its remote. Thread: server->admin_jobs. */
+/* tier_forget - drops the records of a class's deleted data without asking its remote. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_CLUSTER_TIER_FORGET_H
 #define SERVER_ADMIN_CLUSTER_TIER_FORGET_H
 

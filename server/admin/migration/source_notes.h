@@ -1,4 +1,4 @@
-/* source_notes - warns in a migration's plan about other accounts at the source. Thread: server->admin_jobs. */
+/* source_notes - warns in a migration's plan about other accounts at the source. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_MIGRATION_SOURCE_NOTES_H
 #define SERVER_ADMIN_MIGRATION_SOURCE_NOTES_H
 

@@ -1,4 +1,4 @@
-/* admin_master_key - admin verbs of the master key. Thread: server->admin_jobs. */
+/* admin_master_key - admin verbs of the master key. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_SECURITY_ADMIN_MASTER_KEY_H
 #define SERVER_ADMIN_SECURITY_ADMIN_MASTER_KEY_H
 

@@ -1,4 +1,4 @@
-/* admin_recovery - the endpoints of `cairn recovery` and `cairn ca`. Thread: server->admin_jobs. */
+/* admin_recovery - the endpoints of `cairn recovery` and `cairn ca`. Thread: an admin command's. */
 #ifndef SERVER_ADMIN_SECURITY_ADMIN_RECOVERY_H
 #define SERVER_ADMIN_SECURITY_ADMIN_RECOVERY_H
 

@@ -353,6 +353,7 @@ static json_t *space_report_make(struct server *server, struct error *e)
     struct report report = { .server = server, .partly_used = partly_used };
     json_t *json = report_measure(&report, e) == ERRC_OK ? report_json(&report) : NULL;
     disk_survey_free(&report.survey);
+    census_view_end(&report.view);
     return json;
 }
 
