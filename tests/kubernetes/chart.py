@@ -40,7 +40,7 @@ CONTRADICTIONS = {
     "mode=machines,machines.options.cluster=a": "the chart decides itself",
     "mode=machines,machines.options.name=a": "the chart sets itself",
     "machines.replicas=4": "add mode=machines",
-    "storage.replicas=8": "add mode=cluster",
+    "storage.replicas=8": "add mode=roles",
     "storage.replica=8": "'replica' not allowed",
     "classes.ARCHIVE=2+1": "classes.ARCHIVE is 2+1",
     "rootKeys.accessKey=abc": "must be set together",
@@ -77,6 +77,14 @@ def chart_renders(_):
         equal(sorted(re.findall(r"^kind: StatefulSet\nmetadata:\n  name: cairn-(\S+)", text, re.MULTILINE)), sets, "StatefulSets")
         has(text, [f"\nkind: {kind}\n" for kind in ("Certificate", "ServiceMonitor", "Ingress", "Job")], "objects")
         equal(text.count("path: /metrics/voter"), sets.count("machine"), "endpoints for the voters of machines")
+
+
+def roles_is_a_synonym_of_cluster(_):
+    secrets = "users.ann.existingSecret=a,rootKeys.existingSecret=b,storage.existingSecret=c"  # generated keys would differ
+    values = f"{EVERYTHING},{secrets},zones.enabled=true,tls.voters=true"
+    roles, cluster = (helm("template", "cairn", CHART, "--set", f"{values},mode={mode}") for mode in ("roles", "cluster"))
+    has(roles.stdout, "name: cairn-voter\n", roles.stderr)
+    equal(roles.stdout, cluster.stdout, "the objects")
 
 
 def chart_is_of_this_release(world):
@@ -171,5 +179,5 @@ def a_turned_link_renews_the_certificate(world):
 
 if __name__ == "__main__":
     run_cases("chart", {case.__name__: case for case in (
-        chart_renders, chart_is_of_this_release, contradictions_are_refused, voters_find_one_another_by_name, wrong_lines_are_refused,
-        a_turned_link_renews_the_certificate)})
+        chart_renders, roles_is_a_synonym_of_cluster, chart_is_of_this_release, contradictions_are_refused,
+        voters_find_one_another_by_name, wrong_lines_are_refused, a_turned_link_renews_the_certificate)})

@@ -1,7 +1,7 @@
 # See docs/operate/kubernetes.md. A value marked "Fixed" cannot be changed after the first install.
 
 # "single" runs one pod with one volume, and adds no redundancy. "machines" runs a cluster of three or more identical pods.
-# "cluster" runs voters, storage nodes and gateways in separate pods. Fixed.
+# "roles", or its older name "cluster", runs voters, storage nodes and gateways in separate pods. Fixed.
 mode: single
 
 # The prefix of all resource names (NAME below). The default is the release name, plus "-cairn" unless it contains that.
@@ -39,7 +39,7 @@ machines:
     requests: {cpu: 500m, memory: 1Gi}
     limits: {memory: 3Gi}
 
-# Settings for mode: cluster.
+# Settings for mode: roles.
 erasure: 4+2              # K data and M parity shards. Any M storage nodes can be lost. Fixed.
 antiAffinity: required    # Allows one voter and one storage node per machine. For a trial, "preferred" allows more.
 zones:

@@ -3,13 +3,13 @@
 {{/* What volumes were made with, as JSON. */}}
 {{- define "cairn.fixed" -}}
 {{- $v := .Values }}
-{{- $fixed := dict "mode" $v.mode }}
-{{- if eq $v.mode "cluster" }}
+{{- $fixed := dict "mode" (include "cairn.mode" .) }}
+{{- if eq (include "cairn.mode" $) "cluster" }}
 {{- $_ := merge $fixed (dict "erasure" $v.erasure "storage.disks" (toString $v.storage.disks) "zones.enabled" (toString $v.zones.enabled)) }}
 {{- else if eq $v.mode "machines" }}
 {{- $_ := merge $fixed (dict "machines.disks" (toString $v.machines.disks) "zones.enabled" (toString $v.zones.enabled)) }}
 {{- end }}
-{{- range ternary (list "voters" "storage" "gateways") (list $v.mode) (eq $v.mode "cluster") }}
+{{- range ternary (list "voters" "storage" "gateways") (list $v.mode) (eq (include "cairn.mode" $) "cluster") }}
 {{- $_ := set $fixed (printf "%s.volume.size" .) (index $v .).volume.size }}
 {{- $_ := set $fixed (printf "%s.volume.storageClass" .) (index $v .).volume.storageClass }}
 {{- end }}
@@ -34,8 +34,8 @@
 {{- if and $v.tls.certManager.dnsNames (not $v.tls.certManager.issuerRef) }}
 {{- fail "tls.certManager.dnsNames needs tls.certManager.issuerRef: set the issuer that signs the certificate." }}
 {{- end }}
-{{- if and $v.tls.voters (or (ne $v.mode "cluster") (not (include "cairn.tlsSecret" .))) }}
-{{- fail "tls.voters needs mode=cluster and a certificate: set tls.existingSecret or tls.certManager.issuerRef." }}
+{{- if and $v.tls.voters (or (ne (include "cairn.mode" $) "cluster") (not (include "cairn.tlsSecret" .))) }}
+{{- fail "tls.voters needs mode=roles and a certificate: set tls.existingSecret or tls.certManager.issuerRef." }}
 {{- end }}
 {{- if and (not $v.ingress.host) (or $v.ingress.className $v.ingress.tlsSecret $v.ingress.annotations) }}
 {{- fail "ingress has settings and no host: set ingress.host." }}
@@ -46,7 +46,7 @@
 {{- end }}
 {{- $setsRoles := or (ne $v.erasure "4+2") (ne (int $v.storage.replicas) 6) (ne (int $v.storage.disks) 1) (ne (int $v.voters.replicas) 3) (ne (toString $v.gateways.replicas) "2") }}
 {{- $shards := 1 }}
-{{- if eq $v.mode "cluster" }}
+{{- if eq (include "cairn.mode" $) "cluster" }}
 {{- $shards = include "cairn.shards" $v.erasure | int }}
 {{- if lt (int $v.storage.replicas) $shards }}
 {{- fail (printf "erasure %s needs %d storage nodes, and storage.replicas is %v: raise it, or install with a smaller erasure scheme." $v.erasure $shards $v.storage.replicas) }}
@@ -57,7 +57,7 @@
 {{- end }}
 {{- else if eq $v.mode "machines" }}
 {{- if $setsRoles }}
-{{- fail "erasure, voters, storage and gateways are for mode=cluster: set machines.erasure, machines.replicas and machines.disks instead." }}
+{{- fail "erasure, voters, storage and gateways are for mode=roles: set machines.erasure, machines.replicas and machines.disks instead." }}
 {{- end }}
 {{- $shards = mul $v.machines.replicas $v.machines.disks }}
 {{- with $v.machines.erasure }}
@@ -70,7 +70,7 @@
 {{- fail (printf "machines.options has %s, which the chart decides itself: remove it." $key) }}
 {{- end }}
 {{- else if or $v.zones.enabled $setsRoles }}
-{{- fail "mode is single, which is one pod with one volume, but erasure, zones, replicas or disks are set: add mode=cluster, or leave them out." }}
+{{- fail "mode is single, which is one pod with one volume, but erasure, zones, replicas or disks are set: add mode=roles, or leave them out." }}
 {{- end }}
 {{- range $class, $code := $v.classes }}
 {{- if gt (include "cairn.shards" $code | int) (int $shards) }}

@@ -29,9 +29,14 @@ namespace: {{ (first .).Release.Namespace | quote }}
 labels: {{- include "cairn.labels" (initial .) | nindent 2 }}
 {{- end }}
 
+{{/* "roles" is a synonym of "cluster", which installed releases have recorded as a fixed value. */}}
+{{- define "cairn.mode" -}}
+{{ ternary "cluster" .Values.mode (eq .Values.mode "roles") }}
+{{- end }}
+
 {{/* The component that serves S3. */}}
 {{- define "cairn.front" -}}
-{{ get (dict "single" "server" "machines" "machine" "cluster" "gateway") .Values.mode }}
+{{ get (dict "single" "server" "machines" "machine" "cluster" "gateway") (include "cairn.mode" .) }}
 {{- end }}
 
 {{- define "cairn.rootSecret" -}}
@@ -92,7 +97,7 @@ labels: {{- include "cairn.labels" (initial .) | nindent 2 }}
 
 {{/* What --admin wants, in the release's namespace. */}}
 {{- define "cairn.admin" -}}
-{{- if eq .Values.mode "cluster" }}{{ include "cairn.voterAdmins" (list . .Values.tls.voters) }}
+{{- if eq (include "cairn.mode" $) "cluster" }}{{ include "cairn.voterAdmins" (list . .Values.tls.voters) }}
 {{- else }}{{ include "cairn.scheme" . }}://{{ include "cairn.fullname" . }}.{{ .Release.Namespace }}.svc:9001{{ end }}
 {{- end }}
 

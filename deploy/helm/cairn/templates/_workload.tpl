@@ -158,6 +158,6 @@ spec:
     metadata:
       labels: {{- include "cairn.selector" (list $root (index . 1)) | nindent 8 }}
     spec:
-      {{- include "cairn.pod" (list $root (get $root.Values (ternary "gateways" $root.Values.mode (eq $root.Values.mode "cluster")))) | nindent 6 }}
+      {{- include "cairn.pod" (list $root (get $root.Values (ternary "gateways" (include "cairn.mode" $root) (eq (include "cairn.mode" $root) "cluster")))) | nindent 6 }}
       restartPolicy: Never
 {{- end }}

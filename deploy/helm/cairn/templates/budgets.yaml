@@ -1,5 +1,5 @@
 {{- if ne .Values.mode "single" }}
-{{- range ternary (list "voter" "storage" "gateway") (list "machine") (eq .Values.mode "cluster") }}
+{{- range ternary (list "voter" "storage" "gateway") (list "machine") (eq (include "cairn.mode" $) "cluster") }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -4,7 +4,7 @@ kind: ConfigMap
 metadata: {{- include "cairn.metadata" (list . "pods" "") | nindent 2 }}
 data:
   fixed: {{ include "cairn.fixed" . | quote }}
-  {{- if eq .Values.mode "cluster" }}
+  {{- if eq (include "cairn.mode" $) "cluster" }}
   admin: {{ include "cairn.admin" . | quote }}
   voterTlsSecret: {{ include "cairn.voterTlsSecret" . | quote }}
   join: {{ include "cairn.voters" (list . 0 7000) | quote }}

@@ -1,4 +1,4 @@
-{{- if eq .Values.mode "cluster" }}
+{{- if eq (include "cairn.mode" $) "cluster" }}
 {{ include "cairn.statefulSet" (list . "gateway" .Values.gateways .Values.gateways.replicas) }}
       initContainers:
         {{- include "cairn.zone" . | nindent 8 }}

@@ -11,7 +11,7 @@ spec:
     matchLabels: {{- include "cairn.selector" (list . "pods") | nindent 6 }}
   jobLabel: app.kubernetes.io/name
   endpoints:
-    {{- range ternary (list "voter" "gateway") (list (include "cairn.front" .)) (eq .Values.mode "cluster") }}
+    {{- range ternary (list "voter" "gateway") (list (include "cairn.front" .)) (eq (include "cairn.mode" $) "cluster") }}
     {{- $component := . }}
     {{- range $ofVoter := ternary (list false true) (list false) (eq . "machine") }}
     - port: admin

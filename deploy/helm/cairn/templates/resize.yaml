@@ -1,4 +1,4 @@
-{{- if eq .Values.mode "cluster" }}
+{{- if eq (include "cairn.mode" $) "cluster" }}
 {{- $name := include "cairn.fullname" . }}
 {{- $installed := lookup "v1" "ConfigMap" .Release.Namespace $name }}
 {{- /* A rollback does not wait for full strength: it may be what brings that back. */}}

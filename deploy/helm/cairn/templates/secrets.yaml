@@ -12,7 +12,7 @@ data:
   secretKey: {{ b64enc .secretKey | default (include "cairn.kept" (list $known "secretKey" 40)) | quote }}
 {{- end }}
 {{- end }}
-{{- if and (eq .Values.mode "cluster") (not .Values.storage.existingSecret) }}
+{{- if and (eq (include "cairn.mode" $) "cluster") (not .Values.storage.existingSecret) }}
 {{- $known := lookup "v1" "Secret" .Release.Namespace (include "cairn.storageSecret" .) }}
 ---
 apiVersion: v1

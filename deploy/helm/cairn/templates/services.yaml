@@ -6,7 +6,7 @@ spec:
   selector: {{- include "cairn.selector" $front | nindent 4 }}
   ports:
     - {name: s3, port: 9000}
-    {{- if ne .Values.mode "cluster" }}
+    {{- if ne (include "cairn.mode" $) "cluster" }}
     - {name: admin, port: 9001}
     {{- end }}
 ---

@@ -1,4 +1,4 @@
-{{- if eq .Values.mode "cluster" }}
+{{- if eq (include "cairn.mode" $) "cluster" }}
 {{- $disks := list }}
 {{- $mounts := list (dict "name" "run" "mountPath" "/run/cairn") (dict "name" "disk0" "mountPath" "/data") }}
 {{- range until (int .Values.storage.disks) }}

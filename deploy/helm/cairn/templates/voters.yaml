@@ -1,4 +1,4 @@
-{{- if eq .Values.mode "cluster" }}
+{{- if eq (include "cairn.mode" $) "cluster" }}
 {{- $name := include "cairn.fullname" . }}
 {{- $plain := not .Values.tls.voters }}
 {{ include "cairn.statefulSet" (list . "voter" .Values.voters .Values.voters.replicas) }}
