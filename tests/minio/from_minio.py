@@ -458,7 +458,7 @@ def guide_follow(world, blocks):
         true(not got.headers.get("server", "").startswith("MinIO"), "MinIO still answers")
         app = S3("127.0.0.1", old, "app", "apps-secret")
         equal((app.get("photos", "2026/a").status, app.put("photos", "b", b"").status), (200, 403), "a user's key and policy")
-        page = ["curl", "-fs", "-o", "/dev/null", f"http://127.0.0.1:{old}/site/man/cairn.1"]
+        page = ["curl", "-fs", "-o", "/dev/null", f"http://127.0.0.1:{old}/site/man/cairn.1.in"]
         equal(subprocess.run(page, check=False).returncode, 0, "a stranger")
     finally:
         shells_end(world)

@@ -3,6 +3,7 @@
 
     tests/packages/package_test.py [--list | CASE...]        (leaves the package in build/deb)
 """
+import gzip
 import os
 import re
 import shutil
@@ -64,19 +65,24 @@ def program_runs(deb, root):
         assert start.returncode == 2 and ("at least one directory" in start.stderr or "--data DIR" in start.stderr), start
 
 
+def man_pages(root):
+    """The installed page of each template."""
+    names = [template.removesuffix(".in") for template in sorted(os.listdir(os.path.join(ROOT, "docs", "man")))]
+    return [os.path.join(root, "usr/share/man", f"man{name[-1]}", name + ".gz") for name in names]
+
+
 def manual_is_there(deb, root):
-    for page in os.listdir(os.path.join(ROOT, "docs", "man")):
-        assert os.path.exists(os.path.join(root, "usr/share/man", f"man{page[-1]}", page + ".gz")), page
-        render = run("man", "--warnings", "-E", "UTF-8", "-l", "-Tutf8", os.path.join("docs", "man", page))
+    for page in man_pages(root):
+        render = run("man", "--warnings", "-E", "UTF-8", "-l", "-Tutf8", page)
         assert render.returncode == 0 and render.stdout and not render.stderr, f"{page}: {render.stderr}"
 
 
 def manual_has_every_verb(deb, root):
     """Each verb and each option that the help names stands in a page, and `man cairn-COMMAND` finds one."""
-    program, folder = os.path.join(root, "usr/bin/cairn"), os.path.join(ROOT, "docs", "man")
+    program = os.path.join(root, "usr/bin/cairn")
     pages = ""
-    for page in sorted(os.listdir(folder)):
-        with open(os.path.join(folder, page), encoding="utf-8") as f:
+    for page in man_pages(root):
+        with gzip.open(page, "rt", encoding="utf-8") as f:
             pages += f.read()
     pages = re.sub(r"^\.[A-Z]+ ", "", re.sub(r"\\f[BIRP]", "", pages), flags=re.M).replace("\\-", "-").replace('"', "")
     commands = re.findall(r"^  ([a-z-]+) +\S", run(program, "help", "--all").stdout, re.M)

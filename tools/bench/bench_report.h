@@ -1,7 +1,7 @@
 /*
  * bench_report - prints what a run showed, for people or as JSON.
  *
- * JSON names are stable: docs/man/cairn-bench.1 lists them.
+ * JSON names are stable: docs/man/cairn-bench.1.in lists them.
  */
 #ifndef TOOLS_BENCH_BENCH_REPORT_H
 #define TOOLS_BENCH_BENCH_REPORT_H

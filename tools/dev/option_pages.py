@@ -1,21 +1,23 @@
 #!/usr/bin/env -S PYTHONPATH=. python3 -B
 """Generates the pages about options and commands from server/config/option_rows.c and tools/cli/command/commands.def.
 
-    tools/dev/option_pages.py           writes them
-    tools/dev/option_pages.py --check   fails when they are not up to date (tools/dev/check/check_option_pages.py)
+    tools/dev/option_pages.py                writes those that are kept in the repository
+    tools/dev/option_pages.py --check        fails when they are not up to date (tools/dev/check/check_option_pages.py)
+    tools/dev/option_pages.py --man FOLDER   writes the man pages there, from the templates in docs/man; the installation runs this
 
-In the manual and docs/reference/configuration.md it stands between two marks; in deploy/debian/cairn.ini it is each section up to the next
-empty line, since marks would be read by everybody who edits /etc/cairn/cairn.ini.
+In Markdown the generated part stands between two marks; in deploy/debian/cairn.ini it is each section up to the next empty line, since
+marks would be read by everybody who edits /etc/cairn/cairn.ini.
 """
 import os
 import re
 import sys
 import textwrap
+from pathlib import Path
 from typing import Callable, NamedTuple
 
 from tools.dev.command_rows import ROOT, Command, Option, commands_read, records
 
-BEGIN, END = "made by tools/dev/option_pages.py", "end of what tools/dev/option_pages.py makes"
+BEGIN, END = "<!-- made by tools/dev/option_pages.py -->\n", "<!-- end of what tools/dev/option_pages.py makes -->\n"
 ROLES = ("server", "metadata", "storage-node", "gateway")
 CLUSTER = ("cluster init", "metadata", "storage-node", "gateway")
 
@@ -179,10 +181,9 @@ def markdown_commands(commands: list[Command]) -> list[str]:
     return index + lines
 
 
-def between_marks(page: str, comment: str, lines: list[str]) -> str:
-    begin, end = comment.format(BEGIN) + "\n", comment.format(END) + "\n"
-    head, rest = page.split(begin)
-    return head + begin + "".join(line + "\n" for line in lines) + end + rest.split(end)[1]
+def between_marks(page: str, lines: list[str]) -> str:
+    head, rest = page.split(BEGIN)
+    return head + BEGIN + "".join(line + "\n" for line in lines) + END + rest.split(END)[1]
 
 
 def example_file(page: str, rows: list[Row]) -> str:
@@ -193,19 +194,34 @@ def example_file(page: str, rows: list[Row]) -> str:
     return page
 
 
+def man_pages(rows: list[Row], commands: list[Command]) -> dict[str, str]:
+    options = {command.name: manual_command_options(command.options) for command in commands}
+    generated = {
+        "cairn.1": manual_commands(commands),
+        "cairn-apply.1": options["apply"],
+        "cairn-bench.1": options["bench"],
+        "cairn-server.1": manual_options(rows, ("server",)),
+        "cairn-cluster.1": manual_options(rows, CLUSTER),
+        "cairn-config.5": manual_keys(rows),
+    }
+    pages = {}
+    for template in Path(ROOT, "docs/man").glob("*.in"):
+        head, tail = template.read_text(encoding="utf-8").split("@OPTIONS@")
+        pages[template.stem] = head + "\n".join(generated[template.stem]) + tail
+    return pages
+
+
 def main() -> None:
     rows, commands = rows_read(), commands_read()
-    options = {command.name: manual_command_options(command.options) for command in commands}
-    manual, markdown = '.\\" {}', "<!-- {} -->"
+    if sys.argv[1:2] == ["--man"]:
+        folder = Path(sys.argv[2])
+        folder.mkdir(exist_ok=True)
+        for name, text in man_pages(rows, commands).items():
+            (folder / name).write_text(text, encoding="utf-8")
+        return
     pages: dict[str, Callable[[str], str]] = {
-        "docs/man/cairn.1": lambda page: between_marks(page, manual, manual_commands(commands)),
-        "docs/reference/cli.md": lambda page: between_marks(page, markdown, markdown_commands(commands)),
-        "docs/man/cairn-apply.1": lambda page: between_marks(page, manual, options["apply"]),
-        "docs/man/cairn-bench.1": lambda page: between_marks(page, manual, options["bench"]),
-        "docs/man/cairn-server.1": lambda page: between_marks(page, manual, manual_options(rows, ("server",))),
-        "docs/man/cairn-cluster.1": lambda page: between_marks(page, manual, manual_options(rows, CLUSTER)),
-        "docs/man/cairn-config.5": lambda page: between_marks(page, manual, manual_keys(rows)),
-        "docs/reference/configuration.md": lambda page: between_marks(page, markdown, table(rows)),
+        "docs/reference/cli.md": lambda page: between_marks(page, markdown_commands(commands)),
+        "docs/reference/configuration.md": lambda page: between_marks(page, table(rows)),
         "deploy/debian/cairn.ini": lambda page: example_file(page, rows),
     }
     stale = []

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. python3 -B
-"""The man pages, the references for commands and configuration, and the example cairn.ini agree with the program's tables."""
+"""The references for commands and configuration, and the example cairn.ini agree with the program's tables."""
 import os
 import subprocess
 import sys
