@@ -1,3 +1,3 @@
-# Lets `docker compose up` work in this folder. See docs/operate/container.md.
+# Lets `docker compose up` work in this folder. See docs/guides/install.md.
 include:
   - deploy/compose.yaml

@@ -16,7 +16,7 @@
 
 #define REBUILD_WINDOW_FIRST    4
 #define REBUILD_WINDOW_MAX      16                   /* shards that are read or written on one disk at a time */
-#define REBUILD_WINDOW_SERVING  3                    /* the same while clients are served: docs/concepts/scaling.md, "Repair" */
+#define REBUILD_WINDOW_SERVING  3                    /* the same while clients are served: docs/reference/plan.md, "Repair" */
 #define REBUILD_NODE_SHARDS_MAX 48                   /* on all disks of a node */
 
 struct rebuild_load { /* begins as zeros */

@@ -1,7 +1,7 @@
 /*
  * memory_limit - the memory that this process may use, from which buffers and caches take their sizes.
  *
- * docs/operate/resource-limits.md lists the shares. Until the limit is set it is 4 GiB, at which every share has its usual size, so that
+ * docs/reference/plan.md lists the shares. Until the limit is set it is 4 GiB, at which every share has its usual size, so that
  * tests and simulations do not depend on their machine.
  * Thread: set before other threads start; read from any.
  */

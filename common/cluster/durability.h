@@ -2,7 +2,7 @@
  * durability - which losses a set of shards survives. Writes, repair, rebalancing, status and the simulator all judge by this.
  *
  * A set of shards is a bit mask over `places`, which are the positions of a placement group. All functions are pure.
- * docs/concepts/guarantees.md states the rule.
+ * docs/guides/guarantees.md states the rule.
  */
 #ifndef COMMON_CLUSTER_DURABILITY_H
 #define COMMON_CLUSTER_DURABILITY_H

@@ -1,4 +1,4 @@
-# A cluster of four nodes behind a proxy, on one host. See docs/operate/container.md.
+# A cluster of four nodes behind a proxy, on one host. See docs/guides/install.md.
 name: cairn-cluster
 
 x-node: &node

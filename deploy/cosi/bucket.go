@@ -45,7 +45,7 @@ func (d *driver) ownBucket(ctx context.Context, name string) (map[string]string,
 	}
 	switch maker := tags[driverTag]; {
 	case maker == "" || shown.Owner != "root": // another account can give its buckets any tag
-		return nil, refused("the bucket %s was not made by this driver, and is left alone: docs/operate/cosi.md says how to hand one over", name)
+		return nil, refused("the bucket %s was not made by this driver, and is left alone: docs/reference/kubernetes.md says how to hand one over", name)
 	case maker != d.options.name:
 		return nil, refused("the bucket %s belongs to the driver %s, and this is %s: set driverName to the owning driver", name, maker, d.options.name)
 	}

@@ -1,4 +1,4 @@
-// cairn-cosi is Cairn's driver for the Container Object Storage Interface: docs/operate/cosi.md.
+// cairn-cosi is Cairn's driver for the Container Object Storage Interface: docs/reference/kubernetes.md.
 //
 // It keeps no state. What it has made carries a mark in Cairn itself, set by the request that makes it, so a call may be cut off
 // anywhere and repeated.

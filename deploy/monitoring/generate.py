@@ -16,7 +16,7 @@ BYTES_A_LINE = 32
 
 def rules_text() -> str:
     """A string of JSON is one of YAML."""
-    lines = ["# `cairn support dashboards` overwrites this file. See docs/operate/monitoring.md.",
+    lines = ["# `cairn support dashboards` overwrites this file. See docs/guides/monitor.md.",
              "groups:", "  - name: cairn-signals", "    rules:"]
     for name, query in SIGNALS.items():
         lines += [f"      - record: {name}", f"        expr: {json.dumps(query)}"]
@@ -25,7 +25,7 @@ def rules_text() -> str:
         lines += [f"      - alert: {alert.name}", f"        expr: {json.dumps(alert.query)}", f"        for: {alert.lasts}",
                   "        labels:", f"          severity: {alert.severity}", "        annotations:",
                   f"          summary: {json.dumps(alert.summary)}",
-                  f"          runbook: operate/alerts.md#{alert.name.lower()}"]
+                  f"          runbook: reference/alerts.md#{alert.name.lower()}"]
     return "\n".join(lines) + "\n"
 
 

@@ -1,4 +1,4 @@
-"""Prometheus' rules: signals to scale on, and alerts. Each alert has a section in docs/operate/alerts.md."""
+"""Prometheus' rules: signals to scale on, and alerts. Each alert has a section in docs/reference/alerts.md."""
 from typing import NamedTuple
 
 import queries as q

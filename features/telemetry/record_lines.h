@@ -1,6 +1,6 @@
 /*
  * record_lines - a request's record as one line, with its line end: of an access log (S3-SURFACE 4.25), of the audit
- * (docs/features/audit.md).
+ * (docs/reference/monitor.md).
  *
  * No signature, token or byte that could end a field or a line is written as it came. Pure.
  */

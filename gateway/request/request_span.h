@@ -1,5 +1,5 @@
 /*
- * request_span - the span of an S3 request, where the gateway traces (docs/operate/traces.md). Its calls are children of r->span.
+ * request_span - the span of an S3 request, where the gateway traces (docs/reference/monitor.md). Its calls are children of r->span.
  *
  * Thread: the request's loop.
  */

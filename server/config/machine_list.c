@@ -61,7 +61,7 @@ static struct listed_machine *machine_get(struct machine_list *list, const char 
         }
     }
     if (list->count == MACHINES_MAX) {
-        (void)error_set(e, ERRC_INVALID, "there are more than %d machines: see docs/operate/separate-roles.md", MACHINES_MAX);
+        (void)error_set(e, ERRC_INVALID, "there are more than %d machines: see docs/reference/separate-roles.md", MACHINES_MAX);
         return NULL;
     }
     list->machines[list->count].s3 = address;

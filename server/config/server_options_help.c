@@ -70,7 +70,7 @@ static const struct command_text texts[] = {
       "  AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL, AWS_CA_BUNDLE\n"
       "                            settings for the bucket that holds the backups\n\n"
       "The metadata returns to the time of the backup. Objects deleted since then reappear and may be\n"
-      "unreadable. 'cairn metadata salvage' recovers most objects written since then. See docs/operate/restore.md.\n" },
+      "unreadable. 'cairn metadata salvage' recovers most objects written since then. See docs/guides/restore.md.\n" },
     { SERVER_STORAGE_NODE, "storage-node",
       "Usage: cairn storage-node --data DIR --listen ADDR:PORT [--join ADDR:PORT,... --token-file FILE] [OPTION]... DISK...\n"
       "Store shards in the given directories, each of them a disk. Options:\n",

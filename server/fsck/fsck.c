@@ -12,7 +12,7 @@
 #include <string.h>
 #include <time.h>
 
-#define RECOVER_FIRST "fetch it from a standby, replica or backup; deleting it here can delete it there (docs/operate/lost-objects.md)"
+#define RECOVER_FIRST "fetch it from a standby, replica or backup; deleting it here can delete it there (docs/guides/restore.md)"
 
 static const struct {
     const char *kind;
@@ -43,7 +43,7 @@ static const struct {
     { "bundle_forbidden", "its data may be intact: allow the remote's keys s3:GetObject and s3:ListBucket, then run fsck again" },
     { "bundle_damaged", "put it back from a copy of the remote's bucket: 'cairn fsck --read-tiers' names all affected objects" },
     { "bundle_unknown", "it may be the only copy of newer objects, so keep it: after a cluster's restore, run 'cairn recovery finish'; "
-                        "see docs/operate/verify.md" },
+                        "see docs/guides/status.md" },
     { "tiered_object_unreadable", "put back the bundles that 'cairn explain' shows, or " RECOVER_FIRST },
 };
 

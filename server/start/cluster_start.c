@@ -79,7 +79,7 @@ static enum errc step_out_loop(struct server *server, struct error *e)
     return rc == ERRC_OK ? loop_start(cluster->out_loop, e) : rc;
 }
 
-/* A gateway spends up to two thirds of its time on them, with TLS above all (docs/concepts/scaling.md): as many as loops for S3. Storage
+/* A gateway spends up to two thirds of its time on them, with TLS above all (docs/reference/plan.md): as many as loops for S3. Storage
  * nodes need as many for repair. Apart from the loop to the voters, so that no metadata wait behind megabytes. */
 static enum errc step_node_loops(struct server *server, struct error *e)
 {

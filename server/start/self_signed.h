@@ -1,5 +1,5 @@
 /*
- * self_signed - the certificate of `cairn server --tls-self-signed` (docs/operate/tls.md).
+ * self_signed - the certificate of `cairn server --tls-self-signed` (docs/reference/secure.md).
  */
 #ifndef SERVER_START_SELF_SIGNED_H
 #define SERVER_START_SELF_SIGNED_H

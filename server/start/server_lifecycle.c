@@ -262,7 +262,7 @@ static enum errc start_voter(struct server *server, struct error *e)
     if (rc == ERRC_OK) {
         metadata_client_init(&server->meta, voter_channel(server->voter), server->env, CALL_TIMEOUT_MS);
     } else if (rc == ERRC_NOT_FOUND) {
-        return error_wrap(e, "if the metadata is lost, run 'cairn recovery restore' as in docs/operate/restore.md");
+        return error_wrap(e, "if the metadata is lost, run 'cairn recovery restore' as in docs/guides/restore.md");
     } else if (config.has_exhausted_dir) {
         return error_wrap(e, "free some space on each full disk (if only the metadata has filled them, a new directory is enough)");
     }

@@ -1,5 +1,5 @@
 /*
- * machine_keys - how a machine stores the cluster's credentials, and gets them back at a start (docs/operate/master-key.md).
+ * machine_keys - how a machine stores the cluster's credentials, and gets them back at a start (docs/reference/secure.md).
  *
  * Any two of its directories open them. A machine with fewer asks the others, or combines its share of share_dealer.h with theirs.
  * Thread: main.

@@ -98,7 +98,7 @@ static void peers_compare(struct supervisor *supervisor, struct peer_survey *mem
     char difference[SUPERVISION_TEXT_BYTES] = "", other_keys[SUPERVISION_TEXT_BYTES] = "";
     FOR_EACH_OF (reply, members->replies, members->count) {
         if (reply->is_usable && reply->hello.epoch > own->epoch) {
-            peer_reply_reject(reply, "it has restored the metadata although these voters are running: see docs/operate/restore.md");
+            peer_reply_reject(reply, "it has restored the metadata although these voters are running: see docs/guides/restore.md");
         }
         if (reply->is_usable && strcmp(reply->hello.root_keys, own->root_keys) != 0) {
             peer_reply_reject(reply, "it has different root keys: restart every machine with the same ones");

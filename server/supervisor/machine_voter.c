@@ -134,7 +134,7 @@ static enum errc folder_archive(const struct dir_facts *dir, const char *path, v
     if ((access(archive, F_OK) == 0 || folder_make(env, archive, e) == ERRC_OK) && env->vt->rename(env, folder, kept, e) == ERRC_OK &&
         env->vt->fsync_dir(env, archive, e) == ERRC_OK) {
         LOG_WARN(log_event("voter_archived"), log_text("path", shown),
-                 log_text("note", "it may have changes that the cluster has lost: see docs/operate/rollback.md"));
+                 log_text("note", "it may have changes that the cluster has lost: see docs/guides/restore.md"));
     }
     mem_free(folder);
     mem_free(archive);

@@ -6,7 +6,7 @@
 Clusters of deploy/local-cluster, each with six disks and 4+2, take turns; gateways spread their reads, as they do under load. Client and
 cluster share the processors, so rates say nothing here: what is counted is the CPU time of each thread. That of packing and freeing small
 objects, which comes later, is in it; what idle processes use, and the scrub, are not. Writes the costs to details/scaling.md,
-and what follows from them to build/bench-reports/scaling.md. docs/concepts/scaling.md quotes those figures.
+and what follows from them to build/bench-reports/scaling.md. docs/reference/plan.md quotes those figures.
 --dry: prints only.
 """
 import argparse

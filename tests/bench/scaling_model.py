@@ -1,4 +1,4 @@
-"""The model of docs/concepts/scaling.md: from what one request costs each thread of each role to how many processes a load wants.
+"""The model of docs/reference/plan.md: from what one request costs each thread of each role to how many processes a load wants.
 
 figures[shape, load] has, for each round, what one request (of large objects: one GiB) used: {(role, thread): CPU seconds}; beside them
 ("gateway", "received") bytes and ("leader", "entries") of the log.

@@ -212,7 +212,7 @@ def delete_many(t, body):
 
 def refused_while_sending(t, ask):
     """The answer to a body that is far larger than what is still read behind a refusal (256 KiB): a balancer that is sending
-    when the gateway closes may drop it (docs/operate/load-balancer.md), so that behind one the client asks again."""
+    when the gateway closes may drop it (docs/reference/cluster.md), so that behind one the client asks again."""
     for _ in range(5 if t.server.balanced else 0):
         try:
             return ask()

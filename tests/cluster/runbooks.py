@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""The cluster procedures of docs/operate, run as they are written, on one cluster.
+"""The procedures of docs/reference/separate-roles.md, run as they are written, on one cluster.
 
     tests/cluster/runbooks.py [CASE...]
 
@@ -27,19 +27,20 @@ import sys
 
 from tests.cluster.cluster_world import pattern
 from tests.harness.load import Load, OnFailure
+from tests.harness.manual import section
 from tests.harness.paths import binary
 from tests.harness.ports import free_ports
 from tests.harness.real_disks import RealDisk, offered
 from tests.harness.s3http import S3
-from tests.harness.server_world import ROOT, NeedsPrivilege, World, equal, run_cases, true
+from tests.harness.server_world import NeedsPrivilege, World, equal, run_cases, true
 from tests.harness.waiting import until
 
-FOLDER = os.path.join(ROOT, "docs", "operate")
-PAGES = {"First cluster": ["separate-roles.md"], "Add a node": ["add-capacity.md"], "Replace a disk": ["replace-disk.md"],
-         "Empty a node": ["remove-node.md"], "Lose a voter": ["replace-voter.md"], "Upgrade": ["upgrade.md"],
-         "Restore the metadata": ["restore.md"]}
-SHARED_STEPS = {"Replace a disk": ("replace-disk.md", ["3. Wait for the rebuild"]),
-                "Restore the metadata": ("restore.md", ["2. Finish", "3. Discard what is left over"])}
+PAGE = "docs/reference/separate-roles.md"
+HEADINGS = {"First cluster": "Create the cluster", "Add a node": "Add a storage node", "Replace a disk": "Replace a disk",
+            "Empty a node": "Drain a storage node", "Lose a voter": "Replace a voter", "Upgrade": "Upgrade",
+            "Restore the metadata": "Restore the metadata"}
+SHARED_STEPS = {"Replace a disk": ("docs/guides/hardware.md", ["Wait for the rebuild"]),
+                "Restore the metadata": ("docs/guides/restore.md", ["2. Finish", "3. Discard what is left over"])}
 PLACES = {"/etc/cairn": "etc", "/var/lib/cairn": "var", "/srv/cairn": "srv", "/var/tmp": "tmp", "~": "root"}
 NODES = [f"s{i}" for i in range(1, 8)]
 ADDRESSES = {**{f"v{i}": f"10.0.0.1{i}" for i in range(1, 5)}, **{f"s{i}": f"10.0.0.2{i}" for i in range(1, 8)},
@@ -127,32 +128,25 @@ for role in metadata storage-node gateway; do systemctl try-restart cairn-$role;
 """
 
 
-def page_text(page):
-    with open(os.path.join(FOLDER, page), encoding="utf-8") as file:
-        return file.read()
-
-
-def blocks(page):
+def blocks(heading=None):
     """[(commands, the output that the page shows), ...]"""
-    return re.findall(r"^```sh\n(.*?)^```$(?:\n\n```text\n(.*?)^```$)?", page_text(page), re.M | re.S)
+    return re.findall(r"^```sh\n(.*?)^```$(?:\n\n```text\n(.*?)^```$)?", section(PAGE, heading), re.M | re.S)
 
 
 def shared_steps(page, headings):
     """The transcripts under these headings, in the form of blocks()."""
     steps = []
     for heading in headings:
-        section = page_text(page).partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
-        found = re.findall(r"^    \$ (.*\n)((?:    (?!\$ ).*\n)*)", section, re.M)
+        found = re.findall(r"^    \$ (.*\n)((?:    (?!\$ ).*\n)*)", section(page, heading), re.M)
         true(found, f"{page} has commands under {heading!r}")
         steps += [(f"# on admin\n{command}", shown) for command, shown in found]
     return steps
 
 
 def runbooks():
-    """{title: [block, ...]}. Every page with a block that names a machine must belong to a runbook."""
-    equal({page for page in os.listdir(FOLDER) if any(commands.startswith("# on ") for commands, _ in blocks(page))},
-          {page for pages in PAGES.values() for page in pages}, "pages with commands for the example cluster")
-    books = {title: [block for page in pages for block in blocks(page)] for title, pages in PAGES.items()}
+    """{title: [block, ...]}. Every block of the page must belong to a runbook."""
+    books = {title: blocks(heading) for title, heading in HEADINGS.items()}
+    equal(sorted(block for book in books.values() for block in book), sorted(blocks()), "commands for the example cluster")
     for title, (page, headings) in SHARED_STEPS.items():
         books[title] += shared_steps(page, headings)
     return books

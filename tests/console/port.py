@@ -363,7 +363,7 @@ def only_native_options_stop_the_start(world):
 
 def the_nginx_example_works(world):
     up = world.up(world.dirs(1), "--console-listen", "127.0.0.1:0", *BEHIND_PROXY)
-    example = re.search(r"```nginx\n(.*?)```", (ROOT / "docs/operate/console.md").read_text(), re.S).group(1)
+    example = re.search(r"```nginx\n(.*?)```", (ROOT / "docs/reference/console.md").read_text(), re.S).group(1)
     remote = as_user(up, "remote", allow(["s3:*", "cairn:StatusRead"], Condition=OFFICE))
     with Nginx() as nginx:
         Path(nginx.path).write_text(f"server {{ listen 127.0.0.1:{nginx.port}; {example.replace('http://127.0.0.1:9090/', url_of(up))} }}")

@@ -87,7 +87,7 @@ def removed_under_traffic(counter, disks, m):
     def lose():
         server.s3().make_bucket(BUCKET)
         wrote.update(fill(server, source, "before"))
-        one_is_left = disks - m == 1  # shards are not written without redundancy (docs/concepts/erasure-coding.md)
+        one_is_left = disks - m == 1  # shards are not written without redundancy (docs/reference/guarantees.md)
         traffic = Traffic(server, wrote, may_refuse_writes=one_is_left)
         traffic.start()
         traffic.await_rounds(10)

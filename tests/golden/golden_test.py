@@ -142,7 +142,7 @@ def server_set(golden):
 
 class Taken:
     """A cluster of a set, unpacked and not started. Every certificate of it has ended: the voters issue their own anew, the others
-    join again with a token, as docs/operate/certificates.md says of a node that was down for long."""
+    join again with a token, as docs/reference/secure.md says of a node that was down for long."""
 
     def __init__(self, golden, kind):
         self.said, self.folder = golden.manifest[kind], Folder()

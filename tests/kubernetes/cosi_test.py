@@ -69,7 +69,7 @@ class Team:
 
 
 def manual_yaml():
-    with open(os.path.join(ROOT, "docs", "operate", "cosi.md"), encoding="utf-8") as f:
+    with open(os.path.join(ROOT, "docs", "reference", "kubernetes.md"), encoding="utf-8") as f:
         return re.findall(r"```yaml\n(.*?)```", f.read(), re.DOTALL)
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""The chart on a real Kubernetes of four machines, as docs/operate/kubernetes.md tells it, with a load through every change.
+"""The chart on a real Kubernetes of four machines, as docs/reference/separate-roles.md tells it, with a load through every change.
 
     tests/kubernetes/run_kubernetes.py [CASE...]        (CAIRN_IMAGE=FILE takes an image that is there)
 
@@ -172,7 +172,7 @@ def three_machines(world):
 
 
 def installs(world):
-    with open(os.path.join(ROOT, "docs", "operate", "kubernetes.md"), encoding="utf-8") as f:
+    with open(os.path.join(ROOT, "docs", "reference", "separate-roles.md"), encoding="utf-8") as f:
         page = re.search(r"```yaml\n(# cairn.yaml\n.*?)```", f.read(), re.DOTALL).group(1)
     release = world.release = Release(world.plane, "cairn", world.plane.write("cairn.yaml", page))
     release.deploy("install", SMALL)

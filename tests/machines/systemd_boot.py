@@ -47,7 +47,7 @@ def change_addresses(containers, verb):
 
 
 def set_up(container, listed, mount_point_owner):
-    """The steps of docs/operate/service.md."""
+    """The steps of docs/guides/install.md."""
     container.run(f"mkdir -p {' '.join(DIRECTORIES)}; chown {mount_point_owner}: {' '.join(DIRECTORIES)}")
     mount_disks(container)
     container.path("/etc/cairn/cairn.ini").write_text(f"[server]\ncluster = {','.join(listed)}\ndir = /srv/cairn/d{{1...2}}\n")

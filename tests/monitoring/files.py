@@ -89,10 +89,10 @@ def dashboards_are_well_formed(world):
 
 def each_alert_has_its_runbook(world):
     folder = written(world)
-    sections = re.findall(r"^### (\w+)\n\n\w", read(ROOT, "docs", "operate", "alerts.md"), re.MULTILINE)
-    equal(sorted(sections), sorted(alert_names(folder)), "sections of docs/operate/alerts.md")
+    sections = re.findall(r"^### (\w+)\n\n\w", read(ROOT, "docs", "reference", "alerts.md"), re.MULTILINE)
+    equal(sorted(sections), sorted(alert_names(folder)), "sections of docs/reference/alerts.md")
     equal(re.findall(r"runbook: (\S+)", read(folder, "cairn-rules.yml")),
-          [f"operate/alerts.md#{alert.lower()}" for alert in alert_names(folder)], "runbook annotations")
+          [f"reference/alerts.md#{alert.lower()}" for alert in alert_names(folder)], "runbook annotations")
     pages = "".join(read(parent, name) for parent, _, names in os.walk(os.path.join(ROOT, "docs"))
                     for name in names if name.endswith(".md"))
     named = set(re.findall(r"`(Cairn[A-Z]\w+)`", pages)) - {"CairnAllow"}  # the Sid prefix of `cairn bucket allow`

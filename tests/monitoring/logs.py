@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""Access logs and the audit (docs/features/audit.md) with real processes.
+"""Access logs and the audit (docs/reference/monitor.md) with real processes.
 
     tests/monitoring/logs.py [CASE...]
 

@@ -15,7 +15,7 @@ tests:
           - exp_labels: {cairn: a, job: j, instance: v1, severity: warning}
             exp_annotations:
               summary: "Compaction at v1 is falling behind, so writes are throttled."
-              runbook: operate/alerts.md#cairnmetadatadiskslow
+              runbook: reference/alerts.md#cairnmetadatadiskslow
 
   - name: ten days without a scrub are late for 1 GB, and not for 10 TB
     interval: 1m
@@ -34,7 +34,7 @@ tests:
           - exp_labels: {cairn: a, disk: small, node: s1, path: /d1, severity: warning}
             exp_annotations:
               summary: The disk s1:/d1 last completed a scrub 10d 0h 0m 0s ago.
-              runbook: operate/alerts.md#cairnscrublate
+              runbook: reference/alerts.md#cairnscrublate
 
   - name: a scrub that has missed its period is overdue
     interval: 1m
@@ -51,7 +51,7 @@ tests:
           - exp_labels: {cairn: a, disk: slow, node: s1, path: /d1, severity: warning}
             exp_annotations:
               summary: The scrub of the disk s1:/d1 is overdue by 1d 0h 0m 0s.
-              runbook: operate/alerts.md#cairnscruboverdue
+              runbook: reference/alerts.md#cairnscruboverdue
 
   - name: a cluster that cannot lose a machine is named, but no single server
     interval: 1m
@@ -71,7 +71,7 @@ tests:
           - exp_labels: {cairn: a, severity: warning}
             exp_annotations:
               summary: "The loss of one machine could lose data, or interrupt reads or writes."
-              runbook: operate/alerts.md#cairnnomachinetolerance
+              runbook: reference/alerts.md#cairnnomachinetolerance
 
   - name: failing links cut a gateway off
     interval: 1m
@@ -87,14 +87,14 @@ tests:
           - exp_labels: {cairn: a, state: unreachable, severity: warning}
             exp_annotations:
               summary: "Links between running processes that are unreachable: 2."
-              runbook: operate/alerts.md#cairnlinksfail
+              runbook: reference/alerts.md#cairnlinksfail
       - eval_time: 3m
         alertname: CairnGatewayCutOff
         exp_alerts:
           - exp_labels: {cairn: a, severity: critical}
             exp_annotations:
               summary: "Gateways that cannot read or write because of failing links: 1."
-              runbook: operate/alerts.md#cairngatewaycutoff
+              runbook: reference/alerts.md#cairngatewaycutoff
 
   - name: a full medium is named
     interval: 1m
@@ -109,7 +109,7 @@ tests:
           - exp_labels: {cairn: a, medium: nvme, severity: critical}
             exp_annotations:
               summary: "A class cannot store new objects: the nvme disks are full, or too few are writable."
-              runbook: operate/alerts.md#cairnmediumrefuseswrites
+              runbook: reference/alerts.md#cairnmediumrefuseswrites
 
   - name: a lost disk is one alert for two voters, and lasts through a minute without a leader
     interval: 1m
@@ -184,7 +184,7 @@ tests:
           - exp_labels: {cairn: a, service: safe, severity: critical}
             exp_annotations:
               summary: The key service safe is unreachable, is sealed, or rejects the credentials.
-              runbook: operate/alerts.md#cairnkeyservicefails
+              runbook: reference/alerts.md#cairnkeyservicefails
 
   - name: a tier that keeps failing, one that failed briefly, and a damaged bundle
     interval: 1m

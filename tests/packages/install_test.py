@@ -46,9 +46,11 @@ def installs_and_uninstalls(folder):
     equal(done.returncode, 0, done.stdout)
     equal(run(prefix / "bin/cairn", "version"), run(binary(), "version"))
     for name in ("man/man1/cairn.1", "man/man1/cairn-status.1", "man/man5/cairn-config.5", "bash-completion/completions/cairn",
-                 "zsh/site-functions/_cairn", "fish/vendor_completions.d/cairn.fish", "doc/cairn/start/install.md", "cairn/cairn.ini"):
+                 "zsh/site-functions/_cairn", "fish/vendor_completions.d/cairn.fish", "doc/cairn/guides/install.md", "cairn/cairn.ini"):
         true("cairn" in (prefix / "share" / name).read_text(), name)
-    for name, successor in (("KMS.md", "features/kms.md"), ("OPERATIONS.md", "operate/alerts.md#cairndiskdown")):
+    for name, successor in (("KMS.md", "features/kms.md"), ("OPERATIONS.md", "reference/alerts.md#cairndiskdown"),
+                            ("operate/tls.md", "../guides/secure.md#serve-https"),
+                            ("operate/alerts.md", "../reference/alerts.md#cairndiskdown")):
         true(f"]({successor})" in (prefix / "share/doc/cairn" / name).read_text(), f"the former page {name}")
     equal(dead_links(prefix / "share/doc/cairn"), [], "links to files that are not installed")
     true("\nExecStart=/opt/store/bin/cairn server " in (prefix / "lib/systemd/system/cairn-server.service").read_text(), "the unit's path")

@@ -100,7 +100,7 @@ def manual_has_every_verb(deb, root):
 def examples_name_this_version(deb, root):
     """Files that people copy: the image of deploy/compose.yaml is the one that `make image` tags, and so are the manual's."""
     version = run("dpkg-deb", "--field", deb, "Version").stdout.strip().rpartition("-")[0]
-    for path in ("deploy/compose.yaml", "deploy/compose-cluster/compose.yaml", "docs/operate/container.md"):
+    for path in ("deploy/compose.yaml", "deploy/compose-cluster/compose.yaml", "docs/guides/install.md"):
         with open(os.path.join(ROOT, path), encoding="utf-8") as f:
             named = set(re.findall(r"\bcairn[:_](\d+\.\d+\.\d+)", f.read()))
         assert named == {version}, f"{path} names {named}, this is {version}"

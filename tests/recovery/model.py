@@ -274,7 +274,7 @@ class Model:
             self.rename(s3, version, wanted)
 
     def restored(self, report):
-        """Accepts the losses that "What a restore loses" in docs/operate/restore.md states, and no others."""
+        """Accepts the losses that "What a restore loses" in docs/reference/restore.md states, and no others."""
         s3 = self.store.s3()
         for version in list(self.versions):
             if version.is_deleted:

@@ -1,4 +1,4 @@
-"""Real processes for recovery tests, and the operator's procedures as docs/operate gives them.
+"""Real processes for recovery tests, and the operator's procedures as the manual gives them.
 
 Unlike in deploy/local-cluster, every process here can change its address, its clock and its file system.
 """

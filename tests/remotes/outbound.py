@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""Calls to other services (docs/operate/outbound.md). AWS, the proxy and the collector are mocks; the other stores are real servers.
+"""Calls to other services (docs/reference/outbound.md). AWS, the proxy and the collector are mocks; the other stores are real servers.
 
     tests/remotes/outbound.py [CASE...]
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""A server within limits on tasks, open files and memory (docs/operate/resource-limits.md). The kernel enforces the first two."""
+"""A server within limits on tasks, open files and memory (docs/reference/plan.md). The kernel enforces the first two."""
 import contextlib
 import os
 import re

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""Setting up HTTPS as docs/operate/tls.md describes it, and the mistakes that people make on the way."""
+"""Setting up HTTPS as docs/reference/secure.md describes it, and the mistakes that people make on the way."""
 import contextlib
 import json
 import os
@@ -11,7 +11,8 @@ import ssl
 import subprocess
 from pathlib import Path
 
-from tests.cli.profiles import banner_command, keys_of, page_commands, refused, shell, store_reached
+from tests.cli.profiles import banner_command, keys_of, refused, shell, store_reached
+from tests.harness.manual import blocks
 from tests.harness.ports import free_ports
 from tests.harness.server_world import Skip, equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -155,7 +156,7 @@ def acme_renewal(world):
     root = os.path.join(world.base, "root.pem")
     with pebble(world) as lego:
         hook, issue, renew = (text.replace("/etc/cairn", world.base).replace("-g cairn", f"-g {os.getgid()}").replace("lego ", lego)
-                              .replace("s3.example.org", "localhost") for text in page_commands("operate/tls.md"))
+                              .replace("s3.example.org", "localhost") for text in blocks("docs/reference/secure.md"))
         shell(world, hook + issue)
         up = world.up(world.dirs(1), "--tls-cert", "tls/cert.pem", "--tls-key", "tls/key.pem")
         mock_systemctl.write_text(f"#!/bin/sh\nkill -HUP {up.process.pid}\n")

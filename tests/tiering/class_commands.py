@@ -188,7 +188,7 @@ def a_class_without_its_remote_is_removed(world):
     store.move()
     remote.link.cut()
     delete_all(store, keys)
-    until("the status names the way out", lambda: "lost-objects.md" in store.attempt("status").stdout)
+    until("the status names the way out", lambda: "guides/restore.md" in store.attempt("status").stdout)
     has(store.text("class", "remove", "COLD", "--force", status=1), "move its versions", "while a version is left")
     delete_all(store, [last])
     until("all bundles are dead", lambda: store.tier()["deleted_bundles"] == 101)

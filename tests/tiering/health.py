@@ -146,7 +146,7 @@ def a_check_that_fails_is_a_notice(world):
 
 
 def a_lost_object_is_recovered_from_the_standby(world):
-    """As in docs/operate/lost-objects.md."""
+    """As in docs/guides/restore.md."""
     store, remote = tiered(world)
     standby = Target(world, name="standby")
     store.remote("standby", standby.url, standby.keys)

@@ -98,7 +98,7 @@ def search_finds_a_task(world):
     expect(first).to_contain_text("Replace a disk")
     photograph(page, "search")
     first.click()
-    expect(page.locator("article h1")).to_contain_text("Replace a disk")
+    expect(page.locator("article h1")).to_contain_text("Change hardware")
     page.get_by_role("textbox", name="Search").fill("failed disk")
     page.keyboard.press("Enter")
     expect(first).to_be_visible()

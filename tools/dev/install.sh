@@ -16,7 +16,7 @@ codename=${DEBIAN_CODENAME:-${VERSION_CODENAME:-}}
 
 refuse_system() { # refuse_system WHAT-WORKS-WHERE
     echo "cairn: $1 only, and this is ${PRETTY_NAME:-$(uname -s)}. Run 'make dist' in a Debian 12 container and install" \
-        "its package or tarball here (docs/start/install.md):" >&2
+        "its package or tarball here (docs/guides/install.md):" >&2
     cat >&2 <<'END'
     docker run --rm -v "$PWD:/cairn:z" -w /cairn debian:12 sh -c 'apt-get update && apt-get install -y make && make dist'
 END

@@ -1,20 +1,23 @@
 #!/usr/bin/env python3
-"""Writes a page at each path of the manual that release 0.9.0 prints, with a link to its successor. The installation runs this.
+"""Writes a page at each former path of the manual, with a link to its successor. The installation runs this.
 
     tools/dev/moved_pages.py FOLDER
 
-That release names these pages in its messages, man pages and chart, and these sections in its alerts and examples.
+Releases 0.9.0 and 0.10.0 name these pages in their messages, man pages and charts, and these sections in their alerts and examples.
 """
+import os
+import re
 import sys
 from pathlib import Path
 
+ALERTS_PAGE = Path(__file__).resolve().parents[2] / "docs/reference/alerts.md"
 SUCCESSORS = {
     "ADMIN-API.md": "reference/admin-api.md",
-    "AS-CODE.md": "operate/as-code.md",
-    "AUDIT.md": "features/audit.md",
+    "AS-CODE.md": "reference/as-code.md",
+    "AUDIT.md": "reference/monitor.md#the-audit-log",
     "CHANGES.md": "features/change-feed.md",
     "CONFIGURATION.md": "reference/configuration.md",
-    "COSI.md": "operate/cosi.md",
+    "COSI.md": "reference/kubernetes.md#cosi",
     "EDGE.md": "features/caching.md",
     "EVENTS.md": "features/events.md",
     "FEDERATION.md": "features/federation.md",
@@ -22,13 +25,69 @@ SUCCESSORS = {
     "IDENTITIES.md": "features/users.md",
     "INVENTORY.md": "features/inventory.md",
     "KMS.md": "features/kms.md",
-    "KUBERNETES.md": "operate/kubernetes.md",
-    "MASTER-KEY.md": "operate/master-key.md",
-    "MONITORING.md": "operate/monitoring.md",
+    "KUBERNETES.md": "guides/kubernetes.md",
+    "MASTER-KEY.md": "guides/secure.md#the-master-key",
+    "MONITORING.md": "guides/monitor.md",
     "QUOTAS.md": "features/quotas.md",
     "REPLICATION.md": "features/replication.md",
     "SITES.md": "features/sites.md",
     "TRANSFORMS.md": "features/transforms.md",
+}
+SUCCESSORS_OF_0_10 = {
+    "concepts/compaction.md": "reference/plan.md#how-space-comes-back",
+    "concepts/erasure-coding.md": "guides/guarantees.md#erasure-coding",
+    "concepts/glossary.md": "reference/glossary.md",
+    "concepts/guarantees.md": "guides/guarantees.md",
+    "concepts/roles.md": "guides/guarantees.md#the-three-roles",
+    "concepts/scaling.md": "reference/plan.md",
+    "concepts/security.md": "guides/secure.md",
+    "concepts/sizing.md": "guides/plan.md",
+    "features/audit.md": "reference/monitor.md#the-audit-log",
+    "operate/add-capacity.md": "guides/hardware.md#add-a-machine-or-a-disk",
+    "operate/alerts.md": "reference/alerts.md",
+    "operate/as-code.md": "reference/as-code.md",
+    "operate/backup.md": "guides/backup.md",
+    "operate/certificates.md": "reference/secure.md#cluster-certificates",
+    "operate/change-addresses.md": "reference/cluster.md#names-and-addresses",
+    "operate/console.md": "reference/console.md",
+    "operate/container.md": "guides/install.md#run-a-container",
+    "operate/cosi.md": "reference/kubernetes.md#cosi",
+    "operate/deploy-cluster.md": "guides/cluster.md",
+    "operate/failing-links.md": "reference/status.md#failing-links",
+    "operate/failure-tolerance.md": "guides/status.md#see-what-may-fail",
+    "operate/full-disks.md": "guides/status.md#free-space-on-full-disks",
+    "operate/kubernetes.md": "guides/kubernetes.md",
+    "operate/load-balancer.md": "guides/cluster.md#add-a-load-balancer",
+    "operate/lost-majority.md": "guides/restore.md",
+    "operate/lost-objects.md": "guides/restore.md#recover-unreadable-objects",
+    "operate/maintenance.md": "guides/hardware.md#restart-a-machine",
+    "operate/master-key.md": "guides/secure.md#the-master-key",
+    "operate/monitoring.md": "guides/monitor.md",
+    "operate/outbound.md": "reference/outbound.md",
+    "operate/recovery.md": "guides/status.md#find-the-procedure",
+    "operate/rejoin-node.md": "reference/separate-roles.md#rejoin-a-storage-node",
+    "operate/remove-node.md": "reference/separate-roles.md#drain-a-storage-node",
+    "operate/repair.md": "guides/status.md#follow-a-repair",
+    "operate/replace-disk.md": "guides/hardware.md#replace-a-disk",
+    "operate/replace-machine.md": "guides/hardware.md#replace-a-machine",
+    "operate/replace-voter.md": "reference/separate-roles.md#replace-a-voter",
+    "operate/resource-limits.md": "reference/plan.md#memory",
+    "operate/restore-remote.md": "reference/restore.md#from-a-remote-backup",
+    "operate/restore.md": "guides/restore.md",
+    "operate/root-keys.md": "guides/secure.md#root-keys",
+    "operate/run-server.md": "guides/install.md",
+    "operate/separate-roles.md": "reference/separate-roles.md",
+    "operate/server-to-cluster.md": "guides/cluster.md#convert-a-single-server",
+    "operate/service.md": "guides/install.md#start-the-service",
+    "operate/speedtest.md": "guides/monitor.md#find-out-why-it-is-slow",
+    "operate/status.md": "guides/status.md",
+    "operate/support-bundle.md": "guides/monitor.md#report-a-problem",
+    "operate/tls.md": "guides/secure.md#serve-https",
+    "operate/traces.md": "reference/monitor.md#traces",
+    "operate/upgrade-scheme.md": "guides/hardware.md#upgrade-the-erasure-scheme",
+    "operate/upgrade.md": "guides/upgrade.md",
+    "operate/verify.md": "guides/status.md#verify-stored-data",
+    "start/install.md": "guides/install.md",
 }
 ALERTS_BY_SECTION = {
     "A process is down": ["CairnProcessDown", "CairnStoreDown", "CairnNotReady"],
@@ -51,30 +110,42 @@ ALERTS_BY_SECTION = {
 }
 OPERATIONS_START = """# Operations
 
-This page has been split into [one page per task](README.md#operate). The messages and alerts of releases up to format level 10
+This page has been split into [guides](README.md#operate). The messages and alerts of releases up to format level 10
 refer to the sections below.
 
 ## Runbooks
 
-See [Deploy a cluster](operate/deploy-cluster.md) and [Restore the metadata](operate/restore.md).
+See [Deploy a cluster](guides/cluster.md) and [Restore the metadata](guides/restore.md).
 
 ## A balancer
 
-See [Put a load balancer in front of the gateways](operate/load-balancer.md).
+See [Add a load balancer](guides/cluster.md#add-a-load-balancer).
 """
 
 
+def moved_text(name: str, successor: str) -> str:
+    def link(target: str) -> str:
+        return f"[{target}]({os.path.relpath(target, os.path.dirname(name) or '.')})"
+    text = f"This page has moved to {link(successor)}.\n"
+    if successor.startswith("guides/"):
+        text += f"Its details are in {link(successor.replace('guides/', 'reference/').partition('#')[0])}.\n"
+    return text
+
+
 def pages() -> dict[str, str]:
-    operations = OPERATIONS_START
+    texts = {name: moved_text(name, successor) for name, successor in (SUCCESSORS | SUCCESSORS_OF_0_10).items()}
+    texts["OPERATIONS.md"] = OPERATIONS_START
     for title, alerts in ALERTS_BY_SECTION.items():
-        operations += f"\n## {title}\n\n" + "".join(f"- [{alert}](operate/alerts.md#{alert.lower()})\n" for alert in alerts)
-    return {"OPERATIONS.md": operations} | {name: f"This page has moved to [{path}]({path}).\n" for name, path in SUCCESSORS.items()}
+        texts["OPERATIONS.md"] += f"\n## {title}\n\n" + "".join(f"- [{alert}](reference/alerts.md#{alert.lower()})\n" for alert in alerts)
+    for alert in re.findall(r"^### (Cairn\w+)$", ALERTS_PAGE.read_text(encoding="utf-8"), re.M):
+        texts["operate/alerts.md"] += f"\n## {alert}\n\nSee [{alert}](../reference/alerts.md#{alert.lower()}).\n"
+    return texts
 
 
 def main() -> None:
     folder = Path(sys.argv[1])
-    folder.mkdir(exist_ok=True)
     for name, text in pages().items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(text, encoding="utf-8")
 
 

@@ -1,4 +1,4 @@
-# Ansible with the unmodified collections amazon.aws and community.aws. What to do first: docs/operate/as-code.md.
+# Ansible with the unmodified collections amazon.aws and community.aws. What to do first: docs/reference/as-code.md.
 #
 #   export AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=...
 #   ansible-playbook buckets.yaml -e endpoint=http://10.0.0.1:9000

@@ -1,4 +1,4 @@
-# OpenTofu with the unmodified AWS provider, its state in Cairn too. What to do first: docs/operate/as-code.md.
+# OpenTofu with the unmodified AWS provider, its state in Cairn too. What to do first: docs/reference/as-code.md.
 #
 #   export AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=... TF_VAR_endpoint=http://10.0.0.1:9000
 #   tofu init && tofu apply

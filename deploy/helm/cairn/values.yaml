@@ -1,4 +1,4 @@
-# See docs/operate/kubernetes.md. A value marked "Fixed" cannot be changed after the first install.
+# See docs/guides/kubernetes.md. A value marked "Fixed" cannot be changed after the first install.
 
 # "single" runs one pod with one volume, and adds no redundancy. "machines" runs a cluster of three or more identical pods.
 # "roles", or its older name "cluster", runs voters, storage nodes and gateways in separate pods. Fixed.
@@ -98,7 +98,7 @@ policies: {}              # read-logs: {Version: "2012-10-17", Statement: [...]}
 users: {}                 # ann: {policies: [readwrite], quota: {size: 1TB}}. Keys are in the Secret NAME-user-ann, or in existingSecret.
 buckets: {}               # logs: {owner: ann, versioning: true, quota: {size: 100GB}}
 
-# The COSI driver; see docs/operate/cosi.md. It also accepts nodeSelector, tolerations and priorityClassName.
+# The COSI driver; see docs/reference/kubernetes.md. It also accepts nodeSelector, tolerations and priorityClassName.
 cosi:
   enabled: false
   driverName: cosi.cairn  # Classes refer to this name, and buckets are tagged with it. Do not change it once claims exist.

@@ -4,7 +4,7 @@
  * Delaying only the failures would not stop guessing: a client could take every slow response for a "no". So after repeated failures of
  * one name from one address, all its attempts wait alike, and only so many a second get an answer. The rightful user is spared: nothing
  * waits for failures from other addresses, nor after the secret has been shown from this one. At a private address, which may be a proxy's,
- * a right secret is never refused. docs/concepts/security.md has the figures.
+ * a right secret is never refused. docs/reference/secure.md has the figures.
  *
  * The time is an argument. Thread: any; a caller who has shown the secret before takes no lock. Memory: fixed.
  */

@@ -57,7 +57,7 @@ unsigned admin_class_empty_check(struct server *server, const struct storage_cla
         return identity_fail(
             e, 409,
             "the class %s holds data at its remote: first move its versions with "
-            "'cairn batch change-class s3://BUCKET --class STANDARD --all-versions'. If it is lost, see docs/operate/lost-objects.md",
+            "'cairn batch change-class s3://BUCKET --class STANDARD --all-versions'. If it is lost, see docs/guides/restore.md",
             class->name);
     }
     if (figures.total.bundles > figures.total.dead_bundles) {

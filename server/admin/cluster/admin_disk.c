@@ -363,7 +363,7 @@ unsigned admin_disk_replace(const struct admin_query *query, json_t **ret_json, 
 unsigned admin_disk_add(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     if (query->server->options.supervision != NULL) {
-        return server_fail(e, 409, "restart the machine with one more directory instead: see docs/operate/add-capacity.md");
+        return server_fail(e, 409, "restart the machine with one more directory instead: see docs/guides/hardware.md");
     }
     return cluster_run(query, add, ret_json, e);
 }

@@ -25,7 +25,7 @@ typedef unsigned machine_action(const struct machine_request *request, json_t **
 
 static unsigned single_server_refuse(struct error *e)
 {
-    return server_fail(e, 409, "this server is not a cluster: see docs/operate/server-to-cluster.md");
+    return server_fail(e, 409, "this server is not a cluster: see docs/guides/cluster.md");
 }
 
 /* Supervisors ask every two seconds, so it does not wait for topology_lock. */

@@ -329,7 +329,7 @@ static void https_advise(const struct advice *advice)
         const json_t *row = json_array_get(expiring, i);
         const long long left_s = number_of(row, "seconds_left"), days = left_s / 86400 + 1;
         char *when = left_s < 0 ? mem_strdup("has expired") : mem_format("expires within %lld day%s", days, days == 1 ? "" : "s");
-        advise(advice->notices, "https_expiry", "cairn status", "The HTTPS certificate of %s %s. Renew it (docs/operate/tls.md).",
+        advise(advice->notices, "https_expiry", "cairn status", "The HTTPS certificate of %s %s. Renew it (docs/guides/secure.md).",
                text_of(row, "process"), when);
         mem_free(when);
     }

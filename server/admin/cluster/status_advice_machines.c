@@ -19,7 +19,7 @@ static void offline_advise(const struct advice *advice, const json_t *machine)
     if (number_of(json_object_get(advice->status, "stripes_by_strength"), "unreadable") > 0) {
         advise(advice->problems, "machine_offline", "cairn machine list",
                "The machine %s is offline. Start it, with its disks mounted%s. They may have the only copies of the unreadable data. If "
-               "they are lost, see docs/operate/replace-machine.md.",
+               "they are lost, see docs/guides/hardware.md.",
                name, preparation);
         return;
     }

@@ -43,7 +43,7 @@ void status_advice_restore(const struct advice *advice)
     if (json_is_object(newer)) {
         advise(advice->notices, "newer_backup", "cairn recovery restore --help",
                "The data disks have the backup %s, with changes up to %s that this metadata lacks. It stays until you discard the "
-               "leftovers. To use it instead, see docs/operate/restore.md.",
+               "leftovers. To use it instead, see docs/guides/restore.md.",
                text_of(newer, "name"), text_of(newer, "moment"));
     }
     if (!json_is_object(json_object_get(advice->status, "fork"))) {

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define RECOVER_FIRST "fetch the objects from a standby, replica or backup before you delete anything (docs/operate/lost-objects.md)."
+#define RECOVER_FIRST "fetch the objects from a standby, replica or backup before you delete anything (docs/guides/restore.md)."
 
 static void state_advise(const struct advice *advice, const json_t *tier, const char *test)
 {

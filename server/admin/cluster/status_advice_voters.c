@@ -26,7 +26,7 @@ void status_advice_fork(const struct advice *advice)
     if (json_is_object(fork)) {
         advise(advice->problems, "history_forked", "cairn metadata salvage",
                "Voters were rolled back, for example to a snapshot: %s has acknowledged changes that the cluster has lost. Nothing is "
-               "freed or repaired until they are salvaged. Start all machines, and erase nothing (docs/operate/rollback.md).",
+               "freed or repaired until they are salvaged. Start all machines, and erase nothing (docs/guides/restore.md).",
                text_of(fork, "witness"));
         return;
     }
@@ -34,7 +34,7 @@ void status_advice_fork(const struct advice *advice)
         if (member_is(voter, "condition", "forked")) {
             advise(advice->problems, "voter_forked", "cairn metadata list",
                    "The voter %s has changes that the others have lost, so it does not count. Keep its data, and see "
-                   "docs/operate/rollback.md.",
+                   "docs/guides/restore.md.",
                    text_of(voter, "name"));
         }
     }

@@ -93,7 +93,7 @@ routes:
 
 types:
   Restore:
-    (about): See docs/operate/restore.md.
+    (about): See docs/guides/restore.md.
     was_restored, needs_salvage, shards_kept: boolean
     on_hold: boolean -- The store may be a trial, because `cairn recovery finish` has not run. Bucket replication and events go on.
     has_leftovers: boolean -- The disks may hold shards and backups of the lost history.
@@ -135,7 +135,7 @@ types:
     moment_ms: integer -- The time of the latest backup, or 0 before the first.
     error: string | null
   ContinuousBackup:
-    (about): See docs/operate/backup.md.
+    (about): See docs/guides/backup.md.
     state: enum(starting, missing, behind, current)
     age_seconds, moment_ms, index, checkpoint_bytes, log_bytes: integer
     tolerates: Tolerance

@@ -77,7 +77,7 @@ types:
     bad_bundles: integer -- Bundles in use that are known to be missing or damaged.
     check_failed: boolean -- Whether the latest background check could not finish.
     rules_doubt: string | null -- Why the bucket's lifecycle rules are not known to be harmless.
-    deletions_held: boolean -- Whether a copy of the store was noticed. See docs/operate/backup.md.
+    deletions_held: boolean -- Whether a copy of the store was noticed. See docs/guides/backup.md.
     owner_error: string | null -- Why the record of ownership cannot be used.
   RemoteClass:
     (include): Tier

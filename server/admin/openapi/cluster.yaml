@@ -100,9 +100,9 @@ types:
 
   MachineState: enum(online, degraded, offline, maintenance, draining, replacing, removing) -- `degraded` means that a process or disk is
     missing, or that its voter is not working.
-  VoterCondition: enum(working, offline, forked, stalled, behind, full) -- See docs/operate/failure-tolerance.md.
+  VoterCondition: enum(working, offline, forked, stalled, behind, full) -- See docs/reference/status.md.
   Fork:
-    (about): A majority of the voters was rolled back, and acknowledged changes are missing. See docs/operate/rollback.md.
+    (about): A majority of the voters was rolled back, and acknowledged changes are missing. See docs/guides/restore.md.
     witness: string -- The machine or process that has proved it.
   MachineList:
     supervised: boolean -- Whether the cluster runs `cairn server --cluster`.

@@ -20,7 +20,7 @@ types:
     bucket: string
     prefix?: string
   Tolerance:
-    (about): How many may fail at once. See docs/operate/failure-tolerance.md.
+    (about): How many may fail at once. See docs/reference/status.md.
     disks, machines, zones: integer
   Strength:
     (about): Stripes by their redundancy. `missing_3` and above are present only if they are not 0.

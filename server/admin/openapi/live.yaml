@@ -104,7 +104,7 @@ types:
     skipped_files: integer -- Gzipped files that this page passed over. Only `cairn audit find` reads them.
     silent: SilentProcess[]
   AuditRecord:
-    (about): docs/features/audit.md explains the fields. Those that do not apply are absent.
+    (about): docs/reference/monitor.md explains the fields. Those that do not apply are absent.
     id, node: string
     time: time
     kind: enum(request, entry, source, admin, lost)

@@ -46,7 +46,7 @@ types:
     bytes: integer -- The size of all versions.
     degraded_stripes: integer -- Stripes below the full redundancy of their class, plus outdated metadata mirrors. 0 means that nothing
       needs repair.
-    crowded_stripes, narrow_stripes: integer -- See docs/operate/failure-tolerance.md.
+    crowded_stripes, narrow_stripes: integer -- See docs/reference/status.md.
     metadata_replicas: integer -- The number of copies of the metadata.
     metadata_replicas_behind: integer -- How many of them lag.
     metadata_index: integer -- The position in the metadata's log.
@@ -104,7 +104,7 @@ types:
 
     disks_away: AwayDisk[]
     disks_slow[]:
-      (about): Disks that are much slower than the others. See docs/operate/replace-disk.md.
+      (about): Disks that are much slower than the others. See docs/reference/hardware.md.
       node: string | null
       path: string
     disks_duplicated?[]:
@@ -124,7 +124,7 @@ types:
 
     links: Links | null -- Null in `cairn server`.
     failing_links[]:
-      (about): Up to 64 links in each state. See docs/operate/failing-links.md.
+      (about): Up to 64 links in each state. See docs/reference/status.md.
       from, to, address: string
       from_role, to_role: Role
       state: enum(slow, unstable, stalled, unreachable)
@@ -174,7 +174,7 @@ types:
     public_acl_buckets?: string[] -- Up to five buckets that have had a public ACL in a MinIO mode. It is absent if they cannot be read.
 
     needs_salvage, salvage_is_automatic, shards_kept, kms_keys_pending: boolean -- The progress of a recovery. See
-      docs/operate/restore.md.
+      docs/guides/restore.md.
     restore: Restore
     metadata_backup: ContinuousBackup | null
     remote_backup: BackupSchedule | null
@@ -236,7 +236,7 @@ types:
     disks: integer
     disks_missing: integer -- Disks that are left out, because they are offline, did not answer or run an older release.
     parts[]:
-      (about): See docs/operate/full-disks.md.
+      (about): See docs/reference/status.md.
       id, label: string
       group: enum(current, old_versions, uploads, parity, waiting, metadata, reserve, other_files, free)
       bytes: integer

@@ -1,7 +1,7 @@
 /*
  * speedtest_verdict - finds the outliers and the bottlenecks in a report. Pure.
  *
- * The rules are in docs/operate/speedtest.md, "How the verdict is reached", and the report is described in
+ * The rules are in docs/reference/monitor.md, "How the verdict is reached", and the report is described in
  * server/admin/openapi/speedtest.yaml.
  */
 #ifndef SERVER_ADMIN_SPEEDTEST_SPEEDTEST_VERDICT_H

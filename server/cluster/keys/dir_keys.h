@@ -1,7 +1,7 @@
 /*
  * dir_keys - the credentials of `cairn server`, sealed in every DIR; the master key in shares over them, or in a key file.
  *
- * How many shares open it, and when new ones are made: docs/operate/master-key.md. Thread: as key_keeper.h. All of it blocks.
+ * How many shares open it, and when new ones are made: docs/reference/secure.md. Thread: as key_keeper.h. All of it blocks.
  */
 #ifndef SERVER_CLUSTER_KEYS_DIR_KEYS_H
 #define SERVER_CLUSTER_KEYS_DIR_KEYS_H

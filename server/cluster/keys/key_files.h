@@ -1,7 +1,7 @@
 /*
  * key_files - opens sealed credentials with the files that the operator names; where that fails, says what would do.
  *
- * A key file holds the master key, or names the key service that wraps it (docs/operate/master-key.md). Thread: any; blocks.
+ * A key file holds the master key, or names the key service that wraps it (docs/reference/secure.md). Thread: any; blocks.
  */
 #ifndef SERVER_CLUSTER_KEYS_KEY_FILES_H
 #define SERVER_CLUSTER_KEYS_KEY_FILES_H

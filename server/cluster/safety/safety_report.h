@@ -1,5 +1,5 @@
 /*
- * safety_report - how many disks, machines and zones can fail right now (docs/operate/failure-tolerance.md).
+ * safety_report - how many disks, machines and zones can fail right now (docs/reference/status.md).
  *
  * It takes time in proportion to the disks and groups. Thread: any that may block, on the leader.
  */

@@ -70,7 +70,7 @@ static void absence_explain(struct round *round, struct peer_survey *others)
         }
     }
     if (round->facts->voter_needs[0] != '\0') {
-        round_wait(round, NO_LEADER "on %s, %s. See docs/operate/replace-disk.md", round->facts->self->name, round->facts->voter_needs);
+        round_wait(round, NO_LEADER "on %s, %s. See docs/reference/hardware.md", round->facts->self->name, round->facts->voter_needs);
     } else if (own_voter_is_missing(round->state) && own_voter_is_known_to_lack_metadata(round)) {
         round_wait(round,
                    NO_LEADER "if most copies are lost for good, run 'cairn recovery restore'. Otherwise start all machines, and mount '%s'",

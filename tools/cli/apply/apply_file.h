@@ -1,5 +1,5 @@
 /*
- * apply_file - the file of `cairn apply`: its keys, and all that can be checked without a cluster (docs/operate/as-code.md).
+ * apply_file - the file of `cairn apply`: its keys, and all that can be checked without a cluster (docs/reference/as-code.md).
  *
  * Keys that lie in files of their own are read with it, and stand as "access_key" and "secret_key" of their user.
  */

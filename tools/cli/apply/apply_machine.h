@@ -1,5 +1,5 @@
 /*
- * apply_machine - what `cairn apply` does on a machine: what docs/operate/separate-roles.md has a person type there.
+ * apply_machine - what `cairn apply` does on a machine: what docs/reference/separate-roles.md has a person type there.
  *
  * Each can be done again after an interruption. Of /etc/cairn/cairn.ini only the keys that it sets are touched. `machine` is an entry
  * of the file's `nodes`, or {"address": ...} of one that is no longer in it.

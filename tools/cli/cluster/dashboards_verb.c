@@ -50,7 +50,7 @@ static void written_print(const char *folder)
     }
     (void)fflush(stdout);
     (void)fprintf(stderr, "\nAdd the contents of cairn-prometheus.example.yml to your Prometheus configuration, and import the *.json "
-                          "files into Grafana.\nSee docs/operate/monitoring.md.\n");
+                          "files into Grafana.\nSee docs/guides/monitor.md.\n");
 }
 
 int support_dashboards_command(const struct command_call *call)

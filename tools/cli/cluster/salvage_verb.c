@@ -56,10 +56,10 @@ static void format_losses(const json_t *json)
         (void)printf("Lost        Nothing that the data disks know of: the restored metadata was current.\n");
     } else if (format_number(json, "voters_read") == 0) {
         (void)printf("Lost        Changes after the backup that leave no record in shards: most objects up to 8 KiB, copies, clones,\n"
-                     "            renames, deletes, changes of tags, ACLs and locks, buckets and settings. See docs/operate/restore.md.\n");
+                     "            renames, deletes, changes of tags, ACLs and locks, buckets and settings. See docs/guides/restore.md.\n");
     } else {
         (void)printf("Lost        %lld versions, named above. Also, without a list: deletes, renames, changes of tags, ACLs and locks,\n"
-                     "            buckets, users and settings. Repeat your revocations. See docs/operate/rollback.md.\n",
+                     "            buckets, users and settings. Repeat your revocations. See docs/guides/restore.md.\n",
                      format_number(json, "objects_lost"));
     }
     if (format_number(json, "voters_away") > 0) {

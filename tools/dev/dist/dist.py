@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. python3 -B
-"""Makes Cairn's packages, and prints the path of each file. The Makefile installs what this needs; see docs/start/install.md.
+"""Makes Cairn's packages, and prints the path of each file. The Makefile installs what this needs; see docs/reference/install.md.
 
     tools/dev/dist/dist.py all [ARCHITECTURE...]      the self-contained program in every form, in build/dist (amd64 and arm64 by default)
     tools/dev/dist/dist.py deb                        build/release/cairn as a package for this Debian release, in build/deb
@@ -25,7 +25,7 @@ def make_all(architectures: list[str], work: Path) -> list[Path]:
     if unknown := set(architectures) - set(PROCESSORS):
         raise DistError(f"cannot build for {', '.join(sorted(unknown))}: the architectures are {' and '.join(PROCESSORS)}")
     if host_release() != program.DIST_RELEASE:
-        raise DistError("the self-contained program is built on Debian 12 only (docs/start/install.md)")
+        raise DistError("the self-contained program is built on Debian 12 only (docs/reference/install.md)")
     out = fresh_folder(work / "out")
     roots = {architecture: work / architecture for architecture in architectures}
     for architecture, root in roots.items():

@@ -25,7 +25,7 @@ def say(text: str) -> None:
 def run(*arguments: str | Path, cwd: Path = ROOT) -> str:
     """Returns the standard output. Nothing is shown unless the tool fails."""
     if shutil.which(arguments[0]) is None:
-        raise DistError(f"{arguments[0]} is not installed (docs/start/install.md)")
+        raise DistError(f"{arguments[0]} is not installed (docs/reference/install.md)")
     done = subprocess.run(arguments, cwd=cwd, env=os.environ | {"LC_ALL": "C"}, stdin=subprocess.DEVNULL, capture_output=True,
                           text=True, check=False)
     if done.returncode != 0:

@@ -64,9 +64,12 @@ def add_navigation(pages: dict[str, str]) -> set[str]:
     """Returns the pages that the navigation contains."""
     index, *sections = sections_of(pages[INDEX])
     listed = {INDEX} | {path for section in (index, *sections) for _, path in section.entries}
-    for page in sorted(listed & pages.keys()):
+    waiting = sorted(listed & pages.keys())
+    while waiting:
+        page = waiting.pop(0)
         entries = index.entries if page == INDEX else subpages(page, pages[page], listed)
         pages[page] += contents(entries, ":hidden:") if entries else ""
+        waiting += [path for _, path in entries if path in pages and path not in listed]
         listed |= {path for _, path in entries}
     for section in sections:
         pages[section.path] = f"---\nnosearch: true\n---\n# {section.title}\n{contents(section.entries, ':titlesonly:')}"

@@ -6,7 +6,7 @@ import { HttpStatus, resourceName } from "./parts";
 
 type Decision = NonNullable<AuditRecord["decision"]>;
 
-/** docs/features/audit.md, "Record format". Empty fields are omitted. */
+/** docs/reference/monitor.md, "Record format". Empty fields are omitted. */
 export type AuditRecord = Admin["AuditRecord"];
 
 const DECIDERS: Record<string, string> = { root: "the rights of root", "bucket-policy": "the bucket policy", acl: "an ACL" };

@@ -95,7 +95,7 @@
 {{- $before := dig "data" "fixed" "{}" (lookup "v1" "ConfigMap" .Release.Namespace $name) | fromJson }}
 {{- range $key, $now := include "cairn.fixed" . | fromJson }}
 {{- if and (hasKey $before $key) (ne (get $before $key) $now) }}
-{{- fail (printf "%s is %q in this release and cannot become %q: restore the previous value; docs/operate/kubernetes.md, \"What is fixed\", describes alternatives." $key (get $before $key) $now) }}
+{{- fail (printf "%s is %q in this release and cannot become %q: restore the previous value; docs/reference/kubernetes.md, \"What is fixed\", describes alternatives." $key (get $before $key) $now) }}
 {{- end }}
 {{- end }}
 {{- end }}

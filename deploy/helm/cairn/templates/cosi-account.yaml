@@ -10,7 +10,7 @@
 {{- end }}
 {{- /* `helm template` sees no cluster, and so no namespace. */}}
 {{- if and (lookup "v1" "Namespace" "" "default") (not (.Capabilities.APIVersions.Has "objectstorage.k8s.io/v1alpha1")) }}
-{{- fail "cosi.enabled is set, and this cluster has no objectstorage.k8s.io/v1alpha1: install COSI first, as docs/operate/cosi.md says." }}
+{{- fail "cosi.enabled is set, and this cluster has no objectstorage.k8s.io/v1alpha1: install COSI first, as docs/reference/kubernetes.md says." }}
 {{- end }}
 apiVersion: v1
 kind: ServiceAccount

@@ -20,7 +20,7 @@ spec:
       {{- end }}
       relabelings:
         - {action: keep, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: {{ $component }}}
-        - {action: replace, targetLabel: cairn, replacement: "{{ $.Release.Namespace }}/{{ $name }}"} # docs/operate/monitoring.md
+        - {action: replace, targetLabel: cairn, replacement: "{{ $.Release.Namespace }}/{{ $name }}"} # docs/guides/monitor.md
         {{- if $ofVoter }}
         - {action: replace, sourceLabels: [__address__], targetLabel: instance, replacement: $1/voter}
         {{- end }}
