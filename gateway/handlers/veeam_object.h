@@ -1,5 +1,5 @@
 /*
- * veeam_object - the two virtual objects of Veeam's Smart Object Storage API (docs/features/veeam.md).
+ * veeam_object - the two virtual objects of Veeam's Smart Object Storage API (docs/reference/recipes.md).
  *
  * This file makes a record with inline bytes, which object_get.c serves like a stored one. Thread: the request's loop.
  */

@@ -2,7 +2,7 @@
  * minio_options - the command line and the variables of MinIO's server, in terms of our options.
  *
  * What Cairn's own options and configuration file say wins, and a contradiction is named in the log, as is a variable that nobody
- * understands. What would change a meaning and is not offered is refused. docs/start/from-minio.md has both sides.
+ * understands. What would change a meaning and is not offered is refused. docs/reference/from-minio.md has both sides.
  * Thread: main.
  */
 #ifndef SERVER_CONFIG_MINIO_OPTIONS_H

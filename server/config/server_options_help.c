@@ -33,7 +33,7 @@ static const struct command_text texts[] = {
       "                            root credentials. If unset, the first start generates and prints\n"
       "                            them. New values replace the stored credentials.\n"
       "  MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, MINIO_DOMAIN and others\n"
-      "                            have the same meaning as in MinIO (docs/start/from-minio.md)\n\n"
+      "                            have the same meaning as in MinIO (docs/reference/from-minio.md)\n\n"
       "Signals: SIGTERM, SIGINT finish the requests in progress, then exit 0; SIGHUP reloads TLS files.\n" },
     { SERVER_CLUSTER_INIT, "cluster init",
       "Usage: cairn cluster init --data DIR --listen ADDR:PORT [OPTION]...\n"

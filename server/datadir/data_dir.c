@@ -127,7 +127,7 @@ enum errc data_dir_inspect(struct env *env, struct data_dir *dir, struct error *
     if (rc != ERRC_OK && dir_is_minios(env, dir)) {
         return error_set(e, ERRC_INVALID,
                          "'%s' holds MinIO data (it has .minio.sys) and was not changed: start with empty directories and copy the data; "
-                         "see docs/start/from-minio.md",
+                         "see docs/guides/from-minio.md",
                          dir->path);
     }
     if (rc == ERRC_NOT_FOUND) {

@@ -9,6 +9,7 @@ import urllib.parse
 from typing import Any
 
 from tests.cli.objects_world import Shell, configure, relay
+from tests.harness.manual import blocks
 from tests.harness.server_world import equal, has, run_cases, true
 
 FOLDERS = ["www", "a b/é+%&", "cost$", "$HOME", "[a]{b}\\", "\x1b[2J"]
@@ -39,7 +40,8 @@ def to_everyone(effect: str, pattern: str, **more: Any) -> dict[str, Any]:
 def the_page_works_as_typed(world: Any) -> None:
     sh = Shell(world)
     sh.run("cairn bucket create photos; cairn cp - s3://photos/www/a")
-    has(sh.type_page("docs/features/bucket-grants.md"), ["Anyone can download", "(public)", "editor cannot read"])
+    has(sh.type_blocks(blocks("docs/guides/users.md")),
+        ["secret key", "can read and can write", "Anyone can download", "(public)", "can read and cannot write", "editor cannot read"])
     sh.run("for number in $(seq 14); do cairn bucket allow photos --user user$number --prefix home/user$number --read --write; done")
 
 

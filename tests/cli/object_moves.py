@@ -14,6 +14,7 @@ from collections.abc import Callable
 from typing import Any
 
 from tests.cli.objects_world import AWKWARD, LARGE, PART, Shell, as_each_role, configure, digest, relay
+from tests.harness.manual import blocks
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import PATIENCE_SECONDS, until
 
@@ -65,7 +66,7 @@ def reasons(totals: dict[str, Any]) -> dict[str, str]:
 def the_page_works_as_typed(world: Any) -> None:
     sh = Shell(world)
     sh.run("cairn bucket create photos; cairn bucket create archive; cairn cp - s3://photos/2026/a.jpg")
-    has(sh.type_page("docs/features/files.md"), ["Removed 1 object", "image/jpeg"])
+    has(sh.type_blocks(blocks("docs/reference/quick-start.md", "Files")), ["Removed 1 object", "image/jpeg"])
     equal((sh.keys("-r photos"), sh.keys("-r archive"), sh.files()), (["2026/a.jpg", "best/beach.jpg"], [], []), "afterwards")
 
 

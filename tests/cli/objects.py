@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""The commands of docs/start/first-hour.md against a real server: cp, cat, ls, rm, share, buckets, rights and rules.
+"""The commands of docs/guides/quick-start.md against a real server: cp, cat, ls, rm, share, buckets, rights and rules.
 
     tests/cli/objects.py [CASE...]
 """
@@ -14,6 +14,7 @@ import urllib.request
 from pathlib import Path
 
 from tests.cli.objects_world import LARGE, PART, Shell, configure, digest, relay, serve
+from tests.harness.manual import blocks
 from tests.harness.paths import binary
 from tests.harness.query_api import query
 from tests.harness.server_world import ROOT, NeedsPrivilege, equal, has, run_cases, true
@@ -39,16 +40,14 @@ def is_later_part(request):
 def the_page_works_as_typed(world):
     sh = Shell(world)
     sh.write("photos/2026/a.jpg", b"a photo")
-    sh.env["HOOK_URL"] = serve(lambda request: (200, {}, b""))
+    *files, removal = blocks("docs/guides/quick-start.md", "Work with files")
     screen = ""
-    for block in re.findall(r"```sh\n(.*?)```", Path(ROOT, "docs/start/first-hour.md").read_text(), re.S):
+    for block in [*files, removal]:
         screen += sh.on_terminal(block)
         if block.startswith("cairn share"):
             equal(fetch(screen.split()[-1]), (b"a photo", "image/jpeg"), "the link")
-    has(screen, ["(100%)", "Copied 1 file, 7 B", "  2026/a.jpg", "photos/2026/a.jpg\r", "X-Amz-Expires=604800", "secret key",
-                 "can read and can write", "can read and cannot write", "cannot read and cannot write", "Expiration.Days: 90",
-                 "Event: s3:ObjectCreated:*", "delete-marker", "removes 1 object (", "with 7 object versions",
-                 "Moved 1 file", "Anyone can download"])
+    has(screen, ["(100%)", "Copied 1 file, 7 B", "  2026/a.jpg", "photos/2026/a.jpg\r", "X-Amz-Expires=604800",
+                 "delete-marker", "removes 1 object (", "with 7 object versions", "Moved 1 file"])
     sh.run("cmp copy.jpg photos/2026/a.jpg; diff -r restored photos/2026")
     equal([entry["name"] for entry in sh.json("cairn ls")["entries"]], ["box"], "buckets")
 

@@ -8,7 +8,6 @@ import json
 import os
 import pty
 import random
-import re
 import shlex
 import subprocess
 import threading
@@ -17,7 +16,7 @@ from pathlib import Path
 
 from tests.harness.any_store import any_store
 from tests.harness.paths import binary
-from tests.harness.server_world import ROOT, equal, has, true
+from tests.harness.server_world import equal, has, true
 from tests.harness.waiting import PATIENCE_SECONDS
 
 PART = 5 << 20
@@ -73,9 +72,9 @@ class Shell:
         os.close(ours)
         return screen.decode()
 
-    def type_page(self, path):
-        """Runs the examples of a page of the manual, and returns the screen."""
-        return "".join(map(self.on_terminal, re.findall(r"```sh\n(.*?)```", Path(ROOT, path).read_text(), re.S)))
+    def type_blocks(self, examples):
+        """Runs examples of the manual, and returns the screen."""
+        return "".join(map(self.on_terminal, examples))
 
     def write(self, name, data=b"x"):
         path = self.home / name

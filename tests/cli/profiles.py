@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""Profiles, and which store a command talks to (docs/start/profiles.md)."""
+"""Profiles, and which store a command talks to (docs/reference/quick-start.md)."""
 import hashlib
 import json
 import os
@@ -7,8 +7,9 @@ import re
 import subprocess
 from pathlib import Path
 
+from tests.harness.manual import blocks
 from tests.harness.paths import binary
-from tests.harness.server_world import ROOT, equal, has, run_cases, true
+from tests.harness.server_world import equal, has, run_cases, true
 
 
 def shell(world, script, typed=""):
@@ -17,10 +18,6 @@ def shell(world, script, typed=""):
                           capture_output=True, text=True, timeout=200, check=False)
     equal(done.returncode, 0, f"{script}: {done.stderr}")
     return done.stdout
-
-
-def page_commands(page):
-    return re.findall(r"```sh\n(.*?)```", Path(ROOT, "docs", page).read_text(), re.S)
 
 
 def banner_command(up):
@@ -45,7 +42,8 @@ def store_reached(world, *args, env=None):
 
 def sources_are_never_mixed(world):
     local, prod = world.up([world.dir("local")]), world.up([world.dir("prod")])
-    add, switch = page_commands("start/profiles.md")
+    [add] = blocks("docs/guides/quick-start.md", "Save a profile")
+    [switch] = blocks("docs/reference/quick-start.md", "Profiles")
     for port, real in ((9000, prod.port), (9001, prod.admin_port)):
         add = add.replace(f"https://s3.example.org:{port}", f"http://127.0.0.1:{real}")
     shell(world, banner_command(local))

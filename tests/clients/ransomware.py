@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""Types docs/operate/ransomware.md against a new server, and misuses the page's key between the backup and the recovery.
+"""Types docs/guides/recipes.md against a new server, and misuses the page's key between the backup and the recovery.
 
     tests/clients/ransomware.py
 """
@@ -14,9 +14,10 @@ from xml.etree import ElementTree
 from tests.cli.objects_world import digest
 from tests.clients.veeam import send
 from tests.harness.any_store import any_store
+from tests.harness.manual import blocks
 from tests.harness.paths import binary
 from tests.harness.process import need, run
-from tests.harness.server_world import ROOT, equal, has, run_cases, true
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.store_client import client_environment
 from tests.harness.waiting import until
 
@@ -83,8 +84,8 @@ def the_page_survives_its_own_key(world):
         prelude = f'aws() {{ command aws --endpoint-url {url} "$@"; }}\n'  # older versions ignore AWS_ENDPOINT_URL
         return run(["bash", "-eo", "pipefail", "-c", prelude + text.replace(PAGE_URL, url)], env, cwd=home, status=status)
 
-    page = Path(ROOT, "docs/operate/ransomware.md").read_text()
-    bucket, user, backup, renew, weekly, prune, undo, restore = re.findall(r"```sh\n(.*?)```", page, re.S)
+    steps = blocks("docs/guides/recipes.md", "Backups that ransomware cannot destroy")
+    bucket, user, backup, renew, weekly, prune, undo, restore = steps
     typed(bucket)
     printed = typed(user)
     keys = [re.search(rf"{name} key:?\s+(\S+)", printed, re.I).group(1) for name in ("access", "secret")]

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""Types each recipe of docs/start/recipes.md with the real program, and reads back what it stored.
+"""Types each recipe of docs/reference/recipes.md with the real program, and reads back what it stored.
 
     tests/clients/recipes.py [--list | NAME...]
 """

@@ -14,6 +14,7 @@ from xml.etree import ElementTree
 from tests.cli.objects_world import Shell, digest
 from tests.cluster.cluster_world import with_cluster
 from tests.harness.any_store import any_store
+from tests.harness.manual import blocks
 from tests.harness.process import need, run
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT, equal, has, run_cases, true
@@ -247,7 +248,7 @@ def the_page_works_as_typed(world):
     disks_reported(sh.s3)
     sh.env |= {"AWS_ACCESS_KEY_ID": sh.up.access, "AWS_SECRET_ACCESS_KEY": sh.up.secret, "AWS_DEFAULT_REGION": "us-east-1",
                "AWS_EC2_METADATA_DISABLED": "true"}
-    [block] = re.findall(r"```sh\n(.*?)```", Path(ROOT, "docs/features/veeam.md").read_text(), re.S)
+    [block] = blocks("docs/guides/recipes.md", "Veeam")
     has(sh.run('aws() { command aws --endpoint-url "$CAIRN_ENDPOINT" "$@"; }\n' + block), "<Used>0</Used></CapacityInfo>")
 
 

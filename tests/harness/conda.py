@@ -7,7 +7,7 @@ import subprocess
 from tests.harness.counter import Skip
 from tests.harness.fetching import CACHE, one_at_a_time
 
-# The S3 clients, which docs/start/tested-clients.md lists. Other packages come in their newest version.
+# The S3 clients, which docs/reference/tested-clients.md lists. Other packages come in their newest version.
 VERSIONS = {"litestream": "0.5.10", "minio-client": "2025.08.13.08.35.41", "opentofu": "1.11.5", "pyspark": "4.1.2",
             "terraform-provider-aws": "6.46.0"}
 

@@ -1,4 +1,4 @@
-"""One section of docs/start/recipes.md, typed in an empty home folder against a server of its own."""
+"""One section of docs/reference/recipes.md, typed in an empty home folder against a server of its own."""
 import contextlib
 import os
 import re
@@ -12,13 +12,14 @@ from tests.harness.process import kill_group, run
 from tests.harness.server_world import ROOT
 from tests.harness.waiting import until
 
-PAGE = Path(ROOT, "docs", "start", "recipes.md")
+PAGE = Path(ROOT, "docs", "reference", "recipes.md")
 
 
 def sections():
-    """{title: [block, ...]}"""
+    """{title: [block, ...]}. A section without blocks is no recipe."""
     parts = re.split(r"^## (.*)\n", PAGE.read_text(), flags=re.M)
-    return {title: re.findall(r"^```\w+\n(.*?)^```$", text, re.M | re.S) for title, text in zip(parts[1::2], parts[2::2], strict=True)}
+    found = {title: re.findall(r"^```\w+\n(.*?)^```$", text, re.M | re.S) for title, text in zip(parts[1::2], parts[2::2], strict=True)}
+    return {title: blocks for title, blocks in found.items() if blocks}
 
 
 def is_listening(port):

@@ -1,7 +1,7 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Velero backs a namespace up into `cairn server` and restores it, on a real control plane: make velero-test.
 
-It is installed as docs/operate/velero.md says. The plane has no nodes, so Velero's server and its plugin for AWS run as
+It is installed as docs/guides/recipes.md says. The plane has no nodes, so Velero's server and its plugin for AWS run as
 processes, and the
 contents of volumes are not backed up. All runs in a network namespace of its own: that server takes port 8080, whatever it is told.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""`cairn migrate users` (docs/start/migrate-users.md). One case uses a real MinIO; the others write archives in its format.
+"""`cairn migrate users` (docs/reference/from-minio.md). One case uses a real MinIO; the others write archives in its format.
 
     tests/migration/user_import.py [CASE...]
 """

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Who comes from MinIO changes the name of the program: its command line, its variables, its paths for health and metrics, its buckets and
-users of the first start; and the afternoon of docs/start/from-minio.md, typed.
+users of the first start; and the afternoon of docs/guides/from-minio.md, typed.
 
     tests/minio/from_minio.py [CASE...]
 
@@ -20,6 +20,7 @@ import socket
 import subprocess
 
 from tests.harness.conda import programs
+from tests.harness.manual import blocks
 from tests.harness.minio_sealed import seal, unseal
 from tests.harness.paths import binary  # first: it says where the next two are
 from tests.harness.ports import free_ports
@@ -28,9 +29,7 @@ from tests.harness.s3http import S3  # first: it says where the next two are
 from tests.harness.server_world import ROOT, equal, has, listing, run_cases, true  # first: it says where the next two are
 from tests.harness.waiting import PATIENCE_SECONDS, until
 
-PAGE = os.path.join(ROOT, "docs", "start", "from-minio.md")
-SAME_DISKS_PAGE = os.path.join(ROOT, "docs", "start", "minio-same-disks.md")
-UNLISTED_KEYS_PAGE = os.path.join(ROOT, "docs", "start", "minio-unlisted-keys.md")
+PAGE = "docs/guides/from-minio.md"
 TYPED_S = 300
 API = "/minio/admin/v3/"
 SEALED = ("add-user", "add-service-account", "update-service-account", "idp/builtin/policy/attach", "idp/builtin/policy/detach")
@@ -112,7 +111,7 @@ def data_of_minio_is_left_alone(world):
     dirs = world.dirs(2)
     os.makedirs(os.path.join(dirs[1], ".minio.sys", "buckets"))
     os.makedirs(os.path.join(dirs[1], "disk"))  # a bucket that is called like our superblock
-    world.refused(dirs, [dirs[1], "MinIO", "docs/start/from-minio.md"])
+    world.refused(dirs, [dirs[1], "MinIO", "docs/guides/from-minio.md"])
     equal(sorted(listing(dirs[1])), [".minio.sys", ".minio.sys/buckets", "disk"], "files")
 
 
@@ -389,33 +388,27 @@ def path_with(world, *folders):
     return os.pathsep.join([commands, *folders, os.environ["PATH"]])
 
 
-def blocks_of(page, count):
-    with open(page, encoding="utf-8") as file:
-        blocks = re.findall(r"^```sh\n(.*?)^```", file.read(), re.S | re.M)
-    equal(len(blocks), count, "blocks of the page")
-    return blocks
-
-
 def the_afternoon(world):
-    guide_follow(world, blocks_of(PAGE, 5))
+    *steps, _ = blocks(PAGE)
+    guide_follow(world, steps)
     true(os.path.isdir(os.path.join(world.base, "old", "photos")), "the old data is gone")
 
 
 def on_the_same_disks(world):
-    main = blocks_of(PAGE, 5)
-    check = blocks_of(UNLISTED_KEYS_PAGE, 1)[0].replace("/mnt/disk{1..4}/minio", f"{world.base}/old")
+    begin, users, serve, _, take_over, check = blocks(PAGE)
+    [loop] = blocks("docs/reference/from-minio.md", "On the same disks")
+    check = check.replace("/mnt/disk{1..4}/minio", f"{world.base}/old")
     hidden_key = f"""
         mc mb old/nested
         for key in a/b a a-c ab/c; do echo data | mc pipe old/nested/$key; done
         if all_keys_are_listed nested > unlisted || all_keys_are_listed absent; then exit 1; fi
         test "$(cat unlisted)" = {world.base}/old/nested/a/b/
         mc rb --force old/nested"""
-    guide_follow(world, [*main[:2], check, hidden_key, *blocks_of(SAME_DISKS_PAGE, 2), "cairn remote remove old; systemctl stop minio",
-                         main[4]])
+    guide_follow(world, [begin, users, serve, check, hidden_key, loop, "cairn remote remove old; systemctl stop minio", take_over])
     equal(os.listdir(os.path.join(world.base, "old")), [".minio.sys"], "what MinIO still has")
 
 
-def guide_follow(world, blocks):
+def guide_follow(world, steps):
     """The page's blocks as they stand there; only ports and folders are others, and systemctl ends the process that we have started."""
     path = path_with(world, programs("minio-client"), programs("minio-server"))
     old, new, admin = free_ports(3)
@@ -441,7 +434,7 @@ def guide_follow(world, blocks):
             echo draft > a; mc cp a filled/photos/2026/a
             echo picture > a; mc cp --attr "Cache-Control=max-age=5;x-amz-meta-who=me" --tags "a=1" a filled/photos/2026/a
             mc cp -r {ROOT}/docs/man filled/site/""", env)
-        text = "\n".join(blocks)
+        text = "\n".join(steps)
         here = {"/etc/default/minio": f"{world.base}/minio.env", "/srv/cairn/": f"{world.base}/data/",
                 "--address ": f"--admin-listen 127.0.0.1:{admin} --address 127.0.0.1",
                 ":9100": f":{new}", ":9101": f":{admin}", ":9000": f":{old}"}
@@ -537,7 +530,7 @@ def gateways_make_default_users_together(world):
 
 
 HELPERS = ("get", "start", "token", "admin", "policies_of", "type_in", "shells_end", "path_with", "health_without_metadata",
-           "blocks_of", "guide_follow")
+           "guide_follow")
 CASES = {name: value for name, value in list(globals().items())
          if callable(value) and getattr(value, "__module__", "") == "__main__" and name not in HELPERS}
 

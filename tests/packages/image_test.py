@@ -16,6 +16,7 @@ import tempfile
 from pathlib import Path
 
 from tests.harness.counter import Counter, NeedsPrivilege, Skip, choose
+from tests.harness.manual import section
 from tests.harness.tls_server import TlsServer
 from tests.harness.waiting import until
 
@@ -257,7 +258,7 @@ def runs_the_lines_of_init_containers(image):
 
 
 def runs_the_page_on_tests(image):
-    page = Path(ROOT, "docs/start/ci.md").read_text()
+    page = section("docs/guides/clients.md") + section("docs/reference/clients.md")
     setup = re.search(r"- \|\n(.*?)```", page, re.S).group(1).replace("//s3:", "//127.0.0.1:")
     script = re.sub("# Run your tests.*", setup + "curl -f $AWS_ENDPOINT_URL/uploads", re.search(r"```sh\n(.*?)```", page, re.S).group(1))
     container = image.start(image.volume(), env=["TMPDIR=/data", "MC_CONFIG_DIR=/dev/shm/mc"], script=script)

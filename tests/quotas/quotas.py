@@ -148,7 +148,7 @@ def soft_limits_warn(world):
         with socket.create_connection((ann.host, ann.port), ann.timeout) as probe:
             probe.sendall(ann.head("PUT", "/bucket/large", {**head, "expect": "100-continue"}))
             return b" 403 " in probe.makefile("rb").readline()
-    with latency.limit("the first quota at a gateway", 2):  # docs/features/quotas.md
+    with latency.limit("the first quota at a gateway", 2):  # docs/reference/users.md
         until("the gateway knows that there are quotas", is_refused_by_its_head)
     equal((up.status()["quota_warnings"], "Quotas" in up.output("status")), ([], False), "at the soft limit")
     equal(ann.put("bucket", "more", b"x").status, 200, "beyond it")

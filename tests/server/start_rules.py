@@ -70,7 +70,7 @@ def the_first_ten_minutes(world):
     up = world.up([world.dir(f"disk{i}") for i in range(1, 7)])
     printed = up.out.partition("Try it in another terminal:\n")[2].splitlines()
     equal(len(printed), 3, "commands of the banner")
-    with open(os.path.join(ROOT, "docs", "start", "quick-start.md"), encoding="utf-8") as file:
+    with open(os.path.join(ROOT, "docs", "guides", "quick-start.md"), encoding="utf-8") as file:
         typed = re.findall(r"^    (.+)$", file.read().partition("\n## Lose a disk\n")[2], re.M)
     script = "\n".join([*printed, "echo", *typed])
     script = re.sub(r"build/release/cairn (.*)", rf"{binary()} \1 --admin 127.0.0.1:{up.admin_port}", script)

@@ -9,10 +9,10 @@ import os
 import tarfile
 
 from tests.cluster.cluster_world import BINARY
+from tests.harness.manual import blocks
 from tests.harness.past_program import program_of
 from tests.harness.s3http import S3
-from tests.harness.server_world import ROOT
-from tests.minio.from_minio import blocks_of, path_with, type_in
+from tests.minio.from_minio import path_with, type_in
 from tests.replication.replica_world import replicate, rule, rules_put, versioned
 from tests.tiering.move_checks import delete_all, put_many
 from tests.tiering.tier_world import (MIB, CairnRemote, ClusterStore, MinioRemote, ServerStore, client, connected, equal, has, run_cases,
@@ -301,7 +301,7 @@ def the_page_is_typed(world):
         file.write(remote.keys[1])
     env = world.environment({"PATH": path_with(world), "CAIRN_ADMIN": store.admin, "CAIRN_ENDPOINT": store.url,
                              "CAIRN_ACCESS_KEY": store.keys[0], "CAIRN_SECRET_KEY": store.keys[1]})
-    *steps, removal = blocks_of(os.path.join(ROOT, "docs", "features", "tiering.md"), 7)
+    *steps, removal = blocks("docs/features/tiering.md")
     text = "\n".join(steps).replace("https://s3.example.com", remote.url).replace("=KEY", f"={remote.keys[0]}")
     true("https:" not in text, "the page names only the test's remote")
     has(type_in(world, text, env), ["in the class COLD", "of which in COLD"], "what the commands print")

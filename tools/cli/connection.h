@@ -1,5 +1,5 @@
 /*
- * connection - decides which store a command talks to, and with which keys (docs/start/profiles.md).
+ * connection - decides which store a command talks to, and with which keys (docs/reference/quick-start.md).
  *
  * Keys and addresses come from one source: the named profile, else the environment, else the current profile. Only options can replace a
  * part of it. An address that the source lacks is left empty unless the local default belongs to the same store, so call

@@ -1,5 +1,5 @@
 /*
- * profile_store - the profiles in ~/.config/cairn (docs/start/profiles.md).
+ * profile_store - the profiles in ~/.config/cairn (docs/reference/quick-start.md).
  *
  *     profile           the profile named "default"
  *     profiles/NAME     any other profile

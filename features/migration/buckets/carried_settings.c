@@ -485,7 +485,7 @@ enum errc carried_settings_make(const json_t *found, const struct carry_scope *s
             bucket_compat_documents(upload_expiry_write(scope->upload_expiry_ms, ret->upload_expiry), ret->documents + ret->document_count);
         carried_settings_problem(ret, "listing", false,
                                  "MinIO does not list a key 'a/b' while an object 'a' exists, and a comparison cannot find all such keys. "
-                                 "Check for them before you finish: docs/start/minio-unlisted-keys.md");
+                                 "Check for them before you finish: docs/guides/from-minio.md");
     }
     objects_judge(found, ret);
     return ERRC_OK;

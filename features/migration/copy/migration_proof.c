@@ -81,7 +81,7 @@ void migration_proof_describe(uint64_t facts, bool has_compared_bytes, proof_vis
         }
     }
     if ((facts & PROOF_IS_MINIO) != 0) {
-        visit(data, false, "keys below another object's name, which MinIO hides: see docs/start/minio-unlisted-keys.md");
+        visit(data, false, "keys below another object's name, which MinIO hides: see docs/guides/from-minio.md");
     }
     visit(data, false, "object ACLs, unfinished uploads, and settings that were changed after the start: they are not copied");
 }

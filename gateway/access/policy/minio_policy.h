@@ -1,6 +1,6 @@
 /*
  * minio_policy - rewrites a policy of MinIO where Cairn, which follows AWS, would read it differently. Pure.
- * The rules are in docs/start/migrate-users.md.
+ * The rules are in docs/reference/from-minio.md.
  */
 #ifndef GATEWAY_ACCESS_POLICY_MINIO_POLICY_H
 #define GATEWAY_ACCESS_POLICY_MINIO_POLICY_H

@@ -1,5 +1,5 @@
 /*
- * operator_action - what admin verbs are called in policies: cairn:StatusRead ... (docs/features/users.md, "Operators"). Pure.
+ * operator_action - what admin verbs are called in policies: cairn:StatusRead ... (docs/reference/users.md, "Operators"). Pure.
  */
 #ifndef GATEWAY_ACCESS_POLICY_OPERATOR_ACTION_H
 #define GATEWAY_ACCESS_POLICY_OPERATOR_ACTION_H

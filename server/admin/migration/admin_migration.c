@@ -187,7 +187,7 @@ static unsigned finish(const struct admin_query *query, struct migration_view *v
     if (count_is_higher && !flag_of(query, "force") && !flag_of(query, "accept_count")) {
         return server_fail(e, 409,
                            "MinIO counts more keys than it lists: it hides some, or has not noticed deletions yet. "
-                           "Follow docs/start/minio-unlisted-keys.md, then use 'cairn migrate finish --accept-count'");
+                           "Follow docs/guides/from-minio.md, then use 'cairn migrate finish --accept-count'");
     }
     if (flag_of(query, "dry_run")) {
         return flag_of(query, "force") ? 200 : arrivals_check(view, e);

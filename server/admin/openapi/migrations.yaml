@@ -57,7 +57,7 @@ routes:
     body:
       (include): MigrationChoice
       bytes?: boolean -- Compare the contents too.
-      report?: Place -- docs/features/migration.md names the default.
+      report?: Place -- docs/reference/from-minio.md names the default.
     returns: ChangedMigration
   POST migrations/finish:
     summary: Finishes a migration.
@@ -79,7 +79,7 @@ types:
   MigrationChoice:
     remote, bucket: string
   MigrationState: enum(preparing, copying, paused, incomplete, copied, verifying, differs, verified, finished, abandoned) -- See
-    docs/features/migration.md.
+    docs/reference/from-minio.md.
   MigrationSummary:
     bucket, remote: string
     state: MigrationState

@@ -81,7 +81,7 @@ routes:
     returns: KeyName
   POST migration-users:
     summary: Plans or performs an import of MinIO's users.
-    description: Repeat the request with `next` as `start` until it is null. See docs/start/migrate-users.md.
+    description: Repeat the request with `next` as `start` until it is null. See docs/reference/from-minio.md.
     body:
       archive: base64 -- The ZIP file. It never appears in a log.
       dry_run: boolean

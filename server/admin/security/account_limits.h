@@ -1,4 +1,4 @@
-/* account_limits - `cairn account limits`, and the defaults of new accounts (docs/features/quotas.md). Thread: one that may wait. */
+/* account_limits - `cairn account limits`, and the defaults of new accounts (docs/reference/users.md). Thread: one that may wait. */
 #ifndef SERVER_ADMIN_SECURITY_ACCOUNT_LIMITS_H
 #define SERVER_ADMIN_SECURITY_ACCOUNT_LIMITS_H
 

@@ -171,7 +171,7 @@ static void step_print(const json_t *row, const char *command, bool names_bucket
         return;
     }
     if (migrate_state_is(row, "differs") && format_number(json_object_get(verify, "failures"), "differs") > 0) {
-        (void)printf("A new start does not repair a version's contents. If those differ, see docs/features/migration.md#verify.\n");
+        (void)printf("A new start does not repair a version's contents. If those differ, see docs/reference/from-minio.md#verify.\n");
     }
     (void)printf("Next: cairn migrate %s %s%s%s\n", command, remote, names_bucket ? " " : "", names_bucket ? bucket : "");
 }

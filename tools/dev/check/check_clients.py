@@ -9,8 +9,8 @@ import subprocess
 
 from tools.dev.check import tree
 
-TABLE = "docs/start/tested-clients.md"
-RECIPES = "docs/start/recipes.md"
+TABLE = "docs/reference/tested-clients.md"
+RECIPES = "docs/reference/recipes.md"
 ROW = re.compile(r"\| [^|]+ \| (?P<version>\S+) \| (?P<source>\S+) \| `(?P<package>\S+)` \| (?P<tests>[^|]+) \|")
 # These test a feature, with the tests' own client or with clients that have a row.
 FEATURE_TESTS = {"auth_matrix", "bad_input", "encryption", "gateways", "opaque_etags", "random_requests", "smoke"}
@@ -49,7 +49,8 @@ def main() -> None:
         if row["source"] != "Debian" and not is_pinned(row, sources):
             findings.append((TABLE, number, f"tests/clients does not pin {package} {version} from {row['source']}"))
     tests = {found[1] for name in files if (found := re.search(r"/client_(\w+)\.py$", name))} - FEATURE_TESTS
-    tests |= {f"[recipe](recipes.md#{title.lower().replace(' ', '-')})" for title in re.findall(r"^## (.*)", tree.text(RECIPES), re.M)}
+    titles = [part.partition("\n")[0] for part in tree.text(RECIPES).split("\n## ")[1:] if "```" in part]
+    tests |= {f"[recipe](recipes.md#{title.lower().replace(' ', '-')})" for title in titles}
     listed = {test for row in rows.values() for test in row["tests"].split(", ")}
     findings += [(TABLE, 1, f"no row names the test {test}") for test in sorted(tests - listed)]
     findings += [(TABLE, 1, f"there is no test {test}") for test in sorted(listed - tests)]

@@ -17,7 +17,7 @@ ROW = re.compile(rf"\| ({VERSION}) \| (\d+) \| (.*?) \|")
 # The names of images and packages, the titles of man pages, and the chart.
 COPY = re.compile(rf'(\bcairn(?:-cosi)?[:_-]|^\.TH .*"cairn |^(?:appVersion|version): ){VERSION}', re.MULTILINE)
 COPIES_IN = ("README.md", "deploy/compose.yaml", "deploy/compose-cluster/compose.yaml", "deploy/helm/cairn/Chart.yaml",
-             "docs/guides/", "docs/man/", "docs/reference/", "docs/start/")
+             "docs/guides/", "docs/man/", "docs/reference/")
 RELEASED_TWICE = ("0.9.0", 11)
 
 Finding = tuple[str, int, str]

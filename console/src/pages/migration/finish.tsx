@@ -65,7 +65,7 @@ export function FinishDialog({ migration, onClose }: { migration: Migration; onC
       {migration.proof?.count_is_higher && (
         <Checkbox
           label="Finish although MinIO counts more keys than it lists"
-          hint="Check its disks for hidden keys first, as docs/start/minio-unlisted-keys.md describes."
+          hint="Check its disks for hidden keys first, as docs/guides/from-minio.md describes."
           checked={acceptsCount}
           disabled={progress !== undefined}
           onChange={setAcceptsCount}
