@@ -1,4 +1,4 @@
-# Varnish 7 in front of Cairn: /etc/varnish/default.vcl. Needs the package varnish-modules. docs/features/caching.md, "A CDN".
+# Varnish 7 in front of Cairn: /etc/varnish/default.vcl. Needs the package varnish-modules. docs/guides/serve.md.
 #
 # Change the three places marked CHANGE, then
 #   varnishd -C -f /etc/varnish/default.vcl > /dev/null && systemctl reload varnish

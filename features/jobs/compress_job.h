@@ -1,5 +1,5 @@
 /*
- * compress_job - jobs that compress stored versions, or expand them again (docs/features/compression.md).
+ * compress_job - jobs that compress stored versions, or expand them again (docs/reference/storage-classes.md).
  *
  * Each reference is rewritten in its own class and medium, and nothing that a client sees changes. A version that is interrupted stays
  * readable, and a later run continues with the references that are left.

@@ -1,5 +1,5 @@
 /*
- * key_access - may this principal do this with a key of the KMS? The one place that says so (docs/features/kms.md, "Who may").
+ * key_access - may this principal do this with a key of the KMS? The one place that says so (docs/reference/encrypt.md, "Who may").
  *
  * Any Deny refuses; root may do everything else; nobody who has not signed may do anything. Others need, within their limits:
  *   of the key's account    a key policy that names them, or one that names the account and an Allow of their own

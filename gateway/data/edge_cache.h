@@ -1,5 +1,5 @@
 /*
- * edge_cache - verified bytes of objects on a gateway's own disk, so that it need not fetch them again (docs/features/caching.md).
+ * edge_cache - verified bytes of objects on a gateway's own disk, so that it need not fetch them again (docs/reference/serve.md).
  *
  * A key names bytes that never change, so nothing is ever invalidated: the metadata say which keys an object has now. The newest records
  * overwrite the oldest; one that is read shortly before its turn is written anew. Whatever goes wrong with the disk is a miss.

@@ -1,6 +1,6 @@
 /*
  * change_feed - what the feed's two doors share, the S3 port and `cairn changes`: parameters, pages, refusals
- * (docs/features/change-feed.md). Pure.
+ * (docs/reference/events.md). Pure.
  */
 #ifndef GATEWAY_EVENTS_CHANGE_FEED_H
 #define GATEWAY_EVENTS_CHANGE_FEED_H

@@ -1,5 +1,5 @@
 /*
- * event_message - a change as the message that a target or a watch gets (S3-SURFACE 4.23, docs/features/events.md). Pure.
+ * event_message - a change as the message that a target or a watch gets (S3-SURFACE 4.23, docs/reference/events.md). Pure.
  */
 #ifndef GATEWAY_EVENTS_EVENT_MESSAGE_H
 #define GATEWAY_EVENTS_EVENT_MESSAGE_H

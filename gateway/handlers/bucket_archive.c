@@ -1,5 +1,5 @@
 /*
- * GetBucketArchive: the objects under a prefix as one ZIP archive (docs/features/archives.md).
+ * GetBucketArchive: the objects under a prefix as one ZIP archive (docs/reference/s3.md).
  *
  *   a page is listed -> head -> each of its objects (inner_get.h) -> the next page ... -> the report of refusals -> the directory
  *

@@ -1,5 +1,5 @@
 /*
- * The feed of a bucket's changes on the S3 port (docs/features/change-feed.md).
+ * The feed of a bucket's changes on the S3 port (docs/reference/events.md).
  *
  *   POST:   PROPOSED (the reader is made, moved or acknowledged) -> ASKED -> answered
  *                                                                    ^  nothing yet, and the client waits: PAUSED

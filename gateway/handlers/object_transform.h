@@ -1,5 +1,5 @@
 /*
- * object_transform - the second half of a GET whose answer is a function's (docs/features/transforms.md).
+ * object_transform - the second half of a GET whose answer is a function's (docs/reference/events.md).
  *
  *   which function? -> what cannot be right is refused -> CALLING: object_reader -> the call -> the client -> the request ends
  *

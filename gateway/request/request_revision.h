@@ -1,5 +1,5 @@
 /*
- * request_revision - the headers of conditional edits to a bucket's documents (docs/features/conditional-edits.md).
+ * request_revision - the headers of conditional edits to a bucket's documents (docs/reference/s3.md).
  */
 #ifndef GATEWAY_REQUEST_REQUEST_REVISION_H
 #define GATEWAY_REQUEST_REQUEST_REVISION_H

@@ -1,7 +1,7 @@
 /*
  * transform_head - the head of a function's answer, and what it means for the client: a body, the function's own refusal, or a failure.
  *
- * The names are those of WriteGetObjectResponse (docs/features/transforms.md). Pure.
+ * The names are those of WriteGetObjectResponse (docs/reference/events.md). Pure.
  */
 #ifndef GATEWAY_TRANSFORM_TRANSFORM_HEAD_H
 #define GATEWAY_TRANSFORM_TRANSFORM_HEAD_H

@@ -1,4 +1,4 @@
-/* Start and end of a gateway's cache (docs/features/caching.md). */
+/* Start and end of a gateway's cache (docs/reference/serve.md). */
 #include "common/io/log.h"
 #include "gateway/data/edge_cache.h"
 #include "gateway/request/object/edge_answers.h"

@@ -26,7 +26,7 @@ def warm(site, size=3 * MIB + 17):
 
 
 class LateRead(Exception):
-    """A read of the cache took a second, so the gateway has asked the nodes instead, as docs/features/caching.md says."""
+    """A read of the cache took a second, so the gateway has asked the nodes instead, as docs/reference/serve.md says."""
 
 
 def counts_misses(case):

@@ -12,7 +12,7 @@ from tests.harness.waiting import until
 
 ODD_KEYS = "plain", "a b+c%d", "ü/日本?#&=,", "a/../b", "a//b", "a/b", "x" * 1000
 EVENTS = "ObjectCreated:*", "ObjectRemoved:*", "LifecycleExpiration:*", "ObjectAcl:Put", "ObjectTagging:*"
-STALE_S = {Varnish: 1, Nginx: 0, Haproxy: 2}  # docs/features/caching.md
+STALE_S = {Varnish: 1, Nginx: 0, Haproxy: 2}  # docs/reference/serve.md
 
 
 def target(site, name):

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""The gateway's cache, and Varnish, nginx and haproxy before a gateway (docs/features/caching.md).
+"""The gateway's cache, and Varnish, nginx and haproxy before a gateway (docs/reference/serve.md).
 
     tests/caching/run_edge.py [--list | CASE...]
 """

@@ -41,13 +41,16 @@ def the_page_works_as_typed(world):
     sh = Shell(world)
     sh.write("photos/2026/a.jpg", b"a photo")
     *files, removal = blocks("docs/guides/quick-start.md", "Work with files")
+    rules = blocks("docs/guides/protect.md", "Expire old data") + blocks("docs/guides/events.md")[:1]
+    sh.run(f"cairn target add uploads webhook {serve(lambda request: (200, {}, b''))}")
     screen = ""
-    for block in [*files, removal]:
+    for block in [*files, *rules, removal]:
         screen += sh.on_terminal(block)
         if block.startswith("cairn share"):
             equal(fetch(screen.split()[-1]), (b"a photo", "image/jpeg"), "the link")
     has(screen, ["(100%)", "Copied 1 file, 7 B", "  2026/a.jpg", "photos/2026/a.jpg\r", "X-Amz-Expires=604800",
-                 "delete-marker", "removes 1 object (", "with 7 object versions", "Moved 1 file"])
+                 "delete-marker", "removes 1 object (", "with 7 object versions", "Moved 1 file", "NoncurrentDays: 30",
+                 "Event: s3:ObjectCreated:*"])
     sh.run("cmp copy.jpg photos/2026/a.jpg; diff -r restored photos/2026")
     equal([entry["name"] for entry in sh.json("cairn ls")["entries"]], ["box"], "buckets")
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""Sealed objects at other stores (docs/features/replication.md, docs/features/sites.md): two real servers.
+"""Sealed objects at other stores (docs/guides/replicate.md, docs/guides/sites.md): two real servers.
 
     tests/encryption/partners.py [CASE...]
 

@@ -27,7 +27,7 @@ path "transit/decrypt/cairn" { capabilities = ["update"] }
 
 
 class Vault:
-    """Unsealed, with the key `cairn` and a policy of that name, as docs/features/kms.md has them."""
+    """Unsealed, with the key `cairn` and a policy of that name, as docs/guides/encrypt.md has them."""
 
     def __init__(self, world):
         self.world, self.process, self.root = world, None, ""

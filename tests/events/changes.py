@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""The feed of a bucket's changes: `cairn changes`, the S3 port, and the consumer that docs/features/change-feed.md shows.
+"""The feed of a bucket's changes: `cairn changes`, the S3 port, and the consumer that docs/reference/events.md shows.
 
     tests/events/changes.py [CASE...]
 
@@ -158,7 +158,7 @@ def the_consumer_of_the_manual(world):
     python = "/usr/bin/python3"
     if subprocess.run([python, "-c", "import botocore"], capture_output=True, check=False).returncode != 0:
         raise Skip("no botocore")
-    with open(os.path.join(ROOT, "docs", "features", "change-feed.md"), encoding="utf-8") as page:
+    with open(os.path.join(ROOT, "docs", "reference", "events.md"), encoding="utf-8") as page:
         source = re.search(r"```python\n(.*?)```", page.read(), re.DOTALL).group(1)
     true(len(source.strip().splitlines()) <= 10, "it has more than ten lines")
     up, s3 = begin(world)

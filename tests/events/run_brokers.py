@@ -122,7 +122,7 @@ def storm(kind, world):
 
 
 def kafka_scram(world):
-    """Debian 12's librdkafka cannot use SCRAM with Kafka 4 (docs/features/events.md), so this server loads a current one."""
+    """Debian 12's librdkafka cannot use SCRAM with Kafka 4 (docs/reference/events.md), so this server loads a current one."""
     libraries = os.path.join(os.path.dirname(programs("librdkafka")), "lib")
     broker, up = Kafka(world.base), world.up(world.dirs(3), env={"LD_LIBRARY_PATH": libraries})
     try:

@@ -48,7 +48,7 @@ def installs_and_uninstalls(folder):
     for name in ("man/man1/cairn.1", "man/man1/cairn-status.1", "man/man5/cairn-config.5", "bash-completion/completions/cairn",
                  "zsh/site-functions/_cairn", "fish/vendor_completions.d/cairn.fish", "doc/cairn/guides/install.md", "cairn/cairn.ini"):
         true("cairn" in (prefix / "share" / name).read_text(), name)
-    for name, successor in (("KMS.md", "features/kms.md"), ("OPERATIONS.md", "reference/alerts.md#cairndiskdown"),
+    for name, successor in (("KMS.md", "reference/encrypt.md#kms-keys"), ("OPERATIONS.md", "reference/alerts.md#cairndiskdown"),
                             ("operate/tls.md", "../guides/secure.md#serve-https"),
                             ("operate/alerts.md", "../reference/alerts.md#cairndiskdown")):
         true(f"]({successor})" in (prefix / "share/doc/cairn" / name).read_text(), f"the former page {name}")

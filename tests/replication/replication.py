@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""Replication (docs/features/replication.md) between real servers, and to a real MinIO, which comes from conda-forge.
+"""Replication (docs/guides/replicate.md) between real servers, and to a real MinIO, which comes from conda-forge.
 
     tests/replication/replication.py [CASE...]
 

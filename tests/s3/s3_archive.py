@@ -6,7 +6,7 @@ from tests.s3.s3_world import answered, case, equal
 
 
 @case("GetBucketArchive", "a ZIP file of the objects under the prefix, named from its last folder on", "Choice",
-      differs="Cairn's own: docs/features/archives.md")
+      differs="Cairn's own: docs/reference/s3.md")
 def folder(world):
     bucket = world.bucket()
     for key in ("a/b/inside", "a/outside"):

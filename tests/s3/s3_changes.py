@@ -10,7 +10,7 @@ def feed(world, bucket, query, method="POST"):
 
 
 @case("ReadBucketChanges", "a reader gets what changed since it was made, until it acknowledges that", "Choice",
-      differs="Cairn's own: docs/features/change-feed.md")
+      differs="Cairn's own: docs/reference/events.md")
 def read(world):
     bucket = world.bucket()
     answered(feed(world, bucket, ""), 200)
@@ -21,7 +21,7 @@ def read(world):
 
 
 @case("DeleteBucketChangesReader", "204; of one that is not there 404 NoSuchReader", "Choice",
-      differs="Cairn's own: docs/features/change-feed.md")
+      differs="Cairn's own: docs/reference/events.md")
 def remove(world):
     bucket = world.bucket()
     answered(feed(world, bucket, ""), 200)

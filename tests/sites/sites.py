@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""A first site and its stand-by (docs/features/sites.md): real servers, and a real cluster on either side.
+"""A first site and its stand-by (docs/guides/sites.md): real servers, and a real cluster on either side.
 
     tests/sites/sites.py [CASE...]
 

@@ -221,7 +221,7 @@ def a_deny_that_cannot_match_is_reported(world):
 
 
 def the_manuals_boundary_keeps_data_private(world):
-    with open(os.path.join(ROOT, "docs", "features", "iam.md"), encoding="utf-8") as file:
+    with open(os.path.join(ROOT, "docs", "guides", "tenants.md"), encoding="utf-8") as file:
         text = re.search(r"echo '([^']*)' \| cairn policy put private", file.read())[1]
     up, acme, _ = two_tenants(world)
     verb(up, "policy", "put", "private", file_of(world, text))

@@ -301,7 +301,7 @@ def the_page_is_typed(world):
         file.write(remote.keys[1])
     env = world.environment({"PATH": path_with(world), "CAIRN_ADMIN": store.admin, "CAIRN_ENDPOINT": store.url,
                              "CAIRN_ACCESS_KEY": store.keys[0], "CAIRN_SECRET_KEY": store.keys[1]})
-    *steps, removal = blocks("docs/features/tiering.md")
+    *steps, removal = blocks("docs/guides/storage-classes.md", "Tier data to another store")
     text = "\n".join(steps).replace("https://s3.example.com", remote.url).replace("=KEY", f"={remote.keys[0]}")
     true("https:" not in text, "the page names only the test's remote")
     has(type_in(world, text, env), ["in the class COLD", "of which in COLD"], "what the commands print")

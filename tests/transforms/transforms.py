@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""GETs that pass through functions (docs/features/transforms.md), with real processes, boto3 and functions that misbehave.
+"""GETs that pass through functions (docs/reference/events.md), with real processes, boto3 and functions that misbehave.
 
     tests/transforms/transforms.py [CASE...]
 
@@ -29,10 +29,11 @@ import botocore.config
 import botocore.exceptions
 
 from tests.cluster.cluster_world import with_cluster
+from tests.harness.manual import blocks
 from tests.harness.ports import free_port
 from tests.harness.process import freeze
 from tests.harness.s3http import S3, md5_base64
-from tests.harness.server_world import ROOT, equal, has, run_cases, true
+from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import PATIENCE_SECONDS, until
 from tests.quotas.quota_world import user
 from tests.server.operate import certificate
@@ -181,8 +182,8 @@ def listens(port):
 
 
 def the_manuals_function_serves_boto3(world):
-    with open(os.path.join(ROOT, "docs", "features", "transforms.md"), encoding="utf-8") as page:
-        source, naming = re.findall(r"```python\n(.*?)```", page.read(), re.DOTALL)
+    [source] = blocks("docs/guides/events.md", "Transform downloads", "python")
+    [naming] = blocks("docs/reference/events.md", "Transforms", "python")
     up, _ = begin(world)
     port, plain, named = free_port(), client(up), client(up)
     exec(naming, {"s3": named})  # noqa: S102

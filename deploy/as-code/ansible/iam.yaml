@@ -1,4 +1,4 @@
-# Users, groups, roles and policies with the unmodified collections amazon.aws and community.aws: docs/features/iam.md.
+# Users, groups, roles and policies with the unmodified collections amazon.aws and community.aws: docs/guides/tenants.md.
 #
 #   export AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=...
 #   ansible-playbook iam.yaml -e endpoint=http://10.0.0.1:9000        # with -e state=absent it takes all away

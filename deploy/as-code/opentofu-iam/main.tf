@@ -1,4 +1,4 @@
-# Users, groups, roles and policies with the unmodified AWS provider: docs/features/iam.md.
+# Users, groups, roles and policies with the unmodified AWS provider: docs/guides/tenants.md.
 #
 #   export AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=... TF_VAR_endpoint=http://10.0.0.1:9000
 #   tofu init && tofu apply

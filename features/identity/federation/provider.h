@@ -1,5 +1,5 @@
 /*
- * provider - who vouches for people and programs that have no record here: the settings in his record (docs/features/federation.md).
+ * provider - who vouches for people and programs that have no record here: the settings in his record (docs/reference/tenants.md).
  *
  * The record's text is {"type", "url", "client_ids", "settings"}, the last with a text for each name. Pure.
  */

@@ -1,5 +1,5 @@
 /*
- * sts_vouched - the actions whose caller has no keys yet, and what they share: a provider vouches for him (docs/features/federation.md).
+ * sts_vouched - the actions whose caller has no keys yet, and what they share: a provider vouches for him (docs/reference/tenants.md).
  *
  * Thread: the providers' lane.
  */

@@ -1,6 +1,6 @@
 /*
  * Targets that take one request for each message, several at a time: webhooks, functions behind AWS Lambda's Invoke, and caches
- * that forget an object for a PURGE (docs/features/caching.md).
+ * that forget an object for a PURGE (docs/reference/serve.md).
  */
 #include "common/base/mem.h"
 #include "features/remote/http/answer_text.h"

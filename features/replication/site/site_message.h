@@ -17,7 +17,7 @@
 #define SITE_REVOCATIONS_FEATURE "rejoins that apply revocations" /* for service_level_check() */
 #define SITE_HOLD_TEXT           "this site was restored, and writes nothing to another site until 'cairn recovery finish' has run"
 #define SITE_DIRECTION_UNKNOWN_TEXT                                                                                                        \
-    "this site was restored or rebuilt, and each site may have changes that the other lacks: see docs/features/sites.md"
+    "this site was restored or rebuilt, and each site may have changes that the other lacks: see docs/guides/sites.md"
 
 enum site_ask {
     SITE_JOIN,  /* answer: the stand-by's cluster id */

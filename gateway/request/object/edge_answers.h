@@ -1,5 +1,5 @@
 /*
- * edge_answers - what the metadata have lately said of objects, for buckets that allow stale reads (docs/features/caching.md).
+ * edge_answers - what the metadata have lately said of objects, for buckets that allow stale reads (docs/reference/serve.md).
  *
  * An answer is given again until its bucket's seconds have passed since it was asked for, this gateway has changed its key or bucket, or a
  * later answer has shown another revision of the bucket. As long as it may be, the session pins its index: the extents that it names are

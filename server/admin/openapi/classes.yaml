@@ -65,7 +65,7 @@ types:
     keep_deleted_seconds: integer
     cost_per_gib_month: number | null -- Null means the store's price.
   Tier:
-    (about): A remote class. See docs/features/tiering.md.
+    (about): A remote class. See docs/guides/storage-classes.md.
     (include): TierSettings
     versions, bytes: integer -- The versions in the class and their size, counting each clone.
     bundles, stored_bytes: integer -- What is at the remote.
@@ -77,7 +77,7 @@ types:
     bad_bundles: integer -- Bundles in use that are known to be missing or damaged.
     check_failed: boolean -- Whether the latest background check could not finish.
     rules_doubt: string | null -- Why the bucket's lifecycle rules are not known to be harmless.
-    deletions_held: boolean -- Whether a copy of the store was noticed. See docs/guides/backup.md.
+    deletions_held: boolean -- Whether a copy of the store was noticed. See docs/reference/storage-classes.md.
     owner_error: string | null -- Why the record of ownership cannot be used.
   RemoteClass:
     (include): Tier

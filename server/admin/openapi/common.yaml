@@ -6,7 +6,7 @@ types:
   Id: string -- The 32 hexadecimal digits that identify a store, process, disk or extent.
   Scheme: string -- An erasure scheme K+M, such as `4+2`.
   Duration: string -- A number with a unit, such as `10m`, `12h` or `90d`.
-  Medium: enum(hdd, ssd, nvme) -- See docs/features/media.md.
+  Medium: enum(hdd, ssd, nvme) -- See docs/reference/storage-classes.md.
   Role: enum(metadata, storage-node, gateway) -- What a process of a cluster does.
   Eta: integer | null -- The seconds until the work is done, or null if there is no estimate.
   Settings: map<string> -- The settings of a connection to another service. One of them is `url`.

@@ -126,7 +126,7 @@ types:
     bucket, reader: string
     cursor: integer
   Change:
-    (about): docs/features/change-feed.md explains the fields. Those that do not apply are absent.
+    (about): docs/reference/events.md explains the fields. Those that do not apply are absent.
     sequence: integer
     time: time
     what: enum(put, post, copy, complete, delete, marker, tag, untag, acl, retention, hold, class, part, part-copy, abort, rebuilt,

@@ -72,9 +72,9 @@ types:
       mode: ReencryptMode
       key: string | null
       bucket_key, seal: boolean
-    seen, done, bytes, changed, failed, customer_key, as_is: integer -- See docs/features/jobs.md.
+    seen, done, bytes, changed, failed, customer_key, as_is: integer -- See docs/reference/protect.md.
     skipped?:
-      (about): Only for `compress` and `expand`. See docs/features/compression.md.
+      (about): Only for `compress` and `expand`. See docs/reference/storage-classes.md.
       small, encrypted, tiered, shared, incompressible: integer
     failures: map<integer> -- The count of each result.
     total: integer | null -- Null if it is unknown.

@@ -120,7 +120,7 @@ routes:
 
 types:
   PolicyDocument: map<any> -- A policy in the language of AWS IAM.
-  Revision: string -- See docs/features/conditional-edits.md.
+  Revision: string -- See docs/reference/s3.md.
   Policy:
     name: string
     built_in: boolean
@@ -176,5 +176,5 @@ types:
     statement: integer
     sid, finding: string
     conditional: boolean
-    action?: string -- It is absent for buckets, and for the warnings that docs/features/iam.md describes.
+    action?: string -- It is absent for buckets, and for the warnings that docs/reference/tenants.md describes.
     attached?: integer -- Only for a managed policy.

@@ -1,5 +1,5 @@
 title: Identity providers
-description: docs/features/federation.md describes the types and their settings.
+description: docs/reference/tenants.md describes the types and their settings.
 routes:
   GET idps:
     summary: Lists identity providers.

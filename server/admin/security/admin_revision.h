@@ -1,5 +1,5 @@
 /*
- * admin_revision - the fields "revision" and "if_revision" of policies (docs/features/conditional-edits.md).
+ * admin_revision - the fields "revision" and "if_revision" of policies (docs/reference/s3.md).
  */
 #ifndef SERVER_ADMIN_SECURITY_ADMIN_REVISION_H
 #define SERVER_ADMIN_SECURITY_ADMIN_REVISION_H

@@ -87,7 +87,7 @@ static void format_promoted(const json_t *site)
 {
     format_site(site);
     (void)printf("Point your clients to this site. Lifecycle rules and inventories are inactive: see 'cairn lifecycle list' and "
-                 "docs/features/sites.md.\n"
+                 "docs/guides/sites.md.\n"
                  "WARNING: keys, users and policies that were revoked at the primary after the cursor may still work here. Revoke them\n"
                  "again now. If that site returns, 'cairn site rejoin --dry-run' there lists them.\n");
 }

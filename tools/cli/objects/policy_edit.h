@@ -1,7 +1,7 @@
 /*
  * policy_edit - reads a bucket's policy, or changes some of its statements.
  *
- * A change is conditional on the revision that was read (docs/features/conditional-edits.md). So nobody else's change is lost, and the
+ * A change is conditional on the revision that was read (docs/reference/s3.md). So nobody else's change is lost, and the
  * server does not pass a statement for a deleted user to a new user of that name.
  */
 #ifndef TOOLS_CLI_OBJECTS_POLICY_EDIT_H

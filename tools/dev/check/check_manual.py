@@ -11,6 +11,7 @@ GUIDE_WORDS_MAX = 2_000
 ALL_GUIDES_WORDS_MAX = 45_000
 INDEX = "docs/README.md"
 INDEX_OF_FOLDER = {"docs/guides": INDEX, "docs/reference": INDEX, "docs/internals": "docs/internals/README.md"}
+FOLDERS = ("docs/guides/", "docs/reference/", "docs/internals/", "docs/formats/")
 LINK = re.compile(r"\]\(([^)#]+)#?([^)]*)\)")
 
 Finding = tuple[str, int, str]
@@ -49,6 +50,8 @@ def index_findings(pages: list[str]) -> list[Finding]:
     findings = []
     for page in pages:
         index = INDEX_OF_FOLDER.get(os.path.dirname(page))
+        if page.startswith("docs/") and page != INDEX and not page.startswith(FOLDERS):
+            findings.append((page, 1, f"the manual's pages belong in {', '.join(FOLDERS)}"))
         if index and page != index and not links_to(index, page):
             findings.append((index, 1, f"the index does not link to {page}"))
     return findings

@@ -16,7 +16,8 @@ KNOWN = {*FILES, *FOLDERS, *(os.path.splitext(name)[0] for name in FILES)}  # "g
 NAMES = {os.path.basename(name) for name in FILES}
 DATA = re.compile(r"tests/fuzz/corpus/|tests/golden/[0-9a-f]+/|tests/tools/cycles_test.py|docs/images/|LICENSE")  # refers to nothing
 SURFACE = "docs/internals/s3-surface.md"
-# A data directory and the admin port have a metadata/ too, and the manual a features/; docs/index.html is a key in the tests of websites.
+# A data directory and the admin port have a metadata/ too, and former manuals a features/;
+# docs/index.html is a key in the tests of websites.
 ELSEWHERE = re.compile(r"metadata/[\w/-]+|features/[a-z-]+\.md|docs/\w+(?:\.html)?")
 # The console and its tests name admin routes without their prefix, and some of those begin like a folder.
 ROUTES = set(re.findall(r'"/admin/v1/([^"]+)"', tree.text("server/admin/admin_routes.def")))
