@@ -67,7 +67,7 @@ struct gateway_config {
     struct account_source accounts;       /* who canonical ids and addresses are; functions NULL: nobody is known */
     struct transform_caller *transform_caller; /* NULL: there are no transforms */
     struct migration_caller *migration_caller; /* may be NULL only if no bucket is ever migrated */
-    struct edge_cache *edge_cache;        /* NULL: none, like the next (docs/reference/serve.md) */
+    struct edge_cache *edge_cache;             /* NULL: none, like the next (docs/reference/serve.md) */
     struct edge_answers *edge_answers;
     struct fair_lane *costly_lane; /* request_offload.h. NULL: such work runs on the loops */
     struct sign_in_guard *sign_ins; /* NULL: failed sign-ins are neither counted nor slowed */

@@ -13,7 +13,7 @@
 #define S3_BUCKET_TAGS_MAX 50
 #define S3_TAG_KEY_MAX 128 /* characters */
 #define S3_TAG_VALUE_MAX 256
-#define S3_STALE_TAG "cairn:max-stale-seconds" /* of a bucket: docs/reference/serve.md */
+#define S3_STALE_TAG         "cairn:max-stale-seconds" /* of a bucket: docs/reference/serve.md */
 #define S3_STALE_SECONDS_MAX 300
 
 struct s3_tag {
