@@ -2,7 +2,7 @@
  * rewrite_rule - whether new shards may replace stored ones, and when a rewrite is worth its space. All functions are pure.
  *
  * The state machine applies the rule to its records (metadata/machine/apply/apply_rewrite.h). Jobs and repair apply it to the cluster map
- * before they propose (gateway/data/cluster_map_rewrite.h). docs/concepts/guarantees.md states it.
+ * before they propose (gateway/data/cluster_map_rewrite.h). docs/guides/guarantees.md states it.
  */
 #ifndef COMMON_CLUSTER_REWRITE_RULE_H
 #define COMMON_CLUSTER_REWRITE_RULE_H

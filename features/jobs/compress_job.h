@@ -1,5 +1,5 @@
 /*
- * compress_job - jobs that compress stored versions, or expand them again (docs/features/compression.md), and the local half
+ * compress_job - jobs that compress stored versions, or expand them again (docs/reference/storage-classes.md), and the local half
  * of a repack, which moves references out of extents that are mostly unused.
  *
  * Each reference is rewritten in its own class and medium, and nothing that a client sees changes. A version that is interrupted stays

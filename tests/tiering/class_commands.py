@@ -9,10 +9,10 @@ import os
 import tarfile
 
 from tests.cluster.cluster_world import BINARY
+from tests.harness.manual import blocks
 from tests.harness.past_program import program_of
 from tests.harness.s3http import S3
-from tests.harness.server_world import ROOT
-from tests.minio.from_minio import blocks_of, path_with, type_in
+from tests.minio.from_minio import path_with, type_in
 from tests.replication.replica_world import replicate, rule, rules_put, versioned
 from tests.tiering.move_checks import delete_all, put_many
 from tests.tiering.tier_world import (MIB, CairnRemote, ClusterStore, MinioRemote, ServerStore, client, connected, equal, has, run_cases,
@@ -189,7 +189,7 @@ def a_class_without_its_remote_is_removed(world):
     store.move()
     remote.link.cut()
     delete_all(store, keys)
-    until("the status names the way out", lambda: "lost-objects.md" in store.attempt("status").stdout)
+    until("the status names the way out", lambda: "guides/restore.md" in store.attempt("status").stdout)
     has(store.text("class", "remove", "COLD", "--force", status=1), "move its versions", "while a version is left")
     delete_all(store, [last])
     until("all bundles are dead", lambda: store.tier()["deleted_bundles"] == 101)
@@ -302,7 +302,7 @@ def the_page_is_typed(world):
         file.write(remote.keys[1])
     env = world.environment({"PATH": path_with(world), "CAIRN_ADMIN": store.admin, "CAIRN_ENDPOINT": store.url,
                              "CAIRN_ACCESS_KEY": store.keys[0], "CAIRN_SECRET_KEY": store.keys[1]})
-    *steps, removal = blocks_of(os.path.join(ROOT, "docs", "features", "tiering.md"), 7)
+    *steps, removal = blocks("docs/guides/storage-classes.md", "Tier data to another store")
     text = "\n".join(steps).replace("https://s3.example.com", remote.url).replace("=KEY", f"={remote.keys[0]}")
     true("https:" not in text, "the page names only the test's remote")
     has(type_in(world, text, env), ["in the class COLD", "of which in COLD"], "what the commands print")

@@ -1,7 +1,7 @@
-# See docs/operate/kubernetes.md. A value marked "Fixed" cannot be changed after the first install.
+# See docs/guides/kubernetes.md. A value marked "Fixed" cannot be changed after the first install.
 
 # "single" runs one pod with one volume, and adds no redundancy. "machines" runs a cluster of three or more identical pods.
-# "cluster" runs voters, storage nodes and gateways in separate pods. Fixed.
+# "roles", or its older name "cluster", runs voters, storage nodes and gateways in separate pods. Fixed.
 mode: single
 
 # The prefix of all resource names (NAME below). The default is the release name, plus "-cairn" unless it contains that.
@@ -39,7 +39,7 @@ machines:
     requests: {cpu: 500m, memory: 1Gi}
     limits: {memory: 3Gi}
 
-# Settings for mode: cluster.
+# Settings for mode: roles.
 erasure: 4+2              # K data and M parity shards. Any M storage nodes can be lost. Fixed.
 antiAffinity: required    # Allows one voter and one storage node per machine. For a trial, "preferred" allows more.
 zones:
@@ -98,7 +98,7 @@ policies: {}              # read-logs: {Version: "2012-10-17", Statement: [...]}
 users: {}                 # ann: {policies: [readwrite], quota: {size: 1TB}}. Keys are in the Secret NAME-user-ann, or in existingSecret.
 buckets: {}               # logs: {owner: ann, versioning: true, quota: {size: 100GB}}
 
-# The COSI driver; see docs/operate/cosi.md. It also accepts nodeSelector, tolerations and priorityClassName.
+# The COSI driver; see docs/reference/kubernetes.md. It also accepts nodeSelector, tolerations and priorityClassName.
 cosi:
   enabled: false
   driverName: cosi.cairn  # Classes refer to this name, and buckets are tagged with it. Do not change it once claims exist.

@@ -11,7 +11,7 @@ spec:
     matchLabels: {{- include "cairn.selector" (list . "pods") | nindent 6 }}
   jobLabel: app.kubernetes.io/name
   endpoints:
-    {{- range ternary (list "voter" "gateway") (list (include "cairn.front" .)) (eq .Values.mode "cluster") }}
+    {{- range ternary (list "voter" "gateway") (list (include "cairn.front" .)) (eq (include "cairn.mode" $) "cluster") }}
     {{- $component := . }}
     {{- range $ofVoter := ternary (list false true) (list false) (eq . "machine") }}
     - port: admin
@@ -20,7 +20,7 @@ spec:
       {{- end }}
       relabelings:
         - {action: keep, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: {{ $component }}}
-        - {action: replace, targetLabel: cairn, replacement: "{{ $.Release.Namespace }}/{{ $name }}"} # docs/operate/monitoring.md
+        - {action: replace, targetLabel: cairn, replacement: "{{ $.Release.Namespace }}/{{ $name }}"} # docs/guides/monitor.md
         {{- if $ofVoter }}
         - {action: replace, sourceLabels: [__address__], targetLabel: instance, replacement: $1/voter}
         {{- end }}
