@@ -1,5 +1,5 @@
 /*
- * archive_selection - the files and folders that a POST for an archive names (docs/reference/s3.md, "A selection").
+ * archive_selection - the files and folders that a POST for an archive names (docs/reference/s3.md).
  * Thread: any.
  */
 #ifndef GATEWAY_HANDLERS_ARCHIVE_SELECTION_H
