@@ -22,7 +22,8 @@ SUITES = ["iam", "roles", "sessions", "kms", "replication", "sites",
           "tenant_storage", "object_moves", "object_queries", "object_grants", "veeam", "ransomware",
           "migration_ids", "migration_copying", "migration_read_through", "migration_users", "migration_commands",
           "tiering_moves", "tiering_collector", "tiering_reads", "tiering_restores", "tiering_other_features", "tiering_classes",
-          "tier_recovery", "scheme_upgrade", "disk_restore", "remote_backup", "site_roles", "speedtest", "compression", "compressed_data"]
+          "tier_recovery", "scheme_upgrade", "disk_restore", "remote_backup", "site_roles", "speedtest", "compression", "compressed_data",
+          "remote_claims", "long_commands", "rewrites"]
 # The topology thread works beside admin commands, in a single server and in a cluster.
 TSAN_CASES = ["operate.numbers_while_disks_are_lost_and_replaced", "operate.a_replaced_disk_comes_back",
               "server_recovery.a_spare_disk_is_used_after_the_repair_wait", "disks.a_disk_is_replaced_while_its_node_runs",

@@ -384,7 +384,7 @@ def a_copied_range_saves_only_its_share(world):
     put_text(server, "source", {"key": 12 * MIB})
     s3 = server.s3()
     query = "uploadId=" + ok(s3.request("POST", "/copy/key", "uploads")).value("UploadId")
-    copied = {"x-amz-copy-source": "/source/key", "x-amz-copy-source-range": "bytes=0-199999"}
+    copied = {"x-amz-copy-source": "/source/key", "x-amz-copy-source-range": "bytes=0-999999"}
     etag = ok(s3.request("PUT", "/copy/key", f"partNumber=1&{query}", headers=copied)).value("ETag")
     listed = f"<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>"
     ok(s3.request("POST", "/copy/key", query, listed.encode()))

@@ -166,8 +166,8 @@ def what_would_not_fit_is_refused(world):
     make_bucket(server, "small", numbered("key", 12, 5 * MIB))
     server.run("bucket", "clone", "large", "clone", "--wait")
     grow(server, 2, "--erasure", "1+1")
-    print(refused(server, "takes 230.0 MiB now and 460.0 MiB in 1+1, and the disks have room for"))
-    refused(server, "170.0 MiB now and 340.0 MiB", "clone", "--dry-run")
+    print(refused(server, "takes 230.0 MiB now, 460.0 MiB in 1+1 and up to 588.0 MiB meanwhile, and the disks have room for"))
+    refused(server, "170.0 MiB now, 340.0 MiB", "clone", "--dry-run")
     refused(server, "there is no bucket 'absent'", "small", "absent")
     equal(server.ask("status")["weak_buckets"], {"clone": "1+0", "large": "1+0", "small": "1+0"})
     equal([job["kind"] for job in server.ask("job", "list")["jobs"]], ["clone"])
@@ -196,6 +196,11 @@ def slow_download(server, bucket, key, size):
         true(body.result() == body_of(key, size), "the download has other bytes")
 
 
+def known_free_bytes(server):
+    """The gauges follow the figures by which shards are placed, which are up to three seconds old."""
+    return max(float(line.split()[-1]) for line in server.page("/metrics")[1].splitlines() if line.startswith("cairn_disk_free_bytes"))
+
+
 def a_download_outlasts_the_upgrade(world):
     """It keeps the old shards, so the disks are nearly full when the second bucket's turn comes."""
     mount_disk(world, world.folder / "server", 2000)
@@ -205,9 +210,12 @@ def a_download_outlasts_the_upgrade(world):
     server.up("--erasure", "2+1")
     with slow_download(server, "first", "film", 70 * MIB):
         server.run("bucket", "upgrade", "first", "--wait")
-        take_space(server.home, 10)
-        until("the disks are low on space", lambda: all(disk["needs_attention"] for disk in server.ask("disk", "list")["disks"]))
         server.run("bucket", "upgrade", "second")
+        server.run("repair", "pause")  # the job marks nothing in its first three seconds
+        take_space(server.home, 14)
+        until("the disks are low on space", lambda: known_free_bytes(server) < 300 * MIB)
+        server.run("repair", "resume")
+        refused(server, "would not fit", "second", "--dry-run")
         until("the job has reached the object", lambda: read_metric(server.admin, 'cairn_job_rows_seen_total{kind="upgrade"}') == 2)
         checks = read_metric(server.admin, "cairn_repair_checks_total")
         until("repair has seen it", lambda: read_metric(server.admin, "cairn_repair_checks_total") > checks + 5)

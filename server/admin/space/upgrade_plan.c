@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "features/jobs/upgrade_job.h"
 #include "gateway/data/cluster_map_durability.h"
+#include "gateway/request/disk_room.h"
 #include "server/admin/space/disk_survey.h"
 #include "server/admin/space/scheme_room.h"
 #include "server/admin/space/weak_schemes.h"
@@ -13,8 +14,7 @@
 
 #include <sys/param.h>
 
-#define PAGE_ROWS      250
-#define USABLE_PERCENT 89 /* of the space outside the reserve, which is the 85% of a disk that compaction can sustain */
+#define PAGE_ROWS 250
 
 /* The estimate of the time assumes hard disks that also serve clients. */
 #define DISK_BYTES_PER_S 20000000
@@ -209,7 +209,8 @@ static uint64_t room_of(const struct planning *planning, const struct meta_clust
         const struct surveyed_disk *disk = id_table_at(&survey->disks, i);
         const struct surveyed_filesystem *filesystem = id_table_find(&survey->filesystems, disk->filesystem);
         const struct meta_disk *known = meta_cluster_disk(map, disk->id);
-        const uint64_t usable_bytes = (filesystem->free_bytes + filesystem->segment_bytes) / 100 * USABLE_PERCENT;
+        const uint64_t own_bytes = filesystem->free_bytes + filesystem->size_bytes / DISK_ROOM_RESERVE_DIVISOR + filesystem->segment_bytes;
+        const uint64_t usable_bytes = own_bytes - MIN(own_bytes, filesystem->size_bytes / 100 * DISK_LOW_PERCENT);
         const uint64_t bytes = usable_bytes - MIN(usable_bytes, (uint64_t)(kept * (double)filesystem->live_bytes));
         if (medium_fits(class.medium, known->medium) && cluster_layout_standing(planning->server, map, known) == LAYOUT_TAKES) {
             rooms[count++] = (struct disk_room){ known->node, bytes / filesystem->disk_count };
@@ -255,11 +256,12 @@ static enum errc class_check(struct planning *planning, const struct meta_cluste
     const uint8_t width = (uint8_t)(class.k + class.m);
     const uint64_t room_bytes = room_of(planning, map, survey, class);
     struct cluster_map_placement placed;
-    if (room_bytes > 0 && room_check(planning, class, room_bytes) != ERRC_OK) {
+    const enum errc rc = cluster_map_place(planning->server->map, any, class.k, class.m, width, class.medium, NULL, 0, &placed);
+    const bool has_disks = rc == ERRC_OK && !placed.smaller;
+    if ((room_bytes > 0 || has_disks) && room_check(planning, class, room_bytes) != ERRC_OK) {
         return ERRC_CONFLICT;
     }
-    const enum errc rc = cluster_map_place(planning->server->map, any, class.k, class.m, width, class.medium, NULL, 0, &placed);
-    if (room_bytes == 0 || rc != ERRC_OK || placed.smaller) {
+    if (!has_disks) {
         return error_set(planning->e, ERRC_CONFLICT,
                          "%u+%u needs %u disks that are online and not full, on enough machines: see 'cairn disk list' and "
                          "'cairn rebalance status'",
