@@ -8,6 +8,7 @@ import json
 import os
 import re
 import socket
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -107,6 +108,37 @@ def no_route_reads_a_large_store_on_the_admin_thread(world):
     equal(sorted(short - {route for route, _ in read}), sorted(UNMEASURED), "routes on the admin thread that this case does not call")
 
 
+def reads_overlap_every_change(world):
+    """It is meant for the sanitizers (tests/sanitized.py), and by itself shows only that the server survives."""
+    server, remote = Single(world, "busy", 3).up(), Single(world, "remote", 1).up()
+    api, far = api_of(server), api_of(remote)
+    api.fill("photos")
+    table = (ROOT / "server/admin/admin_routes.def").read_text()
+    routes = re.findall(rf'^ROUTE\("GET", "({PREFIX}[^"]+)".*WORK_LONG_READ', table, re.M) + [PREFIX + "status", "/metrics"]
+    has_ended = threading.Event()
+
+    def read_all():
+        answered = set()
+        with contextlib.closing(link(server.admin)) as admin:
+            while not has_ended.is_set():
+                answered |= {route for route in routes for query in ("", "name=photos&bucket=photos")
+                             if admin.request("GET", route, query).status == 200}
+        return answered
+
+    with ThreadPoolExecutor(3) as pool:
+        readers = [pool.submit(read_all) for _ in range(3)]
+        try:
+            for walk in (route_walk.buckets, route_walk.jobs_and_usage, route_walk.identities, route_walk.kms, route_walk.events):
+                walk(api)
+            api.post("remotes", name="far", accounts=["root"],
+                     settings={"url": f"http://{remote.endpoint()}", "access-key": ACCESS, "secret-key": SECRET})
+            route_walk.migrations(api, far)
+            route_walk.remotes(api, far)
+        finally:
+            has_ended.set()
+    true(all(len(reader.result()) > len(routes) / 2 for reader in readers), "most routes have answered each reader")
+
+
 def slow_object(store, switch, folder):
     """Its verification takes minutes."""
     s3 = link(store.endpoint())
@@ -198,4 +230,5 @@ def explain_has_pages_and_verifies_each_extent_once(world):
 
 if __name__ == "__main__":
     run_cases("long_commands", [no_route_reads_a_large_store_on_the_admin_thread, explain_runs_beside_others_and_stops,
-                                the_leader_learns_that_the_caller_has_left, explain_has_pages_and_verifies_each_extent_once])
+                                the_leader_learns_that_the_caller_has_left, explain_has_pages_and_verifies_each_extent_once,
+                                reads_overlap_every_change])
