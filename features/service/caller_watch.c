@@ -21,3 +21,10 @@ void caller_watch_note_change(void)
         thread_watch->must_finish = true;
     }
 }
+
+void caller_watch_allow_stop(void)
+{
+    if (thread_watch != NULL) {
+        thread_watch->must_finish = false;
+    }
+}

@@ -21,6 +21,7 @@ void caller_watch_set(struct caller_watch *watch); /* NULL: none */
 /* CANCELED: the work is to stop. For loops that wait for something other than the metadata. */
 MUST_CHECK enum errc caller_watch_check(struct error *e);
 void caller_watch_note_change(void);
+void caller_watch_allow_stop(void); /* the changes so far may stay as they are */
 
 static inline bool caller_watch_says_stop(const struct caller_watch *watch)
 {

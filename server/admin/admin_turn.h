@@ -18,7 +18,7 @@
 #include "features/service/caller_watch.h"
 #include "gateway/request/fair_lane.h"
 
-/* A long step must not use what belongs to the admin thread, nor take the topology lock. */
+/* A long step must not use what belongs to the admin thread, nor hold the topology lock while it walks a table. */
 enum admin_work {
     WORK_SHORT_CHANGE,
     WORK_SHORT_READ,

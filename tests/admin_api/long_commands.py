@@ -82,7 +82,7 @@ def enlarge(server, api):
 
 def no_route_reads_a_large_store_on_the_admin_thread(world):
     folder = new_folder(world, "records")
-    server = Single(world, "large", 3, "--audit-file", world.folder / "audit.json").up(env={VARIABLE: str(folder)})
+    server = Single(world, "large", 3, "--medium", "hdd", "--audit-file", world.folder / "audit.json").up(env={VARIABLE: str(folder)})
     remote = Single(world, "remote", 1).up()
     api, far = api_of(server), api_of(remote)
     api.fill("photos")
@@ -96,6 +96,8 @@ def no_route_reads_a_large_store_on_the_admin_thread(world):
              settings={"url": f"http://{remote.endpoint()}", "access-key": ACCESS, "secret-key": SECRET})
     route_walk.migrations(api, far)
     route_walk.remotes(api, far)
+    api.post("classes", name="STANDARD", medium="hdd")
+    equal({api.get("buckets/show", name=f"bucket-{number}")["medium"] for number in (0, 999)}, {"hdd"}, "the first and the last bucket")
     api.post("compat", compat="minio-exact")
     for call in ("list-users", "groups", "list-canned-policies", "export-iam"):
         ok(api.s3.request("GET", f"/minio/admin/v3/{call}"))

@@ -2,7 +2,7 @@
  * Admin verbs of storage classes: names of x-amz-storage-class with a code of their own, and the code of a bucket.
  *
  * A class gets placement groups first and its name last: what a gateway finds in the list can be written. A crash between leaves
- * groups that nothing uses yet; the same verb again goes on. Changes are made under topology_lock, by the voter that leads.
+ * groups that nothing uses yet; the same verb again goes on. Changes are made one at a time, by the voter that leads.
  */
 #include "server/admin/cluster/admin_class.h"
 
@@ -207,7 +207,9 @@ static unsigned scheme_store(struct server *server, struct layout_class class, s
     const uint8_t value[] = { class.k, class.m };
     enum errc rc = meta_setting_write(&server->context, SCHEME_SETTING, slice_of(value, sizeof(value)), e);
     if (rc == ERRC_OK && server->cluster == NULL) { /* the number of key shares that a start needs depends on k */
+        (void)pthread_mutex_lock(&server->topology_lock);
         rc = dir_keys_settle(server, e);
+        (void)pthread_mutex_unlock(&server->topology_lock);
     }
     return http_status_of(rc);
 }
@@ -246,7 +248,8 @@ static unsigned class_set(const struct admin_query *query, const struct meta_clu
 
 unsigned admin_class_set(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return admin_map_run(query, class_set, ret_json, e);
+    META_CALL(map);
+    return meta_call_map(query->process, &map, e) == ERRC_OK ? class_set(query, &map.op.cluster, ret_json, e) : 503;
 }
 
 unsigned admin_class_remove(const struct admin_query *query, json_t **ret_json, struct error *e)

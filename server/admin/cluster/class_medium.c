@@ -1,6 +1,7 @@
 #include "server/admin/cluster/class_medium.h"
 
 #include "features/identity/store/users_change.h"
+#include "features/service/caller_watch.h"
 #include "server/admin/cluster/admin_class.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
@@ -9,7 +10,7 @@
 #include "server/cluster/medium_room.h"
 
 #define BUCKETS_PAGE     1000
-#define TURN_CHANGES_MAX 1000 /* then other commands get their turn */
+#define TURN_CHANGES_MAX 1000 /* then other changes get their turn */
 
 struct standard_change {
     const struct admin_query *query;
@@ -34,9 +35,10 @@ unsigned class_medium_read(const struct admin_query *query, const char *none, ui
     return 200;
 }
 
-unsigned class_groups_make(struct server *server, struct layout_class class, struct error *e)
+static unsigned groups_make(struct server *server, struct layout_class class, struct error *e)
 {
     META_CALL(call);
+    cluster_map_begin(server);
     if (meta_call_map(&server->context, &call, e) != ERRC_OK) {
         return 503;
     }
@@ -50,6 +52,18 @@ unsigned class_groups_make(struct server *server, struct layout_class class, str
         return 503;
     }
     return server_map_await(server, e) == ERRC_OK ? 200 : 503;
+}
+
+unsigned class_groups_make(struct server *server, struct layout_class class, struct error *e)
+{
+    if (caller_watch_check(e) != ERRC_OK) {
+        return 503;
+    }
+    caller_watch_note_change(); /* the map and the shares of the key change by other ways than meta_call.h */
+    (void)pthread_mutex_lock(&server->topology_lock);
+    const unsigned status = groups_make(server, class, e);
+    (void)pthread_mutex_unlock(&server->topology_lock);
+    return status;
 }
 
 static unsigned code_check(struct standard_change *change, uint8_t k, uint8_t m, struct error *e)
@@ -81,6 +95,7 @@ static unsigned bucket_change(struct standard_change *change, const struct meta_
         return identity_fail(e, 409, "the bucket %.*s could not be changed", (int)bucket->name.len, (const char *)bucket->name.data);
     }
     if (++change->changes == TURN_CHANGES_MAX && change->query->wait != NULL) {
+        caller_watch_allow_stop(); /* the same command goes on from here */
         admin_repeat(change->query->wait, 0);
         return server_fail(e, 503, "some buckets have yet to be changed: repeat the command");
     }

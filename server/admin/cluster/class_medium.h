@@ -2,7 +2,7 @@
  * class_medium - the part of `cairn class set` that concerns media. The functions return an HTTP status.
  *
  * Each bucket's record has its medium, so that an upload needs no further query. A new medium for STANDARD is therefore written to all
- * buckets that follow it. Thread: admin_jobs, under topology_lock.
+ * buckets that follow it. Thread: that of a long change. Only class_groups_make() takes topology_lock.
  */
 #ifndef SERVER_ADMIN_CLUSTER_CLASS_MEDIUM_H
 #define SERVER_ADMIN_CLUSTER_CLASS_MEDIUM_H
