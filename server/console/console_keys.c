@@ -97,10 +97,18 @@ static const char *holder_name(struct query_call *call)
                                                    : arena_strndup(&call->arena, session->source.data, session->source.len);
 }
 
+static const struct identity *holder_find(struct query_call *call, struct identity_set *set)
+{
+    if (call->principal->kind == PRINCIPAL_ROOT) {
+        return root_keys_holder(set);
+    }
+    return identity_set_find(set, IDENTITY_USER, slice_str(holder_name(call)));
+}
+
 bool console_keys_list(struct query_call *call, struct identity_set *set)
 {
     const bool may_list = console_keys_refusal(call, set, call->principal, "iam:ListAccessKeys") == NULL;
-    const struct identity *user = may_list ? identity_set_find(set, IDENTITY_USER, slice_str(holder_name(call))) : NULL;
+    const struct identity *user = may_list ? holder_find(call, set) : NULL;
     json_t *keys = user != NULL && !federated_keys_are_revoked(set, user) ? identity_keys_json(user, call->now_ms) : json_array();
     struct error e = ERROR_INIT;
     if (identity_keys_use_add(server_of(call->process), keys, &e) != ERRC_OK) {
@@ -138,7 +146,7 @@ static unsigned holder_target(struct query_call *call, struct users_change *chan
     if (is_federated(call)) {
         return federated_keys_target(call, change);
     }
-    if (is_root && identity_set_find(change->set, IDENTITY_USER, slice_str(ROOT_KEY_HOLDER)) == NULL) {
+    if (is_root && root_keys_holder(change->set) == NULL) {
         const unsigned status = identity_target_new(change, IDENTITY_USER, ROOT_KEY_HOLDER, "AIDA");
         change->target.attached[change->target.attached_count++] = slice_str(ROOT_KEY_POLICY);
         return status;

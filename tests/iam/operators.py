@@ -131,6 +131,21 @@ def a_deny_binds_the_admin_routes(world):
                 if action.startswith("kms:") else deny("iam:TagUser"))
         equal(call(route, body).status, 200, f"{route} under a Deny of other actions")
 
+    denying(up, deny(["iam:CreatePolicyVersion", "iam:DeletePolicy"]))
+    for route in ("policies", "policies/delete"):
+        for holder in ({"user": True}, {"group": {"a": 1}}, {"role": 1}):
+            equal(call(route, {"name": "reads", "policy": text, **holder}).status, 403, f"{route} with {holder}, which it ignores")
+
+    root.s3.create_bucket(Bucket="reports")
+    sealed = verb(up, "kms", "key", "create", "reports")
+    root.s3.put_object(Bucket="reports", Key="kms.csv.gz", Body=b"secret", ServerSideEncryption="aws:kms", SSEKMSKeyId=sealed["id"])
+    root.s3.put_object(Bucket="reports", Key="plain.csv.gz", Body=b"open")
+    outside_s3 = {"Null": {"kms:ViaService": "true"}}
+    for statement, status in ((deny("kms:Decrypt", sealed["arn"]), 403), (deny("kms:Decrypt", Condition=outside_s3), 200)):
+        denying(up, statement)
+        equal([call(f"inventories/piece?bucket=reports&key={name}.csv.gz", None).status for name in ("kms", "plain")], [status, 200],
+              f"an inventory's files under {statement}")
+
     root.iam.create_user(UserName="boss", Path="/board/")
     root.iam.create_user(UserName="vip", Tags=tags(guarded="yes"))
     user(up, "plain", "--account", "root")
@@ -155,6 +170,21 @@ def a_deny_binds_the_admin_routes(world):
     verb(up, "kms", "key", "policy", key, file_of(world, policy(deny("kms:EnableKey", Principal="*"))))
     has(refusal(up, pat, "kms", "key", "enable", key), "kms:EnableKey")
     verb(up, "kms", "key", "enable", key)
+
+
+def a_namesake_does_not_get_roots_keys(world):
+    up = any_store(world, form="server")
+    root = root_of(up)
+    console = Console(f"http://127.0.0.1:{up.admin_port}/", root.keys).session()
+    for name, account in (("Root-Service-Accounts", ["--account", "root"]), ("root-service-accounts", [])):
+        user(up, name, *account)
+        equal((console.call("ListOwnKeys")["keys"], root.iam.list_access_keys()["AccessKeyMetadata"]), ([], []), f"root's keys beside {name}")
+        has(console.attempt("CreateOwnKey").get("error", ""), "already")
+        equal(outcome(root.iam.create_access_key), "EntityAlreadyExists", f"a key for root beside {name}")
+        verb(up, "user", "delete", name)
+    console.call("CreateOwnKey")
+    root.iam.create_access_key()
+    equal(len(console.call("ListOwnKeys")["keys"]), 2, "root's keys once the name is free")
 
 
 def reports_agree_with_requests(world):
@@ -361,7 +391,7 @@ def in_a_cluster(world):
 
 
 CASES = {case.__name__: case for case in (
-    an_operator_may_what_his_policies_name, a_deny_binds_the_admin_routes, reports_agree_with_requests,
+    an_operator_may_what_his_policies_name, a_deny_binds_the_admin_routes, a_namesake_does_not_get_roots_keys, reports_agree_with_requests,
     roles_accounts_and_revocations, the_report_names_the_statement, idle_keys_are_found,
     service_accounts_with_mc, in_a_cluster)}
 

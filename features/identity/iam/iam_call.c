@@ -196,8 +196,8 @@ static bool entity_find(struct iam_call *call)
 static void root_key_holder_find(struct iam_call *call)
 {
     static const struct identity unmade = { .kind = IDENTITY_USER };
-    const struct identity *holder = look_up(call, IDENTITY_USER, slice_str(ROOT_KEY_HOLDER));
-    call->entity = holder != NULL ? holder : &unmade;
+    const struct identity *holder = root_keys_holder(call->set);
+    call->entity = iam_is_visible(call, holder) ? holder : &unmade;
 }
 
 static bool subject_find(struct iam_call *call)

@@ -1,6 +1,6 @@
 /*
  * Bytes of an inventory's file, so that `cairn batch` needs no address but the admin port's. Other objects are not given out: there
- * no bucket policy is asked, nor that of a key.
+ * no bucket policy is asked, and route_denial.h looks only for a Deny of kms:Decrypt.
  *
  *   pinned -> ASKED (the object, from the offset on) -> (sealed: OPENED) -> READING (as far as that answer goes) -> the verb is woken
  */

@@ -3,7 +3,10 @@
 #include "features/identity/iam/iam_call.h"
 #include "features/kms/kms_find.h"
 #include "features/kms/kms_rights.h"
+#include "features/service/meta_call.h"
 #include "features/service/service_context.h"
+#include "gateway/keys/key_wrap.h"
+#include "gateway/s3/s3_name.h"
 #include "gateway/s3/s3_uri.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/security/admin_identities.h"
@@ -43,16 +46,20 @@ static const char *field_text(const struct inquiry *inquiry, const char *name)
     return text != NULL ? text : "";
 }
 
+/* A route ignores a field of the wrong type, so such a field must not turn a row off. */
 static bool condition_holds(const struct inquiry *inquiry, struct slice condition)
 {
+    if (condition.data[condition.len - 1] == '?') {
+        const json_t *flag = json_object_getn(inquiry->fields, (const char *)condition.data, condition.len - 1);
+        return json_is_true(flag) || json_object_size(flag) > 0;
+    }
     const uint8_t *equals = memchr(condition.data, '=', condition.len);
     const size_t name_len = equals != NULL ? (size_t)(equals - condition.data) : condition.len;
-    const json_t *value = json_object_getn(inquiry->fields, (const char *)condition.data, name_len);
-    const char *text = json_string_value(value);
+    const char *text = json_string_value(json_object_getn(inquiry->fields, (const char *)condition.data, name_len));
     if (equals != NULL) {
         return text != NULL && slice_starts(slice_str(text), slice_skip(condition, name_len + 1));
     }
-    return text != NULL ? *text != '\0' : json_is_true(value) || json_object_size(value) > 0;
+    return text != NULL && *text != '\0';
 }
 
 static bool row_applies(const struct inquiry *inquiry)
@@ -172,22 +179,49 @@ static unsigned principal_check(struct inquiry *inquiry, const char *text)
 
 /* ---- KMS ---- */
 
-static unsigned key_check(struct inquiry *inquiry, struct slice account, const char *name)
+static unsigned key_use_check(struct inquiry *inquiry, struct kms_asker asker, struct slice account, struct slice name)
 {
     const struct query_call *call = &inquiry->call;
-    const struct kms_asker asker = { .who = { call->principal, http_client_address(call->http), call->http->client_uses_tls } };
+    asker.who = (struct key_asker){ .principal = call->principal,
+                                    .address = http_client_address(call->http),
+                                    .is_tls = call->http->client_uses_tls };
     struct kms *kms = kms_of(call->process);
     struct kms_search search = { .account = account };
     struct kms_fault fault = { .trouble = KMS_FINE };
     struct kms_found found = { NULL, NULL };
     unsigned status = 200;
-    if (!kms_search_name(&search, slice_str(name), &fault) || kms_find(kms, &search, KMS_FRESH, &found, &fault) != KMS_GOT) {
+    if (!kms_search_name(&search, name, &fault) || kms_find(kms, &search, KMS_FRESH, &found, &fault) != KMS_GOT) {
         status = fault.trouble == KMS_NOT_FOUND ? resource_check(inquiry, slice_str("*")) : admin_kms_fail(&fault, inquiry->e);
     } else if (kms_denies_use(kms, &asker, inquiry->row->action, found.key)) {
         status = refuse(inquiry, "a policy of the user or the key", slice_str(kms_text(found.key->json, "arn")));
     }
     kms_found_end(&found);
     return status;
+}
+
+static unsigned key_check(struct inquiry *inquiry, struct slice account, const char *name)
+{
+    return key_use_check(inquiry, (struct kms_asker){ .is_via_s3 = false }, account, slice_str(name));
+}
+
+/* As for a GetObject. The route itself refuses an object that is missing, or whose key is damaged. */
+static unsigned object_key_check(struct inquiry *inquiry, const char *key)
+{
+    META_CALL(call);
+    struct key_wrap wrap;
+    const struct meta_query query = {
+        .type = META_QRY_OBJECT, .bucket = slice_str(field_text(inquiry, "bucket")), .key = slice_str(key), .want_body = true
+    };
+    if (!s3_bucket_name_valid(query.bucket) || !s3_key_valid(query.key)) {
+        return 200;
+    }
+    if (meta_call_query(inquiry->call.process, &call, &query, inquiry->e) != ERRC_OK) {
+        return 503;
+    }
+    if (call.op.object.outcome != META_OK || !key_wrap_find(call.op.object.body.user_metadata, &wrap) || !sse_has_kms(wrap.mode)) {
+        return 200;
+    }
+    return key_use_check(inquiry, (struct kms_asker){ .is_via_s3 = true, .context = wrap.context }, slice_str(ACCOUNT_ROOT), wrap.arn);
 }
 
 /* As in the KMS API, the action is evaluated on the alias, on the key that it leaves, and on the key that it gets. */
@@ -259,6 +293,8 @@ static unsigned row_check(struct inquiry *inquiry)
         return principal_check(inquiry, name);
     case SUBJECT_KMS_KEY:
         return key_check(inquiry, slice_str(ACCOUNT_ROOT), name);
+    case SUBJECT_OBJECT_KEY:
+        return object_key_check(inquiry, name);
     case SUBJECT_NEW_ALIAS:
     case SUBJECT_STORED_ALIAS:
         return alias_check(inquiry, slice_str(name));

@@ -21,7 +21,7 @@
         POST(route, "iam:AttachUserPolicy", SUBJECT_NEW_USER, "name", "policy", "policy")
 
 #define OF_NEW_KEYS(route)                                                                                                                 \
-    POST(route, "iam:CreateAccessKey", SUBJECT_USER, "user"), POST(route, "iam:UpdateAccessKey", SUBJECT_USER, "user", "replace")
+    POST(route, "iam:CreateAccessKey", SUBJECT_USER, "user"), POST(route, "iam:UpdateAccessKey", SUBJECT_USER, "user", "replace?")
 
 static const struct route_equivalent rows[] = {
     GET("users", "iam:ListUsers", SUBJECT_ACCOUNT),
@@ -31,13 +31,13 @@ static const struct route_equivalent rows[] = {
     POST("users/state", "iam:UpdateUser", SUBJECT_USER, "name"),
     POST("users/state", "iam:UpdateAccessKey", SUBJECT_USER, "name"),
     POST("users/delete", "iam:DeleteUser", SUBJECT_USER, "name"),
-    POST("migration-users", "iam:CreateUser", SUBJECT_ANY, NULL, "!dry_run"),
-    POST("migration-users", "iam:CreateAccessKey", SUBJECT_ANY, NULL, "!dry_run"),
-    POST("migration-users", "iam:CreateGroup", SUBJECT_ANY, NULL, "!dry_run"),
-    POST("migration-users", "iam:CreatePolicy", SUBJECT_ANY, NULL, "!dry_run"),
-    POST("migration-users", "iam:AttachUserPolicy", SUBJECT_ANY, NULL, "!dry_run"),
-    POST("migration-users", "iam:AttachGroupPolicy", SUBJECT_ANY, NULL, "!dry_run"),
-    POST("migration-users", "iam:AddUserToGroup", SUBJECT_ANY, NULL, "!dry_run"),
+    POST("migration-users", "iam:CreateUser", SUBJECT_ANY, NULL, "!dry_run?"),
+    POST("migration-users", "iam:CreateAccessKey", SUBJECT_ANY, NULL, "!dry_run?"),
+    POST("migration-users", "iam:CreateGroup", SUBJECT_ANY, NULL, "!dry_run?"),
+    POST("migration-users", "iam:CreatePolicy", SUBJECT_ANY, NULL, "!dry_run?"),
+    POST("migration-users", "iam:AttachUserPolicy", SUBJECT_ANY, NULL, "!dry_run?"),
+    POST("migration-users", "iam:AttachGroupPolicy", SUBJECT_ANY, NULL, "!dry_run?"),
+    POST("migration-users", "iam:AddUserToGroup", SUBJECT_ANY, NULL, "!dry_run?"),
 
     GET("keys", "iam:ListAccessKeys", SUBJECT_USER, "name", "name"),
     GET("keys", "iam:ListAccessKeys", SUBJECT_ANY, NULL, "!name"),
@@ -74,12 +74,12 @@ static const struct route_equivalent rows[] = {
     GET("groups", "iam:ListGroups", SUBJECT_ACCOUNT),
     POST("groups", "iam:CreateGroup", SUBJECT_GROUP, "name"),
     POST("groups/delete", "iam:DeleteGroup", SUBJECT_GROUP, "name"),
-    POST("groups/member", "iam:AddUserToGroup", SUBJECT_GROUP, "group", "member"),
-    POST("groups/member", "iam:RemoveUserFromGroup", SUBJECT_GROUP, "group", "!member"),
+    POST("groups/member", "iam:AddUserToGroup", SUBJECT_GROUP, "group", "member?"),
+    POST("groups/member", "iam:RemoveUserFromGroup", SUBJECT_GROUP, "group", "!member?"),
     /* The state of a group turns all of its policies on or off. */
     POST("groups/state", "iam:UpdateGroup", SUBJECT_GROUP, "name"),
-    POST("groups/state", "iam:AttachGroupPolicy", SUBJECT_GROUP, "name", "enabled"),
-    POST("groups/state", "iam:DetachGroupPolicy", SUBJECT_GROUP, "name", "!enabled"),
+    POST("groups/state", "iam:AttachGroupPolicy", SUBJECT_GROUP, "name", "enabled?"),
+    POST("groups/state", "iam:DetachGroupPolicy", SUBJECT_GROUP, "name", "!enabled?"),
 
     GET("roles", "iam:ListRoles", SUBJECT_ACCOUNT),
     GET("roles/show", "iam:GetRole", SUBJECT_ROLE, "name"),
@@ -101,7 +101,7 @@ static const struct route_equivalent rows[] = {
     GET("idps/show", "iam:Get" OIDC, SUBJECT_PROVIDER, "name"),
     POST("idps/test", "iam:Get" OIDC, SUBJECT_PROVIDER, "name"),
     POST("idps", "iam:Create" OIDC, SUBJECT_ANY),
-    POST("idps/set", "iam:Create" OIDC, SUBJECT_ANY, NULL, "settings"), /* they may name another issuer */
+    POST("idps/set", "iam:Create" OIDC, SUBJECT_ANY, NULL, "settings?"), /* they may name another issuer */
     POST("idps/set", "iam:AddClientIDTo" OIDC, SUBJECT_PROVIDER, "name"),
     POST("idps/set", "iam:RemoveClientIDFrom" OIDC, SUBJECT_PROVIDER, "name"),
     POST("idps/set", "iam:Update" OIDC "Thumbprint", SUBJECT_PROVIDER, "name"),
@@ -131,6 +131,7 @@ static const struct route_equivalent rows[] = {
     POST("kms/aliases", "kms:UpdateAlias", SUBJECT_STORED_ALIAS, "alias"),
     POST("kms/aliases/remove", "kms:DeleteAlias", SUBJECT_STORED_ALIAS, "alias"),
     POST("kms/cluster-key/rotate", "kms:RotateKeyOnDemand", SUBJECT_ACCOUNT),
+    GET("inventories/piece", "kms:Decrypt", SUBJECT_OBJECT_KEY, "key"),
 
     /* Neither API can revoke sessions, change the access rules of buckets, or show key services. */
     GET("sessions/revoked", NULL),

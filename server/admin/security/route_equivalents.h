@@ -22,6 +22,7 @@ enum route_subject {
     SUBJECT_ACCOUNT_OWNER,
     SUBJECT_PRINCIPAL, /* NAME, user/NAME, group/NAME, role/NAME or key/ACCESS-KEY */
     SUBJECT_KMS_KEY,
+    SUBJECT_OBJECT_KEY,   /* the KMS key of this object in "bucket", if it has one */
     SUBJECT_NEW_ALIAS,    /* only if there is no such alias */
     SUBJECT_STORED_ALIAS, /* only if there is one */
 };
@@ -31,7 +32,10 @@ struct route_equivalent {
     const char *action;
     enum route_subject subject;
     const char *field; /* that names the subject */
-    /* Conditions, all of which must hold, with a space between. FIELD: it is given, and not false. FIELD=TEXT: it begins so. ! negates. */
+    /*
+     * Conditions, all of which must hold, with a space between. FIELD: it is a text, and not empty. FIELD=TEXT: it begins so.
+     * FIELD?: it is true, or an object with members. ! negates.
+     */
     const char *when;
     const char *policy_field; /* that names the policy of the condition key iam:PolicyARN */
 };
