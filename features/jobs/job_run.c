@@ -7,6 +7,7 @@
 
 #include <sys/param.h>
 
+#define OUTLOOK_LEVEL     11u
 #define ARENA_BYTES (32u << 20)        /* a job's rows, and the longest document with what is read from it */
 #define TURN_NS UINT64_C(60000000000)  /* then the range is given back, so that other jobs have their turn */
 #define REST_SHARE 2                   /* after each page: a part of the time that it took, for others want the same metadata */
@@ -68,6 +69,9 @@ bool job_is_over(const struct job_run *job)
 void job_waits(struct job_run *job, const char *why)
 {
     struct run *run = run_of(job);
+    if (why != NULL && job->shop->level < OUTLOOK_LEVEL) { /* older programs could not read the range */
+        return;
+    }
     const struct slice waiting = why != NULL ? slice_str(why) : SLICE_EMPTY;
     run->has_news = run->has_news || !slice_equal(waiting, run->range.outlook.waiting);
     run->range.has_outlook = why != NULL;

@@ -4,6 +4,7 @@
  */
 #include "features/jobs/job_record.h"
 
+#include "features/jobs/job_run.h"
 #include "features/jobs/job_schedule.h"
 #include "features/jobs/reencrypt_job.h"
 #include "tests/lib/machine_fixture.h"
@@ -156,15 +157,24 @@ static void lists_come_back(void **state)
     enc_free(&again);
 }
 
+static void a_wait_is_stored_from_level_11_on(void **state)
+{
+    static struct job_shop shop;
+    static struct run run = { .job.shop = &shop };
+    (void)state;
+    for (shop.level = 10; shop.level <= 11; shop.level++) {
+        job_waits(&run.job, "for room");
+        assert_int_equal(run.range.has_outlook, shop.level == 11);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(bytes_are_as_documented),
-        cmocka_unit_test(what_level_10_adds_comes_back),
-        cmocka_unit_test(a_lease_is_replaced_alone),
-        cmocka_unit_test(damage_is_refused_or_harmless),
-        cmocka_unit_test(a_job_is_shown_whole_or_not),
-        cmocka_unit_test(lists_come_back),
+        cmocka_unit_test(bytes_are_as_documented),           cmocka_unit_test(what_level_10_adds_comes_back),
+        cmocka_unit_test(a_lease_is_replaced_alone),         cmocka_unit_test(damage_is_refused_or_harmless),
+        cmocka_unit_test(a_job_is_shown_whole_or_not),       cmocka_unit_test(lists_come_back),
+        cmocka_unit_test(a_wait_is_stored_from_level_11_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
