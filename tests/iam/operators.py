@@ -178,7 +178,7 @@ def a_namesake_does_not_get_roots_keys(world):
     console = Console(f"http://127.0.0.1:{up.admin_port}/", root.keys).session()
     for name, account in (("Root-Service-Accounts", ["--account", "root"]), ("root-service-accounts", [])):
         user(up, name, *account)
-        equal((console.call("ListOwnKeys")["keys"], root.iam.list_access_keys()["AccessKeyMetadata"]), ([], []), f"root's keys beside {name}")
+        equal((console.call("ListOwnKeys")["keys"], root.iam.list_access_keys()["AccessKeyMetadata"]), ([], []), f"beside {name}")
         has(console.attempt("CreateOwnKey").get("error", ""), "already")
         equal(outcome(root.iam.create_access_key), "EntityAlreadyExists", f"a key for root beside {name}")
         verb(up, "user", "delete", name)
