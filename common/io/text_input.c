@@ -233,7 +233,7 @@ enum errc text_input_read(const char *path, size_t bytes_max, char **ret_text, s
 enum errc text_input_read_line(const char *path, size_t bytes_max, char **ret_line, struct error *e)
 {
     const int code = text_take(path, bytes_max, '\n', ret_line);
-    if (code == 0) {
+    if (*ret_line != NULL) {
         char *end = *ret_line + strcspn(*ret_line, "\r");
         mem_wipe(end, strlen(end));
     }

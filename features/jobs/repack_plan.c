@@ -45,7 +45,7 @@ static void on_submitted(struct job_submit *submit)
 static void bucket_conclude(struct job_round *round)
 {
     struct plan *plan = round->state;
-    const struct job_head head = { .kind = JOB_REPACK, .versions = true, .source = { plan->bucket_id, plan->bucket_name } };
+    const struct job_head head = { .kind = JOB_REPACK, .versions = true, .source = { plan->bucket_id, plan->bucket_name, SLICE_EMPTY } };
     plan->bucket_id = 0;
     if (plan->unused_bytes <= plan->held_bytes / WORTH_DIVISOR) {
         scan_continue(round);

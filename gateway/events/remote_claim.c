@@ -15,9 +15,9 @@ const struct remote_use_row remote_uses[REMOTE_USE_COUNT] = {
                                "the destination is the source of a migration: choose another bucket, or wait for its end",
                                .needs_contents = true },
     [REMOTE_USE_SITE] = { "the pair of sites", "run 'cairn site remove'",
-                          "the remote is the other site, which only root's account may use: choose another remote" },
-    [REMOTE_USE_ROOT_RULES] = { "the replication of ", "delete that bucket's rules" },
-    [REMOTE_USE_TENANT_RULES] = { "the replication of another account's bucket ", "delete that bucket's rules" },
+                          "the remote is the other site, which only root's account may use: choose another remote", .writes = false },
+    [REMOTE_USE_ROOT_RULES] = { "the replication of ", "delete that bucket's rules", .pause = NULL },
+    [REMOTE_USE_TENANT_RULES] = { "the replication of another account's bucket ", "delete that bucket's rules", .pause = NULL },
 };
 
 /* ---- the rule ---- */

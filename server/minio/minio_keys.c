@@ -205,9 +205,11 @@ static unsigned root_key_add(struct minio_request *request, json_t *asked, json_
 {
     json_t *holder = json_pack("{s:s,s:s,s:s}", "name", ROOT_KEY_HOLDER, "account", "root", "policy", ROOT_KEY_POLICY);
     (void)json_object_update(holder, asked);
-    const unsigned status = minio_ask(request, "GET", "/admin/v1/users/show", ROOT_KEY_HOLDER, NULL, NULL);
+    json_auto_t *found = NULL;
+    const unsigned status = minio_ask(request, "GET", "/admin/v1/users/show", ROOT_KEY_HOLDER, NULL, &found);
     minio_forget(request);
-    if (status == 404) {
+    /* A tenant with that name must not get root's keys. Creating the user is then refused. */
+    if (status == 404 || (status == 200 && json_is_true(json_object_get(found, "owns_account")))) {
         json_decref(asked);
         return minio_ask(request, "POST", "/admin/v1/users", NULL, holder, ret_made);
     }

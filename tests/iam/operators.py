@@ -338,6 +338,9 @@ def service_accounts_with_mc(world):
     def rights(who):
         return [outcome(who.s3.list_objects_v2, Bucket="lake"), outcome(who.s3.put_object, Bucket="lake", Key="k", Body=b"")]
 
+    user(up, "root-service-accounts")
+    has(mc(root, "accesskey", "create", "m"), "already")
+    verb(up, "user", "delete", "root-service-accounts")
     has(mc(bob, "accesskey", "create", "m"), "access denied")
     verb(up, "policy", "put", "own-keys", file_of(world, policy(allow("cairn:OwnKeyWrite"))))
     for name in ("ann", "bob"):

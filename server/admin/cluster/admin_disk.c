@@ -230,6 +230,9 @@ static unsigned replace(const struct admin_query *query, const struct meta_clust
     const char *path = json_string_value(json_object_get(query->body, "path"));
     bool dry_run = json_is_true(json_object_get(query->body, "dry_run"));
     const struct meta_disk *old = NULL;
+    if (!json_is_string(json_object_get(query->body, "for"))) {
+        return server_fail(e, 400, "specify the disk to replace with --for, by its id or as NODE:PATH");
+    }
     unsigned status = disk_named(map, json_string_value(json_object_get(query->body, "for")), &old, e);
     status = status == 200 ? node_ready(server, meta_cluster_node(map, old->node), e) : status;
     if (status != 200) {

@@ -66,8 +66,9 @@ static bool row_applies(const struct inquiry *inquiry)
 {
     for (const char *at = inquiry->row->when; at != NULL && *at != '\0'; at += strspn(at, " ")) {
         const bool is_negated = *at == '!';
+        at += is_negated ? 1 : 0;
         const struct slice condition = slice_of(at, strcspn(at, " "));
-        if (condition_holds(inquiry, slice_skip(condition, is_negated ? 1 : 0)) == is_negated) {
+        if (condition_holds(inquiry, condition) == is_negated) {
             return false;
         }
         at += condition.len;

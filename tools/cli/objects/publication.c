@@ -198,7 +198,7 @@ static void format_allowed(const json_t *json)
 
 static void format_denied(const json_t *json)
 {
-    (void)printf("The policy has no public grant of 'cairn bucket allow' under %s.\n", format_text(json, "url"));
+    (void)printf("The policy now has no public grant of 'cairn bucket allow' under %s.\n", format_text(json, "url"));
 }
 
 static json_t *result_make(const struct publication *publication)
