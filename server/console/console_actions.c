@@ -76,6 +76,7 @@ static const struct action_row rows[] = {
     { { "CheckAccess", run_for_session, "Checks", QUERY_NEEDS_NO_RIGHT }, console_access_check },
     { { "ListPlaces", run_for_session, "Bucket", QUERY_NEEDS_NO_RIGHT }, console_places_list },
     { { "CheckPublic", run_for_session, "Bucket Keys", QUERY_NEEDS_NO_RIGHT }, console_public_check },
+    { { "CheckQuota", run_for_session, "Bucket Key Bytes Objects", QUERY_NEEDS_NO_RIGHT }, console_quota_check },
     { { "GetArchiveOutcome", run_for_session, "ArchiveId", QUERY_NEEDS_NO_RIGHT }, console_archive_get },
     { { "CreateShareLink", run_for_session, "Bucket Key VersionId DurationSeconds ContentDisposition ContentType",
         QUERY_NEEDS_NO_RIGHT | QUERY_RECORDED },

@@ -37,8 +37,8 @@ bool console_allows(struct query_call *call, const struct principal *principal, 
 bool console_denies(struct query_call *call, const struct principal *principal, const char *action, struct slice resource);
 bool console_may_operate(struct query_call *call, const struct principal *principal, const char *operator_action);
 
-/* console_places.c, console_public.c, console_archive.c */
-console_action console_places_list, console_public_check, console_archive_get;
+/* console_places.c, console_public.c, console_quota.c, console_archive.c */
+console_action console_places_list, console_public_check, console_quota_check, console_archive_get;
 
 /* console_storage.c */
 console_action console_bucket_storage_list, console_account_usage_get;

@@ -42,8 +42,9 @@ def quota_of_bytes(world):
     bucket = limited(world, "--size", "2KiB")
     answered(world.raw.put(bucket, "a", bytes(1536)), 200)
     refusal = exceeded(world.raw.put(bucket, "b", bytes(513)))
-    equal(refusal.value("Message"), "The quota of the bucket has no room for this write: 1.5 KiB of 2.0 KiB are used. Delete objects, "
-          "old versions or unfinished uploads, or ask the operator for a larger quota.", "message")
+    equal(refusal.value("Message"), "The quota of the bucket has no room for this write: 1.5 KiB of 2.0 KiB are used. Ask the operator "
+          "for a larger quota, or delete what you no longer need. Old versions and unfinished uploads count too, but an old version may "
+          "be the only copy of a deleted object.", "message")
     equal((refusal.value("QuotaLimit"), refusal.value("QuotaUsed"), refusal.value("BucketName")), ("2048", "1536", bucket), "figures")
     answered(world.raw.get(bucket, "b"), 404, "NoSuchKey")
     answered(world.raw.put(bucket, "b", bytes(512)), 200)

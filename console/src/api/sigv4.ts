@@ -66,15 +66,26 @@ function scope(request: Signable): string[] {
   return [timestamp(request).slice(0, 8), request.region, request.service, "aws4_request"];
 }
 
+let lastSigningKey = { inputs: "", key: new Uint8Array() as Uint8Array };
+
+/** Deriving it is most of a signature's work, and it stays the same for a day. */
+function signingKey(request: Signable, keys: Keys): Uint8Array {
+  const inputs = JSON.stringify([keys.secretKey, ...scope(request)]);
+  if (inputs === lastSigningKey.inputs) return lastSigningKey.key;
+  const key = scope(request).reduce((key, part) => hmac(sha256, key, part), utf8ToBytes(`AWS4${keys.secretKey}`));
+  lastSigningKey = { inputs, key };
+  return key;
+}
+
 function sign(request: Signable, keys: Keys, headers: Record<string, string>, payloadHash: string) {
   const pairs = sortedByName(Object.entries({ ...headers, host: request.host }).map(([name, value]) => [name.toLowerCase(), value]));
   const lines = pairs.map(([name, value]) => `${name}:${value.replace(/[ \t]+/g, " ").replace(/^ | $/g, "")}\n`).join("");
   const names = pairs.map(([name]) => name).join(";");
   const canonical = [request.method, request.path.replaceAll("%2F", "/"), encodeQuery(request.query), lines, names, payloadHash].join("\n");
   // A browser sends each character of a header as one byte.
-  const digest = sha256Hex(Uint8Array.from(canonical, (character) => character.charCodeAt(0)));
+  const digest = sha256Hex(new Uint8Array(canonical.length).map((_, at) => canonical.charCodeAt(at)));
   const text = [ALGORITHM, timestamp(request), scope(request).join("/"), digest].join("\n");
-  const signature = [...scope(request), text].reduce((key, part) => hmac(sha256, key, part), utf8ToBytes(`AWS4${keys.secretKey}`));
+  const signature = hmac(sha256, signingKey(request, keys), text);
   return { names, signature: bytesToHex(signature) };
 }
 

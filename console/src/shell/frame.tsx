@@ -96,9 +96,11 @@ export function Frame() {
           <Banner />
           {page?.isVisible() ? <PageContent key={page.id} page={page} route={route} /> : <Unavailable page={page} />}
         </div>
-        {useStore(panels).map((Panel) => (
-          <Panel key={Panel} />
-        ))}
+        <div class="panels">
+          {useStore(panels).map((Panel) => (
+            <Panel key={Panel} />
+          ))}
+        </div>
       </main>
     </div>
   );

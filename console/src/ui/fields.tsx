@@ -28,7 +28,7 @@ type ControlAttributes = { id: string; "aria-describedby": string | undefined; "
 type InputAttributes = Pick<
   JSX.InputHTMLAttributes,
   "placeholder" | "required" | "autofocus" | "autocomplete" | "name" | "min" | "max" | "step" | "maxLength" | "pattern" | "readOnly"
->;
+> & { onFocus?: JSX.FocusEventHandler<HTMLInputElement> };
 const VERBATIM = { autocomplete: "off", autocapitalize: "off", spellcheck: false } as const;
 
 /** Gives any control a label, a hint and an error. */

@@ -47,9 +47,12 @@ static const char *holder_words(struct request *r, uint8_t scope, const struct m
 static const char *message_make(struct request *r, uint8_t scope, bool of_objects, const struct meta_quota *quota)
 {
     const char *figures = quota == NULL ? "" : figures_words(r, quota, of_objects);
-    return arena_format(&r->scratch, "The quota of %s has no room for this write%s. Delete %s%s, or ask the operator for a larger quota.",
-                        holder_words(r, scope, quota), figures, of_objects ? "objects" : "objects, old versions or unfinished uploads",
-                        scope == META_QUOTA_BUCKET ? "" : " in any of the buckets that count toward it");
+    const char *caution = " Old versions and unfinished uploads count too, but an old version may be the only copy of a deleted object.";
+    return arena_format(&r->scratch,
+                        "The quota of %s has no room for this write%s. Ask the operator for a larger quota, or delete what you no longer "
+                        "need%s.%s",
+                        holder_words(r, scope, quota), figures,
+                        scope == META_QUOTA_BUCKET ? "" : " in any of the buckets that count toward it", of_objects ? "" : caution);
 }
 
 /* quota: NULL where it is not known. Who is not of the bucket's account learns neither names nor figures. */

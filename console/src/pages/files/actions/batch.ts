@@ -1,6 +1,7 @@
 // Runs one task for each of many files, a few at a time, and remembers the files that it could not change.
-import { asError, Store } from "../../../lib";
+import { asError } from "../../../lib";
 import { CONNECTIONS_MAX } from "../upload/transfer";
+import type { Amount } from "./deletions";
 
 export interface Attempt {
   mayReplace: boolean;
@@ -9,7 +10,23 @@ export interface Attempt {
 
 export interface Task {
   key: string;
+  /** What it adds to the total that `problemWith` judges. */
+  bytes?: number;
   run: (attempt: Attempt) => Promise<void>;
+}
+
+export interface Work {
+  title: string;
+  /** A past participle, such as "Moved". */
+  verb: string;
+  /** The bucket that is written to. */
+  bucket: string;
+  /** It is called twice: to count the tasks, and to run them. */
+  tasks: (signal: AbortSignal) => AsyncIterable<Task>;
+  /** How many tasks run at once, if they share requests. */
+  width?: number;
+  /** Why none of the tasks may run. */
+  problemWith?: (total: Amount) => Promise<string | false>;
 }
 
 export interface Leftover {
@@ -25,35 +42,70 @@ export class NameTaken extends Error {
 
 /** With this many, the batch ends. */
 export const LEFTOVERS_MAX = 10_000;
-const REDRAW_MS = 250;
 const STOPPED = new Error("You stopped before its turn.");
+const STOPPED_EARLY = new Error("You stopped before the first file.");
+
+const kindOf = ({ key }: Task) => (key.endsWith("/") ? "folders" : "files");
 
 export class Batch {
-  readonly phase = new Store<"new" | "running" | "ended">("new");
-  readonly redraws = new Store(0);
+  phase: "waiting" | "counting" | "running" | "ended" = "waiting";
   /** An object whose key ends with a slash only stands for a folder. */
+  readonly total = { files: 0, folders: 0 };
   readonly done = { files: 0, folders: 0 };
   leftovers: Leftover[] = [];
+  /** Why no task was run. */
+  refusal?: Error;
   /** Why files may remain that are not among the leftovers. */
   gap?: Error;
+  startedMs = 0;
   private stopper = new AbortController();
+
+  constructor(readonly work: Work) {}
 
   /** The files in progress are finished, and the others become leftovers. */
   stop(): void {
     this.stopper.abort();
+    if (this.phase === "waiting") this.refuse(STOPPED_EARLY);
   }
 
-  async run(tasks: AsyncIterator<Task> | Iterator<Task>, mayReplace = false): Promise<void> {
+  async start(): Promise<void> {
+    if (this.phase !== "waiting") return;
+    try {
+      await this.count();
+    } catch (thrown) {
+      return this.refuse(this.stopper.signal.aborted ? STOPPED_EARLY : asError(thrown));
+    }
+    // The listing goes on after a stop, to name the files that remain.
+    await this.run(this.work.tasks(new AbortController().signal)[Symbol.asyncIterator]());
+  }
+
+  private refuse(reason: Error): void {
+    this.refusal = reason;
+    this.phase = "ended";
+  }
+
+  private async count(): Promise<void> {
+    this.phase = "counting";
+    let bytes = 0;
+    for await (const task of this.work.tasks(this.stopper.signal)) {
+      this.total[kindOf(task)]++;
+      bytes += task.bytes ?? 0;
+    }
+    const problem = await this.work.problemWith?.({ count: this.total.files + this.total.folders, bytes });
+    if (problem) throw new Error(problem);
+    this.stopper.signal.throwIfAborted();
+  }
+
+  private async run(tasks: AsyncIterator<Task> | Iterator<Task>, mayReplace = false): Promise<void> {
     this.stopper = new AbortController();
-    this.phase.set("running");
-    const timer = setInterval(() => this.redraws.set(this.redraws.value + 1), REDRAW_MS);
-    const work = () =>
-      this.work(tasks, { mayReplace, signal: this.stopper.signal }).catch((thrown) => {
+    this.phase = "running";
+    this.startedMs = Date.now();
+    const runTasks = () =>
+      this.runTasks(tasks, { mayReplace, signal: this.stopper.signal }).catch((thrown) => {
         this.gap = asError(thrown);
       });
-    await Promise.all(Array.from({ length: CONNECTIONS_MAX }, work));
-    clearInterval(timer);
-    this.phase.set("ended");
+    await Promise.all(Array.from({ length: this.work.width ?? CONNECTIONS_MAX }, runTasks));
+    this.phase = "ended";
   }
 
   /** Runs those leftovers again whose names were taken, and lets them replace what is there. */
@@ -67,13 +119,13 @@ export class Batch {
     return this.leftovers.filter(({ error }) => error instanceof NameTaken);
   }
 
-  private async work(tasks: AsyncIterator<Task> | Iterator<Task>, attempt: Attempt): Promise<void> {
+  private async runTasks(tasks: AsyncIterator<Task> | Iterator<Task>, attempt: Attempt): Promise<void> {
     for (let next = await tasks.next(); !next.done; next = await tasks.next()) {
       if (this.leftovers.length >= LEFTOVERS_MAX) throw new Error("There are too many to list.");
       try {
         attempt.signal.throwIfAborted();
         await next.value.run(attempt);
-        this.done[next.value.key.endsWith("/") ? "folders" : "files"]++;
+        this.done[kindOf(next.value)]++;
       } catch (thrown) {
         this.leftovers.push({ task: next.value, error: thrown === attempt.signal.reason ? STOPPED : asError(thrown) });
       }

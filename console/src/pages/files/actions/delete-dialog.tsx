@@ -6,6 +6,7 @@ import { arnOf, baseName } from "../keys";
 import { announceChange, type Entry } from "../objects";
 import { type Rights, WhyDenied } from "../rights";
 import { batchesOf, deleteBatch, type Refusal } from "./delete";
+import { mayRestore, type Scope, undoDeletion } from "./restore";
 
 interface DeleteProps {
   bucket: string;
@@ -18,8 +19,9 @@ interface DeleteProps {
 
 const NAMED_MAX = 5;
 const COUNTED_MAX = 2000;
+const UNDONE_MAX = 100_000;
 const CONSEQUENCES: Record<Versioning, string> = {
-  Enabled: "This bucket keeps versions, so you can undo this under “Show deleted”.",
+  Enabled: "This bucket keeps versions, so this can be undone, also later under “Show deleted”.",
   Suspended: "Versioning is suspended. Files that were written while it was off cannot be restored.",
   Off: "This bucket does not keep versions, so this cannot be undone.",
   Unknown: "Unless this bucket keeps versions, this cannot be undone.",
@@ -43,6 +45,12 @@ function titleOf(bucket: string, entries: Entry[]): string {
   return only.key.endsWith("/") ? `Delete the folder ${baseName(only.key)}?` : `Delete everything that starts with ${only.key}?`;
 }
 
+/** Without versioning there is no marker. While it is suspended, the marker has the id "null" and may have replaced the contents. */
+function undoOf(scope: Scope, deletedCount: number, markerIds: Map<string, string>) {
+  const isKept = markerIds.size === deletedCount && [...markerIds.values()].every((id) => id !== "" && id !== "null");
+  return isKept && mayRestore(scope.rights) ? { label: "Undo", onSelect: () => undoDeletion(scope, markerIds) } : undefined;
+}
+
 export function DeleteDialog({ bucket, entries, rights, onDeleted, onClose }: DeleteProps) {
   const [stopper] = useState(() => new AbortController());
   const [withVersions, setWithVersions] = useState(entries.every((entry) => entry.isDeleted));
@@ -57,12 +65,13 @@ export function DeleteDialog({ bucket, entries, rights, onDeleted, onClose }: De
 
   const deleteAll = async () => {
     let sum: NonNullable<typeof tally> = { deleted: 0, refused: 0 };
+    const markerIds = new Map<string, string>();
     setTally(sum);
     setRunning(true);
     try {
       for await (const batch of batchesOf(bucket, entries, withVersions, stopper.signal)) {
         stopper.signal.throwIfAborted();
-        const refusals = await deleteBatch(bucket, batch);
+        const refusals = await deleteBatch(bucket, batch, withVersions || markerIds.size >= UNDONE_MAX ? undefined : markerIds);
         sum = {
           deleted: sum.deleted + batch.length - refusals.length,
           refused: sum.refused + refusals.length,
@@ -73,7 +82,8 @@ export function DeleteDialog({ bucket, entries, rights, onDeleted, onClose }: De
     } finally {
       setRunning(false);
       announceChange();
-      if (sum.deleted > 0) toast(`Deleted ${plural(sum.deleted, noun)}.`);
+      if (sum.deleted > 0)
+        toast(`Deleted ${plural(sum.deleted, noun)}.`, "ok", undoOf({ bucket, entries, rights }, sum.deleted, markerIds));
     }
     if (sum.refused > 0 || stopper.signal.aborted) return;
     onDeleted();

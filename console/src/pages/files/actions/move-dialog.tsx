@@ -1,13 +1,16 @@
-import { useState } from "preact/hooks";
-import { plural, useDebounced, useLoad } from "../../../lib";
+import { useRef, useState } from "preact/hooks";
+import { readVersioning } from "../../../api";
+import { formatCount, plural, useDebounced, useLoad } from "../../../lib";
 import { FormDialog, Notice, TextField } from "../../../ui";
+import { followsName, listShareLinks } from "../../links/share-links";
 import { baseName, type Folder, folderOf, hasOddSegment, parentOf, parsePath } from "../keys";
 import { type Entry, listPage } from "../objects";
 import { pathOf } from "../places";
-import { BatchDialog } from "./batch-dialog";
+import { startBatch } from "./batch-panel";
 import { FolderPicker } from "./folder-picker";
 import { copyFile, moveFile, tasksOf } from "./move";
 import { type Leg, type Plan, planProblem } from "./move-plan";
+import { RENAMES_AT_ONCE } from "./rename";
 
 export type MoveKind = keyof typeof KINDS;
 
@@ -45,6 +48,20 @@ function MergeNotice({ bucket, prefix }: Folder) {
   return <Notice tone="warning">A folder with this name already exists there, so the two will be merged.</Notice>;
 }
 
+/** The server tells only of the user's own links. */
+function LinkNotice({ bucket, entries }: { bucket: string; entries: Entry[] }) {
+  const { data, error } = useLoad(listShareLinks, []);
+  const isMoved = (key: string) => entries.some((entry) => (entry.isFolder ? key.startsWith(entry.key) : key === entry.key));
+  const count = data?.links.filter((link) => link.bucket === bucket && followsName(link) && isMoved(link.key)).length ?? 0;
+  if (count === 0)
+    return <p class="muted small">Any share links to the old name will stop working.{error && " Yours could not be checked."}</p>;
+  return (
+    <Notice tone="warning" title={`${formatCount(count)} of your share links will stop working`}>
+      So will those of other people. Share the files again afterwards.
+    </Notice>
+  );
+}
+
 export function MoveDialog({ kind, folder, entries, onDone, onClose }: MoveProps) {
   const only = entries.find((entry) => entries.length === 1 && isNamed(entry, folder));
   const oldName = only && baseName(only.key);
@@ -52,28 +69,37 @@ export function MoveDialog({ kind, folder, entries, onDone, onClose }: MoveProps
   const [path, setPath] = useState(pathOf(start));
   const [name, setName] = useState(oldName ?? "");
   const [isSubmitted, setSubmitted] = useState(false);
-  const [running, setRunning] = useState<Plan>();
+  const wasFocused = useRef(false);
+  const versioning = useLoad((signal) => readVersioning(folder.bucket, signal), []).data;
   const target = path === pathOf(start) ? start : parsePath(path);
   const newName = only && name !== oldName ? name : undefined;
   const legs = entries.map((entry) => legOf(entry, folder, target.prefix, newName));
   const plan: Plan = { sourceBucket: folder.bucket, targetBucket: target.bucket, legs };
   const title = `${kind} ${oldName ?? (entries.length > 1 ? plural(entries.length, "item") : "all items")}`;
-  if (running) {
-    const { verb, act } = KINDS[kind];
-    return <BatchDialog {...{ title, verb, onDone }} bucket={target.bucket} tasks={(signal) => tasksOf(running, act, signal)} />;
-  }
 
   const isBadName = Boolean(newName) && (name.includes("/") || hasOddSegment(name));
   const isBadPath = target !== start && target.prefix !== "" && hasOddSegment(target.prefix.slice(0, -1));
   const problem = isBadPath ? "A folder's name cannot be empty, “.” or “..”." : planProblem(plan);
   const isUntouched = target === start && newName === undefined;
   const shownProblem = (isSubmitted || !isUntouched) && problem;
-  const submit = () => (problem ? setSubmitted(true) : setRunning(plan));
-  const keepsAcl = kind !== "Copy" && target.bucket === folder.bucket;
+  const isRename = kind !== "Copy" && target.bucket === folder.bucket;
+  const submit = () => {
+    if (problem) return setSubmitted(true);
+    const { verb, act } = KINDS[kind];
+    const width = isRename ? RENAMES_AT_ONCE : undefined;
+    startBatch({ title, verb, width, bucket: target.bucket, tasks: (signal) => tasksOf(plan, act, signal) });
+    onDone();
+  };
+  // Typing replaces the name, but not a file's extension.
+  const selectName = ({ currentTarget: input }: { currentTarget: HTMLInputElement }) => {
+    const dot = only?.isFolder ? -1 : name.lastIndexOf(".");
+    if (!wasFocused.current) input.setSelectionRange(0, dot > 0 ? dot : name.length);
+    wasFocused.current = true;
+  };
   return (
     <FormDialog
       title={title}
-      description={`Metadata, tags and encryption are kept${keepsAcl ? "" : ", but ACLs are not"}. Existing files are replaced only if you agree.`}
+      description={`Metadata, tags and encryption are kept${isRename ? "" : ", but ACLs are not"}. Existing files are replaced only if you agree.`}
       submitLabel={kind}
       onSubmit={submit}
       onClose={onClose}
@@ -86,9 +112,14 @@ export function MoveDialog({ kind, folder, entries, onDone, onClose }: MoveProps
           error={isBadName ? "A name cannot contain a slash, or be “.” or “..”." : kind === "Rename" && shownProblem}
           value={name}
           onChange={setName}
+          onFocus={selectName}
         />
       )}
       {only?.isFolder && !problem && target.bucket && <MergeNotice bucket={target.bucket} prefix={legs[0]?.to ?? ""} />}
+      {kind !== "Copy" && <LinkNotice bucket={folder.bucket} entries={entries} />}
+      {kind !== "Copy" && versioning === "Enabled" && (
+        <p class="muted small">This bucket keeps a version under the old name, so the files will count toward quotas twice.</p>
+      )}
     </FormDialog>
   );
 }

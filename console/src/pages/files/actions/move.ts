@@ -4,21 +4,24 @@
 //   1. HEAD reads the source. An interruption has changed nothing.
 //   2. The source is copied, if it still has that ETag and the target is free. An interruption leaves the file in both places.
 //   3. The source is deleted, if it still has that ETag and time.
-import { hasStatus, s3, serverNow, uriEncode } from "../../../api";
-import { asError, randomId } from "../../../lib";
+import { checkAccess, hasStatus, optional, readVersioning, s3, serverNow } from "../../../api";
+import { asError } from "../../../lib";
 import { type HeaderValues, lockOf } from "../headers";
-import { keyProblem, type ObjectId } from "../keys";
+import { arnOf, folderOf, keyProblem, type ObjectId } from "../keys";
 import { headObject, needsRestore, sizeOf } from "../objects";
 import { encryptionHeaders } from "../upload/options";
-import { withRetries } from "../upload/transfer";
+import { withConnection, withRetries } from "../upload/transfer";
 import { type Attempt, NameTaken, type Task } from "./batch";
 import { copyObject } from "./copy";
 import { batchesOf } from "./delete";
 import { overlapTest, type Plan, targetKey } from "./move-plan";
+import { renameObject } from "./rename";
 
 interface Step extends Attempt {
   source: ObjectId;
   target: ObjectId;
+  /** False if no lock can be seen on the source, which saves a rename the request that would look for one. */
+  mayBeLocked: boolean;
 }
 
 function conditionOf({ mayReplace }: Step): HeaderValues {
@@ -67,29 +70,48 @@ async function deleteSource({ source }: Step, head: Headers): Promise<void> {
   }
 }
 
-/** Returns false if the file has to be copied instead. The token makes it safe to repeat a request whose response was lost. */
-async function rename(step: Step, head: Headers | undefined): Promise<boolean> {
-  const { source, target, signal } = step;
-  const from = `/${source.bucket}/${uriEncode(source.key)}`;
-  const headers = { "x-amz-rename-source": from, "x-amz-client-token": randomId(), ...conditionOf(step) };
+/** Returns false if the file has to be copied instead. */
+async function rename(step: Step): Promise<boolean> {
+  const { source, target, mayReplace, signal } = step;
   try {
-    await withRetries(() => s3("PUT", { ...target, query: { renameObject: "" }, headers }), signal);
+    await renameObject(source, target, mayReplace, signal);
     return true;
   } catch (error) {
     if (hasStatus(error, 400) && error.message.includes("too many pieces")) return false;
     if (!hasStatus(error, 412)) throw error;
+    const head = source.key.endsWith("/") && (await readSource(step));
     if (!head || !isFolderMarker(step, head)) throw new NameTaken();
     await deleteSource(step, head);
     return true;
   }
 }
 
-export async function moveFile(step: Step): Promise<void> {
+async function readUnlockedSource(step: Step): Promise<Headers | undefined> {
   const head = await readSource(step);
-  // The server would accept this, but would only hide the locked version, and the new one would have no lock.
+  // The server would accept the move, but would only hide the locked version, and the new one would have no lock.
   if (head && Object.keys(lockOf(head, serverNow())).length > 0) throw new Error("Retention or a legal hold protects it.");
-  if (step.source.bucket === step.target.bucket && (await rename(step, head))) return;
-  await deleteSource(step, await copyToTarget(step, head));
+  return head;
+}
+
+/** For a user who may not read the bucket's setting, any bucket with versions may have locks, if they may read those. */
+async function mayHaveLocks({ sourceBucket: bucket, legs }: Plan): Promise<boolean> {
+  try {
+    return (await optional(s3("GET", { bucket, query: { "object-lock": "" } }))) !== undefined;
+  } catch (error) {
+    if (!hasStatus(error, 403)) throw error;
+    if (!["Enabled", "Unknown"].includes(await readVersioning(bucket))) return false;
+    const [folder = "", ...others] = new Set(legs.map(({ from }) => folderOf(from)));
+    const checks = ["s3:GetObjectRetention", "s3:GetObjectLegalHold"].map((action) => [action, arnOf(bucket, `${folder}*`)] as const);
+    return others.length > 0 || (await checkAccess(checks)).includes(true);
+  }
+}
+
+export async function moveFile(step: Step): Promise<void> {
+  if (step.source.bucket === step.target.bucket) {
+    if (step.mayBeLocked) await withConnection(() => readUnlockedSource(step), step.signal);
+    if (await rename(step)) return;
+  }
+  await deleteSource(step, await copyToTarget(step, await readUnlockedSource(step)));
 }
 
 export async function copyFile(step: Step): Promise<void> {
@@ -98,13 +120,14 @@ export async function copyFile(step: Step): Promise<void> {
 
 export async function* tasksOf(plan: Plan, act: (step: Step) => Promise<void>, signal: AbortSignal): AsyncGenerator<Task> {
   const overlaps = overlapTest(plan);
+  const mayBeLocked = act === moveFile && (await mayHaveLocks(plan));
   const taskOf = (key: string, to: string): Task => ({
     key,
     run: async (attempt) => {
       const problem = keyProblem(to) || (overlaps(to) && "Its new place is inside the selection. Choose another destination.");
       if (problem) throw new Error(problem);
       if (to === "") throw new Error("It has no name of its own, so it cannot go to the top of a bucket.");
-      await act({ ...attempt, source: { bucket: plan.sourceBucket, key }, target: { bucket: plan.targetBucket, key: to } });
+      await act({ ...attempt, mayBeLocked, source: { bucket: plan.sourceBucket, key }, target: { bucket: plan.targetBucket, key: to } });
     },
   });
   for (const leg of plan.legs) {

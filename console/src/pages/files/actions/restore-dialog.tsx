@@ -1,75 +1,77 @@
 import { useState } from "preact/hooks";
-import { formatBytes, formatTime, plural, TIME_ZONE_HINT, useLoad } from "../../../lib";
-import { FormDialog, Loaded, TextField } from "../../../ui";
+import { formatBytes, formatTime, plural, useLoad } from "../../../lib";
+import { FormDialog, Loaded, Notice, Select } from "../../../ui";
 import { baseName } from "../keys";
-import type { Entry } from "../objects";
-import { BatchDialog } from "./batch-dialog";
-import { type DeletedFile, deletedFiles, restoreTasks } from "./restore";
+import { type Amount, type DeletedSince, deletionsOf } from "./deletions";
+import { deletedMsOf, historiesOf, quotaProblem, restoreSince, type Scope } from "./restore";
 
-interface RestoreProps {
-  bucket: string;
-  entries: Entry[];
-  onDone: () => void;
-  onClose: () => void;
+const CHOICES_MAX = 50;
+
+export function restoreTitle({ entries: [only, second] }: Scope): string {
+  return `Restore ${only?.key && !second ? baseName(only.key) : "deleted files"}`;
 }
 
-const COUNTED_MAX = 10_000;
-
-async function firstDeleted(bucket: string, entries: Entry[], signal: AbortSignal): Promise<DeletedFile[]> {
-  const found: DeletedFile[] = [];
-  for await (const file of deletedFiles(bucket, entries, signal)) if (found.push(file) === COUNTED_MAX) break;
-  return found;
+/** The latest deletions, and the first one, which stands for all. */
+async function readDeletions(scope: Scope, signal: AbortSignal): Promise<DeletedSince[]> {
+  const bySecond = new Map<number, Amount>();
+  for await (const history of historiesOf(scope, signal)) {
+    const deletedMs = deletedMsOf(history);
+    if (deletedMs === undefined) continue;
+    const second = Math.floor(deletedMs / 1000);
+    const { count = 0, bytes = 0 } = bySecond.get(second) ?? {};
+    bySecond.set(second, { count: count + 1, bytes: bytes + (history.version?.size ?? 0) });
+  }
+  return deletionsOf(bySecond).filter((_, index, all) => index < CHOICES_MAX || index === all.length - 1);
 }
 
-function Summary({ files, isPartial }: { files: DeletedFile[]; isPartial: boolean }) {
-  if (files.length === 0)
-    return <p>{isPartial ? "There are too many deleted files to count." : "There are no deleted files to restore."}</p>;
-  const bytes = files.reduce((sum, { version }) => sum + (version.size ?? 0), 0);
-  const times = files.map(({ deletedMs }) => deletedMs);
-  const [first, last] = [formatTime(Math.min(...times)), formatTime(Math.max(...times))];
-  return (
-    <p>
-      <strong>
-        {isPartial && "At least "}
-        {plural(files.length, "file")} ({formatBytes(bytes)})
-      </strong>
-      , deleted {first === last ? `on ${first}` : `between ${first} and ${last}`}, will be restored.
-    </p>
-  );
+function labelOf({ count, sinceMs }: DeletedSince, index: number, all: DeletedSince[]): string {
+  const files = plural(count, "file");
+  if (index === 0) return `The last deletion (${files})`;
+  if (index === all.length - 1) return `All deleted files (${files})`;
+  return `All since ${formatTime(sinceMs)} (${files})`;
 }
 
-/** Files are restored at once. For folders it asks first, because they may also hold files that were deleted long before. */
-export function RestoreDialog({ bucket, entries, onDone, onClose }: RestoreProps) {
-  const [since, setSince] = useState("");
-  const [isRunning, setRunning] = useState(!entries.some(({ isFolder }) => isFolder));
-  const deleted = useLoad(async (signal) => (isRunning ? [] : firstDeleted(bucket, entries, signal)), []);
-  const sinceMs = since ? new Date(since).getTime() : 0;
-  const [only, second] = entries;
-  const title = `Restore ${only?.key && !second ? baseName(only.key) : "deleted files"}`;
-  if (isRunning)
+/** A folder may also hold files that were deleted or renamed long before, so only its last deletion is chosen at first. */
+export function RestoreDialog({ scope, onDone, onClose }: { scope: Scope; onDone: () => void; onClose: () => void }) {
+  const [choice, setChoice] = useState("0");
+  const deletions = useLoad((signal) => readDeletions(scope, signal), []);
+  const chosen = deletions.data?.[Number(choice)];
+  const isCopied = !scope.rights.DeleteObjectVersion;
+  const problem = useLoad(async (signal) => isCopied && chosen && quotaProblem(scope, chosen, signal), [chosen]).data;
+  const submit = () => {
+    if (!chosen) return;
+    restoreSince(restoreTitle(scope), scope, chosen.sinceMs);
+    onDone();
+  };
+  const choose = (all: DeletedSince[]) => {
+    if (!chosen) return <p>There are no deleted files to restore.</p>;
+    const options = all.map((deletion, index) => ({ value: String(index), label: labelOf(deletion, index, all) }));
     return (
-      <BatchDialog {...{ title, bucket, onDone }} verb="Restored" tasks={(signal) => restoreTasks(bucket, entries, sinceMs, signal)} />
+      <>
+        {all.length > 1 && <Select label="Files to restore" options={options} value={choice} onChange={setChoice} />}
+        <p>
+          <strong>
+            {plural(chosen.count, "file")} ({formatBytes(chosen.bytes)})
+          </strong>
+          , deleted {choice === "0" ? "on" : "since"} {formatTime(chosen.sinceMs)}, will be restored.{" "}
+          {isCopied
+            ? "You may not delete versions, so the files are copied. The copies get today's date, and count toward quotas."
+            : "They keep their dates, and take no further space."}
+        </p>
+      </>
     );
-  const chosen = deleted.data?.filter(({ deletedMs }) => deletedMs >= sinceMs) ?? [];
-  const isPartial = deleted.data?.length === COUNTED_MAX;
+  };
   return (
     <FormDialog
-      title={title}
+      title={restoreTitle(scope)}
       description="Deleted files, also in subfolders, get their last contents back. Files that exist now are not changed."
       submitLabel="Restore"
-      disabled={chosen.length === 0 && !isPartial}
-      onSubmit={() => setRunning(true)}
+      disabled={!chosen || Boolean(problem)}
+      onSubmit={submit}
       onClose={onClose}
     >
-      <Loaded load={deleted}>{() => <Summary files={chosen} isPartial={isPartial} />}</Loaded>
-      <TextField
-        label="Only files deleted since"
-        type="datetime-local"
-        step={1}
-        hint={`Leave it empty to restore all. ${TIME_ZONE_HINT}`}
-        value={since}
-        onChange={setSince}
-      />
+      <Loaded load={deletions}>{choose}</Loaded>
+      {problem && <Notice tone="danger">{problem}</Notice>}
     </FormDialog>
   );
 }

@@ -48,7 +48,8 @@ async function describeSample(line: string, moment: Date): Promise<Preview["samp
 }
 
 function failuresOf({ failed, failures }: Job): string {
-  return `${plural(failed, "file")} cannot be changed (${Object.keys(failures).join(", ").replaceAll("_", " ")}).`;
+  const advice = "quota" in failures ? " Raise the quota and try again. Do not delete old versions, which may be the only copies." : "";
+  return `${plural(failed, "file")} cannot be changed (${Object.keys(failures).join(", ").replaceAll("_", " ")}).${advice}`;
 }
 
 function PreviewResult({ job, samples, prefix }: Preview & { prefix: string }) {
@@ -57,7 +58,7 @@ function PreviewResult({ job, samples, prefix }: Preview & { prefix: string }) {
     <>
       <Notice tone="warning" title={`${plural(job.done, "file")} will change`}>
         Files that did not exist then will be deleted, and the others get their earlier contents back. All versions are kept, so you can
-        undo this too. {job.failed > 0 && failuresOf(job)}
+        undo this too. Each restored file is a new version, which counts toward quotas. {job.failed > 0 && failuresOf(job)}
       </Notice>
       <Table
         label="Changes"

@@ -3,7 +3,8 @@ import { type MenuItem, useDialog } from "../../../ui";
 import { DeleteDialog } from "../actions/delete-dialog";
 import { downloadEntries } from "../actions/download";
 import { MoveDialog, type MoveKind } from "../actions/move-dialog";
-import { RestoreDialog } from "../actions/restore-dialog";
+import { mayRestore, restoreSince } from "../actions/restore";
+import { RestoreDialog, restoreTitle } from "../actions/restore-dialog";
 import { ShareDialog } from "../actions/share";
 import type { Folder } from "../keys";
 import type { Entry } from "../objects";
@@ -30,6 +31,12 @@ export function useEntryActions({ folder, listedPrefix, rights, showsDeleted, on
     onClose();
   };
   const move = (kind: MoveKind, entries: Entry[]) => open(<MoveDialog {...{ kind, folder, entries, onDone, onClose }} />);
+  const restore = (entries: Entry[]) => {
+    const scope = { bucket, entries, rights };
+    if (entries.some(({ isFolder }) => isFolder)) return open(<RestoreDialog {...{ scope, onDone, onClose }} />);
+    restoreSince(restoreTitle(scope), scope, 0);
+    onChanged();
+  };
 
   const onSelection = (entries: Entry[]): Items => {
     const live = entries.filter(({ isDeleted }) => !isDeleted);
@@ -43,12 +50,7 @@ export function useEntryActions({ folder, listedPrefix, rights, showsDeleted, on
       mayMove && isOneName && Boolean(rights.PutObject) && { label: "Rename", icon: "edit", onSelect: () => move("Rename", live) },
       mayMove && { label: "Move", icon: "arrow-right", onSelect: () => move("Move", live) },
       mayRead && { label: "Copy", icon: "copy", onSelect: () => move("Copy", live) },
-      restorable.length > 0 &&
-        Boolean(rights.PutObject && rights.GetObjectVersion) && {
-          label: "Restore",
-          icon: "undo",
-          onSelect: () => open(<RestoreDialog entries={restorable} {...{ bucket, onDone, onClose }} />),
-        },
+      restorable.length > 0 && mayRestore(rights) && { label: "Restore", icon: "undo", onSelect: () => restore(restorable) },
       Boolean(live.length === 0 ? rights.DeleteObjectVersion : rights.DeleteObject) && {
         label: "Delete",
         icon: "trash",

@@ -17,7 +17,7 @@ interface VersionsProps {
 async function confirmRestore(version: ObjectId, { modified }: Entry): Promise<boolean> {
   const isKept = (await readVersioning(version.bucket)) === "Enabled";
   const fate = isKept
-    ? "All other versions are kept."
+    ? "All other versions are kept, and the copy counts toward quotas."
     : "If versioning is suspended, this replaces any version that was written while it was off.";
   const loss = `A copy of the version of ${formatTime(modified)} becomes the current one. Its ACL, retention and legal hold are not copied. ${fate}`;
   return confirm({

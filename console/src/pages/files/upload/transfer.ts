@@ -31,7 +31,7 @@ const FIRST_BACKOFF_MS = 500;
 const UNASKED_BYTES_MAX = 256 * 1024;
 const connections = new Store(0);
 
-async function withConnection<T>(use: () => Promise<T>, signal: AbortSignal): Promise<T> {
+export async function withConnection<T>(use: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   while (connections.value >= CONNECTIONS_MAX) await connections.until((count) => count < CONNECTIONS_MAX, signal);
   connections.set(connections.value + 1);
   return use().finally(() => connections.set(connections.value - 1));
