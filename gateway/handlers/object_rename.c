@@ -8,6 +8,7 @@
  * A request with a client token may have been done before, and its source be gone for that reason: so before one is refused for what
  * stands at either key, the metadata are asked for the token (PROBING).
  */
+#include "gateway/handlers/rename_batch.h"
 #include "gateway/request/key_slashes.h"
 #include "gateway/request/object/expiration_header.h"
 #include "gateway/request/object/object_record.h"
@@ -308,6 +309,9 @@ static void rename_cleanup(struct request *r)
 
 void object_rename(struct request *r)
 {
+    if (rename_batch_takes(r)) {
+        return;
+    }
     struct rename *state = request_zalloc(r, sizeof(*state));
     if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || s3_rename_read(&r->s3, &state->wanted, &r->err) != S3_ERROR_NONE ||
         s3_condition_dates_check(&r->s3, SOURCE_PREFIX, &r->err) != S3_ERROR_NONE ||

@@ -1,5 +1,7 @@
 #include "gateway/s3/s3_known_names.h"
 
+#include "gateway/s3/s3_rename.h"
+
 #include <stdlib.h>
 #include <strings.h>
 
@@ -153,7 +155,7 @@ static bool is_known(struct slice name)
     return known;
 }
 
-/* Of what one Cairn sends to another. */
+/* Of what one Cairn sends to another, or the console to its server. */
 static bool is_own(enum s3_operation operation, struct slice name)
 {
     bool takes_replica = operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD ||
@@ -161,6 +163,9 @@ static bool is_own(enum s3_operation operation, struct slice name)
                          operation == S3_OPERATION_GET_BUCKET_VERSIONING;
     bool is_of_upload = operation == S3_OPERATION_CREATE_MULTIPART_UPLOAD || operation == S3_OPERATION_UPLOAD_PART ||
                         operation == S3_OPERATION_ABORT_MULTIPART_UPLOAD;
+    if (s3_name_equal(name, S3_RENAMES_HEADER)) {
+        return operation == S3_OPERATION_RENAME_OBJECT;
+    }
     if (s3_name_equal(name, S3_SEALED_HEADER)) {
         return operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_CREATE_MULTIPART_UPLOAD ||
                operation == S3_OPERATION_UPLOAD_PART || operation == S3_OPERATION_REPLICATE_ATTRIBUTES;

@@ -6,6 +6,8 @@
 
 #include "gateway/s3/s3_request.h"
 
+#define S3_RENAMES_HEADER "x-amz-cairn-renames" /* of the console: docs/internals/console.md, "Renaming many files" */
+
 struct s3_rename {
     struct slice source; /* a key of the request's bucket, and not the request's own */
     struct slice token;  /* empty: none */

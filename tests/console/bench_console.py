@@ -1,5 +1,6 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Measures the console in Chromium against a real server: the tab's memory during uploads, and its frames and searches in a huge folder.
+It also compares the renaming of a folder with `cairn mv`.
 
 Each upload has a new browser and a new server with one directory. The search and the scrolling share theirs, but not their tab. A size
 of 0 skips a measurement. Writes the section "Console" of the summary report. Fails if the tab's peak exceeds 500 MB during an upload or
@@ -9,6 +10,7 @@ import argparse
 import contextlib
 import os
 import re
+import statistics
 import subprocess
 import sys
 import time
@@ -17,7 +19,7 @@ from typing import Any
 
 from tests.bench import document
 from tests.console.console_world import ROOT, World, equal, launch, true
-from tests.console.files_page import BUCKET, button, drop, names, with_bucket
+from tests.console.files_page import BUCKET, button, choose, drop, names, with_bucket
 from tests.console.plain_tab import PlainTab
 from tests.harness.paths import binary
 
@@ -160,6 +162,35 @@ def scroll(world, store, count, seconds):
     return watch.row(f"Scrolling through {count:,} objects"), rows
 
 
+def rename(count, rounds):
+    """Seconds of `cairn mv` and of the console for one folder, in turns."""
+    with new_world() as (world, store):
+        s3 = store.s3()
+        for number in range(count):
+            equal(s3.put(BUCKET, f"console-0/{number:06}", bytes(1024)).status, 200)
+        page = world.open(store, f"files/{BUCKET}")
+        environment = store.client_environment() | {"CAIRN_ENDPOINT": store.url}
+        pairs = []
+        for turn in range(rounds):
+            began = time.monotonic()
+            subprocess.run([binary(), "mv", "--recursive", f"s3://{BUCKET}/console-{turn}/", f"s3://{BUCKET}/command-{turn}/"],
+                           env=environment, check=True, capture_output=True)
+            command_seconds = time.monotonic() - began
+            page.reload()
+            choose(page, f"Actions for command-{turn}", "Rename")
+            page.get_by_label("Name", exact=True).fill(f"console-{turn + 1}")
+            began = time.monotonic()
+            page.keyboard.press("Enter")
+            page.get_by_text(f"Renamed {count:,} files.").wait_for(timeout=0)
+            pairs.append((command_seconds, time.monotonic() - began))
+            equal(len(s3.list_all(BUCKET)), count)
+    shares = sorted(command / console for command, console in pairs)
+    command, console = (statistics.median(seconds) for seconds in zip(*pairs, strict=True))
+    return [f"Renaming a folder of {count:,} files took {console:.1f} s in the console and {command:.1f} s with `cairn mv` (medians of "
+            f"{rounds} turns). The console had {statistics.median(shares):.2f} of the command's speed, from {shares[0]:.2f} to "
+            f"{shares[-1]:.2f}. The goal is a third.", ""]
+
+
 def table(headers, rows):
     lines = [headers, ["---"] * len(headers), *([name, *(f"{number:,.0f}" for number in numbers)] for name, *numbers in rows)]
     return [*(f"| {' | '.join(cells)} |" for cells in lines), ""] if rows else []
@@ -171,6 +202,7 @@ def main():
     parser.add_argument("--files", type=int, default=10_000, help="the number of files of 16 KiB in the other upload")
     parser.add_argument("--objects", type=int, default=1_000_000, help="the number of objects in the folder")
     parser.add_argument("--seconds", type=int, default=20, help="the duration of each kind of scrolling")
+    parser.add_argument("--renamed", type=int, default=3000, help="the number of files in the renamed folder")
     options = parser.parse_args()
     memory, scrolling = [], []
     if options.large_mib:
@@ -195,7 +227,7 @@ def main():
              "of its processes' proportional sizes, sampled each second. Chromium draws without a GPU. Except in the search, the tab",
              "also holds Playwright's copies of the responses.", "",
              *table(["Task", "Seconds", "Tab before, MB", f"Tab's peak, MB (goal for uploads: {TAB_MB_MAX})", "Whole browser, MB"], memory),
-             *searching,
+             *searching, *(rename(options.renamed, 5) if options.renamed else []),
              *table(["Scrolling", "Seconds", "Frames", "Median, ms", "p99, ms", "Longest, ms", f"Over {STALL_MS} ms"], scrolling)]
     print("\n".join(lines))
     document.replace(lines)
