@@ -344,6 +344,23 @@ static void subject_add(struct request *r)
     }
 }
 
+/* Some libraries also ask for HTML first. Only a browser that navigates sends the second header. */
+static bool is_link_in_browser(const struct request *r)
+{
+    return slice_starts(http_header_find(r->http, "Accept"), slice_str("text/html")) &&
+           http_header_find(r->http, "Upgrade-Insecure-Requests").len > 0 && s3_param_get(&r->s3, "X-Amz-Security-Token") != NULL;
+}
+
+/* The recipient of a share link knows nothing of S3. Plain text cannot become a document of this origin. */
+static void dead_link_reply(struct request *r, unsigned status)
+{
+    const char *cause = status == 404 ? "The file has been renamed, moved or deleted."
+                                      : "It has expired, was revoked or is incomplete, or the file is no longer available.";
+    enc_format(&r->out, "This link does not work.\n\n%s\nAsk the person who sent it for a new one.\n\n(%s, request %s)\n", cause,
+               s3_error_told_code(&r->err), r->id);
+    request_reply_document(r, status, "text/plain; charset=utf-8");
+}
+
 void request_fail(struct request *r)
 {
     ASSERT(r->err.code != S3_ERROR_NONE);
@@ -366,6 +383,10 @@ void request_fail(struct request *r)
     }
     subject_add(r);
     enc_reset(&r->out);
+    if ((status == 400 || status == 403 || status == 404) && is_link_in_browser(r)) {
+        dead_link_reply(r, status);
+        return;
+    }
     if (s3_route_is_control(&r->s3)) {
         s3_error_write_control(&r->out, &r->err, slice_str(r->id), slice_str(r->host_id));
     } else {

@@ -90,6 +90,7 @@ static const struct action_row rows[] = {
     { { "CreateOwnKey", run_for_session, "KeyName Description Policy DurationSeconds", QUERY_RECORDED }, console_key_create },
     { { "UpdateOwnKey", run_for_session, "AccessKeyId Status", QUERY_RECORDED }, console_key_update },
     { { "DeleteOwnKey", run_for_session, "AccessKeyId", QUERY_RECORDED }, console_key_delete },
+    { { "ChangePassword", run_for_session, "OldPassword NewPassword", QUERY_RECORDED }, console_password_change },
 };
 
 static const struct query_action *action_find(struct slice name)

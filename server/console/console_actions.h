@@ -63,5 +63,12 @@ console_action console_keys_list, console_key_create, console_key_update, consol
 /* Why the user may not do to their own keys what this IAM action does. NULL: they may. */
 const char *console_keys_refusal(struct query_call *call, struct identity_set *set, const struct principal *principal,
                                  const char *iam_action);
+/* Whether a Deny forbids this IAM action on the user's own keys, or managing them at all. */
+bool console_keys_are_denied(struct query_call *call, struct identity_set *set, const struct principal *principal, const char *iam_action);
+
+/* console_password.c */
+console_action console_password_change;
+/* Why the user may not change the secret of the key that signed in. NULL: they may. */
+const char *console_password_refusal(struct query_call *call, struct identity_set *set, const struct principal *principal);
 
 #endif

@@ -52,6 +52,12 @@ static enum policy_effect operator_effect(struct query_call *call, const struct 
     return action_effect(call, principal, operator_action_text(MAY_IDENTITY_WRITE), slice_str("*"));
 }
 
+bool console_keys_are_denied(struct query_call *call, struct identity_set *set, const struct principal *principal, const char *iam_action)
+{
+    return console_denies(call, principal, operator_action_text(MAY_OWN_KEY_WRITE), slice_str("*")) ||
+           operator_effect(call, principal) == POLICY_DENY || iam_effect(call, set, principal, iam_action) == POLICY_DENY;
+}
+
 const char *console_keys_refusal(struct query_call *call, struct identity_set *set, const struct principal *principal,
                                  const char *iam_action)
 {
@@ -63,7 +69,7 @@ const char *console_keys_refusal(struct query_call *call, struct identity_set *s
         federated_keys_seconds_max(set, session) == 0) {
         return "Access keys are turned off for users of your identity provider.";
     }
-    if (as_owner == POLICY_DENY || as_operator == POLICY_DENY || by_iam == POLICY_DENY) {
+    if (console_keys_are_denied(call, set, principal, iam_action)) {
         return "One of your policies explicitly denies managing your own access keys.";
     }
     if (as_operator == POLICY_ALLOW || by_iam == POLICY_ALLOW) {

@@ -144,12 +144,23 @@ bool console_link_revoke(struct query_call *call, struct identity_set *set)
            console_answer(call, json_object());
 }
 
-static json_t *link_json(const struct share_link *link)
+/* A changed password renews its key's time of creation. The links of root and of federated users depend on no key of a user. */
+static bool link_has_lost_key(struct identity_set *set, const struct session_token *session, const struct share_link *link)
 {
-    return json_pack("{s:o,s:o,s:o,s:o,s:I,s:I}", "id", identity_text_json(link->id), "bucket", identity_text_json(link->bucket), "key",
+    const struct session_token maker = { .source = session->source, .parent_key = link->parent_key };
+    if (session->kind != SESSION_USER || session->source.len == 0) {
+        return false;
+    }
+    const struct identity_key *key = console_parent_key(set, &maker);
+    return key == NULL || key->disabled || key->created_ms > link->created_ms;
+}
+
+static json_t *link_json(const struct share_link *link, bool has_lost_key)
+{
+    return json_pack("{s:o,s:o,s:o,s:o,s:I,s:I,s:b}", "id", identity_text_json(link->id), "bucket", identity_text_json(link->bucket), "key",
                      identity_text_json(link->key), "version_id",
                      link->version_id.len > 0 ? identity_text_json(link->version_id) : json_null(), "created_ms",
-                     (json_int_t)link->created_ms, "expires_ms", (json_int_t)link->expires_ms);
+                     (json_int_t)link->created_ms, "expires_ms", (json_int_t)link->expires_ms, "has_lost_key", has_lost_key);
 }
 
 bool console_links_list(struct query_call *call, struct identity_set *set)
@@ -159,7 +170,7 @@ bool console_links_list(struct query_call *call, struct identity_set *set)
     json_t *links = json_array();
     for (struct share_link link; share_links_next(&text, &link);) {
         if (link.expires_ms > call->now_ms && link_is_visible(call, &link)) {
-            (void)json_array_append_new(links, link_json(&link));
+            (void)json_array_append_new(links, link_json(&link, link_has_lost_key(set, call->principal->session, &link)));
         }
     }
     return console_answer(call, json_pack("{s:o,s:b}", "links", links, "is_kept", users_view_level(set) >= SHARE_LINKS_LEVEL));

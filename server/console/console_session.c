@@ -52,14 +52,15 @@ static const char *kind_text(const struct principal *principal)
 static json_t *user_json(struct query_call *call, struct identity_set *set, const struct principal *principal)
 {
     const struct session_token *session = principal->session;
-    return json_pack("{s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:b,s:b,s:b,s:s?}", "name",
+    return json_pack("{s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:b,s:b,s:b,s:s?,s:s?}", "name",
                      identity_text_json(principal->name.len > 0 ? principal->name : session->name), "kind", kind_text(principal), "arn",
                      identity_text_json(principal->arn), "account", identity_text_json(principal->account.number), "account_name",
                      identity_text_json(principal->account.display_name), "provider", text_or_null(session->provider), "access_key",
                      text_or_null(session->parent_key), "admin_actions", admin_actions_json(call, principal), "may_use_iam",
                      session_acts_as_key(session), "may_list_access", may_list_access(call, principal), "may_see_usage",
                      console_may_see_usage(call, principal), "own_keys_refusal",
-                     console_keys_refusal(call, set, principal, "iam:CreateAccessKey"));
+                     console_keys_refusal(call, set, principal, "iam:CreateAccessKey"), "password_refusal",
+                     console_password_refusal(call, set, principal));
 }
 
 static void session_write(struct query_call *call, struct identity_set *set, struct slice token, const struct principal *principal)

@@ -11,9 +11,10 @@ from pathlib import Path
 from tests.console.console_client import Console, busy_application, fetch
 from tests.console.port import BEHIND_PROXY, as_root, as_user, url_of
 from tests.harness.any_store import any_store
+from tests.harness.form import Form
 from tests.harness.s3http import S3
 from tests.harness.server_world import equal, has, run_cases, true, until
-from tests.iam.federation_world import Slapd, lake, ldap, web
+from tests.iam.federation_world import Slapd, lake, ldap, policy_make, web
 from tests.iam.iam_world import Caller, allow, outcome, verb
 from tests.minio.from_minio import token
 
@@ -160,9 +161,109 @@ def a_deny_of_either_action_stops_own_keys(world):
     equal(as_root(up).outcome("CreateOwnKey"), "ok", "root")
 
 
+def with_own_password(up, name, *statements):
+    """A session of a user whose access key is the name."""
+    policy_make(up, name, allow("s3:*"), *statements)
+    as_root(up).admin("users", {"name": name, "account": "root", "access_key": name, "secret_key": "first-secret"})
+    verb(up, "policy", "attach", name, "--user", name)
+    return Console(url_of(up), {"access_key": name, "secret_key": "first-secret"}).session()
+
+
+def change(session, old="first-secret", new="second-secret"):
+    return session.outcome("ChangePassword", OldPassword=old, NewPassword=new)
+
+
+def a_new_password_ends_sessions_and_links(world):
+    up = any_store(world)
+    up.s3().make_bucket("lake")
+    up.s3().put("lake", "plan", b"plan")
+    ann = with_own_password(up, "ann")
+    other = Console(url_of(up), {"access_key": "ann", "secret_key": "first-secret"}).session()
+    url = ann.call("CreateShareLink", Bucket="lake", Key="plan")["url"]
+    equal([change(ann, new=bad) for bad in ("", "short", "with a space", "x" * 129, "first-secret")], ["ValidationError"] * 5)
+    equal((ann.outcome("ChangePassword", NewPassword="second-secret"), change(ann, old="wrong")), ("ValidationError", "AccessDenied"))
+    equal((fetch(url).status, ann.call("ListShareLinks")["links"][0]["has_lost_key"], change(ann)), (200, False, "ok"))
+    true("ok" not in (ann.outcome("GetSession"), other.outcome("RenewSession")), "a session has survived")
+    equal([up.s3("ann", secret).get("lake", "plan").status for secret in ("first-secret", "second-secret")], [403, 200])
+    again = Console(url_of(up), {"access_key": "ann", "secret_key": "second-secret"}).session()
+    equal((fetch(url).status, again.call("ListShareLinks")["links"][0]["has_lost_key"]), (403, True), "the link")
+    true("-secret" not in up.log, "a password was logged")
+
+
+def guessing_the_old_password_is_slowed(world):
+    up = any_store(world)
+    ann = with_own_password(up, "ann")
+    equal({change(ann, old=f"guess{number}") for number in range(FREE_FAILURES + 4)}, {"AccessDenied"})
+    equal(failures(up, protocol="console", reason="wrong_secret"), FREE_FAILURES + 4)
+    true(delayed(up) > 0, "no guess waited")
+    with ThreadPoolExecutor(64) as pool:
+        equal(set(pool.map(lambda _: change(ann, old="guess"), range(200))), {"AccessDenied", "Throttling"}, "a flood")
+
+
+def only_a_password_without_a_deny_is_changed(world):
+    up = any_store(world)
+    for number, action in enumerate(("iam:ChangePassword", "iam:*", "cairn:OwnKeyWrite", "s3:PutObject")):
+        user = with_own_password(up, f"user{number}", allow(action, Effect="Deny"))
+        equal(change(user), "ok" if action == "s3:PutObject" else "AccessDenied", f"Deny {action}")
+    generated = verb(up, "user", "create", "application")
+    equal(change(Console(url_of(up), generated).session(), old=generated["secret_key"]), "AccessDenied", "a generated key")
+    equal(change(as_root(up), old=up.secret), "AccessDenied", "root")
+
+
+def only_writers_of_the_account_learn_what_fits(world):
+    up = any_store(world)
+    up.s3().make_bucket("lake")
+    up.s3().put("lake", "plan", bytes(24))
+    verb(up, "quota", "set", "bucket", "lake", "--size", "1KiB")
+    writer = as_user(up, "writer", allow("s3:PutObject", "arn:aws:s3:::lake/ann/*"))
+    stranger = Console(url_of(up), verb(up, "account", "create", "acme")).session()
+    questions = ((writer, "ann/", 1000), (writer, "ann/", 1001), (writer, "bob/", 1), (stranger, "", 1), (as_root(up), "", 10 ** 17))
+    equal([who.call("CheckQuota", Bucket="lake", Key=key, Bytes=size, Objects=1)["fits"] for who, key, size in questions],
+          [True, False, None, None, False])
+    equal({writer.outcome("CheckQuota", Bucket="lake", Bytes=bad, Objects=1) for bad in ("", "-1", "1e3", "9" * 19)}, {"ValidationError"})
+
+
+def each_rename_of_a_batch_is_judged_alone(world):
+    up = any_store(world)
+    s3 = up.s3()
+    s3.make_bucket("lake")
+    for key in ("ann/a", "ann/b", "ann/c", "ann/taken", "bob/a"):
+        s3.put("lake", key, key.encode())
+    ann = as_user(up, "ann", allow("s3:*", "arn:aws:s3:::lake/ann/*"))
+
+    def headers(entries):
+        return {"x-amz-rename-source": "ann/a", "if-none-match": "*", "x-amz-cairn-renames": entries}
+
+    def send(entries):
+        return ann.s3("PUT", "/lake/ann/x?renameObject=", b"", headers(entries))
+
+    entries = "ann%2Fx%2C,ann/a,1,bob/x,ann/b,2,ann/y,bob/a,3,ann/taken,ann/c,4,ann/z,ann/absent,5,ann/w,/other/ann/b,6"
+    for attempt in ("first", "repeated"):
+        equal(json.loads(send(entries).body), [True] + [False] * 5, attempt)
+    for bad in ("ann/x", "ann/x,ann/b", ",ann/b,1", "%zz,ann/b,1", "%FF,ann/b,1", "x" * 1025 + ",ann/b,1",
+                ",".join(["ann/x,ann/b,1"] * 101)):
+        equal(send(bad).code, "InvalidRequest", bad[:20])
+    equal(s3.request("PUT", "/lake/ann/x", "renameObject=", headers=headers("ann/x,ann/b,7")).code, "NotImplemented", "without a session")
+    equal(s3.list_all("lake"), ["ann/b", "ann/c", "ann/taken", "ann/x,", "bob/a"])
+
+
+def a_new_password_is_in_force_at_every_gateway(world):
+    up = any_store(world, form=Form.CLUSTER)
+    ann = with_own_password(up, "ann")
+    sessions = [Console(f"http://{address}/", ann.keys) for address in up.gateway_admins]
+    equal({session.outcome("GetSession") for session in sessions}, {"ok"}, "before")
+    equal(change(sessions[-1]), "ok")
+    true(all(session.outcome("GetSession") != "ok" for session in sessions), "a session has survived")
+    for secret, wanted in (("first-secret", "SignatureDoesNotMatch"), ("second-secret", "ok")):
+        equal({Console(each.url, {"access_key": "ann", "secret_key": secret}).outcome("SignIn") for each in sessions}, {wanted}, secret)
+
+
 CASES = [every_protocol_records_a_wrong_secret, guessing_is_slowed_but_the_user_gets_in, a_flood_is_refused_and_logged_in_bounds,
          a_flood_locks_nobody_out_at_its_own_address, slowing_can_be_turned_off, ldap_passwords_are_guarded_under_any_spelling,
-         the_console_queues_for_a_rate_and_signs_out_despite_it, a_deny_of_either_action_stops_own_keys]
+         the_console_queues_for_a_rate_and_signs_out_despite_it, a_deny_of_either_action_stops_own_keys,
+         a_new_password_ends_sessions_and_links, guessing_the_old_password_is_slowed, only_a_password_without_a_deny_is_changed,
+         only_writers_of_the_account_learn_what_fits, each_rename_of_a_batch_is_judged_alone,
+         a_new_password_is_in_force_at_every_gateway]
 
 if __name__ == "__main__":
     run_cases("console_guards", {case.__name__: case for case in CASES})

@@ -26,11 +26,11 @@ SNOWBALL = {"x-amz-meta-snowball-auto-extract": "true"}
 SINGLE = """
     ListBuckets CreateBucket HeadBucket DeleteBucket GetBucketLocation GetObject HeadObject DeleteObject CopyObject PostObject Preflight
     CreateMultipartUpload UploadPart UploadPartCopy CompleteMultipartUpload AbortMultipartUpload ListParts ListMultipartUploads GetPart
-    GetObjectAttributes RestoreObject RenameObject UpdateObjectEncryption ReplicateAttributes ListTagsForResource TagResource UntagResource
+    GetObjectAttributes RestoreObject UpdateObjectEncryption ReplicateAttributes ListTagsForResource TagResource UntagResource
     GetBucketPolicyStatus ListenBucketNotification ReadBucketChanges DeleteBucketChangesReader
     ListProviders SignIn SignInWithLdap StartOpenId SignInWithOpenId RenewSession GetSession SignOut CheckAccess ListPlaces
     GetArchiveOutcome CreateShareLink GetAccountUsage ListBucketGrants ListShareLinks RevokeShareLink ListOwnKeys CreateOwnKey UpdateOwnKey
-    DeleteOwnKey
+    DeleteOwnKey ChangePassword CheckQuota
 """.split()
 SETTING = re.compile(r"(Put|Get|Delete|List)(Bucket|Object|Account)?(Versioning|Tagging|Acl|Cors|OwnershipControls|PublicAccessBlock"
                      r"|Website|Retention|LegalHold|RequestPayment|Policy|Encryption|Lifecycle|Replication|Logging|Abac|DefaultStorageClass"
@@ -62,6 +62,12 @@ def delete(s3):
     equal(ok(s3.request("POST", "/shop", "delete=", body, {"Content-MD5": md5_base64(body)})).body.count(b"<Deleted>"), ITEMS, "deleted")
 
 
+def rename(console, source, target):
+    entries = ",".join(f"{target.format(key)},{source.format(key)},{source.format(key)}" for key in KEYS)
+    headers = {"x-amz-rename-source": KEYS[0], "x-amz-cairn-renames": entries}
+    equal(json.loads(ok(console.s3("PUT", "/shop/any?renameObject=", b"", headers)).body), [True] * ITEMS, "renamed")
+
+
 def batches(s3, console):
     """For each operation, its requests with ITEMS items. The first fills the bucket, and the last empties it."""
     def listing(query):
@@ -77,6 +83,7 @@ def batches(s3, console):
                              lambda: archive_names(s3, "&".join(f"name=no-{key}/" for key in KEYS))],
         "CheckPublic": [lambda: console.call("CheckPublic", Bucket="shop", Keys=json.dumps(KEYS))],
         "ListBucketStorage": [lambda: console.call("ListBucketStorage", **{f"Buckets.member.{n + 1}": "shop" for n in range(ITEMS)})],
+        "RenameObject": [lambda: rename(console, "{}", "{}-new"), lambda: rename(console, "{}-new", "{}")],
         "DeleteObjects": [lambda: delete(s3)],
     }
 

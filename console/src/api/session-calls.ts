@@ -17,6 +17,7 @@ interface User {
   may_list_access: boolean;
   may_see_usage: boolean;
   own_keys_refusal: string | null;
+  password_refusal: string | null;
 }
 
 export type Identity = User & { isRoot: boolean };
@@ -47,8 +48,8 @@ const WRONG_KEYS = ["InvalidAccessKeyId", "InvalidClientTokenId", "SignatureDoes
 
 /** Without keys, the call is not signed. */
 export async function callAction<T>(action: string, parameters: Query = {}, keys?: Keys): Promise<T> {
-  // A directory may lock an account after a few wrong passwords.
-  const call = { ...formCall("console", action, parameters), isSentOnce: action === "SignInWithLdap" };
+  // A directory may lock an account after a few wrong passwords, and repeating a guess would prolong its throttling.
+  const call = { ...formCall("console", action, parameters), isSentOnce: ["SignInWithLdap", "ChangePassword"].includes(action) };
   return (await (keys ? sendSigned(call, keys) : send(call))).json();
 }
 

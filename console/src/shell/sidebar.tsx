@@ -4,8 +4,9 @@ import { identity, signOut, wouldSignOutLoseWork } from "../api/session";
 import { classes, href, useStore } from "../lib";
 import { themeChoice } from "../lib/theme";
 import type { Page } from "../pages/registry";
-import { Button, confirm, Icon, Menu, Name } from "../ui";
+import { Button, confirm, Icon, Menu, Name, useDialog } from "../ui";
 import { Logo } from "./logo";
+import { PasswordDialog } from "./password-dialog";
 
 const THEMES = [
   { choice: "system", label: "System theme", icon: "monitor" },
@@ -17,18 +18,26 @@ async function askAndSignOut(): Promise<unknown> {
   if (!(await wouldSignOutLoseWork())) return signOut();
   return confirm({
     title: "Sign out now?",
-    loss: "Unsaved changes and unfinished uploads will be lost, in all tabs of this console.",
+    loss: "Unsaved changes and unfinished uploads will be lost, and moves will stop, in all tabs of this console.",
     confirmLabel: "Sign out",
     action: signOut,
   });
 }
 
-function AccountMenu() {
+function AccountMenu({ onChangePassword }: { onChangePassword: () => void }) {
   const chosen = useStore(themeChoice);
   const themes = THEMES.map(({ choice, ...item }) => ({ ...item, checked: choice === chosen, onSelect: () => themeChoice.set(choice) }));
   return (
     <div class="account">
-      <Menu variant="ghost" items={[...themes, "separator", { label: "Sign out", icon: "sign-out", onSelect: askAndSignOut }]}>
+      <Menu
+        variant="ghost"
+        items={[
+          ...themes,
+          "separator",
+          identity().kind === "user" && { label: "Change password", icon: "key", onSelect: onChangePassword },
+          { label: "Sign out", icon: "sign-out", onSelect: askAndSignOut },
+        ]}
+      >
         <span class="visually-hidden">Your account: </span>
         <span class="avatar">
           <Icon name="user" />
@@ -46,6 +55,7 @@ function AccountMenu() {
 
 export function Sidebar({ pages, current, onSkip }: { pages: Page[]; current: Page | undefined; onSkip: () => void }) {
   const [isOpen, setOpen] = useState(false);
+  const dialog = useDialog();
   return (
     <header class={classes("sidebar", isOpen && "sidebar-open")}>
       <div class="skip-link">
@@ -77,7 +87,8 @@ export function Sidebar({ pages, current, onSkip }: { pages: Page[]; current: Pa
           </Fragment>
         ))}
       </nav>
-      <AccountMenu />
+      <AccountMenu onChangePassword={() => dialog.open(<PasswordDialog onClose={dialog.close} />)} />
+      {dialog.view}
     </header>
   );
 }

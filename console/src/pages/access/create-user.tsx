@@ -1,7 +1,9 @@
 // Creates a user with permissions and a key in one step.
+
 import { useState } from "preact/hooks";
 import { identity } from "../../api";
 import { asError } from "../../lib";
+import { passwordProblem } from "../../lib/password";
 import { Checkbox, ErrorNotice, FormDialog, Name, RadioGroup, TextField, toastError } from "../../ui";
 import type { KeyPair } from "../keys/model";
 import { SecretDialog } from "../keys/secret-dialog";
@@ -64,7 +66,7 @@ function accountHint(account: string, buckets: OwnedBucket[] = []): string {
 function passwordError(name: string, password: string): string | false {
   if (isOperator() && name !== "" && !/^[^,=]{3,}$/.test(name))
     return "The user's name becomes the access key, so it needs at least 3 characters, and no comma or equals sign.";
-  return password !== "" && !/^[!-~]{8,128}$/.test(password) && "Use 8 to 128 letters from A to Z, digits and punctuation, without spaces.";
+  return passwordProblem(password);
 }
 
 function PasswordField({ name, ...field }: { name: string; value: string; onChange: (value: string) => void }) {

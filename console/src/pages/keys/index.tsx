@@ -14,7 +14,7 @@ const OWN_KEYS: KeyCalls = {
 export default function KeysPage() {
   const own = useLoad(() => consoleAction<{ keys: AccessKey[]; max_seconds: number | null }>("ListOwnKeys"), []);
   const dialog = useDialog();
-  const { own_keys_refusal: refusal, account, kind } = identity();
+  const { own_keys_refusal: refusal, password_refusal, account, kind } = identity();
   // The list is also empty for a user who may not see it. If a provider turns keys off, its users can still revoke those that they have.
   const showsKeys = !refusal || Boolean(own.data?.keys.length);
   const create = () =>
@@ -40,7 +40,11 @@ export default function KeysPage() {
           )
         }
       />
-      {refusal && <Notice title="You cannot create keys">{sentence(refusal)}</Notice>}
+      {refusal && (
+        <Notice title="You cannot create keys">
+          {sentence(refusal)} {!password_refusal && "You can still change your password, in the menu under your name."}
+        </Notice>
+      )}
       {kind === "root" && (
         <Notice>
           Keys that you create here can use the root account's buckets, but cannot administer the store. The root keys themselves are not

@@ -1,15 +1,7 @@
-import { consoleAction } from "../../api";
+import { consoleAction, hasStatus, s3 } from "../../api";
 import { href, useLoad, visibleText } from "../../lib";
 import { Badge, Button, confirm, EmptyState, Loaded, Name, Notice, PageHeader, Table, Time, toast } from "../../ui";
-
-interface ShareLink {
-  id: string;
-  bucket: string;
-  key: string;
-  version_id: string | null;
-  created_ms: number;
-  expires_ms: number;
-}
+import { listShareLinks, type ShareLink } from "./share-links";
 
 const pathOf = (link: ShareLink) => `${link.bucket}/${link.key}`;
 
@@ -26,6 +18,34 @@ function askToRevoke(link: ShareLink, onRevoked: () => unknown) {
   });
 }
 
+/** Why the link does not work now. A link has the rights of its maker, so their own request shows it. */
+async function faultOf({ bucket, key, version_id, has_lost_key }: ShareLink, signal: AbortSignal): Promise<string | undefined> {
+  if (has_lost_key) return "The password or access key that made it has changed. Share the file again.";
+  try {
+    await s3("HEAD", { bucket, key, query: { versionId: version_id ?? undefined }, signal });
+    return undefined;
+  } catch (error) {
+    if (hasStatus(error, 404, 405)) return "The file was renamed, moved or deleted. A new file with this name would be shared.";
+    if (hasStatus(error, 400, 403)) return "The file is gone, or you can no longer read it.";
+    throw error;
+  }
+}
+
+function FileCell({ link }: { link: ShareLink }) {
+  const { data: fault, error } = useLoad((signal) => faultOf(link, signal), [link.id]);
+  return (
+    <>
+      <span class="row">
+        <Name wrap value={pathOf(link)} />
+        {link.version_id && <Badge>One version</Badge>}
+        {fault && <Badge tone="warning">Does not work</Badge>}
+        {error && <Badge>Not checked</Badge>}
+      </span>
+      {fault && <p class="muted small">{fault}</p>}
+    </>
+  );
+}
+
 function LinkTable({ links, onRevoked }: { links: ShareLink[]; onRevoked: () => unknown }) {
   return (
     <Table
@@ -34,16 +54,7 @@ function LinkTable({ links, onRevoked }: { links: ShareLink[]; onRevoked: () => 
       rowKey={(link) => link.id}
       filter={pathOf}
       columns={[
-        {
-          header: "File",
-          sort: pathOf,
-          cell: (link) => (
-            <span class="row">
-              <Name wrap value={pathOf(link)} />
-              {link.version_id && <Badge>One version</Badge>}
-            </span>
-          ),
-        },
+        { header: "File", sort: pathOf, cell: (link) => <FileCell link={link} /> },
         { header: "Created", sort: (link) => link.created_ms, cell: (link) => <Time value={link.created_ms} />, hideOnPhone: true },
         { header: "Expires", sort: (link) => link.expires_ms, cell: (link) => <Time value={link.expires_ms} /> },
       ]}
@@ -62,7 +73,7 @@ function LinkTable({ links, onRevoked }: { links: ShareLink[]; onRevoked: () => 
 }
 
 export default function LinksPage() {
-  const own = useLoad((signal) => consoleAction<{ links: ShareLink[]; is_kept: boolean }>("ListShareLinks", {}, signal), []);
+  const own = useLoad(listShareLinks, []);
   return (
     <>
       <PageHeader
