@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { buildXml } from "../src/api/xml";
+import { type Amount, DELETE_BATCH_MAX, deletionsOf } from "../src/pages/files/actions/deletions";
 import { overlapTest, type Plan, planProblem, targetKey } from "../src/pages/files/actions/move-plan";
 import { headerText, headerValue } from "../src/pages/files/headers";
 import { baseName, compareKeys, outermost, parentOf } from "../src/pages/files/keys";
@@ -181,4 +182,23 @@ property("a listing is read as it was written, and one that was cut is refused",
   );
   assert.equal(rest.text("IsTruncated"), "true");
   assert.throws(() => parseListing(xml.slice(0, random.below(xml.length))));
+});
+
+property("a pattern with stars finds what a regular expression finds", (random) => {
+  const draw = (letters: string) => `${random.several(() => letters[random.below(letters.length)], 6).join("")}`;
+  const [name, text] = [`${draw("ab")}a`, `${draw("ab*")}*${draw("ab")}`];
+  const isFound = nameMatcher("", text)([{ key: name }]).length === 1;
+  assert.equal(isFound, new RegExp(`^${text.replaceAll("*", ".*")}$`).test(name));
+});
+
+property("a deletion ends at a pause, unless a full batch precedes it", (random) => {
+  const draw = (): [number, Amount] => [random.below(20), { count: random.below(5) ? 1 : DELETE_BATCH_MAX, bytes: 1 }];
+  const bySecond = new Map(random.several(draw, 8));
+  const seconds = [...bySecond.keys()].sort((left, right) => right - left);
+  const isFull = (second = -1) => bySecond.get(second)?.count === DELETE_BATCH_MAX;
+  const starts = seconds.filter((second, index) => !bySecond.has(second - 1) && !isFull(seconds[index + 1]));
+  assert.deepEqual(
+    deletionsOf(bySecond).map(({ sinceMs, bytes }) => [sinceMs / 1000, bytes]),
+    starts.map((start) => [start, seconds.indexOf(start) + 1]),
+  );
 });

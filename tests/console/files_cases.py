@@ -237,7 +237,7 @@ def versions_and_deleted_files_are_restored(world):
     equal(s3.get(BUCKET, key).body, b"first")
     choose(page, f"Actions for {key}", "Delete")
     page.get_by_label("Permanently delete all versions").check()
-    expect(dialog(page, "Delete")).to_contain_text("4 versions (15 B)")
+    expect(dialog(page, "Delete")).to_contain_text("2 versions (10 B)")
     button(page, "Delete").click()
     expect(names(page)).to_have_text([f"{key}.bak"])
     equal(s3.request("GET", f"/{BUCKET}", "versions=").values("Key"), [f"{key}.bak"])

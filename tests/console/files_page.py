@@ -63,9 +63,10 @@ def drop(page, *paths):
         devtools.send("Input.dispatchDragEvent", {"type": step, "x": 500, "y": 300, "data": data})
 
 
-def picture():
-    """A PNG file of one black pixel."""
+def picture(width=1, height=1, shade=0):
+    """A grey PNG file."""
     def chunk(body):
         return struct.pack(">I", len(body) - 4) + body + struct.pack(">I", zlib.crc32(body))
-    parts = (b"IHDR" + struct.pack(">2I5B", 1, 1, 8, 0, 0, 0, 0), b"IDAT" + zlib.compress(b"\0\0"), b"IEND")
+    rows = (b"\0" + bytes([shade]) * width) * height
+    parts = (b"IHDR" + struct.pack(">2I5B", width, height, 8, 0, 0, 0, 0), b"IDAT" + zlib.compress(rows), b"IEND")
     return b"\x89PNG\r\n\x1a\n" + b"".join(map(chunk, parts))

@@ -6,12 +6,13 @@ import zipfile
 from pathlib import Path
 from typing import Any
 
-from tests.console.console_client import fetch
-from tests.console.console_world import World, equal, expect, run_cases, until
-from tests.console.files_page import BUCKET, button, choose, dialog, downloaded, link, names, pick, uploads, with_bucket
+from tests.console.api_world import Admin
+from tests.console.console_client import Console, fetch
+from tests.console.console_world import VIEWPORTS, World, equal, expect, run_cases, until
+from tests.console.files_page import BUCKET, button, choose, dialog, downloaded, link, names, pick, picture, uploads, with_bucket
 from tests.console.files_roles import HOME, Role, for_each_role, prefix_statements, role_of, tenant_of
 from tests.harness.s3http import S3
-from tests.iam.iam_world import allow, member, policy
+from tests.iam.iam_world import allow, member, policy, root_of
 
 # A listing of 60,000 keys whose sizes grow. With `window.holdAt`, the page that begins there never arrives.
 MOCK_LISTING = """() => {
@@ -51,7 +52,8 @@ def names_are_found_and_sizes_added_up(role: Role) -> None:
     button(page, "Size").click()
     expect(names(page)).to_have_text(["photos", "2040", "Invoice-March.pdf"])
     for text, found in (("MARCH", ["2040/march", "Invoice-March.pdf"]), ("café", ["photos/cafe\u0301.jpg"]),
-                        ("es/apr", ["2040/invoices/april.pdf"]), ("nothing", []), ("invoice", ["2040/invoices", "Invoice-March.pdf"])):
+                        ("es/apr", ["2040/invoices/april.pdf"]), ("nothing", []), ("CAFE", ["photos/cafe\u0301.jpg"]),
+                        ("*.pdf", ["Invoice-March.pdf", "2040/invoices/april.pdf"]), ("invoice", ["2040/invoices", "Invoice-March.pdf"])):
         page.get_by_label("Search by name").fill(text)
         expect(names(page)).to_have_text(found)
     expect(page.locator(".files-count")).to_have_text("2 matches among 5 files")
@@ -208,7 +210,7 @@ def a_deleted_folder_is_restored(role: Role) -> None:
     role.put(files, Metadata={"stage": "draft"})
     for name in ("deeds/long gone", "live/lost"):
         role.owner.s3.delete_object(Bucket=role.bucket, Key=HOME + name)
-    moment = int(time.time()) + 1
+    moment = int(time.time()) + 2  # Deletions in adjacent seconds count as one.
     until("the moment has passed", lambda: time.time() > moment + 0.01)
     page = role.open()
     choose(page, "Actions for deeds", "Delete")
@@ -219,8 +221,10 @@ def a_deleted_folder_is_restored(role: Role) -> None:
     expect(row(page, "live")).not_to_contain_text("Deleted")
     choose(page, "Actions for deeds", "Restore")
     form = dialog(page, "Restore deeds")
+    expect(form).to_contain_text("2 files (7 B)")
+    form.get_by_label("Files to restore").select_option(label="All deleted files (3 files)")
     expect(form).to_contain_text("3 files (11 B)")
-    form.get_by_label("Only files deleted since").fill(f"{datetime.datetime.fromtimestamp(moment, datetime.UTC):%FT%T}".removesuffix(":00"))
+    form.get_by_label("Files to restore").select_option(label="The last deletion (2 files)")
     expect(form).to_contain_text("2 files (7 B)")
     role.check(page, "files-restore-folder")
     button(form, "Restore").click()
@@ -230,6 +234,171 @@ def a_deleted_folder_is_restored(role: Role) -> None:
     choose(page, "Actions for live", "Restore")
     button(dialog(page, "Restore live"), "Restore").click()
     expect(page.get_by_text("Restored 1 file.")).to_be_visible()
+
+
+def versions_of(role: Role) -> list[tuple[str, str, Any]]:
+    listed = role.owner.s3.list_object_versions(Bucket=role.bucket)
+    return [(each["Key"], each["VersionId"], each["LastModified"]) for each in listed["Versions"] + listed.get("DeleteMarkers", [])]
+
+
+def delete_row(page: Any, name: str) -> None:
+    choose(page, f"Actions for {name}", "Delete")
+    button(dialog(page, "Delete"), "Delete").click()
+
+
+@for_each_role
+def a_restore_takes_no_quota_or_checks_it_first(role: Role) -> None:
+    role.keep_versions()
+    files = {f"deeds/{number}": bytes(100 << 10) for number in range(10)}
+    role.put(files)
+    role.store.ask("quota", "set", "bucket", role.bucket, "--size", "1500KiB")
+    before = versions_of(role)
+    page = role.open()
+    delete_row(page, "deeds")
+    expect(page.get_by_text("All files here are deleted")).to_be_visible()
+    role.check(page, "files-all-deleted")
+    if role.name == "member":
+        button(page, "Undo").click()
+        expect(dialog(page, "Undo the deletion")).to_contain_text("The quota has no room for copies of 10 files")
+        button(page, "Done").click()
+    link(page, "Show deleted files").click()
+    choose(page, "Actions for deeds", "Restore")
+    form = dialog(page, "Restore deeds")
+    if role.name == "member":
+        expect(form).to_contain_text("The quota has no room")
+        expect(button(form, "Restore")).to_be_disabled()
+        role.check(page, "files-restore-no-room")
+        equal(role.files(), {}, "no part of the folder was copied")
+        return
+    button(form, "Restore").click()
+    expect(page.get_by_text("Restored 10 files.")).to_be_visible()
+    equal((role.files(), versions_of(role)), (files, before))
+
+
+@for_each_role
+def undo_restores_exactly_its_deletion(role: Role) -> None:
+    role.keep_versions()
+    role.owner.s3.put_object_lock_configuration(Bucket=role.bucket, ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
+    role.put(dict.fromkeys(["deeds/a\n&b", "deeds/earlier", "deeds/newer", "deeds/twice"], b"old"))
+    role.put({"deeds/held": b"old"}, ObjectLockLegalHoldStatus="ON")
+    held = {"Bucket": role.bucket, "Key": f"{HOME}deeds/held", "VersionId": role.head("deeds/held")["VersionId"]}
+    page = role.open()
+    role.owner.s3.delete_object(Bucket=role.bucket, Key=f"{HOME}deeds/earlier")
+    delete_row(page, "deeds")
+    expect(page.get_by_text("Deleted 4 files.")).to_be_visible()
+    role.put({"deeds/newer": b"new"})
+    role.owner.s3.delete_object(Bucket=role.bucket, Key=f"{HOME}deeds/twice")
+    button(page, "Undo").click()
+    expect(dialog(page, "Undo the deletion").locator("td")).to_contain_text(["newer", "A newer version", "twice", "deleted it too"])
+    role.check(page, "files-undo-left")
+    equal(role.files(), {"deeds/a\n&b": b"old", "deeds/held": b"old", "deeds/newer": b"new"})
+    equal(role.owner.s3.get_object_legal_hold(**held)["LegalHold"]["Status"], "ON")
+
+
+def a_deletion_that_destroys_offers_no_undo(world: World) -> None:
+    role = role_of(world, world.server(disks=1), "tenant")
+    role.put({"plain": b"1", "suspended": b"2"})
+    page = role.open()
+    delete_row(page, "plain")
+    expect(names(page)).to_have_text(["suspended"])
+    role.owner.s3.put_bucket_versioning(Bucket=role.bucket, VersioningConfiguration={"Status": "Suspended"})
+    delete_row(page, "suspended")
+    expect(names(page)).to_have_count(0)
+    expect(page.get_by_text("Deleted 1 file.").last).to_be_visible()
+    equal(button(page, "Undo").count(), 0)
+
+
+def pictures_have_thumbnails_and_neighbors(world: World) -> None:
+    store = world.server(disks=1)
+    photos = {f"photo-{number:03}.png": picture(120, 80, number) for number in range(100)}
+    with_bucket(store, {"a-fake.png": b"text", "a-large.png": picture() + bytes(8 << 20), "a-vast.png": picture(8000, 7000)} | photos)
+    page = world.open(store, "files")
+    fetched: list[str] = []
+    page.on("request", lambda request: fetched.append(request.url.rpartition("/")[2]) if request.url.endswith(".png") else None)
+    world.go(page, f"files/{BUCKET}")
+    expect(row(page, "photo-005.png").locator("img")).to_be_visible()
+    world.check(page, "files-thumbnails")
+    equal([row(page, name).locator("img").count() for name in ("a-fake.png", "a-large.png", "a-vast.png")], [0, 0, 0])
+    equal([name in fetched for name in ("a-vast.png", "a-large.png", "photo-099.png")], [True, False, False], "what was downloaded")
+    link(page, "photo-000.png").click()
+    button(page, "Next file").click()
+    expect(page.get_by_alt_text("Preview of photo-001.png")).to_be_visible()
+    world.check(page, "files-next")
+    page.keyboard.press("ArrowRight")
+    expect(dialog(page, "photo-002.png")).to_be_visible()
+    button(page, "Previous file").click()
+    expect(dialog(page, "photo-001.png")).to_be_visible()
+
+
+def a_search_result_keeps_its_name_on_a_phone(world: World) -> None:
+    store = world.server(disks=1)
+    with_bucket(store, {"holidays of the family/summer of 2040/Switzerland/Zürich.txt": b"1"})
+    page = world.open(store, f"files/{BUCKET}?search=zurich")
+    expect(names(page)).to_have_count(1)
+    world.check(page, "files-search-long")
+    page.set_viewport_size(VIEWPORTS["phone"])
+    expect(page.get_by_text("Zürich.txt", exact=True)).to_be_in_viewport(ratio=1)
+
+
+def the_compression_saving_is_shown(world: World) -> None:
+    store = world.server(disks=1)
+    s3 = with_bucket(store)
+    page = world.open(store, f"buckets/{BUCKET}")
+    expect(page.get_by_text("Private", exact=True)).to_be_visible()
+    Admin(store.admin_port, root_of(store)).call("buckets/compression", {"bucket": BUCKET, "compression": "on"})
+    s3.put(BUCKET, "log", b"the same line again\n" * 200_000)
+    page.reload()
+    expect(page.get_by_text("Compression saves")).to_contain_text("of 3.8 MiB")
+    world.check(page, "bucket-saving")
+    for route in (f"files/{BUCKET}?key=log", "usage"):
+        world.go(page, route)
+        expect(page.get_by_role("heading", name="log" if "key" in route else "Usage and cost")).to_be_visible()
+        expect(page.get_by_text("Saved by compression")).to_be_visible()
+        world.check(page, f"{route[:5]}-saving")
+
+
+def a_rename_warns_of_links_and_dead_ones_are_explained(world: World) -> None:
+    store = world.server(disks=1)
+    with_bucket(store, {"apple.txt": b"apple", "pear.txt": b"pear"})
+    root = Console(store.console_url, {"access_key": store.keys[0], "secret_key": store.keys[1]}).session()
+    moved, revoked, _ = (root.call("CreateShareLink", Bucket=BUCKET, Key=key) for key in ("apple.txt", "pear.txt", "pear.txt"))
+    root.call("RevokeShareLink", LinkId=revoked["id"])
+    page = world.open(store, f"files/{BUCKET}")
+    choose(page, "Actions for apple.txt", "Rename")
+    expect(page.get_by_text("1 of your share links will stop working")).to_be_visible()
+    world.check(page, "files-rename-shared")
+    page.keyboard.type("Äpfel\n")
+    expect(link(page, "Äpfel.txt")).to_be_visible()
+    world.go(page, "links")
+    expect(page.get_by_role("row").filter(has_text="Does not work")).to_contain_text([f"{BUCKET}/apple.txt"])
+    world.check(page, "links-dead")
+    for dead, cause in ((moved, "renamed, moved or deleted"), (revoked, "was revoked")):
+        page.goto(dead["url"])
+        expect(page.locator("body")).to_contain_text(cause)
+        equal(fetch(dead["url"], headers={"Accept": "text/html, */*"}).headers["Content-Type"], "application/xml", "for a program")
+
+
+def a_user_changes_the_password(world: World) -> None:
+    store = world.server(disks=1)
+    Admin(store.admin_port, root_of(store)).call("users", {"name": "ann", "access_key": "ann", "secret_key": "chosen-by-admin"})
+    page = world.open(store, "keys", keys=("ann", "chosen-by-admin"))
+    page.get_by_role("button", name="Your account").click()
+    page.get_by_role("menuitem", name="Change password").click()
+    form = dialog(page, "Change password")
+    for old, repeated, error in (("chosen-by-admin", "her-own-typo", "differ"), ("a-wrong-guess", "her-own-secret", "is wrong"),
+                                 ("chosen-by-admin", "her-own-secret", None)):
+        for label, text in {"Current password": old, "New password": "her-own-secret", "Repeat the new password": repeated}.items():
+            form.get_by_label(label, exact=True).fill(text)
+        if not error:
+            world.check(page, "password")
+            page.set_viewport_size(VIEWPORTS["phone"])
+        button(form, "Change password").click()
+        if error:
+            expect(form.get_by_role("alert")).to_contain_text(error)
+    expect(page.get_by_text("Your password was changed.")).to_be_visible()
+    page.reload()
+    expect(page.get_by_role("heading", name="My access keys")).to_be_visible()
+    equal(store.s3("ann", "chosen-by-admin").request("GET", "/").code, "SignatureDoesNotMatch")
 
 
 @for_each_role
@@ -293,4 +462,7 @@ if __name__ == "__main__":
     run_cases("console_manager", [
         names_are_found_and_sizes_added_up, a_folder_of_several_pages_is_sorted_and_downloaded, a_search_of_a_mock_listing_can_be_stopped,
         a_selection_is_one_archive_that_says_what_it_lacks, metadata_is_edited, editing_metadata_keeps_the_acl_and_the_lock,
-        uploads_store_only_what_was_chosen, a_deleted_folder_is_restored, public_files_are_marked, users_land_where_they_may_work])
+        uploads_store_only_what_was_chosen, a_deleted_folder_is_restored, public_files_are_marked, users_land_where_they_may_work,
+        a_restore_takes_no_quota_or_checks_it_first, undo_restores_exactly_its_deletion, a_deletion_that_destroys_offers_no_undo,
+        pictures_have_thumbnails_and_neighbors, a_search_result_keeps_its_name_on_a_phone, the_compression_saving_is_shown,
+        a_rename_warns_of_links_and_dead_ones_are_explained, a_user_changes_the_password])

@@ -223,6 +223,29 @@ def an_interrupted_move_loses_nothing(world: World) -> None:
     equal(role.files(role.other_bucket), files)
 
 
+def a_move_goes_on_in_the_background(world: World) -> None:
+    role = role_of(world, world.server(disks=1), "member")
+    role.put({f"deeds/{number}": b"new" for number in range(9)} | {"other": b"other"})
+    role.put({"deeds/8": b"old"}, role.other_bucket)
+    page = role.open()
+    held: list[Any] = []
+    intercept(page, lambda request: request.method == "DELETE" and request.url.endswith("deeds/0"), lambda route: held.append(route))
+    act(page, "deeds", "Move", f"{role.other_bucket}/{HOME}")
+    panel = page.get_by_role("region", name="Move deeds")
+    expect(panel).to_contain_text("Moved 7 of 9 files")
+    act(page, "other", "Rename", name="second")
+    expect(page.get_by_role("region", name="Rename other")).to_contain_text("Waiting")
+    role.check(page, "files-moves-waiting")
+    link(page, "My access keys").click()
+    expect(page.get_by_role("heading", name="My access keys")).to_be_visible()
+    held.pop().fallback()
+    expect(page.get_by_text("Renamed 1 file.")).to_be_visible()
+    equal(page.get_by_role("dialog").count(), 0, "dialogs on another page")
+    button(panel, "Show why").click()
+    expect(leftovers(page)).to_contain_text(["deeds/8", "already has a file"])
+    equal(role.files(), {"deeds/8": b"new", "second": b"other"})
+
+
 def a_rename_survives_a_lost_response(world: World) -> None:
     role = role_of(world, world.server(disks=1), "member")
     role.put({"draft": b"text"})
@@ -292,4 +315,4 @@ if __name__ == "__main__":
         files_and_folders_are_renamed_moved_and_copied, nothing_is_replaced_unasked, impossible_moves_are_refused,
         locks_quotas_and_keys_leave_files_in_place, a_source_that_changes_is_kept, an_interrupted_move_loses_nothing,
         a_rename_survives_a_lost_response, everything_in_a_folder_of_several_pages_is_moved, a_gateway_of_a_cluster_does_the_same,
-        a_file_with_a_customer_key_is_renamed_but_not_copied, a_file_above_five_gibibytes_is_moved])
+        a_file_with_a_customer_key_is_renamed_but_not_copied, a_file_above_five_gibibytes_is_moved, a_move_goes_on_in_the_background])

@@ -5,7 +5,12 @@ const OPEN_LABELS = { public: "Public", conditional: "Public under conditions", 
 
 function ExposureBadge({ bucket: { exposure, acls_can_publish } }: { bucket: Summary }) {
   if (!exposure) return null;
-  if (exposure === "private") return <Badge>{acls_can_publish ? "Private, except by object ACLs" : "Private"}</Badge>;
+  if (exposure === "private")
+    return (
+      <span title={acls_can_publish ? "A single file can still be made public by its ACL." : undefined}>
+        <Badge>Private</Badge>
+      </span>
+    );
   return (
     <Badge tone="warning" icon="globe">
       {OPEN_LABELS[exposure]}

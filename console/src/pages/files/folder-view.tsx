@@ -84,16 +84,17 @@ export function FolderView({ folder, query }: { folder: Folder; query: Route["qu
         search={query.search ?? ""}
         matchesStart={query.match === "start"}
         showsDeleted={Boolean(query.deleted)}
+        openKey={query.key}
+        drawerOf={(key, neighbors) => (
+          <ObjectDrawer
+            key={key}
+            object={{ bucket, key, versionId: query.version }}
+            tab={query.tab}
+            {...{ hasVersions, link, neighbors }}
+          />
+        )}
       />
       <DropZone folder={folder} />
-      {query.key && (
-        <ObjectDrawer
-          key={query.key}
-          object={{ bucket, key: query.key, versionId: query.version }}
-          tab={query.tab}
-          {...{ hasVersions, link }}
-        />
-      )}
       {dialog === "new-folder" && <NewFolderDialog folder={folder} onClose={close} />}
       {dialog === "upload-options" && <UploadOptionsDialog bucket={bucket} onClose={close} />}
       {dialog === "undo" && <UndoDialog folder={folder} versioning={versioning} onClose={close} />}

@@ -23,6 +23,7 @@ function entryOf(row: string, kind: string): Entry {
     versionId: fieldOf(row, "<VersionId>"),
     size: isDeleted ? undefined : Number(fieldOf(row, "<Size>")),
     modified: fieldOf(row, "<LastModified>"),
+    ...((fieldOf(row, "<StorageClass>") ?? "STANDARD") !== "STANDARD" && { hasOtherClass: true }),
   };
 }
 

@@ -12,6 +12,8 @@ export interface Entry {
   /** A newer version exists. */
   isOld?: boolean;
   versionId?: string;
+  /** Its storage class is not STANDARD, so reading it may be slow or cost money. */
+  hasOtherClass?: boolean;
   size?: number;
   modified?: string;
 }

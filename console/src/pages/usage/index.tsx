@@ -66,8 +66,8 @@ function Totals({ rows, price }: Priced) {
   return (
     <div class="stats">
       <Stat label="Size at the end" value={formatBytes(total(rows, "bytes"))} hint={plural(total(rows, "objects"), "object")} />
-      {rows[0]?.saved_bytes !== undefined && <Saving rows={rows} />}
-      <Stat label="Average size" value={formatBytes(total(rows, "average_bytes"))} hint="Including older versions" />
+      {rows.some(({ saved_bytes }) => saved_bytes === null || saved_bytes) && <Saving rows={rows} />}
+      <Stat label="Average over the period" value={formatBytes(total(rows, "average_bytes"))} hint="Days with nothing stored count too" />
       <Stat label="GiB-months" value={formatAmount(used)} hint="One GiB stored for 730 hours" />
       <Stat
         label="Cost"
@@ -106,7 +106,7 @@ function Breakdown({ rows, price, by, linkTo }: Priced & { by: Question["by"]; l
         rows.some(tieredBytes) && { header: "At remotes", align: "right", cell: (row) => formatBytes(tieredBytes(row)), sort: tieredBytes },
         rows.some(savedBytes) && { header: "Saved", align: "right", cell: (row) => formatBytes(savedBytes(row)), sort: savedBytes },
         column("Objects", "objects", formatCount),
-        { ...column("Average", "average_bytes", formatBytes), hideOnPhone: true },
+        { ...column("Period average", "average_bytes", formatBytes), hideOnPhone: true },
         { ...column("Peak", "peak_bytes", formatBytes), hideOnPhone: true },
         column("GiB-months", "gib_months", formatAmount),
         price !== null && {
@@ -170,7 +170,7 @@ export default function UsagePage({ query }: Route) {
   const choices = periods(serverNow());
   const { value: since, until, step } = choices.find(({ value }) => value === query.period) ?? DEFAULT_PERIOD;
   const question: Question = { by: query.by === "account" ? "account" : "bucket", name: query.name, since, until };
-  const saving = !until && query.saving === "true";
+  const saving = !until;
   const load = useLoad((signal) => readLargestFirst({ ...question, saving }, signal), [question.by, question.name, since, saving]);
   const price = parsePrice(query.price) ?? load.data?.cost_per_gib_month ?? (load.data?.usage.some(hasClassPrice) ? 0 : null);
   const linkWith = (changes: Route["query"]) => href(["usage"], { ...query, ...changes });
@@ -191,7 +191,6 @@ export default function UsagePage({ query }: Route) {
         actions={
           load.data?.usage[0] && (
             <>
-              {!until && !saving && <Button href={linkWith({ saving: "true" })}>Show compression saving</Button>}
               <Button icon="tag" onClick={() => setPricing(true)}>
                 Try a price
               </Button>

@@ -1,5 +1,5 @@
-import { type Admin, admin, can } from "../../../api";
-import { useLoad } from "../../../lib";
+import { type Admin, admin, can, serverNow } from "../../../api";
+import { formatBytes, formatPercent, useLoad } from "../../../lib";
 import { Notice, RadioGroup } from "../../../ui";
 import type { Bucket } from "../bucket";
 import { StatusBadge } from "../editing/cells";
@@ -22,6 +22,22 @@ const same = <Value,>(value: Value) => value;
 function EncryptionNotice({ encrypts, subject }: { encrypts: boolean | null; subject: string }) {
   if (!encrypts) return <p class="muted small">Encrypted objects are never compressed.</p>;
   return <Notice tone="warning">{subject} encrypts new objects by default, and encrypted objects are never compressed.</Notice>;
+}
+
+function Saving({ name, isOn }: { name: string; isOn: boolean }) {
+  const since = new Date(serverNow()).toISOString().slice(0, 10);
+  const { data, error } = useLoad((signal) => admin.get("usage", { by: "bucket", name, since, saving: true }, signal), [name]);
+  const { saved_bytes: saved, bytes = 0 } = data?.usage[0] ?? {};
+  if (saved)
+    return (
+      <p>
+        Compression saves <strong>{formatBytes(saved)}</strong> of {formatBytes(bytes)} ({formatPercent(saved / bytes)}), before parity.
+      </p>
+    );
+  if (!isOn) return null;
+  if (error) return <p class="muted">The saving could not be read. {error.message}</p>;
+  if (saved === null) return <p class="muted">The saving has not been counted yet. Reload the page later.</p>;
+  return data ? <p class="muted">Nothing has been saved so far.</p> : null;
 }
 
 function ownFields({ field }: Fields<OwnSetting>) {
@@ -53,6 +69,7 @@ export function CompressionCard({ bucket }: { bucket: Bucket }) {
             <StatusBadge status={shown?.compresses ? "Enabled" : "Off"} />
             {compression === "default" ? "This bucket follows the store's default." : "This bucket has its own setting."}
           </p>
+          <Saving name={name} isOn={Boolean(shown?.compresses)} />
           {shown?.compresses && <EncryptionNotice encrypts={shown.encrypts} subject="This bucket" />}
         </div>
       )}

@@ -1,9 +1,11 @@
+import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { s3Xml, useAllowed } from "../../../api";
 import { formatCount, href, navigate, type Route, useDebounced, useLoad } from "../../../lib";
 import { Button, EmptyState, ErrorNotice, Loading, type MenuItem, SearchField, Segmented, Switch } from "../../../ui";
 import { arnOf, outermost } from "../keys";
-import { announceChange, changes, type Entry } from "../objects";
+import type { Neighbors } from "../object/drawer";
+import { announceChange, changes, type Entry, listPage } from "../objects";
 import type { Rights } from "../rights";
 import { pickFiles } from "../upload/sources";
 import { useEntryActions } from "./entry-actions";
@@ -18,6 +20,9 @@ interface ListProps extends RowQuery {
   rights: Rights;
   hasVersions: boolean;
   link: (changed: Route["query"]) => string;
+  /** The file that is open. */
+  openKey: string | undefined;
+  drawerOf: (key: string, neighbors: Neighbors) => ComponentChildren;
 }
 
 const MATCHES = [
@@ -54,7 +59,23 @@ function UnfinishedUploads({ bucket }: { bucket: string }) {
   );
 }
 
-function NoFiles({ folder, rights }: ListProps) {
+function NoFiles({ folder, rights, hasVersions, link }: ListProps) {
+  const { bucket, prefix } = folder;
+  const versions = useLoad(
+    async (signal) => (hasVersions ? listPage(bucket, true, { prefix }, signal) : undefined),
+    [bucket, prefix, hasVersions],
+  );
+  if (versions.data?.entries.some(({ isDeleted }) => isDeleted))
+    return (
+      <EmptyState
+        icon="trash"
+        title="All files here are deleted"
+        action={<Button href={link({ deleted: "1" })}>Show deleted files</Button>}
+      >
+        The bucket keeps their versions, which count toward quotas until they are deleted permanently.
+        {!prefix && <UnfinishedUploads bucket={bucket} />}
+      </EmptyState>
+    );
   return (
     <EmptyState
       icon="folder"
@@ -114,8 +135,15 @@ function SelectionBar({ selection, items, onClear }: { selection: Selection; ite
   );
 }
 
+/** Among the rows that are in memory. */
+function neighborsOf(rows: Rows, key: string): Neighbors {
+  const files = rows.slice(0, rows.count).filter((entry) => !entry?.isFolder && !entry?.isDeleted);
+  const index = files.findIndex((entry) => entry?.key === key);
+  return index < 0 ? {} : { previous: files[index - 1]?.key, next: files[index + 1]?.key };
+}
+
 export function FileList(props: ListProps) {
-  const { folder, rights, matchesStart, showsDeleted, hasVersions, link } = props;
+  const { folder, rights, matchesStart, showsDeleted, hasVersions, link, openKey } = props;
   const search = useDebounced(props.search);
   const [sizes] = useState(() => new FolderSizes(folder));
   const rows = useRows({ folder, search, matchesStart, showsDeleted }, sizes);
@@ -144,21 +172,27 @@ export function FileList(props: ListProps) {
   ];
   const hrefOf = ({ key, isFolder, isDeleted }: Entry) =>
     isFolder ? link({ prefix: key, search: "", match: "" }) : link({ key, tab: isDeleted ? "versions" : "" });
+  const neighbors = useMemo(() => (openKey ? neighborsOf(rows, openKey) : {}), [openKey, rows.count, rows.whole]);
   const isSearch = search !== "" && !matchesStart;
   return (
-    <div class="card files-list">
-      {selected.length > 0 ? (
-        <SelectionBar selection={selection} items={actions.onSelection(selected)} onClear={deselect} />
-      ) : (
-        <SearchBar {...props} />
-      )}
-      {rows.count === 0 && <NoRows {...props} search={search} rows={rows} />}
-      {rows.count > 0 && <ErrorNotice error={rows.error} />}
-      {rows.count > 0 && <FileTable {...{ rows, folder, sizes, selection, hrefOf, menuOf }} onSelect={setSelection} />}
-      {(rows.count > 0 || (rows.source instanceof Scanner && !rows.error)) && (
-        <ListFooter {...{ rows, isSearch, sizes }} prefix={folder.prefix} mayUpload={rights.PutObject} />
-      )}
-      {actions.dialog}
-    </div>
+    <>
+      <div class="card files-list">
+        {selected.length > 0 ? (
+          <SelectionBar selection={selection} items={actions.onSelection(selected)} onClear={deselect} />
+        ) : (
+          <SearchBar {...props} />
+        )}
+        {rows.count === 0 && <NoRows {...props} search={search} rows={rows} />}
+        {rows.count > 0 && <ErrorNotice error={rows.error} />}
+        {rows.count > 0 && (
+          <FileTable {...{ rows, folder, sizes, selection, hrefOf, menuOf }} mayRead={rights.GetObject} onSelect={setSelection} />
+        )}
+        {(rows.count > 0 || (rows.source instanceof Scanner && !rows.error)) && (
+          <ListFooter {...{ rows, isSearch, sizes }} prefix={folder.prefix} mayUpload={rights.PutObject} />
+        )}
+        {actions.dialog}
+      </div>
+      {openKey && props.drawerOf(openKey, neighbors)}
+    </>
   );
 }

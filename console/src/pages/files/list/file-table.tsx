@@ -1,11 +1,12 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { classes, formatBytes, plural, visibleText } from "../../../lib";
 import { Badge, Icon, type IconName, Menu, type MenuItem, Name, Notice, Time, toastError } from "../../../ui";
-import { type Folder, nameBelow } from "../keys";
+import { type Folder, folderOf, nameBelow } from "../keys";
 import type { Entry } from "../objects";
 import { type Exposure, PublicBadge, useExposures } from "../public";
 import type { Order } from "./order";
 import type { FolderSizes } from "./sizes";
+import { hasThumbnail, Thumbnail } from "./thumbnail";
 import type { Rows } from "./use-rows";
 import { HEADER_PX, ROW_PX, useVirtualRows } from "./virtual-rows";
 
@@ -16,6 +17,7 @@ interface TableProps {
   rows: Rows;
   folder: Folder;
   sizes: FolderSizes;
+  mayRead?: boolean;
   selection: Selection;
   onSelect: (selection: Selection) => void;
   hrefOf: (entry: Entry) => string;
@@ -73,6 +75,7 @@ function Cells({ entry, table, tabIndex, exposure, onToggle }: CellsProps) {
   const { selection } = table;
   const name = nameBelow(table.folder.prefix, entry.key);
   const icon = entry.isFolder ? "folder" : ICONS.find(([pattern]) => pattern.test(name))?.[1];
+  const path = name.endsWith("/") ? "" : folderOf(name);
   return (
     <>
       <td>
@@ -88,9 +91,21 @@ function Cells({ entry, table, tabIndex, exposure, onToggle }: CellsProps) {
         </label>
       </td>
       <td class="files-entry">
-        <a class={classes("row-link", entry.isFolder && "files-folder")} href={table.hrefOf(entry)} tabIndex={tabIndex}>
-          <Icon name={icon ?? "file"} size={18} />
-          <Name value={name} />
+        <a
+          class={classes("row-link", entry.isFolder && "files-folder")}
+          href={table.hrefOf(entry)}
+          aria-label={path ? visibleText(name) : undefined}
+          tabIndex={tabIndex}
+        >
+          {table.mayRead && hasThumbnail(entry) ? (
+            <Thumbnail bucket={table.folder.bucket} entry={entry} />
+          ) : (
+            <Icon name={icon ?? "file"} size={18} />
+          )}
+          <span class="files-label">
+            {path && <Name value={path} />}
+            <Name value={name.slice(path.length)} />
+          </span>
         </a>
         <PublicBadge exposure={exposure} />
       </td>

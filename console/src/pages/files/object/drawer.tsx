@@ -18,7 +18,14 @@ import { Shards } from "./shards";
 import { Tags } from "./tags";
 import { Versions } from "./versions";
 
+/** The keys of the files before and after one in the list. */
+export interface Neighbors {
+  previous?: string;
+  next?: string;
+}
+
 interface DrawerProps {
+  neighbors: Neighbors;
   object: ObjectId;
   tab?: string;
   hasVersions: boolean;
@@ -47,7 +54,27 @@ function Unreadable({ object, error, onRetry }: { object: ObjectId; error: Error
   );
 }
 
-export function ObjectDrawer({ object, tab = "overview", hasVersions, link }: DrawerProps) {
+/** The arrow keys step too, unless a field, a player or another dialog has the focus. */
+function Stepper({ neighbors: { previous, next }, onStep }: { neighbors: Neighbors; onStep: (key: string) => void }) {
+  useLayoutEffect(() => {
+    const onKeyDown = (event: KeyboardEvent) => {
+      const key = { ArrowLeft: previous, ArrowRight: next }[event.key];
+      const isPlain = !(event.altKey || event.ctrlKey || event.metaKey || event.shiftKey);
+      if (key && isPlain && (event.target as Element).matches(".drawer, .drawer .files-stepper *")) onStep(key);
+    };
+    addEventListener("keydown", onKeyDown);
+    return () => removeEventListener("keydown", onKeyDown);
+  });
+  if (!previous && !next) return null;
+  return (
+    <div class="files-stepper row nowrap">
+      <Button icon="chevron-left" label="Previous file" disabled={!previous} onClick={() => previous && onStep(previous)} />
+      <Button icon="chevron-right" label="Next file" disabled={!next} onClick={() => next && onStep(next)} />
+    </div>
+  );
+}
+
+export function ObjectDrawer({ object, tab = "overview", hasVersions, link, neighbors }: DrawerProps) {
   const { bucket, key, versionId } = object;
   const [dialog, setDialog] = useState<"share" | "delete" | "metadata">();
   const loaded = useLoad((signal) => headObject(object, signal), [versionId]);
@@ -58,20 +85,27 @@ export function ObjectDrawer({ object, tab = "overview", hasVersions, link }: Dr
   const close = () => navigate(link({}));
   const tabOf = (id: string, label: string, isShown: boolean | undefined) =>
     Boolean(isShown) && { id, label, href: link({ key, version: versionId, tab: id }) };
-  const footer = head && (
+  const actions = head && (
     <>
       {rights.DeleteObject && !versionId && (
-        <Button variant="ghost" icon="trash" onClick={() => setDialog("delete")}>
-          Delete
+        <Button variant="ghost" icon="trash" label="Delete" onClick={() => setDialog("delete")}>
+          <span class="hide-on-phone">Delete</span>
         </Button>
       )}
       <span class="grow" />
-      <Button icon="link" onClick={() => setDialog("share")}>
-        Share
+      <Button icon="link" label="Share" onClick={() => setDialog("share")}>
+        <span class="hide-on-phone">Share</span>
       </Button>
       <Button variant="primary" icon="download" disabled={needsRestore(head)} onClick={() => downloadObject(object)}>
         Download
       </Button>
+    </>
+  );
+  const stepper = <Stepper neighbors={neighbors} onStep={(key) => navigate(link({ key, tab }), { replace: true })} />;
+  const footer = (head || neighbors.previous || neighbors.next) && (
+    <>
+      {stepper}
+      {actions || <span class="grow" />}
     </>
   );
   const content = () => {

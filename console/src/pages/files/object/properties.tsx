@@ -1,9 +1,10 @@
 import type { ComponentChildren } from "preact";
-import { formatTime, plural } from "../../../lib";
+import { formatBytes, formatTime, plural } from "../../../lib";
 import { CopyButton, Details, Name } from "../../../ui";
 import { headerText } from "../headers";
 import type { ObjectId } from "../keys";
 import { sizeOf } from "../objects";
+import { useSavedBytes } from "./shards";
 
 const ENCRYPTION: Record<string, string> = { AES256: "SSE-S3", "aws:kms": "SSE-KMS", "aws:kms:dsse": "DSSE-KMS" };
 const LABELS: Record<string, string> = {
@@ -27,6 +28,7 @@ function labelOf(header: string): string | undefined {
 
 export function Properties({ object, head }: { object: ObjectId; head: Headers }) {
   const uri = `s3://${object.bucket}/${object.key}`;
+  const savedBytes = useSavedBytes(object, sizeOf(head));
   const expiry = head.get("x-amz-expiration")?.match(/expiry-date="(.+?)"/)?.[1];
   const stored = [...head].map(([header, value]): [string, ComponentChildren] | false => {
     const label = labelOf(header);
@@ -43,6 +45,7 @@ export function Properties({ object, head }: { object: ObjectId; head: Headers }
           </div>,
         ],
         ["Size", plural(sizeOf(head), "byte")],
+        savedBytes > 0 && ["Saved by compression", formatBytes(savedBytes)],
         ["Storage class", head.get("x-amz-storage-class") ?? "STANDARD"],
         ["Encryption", ENCRYPTION[head.get("x-amz-server-side-encryption") ?? ""] ?? "None"],
         expiry !== undefined && ["Expires by a lifecycle rule", formatTime(expiry)],

@@ -12,6 +12,7 @@ type MirrorState = Admin["Mirror"]["state"];
 type Explained = Admin["Explanation"];
 
 /** The route reads every shard, so for a larger object the user starts it. */
+const SAVING_BYTES_MAX = 16 * 2 ** 20;
 const UNASKED_BYTES_MAX = 256 * 2 ** 20;
 const STATES: Record<Shard["state"] | MirrorState, [string, Tone]> = {
   ok: ["Verified", "ok"],
@@ -230,6 +231,12 @@ function Explanation({ object }: { object: ObjectId }) {
       )}
     </Loaded>
   );
+}
+
+/** The server has to read the file to tell, so a large one shows it only under Shards. */
+export function useSavedBytes(object: ObjectId, size: number): number {
+  const isAsked = can("cairn:ObjectInspect") && size <= SAVING_BYTES_MAX;
+  return useLoad(async (signal) => (isAsked ? explain(object, signal) : undefined), [isAsked, size]).data?.saved_bytes ?? 0;
 }
 
 export function Shards({ object, size = Infinity }: { object: ObjectId; size?: number }) {
