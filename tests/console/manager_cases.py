@@ -279,19 +279,19 @@ def a_restore_takes_no_quota_or_checks_it_first(role: Role) -> None:
 def undo_restores_exactly_its_deletion(role: Role) -> None:
     role.keep_versions()
     role.owner.s3.put_object_lock_configuration(Bucket=role.bucket, ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
-    role.put(dict.fromkeys(["deeds/a\n&b", "deeds/earlier", "deeds/newer", "deeds/twice"], b"old"))
+    role.put(dict.fromkeys(["deeds/a\n&b", "deeds/c & ", "deeds/earlier", "deeds/newer", "deeds/twice"], b"old"))
     role.put({"deeds/held": b"old"}, ObjectLockLegalHoldStatus="ON")
     held = {"Bucket": role.bucket, "Key": f"{HOME}deeds/held", "VersionId": role.head("deeds/held")["VersionId"]}
     page = role.open()
     role.owner.s3.delete_object(Bucket=role.bucket, Key=f"{HOME}deeds/earlier")
     delete_row(page, "deeds")
-    expect(page.get_by_text("Deleted 4 files.")).to_be_visible()
+    expect(page.get_by_text("Deleted 5 files.")).to_be_visible()
     role.put({"deeds/newer": b"new"})
     role.owner.s3.delete_object(Bucket=role.bucket, Key=f"{HOME}deeds/twice")
     button(page, "Undo").click()
     expect(dialog(page, "Undo the deletion").locator("td")).to_contain_text(["newer", "A newer version", "twice", "deleted it too"])
     role.check(page, "files-undo-left")
-    equal(role.files(), {"deeds/a\n&b": b"old", "deeds/held": b"old", "deeds/newer": b"new"})
+    equal(role.files(), {"deeds/a\n&b": b"old", "deeds/c & ": b"old", "deeds/held": b"old", "deeds/newer": b"new"})
     equal(role.owner.s3.get_object_legal_hold(**held)["LegalHold"]["Status"], "ON")
 
 
@@ -306,6 +306,26 @@ def a_deletion_that_destroys_offers_no_undo(world: World) -> None:
     expect(names(page)).to_have_count(0)
     expect(page.get_by_text("Deleted 1 file.").last).to_be_visible()
     equal(button(page, "Undo").count(), 0)
+
+
+def a_restore_never_removes_a_new_file_with_its_markers_id(world: World) -> None:
+    role = role_of(world, world.server(disks=1), "tenant")
+    role.keep_versions()
+    role.put({"plan": b"old", "other": b""})
+    role.owner.s3.put_bucket_versioning(Bucket=role.bucket, VersioningConfiguration={"Status": "Suspended"})
+    role.owner.s3.delete_object(Bucket=role.bucket, Key=f"{HOME}plan")
+    page = role.open()
+
+    def write_first(route: Any) -> None:
+        if route.request.method in ("PUT", "DELETE"):
+            role.put({"plan": b"new"})
+        route.fallback()
+
+    page.route(lambda url: "api/s3?" in url, write_first)
+    page.get_by_label("Show deleted").click()
+    choose(page, "Actions for plan", "Restore")
+    expect(dialog(page, "Restore plan")).to_contain_text("A newer version")
+    equal(role.files()["plan"], b"new")
 
 
 def pictures_have_thumbnails_and_neighbors(world: World) -> None:
@@ -465,4 +485,5 @@ if __name__ == "__main__":
         uploads_store_only_what_was_chosen, a_deleted_folder_is_restored, public_files_are_marked, users_land_where_they_may_work,
         a_restore_takes_no_quota_or_checks_it_first, undo_restores_exactly_its_deletion, a_deletion_that_destroys_offers_no_undo,
         pictures_have_thumbnails_and_neighbors, a_search_result_keeps_its_name_on_a_phone, the_compression_saving_is_shown,
-        a_rename_warns_of_links_and_dead_ones_are_explained, a_user_changes_the_password])
+        a_rename_warns_of_links_and_dead_ones_are_explained, a_user_changes_the_password,
+        a_restore_never_removes_a_new_file_with_its_markers_id])

@@ -10,8 +10,8 @@ export interface Attempt {
 
 export interface Task {
   key: string;
-  /** What it adds to the total that `problemWith` judges. */
-  bytes?: number;
+  /** It is set for a copy that `problemWith` judges in advance. */
+  copiedBytes?: number;
   run: (attempt: Attempt) => Promise<void>;
 }
 
@@ -26,7 +26,7 @@ export interface Work {
   /** How many tasks run at once, if they share requests. */
   width?: number;
   /** Why none of the tasks may run. */
-  problemWith?: (total: Amount) => Promise<string | false>;
+  problemWith?: (copies: Amount) => Promise<string | false>;
 }
 
 export interface Leftover {
@@ -86,12 +86,14 @@ export class Batch {
 
   private async count(): Promise<void> {
     this.phase = "counting";
-    let bytes = 0;
+    const copies = { count: 0, bytes: 0 };
     for await (const task of this.work.tasks(this.stopper.signal)) {
       this.total[kindOf(task)]++;
-      bytes += task.bytes ?? 0;
+      if (task.copiedBytes === undefined) continue;
+      copies.count++;
+      copies.bytes += task.copiedBytes;
     }
-    const problem = await this.work.problemWith?.({ count: this.total.files + this.total.folders, bytes });
+    const problem = await this.work.problemWith?.(copies);
     if (problem) throw new Error(problem);
     this.stopper.signal.throwIfAborted();
   }

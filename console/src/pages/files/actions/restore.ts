@@ -64,14 +64,23 @@ export function deletedMsOf({ markers, version }: History): number | undefined {
   return version && first && Date.parse(first.modified ?? "");
 }
 
+/** While versioning is suspended, a new file takes over the id "null" from its marker. Removing that id could then destroy the file. */
+export function needsCopy({ rights }: Scope, { markers }: History): boolean {
+  return !rights.DeleteObjectVersion || markers.some(({ versionId }) => versionId === "null");
+}
+
 /** Why copies of this amount cannot be made. A user of another account is not told, and learns it from each copy. */
-export async function quotaProblem({ bucket, entries }: Scope, { count, bytes }: Amount, signal?: AbortSignal): Promise<string | false> {
+export async function quotaProblem(
+  { bucket, entries, rights }: Scope,
+  { count, bytes }: Amount,
+  signal?: AbortSignal,
+): Promise<string | false> {
   const question = { Bucket: bucket, Key: entries[0]?.key ?? "", Bytes: bytes, Objects: count };
   const { fits } = await consoleAction<{ fits: boolean | null }>("CheckQuota", question, signal);
   return (
     fits === false &&
     `The quota has no room for copies of ${plural(count, "file")} (${formatBytes(bytes)}). The deleted files are still kept. ` +
-      "Ask for a larger quota, or ask someone who may delete versions to restore them, which takes no space."
+      `Ask for a larger quota${rights.DeleteObjectVersion ? "" : ", or ask someone who may delete versions to restore them, which takes no space"}.`
   );
 }
 
@@ -90,15 +99,15 @@ async function restoreFile(scope: Scope, history: History, signal: AbortSignal):
   const { key, markers, version } = history;
   if (markers.length === 0) throw new Error(NEWER_VERSION);
   if (!version) throw new Error("Its contents were deleted permanently in the meantime.");
-  if (scope.rights.DeleteObjectVersion && (await removeMarkers(scope.bucket, history))) return;
+  if (!needsCopy(scope, history) && (await removeMarkers(scope.bucket, history))) return;
   await restoreVersion({ bucket: scope.bucket, key, versionId: version.versionId }, { "if-none-match": "*" }, signal).catch((error) => {
     throw hasStatus(error, 412) ? new Error(NEWER_VERSION) : error;
   });
 }
 
 function taskOf(scope: Scope, history: History): Task {
-  const bytes = history.markers.length > 0 ? history.version?.size : 0;
-  return { key: history.key, bytes, run: ({ signal }) => restoreFile(scope, history, signal) };
+  const copiedBytes = history.markers.length > 0 && needsCopy(scope, history) ? history.version?.size : undefined;
+  return { key: history.key, copiedBytes, run: ({ signal }) => restoreFile(scope, history, signal) };
 }
 
 function refusedTask(key: string, reason: string): Task {
@@ -106,7 +115,7 @@ function refusedTask(key: string, reason: string): Task {
 }
 
 function startRestoring(title: string, scope: Scope, tasks: (signal: AbortSignal) => AsyncIterable<Task>): void {
-  const problemWith = scope.rights.DeleteObjectVersion ? undefined : (total: Amount) => quotaProblem(scope, total);
+  const problemWith = async (copies: Amount) => copies.count > 0 && quotaProblem(scope, copies);
   startBatch({ title, verb: "Restored", bucket: scope.bucket, tasks, problemWith });
 }
 
