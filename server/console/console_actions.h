@@ -37,8 +37,8 @@ bool console_allows(struct query_call *call, const struct principal *principal, 
 bool console_denies(struct query_call *call, const struct principal *principal, const char *action, struct slice resource);
 bool console_may_operate(struct query_call *call, const struct principal *principal, const char *operator_action);
 
-/* console_places.c, console_public.c, console_archive.c */
-console_action console_places_list, console_public_check, console_archive_get;
+/* console_places.c, console_public.c, console_quota.c, console_archive.c */
+console_action console_places_list, console_public_check, console_quota_check, console_archive_get;
 
 /* console_storage.c */
 console_action console_bucket_storage_list, console_account_usage_get;
@@ -63,5 +63,12 @@ console_action console_keys_list, console_key_create, console_key_update, consol
 /* Why the user may not do to their own keys what this IAM action does. NULL: they may. */
 const char *console_keys_refusal(struct query_call *call, struct identity_set *set, const struct principal *principal,
                                  const char *iam_action);
+/* Whether a Deny forbids this IAM action on the user's own keys, or managing them at all. */
+bool console_keys_are_denied(struct query_call *call, struct identity_set *set, const struct principal *principal, const char *iam_action);
+
+/* console_password.c */
+console_action console_password_change;
+/* Why the user may not change the secret of the key that signed in. NULL: they may. */
+const char *console_password_refusal(struct query_call *call, struct identity_set *set, const struct principal *principal);
 
 #endif
