@@ -26,7 +26,7 @@ def it_is_on_by_default_and_encrypted(world):
     cluster = Cluster(world)
     ok(cluster.s3().put("probe", "a-telling-name", b"a telling text"))
     equal(await_backup(cluster)["tolerates"]["machines"], 1)
-    true("metadata on the data disks: current" in cluster.run("status").stdout, "the status shows it")
+    true("metadata on the data disks: current" in cluster.run("status", "--verbose").stdout, "the status shows it")
 
     def has_text(process):
         return any(b"a telling text" in path.read_bytes()

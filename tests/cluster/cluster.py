@@ -694,7 +694,7 @@ def runaway(cluster):
         true(cluster.ready("gateway2"), "the gateway is not ready")
         off = until("status names a clock that is off", lambda: cluster.status()["clocks_off"])
         true(len(off) == 1 and off[0]["node"] == "gateway2" and 198 <= off[0]["seconds"] <= 202, f"clocks: {off}")
-        has(cluster.output("status"), "gateway2 is", "status")
+        has(cluster.output("status", "--verbose"), "gateway2 is", "status")
         for name, words in (("gateway1", "ready\n"), ("gateway2", "ready\nclock: ")):
             with urllib.request.urlopen(f"http://{cluster.process(name)['admin']}/readyz", timeout=PATIENCE_SECONDS) as reply:
                 has(reply.read().decode(), words, f"/readyz of {name}")

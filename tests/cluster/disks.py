@@ -169,7 +169,7 @@ def unmounted(cluster):
     cluster.await_log("voter1", "empty_disk_waits")
     until("the reason is told", lambda: disks(cluster)[name]["reason"])
     has(cluster.log_of("node1"), f"dir_not_mounted path={paths['node1']}", "the node's log")
-    has(cluster.output("status"), ["mount the disk", f"cairn disk replace --for {name}"], "what status says")
+    has(cluster.output("status", "--verbose"), ["mount the disk", f"cairn disk replace --for {name}"], "what status says")
     fill(cluster, "b")
     await_checks(cluster.process("voter1")["admin"], "cairn_map_checks_total")
     until("groups are planned", lambda: not cluster.ask("rebalance", "status")["planning"])

@@ -46,7 +46,8 @@ def a_gateway_without_storage_nodes_is_named(world):
         true({"from": "gateway1", "from_role": "gateway", "to": "node1", "to_role": "storage-node", "address": address,
               "state": "unreachable"} in status["failing_links"], f"the link is among {status['failing_links']}")
         equal(advice(status, "problems"), ["link_failing"], "problems while the gateway serves")
-        has(cluster.run("status"), f"The storage node node1 at {address} is running, but cannot be reached from gateway gateway1.")
+        has(cluster.run("status", "--verbose"),
+            f"The storage node node1 at {address} is running, but cannot be reached from gateway gateway1.")
         await_health(cluster, "gateway1", 200)
 
         cluster.links.harm(RESET, [("gateway1", "node2")])
@@ -115,7 +116,7 @@ def a_half_upgraded_cluster_reports_what_it_can(world):
         for process in cluster.state["processes"]:
             process["binary"] = program_of("5b02ddc")
         cluster.begin("4+2")
-        true("Can lose" not in cluster.run("status"), "an old leader has no figures")
+        true("Can lose" not in cluster.run("status", "--verbose"), "an old leader has no figures")
         for name in ("gateway1", "node2", "voter1", "voter2", "voter3"):
             cluster.kill(name)
             if name != "voter3":

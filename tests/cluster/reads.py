@@ -35,7 +35,7 @@ def write_and_read(cluster):
 def prepare(cluster):
     equal(cluster.s3().make_bucket("bucket").status, 200, "make bucket")
     until("the cluster has its level", lambda: cluster.status()["links"]["follower_reads"])
-    has(cluster.output("status"), ["TLS 1.3 in user space", "reads by all voters"], "status")
+    has(cluster.output("status", "--verbose"), ["TLS 1.3 in user space", "reads by all voters"], "status")
 
 
 def spread(cluster):

@@ -24,7 +24,7 @@ def a_single_server_counts_its_disks(world):
     server = world.up(disks)
     status = server.wait_status("two spare disks", lambda status: figures(status, "disks") == (2, 2))
     equal((status["state"], advice(status, "notices")), ("ok", ["no_machine_tolerance"]), "an empty server")
-    has(server.cli("status", json_wanted=False)[1], "Can lose      2 disks or 0 machines without losing data; 2 disks or 0 machines")
+    has(server.output("status"), "Survives  the loss of 2 disks\n")
     has(server.cli("durability", "rule", "disk")[2], "only for clusters")
     server.s3().make_bucket("bucket")
     equal(server.s3().put("bucket", "key", BODY).status, 200, "a PUT")
@@ -59,7 +59,7 @@ def three_machines_tolerate_one(world):
         status = cluster.shows("a lost voter",
                                lambda status: status["metadata_replicas_behind"] == 1 and figures(status, "machines") == (1, 0))
         equal(advice(status, "notices"), ["no_machine_tolerance"], "notices")
-        has(cluster.run("status"), ", degraded 0\n")
+        has(cluster.run("status", "--verbose"), ", degraded 0\n")
         cluster.kill("node3")
         cluster.shows("a lost machine", lambda status: figures(status, "machines") == (0, 0))
         cluster.await_metric('cairn_failures_tolerated{of="data",domain="machine"} 0')

@@ -251,7 +251,7 @@ def another_cairn_is_a_key_service(world):
     has(get(root, "own"), ["503", "'far' is not available"])
     has(get(user(up, "ann", "--account", "root", "--policy", "readwrite"), "shared4"), "kms:Decrypt", "rights count for cached keys")
     equal(metric(up, 'cairn_key_service_failing{service="far"}'), 1, "the metric")
-    until("the status tells", lambda: "Key service   far has been failing since" in up.cli("status", json_wanted=False)[1])
+    until("the status tells", lambda: "Key service   far has been failing since" in up.cli("status", "--verbose", json_wanted=False)[1])
     equal(up.cli("kms", "service", "test", "far")[0], 1, "its test")
     equal(up.stop(), 0, "exit status")
 

@@ -172,7 +172,7 @@ def a_class_that_bears_more_losses_lowers_the_threshold(world):
 
 def k_of_one_is_said(world):
     up = world.up(world.dirs(2))
-    has(up.cli("status", json_wanted=False)[1], ["any 1 of 2 directories", "each directory alone", "a key file or a key service"], "status")
+    has(up.output("status", "--verbose"), ["any 1 of 2 directories", "each directory alone", "a key file or a key service"], "status")
 
 
 def rotation_is_killed_at(world, steps):
@@ -394,7 +394,7 @@ def voters_share_it(world):
             cluster.tool("restart", voters[0]["name"])
             cluster.admin = voters[0]["admin"]
             until("it answers", lambda: cluster.try_cli("status"))
-        has(cluster.output("status"), "the only voter's disk reveals", "status")
+        has(cluster.output("status", "--verbose"), "the only voter's disk reveals", "status")
     with_cluster(case, nodes=3, disks=1, gateways=1, voters=3)
 
 

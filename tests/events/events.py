@@ -179,7 +179,7 @@ def rules_are_those_of_the_changes_time(world):
         ok(s3.delete("bucket", key))
     ok(s3.request("DELETE", "/bucket"))
     has(until("it is said", lambda: up.status()["targets_failing"])[0]["error"], "connect")
-    has(up.output("status"), "Target        hook has been failing since")
+    has(up.output("status", "--verbose"), "Target        hook has been failing since")
     up.ask("fsck")
     up.kill()
     up = world.up(world.dirs(3))
@@ -332,7 +332,7 @@ def beyond_the_limit_the_oldest_go(world):
     until("within its limit", lambda: up.ask("journal")["readers"][0]["journal_bytes"] <= 65536)
     reader = up.ask("journal")["readers"][0]
     true(reader["dropped"] > 0 and reader["dropped"] + reader["waiting"] == 600, f"{reader}")
-    until("the alarm", lambda: "\ncairn_journal_readers_behind 1\n" in up.http("/metrics")[1] and "DROPPED" in up.output("status"))
+    until("the alarm", lambda: "\ncairn_journal_readers_behind 1\n" in up.http("/metrics")[1] and "journal unread" in up.output("status"))
     has(up.log, "event=changes_dropped bucket=bucket")
     hook.start()
     equal([key_of(record) for record in hook.records(reader["waiting"])], [f"{i:03}" for i in range(reader["dropped"], 600)], "the newest")

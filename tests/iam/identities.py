@@ -280,7 +280,7 @@ def secrets_are_in_no_file(world):
     equal(status_of(up.s3("bird", canary)), (200, ""), "the canary's key")
     equal(status_of(up.s3("bird", canary + "x"))[0], 403, "a wrong secret")
     secrets = [canary, made["secret_key"]]
-    for words in (("user", "list"), ("user", "show", "ann"), ("key", "list"), ("policy", "list"), ("status",)):
+    for words in (("user", "list"), ("user", "show", "ann"), ("key", "list"), ("policy", "list"), ("status", "--verbose")):
         true(not any(s in json.dumps(ask(up, *words)) for s in secrets), f"a secret in the answer of {words}")
     bundle = os.path.join(world.base, "bundle.tar")
     equal(up.cli("support", "bundle", "--output", bundle + ".gz", json_wanted=False)[0], 0, "support bundle")

@@ -343,7 +343,7 @@ def asleep_after_an_upgrade(world):
     await_idle_job_worker(f"127.0.0.1:{up.admin_port}")
     equal((keys(s3, "forgotten"), keys(s3, "again")), (["k"], ["k"]), "objects under rules that sleep")
     equal(sorted(up.status()["lifecycle_asleep"]), ["again", "forgotten"], "status")
-    has(up.cli("status", json_wanted=False)[1], ["rules of 2 buckets are inactive", "forgotten"], "status")
+    has(up.cli("status", "--verbose", json_wanted=False)[1], ["rules of 2 buckets are inactive", "forgotten"], "status")
     has(up.cli("bucket", "show", "forgotten", json_wanted=False)[1], "cairn lifecycle start", "bucket show")
     code, shown, err = up.cli("lifecycle", "preview", "forgotten")
     equal((code, [version["key"] for version in shown["versions"]]), (0, ["k"]), f"preview: {err}")

@@ -45,7 +45,7 @@ def machines_start_in_every_order():
             equal(cluster.await_complete().tolerance(), (1, 1), "machines that may fail")
             cluster.store_samples()
             await_log(last, "4+2, which survives the loss of any one machine")
-            await_log(last, "usable capacity", "15.2 GiB")
+            await_log(last, "a usable capacity of 15.2 GiB")
 
 
 def run_until_rename(cluster, machine, step, follows_children):
@@ -317,7 +317,8 @@ def founding_waits_for_fstab_and_key_files():
         cluster.await_complete()
         third.kill()
         cluster.start(third, "--old-master-key-file", key)
-        until("the status names the difference", lambda: "protects nothing" in cluster.try_command("status").stdout, pause_seconds=1)
+        until("the status names the difference", lambda: "protects nothing" in cluster.try_command("status", "--verbose").stdout,
+              pause_seconds=1)
 
 
 CASES = [founding_waits_for_fstab_and_key_files, an_unfinished_founding_is_discarded_only_without_data,

@@ -99,7 +99,7 @@ def no_write_is_refused_for_the_sake_of_zones():
 def three_single_disks_can_change_the_default_scheme():
     """It needs separate roles, because `--cluster` refuses to create a cluster with too few disks for its scheme."""
     with running_cluster(Layout("1,1,1"), Form.ROLES, is_healthy=False) as cluster:
-        text = " ".join(cluster.command("status").split())
+        text = " ".join(cluster.command("status", "--verbose").split())
         assert "cairn class set STANDARD 2+1" in text and "cairn bucket class" in text, f"the status lacks the commands: {text}"
         refusal = cluster.try_command("class", "set", "STANDARD", "5+2")
         assert refusal.returncode != 0 and {"7", "3"} <= set(re.findall(r"\d+", refusal.stderr)), f"5+2 on three disks: {refusal}"

@@ -258,7 +258,7 @@ def a_machine_with_other_root_keys_is_a_problem():
         equal(status["state"], "degraded", "the state")
         assert odd.name in status.problems["root_keys_differ"]["text"] and "machine_differs" not in status.notices, status.advice
         cluster.command("machine", "ok-to-stop", odd.name, "--wait", "2m")
-        assert "different root keys" in cluster.command("status", "--wait", "2m", "--spread")
+        assert "different root keys" in cluster.command("status", "--verbose", "--wait", "2m", "--spread")
         restart_with_secret(odd, SECRET_KEY)
         cluster.await_complete()
 

@@ -38,7 +38,7 @@ def _close_one_port(verdict):
                 status = cluster.await_status(f"both gateways report {address}", lambda status: expected <= links(status))
                 equal({link["address"] for link in status.failing_links}, {address}, "the addresses that are blamed")
                 assert "link_failing" in status.advice, status
-                assert address in cluster.command("status"), "the text of the status does not name the port"
+                assert address in cluster.command("status", "--verbose"), "the text of the status does not name the port"
             assert_survives(cluster, writes, cluster.machines[1])
         cluster.await_healthy()
 

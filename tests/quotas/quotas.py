@@ -90,7 +90,7 @@ def lists_have_pages(world):
         list(pool.map(make, names))
     equal([quota["name"] for quota in up.ask("quota", "list")["quotas"]], names, "quota list")
     has(up.output("quota", "show", "user", "bob"), "many-0019 and 990 more", "his buckets")
-    has(up.output("status"), ["many-0019 is full", "and 990 more"], "status")
+    has(up.output("status", "--verbose"), ["many-0019 is full", "and 990 more"], "status")
     with latency.limit("metrics of 1,010 quotas", 10):
         until("all are watched", lambda: sample(up.all_metrics(), 'cairn_quotas{state="full"}') == 1010)
     for limit in (-1, 1.5, "1"):
@@ -150,9 +150,10 @@ def soft_limits_warn(world):
             return b" 403 " in probe.makefile("rb").readline()
     with latency.limit("the first quota at a gateway", 2):  # docs/reference/users.md
         until("the gateway knows that there are quotas", is_refused_by_its_head)
-    equal((up.status()["quota_warnings"], "Quotas" in up.output("status")), ([], False), "at the soft limit")
+    equal((up.status()["quota_warnings"], "Quotas" in up.output("status", "--verbose")), ([], False), "at the soft limit")
     equal(ann.put("bucket", "more", b"x").status, 200, "beyond it")
-    has(up.output("status"), ["State         ok", "Quotas        account ann is over its soft limit: 101 B of 8.0 MiB"], "status")
+    has(up.output("status", "--verbose"),
+        ["State         ok", "Quotas        account ann is over its soft limit: 101 B of 8.0 MiB"], "status")
     with latency.limit("the log line of a soft limit", 10):
         until("the log", lambda: "level=warn event=quota_soft_limit_passed scope=account name=ann bytes=101 " in up.log)
     equal(refused_by(ann.raw(ann.head("PUT", "/bucket/large", head), "PUT")), "account", "without a byte of its body")

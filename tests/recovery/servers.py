@@ -138,7 +138,7 @@ def the_status_ends_with_the_command_that_repairs(world):
           "state and notices")
     server.lose(server.disks[2])
     equal(server.ask("repair", "run")["disks_given_up"], 0, "disks given up without a spare")
-    program, *words = shlex.split(server.run("status").stdout.splitlines()[-1])
+    program, *words = shlex.split(server.run("status", "--verbose").stdout.splitlines()[-1])
     equal([program, *words[:2]], ["cairn", "disk", "replace"], "the last line")
     world.run(*words)
     server.run("status", "--wait", "2m")

@@ -65,7 +65,7 @@ def check_use(world, use, store_type=ServerStore):
     add(store, "alias", alias.url, remote.keys)
     replicate(raw, rule("alias", "place"), bucket="acme")
     await_pause(store, s3, remote, reason)
-    has(store.text("status"), reason, "the status")
+    has(store.text("status", "--verbose"), reason, "the status")
     has(add(store, "alias", remote.link.url, remote.keys, "--replace", status=1), "would share its place")
     store.text(*release)
     until("the rule resumes", lambda: "site/key" in remote.bundles("place"), 120)

@@ -250,7 +250,7 @@ def rules_for_aws_go_to_the_default_remote(world):
     later = shifted_clock(world.base, 1000)
     up = world.up(here.disks, env={**later, "CAIRN_ROOT_ACCESS_KEY": here.keys[0], "CAIRN_ROOT_SECRET_KEY": here.keys[1]})
     up.access, up.secret = here.keys
-    has(up.cli("status", env=later, json_wanted=False)[1], "later than its rules allow")
+    has(up.cli("status", "--verbose", env=later, json_wanted=False)[1], "later than its rules allow")
 
 
 def the_default_remote_respects_accounts(world):
@@ -328,7 +328,7 @@ def status_names_a_collector_an_issuer_and_a_transform(world):
                     {"Content-Type": "application/x-www-form-urlencoded"})
         has(sts.getresponse().read().decode(), "IDPCommunicationError")
     until("each is named", lambda: set(failing()) == {"collector", "issuer", "transform"})
-    has(said(here, "status"), ["collector traces", "issuer corp", "transform shrink", "503: out of order"])
+    has(said(here, "status", "--verbose"), ["collector traces", "issuer corp", "transform shrink", "503: out of order"])
     service.answer = lambda _: (200, {}, b"fine")
     equal(here.s3().request("GET", "/bucket/a", "transform=shrink").body, b"fine", "the transform")
     until("those that have recovered are gone", lambda: set(failing()) == {"issuer"})

@@ -86,7 +86,7 @@ def a_version_is_the_same_there(world):
     owed = [row for key, rows in content(here.boto).items() if key != "older" for row in rows]
     equal((shown["pending"], shown["pending_bytes"], shown["reason"]), (len(owed), sum(row.get("ContentLength", 0) for row in owed), "away"), "lag")
     equal((state(here.boto, "sizes"), state(here.boto, "older")), ("PENDING", None), "while it is away")
-    has(here.output("status"), "Replication   bucket -> far/bucket")
+    has(here.output("status", "--verbose"), "Replication   bucket -> far/bucket")
     link.cut(False)
     equal(here.becomes("current")["copied"], len(owed), "copied")
     equal((state(here.boto, "sizes"), state(there.boto, "sizes")), ("COMPLETED", "REPLICA"), "status")

@@ -163,7 +163,7 @@ def many_buckets_are_reported(world):
         status = server.ask("status")
         return status["bucket_report_age_seconds"] is not None and [row["name"] for row in status["quota_warnings"]] == ["many7"]
     until("the background report has the full quota", is_reported)
-    true("Bucket checks" in server.run("status").stdout, "the age is shown")
+    true("Bucket checks" in server.run("status", "--verbose").stdout, "the age is shown")
     true(server.ask("fsck")["clean"], "fsck")
     server.child.terminate()
     equal(server.child.wait(), 0, "the exit status")

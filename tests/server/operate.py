@@ -325,7 +325,7 @@ def disks_that_others_fill(world):
             subprocess.run(["fallocate", "-l", str(size), os.path.join(folder, "others")], check=True)
         status = up.wait_status("noticed", lambda s: s["writes_refused"] and {d["state"] for d in s["disks"]} == {"full"})
         equal(status["state"], "degraded", "state")
-        has(up.cli("status", json_wanted=False)[1], ["writes are refused", "full"], "status")
+        has(up.cli("status", "--verbose", json_wanted=False)[1], ["writes are refused", "full"], "status")
         equal(up.s3().put("bucket", "new", BODY).status, 507, "a PUT")
         check(up, count=2)
         for folder in dirs:
@@ -357,7 +357,7 @@ def a_directory_of_last_week(world):
     status = up.wait_status("noticed", lambda s: s["state"] != "ok")
     has(up.log, ["disk_in_doubt", "older than the metadata expects"], "log")
     equal(status["state"], "degraded", "state")
-    has(up.cli("status", json_wanted=False)[1], "may be missing shards that the metadata lists", "status")
+    has(up.cli("status", "--verbose", json_wanted=False)[1], "may be missing shards that the metadata lists", "status")
     up.wait_status("whole", lambda s: s["state"] == "ok" and whole(s))
     equal(up.stop(), 0, "exit status")
     for lost in dirs[1:3]:

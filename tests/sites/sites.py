@@ -256,7 +256,7 @@ def it_converges_alone(world):
     first.start()
     equal(code_of(second.boto.create_bucket, Bucket="own"), "AccessDenied", "a stand-by after its restart")
     held(first, "not its root keys")
-    has(first.output("status"), "not its root keys")
+    has(first.output("status", "--verbose"), "not its root keys")
     first.remote("far", link.url, second.keys, "--replace")
     reached(second)
     assert_alike(first, second)

@@ -88,7 +88,7 @@ def writes_and_moves_honor_the_medium(world):
         put(s3, "later", f"tiny{number:02}", BODY[:8000])
     equal(until("small objects are packed", lambda: media(cli, "tiny00", "later")), {"nvme"}, "the pack")
     until("the transition has moved the data", lambda: media(cli, "aging") == {"nvme"})
-    has(cli("status"), ["nvme: 3 of 3 disks online", "hdd: 4 of 4"])
+    has(cli("status", "--verbose"), ["nvme: 3 of 3 disks online", "hdd: 4 of 4"])
     has(server.http("/metrics")[1], 'cairn_medium_disks_writable{medium="nvme"} 3')
     true(ask(cli, "fsck")["clean"], "fsck")
 
@@ -254,7 +254,7 @@ def repairs_and_drains(cluster):
     cluster.await_whole()
     equal((media(cli, "fast"), media(cli, "slow")), ({"nvme"}, {"hdd"}), "after the repair")
     get(s3, "bucket", "fast", BODY)
-    has(cli("status"), ["nvme: 5 of 6 disks online", "need attention"], "the status of 54 disks")
+    has(cli("status", "--verbose"), ["nvme: 5 of 6 disks online", "need attention"], "the status of 54 disks")
     left = [disk for disk in ask(cli, "disk", "list", "--medium", "nvme")["disks"] if disk["placement"] == "in"]
     holders = {shard["disk"] for shard in shards(cli, "fast")}
     cli("disk", "drain", next(disk["id"] for disk in left if disk["id"] not in holders))
@@ -278,7 +278,7 @@ def many_disks(cluster):
     cli("disk", "medium", "hdd", "*")
     cli("class", "set", "STANDARD", "--medium", "hdd")
     equal({bucket["medium"] for bucket in ask(cli, "bucket", "list")["buckets"]}, {"hdd"}, "all buckets follow")
-    text = cli("status")
+    text = cli("status", "--verbose")
     has(text, "hdd: 258 of 258 disks online")
     true(len(text.splitlines()) < 60, text)
     bundle = os.path.join(cluster.base, "support.tar.gz")

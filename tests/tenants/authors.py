@@ -102,7 +102,7 @@ def status_names_a_removed_remote(world):
     verb(up, "remote", "remove", "far", "--force")
     acme.s3.put_object(Bucket="acmes", Key="k")
     equal(says(up, "the remote was removed"), True, "the destination waits")
-    has(up.cli("status", json_wanted=False)[1], "the remote was removed")
+    has(up.cli("status", "--verbose", json_wanted=False)[1], "the remote was removed")
     remote_add(up, far)
     equal(settled(acme, "k"), "COMPLETED", "once it is added again")
     verb(up, "remote", "remove", "far", "--force")
@@ -181,7 +181,7 @@ def rules_stop_with_their_author(world):
                                 ["policy", "attach", "readwrite", "--user=author"])]:
         verb(up, *stop)
         assert_waits(up, far, words, words)
-        has(up.cli("status", json_wanted=False)[1], words)
+        has(up.cli("status", "--verbose", json_wanted=False)[1], words)
         verb(up, *start)
         equal(settled(acme, words), "COMPLETED", words)
     verb(up, "user", "delete", "author")

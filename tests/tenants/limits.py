@@ -141,7 +141,7 @@ def parts_count_until_their_upload_ends(world):
         etag = s3.upload_part(**upload, PartNumber=number)["ETag"]
     has(refusal(s3.upload_part, **left, PartNumber=2, Body=b"x")[1], "limit of 5 uploaded parts")
     equal([(row["name"], row["kind"]) for row in up.status()["limit_warnings"]], [("acme", "parts")], "the status")
-    has(up.cli("status", json_wanted=False)[1], "account acme has 5 of 5 uploaded parts")
+    has(up.cli("status", "--verbose", json_wanted=False)[1], "account acme has 5 of 5 uploaded parts")
     s3.complete_multipart_upload(**completed, MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": etag}]})
     equal([used(up)["parts"], up.status()["limit_warnings"]], [3, []], "after a completion")
     s3.abort_multipart_upload(**aborted)

@@ -97,7 +97,7 @@ def other_commands():
         ["status"], ["top", "--once", "--interval", "1s"], ["durability"], ["fsck"], ["usage"], ["session", "list-revoked"],
         ["support", "bundle"], ["token", "create", "--role", "gateway"], ["explain", "lake", "absent" + KEY],
         ["class", "set", "COLD", "--remote", KEY, "--bucket", "tier"], ["metadata", "backup-destinations"],
-        ["space"], ["machine", "list"], ["compat", "set", "absent" + KEY, "--access", "aws"],
+        ["status", "--verbose"], ["space"], ["machine", "list"], ["compat", "set", "absent" + KEY, "--access", "aws"],
     ]
 
 

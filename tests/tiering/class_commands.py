@@ -189,11 +189,11 @@ def a_class_without_its_remote_is_removed(world):
     store.move()
     remote.link.cut()
     delete_all(store, keys)
-    until("the status names the way out", lambda: "guides/restore.md" in store.attempt("status").stdout)
+    until("the status names the way out", lambda: "guides/restore.md" in store.attempt("status", "--verbose").stdout)
     has(store.text("class", "remove", "COLD", "--force", status=1), "move its versions", "while a version is left")
     delete_all(store, [last])
     until("all bundles are dead", lambda: store.tier()["deleted_bundles"] == 101)
-    has(store.text("status"), "cairn class remove COLD --force", "once no version is left")
+    has(store.text("status", "--verbose"), "cairn class remove COLD --force", "once no version is left")
     has(store.text("class", "remove", "COLD", status=1), "--force", "without force")
     has(store.text("class", "remove", "COLD", "--force"), "stays at the remote", "with force")
     equal((class_names(store), store.tier("OTHER")["bundles"]), (["STANDARD", "OTHER"], 1), "what is left")
@@ -210,7 +210,7 @@ def the_status_names_the_fix(world):
     store.move()
     remote.link.refuse(lambda *_: True, 403, "Denied\x1b[2J")
     fix = advised(store, "tier_unreadable")["command"]
-    true("\x1b" not in store.attempt("status").stdout + store.text("class", "list"), "the remote's text is escaped")
+    true("\x1b" not in store.attempt("status", "--verbose").stdout + store.text("class", "list"), "the remote's text is escaped")
     has(store.all_metrics(), ['cairn_tier_failing{class="COLD"} 1', f'cairn_tier_live_bytes{{class="COLD"}} {MIB}'], "metrics")
     with tarfile.open(store.ask("support", "bundle", "--output", os.path.join(world.base, "support.tar.gz"))["file"]) as archive:
         classes = archive.extractfile(next(name for name in archive.getnames() if name.endswith("classes.json")))
@@ -230,7 +230,7 @@ def the_status_names_the_fix(world):
     remote.link.heal()
     remote_replace(store, remote, "--moved")
     equal(store.ask(*fix.split()[1:])["warnings"], [], "a test of the right store")
-    has(store.text("status", "--wait", "120s"), "Tier          COLD", "after the fix")
+    has(store.text("status", "--verbose", "--wait", "120s"), "Tier          COLD", "after the fix")
 
     remote.link.hold(lambda *_: True)
     until("a test waits for the remote", lambda: remote.link.held)

@@ -265,7 +265,7 @@ def level_6_waits(upgrade, new_leads):
     admins, cluster.admin = cluster.admin, leader_of(cluster)["admin"]  # older voters do not know the route
     older = sorted({process["name"] for process in cluster.state()["processes"]} - set(upgrade.upgraded))
     until("the status names the older processes", lambda: sorted(cluster.status()["links"]["older"]) == older)
-    has(cluster.output("status"), ["reads by the leader alone", "the slower protocol of an older release with"], "status")
+    has(cluster.output("status", "--verbose"), ["reads by the leader alone", "the slower protocol of an older release with"], "status")
     has(cluster.output("bucket", "etag", "first", "opaque", status=1), ["need level 6", "upgrade every process"], "bucket etag")
     cluster.admin = admins
 

@@ -1,6 +1,7 @@
 #include "tools/cli/admin_format.h"
 
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "tools/cli/buckets/journal_verb.h"
 #include "tools/cli/buckets/limit_format.h"
 #include "tools/cli/buckets/site_verb.h"
@@ -47,15 +48,7 @@ const char *format_bytes(long long bytes, char text[AMOUNT_BYTES])
 
 const char *format_duration(long long seconds, char text[AMOUNT_BYTES])
 {
-    if (seconds < 0) {
-        (void)snprintf(text, AMOUNT_BYTES, "-");
-    } else if (seconds >= 3600) {
-        (void)snprintf(text, AMOUNT_BYTES, "%lld h %lld min", seconds / 3600, seconds % 3600 / 60);
-    } else if (seconds >= 60) {
-        (void)snprintf(text, AMOUNT_BYTES, "%lld min %lld s", seconds / 60, seconds % 60);
-    } else {
-        (void)snprintf(text, AMOUNT_BYTES, "%lld s", seconds);
-    }
+    (void)snprintf(text, AMOUNT_BYTES, "%.*s", AMOUNT_BYTES - 1, seconds < 0 ? "-" : DURATION_OF(seconds));
     return text;
 }
 
@@ -146,8 +139,8 @@ static void format_lifecycle(const json_t *json)
     size_t count = json_array_size(asleep);
     long long waits = format_number(json, "lifecycle_day_waits_seconds");
     if (json_is_integer(json_object_get(json, "bucket_report_age_seconds"))) {
-        (void)printf("Bucket checks %lld s ago (lifecycle, quotas, limits, targets, replication, migrations)\n",
-                     format_number(json, "bucket_report_age_seconds"));
+        (void)printf("Bucket checks %s ago (lifecycle, quotas, limits, targets, replication, migrations)\n",
+                     DURATION_OF(format_number(json, "bucket_report_age_seconds")));
     }
     if (count > 0) {
         (void)printf("Lifecycle     the rules of %zu buckets are inactive until you start them:", count);
@@ -242,8 +235,8 @@ static void format_services_failing(const json_t *status)
     json_t *row;
     json_array_foreach(json_object_get(status, "services_failing"), index, row)
     {
-        (void)printf("Service       %s %s failed %lld s ago: %s\n", format_text(row, "kind"), format_text(row, "name"),
-                     format_number(row, "seconds_ago"), format_text(row, "error"));
+        (void)printf("Service       %s %s failed %s ago: %s\n", format_text(row, "kind"), format_text(row, "name"),
+                     DURATION_OF(format_number(row, "seconds_ago")), format_text(row, "error"));
     }
 }
 
@@ -277,11 +270,16 @@ void format_status(const json_t *json)
     (void)printf("Data          %s\n", format_bytes(format_number(json, "bytes"), amount));
     format_tiers(json_object_get(json, "tiers"));
     format_strength(json);
-    (void)printf("Repair        %lld extents pending, %s rebuilt, ETA ", format_number(repair, "queued_extents"),
-                 format_bytes(format_number(repair, "rebuilt_bytes"), amount));
     const json_t *eta = json_object_get(repair, "eta_seconds");
-    (void)printf("%s\n", format_duration(json_is_integer(eta) ? (long long)json_integer_value(eta) : -1, amount));
-    (void)printf("Metadata      %lld mirrors, %lld behind\n", format_number(json, "metadata_replicas"),
+    (void)printf("Repair        %s to rebuild, %s rebuilt", COUNT_OF(format_degraded_stripes(json), "stripe"),
+                 format_bytes(format_number(repair, "rebuilt_bytes"), amount));
+    if (json_integer_value(eta) > 0) {
+        (void)printf(", about %s left", DURATION_OF(json_integer_value(eta)));
+    }
+    (void)putchar('\n');
+    const long long copies = format_number(json, "metadata_replicas");
+    (void)printf("Metadata      %s, %lld behind\n",
+                 json_is_object(json_object_get(json, "links")) ? COUNT_OF(copies, "voter") : COUNT_OF(copies, "mirror"),
                  format_number(json, "metadata_replicas_behind"));
     const json_t *backup = json_object_get(json, "metadata_backup"), *remote = json_object_get(json, "remote_backup");
     if (format_number(remote, "moment_ms") > 0) {
@@ -308,8 +306,8 @@ void format_status(const json_t *json)
             break;
         }
         long long seconds = format_number(clock, "seconds");
-        (void)printf("Clock         %s is %lld s %s the voters. Correct its clock: at 900 s it refuses every client\n",
-                     format_text(clock, "node"), seconds > 0 ? seconds : -seconds, seconds > 0 ? "ahead of" : "behind");
+        (void)printf("Clock         %s is %s %s the voters. Correct its clock: at 15 minutes it refuses every client\n",
+                     format_text(clock, "node"), DURATION_OF(llabs(seconds)), seconds > 0 ? "ahead of" : "behind");
     }
     format_lifecycle(json);
     format_quota_warnings(json);

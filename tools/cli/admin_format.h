@@ -10,7 +10,7 @@
 #define FORMAT_AMOUNT_BYTES AMOUNT_TEXT_BYTES
 /* 1536 -> "1.5 KiB"; returns text. */
 const char *format_bytes(long long bytes, char text[FORMAT_AMOUNT_BYTES]);
-/* Seconds as "2 h 5 min", "-" when unknown (negative); returns text. */
+/* Seconds as "2 hours", "-" when unknown (negative); returns text. */
 const char *format_duration(long long seconds, char text[FORMAT_AMOUNT_BYTES]);
 /* A member of an answer; 0 where it is absent or null. */
 long long format_number(const json_t *json, const char *name);
@@ -20,7 +20,7 @@ const char *format_text(const json_t *json, const char *name); /* "-" where it i
 void format_key(const char *text, size_t len); /* prints it; control bytes, which would do things to the terminal, as \x1b */
 /* The member "degraded_stripes" without the metadata replicas that it includes. */
 long long format_degraded_stripes(const json_t *status);
-void format_status(const json_t *json);
+void format_status(const json_t *json); /* for --verbose */
 void format_master_key(const json_t *json);
 /* What a change would do: `eta_seconds` and `failure_domains` of a --dry-run; nothing where there are none. */
 void format_forecast(const json_t *json);

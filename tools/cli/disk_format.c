@@ -59,12 +59,18 @@ static bool has_media(const json_t *rows)
     return false;
 }
 
+/* The API says "absent". */
+static const char *state_word(const json_t *disk)
+{
+    return strcmp(format_text(disk, "state"), "absent") == 0 ? "offline" : format_text(disk, "state");
+}
+
 static void disk_print(const json_t *disk, bool shows_medium)
 {
     char used[FORMAT_AMOUNT_BYTES], unused[FORMAT_AMOUNT_BYTES];
     const char *node = json_string_value(json_object_get(disk, "node")), *reason = json_string_value(json_object_get(disk, "reason"));
     const bool is_draining = strcmp(format_text(disk, "placement"), "draining") == 0;
-    (void)printf("%-32s  %-8s  %10s  %10s  %9lld  ", format_text(disk, "id"), is_draining ? "draining" : format_text(disk, "state"),
+    (void)printf("%-32s  %-8s  %10s  %10s  %9lld  ", format_text(disk, "id"), is_draining ? "draining" : state_word(disk),
                  format_bytes(format_number(disk, "used_bytes"), used), format_bytes(format_available_bytes(disk), unused),
                  format_number(disk, "shards"));
     if (shows_medium) {
@@ -98,7 +104,7 @@ static void media_print(const json_t *media)
         if (has_media(media)) {
             (void)printf("%s: ", format_disk_medium(row));
         }
-        (void)printf("%lld of %lld disks online, %lld full; %s used, %s free of %s\n", format_number(row, "disks_online"),
+        (void)printf("%lld of %lld disks online, %lld full; %s used, %s free of %s, with the reserve\n", format_number(row, "disks_online"),
                      format_number(row, "disks"), format_number(row, "disks_full"), format_bytes(format_number(row, "used_bytes"), used),
                      format_bytes(format_available_bytes(row), unused), format_bytes(format_number(row, "total_bytes"), total));
     }

@@ -1,6 +1,7 @@
 #include "server/admin/cluster/status_advice.h"
 
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "server/admin/cluster/status_advice_parts.h"
 #include "server/admin/cluster/status_scheme.h"
 #include "server/cluster/cluster_clock.h"
@@ -8,6 +9,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define CA_NOTICE_DAYS 365
 #define ALIKE_MAX      12 /* pieces of advice of one kind; one more counts the rest */
@@ -39,8 +41,9 @@ static void offline_disk_advise(const struct advice *advice, json_t *list, const
     }
     if (json_is_integer(json_object_get(disk, "given_up_in_seconds")) && advice->is_cluster) {
         advise(list, "disk_offline", "cairn repair run",
-               "The disk %s:%s has been offline for %lld s. Bring it back, or rebuild its data on other disks without waiting %lld s more.",
-               text_of(disk, "node"), text_of(disk, "path"), number_of(disk, "away_seconds"), number_of(disk, "given_up_in_seconds"));
+               "The disk %s:%s has been offline for %s. Bring it back, or rebuild its data on other disks without waiting %s more.",
+               text_of(disk, "node"), text_of(disk, "path"), DURATION_OF(MAX(1, number_of(disk, "away_seconds"))),
+               DURATION_OF(number_of(disk, "given_up_in_seconds")));
         return;
     }
     char *command = replace_command(disk);
@@ -116,7 +119,8 @@ static void redundancy_advise(const struct advice *advice)
     }
     if (behind > 0 && !advice->is_cluster) {
         advise(advice->problems, "metadata_behind", "cairn disk list",
-               "%lld copies of the metadata are missing. They are made when a disk with free space is online.", behind);
+               "%s missing. Mirrors are made when a disk with free space is online.",
+               COUNT_WITH(behind, "mirror of the metadata is", "mirrors of the metadata are"));
     }
     if (number_of(status, "disks_in_doubt") > 0) {
         advise(advice->problems, "disks_in_doubt", "cairn fsck", "Some disks may have lost recent writes, and have to be checked.");
@@ -209,8 +213,8 @@ static void service_advise(const struct advice *advice)
     {
         const long long seconds = llabs(number_of(row, "seconds"));
         advise(seconds >= CLOCK_USELESS_S ? advice->problems : advice->notices, "clock_off", "timedatectl set-ntp true",
-               "The clocks of %s and the leader differ by %lld s. Correct the one that is wrong, on its machine.", text_of(row, "node"),
-               seconds);
+               "The clocks of %s and the leader differ by %s. Correct the one that is wrong, on its machine.", text_of(row, "node"),
+               DURATION_OF(seconds));
     }
     if (advice->is_cluster && number_of(status, "gateways_running") == 0 && number_of(status, "failing_gateway_count") == 0) {
         advise(number_of(status, "versions") > 0 ? advice->problems : advice->notices, "no_gateway", "cairn node list",

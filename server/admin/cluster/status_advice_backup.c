@@ -1,4 +1,5 @@
 /* Advice about the metadata backup. */
+#include "common/base/wording.h"
 #include "server/admin/cluster/status_advice_parts.h"
 
 #include <string.h>
@@ -20,9 +21,9 @@ void status_advice_backup(const struct advice *advice)
                cause);
     } else if (strcmp(state, "behind") == 0) {
         advise(advice->notices, "metadata_backup_behind", "cairn disk list",
-               "The metadata backup is behind (%s). If all voters were lost now, a restore would lose the changes of the last %lld "
-               "seconds, apart from the objects that a salvage finds.%s",
-               cause, number_of(backup, "age_seconds"),
+               "The metadata backup is behind (%s). If all voters were lost now, a restore would lose the changes of the last "
+               "%s, apart from the objects that a salvage finds.%s",
+               cause, DURATION_OF(number_of(backup, "age_seconds")),
                flag_of(backup, "lacks_deletions")
                    ? " Space is still being freed, so objects that were deleted or overwritten in that time could be unreadable."
                    : "");

@@ -1,5 +1,6 @@
 /* Advice about the voters of a cluster that do not count. */
 #include "common/base/codec.h"
+#include "common/base/wording.h"
 #include "server/admin/cluster/status_advice_parts.h"
 #include "server/cluster/machine_json.h"
 
@@ -14,8 +15,8 @@ static void absent_advise(const struct advice *advice)
     }
     if (count > 0) {
         advise(advice->problems, "metadata_behind", "cairn metadata list",
-               "%u metadata voters are offline or behind: %.*s. Start them. If one is running and stays behind, check its disk.", count,
-               (int)names.len, (const char *)names.data);
+               "%s offline or behind: %.*s. Start %s. If a voter is running and stays behind, check its disk.",
+               COUNT_WITH(count, "voter is", "voters are"), (int)names.len, (const char *)names.data, count == 1 ? "it" : "them");
     }
     enc_free(&names);
 }

@@ -1,8 +1,11 @@
 /* `cairn status`: once, or until all is whole. */
 #include "common/base/duration.h"
+#include "common/base/mem.h"
+#include "common/base/typed_text.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/cluster/cluster_verb.h"
+#include "tools/cli/cluster/status_screen.h"
 #include "tools/cli/terminal.h"
 
 #include <stdio.h>
@@ -40,55 +43,64 @@ static const char *awaited_problem(const json_t *json)
     return "";
 }
 
-static void shell_word_print(const char *word)
+/* A suggested command can be pasted: it names the server and the credentials as this one did. The caller frees the result. */
+static char *connection_words(const struct command_call *call)
 {
-    static const char safe[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-:,=";
-    const char *quote = word[strspn(word, safe)] != '\0' ? "'" : "";
-    (void)printf(" %s", quote);
-    for (const char *at = word; *at != '\0'; at++) {
-        (void)printf("%c%s", *at, *at == '\'' ? "\\''" : "");
-    }
-    (void)printf("%s", quote);
-}
-
-static void connection_print(const struct command_call *call)
-{
+    struct enc words = ENC_INIT;
     for (unsigned i = 0; i < call->given_count; i++) {
         const struct command_given *given = &call->given[i];
         if (command_option_find(command_table, slice_str(given->option->name)) == given->option) {
-            shell_word_print(given->option->name);
-            shell_word_print(given->value);
+            enc_format(&words, " %s ", given->option->name);
+            typed_text_shell_word(&words, given->value);
         }
     }
+    enc_u8(&words, 0);
+    return (char *)words.data;
 }
 
-/* A command can be pasted: it names the server and the credentials as this one did. */
-static void advice_print(const struct command_call *call, const char *label, const json_t *list)
+static void advice_print(const char *label, const json_t *list, const char *connection)
 {
-    size_t index;
-    json_t *advice;
-    json_array_foreach(list, index, advice)
-    {
-        const char *command = format_text(advice, "command");
-        (void)printf("\n%s: %s\n  %s", label, format_text(advice, "text"), command);
-        if (strncmp(command, "cairn ", strlen("cairn ")) == 0 && strstr(command, " --help") == NULL) {
-            connection_print(call);
-        }
-        (void)printf("\n");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        char *command = status_screen_command(json_array_get(list, i), connection);
+        (void)printf("\n%s: %s\n  %s\n", label, format_text(json_array_get(list, i), "text"), command);
+        mem_free(command);
     }
 }
 
 static int status_print(const struct command_call *call, json_t *json)
 {
-    const int status = admin_answer_print(call, json_incref(json), format_status);
-    if (!call->json) {
-        json_t *shown = terminal_escaped(json);
-        advice_print(call, "Notice", json_object_get(shown, "notices"));
-        advice_print(call, "Problem", json_object_get(shown, "problems"));
-        json_decref(shown);
+    if (call->json) {
+        return admin_answer_print(call, json, format_status);
     }
+    json_auto_t *shown = terminal_escaped(json);
+    char *connection = connection_words(call);
+    if (command_has(call, "--verbose")) {
+        format_status(shown);
+        advice_print("Notice", json_object_get(shown, "notices"), connection);
+        advice_print("Problem", json_object_get(shown, "problems"), connection);
+    } else {
+        struct enc text = status_screen_make(shown, screen_columns(), connection);
+        (void)printf("%.*s", (int)text.len, (const char *)text.data);
+        enc_free(&text);
+    }
+    mem_free(connection);
     json_decref(json);
-    return status;
+    return 0;
+}
+
+/* Without a leader there is no status, but that is a verdict too. */
+static int status_fail(const struct command_call *call, const struct error *e)
+{
+    if (call->json || command_has(call, "--verbose") || strstr(e->text, "the metadata has no leader") == NULL) {
+        (void)fprintf(stderr, "cairn: %s\n", e->text);
+        return EXIT_FAILED;
+    }
+    struct screen screen = { ENC_INIT, screen_columns(), STATUS_LINES_MAX };
+    screen_paragraph(&screen, "cairn: ", 2, STATUS_LINES_MAX, "%s", e->text);
+    screen_paragraph(&screen, "  ", 2, STATUS_LINES_MAX, "Reads and writes fail wherever no leader is reached.");
+    (void)fprintf(stderr, "%.*s", (int)screen.text.len, (const char *)screen.text.data);
+    enc_free(&screen.text);
+    return EXIT_FAILED;
 }
 
 static const char *status_target(const struct command_call *call)
@@ -101,8 +113,7 @@ static int status_show(const struct command_call *call)
     struct error e = ERROR_INIT;
     json_t *json = NULL;
     if (admin_request(&call->connection, "GET", status_target(call), NULL, &json, &e) != ERRC_OK) {
-        (void)fprintf(stderr, "cairn: %s\n", e.text);
-        return EXIT_FAILED;
+        return status_fail(call, &e);
     }
     return status_print(call, json);
 }
