@@ -535,7 +535,8 @@ bool access_allows(const struct policy_request *request, struct access_ground *r
 const char *access_operator_refusal(const struct principal *principal, bool is_minio_exact)
 {
     if (!slice_equal_str(principal->account.number, ACCOUNT_ROOT)) {
-        return "the user is not in root's account ('cairn user create NAME --account root')";
+        return "the user is not in root's account, and only its users operate the store. A tenant lists its buckets with 'cairn ls', "
+               "and sees their sizes with 'cairn du' or in the console";
     }
     return is_minio_exact && principal->has_disabled_group ? "one of the user's groups is disabled" : NULL;
 }

@@ -182,8 +182,13 @@ static const char *unauthenticated_text(const struct call_gate *entry)
     if (entry->gate.auth_error == S3_ERROR_EXPIRED_TOKEN) {
         return "access denied: the session has expired";
     }
-    return entry->server->context.refuses_root ? "access denied: use the keys of an operator, since MINIO_API_ROOT_ACCESS is off"
-                                               : STRANGER;
+    if (entry->server->context.refuses_root) {
+        return "access denied: use the keys of an operator, since MINIO_API_ROOT_ACCESS is off";
+    }
+    /* One answer for an unknown key and a wrong secret, so that it does not tell which keys exist. */
+    return http_header_find(entry->gate.http, "Authorization").len > 0
+               ? "access denied: the keys were not accepted. Check the access key, the secret key and this machine's clock"
+               : STRANGER;
 }
 
 static void on_end(struct call_gate *entry)

@@ -20,6 +20,7 @@
 #include "server/admin/buckets/bucket_exposure.h"
 #include "server/admin/buckets/bucket_rules.h"
 #include "server/admin/buckets/quota_rows.h"
+#include "server/admin/space/compression_saving.h"
 #include "server/server.h"
 
 #include <stdio.h>
@@ -257,6 +258,17 @@ static enum errc lifecycle_set(struct server *server, const struct meta_bucket *
     return rc;
 }
 
+/* Only a bucket that compresses is worth a census. */
+static json_t *saving_json(struct server *server, const struct meta_bucket *bucket)
+{
+    uint64_t age_seconds;
+    json_auto_t *savings = bucket->compresses ? compression_savings(server, false, &age_seconds) : NULL;
+    if (savings == NULL) {
+        return json_null();
+    }
+    return json_integer(json_integer_value(json_object_getn(savings, (const char *)bucket->name.data, bucket->name.len)));
+}
+
 static enum errc bucket_describe(struct server *server, const struct meta_bucket *bucket, struct identity_set *set, json_t **ret_json,
                                  struct error *e)
 {
@@ -275,6 +287,7 @@ static enum errc bucket_describe(struct server *server, const struct meta_bucket
     (void)json_object_set_new(json, "etag", json_string(is_opaque ? "opaque" : "md5"));
     (void)json_object_set_new(json, "compression", json_string(admin_compression_setting(bucket)));
     (void)json_object_set_new(json, "compresses", json_boolean(bucket->compresses));
+    (void)json_object_set_new(json, "saved_bytes", saving_json(server, bucket));
     doors_set(json, &doors);
     (void)json_object_set_new(json, "default_encryption", encryption_json(doors.access));
     bucket_access_unref(doors.access);

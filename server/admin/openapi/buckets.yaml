@@ -102,6 +102,7 @@ types:
     etag: EtagKind
     compression: CompressionSetting
     compresses: boolean -- The effect of that setting and the store's default.
+    saved_bytes: integer | null -- What compression saves, before parity. Null if the bucket does not compress, or is still being counted.
     ownership: enum(ObjectWriter, BucketOwnerPreferred, BucketOwnerEnforced)
     grants[]:
       grantee: string -- `owner`, `AllUsers`, `AuthenticatedUsers`, `LogDelivery` or a canonical id.

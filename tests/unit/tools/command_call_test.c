@@ -65,6 +65,7 @@ static void examples(void **state)
         { "group delete g u", "unexpected argument 'u'" },
         { "group rm g", "'rm' is ambiguous. Did you mean 'cairn group delete' or 'cairn group remove'?" },
         { "stauts --wait 1m", "unknown command 'stauts'. Did you mean 'cairn status'?" },
+        { "mb s3://photos", "unknown command 'mb'. Did you mean 'cairn bucket create'?" },
         { "kms key rotat", "unknown command 'rotat'. Did you mean 'cairn kms key rotate'?" },
         { "xyzzy", "unknown command 'xyzzy'" },
         { "status --wiat=1m", "unknown option '--wiat'. Did you mean '--wait'?" },

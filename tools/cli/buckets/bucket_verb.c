@@ -132,6 +132,11 @@ static void compression_print(const json_t *bucket)
                           strcmp(format_text(json_object_get(bucket, "default_encryption"), "algorithm"), "none") != 0;
     (void)printf("%-20s  %s%s%s\n", "compression", compresses ? "on" : "off", follows ? ", the store's default" : "",
                  compresses && encrypts ? "; it has no effect, because encrypted objects are never compressed" : "");
+    char saved[FORMAT_AMOUNT_BYTES], size[FORMAT_AMOUNT_BYTES];
+    if (format_number(bucket, "saved_bytes") > 0) {
+        (void)printf("%-20s  saves %s of %s, before parity\n", "", format_bytes(format_number(bucket, "saved_bytes"), saved),
+                     format_bytes(format_number(bucket, "bytes"), size));
+    }
 }
 
 static void rules_print(const json_t *lifecycle)

@@ -92,6 +92,12 @@ enum errc command_unknown(const struct command *parent, const char *word, struct
     if (first != NULL && second != NULL) {
         return error_set(e, ERRC_INVALID, "'%s' is ambiguous. Did you mean 'cairn %s' or 'cairn %s'?", word, first->name, second->name);
     }
+    static const char *const other_tools[][2] = { { "mb", "bucket create" }, { "rb", "bucket delete" }, { "presign", "share" } };
+    for (size_t i = 0; parent == command_table && i < sizeof(other_tools) / sizeof(other_tools[0]); i++) {
+        if (strcmp(word, other_tools[i][0]) == 0) {
+            return error_set(e, ERRC_INVALID, "unknown command '%s'. Did you mean 'cairn %s'?", word, other_tools[i][1]);
+        }
+    }
     struct suggestion suggestion = { .typed = slice_str(word), .best = first != NULL ? first->name : NULL };
     for (const struct command *child = NULL; (child = command_next_child(parent, child)) != NULL;) {
         if ((child->flags & COMMAND_HIDDEN) == 0) {

@@ -5,6 +5,7 @@
 #include "gateway/s3/s3_time.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
+#include "tools/cli/objects/composed_text.h"
 #include "tools/cli/objects/entry_table.h"
 
 #include <fnmatch.h>
@@ -82,9 +83,17 @@ static bool is_within(const struct bounds *bounds, uint64_t value)
     return (!bounds->has_low || value > bounds->low) && (!bounds->has_high || value < bounds->high);
 }
 
+/* macOS writes an accent as a character of its own, and most keyboards do not. */
 static bool pattern_matches(const char *pattern, const char *text, int flags)
 {
-    return pattern == NULL || fnmatch(pattern, text, flags) == 0;
+    if (pattern == NULL || fnmatch(pattern, text, flags) == 0) {
+        return true;
+    }
+    char *composed_pattern = composed_text(pattern), *composed = composed_text(text);
+    const bool matches = fnmatch(composed_pattern, composed, flags) == 0;
+    mem_free(composed_pattern);
+    mem_free(composed);
+    return matches;
 }
 
 static bool entry_matches(const struct search *search, const struct listed_entry *entry)

@@ -122,11 +122,21 @@ static enum errc refusal_kind(const struct s3_call *request)
     return request->status == 403 ? ERRC_DENIED : ERRC_IO;
 }
 
+/* The bucket or argument that an error is about. The answer names the bucket only if it is not the request's own. */
+static struct slice error_subject(const struct s3_call *request, const struct s3_xml_node *root)
+{
+    if (!slice_equal_str(s3_xml_child_text(root, "Code"), "NoSuchBucket")) {
+        return s3_xml_child_text(root, "ArgumentValue");
+    }
+    const struct slice named = s3_xml_child_text(root, "BucketName");
+    return named.len > 0 || request->bucket_len == 0 ? named : slice_of(request->target.data + 1, request->bucket_len);
+}
+
 static enum errc refusal_explain(const struct s3_session *session, struct s3_call *request, struct error *e)
 {
     const struct s3_xml_node *root = answer_tree(request, "Error");
     const struct slice code = s3_xml_child_text(root, "Code"), message = s3_xml_child_text(root, "Message");
-    const struct slice argument = s3_xml_child_text(root, "ArgumentValue");
+    const struct slice argument = error_subject(request, root);
     if (code.len > 0 && message.len > 0) {
         (void)error_set(e, refusal_kind(request), "%.*s: %.*s", (int)code.len, (const char *)code.data, (int)message.len,
                         (const char *)message.data);

@@ -34,6 +34,20 @@ static void row_print(const char *label, const json_t *names)
 
 /* ---- users ---- */
 
+/* Every source of a user's rights. The console gives a new user an own policy. */
+static json_t *rights_of(const json_t *user)
+{
+    static const char *const sources[][2] = { { "policies", "" }, { "inline_policies", " (own)" }, { "groups", " (group)" } };
+    json_t *rights = json_array();
+    for (size_t i = 0; i < sizeof(sources) / sizeof(sources[0]); i++) {
+        const json_t *names = json_object_get(user, sources[i][0]);
+        for (size_t n = 0; n < json_array_size(names); n++) {
+            (void)json_array_append_new(rights, json_sprintf("%s%s", json_string_value(json_array_get(names, n)), sources[i][1]));
+        }
+    }
+    return rights;
+}
+
 void format_users(const json_t *json)
 {
     size_t index;
@@ -42,7 +56,8 @@ void format_users(const json_t *json)
     json_array_foreach(json_object_get(json, "users"), index, user) {
         (void)printf("%-24s  %-8s  %-12s  %4lld  %-28s  ", text_of(user, "name"), text_of(user, "state"), text_of(user, "account"),
                      format_number(user, "access_keys"), text_of(user, "email"));
-        names_print(json_object_get(user, "policies"));
+        json_auto_t *rights = rights_of(user);
+        names_print(rights);
         (void)putchar('\n');
     }
 }
@@ -68,7 +83,11 @@ void format_user(const json_t *json)
                                            { "e-mail", "email" }, { "account", "account" }, { "canonical id", "canonical_id" },
                                            { "ARN", "arn" }, { "created", "created" } };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        (void)printf("%-14s  %s\n", rows[i][0], text_of(json, rows[i][1]));
+        const bool is_of_account = json_is_false(json_object_get(json, "owns_account")) &&
+                                   (strcmp(rows[i][1], "display_name") == 0 || strcmp(rows[i][1], "email") == 0);
+        if (!is_of_account) {
+            (void)printf("%-14s  %s\n", rows[i][0], text_of(json, rows[i][1]));
+        }
     }
     row_print("groups", json_object_get(json, "groups"));
     row_print("policies", json_object_get(json, "policies"));
