@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { Admin } from "../src/api";
 import { diagnose, toleranceText } from "../src/pages/cluster/diagnosis";
 import type { Cluster, ClusterNode, Disk } from "../src/pages/cluster/model";
-import { forecastSentence, growthRate, spaceOf, stripedBytes } from "../src/pages/overview/forecast";
+import { forecastSentence, growthRate } from "../src/pages/overview/forecast";
 import { csvCell } from "../src/pages/usage/csv";
 import { timeline, totalsAt, type UsageRow } from "../src/pages/usage/history";
 import { periods } from "../src/pages/usage/periods";
@@ -97,9 +97,9 @@ test("the tolerance is shown once it is known, and with zones only where there a
   store.tolerance_basis = { stripes: null, has_zones: false } as Admin["Status"]["tolerance_basis"];
   assert.equal(toleranceText(store), undefined);
   store.tolerance_basis.stripes = data;
-  assert.equal(toleranceText(store), "Can lose 2 disks or 1 machine without losing data; 1 disk or 0 machines without losing service.");
+  assert.equal(toleranceText(store), "The store survives the loss of 1 disk, and its data that of 1 machine or 2 disks.");
   store.tolerance_basis.has_zones = true;
-  assert.match(toleranceText(store) ?? "", /2 disks, 1 machine or 1 zone/);
+  assert.match(toleranceText(store) ?? "", /1 zone or 1 machine or 2 disks/);
 });
 
 test("advice that the console does not know keeps its command", () => {
@@ -114,23 +114,6 @@ property("trouble is never called healthy, and no disk is given up while data de
   assert.equal(diagnose(store).tone === "ok", problems.length + offline === 0);
   if (problems.includes("data_unreadable") || problems.includes("salvage_first"))
     assert.ok(stepKinds(store).every((kind) => kind === "link"));
-});
-
-test("room excludes parity and the reserve, and counts a shared file system once", () => {
-  const store = mockStore(6);
-  assert.equal(spaceOf(store).room, 2400);
-  store.disks = store.disks.map((disk) => ({ ...disk, filesystem: "1" }));
-  assert.deepEqual(spaceOf(store), { cairn: 60, other: 480, free: 660, room: 400, isShared: true });
-});
-
-property("room on unequal disks is what placing stripes one by one achieves", (random) => {
-  let free = random.several(() => random.below(30), 8);
-  const width = 1 + random.below(free.length);
-  const predicted = Math.floor(stripedBytes(free, width) / width);
-  let placed = 0;
-  for (; free.filter(Boolean).length >= width; placed++)
-    free = free.sort((a, b) => b - a).map((bytes, rank) => bytes - Number(rank < width));
-  assert.equal(predicted, placed);
 });
 
 property("steady growth is measured exactly", (random) => {

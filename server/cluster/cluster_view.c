@@ -150,6 +150,7 @@ static enum errc summary_parse(json_t *json, struct cluster_view *view, struct e
     view->is_planning = is_planning;
     view->needs_salvage = needs_salvage;
     view->is_forked = is_forked;
+    view->shares_filesystem = json_is_true(json_object_get(json, "shares_filesystem"));
     view->level = level > 0 ? (unsigned)level : 0;
     view->scheme_survives_machine = survives;
     return ERRC_OK;

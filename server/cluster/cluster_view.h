@@ -54,6 +54,7 @@ struct cluster_view {
     bool is_supervised, is_planning, needs_salvage, scheme_survives_machine;
     bool is_forked; /* a leader of 0.10.0 leaves it out, like is_salvaged, is_stalled and is_slow */
     unsigned level; /* likewise: then 0 */
+    bool shares_filesystem; /* likewise */
     struct view_machine *machines;
     struct node_id *removed;
     size_t machine_count, removed_count;

@@ -1,11 +1,13 @@
 #include "server/cluster/machine_scheme.h"
 
 #include "common/base/assert.h"
+#include "common/base/mem.h"
+#include "server/cluster/scheme_room.h"
 #include "server/config/server_options.h"
 
 #include <limits.h>
+#include <string.h>
 
-#define USABLE_PERCENT     95
 #define GAIN_PERCENT       105 /* of capacity, for which a scheme later in the list is preferred */
 #define SPARE_MACHINE_FROM 5
 #define DISK_BYTES_MAX     (UINT64_C(1) << 48) /* keeps the sums from overflowing */
@@ -34,36 +36,24 @@ bool machine_scheme_survives(const json_t *layout, struct scheme scheme)
     return shard_places(layout, scheme.m) >= (unsigned)scheme.k + scheme.m;
 }
 
-/* The bytes that can be placed if each shard position holds `column` in total: a disk takes one shard of a stripe at most. */
-static uint64_t placeable_bytes(const json_t *layout, unsigned per_machine, uint64_t column)
-{
-    uint64_t sum = 0;
-    for (size_t i = 0; i < json_array_size(layout); i++) {
-        const json_t *disks = json_array_get(layout, i);
-        uint64_t machine = 0;
-        for (size_t d = 0; d < json_array_size(disks); d++) {
-            machine += least(least((uint64_t)json_integer_value(json_array_get(disks, d)), DISK_BYTES_MAX), column);
-        }
-        sum += machine / per_machine < column ? machine : per_machine * column;
-    }
-    return sum;
-}
-
 uint64_t machine_scheme_capacity(const json_t *layout, struct scheme scheme)
 {
     const unsigned width = (unsigned)scheme.k + scheme.m;
     ASSERT(scheme.k > 0);
-    const unsigned per_machine = scheme.m > 0 && machine_scheme_survives(layout, scheme) ? scheme.m : width;
-    uint64_t fits = 0, too_much = placeable_bytes(layout, width, UINT64_MAX) / width + 1;
-    while (too_much - fits > 1) {
-        const uint64_t column = fits + (too_much - fits) / 2;
-        if (placeable_bytes(layout, per_machine, column) >= column * width) {
-            fits = column;
-        } else {
-            too_much = column;
+    struct disk_room *disks = mem_zalloc((machine_scheme_disk_count(layout) + 1) * sizeof(*disks));
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(layout); i++) {
+        const json_t *sizes = json_array_get(layout, i);
+        for (size_t d = 0; d < json_array_size(sizes); d++, count++) {
+            const uint64_t bytes = least((uint64_t)json_integer_value(json_array_get(sizes, d)), DISK_BYTES_MAX);
+            memcpy(disks[count].node.bytes, &i, sizeof(i));
+            disks[count].bytes = scheme_room_unreserved(bytes, bytes);
         }
     }
-    return fits * scheme.k / 100 * USABLE_PERCENT;
+    const unsigned per_machine = scheme.m > 0 && machine_scheme_survives(layout, scheme) ? scheme.m : width;
+    const uint64_t shard_bytes = scheme_room_bytes(disks, count, width, per_machine);
+    mem_free(disks);
+    return shard_bytes / width * scheme.k;
 }
 
 static json_t *without_largest(const json_t *layout)

@@ -1,6 +1,7 @@
 #include "server/start/banner.h"
 
 #include "common/base/typed_text.h"
+#include "common/base/wording.h"
 #include "common/http/http_front.h"
 #include "common/http/http_tls.h"
 #include "common/io/log.h"
@@ -105,10 +106,24 @@ void banner_console_print(const struct server *server)
     (void)printf("  web console             %s\n", options->console_url != NULL ? options->console_url : url.text);
 }
 
+static void headline_print(const struct server *server)
+{
+    (void)printf("Cairn %s serves S3 on %s\n", CAIRN_VERSION, listening_url(server, server->options.s3_listen, server->s3.front).text);
+    (void)printf("  %s, and new buckets use %u+%u%s\n", COUNT_OF(server->dirs.count, "disk"), server->context.class_k,
+                 server->context.class_m, server->context.class_m > 0 ? "." : ": NO REDUNDANCY");
+    if (server->first_start && server_dirs_share_file_system(server)) {
+        (void)printf("  They are all on one file system: fine for a trial, but they fail together.\n");
+    }
+    if (server->context.class_m == 0) {
+        (void)printf("WARNING: %u+0 stores no parity, so a lost or damaged disk loses data. Use several directories, with parity.\n",
+                     server->context.class_k);
+    }
+    (void)putchar('\n');
+}
+
 static void facts_print(const struct server *server)
 {
     const struct server_options *options = &server->options;
-    (void)printf("Cairn %s serves S3 on %s\n", CAIRN_VERSION, listening_url(server, options->s3_listen, server->s3.front).text);
     if (options->s3_url != NULL) {
         (void)printf("  reached at              %s\n", options->s3_url);
     }
@@ -119,11 +134,6 @@ static void facts_print(const struct server *server)
     (void)printf("  admin, health, metrics  %s\n", listening_url(server, options->admin_listen, server->admin.front).text);
     if (options->tls_self_signed) {
         (void)printf("  certificate             %s\n", http_tls_certificate_path(server->tls));
-    }
-    (void)printf("  directories             %u, new buckets use %u+%u%s\n", server->dirs.count, server->context.class_k,
-                 server->context.class_m, server->context.class_m > 0 ? "" : ": NO REDUNDANCY");
-    if (server->first_start && server_dirs_share_file_system(server)) {
-        (void)printf("                          (all on one file system: fine for a trial, but no protection against a disk failure)\n");
     }
     (void)printf("  region                  %s\n", options->region);
     (void)printf("  access key              %s\n", server->credentials.access_key);
@@ -150,16 +160,13 @@ static void text_print(const struct server *server)
 {
     const struct url s3 = client_url(server, server->options.s3_listen, server->s3.front);
     const struct url admin = client_url(server, server->options.admin_listen, server->admin.front);
+    headline_print(server);
     facts_print(server);
     if (server->print_keys || server->first_start) {
         profile_command_print(server, &s3, &admin);
     }
     if (server->print_keys && server->options.tls_cert == NULL) {
         trial_print(server, &s3, &admin);
-    }
-    if (server->context.class_m == 0) {
-        (void)printf("WARNING: %u+0 stores no parity, so a lost or damaged disk loses data. Use several directories, with parity.\n",
-                     server->context.class_k);
     }
 }
 

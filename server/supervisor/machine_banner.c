@@ -2,6 +2,7 @@
 
 #include "common/base/amount_text.h"
 #include "common/base/typed_text.h"
+#include "common/base/wording.h"
 #include "common/io/log.h"
 #include "server/console/console_assets.h"
 
@@ -78,25 +79,37 @@ static void profile_command_print(const struct supervisor *supervisor)
     enc_free(&admins);
 }
 
+static void headline_print(const struct supervisor *supervisor, const char *risk)
+{
+    const struct cluster_view *view = supervisor->view;
+    char usable[AMOUNT_TEXT_BYTES];
+    size_t disks = 0;
+    FOR_EACH_OF (machine, view->machines, view->machine_count) {
+        disks += machine->disk_count;
+    }
+    (void)printf("Cairn %s serves S3 on %s\n", CAIRN_VERSION, url_of(supervisor, supervisor->options->s3_listen).text);
+    (void)printf("  %s, %s, a usable capacity of %s\n", COUNT_OF(view_staying_count(view), "machine"), COUNT_OF(disks, "disk"),
+                 amount_text_size(view->usable_bytes, usable));
+    (void)printf("  New buckets use %u+%u%s.\n", view->scheme.k, view->scheme.m,
+                 risk == NULL ? ", which survives the loss of any one machine" : "");
+    if (view->shares_filesystem) {
+        (void)printf("  Some disks share a file system: fine for a trial, but they fail together.\n");
+    }
+    if (risk != NULL) {
+        (void)printf("WARNING: %s\n", risk);
+    }
+    (void)putchar('\n');
+}
+
 static void facts_print(const struct supervisor *supervisor)
 {
     const struct server_options *options = supervisor->options;
-    char usable[AMOUNT_TEXT_BYTES];
-    size_t disks = 0;
-    FOR_EACH_OF (machine, supervisor->view->machines, supervisor->view->machine_count) {
-        disks += machine->disk_count;
-    }
-    (void)printf("Cairn %s serves S3 on %s\n", CAIRN_VERSION, url_of(supervisor, options->s3_listen).text);
     if (strcmp(options->console, "on") == 0 && console_asset_count > 0) {
         const struct url console = url_of(supervisor, options->console_listen.port != 0 ? options->console_listen : options->admin_listen);
         (void)printf("  web console             %s\n", options->console_url != NULL ? options->console_url : console.text);
     }
     (void)printf("  admin, health, metrics  %s\n", url_of(supervisor, options->admin_listen).text);
     (void)printf("  machine                 %s\n", supervisor->self->name);
-    (void)printf("  cluster                 machines: %u, disks: %zu\n", view_staying_count(supervisor->view), disks);
-    (void)printf("  new buckets use         %u+%u%s\n", supervisor->view->scheme.k, supervisor->view->scheme.m,
-                 risk_of(supervisor->view) == NULL ? ", which survives the loss of any one machine" : "");
-    (void)printf("  usable capacity         %s\n", amount_text_size(supervisor->view->usable_bytes, usable));
     (void)printf("  region                  %s\n", options->region);
     (void)printf("  access key              %s\n", supervisor->credentials.access_key);
 }
@@ -125,10 +138,8 @@ void machine_banner_print(const struct supervisor *supervisor)
         json_print(supervisor);
         return;
     }
+    headline_print(supervisor, risk);
     facts_print(supervisor);
     profile_command_print(supervisor);
-    if (risk != NULL) {
-        (void)printf("WARNING: %s\n", risk);
-    }
     (void)fflush(stdout);
 }

@@ -27,7 +27,7 @@ import sys
 
 from tests.cluster.cluster_world import pattern
 from tests.harness.load import Load, OnFailure
-from tests.harness.manual import section
+from tests.harness.manual import assert_shown, section, transcript
 from tests.harness.paths import binary
 from tests.harness.ports import free_ports
 from tests.harness.real_disks import RealDisk, offered
@@ -137,9 +137,9 @@ def shared_steps(page, headings):
     """The transcripts under these headings, in the form of blocks()."""
     steps = []
     for heading in headings:
-        found = re.findall(r"^    \$ (.*\n)((?:    (?!\$ ).*\n)*)", section(page, heading), re.M)
+        found = transcript(page, heading)
         true(found, f"{page} has commands under {heading!r}")
-        steps += [(f"# on admin\n{command}", shown) for command, shown in found]
+        steps += [(f"# on admin\n{command}\n", shown) for command, shown in found]
     return steps
 
 
@@ -150,21 +150,6 @@ def runbooks():
     for title, (page, headings) in SHARED_STEPS.items():
         books[title] += shared_steps(page, headings)
     return books
-
-
-def wording(output):
-    """Its lines, without what differs from run to run: ids, numbers, their units, and the padding of columns."""
-    output = re.sub(r"\b(?:[0-9a-f]{12,}|\d)(?:[\w:.-]*\w)?(?: (?:[KMGT]i)?B\b)?", "#", output)
-    return [" ".join(line.split()) for line in output.splitlines()]
-
-
-def assert_shown(shown, said):
-    """The lines that the page shows were printed, in that order."""
-    remaining = iter(wording(said))
-    for line in wording(shown):
-        if line not in ("", "..."):
-            expected = ".*".join(map(re.escape, line.split("...")))
-            true(any(re.fullmatch(expected, printed) for printed in remaining), f"the page shows {line!r}, but the output is:\n{said}")
 
 
 class Site:

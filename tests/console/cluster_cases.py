@@ -70,7 +70,7 @@ def a_deleted_disk_is_found_and_replaced(world):
     page = world.open(store, keys=user_keys(store, "on-call", "cairn/OnCall"))
     health = page.get_by_role("region", name="Health")
     expect(health).to_contain_text("The store is healthy.")
-    expect(health).to_contain_text("Can lose 2 disks or 0 machines without losing data")
+    expect(health).to_contain_text("The store survives the loss of 2 disks.")
     delete_directory(lost["path"])
     expect(health.get_by_role("heading")).to_have_text(f"The store is degraded: the disk {lost['path']} is offline.")
     expect(health).to_contain_text("Its directory was deleted")
@@ -176,7 +176,7 @@ def a_cluster_is_repaired_and_drained(world):
     equal(len(disks(store)), 5, "disks")
     link(page, "Redundancy").click()
     expect(page.get_by_text("Loss of a zone")).to_be_visible()
-    expect(page.get_by_text("Can lose 0 disks, 0 machines or 0 zones").first).to_be_visible()  # it has one voter
+    expect(page.get_by_text("One more failure can stop the store").first).to_be_visible()  # it has one voter
     store.tool("kill", "voter1")
     expect(page.get_by_role("region", name="Health")).to_contain_text("The store's health is unknown.")
 

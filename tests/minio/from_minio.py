@@ -78,7 +78,7 @@ def the_start_command(world):
     os.makedirs(base)
     up = start(world, base + "/disk{1...6}", args=["--console-address", "127.0.0.1:0"],
                env={"MINIO_DOMAIN": "s3.test", **{f"MINIO_SOMETHING_{i}": "geheim" for i in range(50)}})
-    has(up.out, ["directories             6", "4+2", "oldadmin", "web console"], "banner")
+    has(up.out, ["6 disks", "4+2", "oldadmin", "web console"], "banner")
     true("secret key" not in up.out, "keys that were given are shown")
     equal(sorted(os.listdir(base)), [f"disk{i}" for i in range(1, 7)], "directories")
     has(up.log, [f"name=MINIO_SOMETHING_{i} " for i in range(50)], "log")

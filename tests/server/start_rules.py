@@ -16,6 +16,7 @@ import struct
 import subprocess
 from pathlib import Path
 
+from tests.harness.manual import assert_shown, blocks
 from tests.harness.paths import binary
 from tests.harness.ports import free_port
 from tests.harness.server_world import (NOBODY, ROOT, NeedsPrivilege, Skip, as_nobody, crc32c, equal, has, listing, run_cases,
@@ -76,7 +77,8 @@ def the_first_ten_minutes(world):
     script = re.sub(r"build/release/cairn (.*)", rf"{binary()} \1 --admin 127.0.0.1:{up.admin_port}", script)
     done = subprocess.run(["bash", "-c", script], cwd=world.base, env=world.environment(), capture_output=True, text=True, timeout=200,
                           check=False)
-    has(done.stdout, ["it works\n", "nothing happened\n", "4+2 for new buckets"], f"what they print: {done.stderr}")
+    has(done.stdout, "it works\n", f"what they print: {done.stderr}")
+    assert_shown("".join(blocks("docs/guides/quick-start.md", language="text")[:3]), (up.out + done.stdout).replace(world.base, ""))
     true("Error" not in done.stdout and done.returncode == 0, f"{done.returncode}: {done.stdout} {done.stderr}")
 
 

@@ -1,7 +1,6 @@
 /* The numbers of `cairn status` and `cairn disk list`. */
 #include "common/base/mem.h"
 #include "common/messages/slow_disk.h"
-#include "common/rpc/rpc_schema.h"
 #include "features/remote/http/service_health.h"
 #include "features/service/json_set.h"
 #include "server/admin/admin_api.h"
@@ -15,6 +14,9 @@
 #include "server/admin/cluster/tier_view.h"
 #include "server/admin/security/admin_kms.h"
 #include "server/admin/security/admin_master_key.h"
+#include "server/admin/space/capacity.h"
+#include "server/admin/space/disk_filesystems.h"
+#include "server/admin/space/disk_survey.h"
 #include "server/admin/space/space_report.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
@@ -49,22 +51,16 @@ static const struct node_disk_status_entry *entry_of(struct server *server, cons
     return away ? NULL : disk_reports_find(reply, id);
 }
 
-/* The device that was noted when the directory was opened: looking again could hang. Storage nodes do not report theirs. */
-static json_t *filesystem_json(struct server *server, struct disk_id id)
+/* A single server's is the device's number. */
+static json_t *filesystem_json(struct server *server, struct disk_id disk)
 {
-    if (server->cluster != NULL) {
+    uint8_t id[ID_BYTES];
+    unsigned long long number;
+    if (!disk_filesystems_find(server, disk, id)) {
         return json_null();
     }
-    uint64_t device = 0;
-    (void)pthread_mutex_lock(&server->dirs_lock);
-    for (unsigned i = 0; i < server->dirs.count; i++) {
-        const struct data_dir *dir = &server->dirs.dirs[i];
-        if (dir->kind == DATA_DIR_KNOWN && disk_id_equal(dir->disk, id)) {
-            device = dir->device;
-        }
-    }
-    (void)pthread_mutex_unlock(&server->dirs_lock);
-    return device != 0 ? json_sprintf("%llx", (unsigned long long)device) : json_null();
+    memcpy(&number, id, sizeof(number));
+    return json_sprintf("%llx", number);
 }
 
 static bool needs_attention(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk,
@@ -159,35 +155,21 @@ static enum errc disks_json(const struct admin_query *query, json_t *json, json_
     struct server *server = query->server;
     const bool is_brief = status != NULL && strcmp(admin_param_or(query, "disks", ""), "brief") == 0;
     META_CALL(answer);
-    const struct node_disk_status all = { 0 };
-    struct enc head = ENC_INIT;
-    struct disk_reports reports = { .texts = NULL };
-    node_disk_status_encode(&head, &all);
-    struct rpc_call call = { .method = RPC_NODE_DISK_STATUS, .head = enc_slice(&head) };
-    enum errc rc = ERRC_OK;
-    if (server->node == NULL) {
-        cluster_disk_reports(server, &reports); /* as the nodes said last */
-    } else {
-        rc = wait_call(node_channel(server->node), server->completions, &call);
-        rc = rc == ERRC_OK ? disk_reports_add(&reports, enc_slice(&call.reply)) : rc;
+    struct disk_reports reports;
+    enum errc rc = disk_survey_reports(server, &reports, e);
+    rc = rc == ERRC_OK ? meta_call_map(&server->context, &answer, e) : rc;
+    const struct meta_cluster_reply *map = &answer.op.cluster;
+    if (rc == ERRC_OK) {
+        disk_filesystems_learn(server, map, &reports);
+        disks_add(server, map, &reports, is_brief, json);
     }
-    if (rc != ERRC_OK) {
-        (void)error_set(e, rc, "the storage node does not answer: %s", errc_text(rc));
-    } else {
-        rc = meta_call_map(&server->context, &answer, e);
-        if (rc == ERRC_OK) {
-            disks_add(server, &answer.op.cluster, &reports, is_brief, json);
-        }
-        if (rc == ERRC_OK && status != NULL) {
-            rc = status_facts_add(server, &answer.op.cluster, &reports, status, e);
-            json_t *clocks = cluster_clocks_json(server, &answer.op.cluster);
-            (void)json_object_set_new(status, "clocks_off", clocks != NULL ? clocks : json_array());
-            (void)json_object_set_new(status, "links",
-                                      server->cluster != NULL ? cluster_links_json(server, &answer.op.cluster) : json_null());
-        }
+    if (rc == ERRC_OK && status != NULL) {
+        const bool has_capacity = json_object_set_new(status, "capacity", capacity_json(server, map, &reports, e)) == 0;
+        rc = has_capacity ? status_facts_add(server, map, &reports, status, e) : e->code;
+        json_t *clocks = cluster_clocks_json(server, map);
+        (void)json_object_set_new(status, "clocks_off", clocks != NULL ? clocks : json_array());
+        (void)json_object_set_new(status, "links", server->cluster != NULL ? cluster_links_json(server, map) : json_null());
     }
-    rpc_call_release(&call);
-    enc_free(&head);
     disk_reports_free(&reports);
     return rc;
 }

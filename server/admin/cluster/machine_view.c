@@ -5,6 +5,7 @@
 #include "features/service/json_set.h"
 #include "features/service/json_setting.h"
 #include "server/admin/cluster/admin_node.h"
+#include "server/admin/space/capacity.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/fork_watch.h"
@@ -194,15 +195,17 @@ json_t *machine_view_make(struct server *server, const struct meta_cluster_reply
     voter_status(server->voter, &sources.voter);
     cluster_disk_reports(server, &sources.reports);
     const enum errc rc = machines_add(&sources, view, e);
+    json_auto_t *capacity = rc == ERRC_OK ? capacity_json(server, map, &sources.reports, e) : NULL;
     disk_reports_free(&sources.reports);
-    if (rc != ERRC_OK) {
+    if (capacity == NULL) {
         return NULL;
     }
     json_auto_t *layout = machine_layout(view);
     json_number_set(view, "level", sources.voter.level);
     json_number_set(view, "epoch", rpc_epoch());
     json_number_set(view, "authority_step", atomic_load(&server->cluster->authority.step));
-    json_number_set(view, "usable_bytes", machine_scheme_capacity(layout, scheme));
+    (void)json_object_set(view, "usable_bytes", json_object_get(capacity, "usable_bytes"));
+    (void)json_object_set(view, "shares_filesystem", json_object_get(capacity, "shares_filesystem"));
     (void)json_object_set_new(view, "scheme_survives_machine", json_boolean(machine_scheme_survives(layout, scheme)));
     (void)json_object_set_new(view, "needs_salvage", json_boolean(member_flag(restore, "needs_salvage")));
     (void)json_object_set_new(view, "forked", json_boolean(sources.history.is_forked));

@@ -107,7 +107,8 @@ types:
   MachineList:
     supervised: boolean -- Whether the cluster runs `cairn server --cluster`.
     erasure: Scheme -- The default scheme.
-    usable_bytes: integer -- With that scheme.
+    usable_bytes: integer -- With that scheme, as in `capacity` of the status.
+    shares_filesystem?: boolean -- Likewise.
     scheme_survives_machine, needs_salvage: boolean
     forked: boolean -- Whether a rollback of the voters awaits its salvage.
     planning: boolean -- Whether placement groups are about to change.

@@ -75,6 +75,7 @@ types:
     erasure: Scheme -- The scheme of new buckets.
     medium: Medium | null -- The medium of `STANDARD`.
     (include): StatusTotals, DiskList
+    capacity: Capacity
     stripes_by_strength: Strength
     writes_refused: string | null -- Why new objects get 503 or 507.
     tolerance:
@@ -210,6 +211,14 @@ types:
     tiers: Tier[]
     restores_lack_space: boolean -- Whether the restore of an archived object is waiting for local space.
 
+  Capacity:
+    (about): Disks on one file system count its space once. All figures except `usable_bytes` leave out offline disks.
+    usable_bytes: integer -- The bytes of objects that the empty disks would hold with the default scheme.
+    room_bytes: integer -- An estimate of how many more fit now. It is 0 while writes are refused.
+    size_bytes: integer -- Of the file systems.
+    shard_bytes: integer -- Data and parity on them.
+    free_bytes: integer -- What new shards may use, so without the reserves.
+    shares_filesystem: boolean -- Whether some disks are on one file system, and so would fail together.
   PausedDestination:
     bucket, remote, remote_bucket: string
     reason: string -- It ends with what to do.
@@ -246,6 +255,12 @@ types:
       id, label: string
       group: enum(current, old_versions, uploads, parity, waiting, metadata, reserve, other_files, free)
       bytes: integer
+    capacity: Capacity -- As in the status.
+    system_reserve_bytes: integer -- How much of the part `reserve` the file systems keep for themselves.
+    largest_buckets[]:
+      (about): The five buckets that take most space, the largest first. It is empty until the versions have been counted.
+      bucket: string
+      bytes: integer -- With parity, old versions and uploads.
     unexplained_bytes: integer -- The size minus all parts. It may be negative.
     compression: SpaceCompression | null -- Null until the versions have been counted.
     partly_used[]:

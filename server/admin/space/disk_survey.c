@@ -7,6 +7,7 @@
 #include "server/admin/admin_routes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/disks/disk_reports.h"
+#include "server/cluster/scheme_room.h"
 #include "server/cluster/survey_desk.h"
 #include "server/cluster/voter_folders.h"
 #include "server/datadir/dir_usage.h"
@@ -14,7 +15,6 @@
 
 #include <sys/param.h>
 
-#define RESERVE_PERCENT 5 /* the default of storage-node/node.h */
 #define VOTER_TOPIC     "voter-space"
 #define POLL_NS         5000000
 
@@ -41,23 +41,35 @@ static json_t *answer_make(json_t *dirs, struct error *e)
     return measured != NULL ? json_pack("{s:o}", "dirs", measured) : NULL;
 }
 
-static json_t *own_disks_measure(struct server *server, struct error *e)
+enum errc disk_survey_reports(struct server *server, struct disk_reports *ret, struct error *e)
 {
-    struct disk_reports reports = { .texts = NULL };
+    *ret = (struct disk_reports){ .texts = NULL };
+    if (server->node == NULL) {
+        cluster_disk_reports(server, ret);
+        return ERRC_OK;
+    }
     struct enc head = ENC_INIT;
-    json_t *dirs = json_array();
     node_disk_status_encode(&head, &(struct node_disk_status){ 0 });
     struct rpc_call call = { .method = RPC_NODE_DISK_STATUS, .head = enc_slice(&head) };
-    const bool is_answered = wait_call(node_channel(server->node), server->completions, &call) == ERRC_OK &&
-                             disk_reports_add(&reports, enc_slice(&call.reply)) == ERRC_OK;
+    enum errc rc = wait_call(node_channel(server->node), server->completions, &call);
+    rc = rc == ERRC_OK ? disk_reports_add(ret, enc_slice(&call.reply)) : rc;
+    rpc_call_release(&call);
+    enc_free(&head);
+    return rc == ERRC_OK ? rc : error_set(e, rc, "the storage node does not answer: %s", errc_text(rc));
+}
+
+static json_t *own_disks_measure(struct server *server, struct error *e)
+{
+    struct disk_reports reports;
+    struct error ignored = ERROR_INIT;
+    json_t *dirs = json_array();
+    const bool is_answered = disk_survey_reports(server, &reports, &ignored) == ERRC_OK;
     for (uint32_t i = 0; is_answered && i < reports.table.count; i++) {
         const struct node_disk_status_entry *entry = id_table_at(&reports.table, i);
         if (entry->state == DISK_ONLINE || entry->state == DISK_FULL) {
             dir_append(dirs, entry);
         }
     }
-    rpc_call_release(&call);
-    enc_free(&head);
     disk_reports_free(&reports);
     return answer_make(dirs, e);
 }
@@ -86,7 +98,7 @@ const struct survey_topic voter_space_topic = { .name = VOTER_TOPIC, .asks_voter
 
 /* ---- at the leader ---- */
 
-static void filesystem_id(const json_t *dir, uint8_t ret_id[ID_BYTES])
+void disk_survey_filesystem_id(const json_t *dir, uint8_t ret_id[ID_BYTES])
 {
     const char *name = survey_text(dir, "filesystem");
     uint8_t hash[SHA256_BYTES] = { 0 };
@@ -104,7 +116,8 @@ static void filesystem_add(struct disk_survey *survey, const struct surveyed_dis
     filesystem->disk_count++;
     filesystem->size_bytes = size_bytes;
     filesystem->used_bytes = size_bytes - unused_bytes;
-    filesystem->free_bytes = available_bytes - MIN(available_bytes, size_bytes / 100 * RESERVE_PERCENT);
+    filesystem->free_bytes = scheme_room_unreserved(size_bytes, available_bytes);
+    filesystem->system_reserve_bytes = unused_bytes - available_bytes;
     filesystem->database_bytes += survey_number(dir, "database_bytes");
     filesystem->segment_bytes += disk->live_bytes + disk->dead_bytes + disk->open_bytes;
     filesystem->live_bytes += disk->live_bytes;
@@ -127,7 +140,7 @@ static void disk_add(struct disk_survey *survey, const struct meta_cluster_reply
     disk->dead_bytes = survey_number(dir, "dead_bytes");
     const uint64_t segment_bytes = survey_number(dir, "segment_bytes");
     disk->open_bytes = segment_bytes - MIN(segment_bytes, disk->live_bytes + disk->dead_bytes);
-    filesystem_id(dir, disk->filesystem);
+    disk_survey_filesystem_id(dir, disk->filesystem);
     filesystem_add(survey, disk, dir);
 }
 
@@ -170,7 +183,7 @@ static void voter_add(struct server *server, uint64_t ticket, struct disk_survey
     const json_t *dirs = json_object_get(answer, "dirs");
     for (size_t i = 0; i < json_array_size(dirs); i++) {
         uint8_t id[ID_BYTES];
-        filesystem_id(json_array_get(dirs, i), id);
+        disk_survey_filesystem_id(json_array_get(dirs, i), id);
         struct surveyed_filesystem *filesystem = id_table_find(&survey->filesystems, id);
         if (filesystem != NULL) {
             filesystem->database_bytes += survey_number(json_array_get(dirs, i), "database_bytes");

@@ -4,6 +4,7 @@
 #include "features/backup/backup_keeper.h"
 #include "features/service/json_set.h"
 #include "server/admin/admin_routes.h"
+#include "server/admin/space/capacity.h"
 #include "server/admin/space/census_keeper.h"
 #include "server/admin/space/disk_survey.h"
 #include "server/cluster/roles/server_background.h"
@@ -15,6 +16,7 @@
 #define SHARD_OVERHEAD_BYTES_MAX 5000 /* a header, and the padding of a large or rebuilt shard to a block */
 #define ADVICE_SHARE             100  /* less than this fraction of the used space is not worth advice */
 #define LISTED_BUCKETS_MAX       20
+#define LARGEST_BUCKETS_MAX      5
 #define SECOND_NS                UINT64_C(1000000000)
 #define ADVICE_KEPT_NS           (30 * SECOND_NS)
 
@@ -79,11 +81,12 @@ struct report {
     struct server *server;
     struct disk_survey survey;
     struct census_view view;
-    uint64_t size_bytes, used_bytes;
+    uint64_t size_bytes, used_bytes, system_reserve_bytes;
     uint64_t shard_count, live_bytes;
     uint64_t tallied_data_bytes, tallied_parity_bytes; /* on the surveyed disks */
     struct part_size parts[PART_COUNT];
     json_t *partly_used; /* the buckets with the most of that part, the largest first */
+    json_t *largest_buckets, *capacity;
     struct {
         uint64_t original_bytes, stored_bytes; /* without parity */
         uint64_t saved_bytes;                  /* with parity */
@@ -112,6 +115,7 @@ static void disks_add(struct report *report)
         const uint64_t own_bytes = filesystem->database_bytes + filesystem->segment_bytes;
         report->size_bytes += filesystem->size_bytes;
         report->used_bytes += filesystem->used_bytes;
+        report->system_reserve_bytes += filesystem->system_reserve_bytes;
         report->parts[PART_DATABASES].bytes += filesystem->database_bytes;
         report->parts[PART_FREE].bytes += filesystem->free_bytes;
         report->parts[PART_RESERVE].bytes += filesystem->size_bytes - filesystem->used_bytes - filesystem->free_bytes;
@@ -207,6 +211,20 @@ static bool is_garbage(const struct census_row *row)
     return row->holder >= META_SPACE_DELETED;
 }
 
+static void bucket_add(struct report *report, const struct census *census, const struct census_bucket *bucket, double scale)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < bucket->row_count; i++) {
+        const struct census_row *row = &census->rows[bucket->first_row + i];
+        bytes += is_garbage(row) ? 0 : row->sum.data_bytes + row->sum.parity_bytes;
+    }
+    if (bytes > 0) {
+        ordered_insert(report->largest_buckets,
+                       json_pack("{s:s,s:I}", "bucket", bucket->name, "bytes", (json_int_t)(scale * (double)bytes)));
+        (void)json_array_remove(report->largest_buckets, LARGEST_BUCKETS_MAX); /* it fails while the list is shorter */
+    }
+}
+
 static bool is_census_exact(const struct report *report)
 {
     return report->view.census != NULL && report->view.is_fresh && !report->view.census->is_sampled && report->survey.missing_count == 0;
@@ -247,8 +265,19 @@ static void census_add(struct report *report, const struct census *census)
     }
     for (size_t i = 0; i < census->bucket_count; i++) {
         partly_used_add(report, &census->buckets[i], data_scale, parity_scale);
+        bucket_add(report, census, &census->buckets[i], data_scale);
     }
     freeable_add(report, PART_DELETED, MIN(garbage_bytes, surplus_bytes(report))); /* some may have been freed since the census */
+}
+
+static enum errc capacity_add(struct report *report, const struct meta_cluster_reply *map, struct error *e)
+{
+    struct disk_reports reports;
+    if (disk_survey_reports(report->server, &reports, e) == ERRC_OK) {
+        report->capacity = capacity_json(report->server, map, &reports, e);
+    }
+    disk_reports_free(&reports);
+    return report->capacity != NULL ? ERRC_OK : e->code;
 }
 
 static enum errc report_measure(struct report *report, struct error *e)
@@ -258,7 +287,7 @@ static enum errc report_measure(struct report *report, struct error *e)
     if (meta_call_map(&server->context, &map, e) != ERRC_OK || census_keeper_get(server, CENSUS_ANY, &report->view, e) != ERRC_OK) {
         return e->code;
     }
-    if (disk_survey_take(server, &map.op.cluster, &report->survey, e) != ERRC_OK) {
+    if (disk_survey_take(server, &map.op.cluster, &report->survey, e) != ERRC_OK || capacity_add(report, &map.op.cluster, e) != ERRC_OK) {
         return e->code;
     }
     const struct strength_survey tallies = {
@@ -343,15 +372,19 @@ static json_t *report_json(const struct report *report)
     json_number_set(json, "disks_missing", report->survey.missing_count);
     (void)json_object_set_new(json, "compression", compression_json(report));
     (void)json_object_set(json, "partly_used", report->partly_used);
+    (void)json_object_set(json, "largest_buckets", report->largest_buckets);
+    (void)json_object_set(json, "capacity", report->capacity);
+    json_number_set(json, "system_reserve_bytes", report->system_reserve_bytes);
     return json;
 }
 
 /* NULL with an error. */
 static json_t *space_report_make(struct server *server, struct error *e)
 {
-    json_auto_t *partly_used = json_array();
-    struct report report = { .server = server, .partly_used = partly_used };
+    json_auto_t *partly_used = json_array(), *largest_buckets = json_array();
+    struct report report = { .server = server, .partly_used = partly_used, .largest_buckets = largest_buckets };
     json_t *json = report_measure(&report, e) == ERRC_OK ? report_json(&report) : NULL;
+    json_decref(report.capacity);
     disk_survey_free(&report.survey);
     census_view_end(&report.view);
     return json;

@@ -5,10 +5,10 @@
 #include "features/jobs/upgrade_job.h"
 #include "gateway/data/cluster_map_durability.h"
 #include "server/admin/space/disk_survey.h"
-#include "server/admin/space/scheme_room.h"
 #include "server/admin/space/weak_schemes.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/disks/cluster_layout.h"
+#include "server/cluster/scheme_room.h"
 #include "server/server.h"
 
 #include <sys/param.h>

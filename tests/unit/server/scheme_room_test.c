@@ -1,5 +1,5 @@
 /* scheme_room_test - the computed room is what placing stripes one at a time reaches. */
-#include "server/admin/space/scheme_room.h"
+#include "server/cluster/scheme_room.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

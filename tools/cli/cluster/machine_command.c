@@ -58,6 +58,9 @@ static void format_machines(const json_t *json)
     char usable[FORMAT_AMOUNT_BYTES];
     (void)printf("\nNew buckets use %s, for a usable capacity of %s.\n", format_text(json, "erasure"),
                  format_bytes(format_number(json, "usable_bytes"), usable));
+    if (format_flag(json, "shares_filesystem")) {
+        (void)puts("Some disks share a file system, whose space counts once in that figure.");
+    }
 }
 
 int machine_list_command(const struct command_call *call)

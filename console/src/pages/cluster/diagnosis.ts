@@ -13,7 +13,6 @@ import {
   isOnline,
   isReplaced,
   isSilent,
-  type Losses,
   nodeNoun,
   nodeOf,
   oncePerReport,
@@ -96,14 +95,23 @@ export function timeLeft(seconds: number | null): string {
   return seconds === null ? "Not known yet" : `About ${formatDuration(Math.max(1, seconds))}`;
 }
 
-/** Nothing until the leader has counted the stripes. */
-export function toleranceText({ tolerance, tolerance_basis: basis }: Cluster): string | undefined {
-  if (!tolerance?.data || !tolerance.service || !basis?.stripes) return undefined;
-  const list = ({ disks, machines, zones }: Losses) =>
-    basis.has_zones
-      ? `${plural(disks, "disk")}, ${plural(machines, "machine")} or ${plural(zones, "zone")}`
-      : `${plural(disks, "disk")} or ${plural(machines, "machine")}`;
-  return `Can lose ${list(tolerance.data)} without losing data; ${list(tolerance.service)} without losing service.`;
+/** "1 machine or 2 disks", from the server's figures. It is empty if nothing may fail, and undefined until the stripes are counted. */
+export function lossesText({ tolerance, tolerance_basis: basis }: Cluster, of: "data" | "service"): string | undefined {
+  const losses = tolerance?.[of];
+  if (!losses || !basis?.stripes) return undefined;
+  const counts = { zone: basis.has_zones ? losses.zones : 0, machine: losses.machines, disk: losses.disks };
+  return Object.entries(counts)
+    .filter(([, count]) => count > 0)
+    .map(([noun, count]) => plural(count, noun))
+    .join(" or ");
+}
+
+export function toleranceText(cluster: Cluster): string | undefined {
+  const [data, service] = [lossesText(cluster, "data"), lossesText(cluster, "service")];
+  if (data === undefined || service === undefined) return undefined;
+  if (!data) return "One more failure can stop the store and lose data.";
+  if (!service) return `One more failure can stop the store. The data survives the loss of ${data}.`;
+  return `The store survives the loss of ${service}${data === service ? "" : `, and its data that of ${data}`}.`;
 }
 
 export function offlineCause(disk: Disk, node?: ClusterNode): string {
@@ -230,7 +238,9 @@ function healthyFinding(cluster: Cluster): Finding {
 
 export function diagnose(cluster: Cluster): Diagnosis {
   const offline = offlineFindings(cluster);
-  const repeated = isCluster(cluster) ? MACHINE_DOWN_IDS : ["metadata_behind"];
+  const isMachineDown = (name: string) => cluster.machines?.some((machine) => machine.name === name && machine.state === "offline");
+  const areVotersExplained = !isCluster(cluster) || cluster.voters_troubled?.every(({ name }) => isMachineDown(name));
+  const repeated = areVotersExplained ? [...MACHINE_DOWN_IDS, "metadata_behind"] : MACHINE_DOWN_IDS;
   const isSymptom = ({ id }: Advice) => id === "disk_offline" || (offline.length > 0 && repeated.includes(id));
   const explain = (list: Advice[]) => list.filter((advice) => !isSymptom(advice)).map((advice) => adviceFinding(cluster, advice));
   const outages = explain(OUTAGE_IDS.flatMap((wanted) => cluster.problems.filter(({ id }) => id === wanted)));

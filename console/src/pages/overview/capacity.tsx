@@ -1,4 +1,4 @@
-import { can, serverNow } from "../../api";
+import { type Admin, can, serverNow } from "../../api";
 import { formatBytes, href, usePoll } from "../../lib";
 import { Button, Card, Loaded, type Series, TimeChart } from "../../ui";
 import { MediaTable } from "../cluster/media";
@@ -6,7 +6,7 @@ import type { Cluster } from "../cluster/model";
 import { SpaceBar } from "../cluster/space";
 import { STEP_SECONDS, type Step, timeline, totalsAt } from "../usage/history";
 import { readUsage } from "../usage/report";
-import { forecastSentence, growthRate, type Space } from "./forecast";
+import { forecastSentence, growthRate } from "./forecast";
 
 interface Growth {
   step: Step;
@@ -43,22 +43,23 @@ function GrowthChart({ step, times, sizes, rate, room }: Growth & { room: number
   return <TimeChart label="Stored data and its forecast" times={allTimes} series={series} format={formatBytes} height={130} />;
 }
 
-function CapacityBar({ space }: { space: Space }) {
+function CapacityBar({ capacity }: { capacity: Admin["Capacity"] }) {
+  const other = Math.max(0, capacity.size_bytes - capacity.shard_bytes - capacity.free_bytes);
   const parts = [
-    { label: "Data and parity", bytes: space.cairn, background: "var(--chart-1)" },
-    { label: "Metadata and other files", bytes: space.other, background: "var(--chart-6)" },
-    { label: "Free on disks", bytes: space.free, background: "var(--border)" },
+    { label: "Data and parity", bytes: capacity.shard_bytes, background: "var(--chart-1)" },
+    { label: "Metadata, reserves and other files", bytes: other, background: "var(--chart-6)" },
+    { label: "Free on disks", bytes: capacity.free_bytes, background: "var(--border)" },
   ];
   return <SpaceBar parts={parts} />;
 }
 
-export function Capacity({ cluster, space }: { cluster: Cluster; space: Space }) {
+export function Capacity({ cluster, capacity }: { cluster: Cluster; capacity: Admin["Capacity"] }) {
   const mayRead = can("cairn:SettingRead");
   const growth = usePoll(async (signal) => (mayRead ? readBestGrowth(signal) : null), [cluster.bytes > 0], POLL_MS);
   return (
     <Card
       title="Capacity"
-      description={growth.data && forecastSentence(space.room, growth.data.rate, serverNow())}
+      description={growth.data && forecastSentence(capacity.room_bytes, growth.data.rate, serverNow())}
       actions={
         mayRead && (
           <Button small href={href(["usage"])}>
@@ -67,13 +68,13 @@ export function Capacity({ cluster, space }: { cluster: Cluster; space: Space })
         )
       }
     >
-      <CapacityBar space={space} />
+      <CapacityBar capacity={capacity} />
       <a class="small" href={href(["cluster", "space"])}>
         What uses the space?
       </a>
       <MediaTable cluster={cluster} />
-      <Loaded load={growth}>{(data) => data && <GrowthChart {...data} room={space.room} />}</Loaded>
-      {space.isShared && (
+      <Loaded load={growth}>{(data) => data && <GrowthChart {...data} room={capacity.room_bytes} />}</Loaded>
+      {capacity.shares_filesystem && (
         <p class="muted small">Some disks are directories on one file system. They share its space, and would fail together.</p>
       )}
     </Card>

@@ -1,14 +1,13 @@
-import { useMemo } from "preact/hooks";
 import { can } from "../../api";
 import { formatBytes, formatCount, formatPercent, href, plural } from "../../lib";
 import { Badge, PageHeader, S3AddressNotice, Stat } from "../../ui";
+import { lossesText } from "../cluster/diagnosis";
 import { Health } from "../cluster/health";
 import { useCluster } from "../cluster/load";
-import { type Cluster, isCluster, isOnline, parseScheme, storageNodes } from "../cluster/model";
+import { type Cluster, isCluster, isOnline, nodeNoun, parseScheme, storageNodes } from "../cluster/model";
 import { ReplaceDisk } from "../cluster/replace-disk";
 import { Capacity } from "./capacity";
 import { FirstSteps } from "./first-steps";
-import { type Space, spaceOf } from "./forecast";
 import { LargestBuckets } from "./largest-buckets";
 import { Sites } from "./sites";
 import { Traffic } from "./traffic";
@@ -32,10 +31,11 @@ function RedundancyStat({ cluster }: { cluster: Cluster }) {
   if (cluster.weak_bucket_count || cluster.weak_data_bytes)
     return <Stat label="Redundancy" value="Mixed" tone="warning" hint={`Not everything has the parity of ${cluster.erasure}`} />;
   if (parity === 0) return <Stat label="Redundancy" value="None" tone="warning" hint={`Scheme ${cluster.erasure} has no parity`} />;
-  return <Stat label="Redundancy" value="Full" hint={`${cluster.erasure} survives ${plural(parity, "lost disk")}`} />;
+  const losses = lossesText(cluster, "service");
+  return <Stat label="Redundancy" value="Full" hint={losses ? `Survives the loss of ${losses}` : `Scheme ${cluster.erasure}`} />;
 }
 
-function Figures({ cluster, space }: { cluster: Cluster; space: Space }) {
+function Figures({ cluster }: { cluster: Cluster }) {
   const online = cluster.disks.filter(isOnline).length;
   return (
     <div class="stats overview-figures">
@@ -44,13 +44,17 @@ function Figures({ cluster, space }: { cluster: Cluster; space: Space }) {
         value={formatBytes(cluster.bytes)}
         hint={`${plural(cluster.objects, "object")} in ${plural(cluster.buckets, "bucket")}`}
       />
-      <Stat label="Room for new data" value={formatBytes(space.room)} hint="Estimated after parity" />
+      <Stat
+        label="Room for new data"
+        value={cluster.capacity ? formatBytes(cluster.capacity.room_bytes) : "Not known"}
+        hint={cluster.capacity ? "Estimated after parity" : "Until the upgrade is finished"}
+      />
       <a href={href(["cluster"])}>
         <Stat
           label="Disks online"
           value={`${formatCount(online)} of ${formatCount(cluster.disks.length)}`}
           tone={online < cluster.disks.length ? "danger" : undefined}
-          hint={isCluster(cluster) ? `On ${plural(storageNodes(cluster).length, "node")}` : "On one server"}
+          hint={isCluster(cluster) ? `On ${plural(storageNodes(cluster).length, nodeNoun(storageNodes(cluster)[0]))}` : "On one server"}
         />
       </a>
       <a href={href(["cluster", "redundancy"])}>
@@ -61,16 +65,15 @@ function Figures({ cluster, space }: { cluster: Cluster; space: Space }) {
 }
 
 function Dashboard({ cluster }: { cluster: Cluster }) {
-  const space = useMemo(() => spaceOf(cluster), [cluster]);
   const isReady = cluster.state === "ok" && cluster.site?.role !== "stand-by";
   return (
     <>
+      <Figures cluster={cluster} />
       {isReady && <FirstSteps hasBucket={cluster.buckets > 0} hasFiles={cluster.versions > 0} />}
-      <Figures cluster={cluster} space={space} />
       {cluster.site && <Sites site={cluster.site} />}
       {can("cairn:MetricsRead") && <Traffic />}
       <div class="overview-storage">
-        <Capacity cluster={cluster} space={space} />
+        {cluster.capacity && <Capacity cluster={cluster} capacity={cluster.capacity} />}
         {can("cairn:SettingRead") && cluster.versions > 0 && <LargestBuckets />}
       </div>
       <ReplaceDisk cluster={cluster} />

@@ -1,4 +1,4 @@
-#include "server/admin/space/scheme_room.h"
+#include "server/cluster/scheme_room.h"
 
 #include <stdlib.h>
 #include <string.h>
