@@ -2,6 +2,7 @@
 
 #include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/machine/machine.h"
 #include "server/cluster/machine_json.h"
@@ -95,8 +96,8 @@ static enum errc attempt_run(struct restore_session *session, const char *folder
                          (unsigned long long)live.index);
     }
     hex_encode(chain, sizeof(chain), hex);
-    (void)printf("The rehearsal succeeded. The restored metadata has %llu objects, and the cluster's hash chain at log entry %llu (%s).\n",
-                 (unsigned long long)restore_session_objects(session), (unsigned long long)live.index, hex);
+    (void)printf("The rehearsal succeeded. The restored metadata has %s, and the cluster's hash chain at log entry %llu (%s).\n",
+                 COUNT_OF((unsigned long long)restore_session_objects(session), "object"), (unsigned long long)live.index, hex);
     return ERRC_OK;
 }
 
@@ -161,8 +162,9 @@ static enum errc remote_check(struct restore_session *session, struct remote_res
         restore_session_open_database(session, folder, e) != ERRC_OK) {
         return e->code;
     }
-    (void)printf("Complete backups: %u. The newest was restored. It is from %s, and has %llu objects.\n", tally.whole_count,
-                 restore_moment_text(tally.newest.point.wall_ms, moment), (unsigned long long)restore_session_objects(session));
+    (void)printf("Complete backups: %u. The newest was restored. It is from %s, and has %s.\n", tally.whole_count,
+                 restore_moment_text(tally.newest.point.wall_ms, moment),
+                 COUNT_OF((unsigned long long)restore_session_objects(session), "object"));
     return tally.damaged_count == 0 ? ERRC_OK : error_set(e, ERRC_CORRUPT, "%u of its backups are damaged", tally.damaged_count);
 }
 

@@ -1,6 +1,7 @@
 /* `cairn recovery restore`. README.md lists its steps, and what a crash at each leaves. */
 #include "common/base/for_each.h"
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter_rebuild.h"
 #include "server/cluster/machine_json.h"
@@ -130,9 +131,9 @@ static void moment_print(struct restore_session *session, const struct restore_s
         (void)printf("The log is damaged, and its last %llu pieces cannot be used: %s.\n", (unsigned long long)replay->pieces_left,
                      replay->obstacle.text);
     }
-    (void)printf("The %s has every change up to %s (log entry %llu, %llu objects).\n", source->kind == SOURCE_VOTER ? "voter" : "backup",
+    (void)printf("The %s has every change up to %s (log entry %llu, %s).\n", source->kind == SOURCE_VOTER ? "voter" : "backup",
                  origin.point.wall_ms != 0 ? restore_moment_text(origin.point.wall_ms, moment) : "an unknown moment",
-                 (unsigned long long)origin.point.index, (unsigned long long)restore_session_objects(session));
+                 (unsigned long long)origin.point.index, COUNT_OF((unsigned long long)restore_session_objects(session), "object"));
 }
 
 static enum errc database_load(struct restore *restore, const char *folder, struct restore_origin *ret_origin, struct error *e)

@@ -2,6 +2,7 @@
 #include "server/recovery/server_restore.h"
 
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "metadata/machine/machine.h"
 #include "server/cluster/cluster.h"
 #include "server/config/dir_pattern.h"
@@ -93,7 +94,7 @@ static enum errc disk_ids_take(void *data, struct machine *machine, struct error
         }
     }
     if (e->code == ERRC_OK && count != dirs->count) {
-        (void)error_set(e, ERRC_INVALID, "the server had %u disks: give as many empty directories", count);
+        (void)error_set(e, ERRC_INVALID, "the server had %s: give as many empty directories", COUNT_OF(count, "disk"));
     }
     arena_done(&arena);
     enc_free(&question);

@@ -55,7 +55,7 @@ def find_selects_by_name_size_and_age(world: Any) -> None:
     wanted = {"": list(objects), "--name '*.pdf'": [march, hidden], "--name 'invoice*'": [text, folder], "--iname '*MÄRZ*'": [march],
               "--name '*M?rz*'": [march], "--path '*/2026/*.pdf'": [hidden], "--larger 1kB": [march], "--larger 0 --smaller 1kB": [hidden],
               "--newer-than 1h --name '*.t[w-y]t'": [text], "--older-than 1h": [], "--newer-than 2999-01-01": [],
-              "--older-than 2999-01-01T00:00:00Z --smaller 1": [folder]}
+              "--name '*Ma\u0308rz*'": [march], "--older-than 2999-01-01T00:00:00Z --smaller 1": [folder]}
     for place, _ in as_each_role(sh):
         sh.store(f"{place}d/", objects)
         sh.store(f"{place}d2/", {"other.pdf": b""})
@@ -68,6 +68,8 @@ def find_selects_by_name_size_and_age(world: Any) -> None:
         sh.store(f"{place}odd/", dict.fromkeys(AWKWARD, b""))
         has(sh.run(f"cairn find {place}odd --print0 | xargs -0r cairn rm"), f"Removed {len(AWKWARD)} objects")
         sh.run(f"cairn find {place}odd", 1, "no object or folder")
+        sh.store(f"{place}mac/", {"Cafe\u0301.txt": b""})
+        has(sh.run(f"cairn find {place}mac --name '*Caf\u00e9*'"), ".txt", "a decomposed name")
     sh.run("cairn find team1", 1, "AccessDenied")
     for options, words in {"--name a/b": "--path", "--larger big": "size", "--newer-than 7": "age", "--print0 --json": "pipe"}.items():
         sh.run(f"cairn find {place} {options}", 2, words)
@@ -86,6 +88,7 @@ def stat_shows_what_the_caller_may_see(world: Any) -> None:
     equal(sh.json(f"cairn stat safe/k --version-id={old['version_id']}")["entries"], [old], "an old version")
     sh.run("cairn stat safe", 2, "is a bucket")
     sh.run("cairn stat absent/k", 1, "NoSuchBucket")
+    sh.run("cairn ls s3://absent", 1, "'absent': NoSuchBucket")
     for place, _ in as_each_role(sh):
         sh.store(f"{place}d/", dict.fromkeys(AWKWARD, b"abc"), {"x-amz-meta-note": "=?UTF-8?B?G1sySg==?=", "x-amz-tagging": "team=red"})
         entries = sh.json("cairn stat " + shlex.join(f"{place}d/{name}" for name in AWKWARD))["entries"]

@@ -138,8 +138,9 @@ def a_machine_stops_and_is_replaced(world):
         assert_healthy(cluster, "3 machines, 6 disks", "Survives the loss of 1 machine or 2 disks")
         name = cluster.names[2]
         cluster.running[name].kill()
-        text = assert_fault(cluster, f"Degraded: (the machine {name} is offline|{name} has been offline for)", "Reads and writes work. No data is lost.",
-                            "One more failure can stop the store", "Start it", f"{name} offline 0/2 -")
+        text = assert_fault(cluster, f"Degraded: (the machine {name} is offline|{name} has been offline for)",
+                            "Reads and writes work. No data is lost.", "One more failure can stop the store", "Start it",
+                            f"{name} offline 0/2 -")
         true(f"machine replace {name}" not in flowing(text), "the command that gives up the machine is offered for copying")
         cluster.run("machine", "replace", name)
         assert_fault(cluster, f"Degraded: the machine {name} is waiting for its replacement")
@@ -183,6 +184,7 @@ def assert_capacity_agrees(store):
     assert_near(capacity["usable_bytes"], usage.total * 0.95 * 4 / 6, "the usable capacity")
     for what, shown, wanted in (("the free space", capacity["free_bytes"], free_bytes),
                                 ("the free space of `space`", sizes_in(space)[1], free_bytes),
+                                ("the free space of `top`", sizes_in(store.output("top", "--once", "--interval", "1s"))[1], free_bytes),
                                 ("the room of `space`", sizes_in(space)[3], free_bytes * 4 / 6),
                                 ("the room of `status`", sizes_in(screen_of(store).partition("Room")[2])[0], free_bytes * 4 / 6)):
         assert_near(shown, wanted, what)

@@ -109,7 +109,7 @@ def added(cluster):
     dry = cluster.ask("disk", "add", "node1", fresh, "--dry-run")
     true(dry["dry_run"] and dry["id"] is None and dry["bytes_to_move"] > 0, f"dry run: {dry}")
     equal((dry["failure_domains"]["breaks"], os.listdir(fresh), len(disks(cluster))), ([], [], 6), "after a dry run")
-    has(cluster.output("disk", "add", "node1", fresh, "--dry-run"), ["would be in service", f"{dry['shards_to_move']} shards"], "a dry run")
+    has(cluster.output("disk", "add", "node1", fresh, "--dry-run"), ["would be in service", f"{dry['shards_to_move']} shard"], "a dry run")
     has(cluster.output("disk", "add", "node1", name.partition(":")[2], "--dry-run", status=1), "already",
         "a dry run with a disk that it has")
     has(cluster.output("disk", "add", "node1", fresh), ["is in service", "configuration"], "add")

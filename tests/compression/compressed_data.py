@@ -362,6 +362,7 @@ def the_reports_show_the_saving(world):
     true("cannot be used with --every" in server.run("usage", "--saving", "--every", "hour", status=1).stderr, "the saving has no history")
     true(server.s3().put("logs", "more", log_text("more", 2 * MIB)).status >= 400, "the quota counts the original bytes")
     for words, wanted in ((["space"], "Compression stores 64.0 MiB in"), (["usage", "--saving"], "saved by compression"),
+                          (["bucket", "show", "logs"], "of 64.0 MiB, before parity"),
                           (["explain", "logs", "key00000"], "before parity, which saves")):
         told = server.run(*words).stdout
         print(told)

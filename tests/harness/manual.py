@@ -31,7 +31,7 @@ def transcript(page: str, heading: str | None = None) -> list[tuple[str, str]]:
 def wording(output: str) -> list[str]:
     """Its lines, without what differs from run to run: ids, numbers, their units and plurals, and the padding of columns."""
     output = re.sub(r"\b(?:[0-9a-f]{12,}|\d)(?:[\w:.-]*\w)?(?: (?:(?:[KMGT]i)?B|(?:second|minute|hour|day)s?)\b)?", "#", output)
-    output = re.sub(r"(# (?:more |degraded )?[a-z]+)s\b", r"\1", output)
+    output = re.sub(r"(?<=[a-z])s\b", "", output)
     return [" ".join(line.split()) for line in output.splitlines()]
 
 

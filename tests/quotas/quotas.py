@@ -50,7 +50,7 @@ def the_verbs(world):
     up.ask("quota", "set", "bucket", "photos", "--soft-size", "1GB", "--objects", "none")
     equal((up.ask("quota", "list")["quotas"], up.ask("bucket", "show", "photos")["quotas"]), ([quota], [quota]), "the others stay")
     for words in (("quota", "show", "bucket", "photos"), ("bucket", "show", "photos")):
-        has(up.output(*words), "bucket photos: 1.5 KiB of 1.5 GiB (soft limit 953.7 MiB), 1 objects\n", words[0])
+        has(up.output(*words), "bucket photos: 1.5 KiB of 1.5 GiB (soft limit 953.7 MiB), 1 object\n", words[0])
     has(up.output("quota", "set", "bucket", "photos", "--size", "1KiB"), ["photos is full", "Reads and deletes still work"], "too low")
     user(up, "bob", "--account", "root")
     for status, words, said in (

@@ -359,7 +359,7 @@ def a_refusal_holds_up_no_other(world):
     shown = here.becomes("incomplete")
     equal((shown["failed"], shown["reason"], keys(there.boto), state(here.boto, "no/1")), (2, "denied", ["yes/1", "yes/2"], "FAILED"),
           "refused")
-    has(here.output("replication", "status"), ["2 objects; to retry them now", "denied: 403 AccessDenied"])
+    has(here.output("replication", "status"), ["2 objects; to retry now", "denied: 403 AccessDenied"])
     until("a retry is planned", lambda: here.destination()["retry"])
     there.boto.delete_bucket_policy(**B)
     here.ask("replication", "resync", "bucket", "--failed")

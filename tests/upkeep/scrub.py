@@ -43,7 +43,7 @@ def cluster_mended(cluster):
     before = rebuilt(cluster)  # a slow machine may have missed a shard of a write
     flip(cluster.process(node)["dirs"][0], shard)
     has(cluster.output("scrub", "start", "0123456789", status=1), "no disk", "an unknown disk")
-    has(cluster.output("scrub", "start", shard["disk"]), "1 disks", "scrub start")
+    has(cluster.output("scrub", "start", shard["disk"]), "1 disk.", "scrub start")
     cluster.await_log(node, "shard_corrupt")
     until("it is rebuilt", lambda: rebuilt(cluster) > before)
     cluster.await_whole()

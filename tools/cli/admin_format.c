@@ -36,9 +36,9 @@ bool format_flag(const json_t *json, const char *name)
 
 void format_eta(const json_t *json)
 {
-    char text[FORMAT_AMOUNT_BYTES];
-    const json_t *eta = json_object_get(json, "eta_seconds");
-    (void)printf("%s", format_duration(json_is_integer(eta) ? (long long)json_integer_value(eta) : -1, text));
+    if (format_number(json, "eta_seconds") > 0) {
+        (void)printf(", about %s left", DURATION_OF(format_number(json, "eta_seconds")));
+    }
 }
 
 const char *format_bytes(long long bytes, char text[AMOUNT_BYTES])
@@ -143,7 +143,7 @@ static void format_lifecycle(const json_t *json)
                      DURATION_OF(format_number(json, "bucket_report_age_seconds")));
     }
     if (count > 0) {
-        (void)printf("Lifecycle     the rules of %zu buckets are inactive until you start them:", count);
+        (void)printf("Lifecycle     the rules of %s are inactive until you start them:", COUNT_OF(count, "bucket"));
         for (size_t i = 0; i < count && i < ASLEEP_SHOWN; i++) {
             (void)printf(" %s", json_string_value(json_array_get(asleep, i)));
         }
@@ -265,17 +265,14 @@ void format_status(const json_t *json)
         (void)printf("Compatibility %s\n", format_text(json, "compat"));
     }
     (void)printf("Buckets       %lld\n", format_number(json, "buckets"));
-    (void)printf("Objects       %lld (%lld versions, %lld uploads in progress)\n", format_number(json, "objects"),
-                 format_number(json, "versions"), format_number(json, "uploads"));
+    (void)printf("Objects       %lld (%s, %s in progress)\n", format_number(json, "objects"),
+                 COUNT_OF(format_number(json, "versions"), "version"), COUNT_OF(format_number(json, "uploads"), "upload"));
     (void)printf("Data          %s\n", format_bytes(format_number(json, "bytes"), amount));
     format_tiers(json_object_get(json, "tiers"));
     format_strength(json);
-    const json_t *eta = json_object_get(repair, "eta_seconds");
     (void)printf("Repair        %s to rebuild, %s rebuilt", COUNT_OF(format_degraded_stripes(json), "stripe"),
                  format_bytes(format_number(repair, "rebuilt_bytes"), amount));
-    if (json_integer_value(eta) > 0) {
-        (void)printf(", about %s left", DURATION_OF(json_integer_value(eta)));
-    }
+    format_eta(repair);
     (void)putchar('\n');
     const long long copies = format_number(json, "metadata_replicas");
     (void)printf("Metadata      %s, %lld behind\n",
@@ -518,7 +515,7 @@ void format_node_state(const json_t *json)
     (void)printf("Node %s %s %s%s.\n", format_text(json, "name"), dry_run ? "would be" : "is", strcmp(state, "maintenance") == 0 ? "in " : "",
                  state);
     if (moves > 0) {
-        (void)printf("%lld shards, %s, %s other nodes. When none are left, run 'cairn node remove'.\n", (long long)moves,
+        (void)printf("%s, %s, %s other nodes. When none are left, run 'cairn node remove'.\n", COUNT_OF((long long)moves, "shard"),
                      format_bytes(format_number(json, "bytes_to_move"), amount), dry_run ? "would move to" : "will move to");
     }
     format_forecast(json);

@@ -15,7 +15,7 @@ const char *format_duration(long long seconds, char text[FORMAT_AMOUNT_BYTES]);
 /* A member of an answer; 0 where it is absent or null. */
 long long format_number(const json_t *json, const char *name);
 bool format_flag(const json_t *json, const char *name); /* false where it is not there */
-void format_eta(const json_t *json);                    /* prints its "eta_seconds" */
+void format_eta(const json_t *json);                    /* prints ", about 4 minutes left", if that is known */
 const char *format_text(const json_t *json, const char *name); /* "-" where it is absent or no text */
 void format_key(const char *text, size_t len); /* prints it; control bytes, which would do things to the terminal, as \x1b */
 /* The member "degraded_stripes" without the metadata replicas that it includes. */

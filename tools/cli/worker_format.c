@@ -1,5 +1,6 @@
 #include "tools/cli/worker_format.h"
 
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 
 #include <stdio.h>
@@ -14,9 +15,9 @@ static bool has_worked(const json_t *worker)
 static void format_worker(const json_t *worker)
 {
     char amount[FORMAT_AMOUNT_BYTES];
-    (void)printf("  %-13s %-12s  %lld in progress; completed %lld extents, %s; %lld attempts failed\n", format_text(worker, "name"),
-                 format_text(worker, "role"), format_number(worker, "extents_under_way"), format_number(worker, "done_extents"),
-                 format_bytes(format_number(worker, "done_bytes"), amount), format_number(worker, "failed_extents"));
+    (void)printf("  %-13s %-12s  %lld in progress; completed %s, %s; %s failed\n", format_text(worker, "name"), format_text(worker, "role"),
+                 format_number(worker, "extents_under_way"), COUNT_OF(format_number(worker, "done_extents"), "extent"),
+                 format_bytes(format_number(worker, "done_bytes"), amount), COUNT_OF(format_number(worker, "failed_extents"), "attempt"));
 }
 
 void format_workers(const json_t *json)
@@ -33,7 +34,7 @@ void format_workers(const json_t *json)
         slots += format_number(worker, "takes_extents");
     }
     if (json_array_size(workers) > 0) {
-        (void)printf("Workers       %lld, for %lld extents at a time\n", ready, slots);
+        (void)printf("Workers       %lld, for %s at a time\n", ready, COUNT_OF(slots, "extent"));
     }
     json_array_foreach(workers, index, worker)
     {

@@ -107,14 +107,15 @@ static void redundancy_advise(const struct advice *advice)
     const long long degraded = number_of(status, "degraded_stripes") - behind;
     if (flag_of(status, "needs_salvage") && (unreadable > 0 || degraded > 0)) {
         advise(advice->problems, "salvage_first", status_salvage_command(status),
-               "%lld stripes lack shards, which may have moved. Bring offline disks back first, "
+               "%s shards, which may have moved. Bring offline disks back first, "
                "or add --partial if they are gone for good.",
-               degraded);
+               COUNT_WITH(degraded, "stripe lacks", "stripes lack"));
         return;
     }
     if (unreadable > 0) {
         advise(advice->problems, "data_unreadable", "cairn fsck",
-               "%lld stripes cannot be read. Bring offline disks back, and replace none. A check lists the affected objects.", unreadable);
+               "%s cannot be read. Bring offline disks back, and replace none. A check lists the affected objects.",
+               COUNT_OF(unreadable, "stripe"));
         return;
     }
     if (behind > 0 && !advice->is_cluster) {
@@ -129,7 +130,8 @@ static void redundancy_advise(const struct advice *advice)
         const bool has_work = degraded > 0 || number_of(status, "crowded_stripes") > 0;
         advise(has_work ? advice->problems : advice->notices, "repair_paused", "cairn repair resume", "Repair is paused.");
     } else if (degraded > 0 && json_array_size(offline) == 0) {
-        advise(advice->problems, "repair_running", "cairn repair status", "%lld stripes are waiting to be rebuilt.", degraded);
+        advise(advice->problems, "repair_running", "cairn repair status", "%s waiting to be rebuilt.",
+               COUNT_WITH(degraded, "stripe is", "stripes are"));
     }
     const bool matters = degraded > 0 || json_array_size(advice->problems) > 0;
     offline_advise(advice, matters ? advice->problems : advice->notices, offline);
@@ -140,17 +142,16 @@ static void placement_advise(const struct advice *advice)
     const long long crowded = number_of(advice->status, "crowded_stripes"), narrow = number_of(advice->status, "narrow_stripes");
     if (crowded > 0) {
         advise(advice->problems, "stripes_crowded", "cairn disk list",
-               "%lld stripes have so many shards on one machine that they would be lost with it. Repair moves them, or rewrites them in a "
+               "%s would be lost with one machine, which has too many of the shards. Repair moves them, or rewrites them in a "
                "narrower scheme on disks with 15%% free. If the number does not fall, bring offline machines back, and add disks to the "
                "fullest machines or delete objects.",
-               crowded);
+               COUNT_OF(crowded, "stripe"));
     }
     if (narrow > 0) {
         advise(advice->notices, "stripes_narrow", "cairn disk list",
-               "%lld stripes use a narrower scheme, because too few machines have working disks with space. They have all their parity, "
-               "but take "
-               "more space. Add disks or a machine, and they are widened.",
-               narrow);
+               "%s a narrower scheme, because too few machines have working disks with space. Such stripes have all their parity, "
+               "but take more space. Add disks or a machine, and they are widened.",
+               COUNT_WITH(narrow, "stripe uses", "stripes use"));
     }
 }
 
@@ -249,8 +250,8 @@ static void limits_advise(const struct advice *advice)
 {
     const json_t *status = advice->status;
     if (number_of(status, "disks_refused") > 0) {
-        advise(advice->notices, "disk_limit", "cairn disk list", "%lld disks are not used: %s.", number_of(status, "disks_refused"),
-               text_of(status, "disk_limit"));
+        advise(advice->notices, "disk_limit", "cairn disk list", "%s not used: %s.",
+               COUNT_WITH(number_of(status, "disks_refused"), "disk is", "disks are"), text_of(status, "disk_limit"));
     }
     if (text_of(status, "process_limit")[0] != '\0') {
         advise(advice->notices, "process_limit", "cairn node list", "Further processes are refused: %s.", text_of(status, "process_limit"));
@@ -262,8 +263,8 @@ static void limits_advise(const struct advice *advice)
                number_of(status, "processes_joined"), CLUSTER_JOINED_MAX);
     }
     if (number_of(status, "scrubs_overdue") > 0) {
-        advise(advice->notices, "scrub_overdue", "cairn scrub status", "The scrub of %lld disks has not finished within --scrub-every.",
-               number_of(status, "scrubs_overdue"));
+        advise(advice->notices, "scrub_overdue", "cairn scrub status", "The scrub of %s has not finished within --scrub-every.",
+               COUNT_OF(number_of(status, "scrubs_overdue"), "disk"));
     }
 }
 
@@ -313,8 +314,8 @@ static void recovery_advise(const struct advice *advice)
         advise(advice->notices, "ca_rotation", "cairn ca status",
                "The rotation of the certificate authority is waiting for some processes.");
     } else if (json_is_object(authority) && number_of(authority, "days_left") < CA_NOTICE_DAYS) {
-        advise(advice->notices, "ca_expiry", "cairn ca rotate", "The certificate authority has %lld days left. Rotate it.",
-               number_of(authority, "days_left"));
+        advise(advice->notices, "ca_expiry", "cairn ca rotate", "The certificate authority has %s left. Rotate it.",
+               COUNT_OF(number_of(authority, "days_left"), "day"));
     }
 }
 

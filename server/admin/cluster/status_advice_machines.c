@@ -1,5 +1,6 @@
 /* Advice about the machines of `cairn server --cluster`. */
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "server/admin/cluster/status_advice_parts.h"
 #include "server/cluster/cluster_view.h"
 #include "server/cluster/machine_json.h"
@@ -43,8 +44,8 @@ static void machine_advise(const struct advice *advice, const json_t *machine)
                "The machine %s is waiting for its replacement. Start a machine with that name and empty disks.", name);
     } else if (member_is(machine, "state", "removing")) {
         advise(advice->notices, "machine_removing", "cairn rebalance status",
-               "The machine %s is being removed, and still has %lld shards. 'cairn node in %s' cancels this.", name,
-               number_of(machine, "shards"), name);
+               "The machine %s is being removed, and still has %s. 'cairn node in %s' cancels this.", name,
+               COUNT_OF(number_of(machine, "shards"), "shard"), name);
     } else if (!flag_of(machine, "serves_s3") && !member_is(machine, "state", "maintenance")) {
         advise(advice->problems, "machine_not_serving", "cairn machine list",
                "The machine %s is running, but does not serve S3. Unless it is starting or stopping, its log has the cause.", name);

@@ -1,5 +1,6 @@
 #include "server/admin/cluster/status_scheme.h"
 
+#include "common/base/wording.h"
 #include "features/service/json_set.h"
 #include "server/admin/space/weak_schemes.h"
 #include "server/cluster/medium_room.h"
@@ -81,12 +82,12 @@ static void problem_add(json_t *problems, const char *id, json_t *text, json_t *
 static void default_advise(const json_t *status, const json_t *facts, json_t *problems)
 {
     const char *suggested = json_string_value(json_object_get(facts, "suggested"));
-    json_t *text =
-        json_sprintf("The default erasure scheme %s needs %lld disks, and there are %lld. Add disks, or change it to %s, which "
-                     "survives the loss of a %s. Then switch existing buckets with 'cairn bucket class BUCKET STANDARD'.",
-                     json_string_value(json_object_get(status, "erasure")), json_integer_value(json_object_get(facts, "disks_needed")),
-                     json_integer_value(json_object_get(facts, "disks")), suggested,
-                     json_is_true(json_object_get(facts, "survives_node")) ? "machine" : "disk");
+    json_t *text = json_sprintf("The default erasure scheme %s needs %s, and there are %lld. Add disks, or change it to %s, which "
+                                "survives the loss of a %s. Then switch existing buckets with 'cairn bucket class BUCKET STANDARD'.",
+                                json_string_value(json_object_get(status, "erasure")),
+                                COUNT_OF(json_integer_value(json_object_get(facts, "disks_needed")), "disk"),
+                                json_integer_value(json_object_get(facts, "disks")), suggested,
+                                json_is_true(json_object_get(facts, "survives_node")) ? "machine" : "disk");
     problem_add(problems, "scheme_too_wide", text, json_sprintf("cairn class set STANDARD %s", suggested));
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/base/duration.h"
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 
@@ -16,8 +17,8 @@ void format_journal_status(const json_t *status)
     size_t index;
     json_t *target;
     if (format_number(journal, "readers") > 0) {
-        (void)printf("Journal       %lld readers, %lld changes pending", format_number(journal, "readers"),
-                     format_number(journal, "waiting"));
+        (void)printf("Journal       %s, %s pending", COUNT_OF(format_number(journal, "readers"), "reader"),
+                     COUNT_OF(format_number(journal, "waiting"), "change"));
         if (format_number(journal, "waiting") > 0) {
             (void)printf(", the oldest for %s", format_duration(format_number(journal, "oldest_seconds"), amount));
         }

@@ -70,7 +70,8 @@ static void quota_words(const json_t *quota)
                                               : "");
     use_print(quota, bytes, size_text, "");
     (void)printf(", ");
-    use_print(quota, objects, count_text, " objects");
+    use_print(quota, objects, count_text,
+              format_number(quota, is_set(quota, "max_objects") ? "max_objects" : "objects") == 1 ? " object" : " objects");
 }
 
 void format_rate_words(const json_t *rate)

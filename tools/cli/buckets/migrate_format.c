@@ -1,5 +1,6 @@
 #include "tools/cli/buckets/migrate_format.h"
 
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 
 #include <stdio.h>
@@ -292,7 +293,7 @@ void migrate_format_progress(const json_t *migrations)
         bytes += format_number(job, "bytes");
         left = seconds_left(job) > left ? seconds_left(job) : left;
     }
-    (void)fprintf(stderr, "\r\033[K%zu of %zu buckets, %lld versions, %s", done, json_array_size(migrations), seen,
+    (void)fprintf(stderr, "\r\033[K%zu of %s, %s, %s", done, COUNT_OF(json_array_size(migrations), "bucket"), COUNT_OF(seen, "version"),
                   format_bytes(bytes, amount));
     if (left >= 0) {
         (void)fprintf(stderr, ", %s left", format_duration(left, amount));

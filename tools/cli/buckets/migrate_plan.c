@@ -1,5 +1,6 @@
 #include "tools/cli/buckets/migrate_plan.h"
 
+#include "common/base/wording.h"
 #include "gateway/s3/s3_uri.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
@@ -122,7 +123,7 @@ static enum errc bucket_count(const struct command_call *call, const char *bucke
     do {
         json_t *part = NULL;
         if (shows) {
-            (void)fprintf(stderr, "\r\033[Kcounting %s: %lld versions", bucket, format_number(row, "versions"));
+            (void)fprintf(stderr, "\r\033[Kcounting %s: %s", bucket, COUNT_OF(format_number(row, "versions"), "version"));
         }
         rc = part_ask(call, bucket, json_string_value(json_object_get(last, "next")), &part, e);
         if (format_number(row, "archived") == 0) {

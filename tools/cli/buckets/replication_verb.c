@@ -1,5 +1,6 @@
 /* `cairn remote` and `cairn replication`: where versions are copied to, and how far that is. */
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "tools/cli/accounts_option.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
@@ -166,19 +167,20 @@ static void format_destination(const json_t *row)
     if (strcmp(state, "waiting") == 0) {
         (void)printf(" since %s", format_text(row, "waiting_since"));
     } else if (strcmp(state, "walking") == 0) {
-        (void)printf(", %lld versions examined", format_number(row, "walked"));
+        (void)printf(", %s examined", COUNT_OF(format_number(row, "walked"), "version"));
     }
-    (void)printf("\n  Lag        %lld objects, %s, %s\n", format_number(row, "pending"), format_bytes(format_number(row, "pending_bytes"), bytes),
-                 format_duration(format_number(row, "lag_seconds"), age));
+    (void)printf("\n  Lag        %s, %s, %s\n", COUNT_OF(format_number(row, "pending"), "object"),
+                 format_bytes(format_number(row, "pending_bytes"), bytes), format_duration(format_number(row, "lag_seconds"), age));
     if (format_number(row, "threshold_seconds") > 0) {
         (void)printf("  Threshold  %s: %s\n", format_duration(format_number(row, "threshold_seconds"), age),
                      format_flag(row, "late") ? "missed" : "met");
     }
-    (void)printf("  Copied     %lld objects, %s", format_number(row, "copied"), format_bytes(format_number(row, "copied_bytes"), bytes));
+    (void)printf("  Copied     %s, %s", COUNT_OF(format_number(row, "copied"), "object"),
+                 format_bytes(format_number(row, "copied_bytes"), bytes));
     (void)printf(format_number(row, "copied") > 0 ? ", the last at %s\n" : "%.0s\n", format_text(row, "last_copied"));
     if (format_number(row, "failed") > 0) {
-        (void)printf("  Failed     %lld objects; to retry them now: cairn replication resync %s --failed\n", format_number(row, "failed"),
-                     format_text(row, "bucket"));
+        (void)printf("  Failed     %s; to retry now: cairn replication resync %s --failed\n",
+                     COUNT_OF(format_number(row, "failed"), "object"), format_text(row, "bucket"));
     }
     format_failures(row);
 }
@@ -201,10 +203,10 @@ void format_replication_status(const json_t *status)
     json_t *row;
     json_array_foreach(json_object_get(status, "replication_troubled"), index, row) {
         const char *error = json_string_value(json_object_get(row, "error"));
-        (void)printf("Replication   %s -> %s/%s: %lld objects are pending, %lld have failed%s%s%s\n", format_text(row, "bucket"),
-                     format_text(row, "remote"), format_text(row, "remote_bucket"), format_number(row, "pending"),
-                     format_number(row, "failed"), format_flag(row, "late") ? ", later than its rules allow" : "",
-                     error != NULL ? ": " : "", error != NULL ? error : "");
+        (void)printf("Replication   %s -> %s/%s: %s pending, %lld have failed%s%s%s\n", format_text(row, "bucket"),
+                     format_text(row, "remote"), format_text(row, "remote_bucket"),
+                     COUNT_WITH(format_number(row, "pending"), "object is", "objects are"), format_number(row, "failed"),
+                     format_flag(row, "late") ? ", later than its rules allow" : "", error != NULL ? ": " : "", error != NULL ? error : "");
     }
 }
 

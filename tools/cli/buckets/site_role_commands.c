@@ -1,6 +1,7 @@
 /* `cairn site switch` and `cairn site rejoin`: preview, confirm, start and wait. The sites go on if the command is interrupted. */
 #include "common/base/duration.h"
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/buckets/site_verb.h"
@@ -58,7 +59,8 @@ static void format_plan(const json_t *plan)
 static void format_switch_plan(const json_t *plan)
 {
     format_plan(plan);
-    (void)printf("Writes will pause until the standby has everything: %lld objects are pending now.\n", format_number(plan, "pending"));
+    (void)printf("Writes will pause until the standby has everything: %s pending now.\n",
+                 COUNT_WITH(format_number(plan, "pending"), "object is", "objects are"));
     if (format_number(plan, "kept_keys") > 0) {
         (void)printf(
             "The standby has kept %lld KMS keys or key services at a rejoin. They will be usable at both sites, even if they were\n"

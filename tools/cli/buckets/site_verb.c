@@ -1,5 +1,6 @@
 #include "tools/cli/buckets/site_verb.h"
 
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 
@@ -51,7 +52,7 @@ static void format_change(const json_t *site)
         (void)printf("  Fencing    %s\n", format_flag(site, "fence") ? "on" : "off: this site would still accept writes after a promotion");
     }
     if (json_is_object(kept)) {
-        (void)printf("  Kept       %lld objects (%s) that only this site had are in s3://%s\n", format_number(kept, "objects"),
+        (void)printf("  Kept       %s (%s) that only this site had are in s3://%s\n", COUNT_OF(format_number(kept, "objects"), "object"),
                      format_bytes(format_number(kept, "bytes"), size), format_text(kept, "bucket"));
     }
 }
@@ -74,8 +75,8 @@ void format_site(const json_t *site)
     if (json_is_string(json_object_get(site, "held_by"))) {
         (void)printf("  Held by    %s\n", format_text(site, "held_by"));
     }
-    (void)printf("  Contact    %s\n  Mirrored   %lld buckets; %lld objects are pending, %lld have failed\n",
-                 format_text(site, "last_contact"), format_number(site, "buckets"), format_number(site, "pending"),
+    (void)printf("  Contact    %s\n  Mirrored   %s; %s pending, %lld have failed\n", format_text(site, "last_contact"),
+                 COUNT_OF(format_number(site, "buckets"), "bucket"), COUNT_WITH(format_number(site, "pending"), "object is", "objects are"),
                  format_number(site, "failed"));
     if (format_number(site, "deletes_lost") + format_number(site, "buckets_left") > 0) {
         (void)printf("  Left over  up to %lld deleted versions and %lld deleted buckets remain on the standby\n",

@@ -12,6 +12,7 @@
 #include "common/base/env.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "features/remote/backup_transfer.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/cluster/backup_destination.h"
@@ -229,10 +230,10 @@ static json_t *backup_json(const struct backup *backup, const char *name)
 
 static void made_print(const json_t *json)
 {
-    (void)printf("Backup %s\n  %lld files, %lld bytes; %lld files, %lld bytes were uploaded in this run\n",
-                 json_string_value(json_object_get(json, "name")), json_integer_value(json_object_get(json, "files")),
-                 json_integer_value(json_object_get(json, "bytes")), json_integer_value(json_object_get(json, "sent_files")),
-                 json_integer_value(json_object_get(json, "sent_bytes")));
+    (void)printf(
+        "Backup %s\n  %s, %lld bytes; %s, %lld bytes were uploaded in this run\n", json_string_value(json_object_get(json, "name")),
+        COUNT_OF(json_integer_value(json_object_get(json, "files")), "file"), json_integer_value(json_object_get(json, "bytes")),
+        COUNT_OF(json_integer_value(json_object_get(json, "sent_files")), "file"), json_integer_value(json_object_get(json, "sent_bytes")));
     if (json_object_get(json, "deleted_backups") != NULL) {
         (void)printf("  %lld old backups were deleted, and %lld files that only they used\n",
                      json_integer_value(json_object_get(json, "deleted_backups")),

@@ -1,6 +1,7 @@
 /* `cairn cluster resize`: numbered processes beyond a count are emptied before they are stopped, and removed afterwards. */
 #include "common/base/duration.h"
 #include "common/base/env.h"
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/cluster/cluster_verb.h"
 
@@ -57,7 +58,7 @@ static enum errc empty_check(const struct connection *connection, const json_t *
     enum errc rc = cluster_post(connection, "/admin/v1/nodes/state", body, &answer, e);
     long long shards = format_number(answer, "shards_on_it");
     json_decref(answer);
-    return shards > 0 ? error_set(e, ERRC_UNAVAILABLE, "%s still has %lld shards", format_text(node, "name"), shards) : rc;
+    return shards > 0 ? error_set(e, ERRC_UNAVAILABLE, "%s still has %s", format_text(node, "name"), COUNT_OF(shards, "shard")) : rc;
 }
 
 /* All drains begin before any is waited for, or shards would move to a node that goes next. */

@@ -2,6 +2,7 @@
 
 #include "common/base/env.h"
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "common/io/storage_key.h"
 #include "tools/cli/admin_format.h"
 
@@ -166,8 +167,8 @@ enum errc cluster_strength_check(const json_t *status, struct error *e)
         return error_set(e, ERRC_UNAVAILABLE, "the cluster has too few disks to write to");
     }
     if (degraded > 0 || behind > 0) {
-        return error_set(e, ERRC_UNAVAILABLE, "the cluster is not at full redundancy: %lld stripes are degraded, %lld voters are behind",
-                         degraded, behind);
+        return error_set(e, ERRC_UNAVAILABLE, "the cluster is not at full redundancy: %s degraded, %s behind",
+                         COUNT_WITH(degraded, "stripe is", "stripes are"), COUNT_WITH(behind, "voter is", "voters are"));
     }
     if (format_number(status, "disks_in_doubt") > 0) {
         return error_set(e, ERRC_UNAVAILABLE, "disks may be missing shards: 'cairn fsck' checks this");
@@ -182,8 +183,8 @@ enum errc cluster_spread_check(const struct connection *connection, struct error
     long long crowded = format_number(answer, "crowded_stripes");
     json_decref(answer);
     return crowded > 0 ? error_set(e, ERRC_UNAVAILABLE,
-                                   "the cluster is not at full redundancy: %lld stripes are crowded into one failure domain and must move: "
+                                   "the cluster is not at full redundancy: %s crowded into one failure domain and must move: "
                                    "see 'cairn rebalance status'",
-                                   crowded)
+                                   COUNT_WITH(crowded, "stripe is", "stripes are"))
                        : rc;
 }

@@ -1,5 +1,6 @@
 /* `cairn disk` */
 #include "common/base/medium.h"
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/disk_format.h"
@@ -12,8 +13,8 @@ static void format_added(const json_t *json)
 {
     char amount[FORMAT_AMOUNT_BYTES];
     if (json_is_true(json_object_get(json, "dry_run"))) {
-        (void)printf("%s:%s would be in service; %lld shards, %s, would move to it and between the others.\n", format_text(json, "node"),
-                     format_text(json, "path"), format_number(json, "shards_to_move"),
+        (void)printf("%s:%s would be in service; %s, %s, would move to it and between the others.\n", format_text(json, "node"),
+                     format_text(json, "path"), COUNT_OF(format_number(json, "shards_to_move"), "shard"),
                      format_bytes(format_number(json, "bytes_to_move"), amount));
         format_forecast(json);
         return;
@@ -32,10 +33,10 @@ static void format_replaced(const json_t *json)
         return;
     }
     bool dry_run = json_is_true(json_object_get(json, "dry_run"));
-    (void)printf("%s at %s:%s %s %s; %lld shards, %s, %s rebuilt on it.\n", dry_run ? "An empty disk" : format_text(json, "id"),
-                 format_text(json, "node"), format_text(json, "path"), dry_run ? "would replace" : "replaces", format_text(json, "replaced"),
-                 format_number(json, "shards_to_rebuild"), format_bytes(format_number(json, "bytes_to_rebuild"), amount),
-                 dry_run ? "would be" : "are");
+    (void)printf("%s at %s:%s %s %s; %s, %s, %s rebuilt on it.\n", dry_run ? "An empty disk" : format_text(json, "id"),
+                 format_text(json, "node"), format_text(json, "path"), dry_run ? "would replace" : "replaces",
+                 format_text(json, "replaced"), COUNT_OF(format_number(json, "shards_to_rebuild"), "shard"),
+                 format_bytes(format_number(json, "bytes_to_rebuild"), amount), dry_run ? "would be" : "are");
 }
 
 static void format_state(const json_t *json)
@@ -45,8 +46,8 @@ static void format_state(const json_t *json)
     (void)printf("Disk %s at %s:%s %s %s.\n", format_text(json, "id"), format_text(json, "node"), format_text(json, "path"),
                  dry_run ? "would be" : "is", format_text(json, "state"));
     if (format_number(json, "shards_to_move") > 0) {
-        (void)printf("%lld shards, %s, %s other disks. When none are left, run 'cairn disk remove'.\n",
-                     format_number(json, "shards_to_move"), format_bytes(format_number(json, "bytes_to_move"), amount),
+        (void)printf("%s, %s, %s other disks. When none are left, run 'cairn disk remove'.\n",
+                     COUNT_OF(format_number(json, "shards_to_move"), "shard"), format_bytes(format_number(json, "bytes_to_move"), amount),
                      dry_run ? "would move to" : "will move to");
     }
     format_forecast(json);

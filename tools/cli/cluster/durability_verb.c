@@ -1,4 +1,5 @@
 /* `cairn durability` */
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 
@@ -8,8 +9,8 @@ static void strength_print(const char *name, const json_t *json)
 {
     const char *field;
     json_t *value;
-    (void)printf("%-14s %lld stripes in %lld extents, %lld not at full redundancy\n", name, format_number(json, "stripes"),
-                 format_number(json, "extents"), format_number(json, "degraded_stripes"));
+    (void)printf("%-14s %s in %s, %lld not at full redundancy\n", name, COUNT_OF(format_number(json, "stripes"), "stripe"),
+                 COUNT_OF(format_number(json, "extents"), "extent"), format_number(json, "degraded_stripes"));
     json_object_foreach(json_object_get(json, "stripes_by_strength"), field, value) {
         (void)printf("  %-18s %lld\n", field, (long long)json_integer_value(value));
     }
@@ -31,7 +32,7 @@ static void format_durability(const json_t *json)
     (void)printf("Disks          %lld, %lld offline, %lld without a complete scrub pass yet\n", format_number(json, "disks"),
                  format_number(json, "disks_away"), format_number(json, "disks_never_verified"));
     if (json_is_integer(oldest)) {
-        (void)printf("Verified       every shard within the last %lld s\n", (long long)json_integer_value(oldest));
+        (void)printf("Verified       every shard within the last %s\n", DURATION_OF(json_integer_value(oldest)));
     } else {
         (void)printf("Verified       unknown: not every disk has a complete scrub pass\n");
     }

@@ -1,5 +1,6 @@
 /* `cairn fsck`: begins a run on the server, shows how far it is, prints what it found. */
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 
@@ -30,15 +31,16 @@ static void format_fsck(const json_t *json)
     const json_t *findings = json_object_get(json, "findings");
     size_t index;
     json_t *finding;
-    (void)printf("Checked        %lld buckets, %lld versions, %lld extents, %lld references, %lld parts, %lld shards\n",
-                 format_number(checked, "buckets"), format_number(checked, "versions"), format_number(checked, "extents"),
-                 format_number(checked, "references"), format_number(checked, "manifests"), format_number(checked, "shards"));
+    (void)printf("Checked        %s, %s, %s, %s, %s, %s\n", COUNT_OF(format_number(checked, "buckets"), "bucket"),
+                 COUNT_OF(format_number(checked, "versions"), "version"), COUNT_OF(format_number(checked, "extents"), "extent"),
+                 COUNT_OF(format_number(checked, "references"), "reference"), COUNT_OF(format_number(checked, "manifests"), "part"),
+                 COUNT_OF(format_number(checked, "shards"), "shard"));
     if (format_number(checked, "bundles") > 0) {
-        (void)printf("At remotes     %lld bundles, %s\n", format_number(checked, "bundles"),
+        (void)printf("At remotes     %s, %s\n", COUNT_OF(format_number(checked, "bundles"), "bundle"),
                      json_is_true(json_object_get(json, "read_tiers")) ? "with their contents" : "by name and size only");
     }
-    (void)printf("Skipped        %lld shards of writes in progress, %lld waiting to be freed\n",
-                 format_number(checked, "shards_of_open_sessions"), format_number(checked, "shards_to_be_freed"));
+    (void)printf("Skipped        %s of writes in progress, %lld waiting to be freed\n",
+                 COUNT_OF(format_number(checked, "shards_of_open_sessions"), "shard"), format_number(checked, "shards_to_be_freed"));
     if (strcmp(format_text(json, "state"), "done") != 0) {
         (void)printf("Not finished   %s\n", format_text(json, "error"));
     }

@@ -2,6 +2,7 @@
 #include "common/base/duration.h"
 #include "common/base/env.h"
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/disk_format.h"
@@ -138,7 +139,7 @@ static void format_removal(const json_t *json)
 {
     char amount[FORMAT_AMOUNT_BYTES];
     const bool is_dry_run = format_flag(json, "dry_run");
-    (void)printf("%lld shards (%s) %s move from %s to the other machines.\n", format_number(json, "shards_to_move"),
+    (void)printf("%s (%s) %s move from %s to the other machines.\n", COUNT_OF(format_number(json, "shards_to_move"), "shard"),
                  format_bytes(format_number(json, "bytes_to_move"), amount), is_dry_run ? "would" : "will", format_text(json, "name"));
     format_forecast(json);
     if (!is_dry_run) {

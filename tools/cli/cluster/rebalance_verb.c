@@ -1,5 +1,6 @@
 /* `cairn rebalance` */
 
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/worker_format.h"
@@ -17,11 +18,11 @@ static void format_rebalance(const json_t *json)
                  format_flag(json, "stopped")  ? "stopped: run 'cairn rebalance start' to continue"
                  : format_flag(json, "paused") ? "waiting, because repair is paused"
                                                : "running");
-    (void)printf("To move       %lld shards of %lld extents, %s, ETA ", format_number(json, "shards_to_move"),
-                 format_number(json, "extents_to_move"), format_bytes(format_number(json, "bytes_to_move"), amount));
+    (void)printf("To move       %s of %s, %s", COUNT_OF(format_number(json, "shards_to_move"), "shard"),
+                 COUNT_OF(format_number(json, "extents_to_move"), "extent"), format_bytes(format_number(json, "bytes_to_move"), amount));
     format_eta(json);
-    (void)printf("\nMoved         %lld shards, %s since the leader started; %lld attempts failed\n", format_number(json, "moved_shards"),
-                 format_bytes(format_number(json, "moved_bytes"), amount), format_number(json, "failed_extents"));
+    (void)printf("\nMoved         %s, %s since the leader started; %s failed\n", COUNT_OF(format_number(json, "moved_shards"), "shard"),
+                 format_bytes(format_number(json, "moved_bytes"), amount), COUNT_OF(format_number(json, "failed_extents"), "attempt"));
     format_workers(json);
     format_forecast(json);
 }

@@ -1,5 +1,6 @@
 /* `cairn repair` */
 
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/worker_format.h"
@@ -36,10 +37,10 @@ static void format_repair(const json_t *json)
     const char *name;
     const json_t *away = json_object_get(json, "disks_away");
     (void)printf("Repair        %s\n", format_flag(json, "paused") ? "paused: run 'cairn repair resume' to continue" : "running");
-    (void)printf("Waiting       %lld extents, ETA ", format_number(json, "queued_extents"));
+    (void)printf("Waiting       %s", COUNT_OF(format_number(json, "queued_extents"), "extent"));
     format_eta(json);
-    (void)printf("\nRebuilt       %lld extents, %s; %lld attempts failed\n", format_number(json, "rebuilt_extents"),
-                 format_bytes(format_number(json, "rebuilt_bytes"), amount), format_number(json, "failed_extents"));
+    (void)printf("\nRebuilt       %s, %s; %s failed\n", COUNT_OF(format_number(json, "rebuilt_extents"), "extent"),
+                 format_bytes(format_number(json, "rebuilt_bytes"), amount), COUNT_OF(format_number(json, "failed_extents"), "attempt"));
     format_workers(json);
     (void)printf("Stripes\n");
     json_object_foreach(json_object_get(json, "stripes_by_strength"), name, value) {
@@ -68,12 +69,13 @@ static void format_repair_change(const json_t *json)
         (void)printf("Repair is %s.\n", format_flag(json, "paused") ? "paused" : "running");
         return;
     }
-    (void)printf("%lld disks %s marked as failed; %lld shards, %s, %s rebuilt elsewhere.\n", format_number(json, "disks_given_up"),
-                 format_flag(json, "dry_run") ? "would be" : "are", format_number(json, "shards_to_rebuild"),
-                 format_bytes(format_number(json, "bytes_to_rebuild"), amount), format_flag(json, "dry_run") ? "would be" : "are");
+    const char *verb = format_number(json, "disks_given_up") == 1 ? "is" : "are";
+    (void)printf("%s %s marked as failed; %s, %s, %s rebuilt elsewhere.\n", COUNT_OF(format_number(json, "disks_given_up"), "disk"),
+                 format_flag(json, "dry_run") ? "would be" : verb, COUNT_OF(format_number(json, "shards_to_rebuild"), "shard"),
+                 format_bytes(format_number(json, "bytes_to_rebuild"), amount), format_flag(json, "dry_run") ? "would be" : "will be");
     if (format_number(json, "unreadable_extents") > 0) {
-        (void)printf("%lld extents have too few shards left to be rebuilt. Bring these disks back online to recover them.\n",
-                     format_number(json, "unreadable_extents"));
+        (void)printf("%s too few shards left to be rebuilt. Bring these disks back online to recover the data.\n",
+                     COUNT_WITH(format_number(json, "unreadable_extents"), "extent has", "extents have"));
     }
     format_forecast(json);
 }

@@ -1,4 +1,5 @@
 /* `cairn metadata salvage` */
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/cluster/salvage_run.h"
@@ -58,49 +59,50 @@ static void format_losses(const json_t *json)
         (void)printf("Lost        Changes after the backup that leave no record in shards: most objects up to 8 KiB, copies, clones,\n"
                      "            renames, deletes, changes of tags, ACLs and locks, buckets and settings. See docs/guides/restore.md.\n");
     } else {
-        (void)printf("Lost        %lld versions, named above. Also, without a list: deletes, renames, changes of tags, ACLs and locks,\n"
+        (void)printf("Lost        %s, named above. Also, without a list: deletes, renames, changes of tags, ACLs and locks,\n"
                      "            buckets, users and settings. Repeat your revocations. See docs/guides/restore.md.\n",
-                     format_number(json, "objects_lost"));
+                     COUNT_OF(format_number(json, "objects_lost"), "version"));
     }
     if (format_number(json, "voters_away") > 0) {
-        (void)printf("WARNING     %lld voters with lost changes could not be read.\n", format_number(json, "voters_away"));
+        (void)printf("WARNING     %s with lost changes could not be read.\n", COUNT_OF(format_number(json, "voters_away"), "voter"));
     }
 }
 
 static void format_salvage(const json_t *json)
 {
     format_findings(json);
-    (void)printf("Found       %lld extents in %lld shards that no object refers to\n", format_number(json, "extents"),
-                 format_number(json, "shards"));
+    (void)printf("Found       %s in %s that no object refers to\n", COUNT_OF(format_number(json, "extents"), "extent"),
+                 COUNT_OF(format_number(json, "shards"), "shard"));
     format_tiers(json);
-    (void)printf("Relocated   %lld extents whose shards had moved since the backup\n", format_number(json, "extents_relocated"));
-    (void)printf("Recovered   %lld objects, %lld bytes\n", format_number(json, "objects_back"), format_number(json, "bytes_back"));
-    (void)printf("Unrecovered %lld objects (%lld are kept under another name, %lld cannot be read),\n"
-                 "            %lld extents of incomplete objects, %lld of multipart uploads\n",
-                 format_number(json, "objects_refused") + format_number(json, "objects_displaced") +
-                     format_number(json, "objects_unreadable"),
-                 format_number(json, "objects_set_aside"), format_number(json, "objects_unreadable"), format_number(json, "lone_extents"),
-                 format_number(json, "part_extents"));
+    (void)printf("Relocated   %s whose shards had moved since the backup\n", COUNT_OF(format_number(json, "extents_relocated"), "extent"));
+    (void)printf("Recovered   %s, %lld bytes\n", COUNT_OF(format_number(json, "objects_back"), "object"),
+                 format_number(json, "bytes_back"));
+    (void)printf("Unrecovered %s (%lld are kept under another name, %lld cannot be read),\n"
+                 "            %s of incomplete objects, %lld of multipart uploads\n",
+                 COUNT_OF(format_number(json, "objects_refused") + format_number(json, "objects_displaced") +
+                              format_number(json, "objects_unreadable"),
+                          "object"),
+                 format_number(json, "objects_set_aside"), format_number(json, "objects_unreadable"),
+                 COUNT_OF(format_number(json, "lone_extents"), "extent"), format_number(json, "part_extents"));
     if (format_number(json, "objects_set_aside") > 0) {
         (void)printf("            Those under another name are private to root, and have no object lock.\n");
     }
     format_losses(json);
     const long long incomplete = format_number(json, "lone_extents") + format_number(json, "extents_incomplete");
     if (incomplete > 0 && !json_is_true(json_object_get(json, "discard"))) {
-        (void)printf(
-            "WARNING     %lld extents have too few shards. If a storage node joined after the backup, start it and run this again\n"
-            "            before --discard, which would destroy objects that need its shards.\n",
-            incomplete);
+        (void)printf("WARNING     %s too few shards. If a storage node joined after the backup, start it and run this again\n"
+                     "            before --discard, which would destroy objects that need its shards.\n",
+                     COUNT_WITH(incomplete, "extent has", "extents have"));
     }
     if (format_number(json, "objects_held") > 0) {
-        (void)printf("Held back   %lld objects, by an object lock or a process of an older version: resolve that, and run this again\n",
-                     format_number(json, "objects_held"));
+        (void)printf("Held back   %s, by an object lock or a process of an older version: resolve that, and run this again\n",
+                     COUNT_OF(format_number(json, "objects_held"), "object"));
     }
     if (format_number(json, "disks_away") > 0) {
-        (void)printf("Offline     %lld disks\n", format_number(json, "disks_away"));
+        (void)printf("Offline     %s\n", COUNT_OF(format_number(json, "disks_away"), "disk"));
     }
     if (json_is_true(json_object_get(json, "discard"))) {
-        (void)printf("Discarded   the rest of %lld sessions\n", format_number(json, "sessions_discarded"));
+        (void)printf("Discarded   the rest of %s\n", COUNT_OF(format_number(json, "sessions_discarded"), "session"));
     }
 }
 

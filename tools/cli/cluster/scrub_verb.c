@@ -1,4 +1,5 @@
 /* `cairn scrub` */
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 
@@ -43,8 +44,8 @@ static void format_scrub(const json_t *json)
 
 static void format_started(const json_t *json)
 {
-    (void)printf("A new pass has started on %zu disks. Follow it with 'cairn scrub status'.\n",
-                 json_array_size(json_object_get(json, "disks")));
+    (void)printf("A new pass has started on %s. Follow it with 'cairn scrub status'.\n",
+                 COUNT_OF(json_array_size(json_object_get(json, "disks")), "disk"));
 }
 
 int scrub_status_command(const struct command_call *call)

@@ -1,5 +1,6 @@
 #include "tools/cli/cluster/speedtest_format.h"
 
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 
 #include <stdio.h>
@@ -100,9 +101,9 @@ static void operation_print(const json_t *report, const char *name, const char *
         }
         row_end(gateway);
     }
-    (void)printf("%14s in total: %lld objects of %s a second, for %.1f s\n\n", rate_text(operation, "bytes_per_second", rate),
-                 format_number(operation, "objects_per_second"), format_bytes(format_number(report, "object_bytes"), median),
-                 (double)format_number(operation, "elapsed_us") / 1e6);
+    (void)printf("%14s in total: %s of %s a second, for %.1f s\n\n", rate_text(operation, "bytes_per_second", rate),
+                 COUNT_OF(format_number(operation, "objects_per_second"), "object"),
+                 format_bytes(format_number(report, "object_bytes"), median), (double)format_number(operation, "elapsed_us") / 1e6);
 }
 
 static const char *subject_text(const json_t *finding)

@@ -2,6 +2,7 @@
 #include "common/base/duration.h"
 #include "common/base/mem.h"
 #include "common/base/typed_text.h"
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/cluster/cluster_verb.h"
@@ -128,11 +129,15 @@ static void lack_text(const json_t *json, char *text, size_t size)
     } else if (json_is_string(json_object_get(json, "writes_refused"))) {
         (void)snprintf(text, size, "writes are refused: %s", format_text(json, "writes_refused"));
     } else if (format_number(json, "disks_in_doubt") > 0) {
-        (void)snprintf(text, size, "%lld disks may be missing shards: 'cairn fsck' checks this", format_number(json, "disks_in_doubt"));
+        (void)snprintf(text, size, "%s may be missing shards: 'cairn fsck' checks this",
+                       COUNT_OF(format_number(json, "disks_in_doubt"), "disk"));
     } else if (degraded > 0 || out > 0) {
-        (void)snprintf(text, size, "%lld stripes are degraded, %u disks are out of service", degraded, out);
+        (void)snprintf(text, size, "%s degraded, %s out of service", COUNT_WITH(degraded, "stripe is", "stripes are"),
+                       COUNT_WITH(out, "disk is", "disks are"));
     } else if (format_number(json, "metadata_replicas_behind") > 0) {
-        (void)snprintf(text, size, "%lld copies of the metadata are offline or behind", format_number(json, "metadata_replicas_behind"));
+        (void)snprintf(
+            text, size, "%s offline or behind",
+            COUNT_WITH(format_number(json, "metadata_replicas_behind"), "copy of the metadata is", "copies of the metadata are"));
     } else {
         (void)snprintf(text, size, "%s", awaited_problem(json));
     }

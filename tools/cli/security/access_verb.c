@@ -1,5 +1,6 @@
 /* `cairn access` */
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
@@ -52,7 +53,7 @@ static void unused_print(const json_t *json)
     const json_t *rows = json_object_get(json, "unused");
     size_t index;
     json_t *row;
-    (void)printf("Keys and roles that were not used for %lld days:", format_number(json, "unused_seconds") / DAY_S);
+    (void)printf("Keys and roles that were not used for %s:", COUNT_OF(format_number(json, "unused_seconds") / DAY_S, "day"));
     if (!format_flag(json, "noted_long_enough")) {
         const char *since = json_string_value(json_object_get(json, "noted_since"));
         (void)printf(" not known yet, as %s%s.\n", since != NULL ? "use has been recorded only since " : "no use has been recorded",

@@ -2,6 +2,7 @@
 
 #include "common/base/env.h"
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
@@ -46,7 +47,8 @@ static void format_kms_key(const json_t *json)
     }
     (void)printf("  created      %s\n  versions     %lld\n", format_text(json, "created"), format_number(json, "versions"));
     if (has(json, "next_rotation")) {
-        (void)printf("  rotation     every %lld days, next on %s\n", format_number(json, "rotate_days"), format_text(json, "next_rotation"));
+        (void)printf("  rotation     every %s, next on %s\n", COUNT_OF(format_number(json, "rotate_days"), "day"),
+                     format_text(json, "next_rotation"));
     }
     if (json_is_integer(json_object_get(json, "locked_versions"))) {
         (void)printf("  needed by    %s%lld locked versions of objects\n", format_flag(json, "locked_versions_complete") ? "" : "at least ",

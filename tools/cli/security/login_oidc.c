@@ -4,6 +4,7 @@
 #include "common/base/digest.h"
 #include "common/base/env.h"
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "common/io/timed_socket.h"
 #include "gateway/s3/s3_uri.h"
 #include "tools/cli/terminal.h"
@@ -140,7 +141,8 @@ static enum errc device_await(const struct flow *flow, const json_t *codes, char
         }
         pause_s += rc == ERRC_LIMIT ? POLL_SECONDS : 0;
     }
-    return error_set(e, ERRC_TIMEOUT, "the login was not completed within %d minutes: run the command again", PATIENCE_SECONDS / 60);
+    return error_set(e, ERRC_TIMEOUT, "the login was not completed within %s: run the command again",
+                     COUNT_OF(PATIENCE_SECONDS / 60, "minute"));
 }
 
 static enum errc device_run(const struct flow *flow, char **ret_token, struct error *e)
@@ -235,8 +237,8 @@ static enum errc code_exchange(const struct flow *flow, const char *page, int li
     mem_free(url);
     enc_free(&form);
     json_t *params = visitor_await(flow, listener);
-    enum errc rc = params == NULL ? error_set(e, ERRC_TIMEOUT, "the login was not completed within %d minutes: run the command again",
-                                              PATIENCE_SECONDS / 60)
+    enum errc rc = params == NULL ? error_set(e, ERRC_TIMEOUT, "the login was not completed within %s: run the command again",
+                                              COUNT_OF(PATIENCE_SECONDS / 60, "minute"))
                    : *text_of(params, "code") == '\0' ? refusal_tell(params, e)
                                                       : ERRC_OK;
     if (rc == ERRC_OK) {

@@ -1,6 +1,7 @@
 #include "tools/cli/top/top_lines.h"
 
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/disk_format.h"
 
@@ -62,8 +63,8 @@ static void troubles_add(struct top_lines *out, json_t *picture)
         line_add(out, TOP_TROUBLE, "! writes are refused: %s", format_text(status, "writes_refused"));
     }
     if (format_degraded_stripes(status) > 0) {
-        line_add(out, TOP_TROUBLE, "! %lld stripes degraded, %lld unreadable; %lld extents need repair, ETA %s",
-                 format_degraded_stripes(status), unreadable, format_number(repair, "queued_extents"), eta_text(repair, amount));
+        line_add(out, TOP_TROUBLE, "! %s degraded, %lld unreadable; time to repair: %s",
+                 COUNT_OF(format_degraded_stripes(status), "stripe"), unreadable, eta_text(repair, amount));
     }
     if (format_number(status, "failing_link_count") > 0) {
         line_add(out, TOP_TROUBLE, "! %lld links are failing: see cairn status", format_number(status, "failing_link_count"));
@@ -73,7 +74,8 @@ static void troubles_add(struct top_lines *out, json_t *picture)
         line_add(out, TOP_TROUBLE, "! %s%s%s", strstr(why, address) != NULL ? "" : address, strstr(why, address) != NULL ? "" : ": ", why);
     }
     json_array_foreach(json_object_get(status, "clocks_off"), index, row) {
-        line_add(out, TOP_TROUBLE, "! the clock of %s is off by %lld s", format_text(row, "node"), format_number(row, "seconds"));
+        line_add(out, TOP_TROUBLE, "! the clock of %s is off by %s", format_text(row, "node"),
+                 DURATION_OF(llabs(format_number(row, "seconds"))));
     }
     if (behind > 0) {
         line_add(out, TOP_TROUBLE, "! %lld readers have missed changes: see cairn journal", behind);
@@ -99,7 +101,10 @@ static void health_add(struct top_lines *out, const json_t *status, const char *
     long long free_bytes = 0;
     json_array_foreach(json_object_get(status, "disks"), index, disk) {
         up += disk_is_up(disk);
-        free_bytes += format_available_bytes(disk);
+        free_bytes += format_available_bytes(disk); /* for an older server */
+    }
+    if (json_is_object(json_object_get(status, "capacity"))) {
+        free_bytes = format_number(json_object_get(status, "capacity"), "free_bytes");
     }
     line_add(out, TOP_HEADING, "cairn %-10.10s cluster %-8.8s  code %-6.6s%34.34s", format_text(status, "version"),
              format_text(status, "cluster_id"), format_text(status, "erasure"), time);
@@ -111,8 +116,8 @@ static void health_add(struct top_lines *out, const json_t *status, const char *
              "Health    %s; %zu of %zu disks up; %lld of %lld metadata mirrors current", format_text(status, "state"), up, index,
              format_number(status, "metadata_replicas") - format_number(status, "metadata_replicas_behind"),
              format_number(status, "metadata_replicas"));
-    line_add(out, TOP_PLAIN, "Stored    %s, %lld objects, %lld buckets; %s free on the disks",
-             format_bytes(format_number(status, "bytes"), amount), format_number(status, "objects"), format_number(status, "buckets"),
+    line_add(out, TOP_PLAIN, "Stored    %s, %s, %s; %s free on the disks", format_bytes(format_number(status, "bytes"), amount),
+             COUNT_OF(format_number(status, "objects"), "object"), COUNT_OF(format_number(status, "buckets"), "bucket"),
              format_bytes(free_bytes, free_amount));
 }
 

@@ -17,7 +17,10 @@ export type ClusterNode = Admin["Node"] & {
 
 export type Advice = Admin["Advice"];
 export type Strengths = Admin["Strength"];
-export type Status = FromAnyRelease<Admin["Status"], "tolerance" | "tolerance_basis" | "weak_bucket_count" | "weak_data_bytes" | "media" | "capacity">;
+export type Status = FromAnyRelease<
+  Admin["Status"],
+  "tolerance" | "tolerance_basis" | "weak_bucket_count" | "weak_data_bytes" | "media" | "capacity"
+>;
 
 /** A single server has no nodes. */
 export interface Cluster extends Status {
