@@ -258,17 +258,6 @@ static enum errc lifecycle_set(struct server *server, const struct meta_bucket *
     return rc;
 }
 
-/* Only a bucket that compresses is worth a census. */
-static json_t *saving_json(struct server *server, const struct meta_bucket *bucket)
-{
-    uint64_t age_seconds;
-    json_auto_t *savings = bucket->compresses ? compression_savings(server, false, &age_seconds) : NULL;
-    if (savings == NULL) {
-        return json_null();
-    }
-    return json_integer(json_integer_value(json_object_getn(savings, (const char *)bucket->name.data, bucket->name.len)));
-}
-
 static enum errc bucket_describe(struct server *server, const struct meta_bucket *bucket, struct identity_set *set, json_t **ret_json,
                                  struct error *e)
 {
@@ -287,7 +276,6 @@ static enum errc bucket_describe(struct server *server, const struct meta_bucket
     (void)json_object_set_new(json, "etag", json_string(is_opaque ? "opaque" : "md5"));
     (void)json_object_set_new(json, "compression", json_string(admin_compression_setting(bucket)));
     (void)json_object_set_new(json, "compresses", json_boolean(bucket->compresses));
-    (void)json_object_set_new(json, "saved_bytes", saving_json(server, bucket));
     doors_set(json, &doors);
     (void)json_object_set_new(json, "default_encryption", encryption_json(doors.access));
     bucket_access_unref(doors.access);
@@ -309,6 +297,14 @@ static unsigned bucket_unknown(struct slice name, struct error *e)
     return identity_fail(e, 404, "there is no bucket '%.*s': see 'cairn bucket list'", len, (const char *)name.data);
 }
 
+/* It takes a census, so it is counted only on request. */
+static json_t *saving_json(struct server *server, struct slice name)
+{
+    uint64_t age_seconds;
+    json_auto_t *savings = compression_savings(server, false, &age_seconds);
+    return savings != NULL ? json_integer(json_integer_value(json_object_getn(savings, (const char *)name.data, name.len))) : json_null();
+}
+
 static json_t *bucket_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct server *server = query->server;
@@ -325,6 +321,9 @@ static json_t *bucket_show(const struct admin_query *query, struct identity_set 
     } else {
         rc = rc == ERRC_OK ? bucket_describe(server, &call.op.buckets.buckets[0], set, &json, e) : rc;
         *ret_status = rc == ERRC_OK ? 200 : 503;
+    }
+    if (*ret_status == 200 && strcmp(admin_param_or(query, "saving", "false"), "true") == 0) {
+        (void)json_object_set_new(json, "saved_bytes", saving_json(server, name));
     }
     return json;
 }

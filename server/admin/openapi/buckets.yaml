@@ -9,7 +9,9 @@ routes:
       next: Cursor | null
   GET buckets/show:
     summary: Shows a bucket.
-    query: Named
+    query:
+      name: string
+      saving?: boolean -- Whether to count what compression saves.
     returns: BucketDetail
   POST buckets/class:
     summary: Sets a bucket's storage class.
@@ -102,7 +104,7 @@ types:
     etag: EtagKind
     compression: CompressionSetting
     compresses: boolean -- The effect of that setting and the store's default.
-    saved_bytes: integer | null -- What compression saves, before parity. Null if the bucket does not compress, or is still being counted.
+    saved_bytes?: integer | null -- With `saving`, what compression saves before parity. Null until the versions have been counted.
     ownership: enum(ObjectWriter, BucketOwnerPreferred, BucketOwnerEnforced)
     grants[]:
       grantee: string -- `owner`, `AllUsers`, `AuthenticatedUsers`, `LogDelivery` or a canonical id.

@@ -1,4 +1,5 @@
 /* `cairn bucket` */
+#include "common/base/mem.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
@@ -238,7 +239,12 @@ static void format_etag(const json_t *json)
 
 int bucket_show_command(const struct command_call *call)
 {
-    return admin_show_print(call, "/admin/v1/buckets/show", format_bucket);
+    char *name = admin_escape(call->arguments[0]);
+    char *target = mem_format("/admin/v1/buckets/show?name=%s&saving=true", name);
+    const int status = admin_request_print(call, "GET", target, NULL, format_bucket);
+    mem_free(target);
+    mem_free(name);
+    return status;
 }
 
 int bucket_class_command(const struct command_call *call)
