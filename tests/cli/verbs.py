@@ -293,7 +293,7 @@ def buckets_check(s3, verb, defaults):
            "policy": "none", "public_access_block": NO_BLOCK, "account_public_access_block": NO_BLOCK, "encryption": False,
            "lifecycle": False, "lifecycle_rules": None, "cors": False, "website": False, "tags": [], "bucket_defaults": defaults,
            "compat": {"acls": "obey", "access": "aws", "slashes": "keep", "upload_expiry": "off"},
-           "compression": "default", "compresses": False,
+           "compression": "default", "compresses": False, "saved_bytes": 0,
            "quotas": [], "quota_user": None, "etag": "md5", "server_encrypts": None if defaults is None else False,
            "default_encryption": {"algorithm": "none", "kms_key": None, "bucket_key": False, "block_customer_keys": False}},
           "a new bucket")

@@ -223,7 +223,7 @@ def crowded(cluster):
           lambda: s3.put("bucket", "probe", pattern("probe", 200000)).status == 200 and has_three_shards())
     cluster.tool("start", "node3")
     cluster.output("status", "--wait", "50s")
-    has(cluster.output("status", "--wait", "1s", "--spread", status=1), "stripes are crowded")
+    has(cluster.output("status", "--wait", "1s", "--spread", status=1), " crowded into")
     cluster.output("repair", "resume")
     cluster.output("status", "--wait", "50s", "--spread")
     cluster.tool("kill", "node1")
