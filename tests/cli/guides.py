@@ -131,7 +131,7 @@ def hardware(world):
         guide, second = Guide("hardware", store), store.names[1]
         fill(store)
         shutil.rmtree(store.folders[second][2])
-        await_problem(store, "disk_offline")
+        store.wait_status("the disk is offline", lambda status: status["disks_away"])  # It may hold no shard, and so be no problem.
         guide.type("cairn disk list")
         os.mkdir(store.folders[second][2])
         for command in ("cairn status --wait 12h", "cairn node maintenance", "cairn node in", "cairn status --wait 30m",
