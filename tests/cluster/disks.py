@@ -109,7 +109,7 @@ def added(cluster):
     dry = cluster.ask("disk", "add", "node1", fresh, "--dry-run")
     true(dry["dry_run"] and dry["id"] is None and dry["bytes_to_move"] > 0, f"dry run: {dry}")
     equal((dry["failure_domains"]["breaks"], os.listdir(fresh), len(disks(cluster))), ([], [], 6), "after a dry run")
-    has(cluster.output("disk", "add", "node1", fresh, "--dry-run"), ["would be in service", f"{dry['shards_to_move']} shards"], "a dry run")
+    has(cluster.output("disk", "add", "node1", fresh, "--dry-run"), ["would be in service", f"{dry['shards_to_move']} shard"], "a dry run")
     has(cluster.output("disk", "add", "node1", name.partition(":")[2], "--dry-run", status=1), "already",
         "a dry run with a disk that it has")
     has(cluster.output("disk", "add", "node1", fresh), ["is in service", "configuration"], "add")
@@ -169,7 +169,7 @@ def unmounted(cluster):
     cluster.await_log("voter1", "empty_disk_waits")
     until("the reason is told", lambda: disks(cluster)[name]["reason"])
     has(cluster.log_of("node1"), f"dir_not_mounted path={paths['node1']}", "the node's log")
-    has(cluster.output("status"), ["mount the disk", f"cairn disk replace --for {name}"], "what status says")
+    has(cluster.output("status", "--verbose"), ["mount the disk", f"cairn disk replace --for {name}"], "what status says")
     fill(cluster, "b")
     await_checks(cluster.process("voter1")["admin"], "cairn_map_checks_total")
     until("groups are planned", lambda: not cluster.ask("rebalance", "status")["planning"])

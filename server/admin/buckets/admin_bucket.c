@@ -20,6 +20,7 @@
 #include "server/admin/buckets/bucket_exposure.h"
 #include "server/admin/buckets/bucket_rules.h"
 #include "server/admin/buckets/quota_rows.h"
+#include "server/admin/space/compression_saving.h"
 #include "server/server.h"
 
 #include <stdio.h>
@@ -296,6 +297,14 @@ static unsigned bucket_unknown(struct slice name, struct error *e)
     return identity_fail(e, 404, "there is no bucket '%.*s': see 'cairn bucket list'", len, (const char *)name.data);
 }
 
+/* It takes a census, so it is counted only on request. */
+static json_t *saving_json(struct server *server, struct slice name)
+{
+    uint64_t age_seconds;
+    json_auto_t *savings = compression_savings(server, false, &age_seconds);
+    return savings != NULL ? json_integer(json_integer_value(json_object_getn(savings, (const char *)name.data, name.len))) : json_null();
+}
+
 static json_t *bucket_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct server *server = query->server;
@@ -312,6 +321,9 @@ static json_t *bucket_show(const struct admin_query *query, struct identity_set 
     } else {
         rc = rc == ERRC_OK ? bucket_describe(server, &call.op.buckets.buckets[0], set, &json, e) : rc;
         *ret_status = rc == ERRC_OK ? 200 : 503;
+    }
+    if (*ret_status == 200 && strcmp(admin_param_or(query, "saving", "false"), "true") == 0) {
+        (void)json_object_set_new(json, "saved_bytes", saving_json(server, name));
     }
     return json;
 }

@@ -1,6 +1,7 @@
 #include "server/admin/cluster/status_advice.h"
 
 #include "common/base/mem.h"
+#include "common/base/wording.h"
 #include "server/admin/cluster/status_advice_parts.h"
 #include "server/admin/cluster/status_scheme.h"
 #include "server/cluster/cluster_clock.h"
@@ -8,6 +9,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define CA_NOTICE_DAYS 365
 #define ALIKE_MAX      12 /* pieces of advice of one kind; one more counts the rest */
@@ -39,8 +41,9 @@ static void offline_disk_advise(const struct advice *advice, json_t *list, const
     }
     if (json_is_integer(json_object_get(disk, "given_up_in_seconds")) && advice->is_cluster) {
         advise(list, "disk_offline", "cairn repair run",
-               "The disk %s:%s has been offline for %lld s. Bring it back, or rebuild its data on other disks without waiting %lld s more.",
-               text_of(disk, "node"), text_of(disk, "path"), number_of(disk, "away_seconds"), number_of(disk, "given_up_in_seconds"));
+               "The disk %s:%s has been offline for %s. Bring it back, or rebuild its data on other disks without waiting %s more.",
+               text_of(disk, "node"), text_of(disk, "path"), DURATION_OF(MAX(1, number_of(disk, "away_seconds"))),
+               DURATION_OF(number_of(disk, "given_up_in_seconds")));
         return;
     }
     char *command = replace_command(disk);
@@ -104,19 +107,21 @@ static void redundancy_advise(const struct advice *advice)
     const long long degraded = number_of(status, "degraded_stripes") - behind;
     if (flag_of(status, "needs_salvage") && (unreadable > 0 || degraded > 0)) {
         advise(advice->problems, "salvage_first", status_salvage_command(status),
-               "%lld stripes lack shards, which may have moved. Bring offline disks back first, "
+               "%s shards, which may have moved. Bring offline disks back first, "
                "or add --partial if they are gone for good.",
-               degraded);
+               COUNT_WITH(degraded, "stripe lacks", "stripes lack"));
         return;
     }
     if (unreadable > 0) {
         advise(advice->problems, "data_unreadable", "cairn fsck",
-               "%lld stripes cannot be read. Bring offline disks back, and replace none. A check lists the affected objects.", unreadable);
+               "%s cannot be read. Bring offline disks back, and replace none. A check lists the affected objects.",
+               COUNT_OF(unreadable, "stripe"));
         return;
     }
     if (behind > 0 && !advice->is_cluster) {
         advise(advice->problems, "metadata_behind", "cairn disk list",
-               "%lld copies of the metadata are missing. They are made when a disk with free space is online.", behind);
+               "%s missing. Mirrors are made when a disk with free space is online.",
+               COUNT_WITH(behind, "mirror of the metadata is", "mirrors of the metadata are"));
     }
     if (number_of(status, "disks_in_doubt") > 0) {
         advise(advice->problems, "disks_in_doubt", "cairn fsck", "Some disks may have lost recent writes, and have to be checked.");
@@ -125,7 +130,8 @@ static void redundancy_advise(const struct advice *advice)
         const bool has_work = degraded > 0 || number_of(status, "crowded_stripes") > 0;
         advise(has_work ? advice->problems : advice->notices, "repair_paused", "cairn repair resume", "Repair is paused.");
     } else if (degraded > 0 && json_array_size(offline) == 0) {
-        advise(advice->problems, "repair_running", "cairn repair status", "%lld stripes are waiting to be rebuilt.", degraded);
+        advise(advice->problems, "repair_running", "cairn repair status", "%s waiting to be rebuilt.",
+               COUNT_WITH(degraded, "stripe is", "stripes are"));
     }
     const bool matters = degraded > 0 || json_array_size(advice->problems) > 0;
     offline_advise(advice, matters ? advice->problems : advice->notices, offline);
@@ -136,17 +142,16 @@ static void placement_advise(const struct advice *advice)
     const long long crowded = number_of(advice->status, "crowded_stripes"), narrow = number_of(advice->status, "narrow_stripes");
     if (crowded > 0) {
         advise(advice->problems, "stripes_crowded", "cairn disk list",
-               "%lld stripes have so many shards on one machine that they would be lost with it. Repair moves them, or rewrites them in a "
+               "%s would be lost with one machine, which has too many of the shards. Repair moves them, or rewrites them in a "
                "narrower scheme on disks with 15%% free. If the number does not fall, bring offline machines back, and add disks to the "
                "fullest machines or delete objects.",
-               crowded);
+               COUNT_OF(crowded, "stripe"));
     }
     if (narrow > 0) {
         advise(advice->notices, "stripes_narrow", "cairn disk list",
-               "%lld stripes use a narrower scheme, because too few machines have working disks with space. They have all their parity, "
-               "but take "
-               "more space. Add disks or a machine, and they are widened.",
-               narrow);
+               "%s a narrower scheme, because too few machines have working disks with space. Such stripes have all their parity, "
+               "but take more space. Add disks or a machine, and they are widened.",
+               COUNT_WITH(narrow, "stripe uses", "stripes use"));
     }
 }
 
@@ -209,8 +214,8 @@ static void service_advise(const struct advice *advice)
     {
         const long long seconds = llabs(number_of(row, "seconds"));
         advise(seconds >= CLOCK_USELESS_S ? advice->problems : advice->notices, "clock_off", "timedatectl set-ntp true",
-               "The clocks of %s and the leader differ by %lld s. Correct the one that is wrong, on its machine.", text_of(row, "node"),
-               seconds);
+               "The clocks of %s and the leader differ by %s. Correct the one that is wrong, on its machine.", text_of(row, "node"),
+               DURATION_OF(seconds));
     }
     if (advice->is_cluster && number_of(status, "gateways_running") == 0 && number_of(status, "failing_gateway_count") == 0) {
         advise(number_of(status, "versions") > 0 ? advice->problems : advice->notices, "no_gateway", "cairn node list",
@@ -245,8 +250,8 @@ static void limits_advise(const struct advice *advice)
 {
     const json_t *status = advice->status;
     if (number_of(status, "disks_refused") > 0) {
-        advise(advice->notices, "disk_limit", "cairn disk list", "%lld disks are not used: %s.", number_of(status, "disks_refused"),
-               text_of(status, "disk_limit"));
+        advise(advice->notices, "disk_limit", "cairn disk list", "%s not used: %s.",
+               COUNT_WITH(number_of(status, "disks_refused"), "disk is", "disks are"), text_of(status, "disk_limit"));
     }
     if (text_of(status, "process_limit")[0] != '\0') {
         advise(advice->notices, "process_limit", "cairn node list", "Further processes are refused: %s.", text_of(status, "process_limit"));
@@ -258,8 +263,8 @@ static void limits_advise(const struct advice *advice)
                number_of(status, "processes_joined"), CLUSTER_JOINED_MAX);
     }
     if (number_of(status, "scrubs_overdue") > 0) {
-        advise(advice->notices, "scrub_overdue", "cairn scrub status", "The scrub of %lld disks has not finished within --scrub-every.",
-               number_of(status, "scrubs_overdue"));
+        advise(advice->notices, "scrub_overdue", "cairn scrub status", "The scrub of %s has not finished within --scrub-every.",
+               COUNT_OF(number_of(status, "scrubs_overdue"), "disk"));
     }
 }
 
@@ -309,8 +314,8 @@ static void recovery_advise(const struct advice *advice)
         advise(advice->notices, "ca_rotation", "cairn ca status",
                "The rotation of the certificate authority is waiting for some processes.");
     } else if (json_is_object(authority) && number_of(authority, "days_left") < CA_NOTICE_DAYS) {
-        advise(advice->notices, "ca_expiry", "cairn ca rotate", "The certificate authority has %lld days left. Rotate it.",
-               number_of(authority, "days_left"));
+        advise(advice->notices, "ca_expiry", "cairn ca rotate", "The certificate authority has %s left. Rotate it.",
+               COUNT_OF(number_of(authority, "days_left"), "day"));
     }
 }
 

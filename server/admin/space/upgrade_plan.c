@@ -6,10 +6,10 @@
 #include "gateway/data/cluster_map_durability.h"
 #include "gateway/request/disk_room.h"
 #include "server/admin/space/disk_survey.h"
-#include "server/admin/space/scheme_room.h"
 #include "server/admin/space/weak_schemes.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/disks/cluster_layout.h"
+#include "server/cluster/scheme_room.h"
 #include "server/server.h"
 
 #include <sys/param.h>

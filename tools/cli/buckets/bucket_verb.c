@@ -1,4 +1,5 @@
 /* `cairn bucket` */
+#include "common/base/mem.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
@@ -132,6 +133,11 @@ static void compression_print(const json_t *bucket)
                           strcmp(format_text(json_object_get(bucket, "default_encryption"), "algorithm"), "none") != 0;
     (void)printf("%-20s  %s%s%s\n", "compression", compresses ? "on" : "off", follows ? ", the store's default" : "",
                  compresses && encrypts ? "; it has no effect, because encrypted objects are never compressed" : "");
+    char saved[FORMAT_AMOUNT_BYTES], size[FORMAT_AMOUNT_BYTES];
+    if (format_number(bucket, "saved_bytes") > 0) {
+        (void)printf("%-20s  saves %s of %s, before parity\n", "", format_bytes(format_number(bucket, "saved_bytes"), saved),
+                     format_bytes(format_number(bucket, "bytes"), size));
+    }
 }
 
 static void rules_print(const json_t *lifecycle)
@@ -233,7 +239,12 @@ static void format_etag(const json_t *json)
 
 int bucket_show_command(const struct command_call *call)
 {
-    return admin_show_print(call, "/admin/v1/buckets/show", format_bucket);
+    char *name = admin_escape(call->arguments[0]);
+    char *target = mem_format("/admin/v1/buckets/show?name=%s&saving=true", name);
+    const int status = admin_request_print(call, "GET", target, NULL, format_bucket);
+    mem_free(target);
+    mem_free(name);
+    return status;
 }
 
 int bucket_class_command(const struct command_call *call)
