@@ -11,7 +11,8 @@ struct wording wording_count(long long count, const char *one, const char *many)
 
 static long long rounded(uint64_t seconds, uint64_t unit_seconds)
 {
-    return (long long)(seconds / unit_seconds + (2 * (seconds % unit_seconds) >= unit_seconds));
+    const uint64_t count = seconds / unit_seconds + (2 * (seconds % unit_seconds) >= unit_seconds);
+    return (long long)count;
 }
 
 /* A unit is used from two of it on, or for exactly one, so that rounding changes a figure by at most a fifth. */

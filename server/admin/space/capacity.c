@@ -1,5 +1,6 @@
 #include "server/admin/space/capacity.h"
 
+#include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/cluster/placement.h"
 #include "features/service/json_set.h"
@@ -55,6 +56,7 @@ static void disk_add(struct measurement *measurement, struct server *server, con
 
 static uint64_t unreserved_bytes(const struct node_disk_status_entry *entry)
 {
+    ASSERT(entry != NULL); /* a disk that takes data is online */
     return scheme_room_unreserved(entry->total_bytes, entry->free_bytes);
 }
 
